@@ -10,9 +10,10 @@ import { type CreateStepOptions, type MultiOp, op } from '../../client/calls/tra
 import { internalsOf } from '../../client/session/client-internals.js'
 import { type Codec, text } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { joinPath } from '../../model/tree/path.js'
-import { inDoubt } from '../lease/once.js'
-import { answered, untilDone } from '../lease/scope.js'
+import { aclFor } from '../lease/protection.js'
+import { answered, inDoubt, Retry, untilDone } from '../lease/scope.js'
 import { type AnyClient, inContainers, uuid } from '../lease/znodes.js'
 
 /** Removes the batches of crashed processes. Retries stop after half of this time, so they still find their znode. */
@@ -20,6 +21,8 @@ const BATCH_TTL_MS = 1_200_000
 const BATCH = 'batch-'
 /** The most batches of other processes that one write applies. */
 const OTHERS_MAX = 100
+/** Matches any version. On Apache ZooKeeper without ZOOKEEPER-4743, a znode has this version after 2³² - 1 writes. */
+const ANY_VERSION = -1
 
 /** A whole number in decimal digits, as kazoo writes it. A znode without data is 0. */
 export const count: Codec<number> = Object.freeze({
@@ -38,6 +41,8 @@ export interface CountedZnode {
   readonly path: string
   /** In ms. Undefined for a persistent znode. */
   readonly ttl: number | undefined
+  /** The counter's option `acl`. */
+  readonly acl: Acl | undefined
 }
 
 /** A batch in the tree that is not applied yet. */
@@ -52,6 +57,7 @@ export class CounterWriter {
   readonly #znode: CountedZnode
   readonly #zk: ReturnType<typeof inText>
   #kind: CreateStepOptions = { ttl: BATCH_TTL_MS }
+  #acl: Acl | undefined
   /** The znode of the last batch. The next write deletes it. */
   #last: string | undefined
 
@@ -66,6 +72,7 @@ export class CounterWriter {
     const mine = joinPath(this.#znode.path, `${BATCH}${uuid(internals.random)}`)
     /** The time since which the batch may have been applied unnoticed. */
     let doubtSince: number | undefined
+    const retry = new Retry(internals, undefined)
     const attempt = async (): Promise<number | undefined> => {
       const { value = 0, stat } = await this.#read()
       const own = doubtSince === undefined ? undefined : await this.#batchAt(mine)
@@ -80,7 +87,7 @@ export class CounterWriter {
       } catch (error) {
         if (!(error instanceof ZooKeeperError)) throw error
         if (error.outcome === 'unknown') doubtSince ??= now
-        if (this.#adapts(error)) return attempt()
+        if (this.#adapts(error)) return retry.after(error).then(attempt)
         if (error.code === 'BAD_VERSION' && own === undefined) {
           doubtSince ??= now
           await this.#request(mine, amounts)
@@ -124,14 +131,16 @@ export class CounterWriter {
         total += sum
       }
     return [
-      requested ? op.set(mine, `${before}`) : op.create(mine, `${before}`, this.#kind),
+      requested ? op.set(mine, `${before}`) : op.create(mine, `${before}`, { ...this.#kind, acl: this.#acl }),
       op.set(this.#znode.path, `${total}`, { version }),
       ...(this.#last === undefined ? [] : [op.delete(this.#last)]),
       ...answers,
+      // A second write passes over that version, so that the next writer's check works.
+      ...(version + 1 === ANY_VERSION ? [op.set(this.#znode.path, `${total}`)] : []),
     ]
   }
 
-  /** Adjusts the next attempt to this error. Returns false if the error needs no immediate retry. */
+  /** Adjusts the next attempt to this error. Returns false if it cannot. */
   #adapts({ code, index }: ZooKeeperError): boolean {
     if (index === 0 && code === 'UNIMPLEMENTED') {
       // TTL znodes are disabled, so the batch of a crashed process stays in the tree.
@@ -150,7 +159,7 @@ export class CounterWriter {
     const span = amounts.reduce((total, amount) => total + Math.abs(amount), 0)
     if (!Number.isSafeInteger(span)) return
     try {
-      await this.#zk.create(path, `${sum} ${span}`, { ...this.#kind, ifMissing: true })
+      await this.#zk.create(path, `${sum} ${span}`, { ...this.#kind, acl: this.#acl, ifMissing: true })
     } catch (error) {
       // The counter was deleted. The next attempt creates it.
       if (!hasCode(error, 'NO_NODE')) throw error
@@ -177,13 +186,22 @@ export class CounterWriter {
     }
   }
 
-  #read() {
-    const { zk, path, ttl } = this.#znode
+  /** Creates the counter if it is missing. */
+  async #read() {
+    const { zk, path, ttl, acl: option } = this.#znode
     const counter = zk.withCodec(count)
-    return inContainers(counter, path, new AbortController().signal, async () => {
-      if ((await counter.exists(path)) === undefined) await counter.create(path, 0, { ifMissing: true, ttl })
+    const [acl, found] = await Promise.all([
+      this.#acl ?? aclFor(zk, path, undefined, option),
+      counter.get(path).catch(error => {
+        if (!hasCode(error, 'NO_NODE')) throw error
+      }),
+    ])
+    this.#acl = acl
+    const create = async () => {
+      await counter.create(path, 0, { ifMissing: true, ttl, acl })
       return counter.get(path)
-    })
+    }
+    return found ?? inContainers(counter, path, new AbortController().signal, create, acl)
   }
 }
 

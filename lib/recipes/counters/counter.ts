@@ -4,13 +4,12 @@ import { type ClientInternals, internalsOf } from '../../client/session/client-i
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { isTtl } from '../../model/tree/znode.js'
 import { onAbort } from '../../platform/waits.js'
-import { writeWithin } from '../lease/once.js'
-import { checkedPath, checkNames } from '../lease/recipe-options.js'
+import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
 import { untilDone, type WaitOptions, within } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { type CountedZnode, CounterWriter, count, valuesAfter } from './counter-writer.js'
 
-export interface CounterOptions {
+export interface CounterOptions extends AclOptions {
   /** In ms. The counter is deleted after this time without an addition. @default never */
   readonly ttl?: number | undefined
 }
@@ -28,12 +27,14 @@ export class Counter {
   /** @param path of the counter. It is created on demand, with the value 0. */
   constructor(zk: AnyClient, path: string, options: CounterOptions = {}) {
     this.path = checkedPath('Counter', path)
-    checkNames(`Counter ${path}`, options, ['ttl'])
+    checkNames(`Counter ${path}`, options, ['ttl', 'acl'])
     const { ttl } = options
     if (ttl !== undefined && !isTtl(ttl))
-      throw new ZooKeeperError('BAD_ARGUMENTS', `Counter ${path}: ttl must be a whole number of milliseconds`, { path })
+      throw new ZooKeeperError('BAD_ARGUMENTS', `Counter ${path}: ttl must be a whole number of milliseconds from 1`, {
+        path,
+      })
     this.#internals = internalsOf(zk)
-    this.#znode = { zk, path, ttl }
+    this.#znode = { zk, path, ttl, acl: aclOption(`Counter ${path}`, options) }
   }
 
   /**
@@ -50,7 +51,7 @@ export class Counter {
   async add(amount = 1, options: WaitOptions = {}): Promise<number> {
     if (!Number.isSafeInteger(amount))
       throw new ZooKeeperError('BAD_ARGUMENTS', `Counter ${this.path}: amount must be a safe integer, not ${amount}`)
-    return writeWithin(this.#internals, `adding to ${this.path}`, options, signal => add(this.#znode, amount, signal))
+    return within(this.#internals, `adding to ${this.path}`, options, signal => add(this.#znode, amount, signal))
   }
 
   /** The value, including every addition before this call. @example const total = await counter.get() */

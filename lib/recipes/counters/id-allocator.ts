@@ -7,12 +7,12 @@ import { type ClientInternals, internalsOf } from '../../client/session/client-i
 import { badArguments } from '../../client/values/client-options.js'
 import { isWhole } from '../../platform/option-checks.js'
 import { onAbort } from '../../platform/waits.js'
-import { checkNames } from '../lease/recipe-options.js'
+import { type AclOptions, aclOption, checkNames } from '../lease/recipe-options.js'
 import { type WaitOptions, within } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { Counter } from './counter.js'
 
-export interface IdAllocatorOptions {
+export interface IdAllocatorOptions extends AclOptions {
   /** How many ids one write reserves, from 1 to 1,000,000. @default 100 */
   readonly block?: number | undefined
 }
@@ -39,8 +39,8 @@ export class IdAllocator {
    * number. If the znode is deleted, ids restart at 1.
    */
   constructor(zk: AnyClient, path: string, options: IdAllocatorOptions = {}) {
-    this.#counter = new Counter(zk, path)
-    checkNames(`IdAllocator ${path}`, options, ['block'])
+    checkNames(`IdAllocator ${path}`, options, ['block', 'acl'])
+    this.#counter = new Counter(zk, path, { acl: aclOption(`IdAllocator ${path}`, options) })
     const block: unknown = options.block ?? 100
     if (!isWhole(block, 1, BLOCK_MAX))
       throw badArguments(`IdAllocator ${path}: block must be a whole number from 1 to ${BLOCK_MAX}`)

@@ -5,7 +5,9 @@
 import { map, type Observable } from 'rxjs'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import type { ExistsState } from '../../client/streams/streams.js'
-import { checkedPath } from '../lease/recipe-options.js'
+import type { Acl } from '../../model/tree/acl.js'
+import { aclFor } from '../lease/protection.js'
+import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
 import { stateWhere, untilDone, type WaitOptions, within } from '../lease/scope.js'
 import { type AnyClient, inContainers } from '../lease/znodes.js'
 
@@ -19,10 +21,13 @@ export class Barrier {
   readonly path: string
   readonly #zk: AnyClient
   readonly #internals: ClientInternals
+  readonly #acl: Acl | undefined
 
   /** @param path of the barrier's znode. Missing ancestors become containers. */
-  constructor(zk: AnyClient, path: string) {
+  constructor(zk: AnyClient, path: string, options: AclOptions = {}) {
     this.path = checkedPath('Barrier', path)
+    checkNames(`Barrier ${path}`, options, ['acl'])
+    this.#acl = aclOption(`Barrier ${path}`, options)
     this.#zk = zk
     this.#internals = internalsOf(zk)
   }
@@ -30,8 +35,11 @@ export class Barrier {
   /** Sets the barrier, unless it is already set. @example await barrier.set({ timeout: 5_000 }) */
   set(options: WaitOptions = {}): Promise<void> {
     return within(this.#internals, `setting ${this.path}`, options, async signal => {
-      const create = () => this.#zk.create(this.path, undefined, { ifMissing: true, signal })
-      await untilDone(this.#internals, signal, () => inContainers(this.#zk, this.path, signal, create))
+      await untilDone(this.#internals, signal, async () => {
+        const acl = await aclFor(this.#zk, this.path, signal, this.#acl)
+        const create = () => this.#zk.create(this.path, undefined, { ifMissing: true, acl, signal })
+        await inContainers(this.#zk, this.path, signal, create, acl)
+      })
     })
   }
 

@@ -9,11 +9,14 @@ import { map, merge, type Observable } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
 import { createContender, type OwnContender } from '../lease/contender.js'
 import { Lease } from '../lease/lease.js'
-import { contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { PerPath, sharedRead } from '../lease/per-path.js'
+import { aclFor } from '../lease/protection.js'
+import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { answered, stateWhere, unlessAborted, untilDone, untilEnd, type WaitOptions, within } from '../lease/scope.js'
 import { type LineMember, membersBelow } from '../lease/wait-queue-view.js'
 import { type AnyClient, childrenOf } from '../lease/znodes.js'
@@ -26,6 +29,12 @@ export interface DoubleBarrierOptions extends RecipeOptions {
 }
 
 const MEMBERS_MAX = 10_000
+
+/** The names of all members, in the order in which Curator and kazoo sort them. */
+type Members = ReadonlySet<string>
+
+/** The members of one client share their listings. */
+const listings = new PerPath<(signal: AbortSignal) => Promise<Members>>()
 
 /**
  * An instance is one member at a time. It may enter again after it has left.
@@ -42,6 +51,7 @@ export class DoubleBarrier {
   readonly #internals: ClientInternals
   readonly #name: string
   readonly #members: number
+  readonly #acl: Acl | undefined
   #member: Lease | 'entering' | 'leaving' | undefined
   /** All other members of the round have left. */
   #endsRound = false
@@ -56,6 +66,7 @@ export class DoubleBarrier {
     this.#zk = zk
     this.#internals = internalsOf(zk)
     this.#members = members
+    this.#acl = aclOption('DoubleBarrier', options)
   }
 
   /**
@@ -94,10 +105,13 @@ export class DoubleBarrier {
     if (!(member instanceof Lease)) throw this.#refusal(this.path, 'this object has not entered')
     this.#member = 'leaving'
     try {
-      await within(this.#internals, `leaving ${this.path}`, options, signal => this.#leave(member, signal))
+      await within(this.#internals, `leaving ${this.path}`, options, signal =>
+        this.#leave(member, signal).finally(() => unlessAborted(signal, member.release())),
+      )
     } finally {
       this.#member = undefined
-      await member.release()
+      // After a limit the release continues. If it fails, the znode goes with the session.
+      member.release().catch(() => undefined)
     }
   }
 
@@ -111,14 +125,13 @@ export class DoubleBarrier {
   async #enter(signal: AbortSignal): Promise<Lease> {
     const ready = joinPath(this.path, READY)
     for (;;) {
-      const before = await childrenOf(this.#zk, this.path, signal)
-      if (before.length === 1 && before[0] === READY)
+      const acl = await aclFor(this.#zk, this.path, signal, this.#acl)
+      if (await this.#isLeftOver(signal))
         await answered(this.#internals, signal, () => this.#zk.delete(ready, { ifExists: true, signal }))
-      const contender = await createContender(this.#zk, this.path, '-member-', this.#name, signal)
+      const contender = await createContender(this.#zk, this.path, '-member-', this.#name, signal, acl)
       try {
-        const present = await this.#present(signal)
-        if (present.length >= this.#members)
-          await answered(this.#internals, signal, () => this.#zk.create(ready, undefined, { ifMissing: true, signal }))
+        const open = () => this.#zk.create(ready, undefined, { ifMissing: true, acl, signal })
+        if (await this.#isComplete(signal)) await answered(this.#internals, signal, open)
         else if (await this.#isLate(contender, signal)) {
           await unlessAborted(signal, contender.leave())
           const ended = ({ children }: { readonly children: readonly string[] }): boolean =>
@@ -143,6 +156,23 @@ export class DoubleBarrier {
     }
   }
 
+  /** Whether `ready` is there without members. */
+  async #isLeftOver(signal: AbortSignal): Promise<boolean> {
+    if ((await this.#childCount(signal)) !== 1) return false
+    const names = await childrenOf(this.#zk, this.path, signal)
+    return names.length === 1 && names[0] === READY
+  }
+
+  async #isComplete(signal: AbortSignal): Promise<boolean> {
+    return (await this.#childCount(signal)) >= this.#members && (await this.#present(signal)).size >= this.#members
+  }
+
+  /** Cheaper than a listing. It includes `ready`. */
+  async #childCount(signal: AbortSignal): Promise<number> {
+    const stat = await answered(this.#internals, signal, () => this.#zk.exists(this.path, { signal }))
+    return stat?.numChildren ?? 0
+  }
+
   /** Whether a round began before this member entered. The members of that round may be dead. */
   async #isLate({ stat }: OwnContender, signal: AbortSignal): Promise<boolean> {
     const ready = await answered(this.#internals, signal, () => this.#zk.exists(joinPath(this.path, READY), { signal }))
@@ -154,19 +184,24 @@ export class DoubleBarrier {
     const mine = nameOf(member.path)
     // Members that enter later belong to the next round.
     const round = await untilDone(this.#internals, signal, () => this.#present(signal))
-    if (!round.includes(mine)) throw (await member.lost) ?? member.signal.reason
-    const last = round[0] === mine
-    if (!last) await member.release()
+    if (!round.has(mine)) throw (await member.lost) ?? member.signal.reason
+    const [lowest] = round
+    const last = lowest === mine
     const over = last ? AbortSignal.any([signal, member.signal]) : signal
+    const gone = (name: string) =>
+      stateWhere(this.#zk.exists$(joinPath(this.path, name)), ({ exists }) => !exists, over)
+    if (!last) {
+      await unlessAborted(signal, member.release())
+      await gone(lowest!)
+    }
     for (;;) {
-      const present = new Set(await untilDone(this.#internals, over, () => this.#present(over)))
-      const others = round.filter(name => name !== mine && present.has(name))
+      const present = await untilDone(this.#internals, over, () => this.#present(over))
+      const others = [...present].filter(name => name !== mine && round.has(name))
       const next = last ? others.at(-1) : others[0]
       if (next === undefined) break
-      await stateWhere(this.#zk.exists$(joinPath(this.path, next)), ({ exists }) => !exists, over)
+      await gone(next)
     }
     this.#endsRound = last
-    await member.release()
   }
 
   /** Deletes `ready` and the last member's znode atomically, so that no member enters in between. */
@@ -183,10 +218,25 @@ export class DoubleBarrier {
     }
   }
 
-  /** The names of all members, sorted as Curator and kazoo sort them. */
-  async #present(signal: AbortSignal): Promise<string[]> {
-    const names = await childrenOf(this.#zk, this.path, signal)
-    return names.filter(name => name !== READY).sort()
+  /** The members in a listing that began after this call. */
+  #present(signal: AbortSignal): Promise<Members> {
+    const { path } = this
+    const zk = this.#zk
+    const list = (unused: AbortSignal) =>
+      sharedRead(async () => new Set((await childrenOf(zk, path, unused)).filter(name => name !== READY).sort()))
+    let isFirst = false
+    return listings.use(
+      { zk, owner: this.#internals, path },
+      unused => {
+        isFirst = true
+        return list(unused)
+      },
+      async read => {
+        // A listing may be in flight.
+        if (!isFirst) await read(signal)
+        return read(signal)
+      },
+    )
   }
 
   #refusal(path: string, why: string): ZooKeeperError {

@@ -9,9 +9,17 @@ import { internalsOf } from '../../client/session/client-internals.js'
 import type { SubtreeZnode } from '../../client/streams/streams.js'
 import { json, raw } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
-import { ZooKeeperError } from '../../model/errors.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, nameOf, parentOf } from '../../model/tree/path.js'
-import { checkedPath, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import {
+  type AclOptions,
+  aclOption,
+  checkedPath,
+  checkNames,
+  contenderName,
+  type RecipeOptions,
+} from '../lease/recipe-options.js'
 import type { WaitOptions } from '../lease/scope.js'
 import { sameMembers } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
@@ -97,10 +105,13 @@ function readable(bytes: Uint8Array | undefined): unknown {
 export class Group<T = unknown> {
   readonly path: string
   readonly #zk: AnyClient
+  readonly #acl: Acl | undefined
 
   /** @param path of the group. It is created on demand, and deleted some time after its last member leaves. */
-  constructor(zk: AnyClient, path: string) {
+  constructor(zk: AnyClient, path: string, options: AclOptions = {}) {
     this.path = checkedPath('Group', path)
+    checkNames(`Group ${path}`, options, ['acl'])
+    this.#acl = aclOption(`Group ${path}`, options)
     internalsOf(zk)
     this.#zk = zk
   }
@@ -119,7 +130,8 @@ export class Group<T = unknown> {
       throw new ZooKeeperError('BAD_ARGUMENTS', `join: name must not be empty or contain a slash: '${name}'`)
     const path = checkedPath('join', joinPath(this.path, name))
     const profile = checkedProfile(me, path)
-    const node = new PersistentNode<MemberProfile<T>>(this.#zk.withCodec(json), path, profile)
+    const acl = aclOption('join', me) ?? this.#acl
+    const node = new PersistentNode<MemberProfile<T>>(this.#zk.withCodec(json), path, profile, { acl }, acl)
     try {
       await node.present(options)
     } catch (error) {
@@ -173,19 +185,23 @@ export class Membership<T> implements AsyncDisposable {
 
   /**
    * Changes the given fields of this member's profile. Resolves when they are written; after an expiry, that needs the
-   * next session. Rejects with CLOSED after `leave()`, and with any error of the write.
+   * next session. Rejects with CLOSED after `leave()`, and with any error of the write. At its limits it rejects with
+   * OPERATION_TIMEOUT or ABORTED. If `error.outcome` is `unknown`, the change is still written when that is possible.
    *
-   * @example await me.update({ health: 'down' })
+   * @example await me.update({ health: 'down' }, { timeout: 1_000 })
    */
-  async update(changes: Partial<MemberProfile<T>>): Promise<void> {
+  async update(changes: Partial<MemberProfile<T>>, options: WaitOptions = {}): Promise<void> {
     checkNames('update', changes, PROFILE)
     const former = this.#profile
     const next = checkedProfile({ ...former, ...changes }, this.#node.path)
     this.#profile = next
     try {
-      await this.#node.set(next)
+      await this.#node.set(next, options)
     } catch (error) {
-      if (this.#profile === next) this.#profile = former
+      const continues =
+        (hasCode(error, 'OPERATION_TIMEOUT') || hasCode(error, 'ABORTED')) &&
+        (error as ZooKeeperError).outcome === 'unknown'
+      if (!continues && this.#profile === next) this.#profile = former
       throw error
     }
   }
@@ -198,9 +214,13 @@ export class Membership<T> implements AsyncDisposable {
     return this.#node.present$
   }
 
-  /** Leaves the group at once. @example await me.leave() */
-  leave(): Promise<void> {
-    return this.#node.close()
+  /**
+   * Leaves the group at once. At a limit it rejects with OPERATION_TIMEOUT or ABORTED, and the member still leaves.
+   *
+   * @example await me.leave({ timeout: 1_000 })
+   */
+  leave(options?: WaitOptions): Promise<void> {
+    return this.#node.close(options)
   }
 
   [Symbol.asyncDispose](): Promise<void> {

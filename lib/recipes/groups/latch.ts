@@ -10,13 +10,17 @@ import { type ClientInternals, internalsOf } from '../../client/session/client-i
 import { text } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { joinPath } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
-import { checkedPath, checkNames } from '../lease/recipe-options.js'
+import { PerPath } from '../lease/per-path.js'
+import { aclFor } from '../lease/protection.js'
+import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
 import { stateWhere, untilDone, type WaitOptions, within } from '../lease/scope.js'
+import { Turns } from '../lease/turns.js'
 import { type AnyClient, inContainers, uuid } from '../lease/znodes.js'
 
-export interface LatchOptions {
+export interface LatchOptions extends AclOptions {
   /** How many parts open the latch, from 1 to 100,000. All users of one latch must give the same number. */
   readonly count: number
 }
@@ -31,6 +35,9 @@ export interface PartOptions extends WaitOptions {
 
 const COUNT_MAX = 100_000
 
+/** The parts of one client are reported in turn. At once, each write would make all others conflict. */
+const reports = new PerPath<Turns>()
+
 /**
  * @example
  * const loaded = new Latch(zk, '/latches/import-7', { count: 3 })
@@ -42,17 +49,19 @@ export class Latch {
   readonly #zk: AnyClient
   readonly #internals: ClientInternals
   readonly #count: number
+  readonly #acl: Acl | undefined
 
   /** @param path of the latch. It stays until it is deleted: `zk.delete(path, { recursive: true })`. */
   constructor(zk: AnyClient, path: string, options: LatchOptions) {
     this.path = checkedPath('Latch', path)
-    checkNames(`Latch ${path}`, options, ['count'])
+    checkNames(`Latch ${path}`, options, ['count', 'acl'])
     const count: unknown = options.count
     if (!isWhole(count, 1, COUNT_MAX))
       throw new ZooKeeperError('BAD_ARGUMENTS', `Latch ${path}: count must be a whole number from 1 to ${COUNT_MAX}`)
     this.#zk = zk
     this.#internals = internalsOf(zk)
     this.#count = count
+    this.#acl = aclOption(`Latch ${path}`, options)
   }
 
   /**
@@ -71,7 +80,12 @@ export class Latch {
         const part = joinPath(this.path, `part-${options.part ?? uuid(this.#internals.random)}`)
         if (part.lastIndexOf('/') !== this.path.length)
           throw new ZooKeeperError('BAD_ARGUMENTS', `Latch ${this.path}: part must not have a slash: ${options.part}`)
-        return untilDone(this.#internals, signal, () => this.#report(part, signal))
+        const report = () => untilDone(this.#internals, signal, () => this.#report(part, signal))
+        return reports.use(
+          { zk: this.#zk, owner: this.#internals, path: this.path },
+          () => new Turns(1),
+          turns => turns.pass(signal, report),
+        )
       },
       ['part'],
     )
@@ -101,11 +115,15 @@ export class Latch {
 
   async #report(part: string, signal: AbortSignal): Promise<number> {
     const [zk, count] = [this.#zk.withCodec(text), `${this.#count}`]
-    const stat = await this.#agreed(signal)
+    const acl = await aclFor(zk, this.path, signal, this.#acl)
+    const stat = await this.#agreed(acl, signal)
     const left = this.#remaining(stat)
     if (left === 0) return 0
-    const steps: MultiOp<string>[] = [op.create(part), op.set(this.path, count, { version: stat.version })]
-    if (left === 1) steps.push(op.create(joinPath(this.path, 'open')))
+    const steps: MultiOp<string>[] = [
+      op.create<string>(part, undefined, { acl }),
+      op.set(this.path, count, { version: stat.version }),
+    ]
+    if (left === 1) steps.push(op.create<string>(joinPath(this.path, 'open'), undefined, { acl }))
     try {
       await zk.multi(steps, { signal })
       return left - 1
@@ -118,13 +136,14 @@ export class Latch {
   }
 
   /** Creates the latch if it is missing. Rejects with BAD_ARGUMENTS if it has another count. */
-  async #agreed(signal: AbortSignal): Promise<Stat> {
+  async #agreed(acl: Acl, signal: AbortSignal): Promise<Stat> {
     const zk = this.#zk.withCodec(text)
-    const { value, stat } = await inContainers(zk, this.path, signal, async () => {
+    const read = async () => {
       if ((await zk.exists(this.path, { signal })) === undefined)
-        await zk.create(this.path, `${this.#count}`, { ifMissing: true, signal })
+        await zk.create(this.path, `${this.#count}`, { ifMissing: true, acl, signal })
       return zk.get(this.path, { signal })
-    })
+    }
+    const { value, stat } = await inContainers(zk, this.path, signal, read, acl)
     if (value === `${this.#count}`) return stat
     const message = `Latch ${this.path}: its count is ${value ?? 'not set'}, but this client has count: ${this.#count}. All clients must agree`
     throw new ZooKeeperError('BAD_ARGUMENTS', message, { path: this.path })

@@ -5,9 +5,13 @@
  * - It never runs two functions for one share, even if it has lost its member znode and rejoined.
  */
 import { combineLatest, type Observable, Subject, startWith } from 'rxjs'
+import { internalsOf } from '../../client/session/client-internals.js'
+import { hasCode, type ZooKeeperError } from '../../model/errors.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { onAbort } from '../../platform/waits.js'
 import { createContender } from '../lease/contender.js'
 import { Lease } from '../lease/lease.js'
+import { Retry } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { lead } from '../locks/lead.js'
 import {
@@ -25,6 +29,8 @@ interface RunContext {
   readonly path: string
   /** The name that other members see. */
   readonly name: string
+  /** The partition's option `acl`. */
+  readonly acl: Acl | undefined
   readonly shares$: Observable<readonly string[]>
   readonly work: (lease: Lease, share: string) => unknown
   readonly onShares: ((shares: readonly string[]) => void) | undefined
@@ -56,7 +62,13 @@ export class PartitionRun {
   /** Resolves after `stop()`, when all functions have returned. Rejects with the first error. */
   async run(): Promise<void> {
     try {
-      while (!this.#stop.signal.aborted) await this.#takePart()
+      const retry = new Retry(internalsOf(this.#context.zk), this.#stop.signal)
+      while (!this.#stop.signal.aborted) {
+        const loss = await this.#takePart()
+        // The client may not watch its member znode.
+        if (hasCode(loss?.cause, 'NO_AUTH')) throw loss?.cause
+        await retry.after(loss)
+      }
     } catch (error) {
       if (!this.#stop.signal.aborted) this.#fail(error)
     }
@@ -64,11 +76,11 @@ export class PartitionRun {
     if (this.#failure !== undefined) throw this.#failure.error
   }
 
-  /** Joins, and resolves when the member znode is gone. That stops the member's shares. */
-  async #takePart(): Promise<void> {
-    const { zk, path, name, shares$ } = this.#context
+  /** Joins, and resolves when the member znode is gone, with the reason of a loss. That stops the member's shares. */
+  async #takePart(): Promise<ZooKeeperError | undefined> {
+    const { zk, path, name, acl, shares$ } = this.#context
     const { signal } = this.#stop
-    const contender = await createContender(zk, membersPath(path), MEMBER, name, signal)
+    const contender = await createContender(zk, membersPath(path), MEMBER, name, signal, acl)
     const member = new Lease({ zk, ...contender })
     // Leave the group first, so the others can take each share as soon as it is released.
     const leave = (): void => {
@@ -81,10 +93,11 @@ export class PartitionRun {
       next: ([view, shares]) => this.#balance(view, shares, contender.name),
       error: error => member.signal.aborted || this.#fail(error),
     })
-    await member.lost
+    const loss = await member.lost
     balancing.unsubscribe()
     unlisten()
     for (const { stop } of this.#tasks.values()) stop.abort()
+    return loss
   }
 
   #balance({ members, holders }: PartitionView, shares: readonly string[], id: string): void {
@@ -108,7 +121,7 @@ export class PartitionRun {
   }
 
   #begin(share: string, id: string): void {
-    const { zk, path, work } = this.#context
+    const { zk, path, acl, work } = this.#context
     const stop = new AbortController()
     const run = async (lease: Lease): Promise<void> => {
       task.running = true
@@ -121,7 +134,7 @@ export class PartitionRun {
         task.running = false
       }
     }
-    const ended = lead(zk, sharePath(path, share), run, { name: id, signal: stop.signal })
+    const ended = lead(zk, sharePath(path, share), run, { name: id, acl, signal: stop.signal })
       .catch(error => stop.signal.aborted || this.#fail(error))
       .then(() => {
         this.#tasks.delete(share)

@@ -7,7 +7,7 @@ import { map, type Observable } from 'rxjs'
 import type { SubtreeZnode } from '../../client/streams/streams.js'
 import { text } from '../../client/values/codec.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
-import { contendersIn } from '../lease/wait-queue.js'
+import { contendersIn } from '../lease/contender-order.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { LOCK } from '../locks/lock.js'
 

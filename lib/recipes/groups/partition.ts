@@ -5,11 +5,12 @@
 import { map, type Observable, of } from 'rxjs'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { validatePath } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
 import { onAbort } from '../../platform/waits.js'
 import type { Lease } from '../lease/lease.js'
-import { checkedPath, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { aclOption, checkedPath, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { checkWait } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { PartitionRun } from './partition-run.js'
@@ -52,11 +53,13 @@ export class Partition {
   readonly #zk: AnyClient
   readonly #path: string
   readonly #name: string
+  readonly #acl: Acl | undefined
   readonly #shares$: Observable<readonly string[]>
 
   /** @param path of the partition. It is created on demand, and deleted some time after its last use. */
   constructor(zk: AnyClient, path: string, shares: Shares, options: RecipeOptions = {}) {
     this.#name = contenderName('Partition', path, options)
+    this.#acl = aclOption('Partition', options)
     internalsOf(zk)
     this.#zk = zk
     this.#path = path
@@ -80,7 +83,15 @@ export class Partition {
       throw badArguments('run: onShares must be a function', this.#path)
     checkWait(`taking part in ${this.#path}`, signal, undefined)
     if (signal?.aborted) return
-    const context = { zk: this.#zk, path: this.#path, name: this.#name, shares$: this.#shares$, work, onShares }
+    const context = {
+      zk: this.#zk,
+      path: this.#path,
+      name: this.#name,
+      acl: this.#acl,
+      shares$: this.#shares$,
+      work,
+      onShares,
+    }
     const run = new PartitionRun(context)
     const unlisten = signal && onAbort(signal, () => run.stop())
     try {

@@ -10,13 +10,19 @@ import type { Client } from '../../client/client.js'
 import { type ClientInternals, type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
+import { parentOf } from '../../model/tree/path.js'
 import { onAbort, waitFor } from '../../platform/waits.js'
+import { awaitWithin } from '../lease/once.js'
+import { aclFor } from '../lease/protection.js'
 import { checkedPath, checkNames } from '../lease/recipe-options.js'
-import { answered, untilEnd, type WaitOptions, within } from '../lease/scope.js'
-import { createContainers } from '../lease/znodes.js'
+import { answered, Retry, unlessAborted, untilEnd, type WaitOptions, within } from '../lease/scope.js'
+import { inContainers } from '../lease/znodes.js'
 
 export interface PersistentNodeOptions {
-  /** @default every client has all permissions */
+  /**
+   * The ACL of the znode itself. Missing ancestors get the default.
+   * @default the client's option `acl`, or else the ACL of the nearest existing ancestor
+   */
   readonly acl?: Acl | undefined
 }
 
@@ -40,6 +46,7 @@ export class PersistentNode<T> implements AsyncDisposable {
   readonly #zk: Client<T>
   readonly #internals: ClientInternals
   readonly #acl: Acl | undefined
+  readonly #ancestorsAcl: Acl | undefined
   readonly #present = new BehaviorSubject(false)
   readonly #closing = new AbortController()
   readonly #kept: Promise<void>
@@ -54,13 +61,15 @@ export class PersistentNode<T> implements AsyncDisposable {
    * Throws BAD_ARGUMENTS for an invalid path.
    *
    * @param value must not be changed afterwards, because the znode may be created again. Use `set`.
+   * @param ancestorsAcl internal: the option `acl` of a `Group`
    */
-  constructor(zk: Client<T>, path: string, value?: T, options: PersistentNodeOptions = {}) {
+  constructor(zk: Client<T>, path: string, value?: T, options: PersistentNodeOptions = {}, ancestorsAcl?: Acl) {
     this.path = checkedPath('PersistentNode', path)
     checkNames(`PersistentNode ${path}`, options, ['acl'])
     this.#zk = zk
     this.#internals = internalsOf(zk)
     this.#acl = options.acl
+    this.#ancestorsAcl = ancestorsAcl
     this.#value = value
     this.#kept = this.#keep().catch((error: unknown) => this.#finish(error))
   }
@@ -103,26 +112,38 @@ export class PersistentNode<T> implements AsyncDisposable {
   /**
    * Changes the value. Resolves when this value or a later one is written; without a session, it waits for the next.
    * Rejects with any error of the write, such as DATA_TOO_LARGE. The previous value then stays.
+   * At its limits it rejects with OPERATION_TIMEOUT or ABORTED. If `error.outcome` is `unknown`, the value is still
+   * written when that is possible.
    *
-   * @example await online.set({ since, busy: true })
+   * @example await online.set({ since, busy: true }, { timeout: 1_000 })
    */
-  set(value: T | undefined): Promise<void> {
+  set(value: T | undefined, options?: WaitOptions): Promise<void> {
     if (this.#end !== undefined) return Promise.reject(this.#end)
     if (this.#closed !== undefined) return Promise.reject(this.#closedError())
-    this.#change ??= newChange()
-    this.#change.value = value
-    this.#change.calls += 1
-    this.#wake()
-    return this.#change.done
+    const write = (): Promise<void> => {
+      this.#change ??= newChange()
+      this.#change.value = value
+      this.#change.calls += 1
+      this.#wake()
+      return this.#change.done
+    }
+    return isLimits(options) ? awaitWithin(this.#internals, `setting ${this.path}`, options, write) : write()
   }
 
   /**
    * Deletes the znode. Resolves when it is gone, at the latest when its session has ended.
-   * Rejects with NO_AUTH if the client may not delete it.
+   * Rejects with NO_AUTH if the client may not delete it. At a limit it rejects with OPERATION_TIMEOUT or ABORTED, and
+   * the deletion continues.
+   *
+   * @example await online.close({ timeout: 1_000 })
    */
-  close(): Promise<void> {
+  close(options?: WaitOptions): Promise<void> {
     this.#closed ??= this.#leave()
-    return this.#closed
+    const closed = this.#closed
+    if (!isLimits(options)) return closed
+    // The call may end at a limit first. If the delete then fails, the znode goes with the session.
+    closed.catch(() => undefined)
+    return within(this.#internals, `closing ${this.path}`, options, signal => unlessAborted(signal, closed))
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -174,6 +195,7 @@ export class PersistentNode<T> implements AsyncDisposable {
   /** Resolves with the znode's owner: this session, once the wanted value is written, or another session. */
   async #settle(session: HeldSession): Promise<bigint> {
     const { signal } = this.#closing
+    const retry = new Retry(this.#internals, signal)
     let written = false
     for (;;) {
       const stat = await answered(this.#internals, signal, () => this.#zk.exists(this.path, { signal }))
@@ -190,6 +212,7 @@ export class PersistentNode<T> implements AsyncDisposable {
         change.reject(error)
         continue
       }
+      if (!written) await retry.after(new ZooKeeperError('NODE_EXISTS', `${this.path}: changed since it was read`))
       if (!written || change === undefined) continue
       this.#value = value
       if (change.calls !== calls) continue
@@ -203,15 +226,19 @@ export class PersistentNode<T> implements AsyncDisposable {
     const { signal } = this.#closing
     try {
       if (exists) await this.#zk.set(this.path, value, { signal })
-      else await this.#zk.create(this.path, value, { ephemeral: true, acl: this.#acl, signal })
+      else await this.#create(value, signal)
       return true
     } catch (error) {
-      if (hasCode(error, 'NODE_EXISTS')) return false
-      if (!hasCode(error, 'NO_NODE')) throw error
-      const parent = this.path.slice(0, this.path.lastIndexOf('/'))
-      if (!exists && parent !== '') await createContainers(this.#zk, parent, signal)
-      return false
+      if (hasCode(error, exists ? 'NO_NODE' : 'NODE_EXISTS')) return false
+      throw error
     }
+  }
+
+  async #create(value: T | undefined, signal: AbortSignal): Promise<void> {
+    const zk = this.#zk
+    const inherited = await aclFor(zk, parentOf(this.path), signal, this.#ancestorsAcl)
+    const create = () => zk.create(this.path, value, { ephemeral: true, acl: this.#acl ?? inherited, signal })
+    await inContainers(zk, this.path, signal, create, inherited)
   }
 
   /** Resolves when the znode is deleted or changes owner, when the session ends, or at `set`. */
@@ -241,6 +268,11 @@ export class PersistentNode<T> implements AsyncDisposable {
       )
     })
   }
+}
+
+/** As a listener, a method gets an event, an index or the name of a signal in place of its options. */
+function isLimits(options: WaitOptions | undefined): options is WaitOptions {
+  return options?.constructor === Object
 }
 
 function newChange<T>(): Change<T> {

@@ -9,7 +9,7 @@ import { once } from '../lease/once.js'
 import { answered } from '../lease/scope.js'
 import { childrenOf } from '../lease/znodes.js'
 import type { Failure, QueueContext } from './queue-item.js'
-import { deliveriesOf, entryPrefix, priorityOf } from './queue-layout.js'
+import { compareEntries, deliveriesOf, entryPrefix, priorityOf } from './queue-layout.js'
 
 export interface DeadLetter<T> {
   /** The id of the item. */
@@ -33,7 +33,7 @@ const LETTERS_AT_ONCE = 20
 export async function readLetters<T>({ zk, layout }: QueueContext, signal: AbortSignal): Promise<DeadLetter<T>[]> {
   const internals = internalsOf(zk)
   const letters: DeadLetter<T>[] = []
-  const ids = await childrenOf(zk, layout.dead, signal)
+  const ids = (await childrenOf(zk, layout.dead, signal)).sort(compareEntries)
   for (let first = 0; first < ids.length; first += LETTERS_AT_ONCE) {
     const some = ids.slice(first, first + LETTERS_AT_ONCE)
     const reasonReads = some.map(id => op.get(layout.letter(id)))
@@ -71,10 +71,11 @@ export function idOf(letter: Pick<DeadLetter<unknown>, 'id'>): string {
 
 /** Requeues a dead letter as the last item of its priority, and resets its delivery count. */
 export async function putBack(context: QueueContext, id: string, signal: AbortSignal): Promise<void> {
-  const { zk, layout } = context
+  const { zk, layout, folders } = context
+  const acl = await folders.acl(signal)
   const { value } = await answered(internalsOf(zk), signal, () => zk.withCodec(raw).get(layout.entry(id), { signal }))
   const path = layout.entry(entryPrefix(priorityOf(id)))
-  await discard(context, id, signal, [op.create(path, value, { sequential: true })])
+  await discard(context, id, signal, [op.create(path, value, { sequential: true, acl })])
 }
 
 /** @param further steps of the same transaction */

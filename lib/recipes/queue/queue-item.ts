@@ -4,24 +4,28 @@
  * - If the lease is lost first, the item is delivered again.
  */
 
-import { type DeleteStep, type MultiOp, op } from '../../client/calls/transaction.js'
+import { inspect } from 'node:util'
+import { type MultiOp, op } from '../../client/calls/transaction.js'
 import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { json } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { backOff } from '../../platform/waits.js'
 import type { LeaderTime } from '../lease/leader-time.js'
 import { Lease } from '../lease/lease.js'
-import { once } from '../lease/once.js'
+import { awaitWithin, once } from '../lease/once.js'
 import { checkNames } from '../lease/recipe-options.js'
-import { answered, untilEnd } from '../lease/scope.js'
+import { answered, untilEnd, type WaitOptions } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
+import type { QueueFolders } from './queue-folders.js'
 import { priorityOf, type QueueLayout } from './queue-layout.js'
 
 /** The state that the parts of one queue share. */
 export interface QueueContext {
   readonly zk: AnyClient
   readonly layout: QueueLayout
+  readonly folders: QueueFolders
   readonly time: LeaderTime
   /** The name under which others see this taker. */
   readonly name: string
@@ -38,7 +42,7 @@ export interface Delivery<T> {
   readonly session: HeldSession
 }
 
-export interface RetryOptions {
+export interface RetryOptions extends WaitOptions {
   /** In ms, from now. @default 0 */
   readonly delay?: number | undefined
   /** Why the item was not done. It is recorded if the item becomes a dead letter. */
@@ -53,8 +57,18 @@ export interface Failure {
 
 const DELAY_MS_MAX = 10 * 365 * 24 * 3_600_000
 const REASON_LENGTH_MAX = 1000
+const FIRST_RETRY_MS = 1000
+const LONGEST_RETRY_MS = 60_000
+
+/** The back-off after this many failed deliveries, in ms. */
+export function retryDelay(deliveries: number): number {
+  return backOff(deliveries - 1, FIRST_RETRY_MS, LONGEST_RETRY_MS)
+}
 
 /**
+ * `done`, `retry` and `fail` reject at their limits with OPERATION_TIMEOUT or ABORTED. The write then continues, and
+ * `error.outcome` is `unknown`.
+ *
  * @example
  * await using item = await queue.take({ signal })
  * await store.write(item.value, { fence: item.lease.fence })
@@ -87,21 +101,33 @@ export class QueueItem<T> implements AsyncDisposable {
 
   /**
    * Removes the item from the queue. Further steps take effect in the same transaction: all or nothing.
-   * Rejects with LEASE_LOST if the lease has ended, or with the error of a step. The item is then delivered again,
-   * unless `error.outcome` is `unknown`: it may be done.
+   * Rejects with the error of a step. That counts as a failed delivery: the item comes again after a back-off from 1 s
+   * to a minute, or becomes a dead letter with that error as its reason.
+   * Rejects with LEASE_LOST if the lease has ended. The item is then delivered again, unless `error.outcome` is
+   * `unknown`: it may be done.
    *
-   * @example await item.done([op.set('/reports/last', item.value)])
+   * @example await item.done([op.set('/reports/last', item.value)], { timeout: 5_000 })
    */
-  async done(steps: readonly MultiOp<T>[] = []): Promise<void> {
+  async done(steps: readonly MultiOp<T>[] = [], options: WaitOptions = {}): Promise<void> {
     if (!Array.isArray(steps)) throw badArguments('done: steps must be a list')
     const { zk, layout } = this.#context
     const own = [op.delete(layout.entry(this.id)), op.delete(layout.lock(this.id))]
-    try {
-      await this.#end((leave, signal) => zk.multi([leave, ...own, ...steps], { signal }))
-    } catch (error) {
-      // Shift the index only here, because `#end` recognises a retry by the index of its first step.
-      throw ofCaller(error, own.length + 1, steps)
+    let refusal: unknown
+    const finish = async (over: AbortSignal): Promise<void> => {
+      try {
+        await this.#write(zk, [...own, ...steps], over)
+      } catch (error) {
+        if (over.aborted || hasCode(error, 'LEASE_LOST')) throw error
+        refusal = ofCaller(error, own.length + 1, steps, this.#isLast)
+        await (this.#isLast ? this.#makeDeadLetter(refusal, over) : this.#delay(retryDelay(this.deliveries), over))
+      }
     }
+    await this.#within('finishing', options, async () => {
+      await this.#end(finish).catch(error => {
+        throw refusal ?? error
+      })
+      if (refusal !== undefined) throw refusal
+    })
   }
 
   /**
@@ -111,17 +137,14 @@ export class QueueItem<T> implements AsyncDisposable {
    * @example await item.retry({ delay: 5_000, reason: error })
    */
   async retry(options: RetryOptions = {}): Promise<void> {
-    checkNames('retry', options, ['delay', 'reason'])
-    const { delay = 0, reason } = options
-    const { zk, layout, time, deliveriesMax } = this.#context
+    checkNames('retry', options, ['delay', 'reason', 'signal', 'timeout'])
+    const { delay = 0, reason, ...limits } = options
     checkDelay('retry', delay)
-    const { signal } = this.lease
-    signal.throwIfAborted()
-    if (this.deliveries >= deliveriesMax) return this.fail(reason ?? `not done in ${this.deliveries} deliveries`)
-    if (delay === 0) return this.lease.release()
-    const until = (await time.now(signal)).latest + delay
-    const parked = [op.delete(layout.lock(this.id)), ...layout.park(this.id, until)]
-    await this.#end((leave, signal) => zk.multi([leave, ...parked], { signal }))
+    if (this.#isLast) return this.fail(reason ?? `not done in ${this.deliveries} deliveries`, limits)
+    await this.#within('requeueing', limits, async () => {
+      this.lease.signal.throwIfAborted()
+      await (delay === 0 ? this.lease.release() : this.#end(over => this.#delay(delay, over)))
+    })
   }
 
   /**
@@ -130,13 +153,8 @@ export class QueueItem<T> implements AsyncDisposable {
    * @param reason an error or a text. Its first 1000 characters are kept.
    * @example await item.fail('no such customer')
    */
-  async fail(reason: unknown): Promise<void> {
-    const { zk, layout, name } = this.#context
-    const text = String(reason instanceof Error ? reason.message : reason)
-    const why: Failure = { reason: text.slice(0, REASON_LENGTH_MAX), taker: name }
-    const lock = layout.lock(this.id)
-    const parked = [op.delete(lock), op.create(lock), op.create(layout.letter(this.id), why)]
-    await this.#end((leave, signal) => zk.withCodec(json).multi([leave, ...parked], { signal }))
+  fail(reason: unknown, options: WaitOptions = {}): Promise<void> {
+    return this.#within('making a dead letter of', options, () => this.#end(over => this.#makeDeadLetter(reason, over)))
   }
 
   /** Returns the item to the queue if it is still held. */
@@ -144,8 +162,44 @@ export class QueueItem<T> implements AsyncDisposable {
     return this.lease.release()
   }
 
-  /** Releases the lease with a transaction whose first step is `leave`. If that fails, the item is requeued. */
-  async #end(write: (leave: DeleteStep, signal: AbortSignal) => Promise<unknown>): Promise<void> {
+  get #isLast(): boolean {
+    return this.deliveries >= this.#context.deliveriesMax
+  }
+
+  #within(what: string, options: WaitOptions, write: () => Promise<void>): Promise<void> {
+    const { zk, layout } = this.#context
+    return awaitWithin(internalsOf(zk), `${what} ${layout.entry(this.id)}`, options, write)
+  }
+
+  async #delay(ms: number, over: AbortSignal): Promise<void> {
+    const { zk, layout, folders, time } = this.#context
+    const acl = await folders.acl(over)
+    const parked = layout.park(this.id, await time.now(over), ms, acl)
+    await this.#write(zk, [op.delete(layout.lock(this.id)), ...parked], over)
+  }
+
+  async #makeDeadLetter(reason: unknown, over: AbortSignal): Promise<void> {
+    const { zk, layout, folders, name } = this.#context
+    const why: Failure = { reason: textOf(reason).slice(0, REASON_LENGTH_MAX), taker: name }
+    const acl = await folders.acl(over)
+    const lock = layout.lock(this.id)
+    const parked = [op.create(lock, undefined, { acl }), op.create(layout.letter(this.id), why, { acl })]
+    await this.#write(zk.withCodec(json), [op.delete(lock), ...parked], over)
+  }
+
+  /** Deletes the lease's znode and takes these steps, in one transaction. */
+  async #write(zk: AnyClient, steps: readonly MultiOp<unknown>[], signal: AbortSignal): Promise<void> {
+    const { path } = this.lease
+    try {
+      await once(internalsOf(zk), signal, 'NO_NODE', () => zk.multi([op.delete(path), ...steps], { signal }))
+    } catch (error) {
+      if (!hasCode(error, 'NO_NODE') || (error as ZooKeeperError).index !== 0) throw error
+      throw new ZooKeeperError('LEASE_LOST', `${path}: its znode was deleted`, { path, cause: error })
+    }
+  }
+
+  /** Releases the lease by `write`. If that fails, the item is requeued. */
+  async #end(write: (over: AbortSignal) => Promise<void>): Promise<void> {
     const { signal, path } = this.lease
     signal.throwIfAborted()
     const giveBack = this.#leave
@@ -155,7 +209,7 @@ export class QueueItem<T> implements AsyncDisposable {
     })
     this.#leave = async over => {
       try {
-        await once(internalsOf(this.#context.zk), over, 'NO_NODE', () => write(op.delete(path), over))
+        await write(over)
         failure = undefined
       } catch (error) {
         if (!over.aborted) failure = error
@@ -167,12 +221,19 @@ export class QueueItem<T> implements AsyncDisposable {
   }
 }
 
+/** `String` would turn a thrown object into `[object Object]`. */
+function textOf(reason: unknown): string {
+  if (reason instanceof Error) return reason.message
+  return typeof reason === 'object' ? inspect(reason) : String(reason)
+}
+
 /** Restates the error of a multi for the caller, which does not see the first `own` steps. */
-function ofCaller(error: unknown, own: number, steps: readonly MultiOp<never>[]): unknown {
+function ofCaller(error: unknown, own: number, steps: readonly MultiOp<unknown>[], isLast: boolean): unknown {
   if (!(error instanceof ZooKeeperError) || error.index === undefined || error.index < own) return error
   const { code, path, outcome } = error
   const index = error.index - own
-  const what = `done: step ${index} (${steps[index]?.kind} ${path}) failed, so the item is delivered again`
+  const consequence = isLast ? 'a dead letter' : 'delivered again'
+  const what = `done: step ${index} (${steps[index]?.kind} ${path}) failed, so the item is ${consequence}`
   return new ZooKeeperError(code, what, { path, index, outcome, cause: error })
 }
 

@@ -7,17 +7,22 @@
  * | `entries/<entry>/<uuid>` | ephemeral: the lease of its taker |
  * | `taken/<entry>` | the item's lock. Ephemeral with the taker's name, or persistent while the item is parked |
  * | `delayed/<time>-<entry>`, `dead/<entry>` | why the item is parked: until that time, or as a dead letter |
- * | `takers/`, `puts/` | the wait queue of takers; receipts of writes in flight (once.ts) |
+ * | `takers/` | ephemeral: the wait queue of processes with idle takers |
+ * | `puts/<uuid>-<count>-items-NNNNNNNNNN` | ephemeral: the room that a put in flight has reserved |
  */
 
 import { type MultiOp, op } from '../../client/calls/transaction.js'
-import { internalsOf } from '../../client/session/client-internals.js'
 import type { Stat } from '../../client/values/stat.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { joinPath } from '../../model/tree/path.js'
-import { answered } from '../lease/scope.js'
-import type { AnyClient } from '../lease/znodes.js'
+import type { TimeBounds } from '../lease/leader-time.js'
+import { compareSequence, sequenceOf } from '../lease/sequence.js'
 
+export const TAKER = '-taker-'
 const TIME_DIGITS = 15
+/** Follows the time in the name of a delay in place of `-`, if the time is that of a process (leader-time.ts). */
+const LOCAL = '+'
+const PREFIX_LENGTH = 'entry-PPP-'.length
 
 export class QueueLayout {
   readonly root: string
@@ -38,13 +43,6 @@ export class QueueLayout {
     this.puts = joinPath(root, 'puts')
   }
 
-  /** None is a container: the entries' sequence numbers would restart, and kazoo creates its folders only once. */
-  async create(zk: AnyClient, signal: AbortSignal): Promise<void> {
-    const internals = internalsOf(zk)
-    for (const path of [this.taken, this.delayed, this.dead, this.takers, this.puts, this.entries])
-      await answered(internals, signal, () => zk.create(path, undefined, { parents: true, ifMissing: true, signal }))
-  }
-
   entry(id: string): string {
     return joinPath(this.entries, id)
   }
@@ -57,9 +55,10 @@ export class QueueLayout {
     return joinPath(this.dead, id)
   }
 
-  /** Parks an item that has no lock until a time, in ms since 1970. */
-  park(id: string, until: number): MultiOp<never>[] {
-    return [op.create(this.lock(id)), op.create(joinPath(this.delayed, `${digits(until)}-${id}`))]
+  /** Parks an item that has no lock for `delay` ms. */
+  park(id: string, now: TimeBounds, delay: number, acl: Acl): MultiOp<never>[] {
+    const name = `${digits(now.latest + delay)}${now.isLocal ? LOCAL : '-'}${id}`
+    return [this.lock(id), joinPath(this.delayed, name)].map(path => op.create<never>(path, undefined, { acl }))
   }
 }
 
@@ -80,14 +79,54 @@ export function priorityOf(id: string): number {
   return Number(/^entry-(\d{3})-/.exec(id)?.[1] ?? 0)
 }
 
-/** Parses the name of a znode in `delayed`. */
-export function delayOf(name: string): { readonly id: string; readonly until: number } {
-  return { id: name.slice(TIME_DIGITS + 1), until: Number(name.slice(0, TIME_DIGITS)) }
+/** The order of delivery: by priority, then the items that were put with a delay, then by sequence number. */
+export function compareEntries(a: string, b: string): number {
+  // Numbers without a sign sort as text.
+  if (a.length === b.length && a[PREFIX_LENGTH] !== '-' && b[PREFIX_LENGTH] !== '-') return compareText(a, b)
+  const byPriority = compareText(a.slice(0, PREFIX_LENGTH), b.slice(0, PREFIX_LENGTH))
+  return byPriority || compareNumbered(a, b, name => name.slice(PREFIX_LENGTH))
 }
 
-/** How often an item was delivered. Each delivery creates a child, and `cversion` counts creations and deletions. */
-export function deliveriesOf({ cversion, numChildren }: Stat): number {
-  return (cversion + numChildren) / 2
+/** The order of the wait queue. */
+export function compareTakers(a: string, b: string): number {
+  return compareNumbered(a, b, name => name.slice(name.lastIndexOf(TAKER) + TAKER.length))
+}
+
+/** Names without a number come first. */
+function compareNumbered(a: string, b: string, suffixOf: (name: string) => string): number {
+  const first = sequenceOf(suffixOf(a))
+  const second = sequenceOf(suffixOf(b))
+  if (first !== undefined && second !== undefined) return compareSequence(first, second) || compareText(a, b)
+  return Number(first !== undefined) - Number(second !== undefined) || compareText(a, b)
+}
+
+export function compareText(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0
+}
+
+/** Parses the name of a znode in `delayed`. */
+export function delayOf(name: string): { readonly id: string; readonly until: number; readonly isLocal: boolean } {
+  const until = Number(name.slice(0, TIME_DIGITS))
+  return { id: name.slice(TIME_DIGITS + 1), until, isLocal: name[TIME_DIGITS] === LOCAL }
+}
+
+export function reservationLabel(count: number): string {
+  return `-${count}-items-`
+}
+
+/** Parses the name of a znode in `puts`. Undefined for another name, such as one that release 0.2 writes. */
+export function reservationOf(name: string): { name: string; count: number; number: number } | undefined {
+  const [, count, suffix = ''] = /-(\d{1,4})-items-(.*)$/.exec(name) ?? []
+  const number = sequenceOf(suffix)
+  return number === undefined ? undefined : { name, count: Number(count), number }
+}
+
+/**
+ * How often an item was delivered. Each claim creates a child, and `cversion` counts creations and deletions.
+ * `version` counts the claims that were given up.
+ */
+export function deliveriesOf({ cversion, numChildren, version }: Stat): number {
+  return (cversion + numChildren) / 2 - version
 }
 
 function digits(time: number): string {

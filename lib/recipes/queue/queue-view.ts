@@ -4,34 +4,43 @@
  * - All takers of one `Queue` share a view. It is kept for KEPT_MS after the last taker.
  */
 import { Observable, ReplaySubject, share } from 'rxjs'
-import { op } from '../../client/calls/transaction.js'
 import { internalsOf } from '../../client/session/client-internals.js'
 import type { ZnodeEvent } from '../../client/streams/streams.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { hasCode } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
-import { answered } from '../lease/scope.js'
-import type { AnyClient } from '../lease/znodes.js'
-import type { QueueLayout } from './queue-layout.js'
+import { answered, Retry } from '../lease/scope.js'
+import type { QueueContext } from './queue-item.js'
+import { compareEntries, compareTakers, compareText, type QueueLayout } from './queue-layout.js'
 
 const KEPT_MS = 10_000
 
-/** The names of one folder, sorted. */
-class Names {
+/** A set of names, in an order. */
+class SortedNames {
   readonly sorted: string[]
+  readonly #names: Set<string>
+  readonly #compare: (a: string, b: string) => number
 
-  constructor(names: readonly string[]) {
-    this.sorted = [...names].sort()
+  constructor(names: readonly string[], compare: (a: string, b: string) => number) {
+    this.sorted = [...names].sort(compare)
+    this.#names = new Set(names)
+    this.#compare = compare
   }
 
   has(name: string): boolean {
-    return this.sorted[this.#indexOf(name)] === name
+    return this.#names.has(name)
   }
 
-  set(name: string, present: boolean): void {
+  add(name: string): void {
+    if (this.#names.has(name)) return
+    this.#names.add(name)
+    this.sorted.splice(this.#indexOf(name), 0, name)
+  }
+
+  delete(name: string): void {
+    if (!this.#names.delete(name)) return
     const index = this.#indexOf(name)
-    const found = this.sorted[index] === name
-    if (present && !found) this.sorted.splice(index, 0, name)
-    else if (!present && found) this.sorted.splice(index, 1)
+    // Sequence numbers that are 2³¹ or more apart have no order, so the search can miss.
+    this.sorted.splice(this.sorted[index] === name ? index : this.sorted.indexOf(name), 1)
   }
 
   #indexOf(name: string): number {
@@ -39,7 +48,7 @@ class Names {
     let high = this.sorted.length
     while (low < high) {
       const middle = (low + high) >>> 1
-      if (this.sorted[middle]! < name) low = middle + 1
+      if (this.#compare(this.sorted[middle]!, name) < 0) low = middle + 1
       else high = middle
     }
     return low
@@ -47,27 +56,33 @@ class Names {
 }
 
 export class QueueView {
-  readonly #entries: Names
-  readonly #taken: Names
-  readonly #delayed: Names
-  readonly #takers: Names
+  readonly #entries: Set<string>
+  readonly #taken: Set<string>
+  readonly #delayed: SortedNames
+  readonly #takers: SortedNames
   /** The entries that are not taken. */
-  readonly #free: Names
-  readonly #folders: ReadonlyMap<string, Names>
+  readonly #free: SortedNames
+  readonly #folders: ReadonlyMap<string, Set<string> | SortedNames>
 
   constructor(layout: QueueLayout, [entries = [], taken = [], delayed = [], takers = []]: readonly string[][]) {
-    const locked = new Set(taken)
-    this.#entries = new Names(entries)
-    this.#taken = new Names(taken)
-    this.#delayed = new Names(delayed)
-    this.#takers = new Names(takers)
-    this.#free = new Names(entries.filter(name => !locked.has(name)))
-    this.#folders = new Map([
+    this.#entries = new Set(entries)
+    this.#taken = new Set(taken)
+    this.#delayed = new SortedNames(delayed, compareText)
+    this.#takers = new SortedNames(takers, compareTakers)
+    this.#free = new SortedNames(
+      entries.filter(name => !this.#taken.has(name)),
+      compareEntries,
+    )
+    this.#folders = new Map<string, Set<string> | SortedNames>([
       [layout.entries, this.#entries],
       [layout.taken, this.#taken],
       [layout.delayed, this.#delayed],
       [layout.takers, this.#takers],
     ])
+  }
+
+  isFree(id: string): boolean {
+    return this.#free.has(id)
   }
 
   /** The items that can be taken, in order. */
@@ -80,9 +95,13 @@ export class QueueView {
     return this.#delayed.sorted
   }
 
-  /** The number of waiting takers. */
+  /** The length of the wait queue. */
   get waiting(): number {
     return this.#takers.sorted.length
+  }
+
+  get firstWaiter(): string | undefined {
+    return this.#takers.sorted[0]
   }
 
   apply({ type, path }: ZnodeEvent): void {
@@ -90,13 +109,16 @@ export class QueueView {
     const names = this.#folders.get(path.slice(0, slash))
     if (names === undefined || type === 'dataChanged') return
     const name = path.slice(slash + 1)
-    names.set(name, type === 'created')
-    this.#free.set(name, this.#entries.has(name) && !this.#taken.has(name))
+    if (type === 'created') names.add(name)
+    else names.delete(name)
+    if (this.#entries.has(name) && !this.#taken.has(name)) this.#free.add(name)
+    else this.#free.delete(name)
   }
 }
 
 /** The view now and after every change, always the same object until the folders are listed again. */
-export function followQueue(zk: AnyClient, layout: QueueLayout): Observable<QueueView> {
+export function followQueue(context: QueueContext): Observable<QueueView> {
+  const { zk, layout } = context
   const { clock } = internalsOf(zk)
   const views = new Observable<QueueView>(subscriber => {
     const over = new AbortController()
@@ -107,7 +129,7 @@ export function followQueue(zk: AnyClient, layout: QueueLayout): Observable<Queu
       const events: ZnodeEvent[] = []
       recent = events
       view = undefined
-      const lists = await readLists(zk, layout, over.signal)
+      const lists = await readLists(context, over.signal)
       if (recent !== events || subscriber.closed) return
       view = new QueueView(layout, lists)
       for (const event of events) view.apply(event)
@@ -142,15 +164,17 @@ export function after(clock: ClientClock, ms: number): Observable<undefined> {
   return new Observable(subscriber => clock.schedule(ms, () => subscriber.next(undefined)))
 }
 
-async function readLists(zk: AnyClient, layout: QueueLayout, signal: AbortSignal): Promise<string[][]> {
-  const steps = [layout.entries, layout.taken, layout.delayed, layout.takers].map(op.getChildren)
-  for (;;) {
-    const lists: string[][] = []
-    for (const list of await answered(internalsOf(zk), signal, () => zk.multiRead(steps, { signal }))) {
-      if (!(list instanceof ZooKeeperError)) lists.push([...list.children])
-      else if (!hasCode(list, 'NO_NODE')) throw list
+/** One request for each folder, because the names of a full queue do not fit into one answer. */
+async function readLists({ zk, layout, folders }: QueueContext, signal: AbortSignal): Promise<string[][]> {
+  const internals = internalsOf(zk)
+  const list = (path: string) => answered(internals, signal, () => zk.getChildren(path, { signal }))
+  for (const retry = new Retry(internals, signal); ; ) {
+    try {
+      return await Promise.all([layout.entries, layout.taken, layout.delayed, layout.takers].map(list))
+    } catch (error) {
+      if (!hasCode(error, 'NO_NODE')) throw error
+      await retry.after(error)
+      await folders.restore(signal)
     }
-    if (lists.length === steps.length) return lists
-    await layout.create(zk, signal)
   }
 }

@@ -4,31 +4,30 @@
  * - An item is put once, even if an answer is lost.
  */
 import { map, type Observable } from 'rxjs'
-import { type MultiOp, op } from '../../client/calls/transaction.js'
 import type { Client } from '../../client/client.js'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { text } from '../../client/values/codec.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { joinPath, nameOf } from '../../model/tree/path.js'
+import { hasCode } from '../../model/errors.js'
+import { nameOf } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
-import { backOff, onAbort } from '../../platform/waits.js'
+import { onAbort } from '../../platform/waits.js'
 import { LeaderTime } from '../lease/leader-time.js'
-import { inOneSession, once, writeWithin } from '../lease/once.js'
-import { checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { aclOption, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { answered, checkWait, type WaitOptions, within } from '../lease/scope.js'
-import { uuid } from '../lease/znodes.js'
 import { type DeadLetter, discard, idOf, putBack, readLetters } from './dead-letters.js'
-import { checkDelay, type QueueContext, type QueueItem } from './queue-item.js'
-import { delayedEntry, entryPrefix, priorityOf, QueueLayout } from './queue-layout.js'
+import { QueueFolders } from './queue-folders.js'
+import { checkDelay, type QueueContext, type QueueItem, retryDelay } from './queue-item.js'
+import { priorityOf, QueueLayout } from './queue-layout.js'
 import { QueueTaker } from './queue-taker.js'
+import { QueueWriter } from './queue-writer.js'
 
 export interface QueueOptions extends RecipeOptions {
   /** After this many deliveries without `done()`, an item becomes a dead letter. At least 1. @default 10 */
   readonly deliveriesMax?: number | undefined
   /**
    * The most items in the queue, dead letters included, from 1 to 40,000. ZooKeeper's own clients cannot list more.
-   * `put` rejects with QUEUE_FULL at the limit. @default 10_000
+   * `put` rejects with QUEUE_FULL at the limit, also if many processes put at once. @default 10_000
    */
   readonly sizeMax?: number | undefined
 }
@@ -66,7 +65,7 @@ const VALUES_MAX = 1000
 export class Queue<T> {
   readonly #context: QueueContext
   readonly #taker: QueueTaker<T>
-  readonly #sizeMax: number
+  readonly #writer: QueueWriter<T>
 
   /** @param path of the queue. It is created on demand, and never deleted. */
   constructor(zk: Client<T>, path: string, options: QueueOptions = {}) {
@@ -77,9 +76,10 @@ export class Queue<T> {
     if (!isWhole(sizeMax, 1, SIZE_MAX))
       throw badArguments(`Queue: sizeMax must be a whole number from 1 to ${SIZE_MAX}`, path)
     const layout = new QueueLayout(path)
-    this.#context = { zk, layout, time: new LeaderTime(zk, layout.delayed), name, deliveriesMax }
+    const folders = new QueueFolders(zk, layout, aclOption('Queue', options))
+    this.#context = { zk, layout, folders, time: new LeaderTime(zk, layout.delayed), name, deliveriesMax }
     this.#taker = new QueueTaker(this.#context)
-    this.#sizeMax = sizeMax
+    this.#writer = new QueueWriter(this.#context, sizeMax)
   }
 
   /**
@@ -106,25 +106,7 @@ export class Queue<T> {
       throw badArguments(`put: priority must be a whole number from 0 to ${PRIORITY_MAX}`)
     checkDelay('put', delay)
     if (values.length === 0) return
-    await this.#write('putting into', limits, async signal => {
-      const { zk, layout } = this.#context
-      const internals = internalsOf(zk)
-      await this.#makeRoom(values.length, signal)
-      const receipt = joinPath(layout.puts, uuid(internals.random))
-      const steps = [
-        op.create(receipt, undefined, { ephemeral: true }),
-        ...(delay === 0
-          ? values.map(value => op.create(layout.entry(entryPrefix(priority)), value, { sequential: true }))
-          : await this.#delayed(values, priority, delay, signal)),
-      ]
-      const write = inOneSession(internals, () => zk.multi(steps, { signal }))
-      try {
-        await once(internals, signal, 'NODE_EXISTS', write)
-      } finally {
-        // If this fails, the receipt goes with the session.
-        answered(internals, undefined, () => zk.delete(receipt, { ifExists: true })).catch(() => undefined)
-      }
-    })
+    await this.#within('putting into', limits, signal => this.#writer.put({ values, priority, delay }, signal))
   }
 
   /**
@@ -134,7 +116,7 @@ export class Queue<T> {
    * @example await using item = await queue.take({ signal, timeout: 5_000 })
    */
   take(options: WaitOptions = {}): Promise<QueueItem<T>> {
-    return this.#read('taking from', options, signal => this.#taker.take(signal))
+    return this.#within('taking from', options, signal => this.#taker.take(signal))
   }
 
   /**
@@ -151,7 +133,7 @@ export class Queue<T> {
   /** How many items there are, dead letters included. @example if ((await queue.size()) > 1000) … */
   size(options: WaitOptions = {}): Promise<number> {
     const { zk, layout } = this.#context
-    return this.#read('counting', options, async signal => {
+    return this.#within('counting', options, async signal => {
       const stat = await answered(internalsOf(zk), signal, () => zk.exists(layout.entries, { signal }))
       return stat?.numChildren ?? 0
     })
@@ -175,7 +157,7 @@ export class Queue<T> {
 
   /** The dead letters. @example for (const { id, reason } of await queue.dead()) console.log(id, reason) */
   dead(options: WaitOptions = {}): Promise<DeadLetter<T>[]> {
-    return this.#read('reading the dead letters of', options, signal => readLetters<T>(this.#context, signal))
+    return this.#within('reading the dead letters of', options, signal => readLetters<T>(this.#context, signal))
   }
 
   /**
@@ -185,47 +167,19 @@ export class Queue<T> {
    * @example for (const letter of await queue.dead()) await queue.putBack(letter)
    */
   putBack(letter: Pick<DeadLetter<T>, 'id'>, options: WaitOptions = {}): Promise<void> {
-    return this.#write('putting a dead letter back into', options, signal =>
+    return this.#within('putting a dead letter back into', options, signal =>
       putBack(this.#context, idOf(letter), signal),
     )
   }
 
   /** Deletes a dead letter. Rejects with NO_NODE if there is no such letter. @example await queue.discard(letter) */
   discard(letter: Pick<DeadLetter<T>, 'id'>, options: WaitOptions = {}): Promise<void> {
-    return this.#write('deleting a dead letter of', options, signal => discard(this.#context, idOf(letter), signal))
+    return this.#within('deleting a dead letter of', options, signal => discard(this.#context, idOf(letter), signal))
   }
 
-  #read<R>(what: string, options: WaitOptions, work: (signal: AbortSignal) => Promise<R>): Promise<R> {
+  #within<R>(what: string, options: WaitOptions, work: (signal: AbortSignal) => Promise<R>): Promise<R> {
     const { zk, layout } = this.#context
     return within(internalsOf(zk), `${what} ${layout.root}`, options, work)
-  }
-
-  #write<R>(what: string, options: WaitOptions, work: (signal: AbortSignal) => Promise<R>): Promise<R> {
-    const { zk, layout } = this.#context
-    return writeWithin(internalsOf(zk), `${what} ${layout.root}`, options, work)
-  }
-
-  async #delayed(values: readonly T[], priority: number, delay: number, signal: AbortSignal): Promise<MultiOp<T>[]> {
-    const { zk, layout, time } = this.#context
-    const until = (await time.now(signal)).latest + delay
-    const id = uuid(internalsOf(zk).random).slice(0, 8)
-    return values.flatMap((value, index) => {
-      const name = delayedEntry(priority, until, `${id}-${String(index).padStart(3, '0')}`)
-      return [...layout.park(name, until), op.create(layout.entry(name), value)]
-    })
-  }
-
-  /** Creates the queue if it is missing. Rejects with QUEUE_FULL if it has no room for more items. */
-  async #makeRoom(more: number, signal: AbortSignal): Promise<void> {
-    const { zk, layout } = this.#context
-    const exists = (path: string) => answered(internalsOf(zk), signal, () => zk.exists(path, { signal }))
-    // kazoo creates `entries`, but not `puts`.
-    const [stat, puts] = await Promise.all([exists(layout.entries), exists(layout.puts)])
-    if (stat === undefined || puts === undefined) await layout.create(zk, signal)
-    const size = stat?.numChildren ?? 0
-    if (size + more <= this.#sizeMax) return
-    const message = `${layout.root} has ${size} items, dead letters included. No room for ${more} more: sizeMax is`
-    throw new ZooKeeperError('QUEUE_FULL', `${message} ${this.#sizeMax}`, { path: layout.root })
   }
 }
 
@@ -237,8 +191,6 @@ export interface WorkOptions {
 }
 
 const CONCURRENCY_MAX = 1000
-const FIRST_RETRY_MS = 1000
-const LONGEST_RETRY_MS = 60_000
 
 /** Resolves when `signal` has aborted and no item is in progress. Rejects when the client has ended. */
 async function workOn<T>(
@@ -279,8 +231,7 @@ async function workOnOne<T>(item: QueueItem<T>, handle: (item: QueueItem<T>) => 
   try {
     await handle(item)
   } catch (reason) {
-    const delay = backOff(deliveries - 1, FIRST_RETRY_MS, LONGEST_RETRY_MS)
-    if (!lease.signal.aborted) await item.retry({ delay, reason })
+    if (!lease.signal.aborted) await item.retry({ delay: retryDelay(deliveries), reason })
     return
   }
   // The handler may have ended the item itself.

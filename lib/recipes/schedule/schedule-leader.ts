@@ -8,9 +8,11 @@ import { op } from '../../client/calls/transaction.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { text } from '../../client/values/codec.js'
 import { hasCode, type ZooKeeperError } from '../../model/errors.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { joinPath } from '../../model/tree/path.js'
 import { LeaderTime } from '../lease/leader-time.js'
 import type { Lease } from '../lease/lease.js'
+import { aclFor } from '../lease/protection.js'
 import { answered, pause } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import type { CronTimes } from './cron-times.js'
@@ -32,6 +34,8 @@ interface ScheduleContext {
   readonly zk: AnyClient
   readonly path: string
   readonly name: string
+  /** The schedule's option `acl`. */
+  readonly acl: Acl | undefined
   readonly cron: string
   readonly timeZone: string
   readonly times: CronTimes
@@ -40,6 +44,8 @@ interface ScheduleContext {
 
 /** A step of the leader's wall clock is noticed after this time at the latest. */
 const RECHECK_MS = 600_000
+/** A timer is never exact. A run that the leader has waited for is on time this long, whatever `startWithin` says. */
+const ON_TIME_MS = 1000
 const ERROR_LENGTH_MAX = 1000
 
 export class ScheduleLeader {
@@ -62,13 +68,16 @@ export class ScheduleLeader {
     const { times, limits } = this.#context
     try {
       let state = await this.#read(lease)
+      const afterWait = { ...limits, startWithin: Math.max(limits.startWithin, ON_TIME_MS) }
+      let awaited = Number.POSITIVE_INFINITY
       while (!signal.aborted) {
         const now = await this.#now(signal)
-        const step = nextStep(state, times, now, limits)
+        const step = nextStep(state, times, now, now >= awaited ? afterWait : limits)
+        awaited = ('wait' in step ? step.wait : undefined) ?? Number.POSITIVE_INFINITY
         if ('run' in step)
           state = await this.#run(lease, job, state, { ...step.run, began: now, by: this.#context.name })
         else if ('settle' in step) state = await this.#save(lease, step.settle)
-        else await pause(this.#internals, Math.min(RECHECK_MS, (step.wait ?? Number.POSITIVE_INFINITY) - now), signal)
+        else await pause(this.#internals, Math.min(RECHECK_MS, awaited - now), signal)
       }
     } catch (error) {
       if (!signal.aborted) throw error
@@ -124,7 +133,8 @@ export class ScheduleLeader {
         await zk.multi([lease.check(), op.set(this.#state, value)])
       } catch (error) {
         if (!hasCode(error, 'NO_NODE') || (error as ZooKeeperError).index !== 1) throw error
-        await zk.multi([lease.check(), op.create(this.#state, value)])
+        const acl = await aclFor(zk, this.#context.path, undefined, this.#context.acl)
+        await zk.multi([lease.check(), op.create(this.#state, value, { acl })])
       }
     })
     return state

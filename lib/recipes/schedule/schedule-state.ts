@@ -1,6 +1,7 @@
 /**
  * The state of a schedule in the tree, and the next step that follows: run, wait, or abandon an interrupted run.
  * - Every run that was due up to `since` has been started or skipped.
+ * - A `since` far in the future was written while a clock was ahead. The schedule then continues from the present.
  * - `running` is written before a run begins. A new leader that finds it knows that the run was interrupted.
  */
 import type { CronTimes } from './cron-times.js'
@@ -61,12 +62,17 @@ export type Step =
   | { readonly settle: SavedState }
   | { readonly wait: number | undefined }
 
+/** After a smaller step back of the clock, the schedule waits for its former time, so that no run repeats (K10). */
+const STEP_BACK_MS_MAX = 60_000
+
 /** Several missed runs collapse into the latest, which also replaces an earlier interrupted run. */
 export function nextStep(state: SavedState, times: CronTimes, now: number, limits: RunLimits): Step {
-  const { since, running } = state
+  const { since, running, last } = state
+  if (since > now + STEP_BACK_MS_MAX) return { settle: { ...interrupted(state, now), since: now } }
   const inTime = (due: number): boolean => now - due <= limits.startWithin
   const due = times.latest(since, now)
-  if (due !== undefined && inTime(due)) return { run: { due, attempt: 1 } }
+  // The last run can be due again only if it began early, by a clock that was ahead.
+  if (due !== undefined && due !== last?.due && inTime(due)) return { run: { due, attempt: 1 } }
   if (running === undefined) return { wait: times.next(now) }
   if (due === undefined && running.attempt < limits.attempts && inTime(running.due))
     return { run: { due: running.due, attempt: running.attempt + 1 } }

@@ -10,7 +10,7 @@ import { badArguments } from '../../client/values/client-options.js'
 import { text } from '../../client/values/codec.js'
 import { hasCode } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
-import { checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { aclOption, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { lead } from '../locks/lead.js'
 import { type CronTimes, cronTimes } from './cron-times.js'
@@ -22,7 +22,7 @@ export interface ScheduleOptions extends RecipeOptions {
   readonly timeZone?: string | undefined
   /**
    * In ms, from 0. A run that was missed because no process was up starts late, or is skipped after this time.
-   * Several missed runs collapse into the latest. @default no limit
+   * Several missed runs collapse into the latest. With 0, only runs that a process has waited for start. @default no limit
    */
   readonly startWithin?: number | undefined
   /**
@@ -41,14 +41,14 @@ export class Schedule {
   readonly #zk: Client<string>
   readonly #path: string
   readonly #leader: ScheduleLeader
-  readonly #name: string
+  readonly #options: RecipeOptions
 
-  private constructor(zk: AnyClient, path: string, name: string, leader: ScheduleLeader) {
+  private constructor(zk: AnyClient, path: string, options: RecipeOptions, leader: ScheduleLeader) {
     if (!(leader instanceof ScheduleLeader))
       throw badArguments('Schedule: call `await Schedule.open(…)` instead of `new Schedule(…)`')
     this.#zk = zk.withCodec(text)
     this.#path = path
-    this.#name = name
+    this.#options = options
     this.#leader = leader
   }
 
@@ -66,9 +66,11 @@ export class Schedule {
       throw badArguments('Schedule: startWithin must be a number of ms from 0', path)
     if (!Number.isInteger(attempts) || attempts < 1)
       throw badArguments('Schedule: attempts must be a whole number from 1', path)
+    const acl = aclOption('Schedule', options)
     const times: CronTimes = await cronTimes(cron, timeZone)
     const limits = { startWithin, attempts }
-    return new Schedule(zk, path, name, new ScheduleLeader({ zk, path, name, cron, timeZone, times, limits }))
+    const leader = new ScheduleLeader({ zk, path, name, acl, cron, timeZone, times, limits })
+    return new Schedule(zk, path, { name, acl }, leader)
   }
 
   /**
@@ -85,7 +87,7 @@ export class Schedule {
     const leading = joinPath(this.#path, 'leader')
     do {
       try {
-        await lead(this.#zk, leading, lease => this.#leader.serve(lease, job), { name: this.#name, signal })
+        await lead(this.#zk, leading, lease => this.#leader.serve(lease, job), { ...this.#options, signal })
       } catch (error) {
         if (!signal?.aborted || !hasCode(error, 'ABORTED')) throw error
       }

@@ -1,9 +1,10 @@
 import { expect } from 'chai'
-import { text } from '../../../lib/index.js'
-import { Queue } from '../../../lib/recipes/index.js'
-import { World } from '../members/movable-peers.js'
+import { type Client, text } from '../../../lib/index.js'
+import { Queue, Schedule } from '../../../lib/recipes/index.js'
+import { type Machine, World } from '../members/movable-peers.js'
 
 const DELAY_MS = 600_000
+const AHEAD_MS = 3_000_000
 
 describe('a queue whose leader has its clock set forward', () => {
   it('K5: delivers an item soon that is due by that clock', async () => {
@@ -18,5 +19,66 @@ describe('a queue whose leader has its clock set forward', () => {
     for (const { process } of all) process.stepWall(DELAY_MS)
     await world.pass(11_000)
     expect(taken).to.deep.equal(['delayed'])
+  })
+})
+
+describe('recipes after the clocks were ahead', () => {
+  let world: World
+  let all: Machine[]
+  let zk: Client<string>
+  const step = (ms: number) => {
+    for (const { process } of all) process.stepWall(ms)
+  }
+
+  beforeEach(async () => {
+    world = new World()
+    all = await world.three(0, { tickMs: 2000 })
+    zk = await world.of(all[0]!.peer.client({ codec: text }))
+    step(AHEAD_MS)
+  })
+
+  it('K5: end each delay after its length, whenever it was written', async () => {
+    const put = (value: string, delay: number) => world.of(new Queue(zk, '/queue').put(value, { delay }))
+    await put('before', 30_000)
+    await put('before, long', DELAY_MS)
+    step(-AHEAD_MS)
+    await put('after', 20_000)
+    await put('after, long', AHEAD_MS + 5000)
+    const start = world.time.now()
+    const taken: string[] = []
+    const work = new Queue(zk, '/queue').work(({ value }) => {
+      taken.push(`${value} ${Math.round((world.time.now() - start) / 1000)}`)
+    })
+    work.catch(() => undefined)
+    await world.pass(60_000)
+    expect(taken).to.deep.equal(['after 20', 'before 30'])
+  })
+
+  async function runsOf(cron: string): Promise<number[]> {
+    const runs: number[] = []
+    const schedule = await Schedule.open(zk, '/schedule', cron)
+    schedule.run(({ due }) => runs.push(due.getTime())).catch(() => undefined)
+    return runs
+  }
+
+  it('K5: continue a schedule from the present', async () => {
+    const runs = await runsOf('*/2 * * * * *')
+    await world.pass(5000)
+    step(-AHEAD_MS)
+    await world.pass(15_000)
+    runs.length = 0
+    await world.pass(20_000)
+    expect(runs).to.have.length(10)
+    expect(all[0]!.process.clock.wall() - runs.at(-1)!).to.be.within(0, 2100)
+  })
+
+  it('K10: do not repeat the last run, which began early', async () => {
+    step(120_000 - AHEAD_MS)
+    const due = new Date(all[0]!.process.clock.wall() + 5000)
+    const runs = await runsOf(`${due.getUTCSeconds()} ${due.getUTCMinutes()} * * * *`)
+    await world.pass(6000)
+    step(-120_000)
+    await world.pass(DELAY_MS + 10_000)
+    expect(runs).to.have.length(1)
   })
 })

@@ -222,7 +222,19 @@ export const recipeMutants: readonly RecipeMutant[] = [
     name: 'a double barrier counts a member that is not there now and then',
     rows: ['K9'],
     scenario: { recipes: ['double-barrier'] },
-    apply: () => replaceMembers(names => [...names, 'nobody']),
+    apply: () => {
+      const undoNames = replaceMembers(names => [...names, 'nobody'])
+      const undoCount = replaceMethod(Client.prototype, 'exists', exists => {
+        return async function (this: Client, path, options) {
+          const stat = await exists.call(this, path, options)
+          return stat && { ...stat, numChildren: stat.numChildren + 1 }
+        }
+      })
+      return () => {
+        undoNames()
+        undoCount()
+      }
+    },
   },
   {
     name: 'a member that has left a partition keeps its part',

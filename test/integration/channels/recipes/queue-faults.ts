@@ -60,7 +60,7 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
     expect((await queue.take()).deliveries).to.equal(2)
   })
 
-  it('leaves no receipt of a put, even if its deletion is lost', async () => {
+  it('leaves no reservation of a failed put, even if its deletion is lost', async () => {
     const zk = await bench.client(1, { codec: json })
     const remove = zk.delete.bind(zk)
     let lost = 0
@@ -70,7 +70,7 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
         throw new ZooKeeperError('CONNECTION_LOSS', 'the request was lost', { outcome: 'unknown' })
       },
     })
-    await new Queue(zk, '/queues/a').put(1)
+    expect(await codeOf(new Queue(zk, '/queues/a').put(1n))).to.equal('CODEC_ERROR')
     await bench.settle(1_000)
     expect(lost).to.be.above(1)
     expect(await zk.getChildren('/queues/a/puts')).to.deep.equal([])
@@ -180,11 +180,15 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
   })
 
   simulated('reports that a put may have taken effect', async () => {
-    const queue = await queueAt(1)
-    await queue.put('first')
-    const putting = queue.put('second', { timeout: 2_000 }).catch((error: ZooKeeperError) => error)
-    await bench.advance(1)
-    bench.cut(1)
+    const zk = await bench.client(1, { codec: json })
+    const multi = zk.multi.bind(zk)
+    Object.assign(zk, {
+      multi: (...given: Parameters<typeof multi>) => {
+        bench.clock.schedule(0, () => bench.cut(1))
+        return multi(...given)
+      },
+    })
+    const putting = new Queue(zk, '/queues/a').put('a', { timeout: 2_000 }).catch((error: ZooKeeperError) => error)
     expect(await bench.run(putting)).to.include({ code: 'OPERATION_TIMEOUT', outcome: 'unknown' })
   })
 })

@@ -1,0 +1,55 @@
+/** Creates the folders of a queue, and knows the ACL of its znodes. */
+import { internalsOf } from '../../client/session/client-internals.js'
+import type { Acl } from '../../model/tree/acl.js'
+import { sharedRead } from '../lease/per-path.js'
+import { aclFor } from '../lease/protection.js'
+import { answered } from '../lease/scope.js'
+import type { AnyClient } from '../lease/znodes.js'
+import type { QueueLayout } from './queue-layout.js'
+
+/** A changed ACL of the queue's path applies to new znodes after this time at the latest. */
+const KEPT_MS = 10_000
+
+export class QueueFolders {
+  readonly #zk: AnyClient
+  readonly #layout: QueueLayout
+  readonly #option: Acl | undefined
+  readonly #prepare = sharedRead(() => this.#createMissing())
+  #known: { readonly acl: Acl; readonly at: number } | undefined
+
+  /** @param option the queue's option `acl` */
+  constructor(zk: AnyClient, layout: QueueLayout, option: Acl | undefined) {
+    this.#zk = zk
+    this.#layout = layout
+    this.#option = option
+  }
+
+  /** The ACL for new znodes. The folders existed a moment ago. */
+  async acl(signal: AbortSignal): Promise<Acl> {
+    const known = this.#known
+    return known !== undefined && internalsOf(this.#zk).clock.now() - known.at < KEPT_MS
+      ? known.acl
+      : this.#prepare(signal)
+  }
+
+  /** Call it after a NO_NODE, since the queue may have been deleted. */
+  async restore(signal: AbortSignal): Promise<void> {
+    await this.#prepare(signal)
+  }
+
+  /** None is a container: the entries' sequence numbers would restart, and kazoo creates its folders only once. */
+  async #createMissing(): Promise<Acl> {
+    const zk = this.#zk
+    const internals = internalsOf(zk)
+    const { root, taken, delayed, dead, takers, puts, entries } = this.#layout
+    const folders = [taken, delayed, dead, takers, puts, entries]
+    const [acl, ...stats] = await Promise.all([
+      aclFor(zk, root, undefined, this.#option),
+      ...folders.map(path => answered(internals, undefined, () => zk.exists(path))),
+    ])
+    for (const path of folders.filter((_, index) => stats[index] === undefined))
+      await answered(internals, undefined, () => zk.create(path, undefined, { parents: true, ifMissing: true, acl }))
+    this.#known = { acl, at: internals.clock.now() }
+    return acl
+  }
+}

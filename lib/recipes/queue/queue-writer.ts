@@ -1,0 +1,157 @@
+/**
+ * Puts items into a queue, each once, and never more than `sizeMax`.
+ * - A put first reserves room with a sequential znode in `puts/`. It counts the items and all earlier reservations.
+ *   So the puts of many processes need no lock, and wait for each other only at the limit.
+ * - The transaction that creates the items deletes the reservation. So a retry finds out whether it took effect.
+ */
+import { type MultiOp, op } from '../../client/calls/transaction.js'
+import { internalsOf } from '../../client/session/client-internals.js'
+import { raw } from '../../client/values/codec.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { Acl } from '../../model/tree/acl.js'
+import { createContender, type OwnContender } from '../lease/contender.js'
+import { inOneSession, once } from '../lease/once.js'
+import { answered, beforeWaiting, Retry, unlessAborted } from '../lease/scope.js'
+import { compareSequence } from '../lease/sequence.js'
+import { Turns } from '../lease/turns.js'
+import { uuid } from '../lease/znodes.js'
+import type { QueueContext } from './queue-item.js'
+import { delayedEntry, entryPrefix, reservationLabel, reservationOf } from './queue-layout.js'
+
+/** Bounds the length of a listing of `puts/`. */
+const PUTS_AT_ONCE = 200
+
+interface Put<T> {
+  readonly values: readonly T[]
+  readonly priority: number
+  /** In ms. */
+  readonly delay: number
+}
+
+/** The queue at one moment. */
+interface Listing {
+  readonly size: number
+  /** For each reservation, the number of items in the earlier ones. */
+  readonly ahead: ReadonlyMap<string, number>
+}
+
+export class QueueWriter<T> {
+  readonly #context: QueueContext
+  readonly #sizeMax: number
+  readonly #inFlight = new Turns(PUTS_AT_ONCE)
+  /** Concurrent puts share a listing, and send their items in the order of the calls. */
+  readonly #counting = new Turns(1)
+  #listing: Listing = { size: 0, ahead: new Map() }
+
+  constructor(context: QueueContext, sizeMax: number) {
+    this.#context = context
+    this.#sizeMax = sizeMax
+  }
+
+  /** Rejects with QUEUE_FULL, with the error of the write, and with the reason of `signal`. */
+  put(put: Put<T>, signal: AbortSignal): Promise<void> {
+    const { zk, folders } = this.#context
+    return this.#inFlight.pass(signal, async () => {
+      for (const retry = new Retry(internalsOf(zk), signal); ; ) {
+        try {
+          return await this.#attempt(put, await folders.acl(signal), signal)
+        } catch (error) {
+          // The reservation or a folder is gone.
+          if (!hasCode(error, 'NO_NODE') || (error as ZooKeeperError).outcome === 'unknown') throw error
+          await retry.after(error)
+          await folders.restore(signal)
+        }
+      }
+    })
+  }
+
+  async #attempt(put: Put<T>, acl: Acl, signal: AbortSignal): Promise<void> {
+    const { zk, layout } = this.#context
+    const count = put.values.length
+    // A full queue refuses without a write.
+    if (this.#listing.size + count > this.#sizeMax) this.#checkSize(await this.#list(signal), count)
+    const steps = await this.#steps(put, acl, signal)
+    const reservation = await createContender(zk, layout.puts, reservationLabel(count), '', signal, acl)
+    try {
+      await this.#room(reservation.name, count, signal)
+      await this.#write(reservation, steps, signal)
+    } catch (error) {
+      // If this fails, the reservation goes with the session.
+      const left = reservation.leave().catch(() => undefined)
+      if (hasCode(error, 'QUEUE_FULL')) await unlessAborted(signal, left)
+      throw error
+    }
+  }
+
+  /** Resolves when the items fit beside those of all earlier reservations. */
+  async #room(name: string, count: number, signal: AbortSignal): Promise<void> {
+    const { zk, layout } = this.#context
+    let former: Listing | undefined
+    for (const retry = new Retry(internalsOf(zk), signal); ; ) {
+      const listing = await this.#counting.pass(signal, async () =>
+        this.#listing !== former && this.#listing.ahead.has(name) ? this.#listing : this.#list(signal),
+      )
+      const ahead = listing.ahead.get(name)
+      if (ahead === undefined) throw this.#lost()
+      this.#checkSize(listing, count)
+      if (listing.size + ahead + count <= this.#sizeMax) return
+      // The earlier puts may still fail.
+      beforeWaiting(signal)
+      await retry.after(new ZooKeeperError('QUEUE_FULL', `${layout.root}: puts in flight have reserved all room`))
+      former = listing
+    }
+  }
+
+  #checkSize({ size }: Listing, more: number): void {
+    if (size + more <= this.#sizeMax) return
+    const { root } = this.#context.layout
+    const message = `${root} has ${size} items, dead letters included. No room for ${more} more: sizeMax is`
+    throw new ZooKeeperError('QUEUE_FULL', `${message} ${this.#sizeMax}`, { path: root })
+  }
+
+  async #list(signal: AbortSignal): Promise<Listing> {
+    const { zk, layout } = this.#context
+    // In this order a put that commits in between counts twice, where a server reads the steps one by one.
+    const steps = [op.getChildren(layout.puts), op.get(layout.entries)] as const
+    const read = () => zk.withCodec(raw).multiRead(steps, { signal })
+    const [puts, entries] = await answered(internalsOf(zk), signal, read)
+    if (puts instanceof ZooKeeperError) throw puts
+    if (entries instanceof ZooKeeperError) throw entries
+    const reservations = puts.children.flatMap(name => reservationOf(name) ?? [])
+    const ahead = new Map<string, number>()
+    let reserved = 0
+    for (const { name, count } of reservations.sort((a, b) => compareSequence(a.number, b.number))) {
+      ahead.set(name, reserved)
+      reserved += count
+    }
+    this.#listing = { size: entries.stat.numChildren, ahead }
+    return this.#listing
+  }
+
+  async #steps({ values, priority, delay }: Put<T>, acl: Acl, signal: AbortSignal): Promise<MultiOp<T>[]> {
+    const { zk, layout, time } = this.#context
+    if (delay === 0)
+      return values.map(value => op.create(layout.entry(entryPrefix(priority)), value, { sequential: true, acl }))
+    const now = await time.now(signal)
+    const id = uuid(internalsOf(zk).random).slice(0, 8)
+    return values.flatMap((value, index) => {
+      const name = delayedEntry(priority, now.latest + delay, `${id}-${String(index).padStart(3, '0')}`)
+      return [...layout.park(name, now, delay, acl), op.create(layout.entry(name), value, { acl })]
+    })
+  }
+
+  #write({ path, session }: OwnContender, steps: readonly MultiOp<T>[], signal: AbortSignal): Promise<void> {
+    const { zk } = this.#context
+    const internals = internalsOf(zk)
+    const write = inOneSession(internals, async () => {
+      // In another session, a retry would mistake the missing reservation for a success.
+      if (internals.session !== session) throw this.#lost()
+      await zk.multi([op.delete(path), ...steps], { signal })
+    })
+    return once(internals, signal, 'NO_NODE', write)
+  }
+
+  #lost(): ZooKeeperError {
+    return new ZooKeeperError('NO_NODE', `${this.#context.layout.puts}: the reservation of a put is gone`)
+  }
+}
