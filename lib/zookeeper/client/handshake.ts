@@ -7,7 +7,7 @@ import type { AttachOptions } from '../../client/channel/channel.js'
 import type { ErrorCode } from '../../model/errors.js'
 import type { ClientRequest } from '../../model/messages/request.js'
 import { ZERO } from '../../model/zxid.js'
-import { DigestMd5Client, type SaslCredentials } from '../../platform/auth/digest-md5.js'
+import { DigestMd5Client, NO_DIGEST_MD5, type SaslCredentials } from '../../platform/auth/digest-md5.js'
 import { vivariumMark } from '../jute/extensions.js'
 import { OpCode } from '../jute/op-codes.js'
 import * as records from '../jute/records.js'
@@ -115,7 +115,12 @@ export class Handshake {
       const answer = await this.#call({ opCode: OpCode.sasl, write: writer => write(writer, { token }), read })
       return 'token' in answer ? answer.token : null
     }
-    const response = client.respond(await exchange(new Uint8Array(0)))
+    const challenge = await exchange(new Uint8Array(0)).catch((failure: ConnectError) => {
+      // The server has seen no credentials yet, so it refuses the mechanism.
+      const isRefused = failure.code === 'AUTH_FAILED' || failure.code === 'SESSION_CLOSED_REQUIRE_SASL_AUTH'
+      throw isRefused ? new ConnectError(NO_DIGEST_MD5, failure.code) : failure
+    })
+    const response = client.respond(challenge)
     const proof = await exchange(response).catch((failure: ConnectError) => {
       // ZooKeeper 3.4 closes the connection without a response.
       throw failure.code === 'CONNECTION_LOSS'

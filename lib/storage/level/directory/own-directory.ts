@@ -144,6 +144,13 @@ async function requireOwnOrEmpty(location: string, requireOwn: (identity: Storag
   const own = ['owner', ...METADATA_FILES, ...(begun ? [SUBDIRECTORY] : [])]
   const foreign = names.filter(name => !own.includes(name) && !isLeftByTool(name))
   if (foreign.length === 0) return true
+  if (foreign.some(name => /^(version-2|(snapshot|log)\.[\da-f]+(\.gz|\.snappy)?)$/.test(name)))
+    throw new ZooKeeperError(
+      'DATA_CORRUPT',
+      `${location} holds the data of Apache ZooKeeper, which a peer does not read. Import them for one member: ` +
+        `vivarium import ${location} --data-dir ${location} --id ID --ensemble NAME --yes. ` +
+        'Give the other members an empty directory.',
+    )
   throw new ZooKeeperError(
     'DATA_CORRUPT',
     `${location} has no identity file but is not empty (${foreign.slice(0, 5).join(', ')}). If it is the data directory ` +
