@@ -180,7 +180,7 @@ export class PermitLine {
       if ((await ownerOf(name)) === owner)
         await answered(internals, signal, () => zk.delete(pathOf(name), { ifExists: true, signal }))
     }
-    // The first goes last. Until then the line stands still, so no waiter stops this eviction by being served.
+    // The first goes last. Until then the wait queue is stalled, so no grant cuts this eviction short.
     const marked = [...contenders].filter(name => MARK.test(name)).reverse()
     for (let at = 0; at < marked.length; at += EVICTIONS_AT_ONCE)
       await Promise.all(marked.slice(at, at + EVICTIONS_AT_ONCE).map(evict))
