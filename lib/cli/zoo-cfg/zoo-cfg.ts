@@ -55,6 +55,8 @@ export function readZooCfg(
   const values = new CfgValues(readProperties(text))
   const dataDir = values.text('dataDir')
   if (values.raw('dataDir') === undefined) values.errors.push('dataDir is missing')
+  if (/^[a-z]:[^\\/]/i.test(dataDir ?? ''))
+    values.warnings.push(`dataDir: a backslash is an escape, so this is ${JSON.stringify(dataDir)}; write / instead`)
   const logDir = values.raw('dataLogDir')
   if (logDir !== undefined && logDir !== '' && logDir !== dataDir)
     values.warnings.push('dataLogDir: the log is stored in dataDir')

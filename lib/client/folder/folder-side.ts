@@ -37,6 +37,13 @@ interface ReadFile {
 /** The target has changed since it was read. The pass must restart. */
 export class TargetChanged extends Error {}
 
+/** A backslash could lead out of the folder, and a colon names a stream of another file. The names are of devices. */
+const NOT_ON_WINDOWS = /[<>:"\\|?*]|[. ]$|^(?:con|prn|aux|nul|com[1-9]|lpt[1-9])(?:\.|$)/i
+
+function differsInCase(one: string, other: string): boolean {
+  return one !== other && one.toLowerCase() === other.toLowerCase()
+}
+
 export class FolderSide {
   readonly root: string
   readonly #pause: (ms?: number) => Promise<void>
@@ -116,12 +123,18 @@ export class FolderSide {
    */
   async write({ name, json }: PlannedChange, listing: Listing): Promise<void> {
     const text = json === undefined ? undefined : await fileText(json, formatOf(name)!)
+    if (text !== undefined && process.platform === 'win32' && name.split('/').some(part => NOT_ON_WINDOWS.test(part)))
+      throw new FileFault('no file on Windows can have this name')
     const location = join(this.root, name)
     const fingerprint = await stat(location, { bigint: true }).then(fingerprintOf, error => {
       if (isMissing(error)) return undefined
       throw error
     })
-    if (fingerprint !== listing.files.get(name)) throw new TargetChanged(name)
+    if (fingerprint !== listing.files.get(name)) {
+      const twin = [...listing.files].find(([other, its]) => its === fingerprint && differsInCase(other, name))?.[0]
+      if (twin !== undefined) throw new FileFault(`this file system does not tell this name from ${twin}`)
+      throw new TargetChanged(name)
+    }
     if (text === undefined) return this.#delete(name)
     await mkdir(dirname(location), { recursive: true })
     // Renaming onto a link would replace the link.

@@ -16,7 +16,8 @@ export function startProgram(
     child = spawn(name!, words, options).on('error', reject)
     child.once('exit', (code, signal) => resolve(code ?? exitCodeOfSignal(signal!)))
   }).catch(({ code }: NodeJS.ErrnoException) => {
-    const message = code === 'ENOENT' ? `${name}: command not found` : `${name} cannot be run: ${code}`
+    const why = code === 'ENOENT' ? `${name}: command not found` : `${name} cannot be run: ${code}`
+    const message = process.platform === 'win32' ? `${why}. Start a batch file, such as npm, with cmd /c` : why
     out.diagnostic({ kind: 'error', code, message }, message)
     return code === 'ENOENT' ? 127 : 126
   })

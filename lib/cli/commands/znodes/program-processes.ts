@@ -3,10 +3,12 @@
  * - A program normally leads a session and a process group. The group is signalled on every POSIX system.
  * - On Linux, /proc also shows the other groups of that session, such as those of `timeout` and `set -m`.
  * - A program in the foreground shares the session of this process. Its processes are known by an inherited variable.
+ * - Windows has no signals. Each one ends the program and its descendants at once, by `taskkill`.
  * - A process that starts its own session, as a daemon does, is left alone.
  */
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 
 const POLL_MS = 20
@@ -38,7 +40,9 @@ export class ProgramProcesses {
   signal(signal: NodeJS.Signals | 0): boolean {
     const hasEnded = (this.#child.exitCode ?? this.#child.signalCode) !== null
     // The id of an ended program may already belong to another process.
-    return !(hasEnded && this.#target > 0) && send(this.#target, signal)
+    if (hasEnded && this.#target > 0) return false
+    if (process.platform === 'win32' && signal !== 0) endDescendants(this.#target)
+    return send(this.#target, signal)
   }
 
   /** Sends SIGTERM to all, and SIGKILL to those that are left after `graceMs`. */
@@ -109,6 +113,12 @@ export function send(target: number, signal: NodeJS.Signals | 0): boolean {
   } catch {
     return false
   }
+}
+
+/** Also ends the process itself. The path is absolute, because Windows would search the current directory first. */
+function endDescendants(pid: number): void {
+  const { SystemRoot = 'C:\\Windows' } = process.env
+  spawnSync(join(SystemRoot, 'System32', 'taskkill.exe'), ['/f', '/t', '/pid', `${pid}`], { stdio: 'ignore' })
 }
 
 interface ProcessStatus {
