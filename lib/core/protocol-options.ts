@@ -104,6 +104,8 @@ export interface ProtocolOptions extends ProtocolChoices {
   readonly readOnlyAfterMs: number
   /** The peer has its own thread and outlives a blocked application. `heartbeat` then keeps embedded sessions alive. */
   readonly ownThread: boolean
+  /** The epoch in which this peer, as the leader, starts a new ensemble. */
+  readonly firstEpoch: number
 }
 
 /** The default of a number, which may be in ticks. */
@@ -128,6 +130,7 @@ export function protocolOptions(choices: Partial<ProtocolChoices> = {}): Protoco
     emptyDiffMax: 10_000,
     readOnlyAfterMs: 2000,
     ownThread: false,
+    firstEpoch: 1,
   }
 }
 

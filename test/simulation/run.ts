@@ -23,6 +23,7 @@ import type { Mutant } from './mutants/mutant.js'
 import type { Outcome } from './outcome.js'
 import { asBefore, changeScenario, type Scenario, type ScenarioChange, scenarioOf } from './scenario.js'
 import { Workload } from './workload/workload.js'
+import { startCounters } from './world/counter-starts.js'
 import { describeList } from './world/member-lists.js'
 import { World } from './world/world.js'
 
@@ -48,6 +49,7 @@ export function run(seed: number, options: RunOptions = {}): RunResult {
     protocol: protocolOf(scenario),
     ...(options.trace === undefined ? {} : { trace: options.trace }),
   })
+  const undoStarts = scenario.world.nearEnds ? startCounters(world.starts) : undefined
   const undo = options.mutant?.apply()
   const checkers = makeCheckers(world)
   const coverage = new Coverage(world)
@@ -79,6 +81,7 @@ export function run(seed: number, options: RunOptions = {}): RunResult {
     world.note(`${stranded ? 'STRANDED' : 'VIOLATION'} ${row} ${message}`)
   } finally {
     undo?.()
+    undoStarts?.()
   }
   return {
     seed,
@@ -140,7 +143,7 @@ function play(world: World, scenario: Scenario, faults: Faults, workload: Worklo
   const { tickMs, initLimitTicks, syncLimitTicks } = world.protocol
   const waitMaxMs = 10 * (initLimitTicks + syncLimitTicks) * tickMs
   const calm = (leaderships: number) => {
-    if (scenario.faultEveryMs === undefined && ledger.leaderships.size > leaderships)
+    if (scenario.faultEveryMs === undefined && !scenario.world.nearEnds && ledger.leaderships.size > leaderships)
       throw new Violation('L6', `${ledger.leaderships.size} leaderships without any fault`)
   }
   const { slowLeaderAtMs } = scenario

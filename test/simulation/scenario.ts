@@ -369,6 +369,9 @@ export const localSessions: ScenarioChange = {
   pipelining: 3,
 }
 
+/** Epochs, zxids, versions, sequence numbers, cxids and session ids pass the ends of their ranges. */
+export const nearEnds: ScenarioChange = { world: { nearEnds: true }, quotas: false }
+
 /** By the name of the command-line option. members/member-scenario.ts has one more, which differs by seed. */
 export const modes: Readonly<Record<string, ScenarioChange>> = {
   flapping,
@@ -386,4 +389,5 @@ export const modes: Readonly<Record<string, ScenarioChange>> = {
   lifetimes,
   quotas,
   weights,
+  'near-ends': nearEnds,
 }

@@ -13,6 +13,7 @@ import {
   lifetimes,
   localSessions,
   modes,
+  nearEnds,
   quotas,
   rotting,
   type ScenarioChange,
@@ -87,6 +88,10 @@ describe('simulation', function () {
   it('C10, Z26, L2: holds for seeds 1 to 5 with containers and TTL znodes under clock steps, and with quotas', () => {
     holdsFor(5, lifetimes)
     holdsFor(5, quotas)
+  })
+
+  it('Z5, C10, C11, K1: holds for seeds 1 to 8 with counters that start near their ends', () => {
+    holdsFor(8, nearEnds)
   })
 
   it('R4: runs the same way every time, and differently for another seed', () => {

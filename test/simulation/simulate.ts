@@ -31,6 +31,7 @@ const ALSO_EVERY = { host: 20, recipes: 4 } as const
 const CHANNELS_EVERY = 200
 /** Every so many seeds also run with changing members. */
 const MEMBERS_EVERY = 2
+const NEAR_ENDS_EVERY = 20
 /** Time to shrink the first violation of each depth. */
 const SHRINK_MS = 60_000
 
@@ -167,6 +168,7 @@ function* jobs(): Generator<Job> {
     else if (depth === 'core' || depth === 'both') yield jobFor(seed, undefined)
     const hasEnough = values.budget && changing.runs >= BUDGET['seeds with changing members']
     if (isOrdinary && depth === 'both' && seed % MEMBERS_EVERY === 0 && !hasEnough) yield { seed, mode: MEMBERS }
+    if (isOrdinary && depth === 'both' && seed % NEAR_ENDS_EVERY === 1) yield { seed, mode: 'near-ends' }
     for (const each of ['host', 'recipes'] as const) {
       const also = depth === 'both' && mode === undefined && mutant === undefined && seed % ALSO_EVERY[each] === 0
       if (depth === each || also) yield jobFor(seed, each)

@@ -9,6 +9,7 @@
 import { DataTree } from '../../core/tree/data-tree.js'
 import type { BackupSummary } from '../../host/backup/backup-check.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { EPOCHS_END, successorEpoch } from '../../model/fence.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { formatZxid, ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.js'
 import { type Call, refuse } from '../command.js'
@@ -43,25 +44,22 @@ function parseToken(text: string): Zxid {
   return refuse(`--after ${JSON.stringify(text)} is not a zxid, like 0x20000000c or 8589934604`)
 }
 
-/** A margin for clock skew and for a burst of elections. */
-const EPOCHS_SKIPPED_MIN = 1000
 /** Five years. A backup taken with a clock at 1970 must not use up the epochs. */
 const AGE_SECONDS_MAX = 5 * 365 * 86_400
-/** ZooKeeper's clients compare zxids as signed numbers. This leaves them a hundred million elections. */
-const EPOCH_MAX = 0x7800_0000
 
 /**
  * Skips one epoch for each second since the backup. An ensemble holds fewer elections than that, and a later restore
  * of the same backup starts above an earlier one.
  * @param now milliseconds since 1970
- * @param after a zxid that the old ensemble is known to have issued
+ * @param after a zxid or a fence that the old ensemble is known to have issued
  * @throws BAD_ARGUMENTS if no epoch is left
  */
 export function restoredZxid(backup: Pick<BackupSummary, 'zxid' | 'takenAt'>, now: number, after = ZERO): Zxid {
   const seconds = Math.min(AGE_SECONDS_MAX, Math.max(0, Math.ceil((now - backup.takenAt) / 1000)))
-  const epoch = Math.max(zxidFromBigint(backup.zxid).epoch + seconds, after.epoch) + EPOCHS_SKIPPED_MIN
-  if (epoch <= EPOCH_MAX) return zxid(epoch, 1)
-  throw new ZooKeeperError('BAD_ARGUMENTS', `the new ensemble would begin in epoch ${epoch}; the last is ${EPOCH_MAX}`)
+  const epoch = Math.max(successorEpoch(zxidFromBigint(backup.zxid), seconds), successorEpoch(after))
+  if (epoch < EPOCHS_END) return zxid(epoch, 1)
+  const why = `the new ensemble would begin in epoch ${epoch}; the last is ${EPOCHS_END - 1}`
+  throw new ZooKeeperError('BAD_ARGUMENTS', why)
 }
 
 function restoredTree(znodes: Znodes, at: Zxid): TreeCopy {

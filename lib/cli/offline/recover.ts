@@ -8,8 +8,9 @@
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { ZooKeeperError } from '../../model/errors.js'
+import { successorEpoch } from '../../model/fence.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
-import { formatZxid, sameZxid, ZERO, type Zxid, zxidFromBigint } from '../../model/zxid.js'
+import { formatZxid, sameZxid, ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.js'
 import { decodeIdentity } from '../../storage/level/directory/identity.js'
 import { locateData, RECOVERING } from '../../storage/level/directory/own-directory.js'
 import { LevelStorage } from '../../storage/level/level-storage.js'
@@ -173,10 +174,12 @@ async function requireNewName(taken: OfflineDirectory, identity: StorageIdentity
   )
 }
 
+/** Skips the epochs that the lost members may have reached without this one, so that fences do not go back. */
 function epochsOf({ mark }: Examination, { examinedLog, lastIntact }: DataSet): Epochs {
   const logged = 'epochs' in examinedLog ? (examinedLog.epochs?.accepted ?? 0) : 0
   const marked = 'fault' in mark ? 0 : mark.mark.epochs.accepted
-  return { accepted: Math.max(logged, marked, lastIntact!.zxid.epoch), current: 0, origin: true }
+  const { epoch, counter } = lastIntact!.zxid
+  return { accepted: successorEpoch(zxid(Math.max(logged, marked, epoch), counter)), current: 0, origin: true }
 }
 
 function recordOf(

@@ -6,9 +6,10 @@
  * - If a voter has a newer log, the leader steps down, unless it is already established.
  * Zab paper, phase 1; ZooKeeper: getEpochToPropose, waitForEpochAck.
  */
+import { nextEpoch } from '../../model/fence.js'
 import type { OperationNumber, PeerId } from '../../model/ids.js'
 import type { AckEpoch } from '../../model/messages/messages.js'
-import { compareZxid, formatZxid, MAX_EPOCH } from '../../model/zxid.js'
+import { compareZxid, formatZxid, MAX_EPOCH, sameZxid, ZERO } from '../../model/zxid.js'
 import type { Leadership } from './leadership.js'
 import type { LearnerProgress } from './learner-progress.js'
 import type { Liveness } from './liveness.js'
@@ -18,6 +19,8 @@ export class LeaderDiscovery {
   /** The accepted epochs from which the new epoch is computed. */
   readonly #accepted = new Map<PeerId, number>()
   readonly #liveness: Liveness
+  /** The lowest epoch to choose while the log is empty. */
+  readonly #firstEpoch: number
   /** The current epoch when this leadership began. */
   readonly #currentEpoch: number
   /** The ping that a quorum of the promising voters has to answer. */
@@ -26,9 +29,10 @@ export class LeaderDiscovery {
   #epochDurable = false
   #done = false
 
-  constructor(leadership: Leadership, liveness: Liveness) {
+  constructor(leadership: Leadership, liveness: Liveness, firstEpoch: number) {
     this.#leadership = leadership
     this.#liveness = liveness
+    this.#firstEpoch = firstEpoch
     this.#currentEpoch = leadership.epochs.current
   }
 
@@ -101,11 +105,12 @@ export class LeaderDiscovery {
   }
 
   #chooseEpoch(): void {
-    const { quorum, epochs } = this.#leadership
+    const { quorum, epochs, log } = this.#leadership
     if (this.#saving !== undefined || !quorum.isQuorum(this.#accepted.keys())) return
     const latest = Math.max(...this.#accepted.values())
     if (latest === MAX_EPOCH) return this.#leadership.stepDown('the highest possible epoch is already accepted')
-    this.#leadership.epoch = latest + 1
+    const next = nextEpoch(latest, log.last)
+    this.#leadership.epoch = sameZxid(log.last, ZERO) ? Math.max(next, this.#firstEpoch) : next
     this.#saving = epochs.accept(this.#leadership.epoch)
   }
 

@@ -22,7 +22,7 @@ import { LeaderDiscovery } from './leader-discovery.js'
 import { LeaderSynchronization } from './leader-synchronization.js'
 import type { Leadership, LeadershipDependencies } from './leadership.js'
 import { LearnerProgress } from './learner-progress.js'
-import { Liveness, Silence } from './liveness.js'
+import { Liveness, PING_NUMBER_MAX, Silence } from './liveness.js'
 import type { StateChecksums } from './state-checksums.js'
 import type { ZabEvents } from './zab-events.js'
 import type { ZabLog } from './zab-log.js'
@@ -80,7 +80,7 @@ export class Leader implements Leadership {
     this.#liveness = new Liveness(this, deps.options.tickMs, now)
     this.#silence = new Silence(this, deps.options, now)
     this.#handover = new Handover(this, deps.handoverPause, deps.options)
-    this.#discovery = new LeaderDiscovery(this, this.#liveness)
+    this.#discovery = new LeaderDiscovery(this, this.#liveness, deps.options.firstEpoch)
     this.#divergence = new Divergence(this)
     this.#synchronization = new LeaderSynchronization(this, this.#liveness, this.#divergence, deps.options)
     this.#broadcast = new LeaderBroadcast(this)
@@ -217,6 +217,7 @@ export class Leader implements Leadership {
     // Checked in every step, because the pings for syncs keep postponing the next heartbeat (Z24).
     if (this.established && this.#liveness.silentMs(now) > syncLimitTicks * tickMs)
       return this.stepDown(silenceReasons.quorum)
+    if (this.#liveness.number >= PING_NUMBER_MAX) return this.stepDown('the ping numbers of this epoch are used up')
     this.#catchUp()
     this.#divergence.tick()
     this.#synchronization.tick(now)

@@ -9,6 +9,12 @@ import type { PeerId } from '../../model/ids.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { Leadership } from './leadership.js'
 
+/**
+ * A ping's number has 32 bits on the wire, and constant syncs use them up in days. The leader steps down at this number,
+ * which leaves room for the pings of the current step.
+ */
+export const PING_NUMBER_MAX = 0xffff_0000
+
 export class Liveness {
   readonly #leadership: Leadership
   readonly #intervalMs: number

@@ -7,6 +7,7 @@ import {
   protocolSwitches,
 } from '../../core/protocol-options.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { epochAt } from '../../model/fence.js'
 import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.js'
 import {
   type EnsembleConfig,
@@ -94,6 +95,12 @@ export interface PeerOptions
    * @default false
    */
   readonly autopilot?: boolean | AutopilotOptions
+  /**
+   * A new ensemble takes its first epoch from the wall clock. Its fences then pass those of an earlier ensemble whose
+   * data are gone. It has no effect on an ensemble that has data. The same on all members.
+   * @default true with `join` and ':memory:', otherwise false
+   */
+  readonly epochFromClock?: boolean
   /** Whether the peer records counters and timings for `peer.metrics()`. Gauges work without it. @default true */
   readonly metrics?: boolean
   /** Receives the log messages. @default silent */
@@ -180,6 +187,7 @@ const checks: Checks = {
   ),
   clientPort: anyValue,
   thread: trueOrFalse,
+  epochFromClock: trueOrFalse,
   metrics: trueOrFalse,
   autopilot: must(
     value => typeof value === 'boolean' || isRecord(value),
@@ -247,6 +255,7 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
   // A standalone peer has no address to put into a dynamic configuration.
   const isStandalone = join === undefined && (options.members === undefined || options.transport === undefined)
   const host = chosen(hostNumbers, options)
+  const { clock = systemClock(), epochFromClock = join !== undefined && options.dataDir === ':memory:' } = options
   return {
     id,
     join,
@@ -260,6 +269,7 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
       ...protocol,
       inFlightBytesMax: host.linkQueueBytesMax / 8,
       ownThread: options.thread === true,
+      firstEpoch: epochFromClock ? epochAt(clock.wall()) : protocol.firstEpoch,
       reconfigEnabled: protocol.reconfigEnabled && !isStandalone,
     },
     reconfigRequested: protocol.reconfigEnabled,
@@ -275,7 +285,7 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
       neverReturns: options.dataDir === ':memory:' && !given.has('id'),
     }),
     ...resolveAuthOptions(options),
-    clock: options.clock ?? systemClock(),
+    clock,
     random: options.random ?? systemRandom(),
     warnings,
   }

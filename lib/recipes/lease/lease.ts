@@ -13,6 +13,8 @@ import { type HeldSession, internalsOf, type LeaseLoss } from '../../client/sess
 import type { ExistsState } from '../../client/streams/streams.js'
 import type { Stat } from '../../client/values/stat.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { fenceOf } from '../../model/fence.js'
+import { zxidFromBigint } from '../../model/zxid.js'
 import { awaitWithin } from './once.js'
 import type { WaitOptions } from './scope.js'
 
@@ -51,8 +53,8 @@ export class Lease implements AsyncDisposable {
   /** The znode of this holder. It exists as long as the lease, and at most until the session ends. */
   readonly path: string
   /**
-   * The fencing token, which increases from one holder to the next. A store that remembers the highest fence and
-   * refuses lower ones is safe from holders that have not yet noticed the loss of their lease.
+   * The fencing token: a safe integer of up to 53 bits that increases from one holder to the next. A store that
+   * remembers the highest fence and refuses lower ones is safe from holders that have not yet noticed their loss.
    */
   readonly fence: number
   /**
@@ -75,7 +77,7 @@ export class Lease implements AsyncDisposable {
     const { zk, path, stat, others = [], session } = grant
     this.#grant = grant
     this.path = path
-    this.fence = fenceOf(stat, path)
+    this.fence = fenceOfZnode(stat, path)
     let ended: (reason: ZooKeeperError | undefined) => void = () => undefined
     this.lost = new Promise(resolve => {
       ended = resolve
@@ -192,8 +194,9 @@ function checkOnRead(signal: AbortSignal, checkDeadline: () => void): void {
   })
 }
 
-/** The zxid that created the znode. As a number it is exact for the first 2,097,151 epochs (leader changes). */
-function fenceOf({ czxid }: Stat, path: string): number {
-  if (czxid <= BigInt(Number.MAX_SAFE_INTEGER)) return Number(czxid)
+/** The token of the zxid that created the znode. */
+function fenceOfZnode({ czxid }: Stat, path: string): number {
+  const fence = fenceOf(zxidFromBigint(czxid))
+  if (Number.isSafeInteger(fence)) return fence
   throw new ZooKeeperError('INTERNAL', `${path}: the epoch is too high for a fence to be a safe integer`, { path })
 }

@@ -63,7 +63,7 @@ describe('vivarium recover', () => {
     const storage = new LevelStorage({ dataDir: data.location, ensemble: 'shop-2', peer: 1 as PeerId })
     const { identity, epochs, image, history } = await storage.open()
     await storage.close()
-    expect(epochs).to.deep.equal({ accepted: 2, current: 0, origin: true })
+    expect(epochs).to.deep.equal({ accepted: 1002, current: 0, origin: true })
     expect(image.zxid).to.deep.equal(zxid(1, 12))
     expect(history.base).to.deep.equal(zxid(1, 12))
     const old = await readFile(join(used.original, 'identity'), 'utf8')
@@ -93,7 +93,7 @@ describe('vivarium recover', () => {
     expect(lines[0]).to.match(/^peer 1 of the ensemble "shop-2"/)
     const { verdict, lines: found } = await fsck(data.location, examiner)
     expect(verdict, found.join('\n')).to.equal('sound')
-    expect(found.join('\n')).to.include('log: epochs accepted 2, current 0, the origin of its ensemble')
+    expect(found.join('\n')).to.include('log: epochs accepted 1002, current 0, the origin of its ensemble')
     expect(found.join('\n')).to.include('recovered: a recovery bootstrapped a new ensemble from this data')
   })
 

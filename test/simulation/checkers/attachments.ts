@@ -4,6 +4,7 @@
  * - Every event of a watch comes before an answer that reflects the change.
  * - No event comes without a watch.
  */
+
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
 import type { ClientId, PeerId } from '../../../lib/model/ids.js'
@@ -15,11 +16,11 @@ import { parentOf } from '../../../lib/model/tree/path.js'
 import { formatZxid, isAfter, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { WorldObserver } from '../world/world.js'
+import { zxidKey } from '../world/zxid-key.js'
 import { isRefusedEagerly } from './calls/eager-refusals.js'
 import { mayDo } from './calls/model-access.js'
 import type { ModelTree } from './calls/model-tree.js'
 import type { Committed, Ledger } from './ledger.js'
-import { zxidKey } from './ledger.js'
 import { Violation } from './violation.js'
 
 interface Attached {

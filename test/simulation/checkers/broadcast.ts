@@ -1,21 +1,16 @@
 /** Z5 to Z7, Z12, Z13, Z15, Z21, Z24: what leaders propose and commit, and what peers deliver. */
+
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../lib/model/zxid.js'
 import { isQuorum } from '../faults/quorum.js'
+import { firstCounter } from '../world/counter-starts.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { WorldObserver } from '../world/world.js'
-import {
-  type Committed,
-  type Leadership,
-  type Ledger,
-  type LedgerListener,
-  leads,
-  type PeerRecord,
-  zxidKey,
-} from './ledger.js'
+import { zxidKey } from '../world/zxid-key.js'
+import { type Committed, type Leadership, type Ledger, type LedgerListener, leads, type PeerRecord } from './ledger.js'
 import { Violation } from './violation.js'
 
 export class BroadcastChecker implements WorldObserver, LedgerListener {
@@ -139,7 +134,7 @@ export class BroadcastChecker implements WorldObserver, LedgerListener {
   #proposed(id: PeerId, epoch: number, proposal: Proposal): void {
     const { zxid } = proposal
     const last = this.#lastOf.get(epoch)
-    const expected = last === undefined ? 1 : last.counter + 1
+    const expected = last === undefined ? firstCounter(this.#ledger.world.starts, epoch) : last.counter + 1
     if (zxid.epoch !== epoch || zxid.counter !== expected) {
       throw new Violation(
         'Z5',

@@ -49,7 +49,8 @@ export function makeCheckers(world: World): { readonly all: readonly Check[]; re
     new StatChecker(ledger),
     new StallChecker(ledger),
     ...(world.options.spares === undefined ? [] : [new ReconfigurationChecker(ledger), new AdmissionChecker(ledger)]),
-    ...(world.options.seed % SEARCHED_EVERY === 0 ? [new CallHistory(world)] : []),
+    // The tree of the search starts its versions at 0.
+    ...(world.options.seed % SEARCHED_EVERY === 0 && !world.options.nearEnds ? [new CallHistory(world)] : []),
   ] as Check[]
   return { all, ledger }
 }

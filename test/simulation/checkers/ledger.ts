@@ -5,6 +5,7 @@
  * - REF, a reference tree that only applies CHAIN
  * It reads only what crosses a peer's boundary, its public status and its disk.
  */
+
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
 import { type Applied, applyTxn } from '../../../lib/core/operations/apply-txn.js'
@@ -20,6 +21,7 @@ import { isQuorumAmong, isQuorumOf } from '../faults/quorum.js'
 import type { LostHistory } from '../world/disk/simulated-disk.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { World, WorldObserver } from '../world/world.js'
+import { zxidKey } from '../world/zxid-key.js'
 import { Violation } from './violation.js'
 
 export interface Committed extends Applied {
@@ -295,8 +297,4 @@ export function lostTo(lost: LostHistory | undefined, zxid: Zxid): boolean {
 /** An established leader, also while it confirms its leadership after a stall. */
 export function leads({ role, serving, confirming }: PeerStatus): boolean {
   return role === 'leading' && (serving || confirming)
-}
-
-export function zxidKey({ epoch, counter }: Zxid): number {
-  return epoch * 0x100000000 + counter
 }

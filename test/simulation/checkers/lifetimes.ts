@@ -4,14 +4,16 @@
  * The leader's own monotonic clock counts, from the last change that the leader applied to the znode, or from its own
  * start.
  */
+
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
 import type { PeerId, SessionId } from '../../../lib/model/ids.js'
 import { formatZxid } from '../../../lib/model/zxid.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { WorldObserver } from '../world/world.js'
+import { zxidKey } from '../world/zxid-key.js'
 import { isMortal, type ModelTree, type ModelZnode, ttlOf } from './calls/model-tree.js'
-import { type Committed, type Ledger, type LedgerListener, type PeerRecord, zxidKey } from './ledger.js'
+import type { Committed, Ledger, LedgerListener, PeerRecord } from './ledger.js'
 import { Violation } from './violation.js'
 
 /** The session of txns that a leader makes on its own. */

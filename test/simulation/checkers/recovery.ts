@@ -5,6 +5,7 @@
  * The checker compares with what was written to the disk and with the injected flaws. It does not rely on the store's
  * own validation.
  */
+
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
 import type { PeerInitial } from '../../../lib/core/peer.js'
@@ -16,8 +17,9 @@ import type { Checkpoint } from '../world/disk/disk-content.js'
 import type { DiskChange, DiskFault } from '../world/disk/simulated-disk.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { WorldObserver } from '../world/world.js'
+import { zxidKey } from '../world/zxid-key.js'
 import { otherZnode } from './calls/other-znode.js'
-import { type Ledger, zxidKey } from './ledger.js'
+import type { Ledger } from './ledger.js'
 import { Violation } from './violation.js'
 
 type Recovered = PeerInitial['recovered']

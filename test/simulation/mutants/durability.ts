@@ -3,9 +3,11 @@
 import { Outbox } from '../../../lib/core/outbox.js'
 import type { PeerCore } from '../../../lib/core/peer.js'
 import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.js'
+import { LeaderDiscovery } from '../../../lib/core/zab/leader-discovery.js'
 import { ZabLog } from '../../../lib/core/zab/zab-log.js'
 import type { LinkId } from '../../../lib/model/ids.js'
-import { rotting } from '../scenario.js'
+import type { Zxid } from '../../../lib/model/zxid.js'
+import { nearEnds, rotting } from '../scenario.js'
 import { SimulatedStore } from '../world/disk/simulated-store.js'
 import { changeEffects, type Mutant, replaceGetter, replaceMethod } from './mutant.js'
 
@@ -83,6 +85,30 @@ export const durabilityMutants: readonly Mutant[] = [
     name: 'a peer votes while its log is still being written',
     rows: ['Z22', 'E6'],
     apply: () => replaceGetter(Outbox.prototype, 'drained', () => () => true),
+  },
+  {
+    name: 'a new leader skips no epoch after a long high epoch',
+    rows: ['K1'],
+    scenario: nearEnds,
+    apply: () => {
+      const withoutCounter = <Args extends unknown[]>(method: (...args: Args) => void) =>
+        function (this: LeaderDiscovery, ...args: Args) {
+          const undo = replaceGetter(ZabLog.prototype, 'last', last => {
+            return function (this: ZabLog) {
+              return { ...(last.call(this) as Zxid), counter: 0 }
+            }
+          })
+          method.apply(this, args)
+          undo()
+        }
+      const undos = [
+        replaceMethod(LeaderDiscovery.prototype, 'start', withoutCounter),
+        replaceMethod(LeaderDiscovery.prototype, 'onLearnerInfo', withoutCounter),
+      ]
+      return () => {
+        for (const undo of undos) undo()
+      }
+    },
   },
   {
     name: 'a new leader goes on with the counter of the epoch before',

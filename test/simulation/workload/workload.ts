@@ -263,7 +263,7 @@ class Actor implements ClientOwner {
   }
 
   #version(): number {
-    return this.#random.chance(0.6) ? ANY_VERSION : this.#random.below(4)
+    return this.#random.chance(0.6) ? ANY_VERSION : (this.#world.starts.version + this.#random.below(4)) | 0
   }
 
   #data(): Uint8Array {

@@ -107,12 +107,13 @@ export class SimulatedClient {
   identities: Identities
   readonly #world: World
   #connection: Connection | undefined
-  #cxid = 0
+  #cxid: number
   #pending: Call[] = []
 
   constructor(name: string, world: World, options: SimulatedClientOptions) {
     this.name = name
     this.#world = world
+    this.#cxid = world.starts.cxid
     this.embedded = options.embedded
     this.timeoutMs = options.timeoutMs
     this.keepsCounting = options.keepsCounting
@@ -143,7 +144,7 @@ export class SimulatedClient {
       lastIn: now,
     }
     this.#connection = connection
-    if (!this.keepsCounting) this.#cxid = 0
+    if (!this.keepsCounting) this.#cxid = this.#world.starts.cxid
     this.#world.clients.connect(id, this)
     const { session, timeoutMs, lastZxidSeen, embedded } = this
     const resume = session === undefined ? undefined : { session: session.id, password: session.password }

@@ -77,6 +77,7 @@ export class SimulatedPeer {
     this.options = options
     this.#world = world
     this.clock = new SimulatedClock(options.clockOffsetMs)
+    this.clock.wallOffsetMs = world.starts.wall
     this.#alarm = new SimulatedAlarm(this, world)
     this.#streams = new SimulatedStreams(this, world)
     const disk = { ...options.disk, latencyMs: () => options.disk.latencyMs() * this.diskSlowness }

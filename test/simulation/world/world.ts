@@ -20,6 +20,7 @@ import { ZERO } from '../../../lib/model/zxid.js'
 import { EventQueue } from '../../../lib/testing/event-queue.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { TraceHash } from '../../../lib/testing/trace-hash.js'
+import { type CounterStarts, ORDINARY_STARTS, startsNearEnds } from './counter-starts.js'
 import { deepFreeze } from './deep-freeze.js'
 import { describeEffect, describeInput } from './describe.js'
 import type { DiskChange, DiskFault } from './disk/simulated-disk.js'
@@ -77,6 +78,8 @@ export interface WorldOptions {
   /** The weights and groups of voters that differ from the rest. */
   readonly shares?: Readonly<Record<number, Pick<Member, 'weight' | 'group'>>>
   readonly protocol?: Partial<ProtocolOptions> | undefined
+  /** The counters start near their ends (counter-starts.ts). */
+  readonly nearEnds?: boolean
   readonly checkpointEntries: number
   readonly entriesKept: number
   /** Mean delays. */
@@ -109,6 +112,7 @@ export class World {
   readonly config: EnsembleConfig
   readonly lists: MemberLists
   readonly protocol: ProtocolOptions
+  readonly starts: CounterStarts
   readonly peers: ReadonlyMap<PeerId, SimulatedPeer>
   readonly network: SimulatedNetwork
   readonly clients = new SimulatedClients(this)
@@ -135,7 +139,8 @@ export class World {
 
   constructor(options: WorldOptions) {
     this.options = options
-    this.protocol = { ...defaultProtocolOptions, ...FAST, ...options.protocol }
+    this.starts = options.nearEnds ? startsNearEnds(options.seed) : ORDINARY_STARTS
+    this.protocol = { ...defaultProtocolOptions, ...FAST, firstEpoch: this.starts.epoch, ...options.protocol }
     const { seed, voters, observers, spares = 0 } = options
     const ids = Array.from({ length: voters + observers + spares }, (_, index) => (index + 1) as PeerId)
     this.config = {

@@ -76,7 +76,7 @@ export class Reaper {
   #outOfUse(path: string, now: number): ReapRequest['mzxid'] | undefined {
     const znode = this.#tree.get(path)
     if (znode === undefined || !isSentinel(znode.owner) || this.#tree.childCount(path) > 0) return undefined
-    if (znode.owner === CONTAINER_SENTINEL && znode.cversion > 0) return znode.mzxid
+    if (znode.owner === CONTAINER_SENTINEL && znode.cversion !== 0) return znode.mzxid
     const limitMs = znode.owner === CONTAINER_SENTINEL ? this.#options.containerNeverUsedMs : ttlOf(znode.owner)
     return limitMs > 0 && this.#ages.ageOf(path, znode, now) > limitMs ? znode.mzxid : undefined
   }

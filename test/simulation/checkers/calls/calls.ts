@@ -13,7 +13,8 @@ import { bytesOfData, keepData, type ZnodeData } from '../../../../lib/model/tre
 import { formatZxid, isAfter, later, sameZxid, ZERO, type Zxid } from '../../../../lib/model/zxid.js'
 import type { Call, ClientEvent } from '../../world/simulated-client.js'
 import type { WorldObserver } from '../../world/world.js'
-import { type Committed, type Ledger, type LedgerListener, zxidKey } from '../ledger.js'
+import { zxidKey } from '../../world/zxid-key.js'
+import type { Committed, Ledger, LedgerListener } from '../ledger.js'
 import { LifetimeChecker, NO_SESSION } from '../lifetimes.js'
 import { Violation } from '../violation.js'
 import { checkEagerRefusal, isRefusedEagerly } from './eager-refusals.js'
@@ -26,7 +27,7 @@ const decoder = new TextDecoder()
 const COMPARED_EVERY = 256
 
 export class CallChecker implements WorldObserver, LedgerListener {
-  readonly model = new ModelTree()
+  readonly model: ModelTree
   readonly lifetimes: LifetimeChecker
   readonly #ledger: Ledger
   /** The calls of each session by cxid. There are several for one cxid if a client restarts its count at 1. */
@@ -46,6 +47,7 @@ export class CallChecker implements WorldObserver, LedgerListener {
 
   constructor(ledger: Ledger) {
     this.#ledger = ledger
+    this.model = new ModelTree(ledger.world.starts.version)
     this.lifetimes = new LifetimeChecker(ledger, this.model)
     ledger.world.observe(this)
     ledger.listen(this)

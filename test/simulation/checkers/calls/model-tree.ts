@@ -71,6 +71,12 @@ export class ModelTree {
   #former: Map<string, ModelZnode | undefined> | undefined
   /** Every state that a path ever had, with the zxid at which it began. */
   readonly #past = new Map<string, { readonly at: number; readonly znode: ModelZnode | undefined }[]>()
+  readonly #firstVersion: number
+
+  /** @param firstVersion the versions and the sequence number of a new znode */
+  constructor(firstVersion = 0) {
+    this.#firstVersion = firstVersion
+  }
 
   get size(): number {
     return this.#znodes.size
@@ -178,7 +184,7 @@ export class ModelTree {
     if (znode === undefined) return { code: 'NO_NODE' }
     if (!mayDo(znode.acl, identities, Permission.ADMIN)) return { code: 'NO_AUTH' }
     if (version !== -1 && version !== znode.aversion) return { code: 'BAD_VERSION' }
-    this.#put(path, { ...znode, acl: kept, aversion: znode.aversion + 1 }, at)
+    this.#put(path, { ...znode, acl: kept, aversion: nextVersion(znode.aversion) }, at)
     return { code: 'OK' }
   }
 
@@ -200,7 +206,7 @@ export class ModelTree {
       if (znode.children.length > 0) return { code: 'NOT_EMPTY' }
       this.#remove(request.path, at)
     } else if (request.kind === 'setData') {
-      this.#put(request.path, { ...znode, data: request.data, version: znode.version + 1, modifiedAt: at }, at)
+      this.#put(request.path, { ...znode, data: request.data, version: nextVersion(znode.version), modifiedAt: at }, at)
       this.#quotas.add(request.path, 0, size(request.data) - size(znode.data), at)
     }
     return { code: 'OK' }
@@ -214,12 +220,18 @@ export class ModelTree {
     const above = this.#znodes.get(parentPath)
     if (above === undefined) return { code: 'NO_NODE' }
     if (!mayDo(above.acl, identities, Permission.CREATE)) return { code: 'NO_AUTH' }
-    const path = request.mode.sequential ? request.path + String(above.created).padStart(10, '0') : request.path
+    const path = request.mode.sequential ? request.path + suffix(above.created) : request.path
     if (this.#znodes.has(path)) return { code: 'NODE_EXISTS' }
     if (above.owner !== undefined && !isMortal(above)) return { code: 'NO_CHILDREN_FOR_EPHEMERALS' }
     const owner = ownerOf(request, session)
-    this.#put(parentPath, { ...above, created: above.created + 1, children: withName(above.children, name(path)) }, at)
-    this.#put(path, { ...system(), data: request.data, acl, owner, createdAt: at, modifiedAt: at }, at)
+    this.#put(
+      parentPath,
+      { ...above, created: next(above.created), children: withName(above.children, name(path)) },
+      at,
+    )
+    const first = this.#firstVersion
+    const counters = { version: first, aversion: first, created: first }
+    this.#put(path, { ...system(), ...counters, data: request.data, acl, owner, createdAt: at, modifiedAt: at }, at)
     this.#quotas.created(path, at)
     this.#quotas.add(path, 1, size(request.data), at)
     return { code: 'OK', path }
@@ -269,6 +281,21 @@ function ownerOf({ mode, lifetime }: CreateRequest, session: string): string | u
   if (lifetime?.kind === 'container') return CONTAINER
   if (lifetime?.kind === 'ttl') return ((0xff00n << 48n) | BigInt(lifetime.ttlMs)).toString(16)
   return mode.ephemeral ? session : undefined
+}
+
+/** Counts as a Java int does. */
+function next(number: number): number {
+  return number === 2 ** 31 - 1 ? -(2 ** 31) : number + 1
+}
+
+/** −1 means any version, so it is skipped. */
+function nextVersion(version: number): number {
+  return version === -2 ? 0 : next(version)
+}
+
+/** Java's `%010d`. */
+function suffix(number: number): string {
+  return number < 0 ? `-${String(-number).padStart(9, '0')}` : String(number).padStart(10, '0')
 }
 
 function size(data: Uint8Array | null): number {

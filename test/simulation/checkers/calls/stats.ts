@@ -1,7 +1,8 @@
 /**
  * C12: the fields of a Stat agree with the znode and with each other after every change. The time of txns never goes
- * back.
+ * back. K1: neither does their fence.
  */
+import { fenceOf } from '../../../../lib/model/fence.js'
 import { sessionOf } from '../../../../lib/model/tree/znode.js'
 import { formatZxid, isAfter } from '../../../../lib/model/zxid.js'
 import type { Committed, Ledger, LedgerListener } from '../ledger.js'
@@ -16,7 +17,9 @@ export class StatChecker implements LedgerListener {
     ledger.listen(this)
   }
 
-  committed({ proposal: { zxid, time }, changes }: Committed): void {
+  committed({ proposal: { zxid, previous, time }, changes }: Committed): void {
+    if (fenceOf(zxid) <= fenceOf(previous))
+      throw new Violation('K1', `the fence of ${formatZxid(zxid)} is not above that of ${formatZxid(previous)}`)
     if (time < this.#time)
       throw new Violation('C12', `${formatZxid(zxid)} is of ${time}, the txn before it of ${this.#time}`)
     this.#time = time

@@ -5,12 +5,14 @@
  * - The damage is what LevelDB makes of each fault: a run of entries missing or unreadable (store-1, store-2), a whole
  *   database missing (store-3), or a wrong value (store-4).
  */
+
 import type { Epochs } from '../../../../lib/model/messages/log-summary.js'
 import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import type { ReplicaChanges } from '../../../../lib/model/tree/replica-image.js'
 import type { SeededRandom } from '../../../../lib/testing/seeded-random.js'
+import { zxidKey } from '../zxid-key.js'
 import { type Checkpoint, type DiskContent, emptyCheckpoint } from './disk-content.js'
-import { type DiskFlaws, keyOf, rotten, StoredValue } from './disk-flaws.js'
+import { type DiskFlaws, rotten, StoredValue } from './disk-flaws.js'
 
 /** Damage to data at rest. A read finds it, at the latest the next start. */
 export const damageKinds = ['rotLog', 'rotTree', 'rotEpochs', 'rotMark', 'rotIdentity', 'lostName', 'oldCopy'] as const
@@ -43,7 +45,7 @@ export function damage(
       const end = random.pick([first + 1, first + 1 + random.below(8), entries.length])
       const broken = random.chance(0.5)
       for (const entry of entries.slice(first, end))
-        flaws.log.set(keyOf(entry.zxid), broken ? rotten(entry) : undefined)
+        flaws.log.set(zxidKey(entry.zxid), broken ? rotten(entry) : undefined)
       return true
     }
     case 'rotTree': {
@@ -74,7 +76,7 @@ export function damage(
       const which = random.pick(['log', 'tree', 'both'] as const)
       if (which !== 'tree') {
         const since = backup.last === undefined ? 0 : content.firstFrom(backup.last.zxid) + 1
-        for (const entry of entries.slice(since)) flaws.log.set(keyOf(entry.zxid), undefined)
+        for (const entry of entries.slice(since)) flaws.log.set(zxidKey(entry.zxid), undefined)
         if (backup.epochs !== content.epochs) flaws.epochs = { found: new StoredValue(backup.epochs, true) }
       }
       if (which !== 'log') flaws.oldTree = backup.checkpoint
@@ -85,7 +87,7 @@ export function damage(
 
 /** The write was reported done and synced, but never stored. */
 export function loseEntries(written: readonly Proposal[], flaws: DiskFlaws): void {
-  for (const { zxid } of written) flaws.log.set(keyOf(zxid), undefined)
+  for (const { zxid } of written) flaws.log.set(zxidKey(zxid), undefined)
 }
 
 /** The entry is stored under another entry's key, and its own key is empty. */
@@ -97,8 +99,8 @@ export function misdirectEntry(
 ): boolean {
   const others = content.entries.filter(each => each !== written)
   if (others.length === 0) return false
-  flaws.log.set(keyOf(random.pick(others).zxid), new StoredValue(written, true))
-  flaws.log.set(keyOf(written.zxid), undefined)
+  flaws.log.set(zxidKey(random.pick(others).zxid), new StoredValue(written, true))
+  flaws.log.set(zxidKey(written.zxid), undefined)
   return true
 }
 

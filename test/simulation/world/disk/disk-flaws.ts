@@ -5,11 +5,13 @@
  * - The consequences are not decided here. The reader finds them (disk-opening.ts, simulated-disk.ts), and a checker
  *   compares them with the content.
  */
+
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { Epochs } from '../../../../lib/model/messages/log-summary.js'
 import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import type { Znode } from '../../../../lib/model/tree/znode.js'
 import { isAfter, isAtMost, ZERO, type Zxid } from '../../../../lib/model/zxid.js'
+import { zxidKey } from '../zxid-key.js'
 import type { Checkpoint, DiskContent } from './disk-content.js'
 
 /** A value with its checksum, as it is stored. */
@@ -56,13 +58,13 @@ export class DiskFlaws {
   }
 
   entry(entry: Proposal): Found<Proposal> {
-    const key = keyOf(entry.zxid)
+    const key = zxidKey(entry.zxid)
     return this.log.has(key) ? this.log.get(key) : new StoredValue(entry, true)
   }
 
   /** Removes every flaw of the log after `behind`, or of the whole log if it is undefined. */
   healLog(behind: Zxid | undefined): void {
-    for (const key of this.log.keys()) if (behind === undefined || key > keyOf(behind)) this.log.delete(key)
+    for (const key of this.log.keys()) if (behind === undefined || key > zxidKey(behind)) this.log.delete(key)
   }
 
   healTree(paths: Iterable<string>): void {
@@ -81,28 +83,24 @@ export class DiskFlaws {
 
   /** Entries below the base of the log are not needed any more. */
   purged(base: Zxid): void {
-    for (const key of this.log.keys()) if (key <= keyOf(base)) this.log.delete(key)
+    for (const key of this.log.keys()) if (key <= zxidKey(base)) this.log.delete(key)
   }
 
   /** The index of the first entry after `behind` that does not read as written, or undefined. */
   firstBad(entries: readonly Proposal[], behind: Zxid = ZERO): number | undefined {
     if (this.log.size === 0) return undefined
-    const index = entries.findIndex(({ zxid }) => this.log.has(keyOf(zxid)) && isAfter(zxid, behind))
+    const index = entries.findIndex(({ zxid }) => this.log.has(zxidKey(zxid)) && isAfter(zxid, behind))
     return index === -1 ? undefined : index
   }
 
   reads({ zxid }: Proposal): boolean {
-    return !this.log.has(keyOf(zxid))
+    return !this.log.has(zxidKey(zxid))
   }
 }
 
 /** The bytes of another entry under the same key, as a flipped bit leaves them. */
 export function rotten(entry: Proposal): StoredValue<Proposal> {
   return new StoredValue({ ...entry, time: entry.time + 1 }, false)
-}
-
-export function keyOf({ epoch, counter }: Zxid): number {
-  return epoch * 0x100000000 + counter
 }
 
 /**
@@ -132,8 +130,8 @@ export function readLog(content: DiskContent, flaws: DiskFlaws, after: Zxid, cou
     const found = flaws.entry(entries[index]!)?.read()
     if (
       found === undefined ||
-      keyOf(found.zxid) !== keyOf(entries[index]!.zxid) ||
-      keyOf(found.previous) !== keyOf(last)
+      zxidKey(found.zxid) !== zxidKey(entries[index]!.zxid) ||
+      zxidKey(found.previous) !== zxidKey(last)
     )
       throw new ZooKeeperError('HISTORY_CONFLICT', 'the log does not go on there')
     batch.push(found)

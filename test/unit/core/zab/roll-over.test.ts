@@ -1,5 +1,7 @@
 import { expect } from 'chai'
 import { LeaderBroadcast } from '../../../../lib/core/zab/leader-broadcast.js'
+import { Liveness, PING_NUMBER_MAX } from '../../../../lib/core/zab/liveness.js'
+import { replaceGetter } from '../../../simulation/mutants/mutant.js'
 import { Bench } from '../core-bench.js'
 import { create } from '../pipeline/pipeline-world.js'
 
@@ -45,5 +47,20 @@ describe('an ensemble whose leader has used up the zxids of its epoch', () => {
       expect(core.status.applied.counter).to.be.at.most(COUNTERS)
       expect(core.replica.digest).to.deep.equal(bench.peer(1).core.replica.digest)
     }
+  })
+})
+
+describe('an ensemble whose leader has used up the numbers of its pings', () => {
+  it('Z5: goes on in the next epoch', () => {
+    const bench = new Bench(3)
+    bench.startAll()
+    bench.pass(1000, () => bench.serving(1, 2, 3))
+    const undo = replaceGetter(Liveness.prototype, 'number', () => () => PING_NUMBER_MAX)
+    bench.pass(2000, () => !bench.serving(1, 2, 3))
+    undo()
+    bench.relink()
+    bench.pass(2000, () => bench.serving(1, 2, 3))
+    expect(bench.serving(1, 2, 3)).to.equal(true)
+    expect(bench.peer(1).core.status.epoch).to.be.above(1)
   })
 })

@@ -69,6 +69,17 @@ describe('reaper', () => {
     expect(world.until(100_000)).to.deep.equal([])
   })
 
+  it('deletes a used container whose sequence number has wrapped', () => {
+    const world = new World()
+    world.lead()
+    world.create('/lock', CONTAINER_SENTINEL)
+    for (const sequence of [2 ** 31 - 1, -(2 ** 31)]) {
+      world.tree.create('/lock/a', { data: null, acl: OPEN_ACL_UNSAFE, owner: undefined }, sequence, zxid(1, 1), 0)
+      world.delete('/lock/a')
+    }
+    expect(world.until(1000)).to.deep.equal(['/lock'])
+  })
+
   it('deletes an unused container containerNeverUsedMs after its last change of data', () => {
     const world = new World()
     world.lead({ containerNeverUsedMs: 2500 })
