@@ -27,8 +27,9 @@ describe('power cut', () => {
 
   it('shows a store that does not sync', async function () {
     this.timeout(60_000)
-    const options = { cuts: 30, seed: 5, mutant: 'unsynced', turnsPerRound: 60, say: () => {} } as const
-    const { violations } = await runPowerCutTest(options)
+    // LevelDB's threads order each recording differently, and a third of the cuts lose something. So few cuts may miss.
+    const rounds = { cuts: 90, cutsPerRound: 45, turnsPerRound: 60 }
+    const { violations } = await runPowerCutTest({ ...rounds, seed: 5, mutant: 'unsynced', say: () => {} })
     expect(violations.length).to.be.greaterThan(3)
   })
 })
