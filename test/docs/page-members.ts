@@ -11,6 +11,8 @@ const PORTS = 20
 
 export interface PageMembers {
   readonly members: readonly RunningProgram[]
+  /** Starts one more process of this member. */
+  start(id: number): RunningProgram
   /** The free port that replaces a port of the text. */
   port(shown: number): number
 }
@@ -23,8 +25,8 @@ export async function startMembers(folder: string, text: string, count: number):
     file,
     text.replaceAll(/\b28[89]\d\b/g, shown => String(port(Number(shown)))),
   )
-  const ids = Array.from({ length: count }, (_, index) => String(index + 1))
-  return { members: ids.map(id => new RunningProgram(process.execPath, [file, id], { cwd: folder })), port }
+  const start = (id: number) => new RunningProgram(process.execPath, [file, String(id)], { cwd: folder })
+  return { members: Array.from({ length: count }, (_, index) => start(index + 1)), start, port }
 }
 
 /** Matches exactly this line. */

@@ -4,7 +4,8 @@
  *   program before it.
  * - `<!-- file: examples/leader-job.ts -->`: the block equals that file, which runs and prints the block after it.
  *   `unordered`: in any order. `quiet`: the page shows no output. `ports: 3`: the argument is a base port for 3.
- * - `<!-- members: 3 -->`: it runs as three processes, and each prints the last line shown.
+ * - `<!-- members: 3 -->`: it runs as three processes, and each prints the last line shown. `restarts`: so does
+ *   the first one again, after a kill and a restart.
  * - `<!-- shape -->`: it shows the form of a call and does not run.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -95,9 +96,15 @@ for (const page of pages) {
       const count = Number(marks.get('members'))
       it(`runs as ${count} processes, which end up with "${output?.at(-1)}"`, async () => {
         builtFile('lib', 'index.js')
-        const { members } = await startMembers(folder, text, count)
+        const { members: first, start } = await startMembers(folder, text, count)
+        const members = [...first]
+        const last = exactly(output!.at(-1)!)
         try {
-          await Promise.all(members.map(member => member.line(exactly(output!.at(-1)!))))
+          await Promise.all(members.map(member => member.line(last)))
+          if (!marks.has('restarts')) return
+          await members[0]!.kill()
+          members[0] = start(1)
+          await members[0].line(last)
         } finally {
           await Promise.all(members.map(member => member.kill()))
         }
