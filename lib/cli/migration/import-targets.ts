@@ -11,6 +11,7 @@ import { listed, type TreeCopy } from './tree-copy.js'
 
 const DIFFERS = 1
 const SOURCE_CHANGED = 'the source has changed since it was read. Stop its clients, and import again'
+const ONE_MEMBER = 'import on one member only: the others start without an import, and take the data from it'
 
 /** Resolves with the exit code. */
 export async function intoEnsemble(call: ImportCall, source: Source): Promise<number> {
@@ -39,7 +40,7 @@ export async function intoEnsemble(call: ImportCall, source: Source): Promise<nu
 /** Resolves with the exit code. */
 export async function intoDirectory(call: ImportCall, { copy, changes }: Source, dataDir: string): Promise<number> {
   const target = await directoryTarget(dataDir, call.flags)
-  note(call, [...copy.notes, ...checkLimits(copy)])
+  note(call, [...copy.notes, ...checkLimits(copy), ONE_MEMBER])
   const zxid = formatZxid(copy.zxid)
   const text = `${dataDir}: peer ${target.peer} begins the ensemble ${JSON.stringify(target.ensemble)} after ${zxid}`
   call.out.result({ kind: 'plan', ...target, zxid }, text)

@@ -47,10 +47,17 @@ const NAMES_OF_A_PEER = ['identity', FIRST_START, RECOVERING, 'log', 'tree', 'ma
 async function requireUnused(dataDir: string): Promise<void> {
   const namesIn = async (folder: string) => (existsSync(folder) ? readdir(folder) : [])
   const used = (await namesIn(dataDir)).filter(name => NAMES_OF_A_PEER.includes(name))
-  if ((await namesIn(path.join(dataDir, BELOW))).length > 0) used.push(BELOW)
-  if (used.length === 0) return
-  const remedy = 'Name a new directory, or move this one away. Only import can also write to a running ensemble'
-  refuse(`${dataDir} may hold the data of a peer (${listed(used)}). ${remedy}`)
+  const below = path.join(dataDir, BELOW)
+  if (used.length === 0 && (await namesIn(below)).length === 0) return
+  // With `below`, the rest of the directory must stay: it may hold `myid` and the source of the import.
+  const found =
+    used.length > 0
+      ? `${dataDir} may hold the data of a peer (${listed(used)})`
+      : `${below} may hold the data of a peer`
+  refuse(
+    `${found}. To give those up, stop all members, move that folder away on each, and repeat this command on one. ` +
+      'To keep them, name a new directory, or import into the running ensemble with --server in place of --data-dir',
+  )
 }
 
 /**

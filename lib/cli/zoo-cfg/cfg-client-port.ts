@@ -10,7 +10,7 @@ import {
 import { isWord } from '../../zookeeper/words/four-letter-words.js'
 import { readClientAddress } from './cfg-client-address.js'
 import type { CfgServer } from './cfg-members.js'
-import { readClientSasl } from './cfg-sasl.js'
+import { readClientSasl, readEnsembleNames } from './cfg-sasl.js'
 import { readClientTls } from './cfg-tls.js'
 import { type CfgValues, given } from './cfg-values.js'
 
@@ -25,6 +25,7 @@ export function readClientPort(
     ...switchesOf(values),
     ...given({
       fourLetterWords: words(values),
+      ensembleNames: readEnsembleNames(values),
       connectionTokenWeights: weights(values),
       adminServer: adminServer(values),
     }),

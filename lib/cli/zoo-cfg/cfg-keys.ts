@@ -47,6 +47,7 @@ export const cfgKeys = {
   extendedTypesEnabled: 'both',
   enforceQuota: 'both',
   skipACL: 'both',
+  ensembleAuthName: 'both',
   enableEagerACLCheck: 'both',
   'enforce.auth.enabled': 'both',
   'enforce.auth.schemes': 'both',

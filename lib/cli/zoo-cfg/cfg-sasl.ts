@@ -1,5 +1,5 @@
 /**
- * Reads the zoo.cfg keys for client SASL as the option `clientPort.sasl`.
+ * Reads the zoo.cfg keys for client SASL and other providers as `clientPort.sasl` and `ensembleNames`.
  * Source: ServerCnxnFactory, SaslServerCallbackHandler.
  */
 
@@ -9,7 +9,7 @@ import type { CfgValues } from './cfg-values.js'
 import { inFile } from './properties.js'
 
 export const JAAS_FILE = 'java.security.auth.login.config'
-const STANDARD_PROVIDER = /^org\.apache\.zookeeper\.server\.auth\.(SASL|X509|IP|Digest)AuthenticationProvider$/
+const STANDARD_PROVIDER = /^org\.apache\.zookeeper\.server\.auth\.(SASL|X509|IP|Digest|Ensemble)AuthenticationProvider$/
 
 /** Undefined without a JAAS file. @throws BAD_OPTIONS if that cannot be read */
 export function readClientSasl(values: CfgValues, textIn: (file: string) => string): ClientSaslOptions | undefined {
@@ -27,6 +27,14 @@ export function readClientSasl(values: CfgValues, textIn: (file: string) => stri
     values.warnings.push('allowSaslFailedClients: a client that fails SASL is always disconnected')
   const superUsers = [values.text('superUser') ?? '', ...numbered(values, 'superUser').map(([, user]) => user)]
   return { users, superUsers: superUsers.filter(user => user !== '') }
+}
+
+/** Either line enables the scheme, since a flag of the JVM may have set the other. */
+export function readEnsembleNames(values: CfgValues): readonly string[] | undefined {
+  const hasProvider = numbered(values, 'authProvider').some(
+    ([, name]) => STANDARD_PROVIDER.exec(name)?.[1] === 'Ensemble',
+  )
+  return values.list('ensembleAuthName') ?? (hasProvider ? [] : undefined)
 }
 
 /** Every peer has the standard schemes, so their lines are not needed. */

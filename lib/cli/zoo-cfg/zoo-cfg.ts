@@ -27,6 +27,8 @@ export interface ZooCfg {
   readonly options: Partial<PeerOptions>
   /** ':memory:', or the directory that holds `myid`. */
   readonly dataDir: string
+  /** Where a ZooKeeper with this file has kept its logs. A peer writes nothing there. */
+  readonly dataLogDir: string | undefined
   /** Where this peer listens for other members; undefined if it is standalone. */
   readonly quorum: { readonly host: string; readonly port: number; readonly advertise: string } | undefined
   readonly secretFile: string | undefined
@@ -57,8 +59,8 @@ export function readZooCfg(
   if (values.raw('dataDir') === undefined) values.errors.push('dataDir is missing')
   if (/^[a-z]:[^\\/]/i.test(dataDir ?? ''))
     values.warnings.push(`dataDir: a backslash is an escape, so this is ${JSON.stringify(dataDir)}; write / instead`)
-  const logDir = values.raw('dataLogDir')
-  if (logDir !== undefined && logDir !== '' && logDir !== dataDir)
+  const dataLogDir = values.raw('dataLogDir') || undefined
+  if (dataLogDir !== undefined && dataLogDir !== dataDir)
     values.warnings.push('dataLogDir: the log is stored in dataDir')
   const servers = serversOf(values, textIn)
   const id = readId(values, servers, dataDir === undefined || dataDir === MEMORY ? undefined : myid(dataDir))
@@ -101,7 +103,8 @@ export function readZooCfg(
   const errors = [...new Set(values.errors)]
   if (errors.length > 0) throw new ZooKeeperError('BAD_OPTIONS', errors.join('; '))
   const warnings = [...new Set(values.warnings)]
-  return { id: join.own ? undefined : id, options, dataDir: dataDir!, quorum, secretFile, insecure, audit, warnings }
+  const folders = { dataDir: dataDir!, dataLogDir }
+  return { id: join.own ? undefined : id, options, ...folders, quorum, secretFile, insecure, audit, warnings }
 }
 
 function serversOf(values: CfgValues, textIn: (file: string) => string): readonly CfgServer[] {

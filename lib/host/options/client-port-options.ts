@@ -139,6 +139,13 @@ export interface ClientPortOptions extends Numbers, Fractions {
   /** Users for SASL DIGEST-MD5. @default none */
   readonly sasl?: ClientSaslOptions
   /**
+   * The names that a client may send by the scheme `ensemble`. Any other closes its connection; `[]` admits all
+   * (ensembleAuthName).
+   * @example { port: 2181, ensembleNames: ['shop'] }
+   * @default none: the scheme is unknown
+   */
+  readonly ensembleNames?: readonly string[]
+  /**
    * A Unix socket, with or without `port`: `connect('unix:/run/app.sock')`. At most 100 bytes (96 outside Linux), in a
    * directory that exists. It has no TLS. On Windows it is a pipe: `\\.\pipe\name`.
    * @default none
@@ -203,6 +210,7 @@ interface Absent {
   readonly path: string | undefined
   readonly tls: ResolvedClientTls | undefined
   readonly sasl: ResolvedClientSasl | undefined
+  readonly ensembleNames: readonly string[] | undefined
   readonly connectionTokenWeights: Weights | undefined
   readonly adminServer: ResolvedAdminServer | undefined
 }
@@ -223,6 +231,7 @@ const checks: Checks = {
   leaderServes: trueOrFalse,
   requestThrottleDropLate: trueOrFalse,
   connectionTokenWeights: must(areWeights, '{ global, renew, local }, whole numbers, none below local'),
+  ensembleNames: must(value => Array.isArray(value) && value.every(isText), "a list of names, such as ['shop']"),
   fourLetterWords: must(
     value => Array.isArray(value) && value.every(word => word === '*' || /^[a-z]{4}$/.test(String(word))),
     "a list of four-letter words, or ['*']",
@@ -247,6 +256,7 @@ export function resolveClientPort(
     leaderServes: true,
     requestThrottleDropLate: false,
     connectionTokenWeights: undefined,
+    ensembleNames: undefined,
     adminServer: adminServer === undefined ? undefined : resolveAdminServer(adminServer, found),
     port: undefined,
     path: undefined,

@@ -22,6 +22,10 @@ import { displaced } from '../links/link-errors.js'
 import { linkCauses } from './link-causes.js'
 import { reportStatus, type StatusReport, type StatusSource } from './status-report.js'
 
+const KEEP_ONE_ORIGIN =
+  'Stop all but one of these members, move their data away (dataDir/vivarium after an import or a restore), ' +
+  'and start them again'
+
 /** A member counts as silent after four missed pings, with a minimum that allows for a busy machine. */
 const SILENT_TICKS = 2
 const SILENT_MS_MIN = 2000
@@ -55,7 +59,10 @@ function whyNotServing(status: StatusReport, host: StatusSource): HealthCause | 
   if (host.links.known.displaced) return notServing('duplicate-id', displaced(options.id).message)
   if (diverged)
     return notServing('diverged', `${role}, the replica differs from the ensemble's and waits for a snapshot`)
-  if (firstStart !== undefined) return notServing('first-start', describeWait(options.id, firstStart))
+  if (firstStart !== undefined) {
+    const cause = notServing('first-start', describeWait(options.id, firstStart))
+    return firstStart.origins.length > 1 ? { ...cause, next: KEEP_ONE_ORIGIN } : cause
+  }
   if (listChange !== undefined)
     return notServing('list-change', describeListChange(votersOf(options.config), listChange))
   // A peer that waits for the leader's confirmation after a stall is healthy.

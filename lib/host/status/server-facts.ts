@@ -17,8 +17,11 @@ type Listening = Readonly<Record<'address' | 'secureAddress', { readonly port: n
 export type ServerFacts = ReturnType<typeof serverFacts>
 export type ServerLists = ReturnType<typeof serverLists>
 
-/** The version in `srvr` and other answers: the ZooKeeper release whose protocol this is, then the product. */
-const VERSION = '3.9.6-vivarium'
+/**
+ * The version in `srvr` and other answers: the ZooKeeper release whose protocol this is, then the product.
+ * The package has no build date. The Go client's FLWSrvr requires one, in this format.
+ */
+const VERSION = '3.9.6-vivarium, built on 01/01/1970 00:00 UTC'
 
 /** Undefined while the peer serves no clients. */
 export function serverMode(peer: StatusSource) {

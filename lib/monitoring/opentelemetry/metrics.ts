@@ -3,6 +3,8 @@
  * application's reader collects, so a request costs nothing more.
  *
  * - The API has no observable histogram. A histogram is the series `_bucket`, `_sum` and `_count`, as in Prometheus.
+ * - Exporters to Prometheus add `_total` to the name of a counter. A series without it is an up-down counter.
+ * - The SDK repeats the last value of a point for ever. So a gauge that has vanished gets a last value that says so.
  */
 import {
   type BatchObservableCallback,
@@ -11,12 +13,15 @@ import {
   metrics,
   type Observable,
 } from '@opentelemetry/api'
-import type { Metric, MetricLabels } from '../../host/metrics/catalog.js'
+import type { Metric, MetricLabels, Metrics } from '../../host/metrics/catalog.js'
 import { catalog } from '../../host/metrics/catalog.js'
 import { checkMetricsOptions } from '../../host/metrics/metrics-options.js'
 import { seriesOf } from '../../host/metrics/prometheus-text.js'
 import type { OpenedPeer } from '../../host/peer.js'
 import { ZooKeeperError } from '../../model/errors.js'
+
+/** These are added up. Other gauges become NaN: with 0 followers, a former leader would raise an alert. */
+const ZERO_WHEN_GONE = ['vivarium_info', 'vivarium_serving', 'vivarium_member_connected']
 
 /** Options of `bridgeMetrics`. */
 export interface MetricsBridgeOptions {
@@ -28,7 +33,7 @@ export interface MetricsBridgeOptions {
 
 /**
  * Reports all of `peer.metrics()` to OpenTelemetry. Returns a function that stops it. Until then a peer that has
- * failed or closed still reports its health.
+ * failed or closed still reports its health. A gauge that no longer applies, such as a former leader's, is NaN.
  *
  * @example
  * import { bridgeMetrics } from 'vivarium/opentelemetry'
@@ -44,23 +49,51 @@ export function bridgeMetrics(peer: Pick<OpenedPeer, 'metrics'>, options: Metric
     throw new ZooKeeperError('BAD_OPTIONS', 'meterProvider must have the method getMeter')
   const labels = { ...options.labels }
   const meter = meterProvider.getMeter('vivarium')
-  const instruments = new Map(instrumentsOf(meter))
-  const collect: BatchObservableCallback = async result => {
-    for (const [name, metric] of Object.entries<Metric>(await peer.metrics({ labels })))
-      for (const [suffix, attributes, value] of seriesOf(metric))
-        result.observe(instruments.get(name + suffix)!, value, attributes)
-  }
-  meter.addBatchObservableCallback(collect, [...instruments.values()])
-  return () => meter.removeBatchObservableCallback(collect, [...instruments.values()])
+  return report(meter, () => peer.metrics({ labels }))
 }
 
-function* instrumentsOf(meter: Meter): Generator<readonly [string, Observable]> {
+function report(meter: Meter, source: () => Promise<Metrics>): () => void {
+  const instruments = instrumentsOf(meter)
+  const all = [...instruments.values()].flat()
+  let read: typeof source | undefined = source
+  /** The points of gauges at the last collection, by name and attributes. */
+  let gauges = new Map<string, readonly [name: string, attributes: MetricLabels]>()
+  const collect: BatchObservableCallback = async result => {
+    const observe = (name: string, value: number, attributes: MetricLabels): void => {
+      for (const instrument of instruments.get(name)!) result.observe(instrument, value, attributes)
+    }
+    const isLast = read === undefined
+    const current = read === undefined ? {} : await read()
+    const vanished = gauges
+    gauges = new Map()
+    for (const [name, metric] of Object.entries<Metric>(current))
+      for (const [suffix, attributes, value] of seriesOf(metric)) {
+        observe(name + suffix, value, attributes)
+        if (metric.type === 'gauge') gauges.set(name + JSON.stringify(attributes), [name, attributes])
+      }
+    for (const [key, [name, attributes]] of vanished)
+      if (!gauges.has(key)) observe(name, ZERO_WHEN_GONE.includes(name) ? 0 : Number.NaN, attributes)
+    // The SDK is still iterating over its callbacks.
+    if (isLast) queueMicrotask(() => meter.removeBatchObservableCallback(collect, all))
+  }
+  meter.addBatchObservableCallback(collect, all)
+  return () => {
+    read = undefined
+  }
+}
+
+/** The instruments of each series, by its name in Prometheus. */
+function instrumentsOf(meter: Meter): ReadonlyMap<string, readonly Observable[]> {
+  const instruments = new Map<string, readonly Observable[]>()
   for (const [name, [type, description]] of Object.entries(catalog)) {
-    if (type === 'gauge') yield [name, meter.createObservableGauge(name, { description })]
-    else if (type === 'counter') yield [name, meter.createObservableCounter(name, { description })]
-    // Exporters to Prometheus would add `_total` to the name of a counter.
+    const counter = (name: string) => meter.createObservableCounter(name, { description })
+    const sum = (name: string) => meter.createObservableUpDownCounter(name, { description })
+    if (type === 'gauge') instruments.set(name, [meter.createObservableGauge(name, { description })])
+    else if (type === 'counter')
+      instruments.set(name, name.endsWith('_total') ? [counter(name)] : [sum(name), counter(`${name}_total`)])
     else
       for (const suffix of type === 'histogram' ? ['_bucket', '_sum', '_count'] : ['_sum', '_count'])
-        yield [name + suffix, meter.createObservableUpDownCounter(name + suffix, { description })]
+        instruments.set(name + suffix, [sum(name + suffix)])
   }
+  return instruments
 }

@@ -83,6 +83,10 @@ export function authFailed(reason: string): ZooKeeperError {
   return new ZooKeeperError('AUTH_FAILED', `SASL: ${reason}`)
 }
 
+/** ZooKeeper's FIPS mode is on by default, and disables the mechanism (ZOOKEEPER-4889, ZOOKEEPER-5043). */
+export const NO_DIGEST_MD5 =
+  'the server is not configured for DIGEST-MD5. It needs SASL users, and a recent ZooKeeper needs -Dzookeeper.fips-mode=false'
+
 export interface SaslCredentials {
   readonly username: string
   readonly password: string
@@ -108,7 +112,7 @@ export class DigestMd5Client {
 
   /** @throws AUTH_FAILED if the server does not offer DIGEST-MD5 */
   respond(challenge: Uint8Array | null): Uint8Array {
-    if (challenge === null || challenge.length === 0) throw authFailed('the server is not configured for DIGEST-MD5')
+    if (challenge === null || challenge.length === 0) throw authFailed(NO_DIGEST_MD5)
     const offered = readDirectives(challenge)
     const nonce = offered.get('nonce')
     if (nonce === undefined || offered.get('algorithm') !== 'md5-sess')

@@ -2,7 +2,7 @@
  * The password-based cryptography of a PKCS#12 file: the integrity check, and the decryption of its parts.
  *
  * - Current tools use PBES2 with AES. Older ones use 3DES for keys and RC2 for certificates.
- * Source: RFC 7292, appendices B and C; RFC 8018.
+ * Source: RFC 7292, appendices B and C; RFC 8018; RFC 9579 for PBMAC1.
  */
 import { createDecipheriv, createHmac, hash as digest, pbkdf2Sync } from 'node:crypto'
 import { type Der, Tag, unusable } from './der.js'
@@ -13,6 +13,9 @@ export const WRONG_PASSWORD = 'its password is wrong or missing, or it is damage
 const ITERATIONS_MAX = 1_000_000
 
 const PBES2 = '1.2.840.113549.1.5.13'
+const PBMAC1 = '1.2.840.113549.1.5.14'
+/** With a shorter key a store could be forged without its password. A longer one only costs time. */
+const MAC_KEY_BYTES = { min: 20, max: 128 }
 const derivations = new Map([['1.2.840.113549.1.5.12', pbkdf2Sync]])
 /** By the identifier of the hash, and by that of its HMAC. */
 const hashes = new Map([
@@ -26,6 +29,8 @@ const hashes = new Map([
   ['1.2.840.113549.2.9', 'sha256'],
   ['1.2.840.113549.2.10', 'sha384'],
   ['1.2.840.113549.2.11', 'sha512'],
+  ['1.2.840.113549.2.12', 'sha512-224'],
+  ['1.2.840.113549.2.13', 'sha512-256'],
 ])
 const pbes2Ciphers = new Map([
   ['2.16.840.1.101.3.4.1.2', { cipher: 'aes-128-cbc', keyBytes: 16 }],
@@ -49,12 +54,28 @@ interface Derivation {
 
 /** @throws BAD_OPTIONS */
 export function verifyMac(macData: Der, content: Buffer, password: string): void {
+  const algorithm = macData.at(0).at(0)
+  const { hash, key } = algorithm.at(0).oid === PBMAC1 ? pbmac1Key(algorithm, password) : olderMacKey(macData, password)
+  const mac = createHmac(hash, key).update(content).digest()
+  if (!mac.equals(macData.at(0).at(1).octets)) throw unusable(WRONG_PASSWORD)
+}
+
+/** The salt and the iterations of the MacData have no meaning with PBMAC1. */
+function pbmac1Key(algorithm: Der, password: string) {
+  const [derivation, hmac] = [algorithm.at(1).at(0), algorithm.at(1).at(1)]
+  known(derivations, derivation)
+  const [, , length] = derivation.at(1)
+  const { min, max } = MAC_KEY_BYTES
+  if (length?.tag !== Tag.integer || length.count < min || length.count > max)
+    throw unusable(`the key of its MAC must have a stated length of ${min} to ${max} bytes`)
+  return { hash: known(hashes, hmac), key: pbkdf2Key(derivation, password, length.count) }
+}
+
+function olderMacKey(macData: Der, password: string) {
   const [, , count] = macData
   const hash = known(hashes, macData.at(0).at(0))
   const from = { hash, password, salt: macData.at(1).octets, iterations: count ? iterationsOf(count) : 1 }
-  const key = derived(from, Purpose.mac, digest(hash, '', 'buffer').length)
-  const mac = createHmac(hash, key).update(content).digest()
-  if (!mac.equals(macData.at(0).at(1).octets)) throw unusable(WRONG_PASSWORD)
+  return { hash, key: derived(from, Purpose.mac, digest(hash, '', 'buffer').length) }
 }
 
 /** Padding may follow the plain text. @throws BAD_OPTIONS */
@@ -71,13 +92,16 @@ export function decrypt(algorithm: Der, encrypted: Buffer, password: string): Bu
 
 function pbes2Keys(algorithm: Der, password: string) {
   const [derivation, encryption] = [algorithm.at(1).at(0), algorithm.at(1).at(1)]
-  const derive = known(derivations, derivation)
   const { cipher, keyBytes } = known(pbes2Ciphers, encryption)
+  return { cipher, key: pbkdf2Key(derivation, password, keyBytes), iv: encryption.at(1).octets }
+}
+
+function pbkdf2Key(derivation: Der, password: string, keyBytes: number): Buffer {
+  const derive = known(derivations, derivation)
   const parameters = derivation.at(1)
   const hmac = [...parameters].find(({ tag }) => tag === Tag.sequence)
   const hash = hmac === undefined ? 'sha1' : known(hashes, hmac)
-  const key = derive(password, parameters.at(0).octets, iterationsOf(parameters.at(1)), keyBytes, hash)
-  return { cipher, key, iv: encryption.at(1).octets }
+  return derive(password, parameters.at(0).octets, iterationsOf(parameters.at(1)), keyBytes, hash)
 }
 
 function olderKeys(algorithm: Der, password: string) {

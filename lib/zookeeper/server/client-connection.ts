@@ -35,12 +35,15 @@ import {
   readConnectRequest,
   readRequest,
   readSaslToken,
+  writeAccepted,
   writeChallenge,
   writeConnectResponse,
   writeEvent,
   writeRefusal,
   writeResponse,
 } from './wire-frames.js'
+
+const NAME_LOGGED_MAX = 100
 
 export class ClientConnection implements ChannelReceiver, FrameConsumer, RequestOwner {
   readonly traffic = new Traffic()
@@ -172,11 +175,26 @@ export class ClientConnection implements ChannelReceiver, FrameConsumer, Request
       if ('challenge' in step) return this.#push(writer => writeChallenge(writer, request.xid, step.challenge))
       request = { ...request, translated: step }
     }
+    const asked = request.translated.request
+    if (asked.kind === 'auth' && asked.scheme === 'ensemble' && this.#deps.ensembleNames !== undefined)
+      return this.#checkEnsemble(request.xid, Buffer.from(asked.auth).toString(), this.#deps.ensembleNames)
     if (request.translated.isMarked) this.#out.recordPerFrame = false
     this.#lastTaken = request.translated.last === true
     this.#backpressure.add({ request, bytes: frame.length })
     this.#submit()
     if (this.#backpressure.count > 0) this.#outstanding.touch()
+  }
+
+  /**
+   * Another name gets no answer: AuthFailed would end the client, which should try its next server.
+   * ZooKeeper: EnsembleAuthenticationProvider.
+   */
+  #checkEnsemble(xid: number, name: string, names: readonly string[]): void {
+    if (name === '' || names.length === 0 || names.includes(name))
+      return this.#push(writer => writeAccepted(writer, xid))
+    const fields = { client: this.origin.remote, expected: name.slice(0, NAME_LOGGED_MAX) }
+    this.#deps.warn('a client expects another ensemble; its connection is closed', fields)
+    this.end()
   }
 
   /** Submits the waiting requests whose responses fit into the out queue. */

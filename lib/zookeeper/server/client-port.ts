@@ -29,6 +29,7 @@ import { Traffic } from './traffic.js'
 
 export interface ClientPortOptions extends ClientPortLimits, ListenerOptions {
   readonly sasl: ResolvedClientSasl | undefined
+  readonly ensembleNames?: readonly string[] | undefined
   /** The enabled four-letter words; '*' for all. */
   readonly fourLetterWords: readonly string[]
 }
@@ -159,6 +160,7 @@ export class ClientPort {
       traffic: this.#traffic,
       channel: ({ address, proved }) => this.#deps.channel(address, proved),
       sasl: ({ proved }) => new SaslExchange(this.#deps.options.sasl, proved, this.#warnLimited),
+      ensembleNames: this.#deps.options.ensembleNames,
       serves: () => this.#deps.mode() !== undefined,
       readOnly: () => this.#deps.mode() === 'read-only',
       word: received => this.#word(received),

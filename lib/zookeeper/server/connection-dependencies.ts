@@ -31,6 +31,8 @@ export interface ConnectionDependencies extends RequestDependencies {
   readonly traffic: Traffic
   channel(origin: Origin): Channel
   sasl(origin: Origin): SaslExchange
+  /** The names of the scheme `ensemble`; empty for any name. Undefined if the port does not know the scheme. */
+  readonly ensembleNames: readonly string[] | undefined
   /** Whether new sessions are local sessions. */
   readonly localSessions: boolean
   /** Whether the peer serves clients now. */

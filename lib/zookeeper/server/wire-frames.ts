@@ -113,6 +113,11 @@ export function writeRefusal(writer: JuteWriter, { xid, opCode }: WireRequest, c
   if (opCode === OpCode.sasl) records.saslToken.write(writer, { token: null })
 }
 
+/** The response to an auth packet that the port itself accepts. */
+export function writeAccepted(writer: JuteWriter, xid: number): void {
+  records.replyHeader.write(writer, { xid, zxid: ZERO, err: 0 })
+}
+
 export function writeChallenge(writer: JuteWriter, xid: number, token: Uint8Array | null): void {
   records.replyHeader.write(writer, { xid, zxid: ZERO, err: 0 })
   records.saslToken.write(writer, { token })

@@ -1,11 +1,12 @@
 /** Stores as openssl and keytool write them, and subjects as Java spells them. */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { createHmac, createPrivateKey, pbkdf2Sync, X509Certificate } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { hasCode } from '../../../lib/model/errors.js'
+import { Der } from '../../../lib/platform/auth/der.js'
 import { readKeyStore, readTrustStore } from '../../../lib/platform/auth/key-store.js'
 import { subjectOf } from '../../../lib/platform/auth/x509-subject.js'
 import { der, makeAuthority, oid, sequence } from '../../support/certificates.js'
@@ -79,6 +80,44 @@ describe('key stores and trust stores', function () {
           expect(() => readKeyStore(store, 'wrong')).to.throw(flags === '-nomac' ? 'BAD_OPTIONS' : 'password is wrong')
         }
       })
+
+    describe('with PBMAC1', () => {
+      const HMACS = { sha1: 7, sha256: 9, sha512: 11 }
+      const integer = (value: number) => der(0x02, Buffer.of(value >> 8, value & 0xff))
+
+      /** OpenSSL writes this MAC only from 3.4 on. */
+      function sealed(password: string, keyBytes: number | undefined, prf: keyof typeof HMACS, hash = prf): Buffer {
+        const [version, safe] = new Der(exported('-nomac', password))
+        const salt = Buffer.from('some salt')
+        const hmac = (name: typeof prf) => sequence(oid(`1.2.840.113549.2.${HMACS[name]}`), der(0x05))
+        const optional = [
+          ...(keyBytes === undefined ? [] : [integer(keyBytes)]),
+          ...(prf === 'sha1' ? [] : [hmac(prf)]),
+        ]
+        const derivation = sequence(oid('1.2.840.113549.1.5.12'), sequence(der(0x04, salt), integer(300), ...optional))
+        const key = pbkdf2Sync(password, salt, 300, keyBytes ?? 32, prf)
+        const mac = createHmac(hash, key).update(safe!.at(1).at(0).octets).digest()
+        const algorithm = sequence(oid('1.2.840.113549.1.5.14'), sequence(derivation, hmac(hash)))
+        const macData = sequence(sequence(algorithm, der(0x04, mac)), der(0x04, Buffer.from('unused')), integer(0))
+        return sequence(version!.bytes, safe!.bytes, macData)
+      }
+
+      it('are read with any pair of hashes, and only with their password', () => {
+        for (const password of ['changeit', '', 'süß鍵🔑'])
+          for (const store of [sealed(password, 32, 'sha256'), sealed(password, 64, 'sha1', 'sha512')]) {
+            expect(readKeyStore(store, password)).to.deep.equal(whole)
+            expect(() => readKeyStore(store, 'wrong')).to.throw('password is wrong')
+          }
+      })
+
+      it('are refused with another MAC, and with a key that is short or has no length', () => {
+        const store = sealed('', 32, 'sha256')
+        store[store.lastIndexOf('unused') - 3]! ^= 1
+        expect(() => readKeyStore(store)).to.throw('or it is damaged')
+        for (const keyBytes of [undefined, 1, 19, 129])
+          expect(() => readKeyStore(sealed('', keyBytes, 'sha256'))).to.throw('20 to 128 bytes')
+      })
+    })
 
     it('trust all certificates of a store without a key, and none in the chain of a key', () => {
       expect(readTrustStore(exported('-nokeys'))).to.deep.equal([leaf.cert, authority.cert])

@@ -18,6 +18,7 @@ import { contentsOf, settingsOf } from '../../../zookeeper/server/tls/tls-settin
 import { NO_TLS } from '../../zoo-cfg/cfg-tls.js'
 import { inFile, textOf } from '../../zoo-cfg/properties.js'
 import { MEMORY, readZooCfg, type ZooCfg } from '../../zoo-cfg/zoo-cfg.js'
+import { foldersOfZooKeeper, warnOfMissingImport } from './missing-import.js'
 
 interface ServeOptions {
   readonly say: (line: string) => void
@@ -32,6 +33,7 @@ export async function serve(file: string, { say, logger = consoleLogger(), signa
   for (const warning of cfg.warnings) logger.warn(`${file}: ${warning}`)
   const audited = cfg.audit ? { audit: auditTo(logger), auditWrites: true } : {}
   const options = await withUsableTls({ ...optionsOf(cfg), ...audited, logger, signal }, logger)
+  const folders = await foldersOfZooKeeper(cfg)
   const peer = await Peer.open(options).catch(error => {
     // The signal aborted while the peer was waiting to join.
     if (!hasCode(error, 'ABORTED')) throw error
@@ -39,6 +41,7 @@ export async function serve(file: string, { say, logger = consoleLogger(), signa
   if (peer === undefined) return
   try {
     say(described(peer, cfg))
+    warnOfMissingImport(peer, cfg, folders, message => logger.warn(message))
     await ended(peer, signal)
   } finally {
     await peer.close()

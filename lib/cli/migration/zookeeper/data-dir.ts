@@ -113,7 +113,8 @@ function checkDigest(znodes: Snapshot['znodes'], { digest, zxid }: Replayed, { i
   if (hasDigest(znodes, digest)) return `the tree has ${recorded}`
   const why = `the tree does not have ${recorded}`
   if (ignoreDigest) return why
-  throw corrupt(`${why}. A log may be missing. Use the directory of another server, or accept it with --ignore-digest`)
+  const causes = "A log may be missing, or the server's JVM had a rare charset"
+  throw corrupt(`${why}. ${causes}. Use the directory of another server, or accept it with --ignore-digest`)
 }
 
 function corrupt(why: string): ZooKeeperError {

@@ -41,6 +41,12 @@ export async function findDataFiles(dataDir: string, logDir = dataDir): Promise<
   return { snapshots, logs, acceptedEpoch: epochFile === undefined ? 0 : await epochIn(epochFile) }
 }
 
+/** Whether the directory holds a snapshot or a log. False if it cannot be read. */
+export async function hasDataFiles(directory: string): Promise<boolean> {
+  const files = await filesIn(directory).catch(() => [])
+  return [SNAPSHOT_NAME, LOG_NAME].some(name => numbered(files, name).length > 0)
+}
+
 /** The zxid in the name of a snapshot file. Undefined for any other name. */
 export function snapshotZxid(file: string): Zxid | undefined {
   return numbered([file], SNAPSHOT_NAME)[0]?.zxid

@@ -5,9 +5,13 @@
  */
 import { contentState, TreeDigest } from '../../../core/tree/digest.js'
 import { stored } from '../../../core/tree/stored-znode.js'
+import { CRC_START, crcBytes } from '../../../model/crc32.js'
 import { type Digest, sameDigest } from '../../../model/tree/digest.js'
+import type { Znode } from '../../../model/tree/znode.js'
+import { bytesOfData } from '../../../model/tree/znode-data.js'
 import type { JuteReader } from '../../../zookeeper/jute/reader.js'
 import type { Znodes } from '../tree-copy.js'
+import { otherCharsets } from './java-charsets.js'
 
 const DIGEST_VERSION = 2
 export const TREE_DIGEST_BYTES = 12
@@ -19,14 +23,23 @@ export function readTreeDigest(reader: JuteReader): Digest | undefined {
   return version === DIGEST_VERSION ? digest : undefined
 }
 
-/** ZooKeeper hashes a path in the default charset of its JVM: UTF-8, or ASCII where no locale is set. */
-const SPELLINGS: readonly ((path: string) => string)[] = [path => path, path => path.replace(/[^ -~]/g, '?')]
-
+/** ZooKeeper hashes a path in the default charset of its JVM, which its files do not name. */
 export function hasDigest(znodes: Znodes, expected: Digest): boolean {
-  return SPELLINGS.some(spell => {
-    const digest = new TreeDigest()
-    for (const [path, znode] of znodes)
-      digest.add(path, stored(znode, znode.acl, contentState(spell(path), znode.data)))
-    return sameDigest(digest.stat.value, expected)
-  })
+  const digest = new TreeDigest()
+  const utf8 = ([path, znode]: readonly [string, Znode]) => stored(znode, znode.acl, contentState(path, znode.data))
+  for (const entry of znodes) digest.add(entry[0], utf8(entry))
+  if (sameDigest(digest.stat.value, expected)) return true
+  const affected = [...znodes].filter(([path]) => /[^ -~]/.test(path))
+  if (affected.length === 0) return false
+  for (const entry of affected) digest.subtract(entry[0], utf8(entry))
+  for (const encode of otherCharsets()) {
+    const encoded = affected.map(([path, znode]) => {
+      const content = crcBytes(crcBytes(CRC_START, encode(path)), bytesOfData(znode.data) ?? new Uint8Array(0))
+      return [path, stored(znode, znode.acl, content)] as const
+    })
+    for (const [path, znode] of encoded) digest.add(path, znode)
+    if (sameDigest(digest.stat.value, expected)) return true
+    for (const [path, znode] of encoded) digest.subtract(path, znode)
+  }
+  return false
 }

@@ -1,7 +1,16 @@
-import { MeterProvider, MetricReader } from '@opentelemetry/sdk-metrics'
+import { DataPointType, MeterProvider, type MetricData, MetricReader } from '@opentelemetry/sdk-metrics'
 import { expect } from 'chai'
+import { catalog, type MetricName } from '../../../../lib/host/metrics/catalog.js'
 import { Peer } from '../../../../lib/index.js'
 import { bridgeMetrics } from '../../../../lib/monitoring/opentelemetry/index.js'
+import { openEnsemble } from '../../../../lib/testing/index.js'
+
+/** The name after an exporter to Prometheus. */
+function exportedName(metric: MetricData): string {
+  const { name } = metric.descriptor
+  const isCounter = metric.dataPointType === DataPointType.SUM && metric.isMonotonic
+  return isCounter && !name.endsWith('_total') ? `${name}_total` : name
+}
 
 class Reader extends MetricReader {
   protected async onShutdown(): Promise<void> {}
@@ -11,7 +20,12 @@ class Reader extends MetricReader {
     const { resourceMetrics, errors } = await this.collect()
     expect(errors).to.deep.equal([])
     const metrics = resourceMetrics.scopeMetrics.flatMap(({ metrics }) => metrics)
-    return new Map(metrics.map(({ descriptor, dataPoints }) => [descriptor.name, dataPoints]))
+    return new Map(metrics.map(metric => [exportedName(metric), metric.dataPoints]))
+  }
+
+  async values(...names: string[]) {
+    const points = await this.points()
+    return names.map(name => points.get(name)?.map(({ value }) => value))
   }
 }
 
@@ -36,7 +50,9 @@ describe('bridgeMetrics', () => {
     const names = new Set(lines.filter(line => !line.startsWith('#')).map(line => /^\w+/.exec(line)![0]))
     // A loaded machine may give the figures of files too late for one of the two.
     const steady = (all: Iterable<string>) => [...all].filter(name => !/descriptor|disk_used/.test(name))
-    expect(steady(points.keys())).to.have.members(steady(names))
+    const counters = [...names].filter(name => name.startsWith('zk_') && catalog[name as MetricName]?.[0] === 'counter')
+    expect(counters).to.include('zk_packets_received')
+    expect(steady(points.keys())).to.have.members(steady([...names, ...counters.map(name => `${name}_total`)]))
     const created = points.get('vivarium_request_duration_seconds_bucket')!
     const all = created.find(({ attributes: { operation, le } }) => operation === 'create' && le === '+Inf')
     expect(all?.value).to.equal(1)
@@ -52,6 +68,39 @@ describe('bridgeMetrics', () => {
     stop()
     await reader.points()
     expect(reads).to.equal(1)
+  })
+
+  it('reports no followers of a former leader', async () => {
+    await using ensemble = await openEnsemble(3)
+    await ensemble.until(() => ensemble.leader() !== undefined)
+    await ensemble.advance(5000)
+    const leader = ensemble.peers.get(ensemble.leader()!)!
+    bridgeMetrics(leader, { meterProvider })
+    const values = () => ensemble.run(reader.values('zk_synced_followers', 'vivarium_member_lag_transactions'))
+    expect(await values()).to.deep.equal([[2], [0, 0]])
+    ensemble.partition([[leader.id], [1, 2, 3].filter(id => id !== leader.id)])
+    await ensemble.until(() => leader.status.role !== 'leading')
+    for (const _ of [1, 2]) expect(await values()).to.deep.equal([[Number.NaN], [Number.NaN, Number.NaN]])
+  })
+
+  it('ends the gauges of a closed peer and of a stopped bridge, and keeps the counters', async () => {
+    const values = () => reader.values('zk_znode_count', 'vivarium_healthy', 'vivarium_info', 'zk_looking_count')
+    const stop = bridgeMetrics(peer, { meterProvider })
+    await peer.serving()
+    const [, , , elections] = await values()
+    await peer.close()
+    expect(await values()).to.deep.equal([[Number.NaN], [0], [1], elections])
+    stop()
+    expect(await values()).to.deep.equal([[Number.NaN], [Number.NaN], [0], elections])
+  })
+
+  it('reports the values of a bridge that replaces a stopped one', async () => {
+    await peer.serving()
+    const stop = bridgeMetrics(peer, { meterProvider })
+    await reader.points()
+    stop()
+    bridgeMetrics(peer, { meterProvider })
+    for (const _ of [1, 2]) expect(await reader.values('vivarium_healthy')).to.deep.equal([[1]])
   })
 
   it('refuses bad input', () => {

@@ -1,0 +1,137 @@
+/** Moves from Apache ZooKeeper that go wrong, and the remedies that the messages name. */
+import { EventEmitter, once } from 'node:events'
+import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { expect } from 'chai'
+import { serve } from '../../../lib/cli/commands/ops/run-server.js'
+import { otherCharsets } from '../../../lib/cli/migration/zookeeper/java-charsets.js'
+import { wordsOf } from '../../../lib/cli/shell/words.js'
+import { freePorts } from '../../support/free-ports.js'
+import { ApacheEnsemble, apacheAbsence } from '../../support/zookeeper/apache-ensemble.js'
+import { connectAsOwner, exits } from './trees.js'
+import { filesOf } from './written-by-apache.js'
+
+const PATH = '/größe-€'
+const EMPTY = /serves an empty tree.* move (.*) away on each.*: vivarium (import .*)/
+
+describe('a move from a ZooKeeper whose JVM has the charset ISO 8859-1', function () {
+  this.timeout(180_000)
+  let folder: string
+  const running: Member[] = []
+
+  /** `vivarium serve` with a copy of ZooKeeper's directory. */
+  class Member {
+    readonly dataDir = mkdtempSync(join(folder, 'a member '))
+    readonly log: string[] = []
+    readonly server: string
+    readonly #events = new EventEmitter()
+    #stop: (() => Promise<void>) | undefined
+
+    constructor(id: number, port: number, ...lines: string[]) {
+      this.server = `127.0.0.1:${port}`
+      cpSync(join(folder, 'source'), this.dataDir, { recursive: true })
+      writeFileSync(join(this.dataDir, 'myid'), `${id}`)
+      const own = [`dataDir=${this.dataDir}`, `clientPort=${port}`, 'clientPortAddress=127.0.0.1']
+      writeFileSync(join(this.dataDir, 'zoo.cfg'), [...own, ...lines].join('\n'))
+      running.push(this)
+    }
+
+    start(): void {
+      const write = (message: string): void => {
+        this.log.push(message)
+        this.#events.emit('line')
+      }
+      const logger = { debug() {}, info: write, warn: write, error: write }
+      const stop = new AbortController()
+      this.log.length = 0
+      const ended = serve(join(this.dataDir, 'zoo.cfg'), { say: write, logger, signal: stop.signal })
+      this.#stop = () => Promise.resolve(stop.abort()).then(() => ended)
+    }
+
+    async stop(): Promise<void> {
+      await this.#stop?.()
+    }
+
+    async line(pattern: RegExp): Promise<RegExpExecArray> {
+      while (!this.log.some(line => pattern.test(line))) await once(this.#events, 'line')
+      return pattern.exec(this.log.find(line => pattern.test(line))!)!
+    }
+
+    moveDataAway(): void {
+      renameSync(join(this.dataDir, 'vivarium'), join(this.dataDir, 'old'))
+    }
+
+    async hasImport(): Promise<void> {
+      expect((await exits(0, ['get', PATH, '--server', this.server])).stdout).to.equal('hello')
+      expect(this.log.join()).to.not.match(EMPTY)
+    }
+  }
+
+  before(async function () {
+    if (apacheAbsence() !== undefined) {
+      console.log(`    skipped: ${apacheAbsence()}`)
+      this.skip()
+    }
+    folder = mkdtempSync(join(tmpdir(), 'vivarium-mistakes-'))
+    const apache = await ApacheEnsemble.start({
+      size: 1,
+      lines: ['preAllocSize=64'],
+      jvmFlags: ['-Dfile.encoding=ISO-8859-1'],
+    })
+    try {
+      await using zk = await connectAsOwner(apache.connectString)
+      await zk.create(PATH, Buffer.from('hello'))
+      await zk.close()
+      cpSync(join(apache.server(1).dataDir, 'version-2'), join(folder, 'source', 'version-2'), { recursive: true })
+    } finally {
+      await apache.stop()
+    }
+  })
+  afterEach(() => Promise.all(running.splice(0).map(member => member.stop())))
+  after(() => folder && rmSync(folder, { recursive: true }))
+
+  it('warns of a forgotten import at each start, with a command that works', async () => {
+    const logDir = join(folder, 'logs')
+    const member = new Member(7, (await freePorts(1))[0]!, `dataLogDir=${logDir}`)
+    mkdirSync(join(logDir, 'version-2'), { recursive: true })
+    for (const log of filesOf(member.dataDir, 'log')) renameSync(log, join(logDir, 'version-2', basename(log)))
+    member.start()
+    await member.line(EMPTY)
+    await member.stop()
+    member.start()
+    const [, data, command] = await member.line(EMPTY)
+    await member.stop()
+    expect(data).to.equal(join(member.dataDir, 'vivarium'))
+    expect((await exits(64, wordsOf(command!))).stderr).to.include(`${data} may hold the data of a peer`)
+    member.moveDataAway()
+    expect((await exits(0, wordsOf(command!))).stderr).to.include('the tree has the digest')
+    member.start()
+    await member.hasImport()
+  })
+
+  it('names the remedy for an import on all members', async () => {
+    const ports = await freePorts(6)
+    const servers = [1, 2, 3].map(id => `server.${id}=127.0.0.1:${ports[id + 2]}:1`)
+    const members = [1, 2, 3].map(id => new Member(id, ports[id - 1]!, 'initLimit=10', 'syncLimit=5', ...servers))
+    for (const { dataDir } of members)
+      expect((await exits(0, ['import', dataDir, '--data-dir', dataDir, '--yes'])).stderr).to.include('one member only')
+    for (const member of members) member.start()
+    await members[0]!.line(/1, 2, 3 were declared the origin.*move the data of the others away/)
+    for (const member of members.slice(1)) {
+      await member.stop()
+      member.moveDataAway()
+      member.start()
+    }
+    for (const member of members) await member.hasImport()
+  })
+})
+
+describe('the charsets of a JVM', () => {
+  it('have the bytes of their standards, and a question mark for what they lack', () => {
+    const encoded = [...otherCharsets()].map(encode => Buffer.from(encode('/ö€я中')).toString('hex'))
+    // ASCII, ISO 8859-1, windows-1252, ISO 8859-15, windows-1251 and Shift JIS.
+    const expected = ['2f3f3f3f3f', '2ff63f3f3f', '2ff6803f3f', '2ff6a43f3f', '2f3f88ff3f', '2f3f3f84919286']
+    expect(encoded).to.include.members(expected)
+  })
+})
