@@ -1,6 +1,6 @@
 /** Clients that authenticate by SASL, at peers with users and without. */
 import { expect } from 'chai'
-import type { Peer } from '../../../lib/index.js'
+import { connect as connectClient, type Peer } from '../../../lib/index.js'
 import { ZERO } from '../../../lib/model/zxid.js'
 import { saslScheme } from '../../../lib/platform/auth/authenticator.js'
 import { DigestMd5Client } from '../../../lib/platform/auth/digest-md5.js'
@@ -39,6 +39,15 @@ async function logIn(peer: Peer, name: string): Promise<WireClient> {
 
 describe('a client that asks for SASL', () => {
   const fixture = new PortFixture()
+
+  it("is told of ZooKeeper's FIPS mode if the mechanism is refused, and not if its password is", async () => {
+    const refusalBy = (peer: Peer) =>
+      messageOf(connectClient(`127.0.0.1:${peer.clientPort!.port}`, { sasl: { username: 'alice', password: 'x' } }))
+    expect(await refusalBy(await fixture.open({ port: 0 }))).to.match(/AUTH_FAILED.*zookeeper\.fips-mode=false/)
+    expect(await refusalBy(await fixture.open({ port: 0, sasl })))
+      .to.include('AUTH_FAILED')
+      .and.not.include('fips')
+  })
 
   it('is known to ACLs by its user name', async () => {
     const peer = await fixture.open({ port: 0, sasl }, { enforceAuthSchemes: ['sasl'] })

@@ -7,6 +7,7 @@ import { expect } from 'chai'
 import { serve } from '../../../lib/cli/commands/ops/run-server.js'
 import { otherCharsets } from '../../../lib/cli/migration/zookeeper/java-charsets.js'
 import { wordsOf } from '../../../lib/cli/shell/words.js'
+import { Peer } from '../../../lib/index.js'
 import { freePorts } from '../../support/free-ports.js'
 import { ApacheEnsemble, apacheAbsence } from '../../support/zookeeper/apache-ensemble.js'
 import { connectAsOwner, exits } from './trees.js'
@@ -108,6 +109,17 @@ describe('a move from a ZooKeeper whose JVM has the charset ISO 8859-1', functio
     expect((await exits(0, wordsOf(command!))).stderr).to.include('the tree has the digest')
     member.start()
     await member.hasImport()
+  })
+
+  it("is refused by Peer.open until ZooKeeper's directory is imported", async () => {
+    const dataDir = join(folder, 'opened')
+    cpSync(join(folder, 'source'), dataDir, { recursive: true })
+    const refusal = await Peer.open({ id: 1, dataDir }).catch(error => error)
+    expect(refusal.code).to.equal('DATA_CORRUPT')
+    const command = /vivarium (import .* --yes)/.exec(refusal.message)![1]!
+    await exits(0, wordsOf(command.replace('--id ID', '--id 1').replace('--ensemble NAME', '--ensemble shop')))
+    await using peer = await Peer.open({ id: 1, dataDir, ensemble: 'shop' })
+    expect(await (await peer.client()).exists(PATH)).to.include({ dataLength: 5 })
   })
 
   it('names the remedy for an import on all members', async () => {
