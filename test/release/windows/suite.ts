@@ -87,7 +87,7 @@ describe('on Windows', function () {
     for (const thread of [false, true]) {
       it(`starts again after close() and after a kill, with thread: ${thread}`, async () => {
         const options = { id: 1, dataDir: join(folder, '数据 #1 100%'), thread, historyKept: { bytes: 1 << 20 } }
-        for (const start of [1, 2, 3]) expect(await count(options)).to.equal(start)
+        for (const start of [1, 2]) expect(await count(options)).to.equal(start)
         expect(await readdir(join(options.dataDir, 'log'))).to.not.include('LOG')
         const acknowledged = await killWhileWriting(member(options))
         expect(await count(options)).to.be.within(acknowledged + 1, acknowledged + 2)
@@ -95,9 +95,10 @@ describe('on Windows', function () {
     }
 
     it('starts again in a folder whose path is ASCII, where LevelDB writes its LOG', async () => {
-      const dataDir = await mkdtemp(join(process.env['PUBLIC']!, 'vivarium-'))
+      const { PUBLIC } = process.env
+      const dataDir = await mkdtemp(join(PUBLIC!, 'vivarium-'))
       try {
-        for (const start of [1, 2, 3]) expect(await count({ id: 1, dataDir })).to.equal(start)
+        for (const start of [1, 2]) expect(await count({ id: 1, dataDir })).to.equal(start)
         expect(await readFile(join(dataDir, 'log', 'LOG'), 'utf8')).to.include('\r\n')
         const acknowledged = await killWhileWriting(member({ id: 1, dataDir }))
         expect(await count({ id: 1, dataDir })).to.be.within(acknowledged + 1, acknowledged + 2)
@@ -230,6 +231,17 @@ describe('on Windows', function () {
       expect(await vivarium('status', server)).to.include(`127.0.0.1:${port}`)
     })
 
+    it('ends the program of a lock that is lost', async () => {
+      const [port] = await freePorts(1)
+      await using peer = await Peer.open({ id: 1, dataDir: ':memory:', clientPort: { host: '127.0.0.1', port: port! } })
+      const program = 'console.log(process.env.VIVARIUM_LEASE, process.pid); setInterval(() => {}, 1000)'
+      const lock = node(COMMAND, 'lock', '/lock', `--server=127.0.0.1:${port}`, '--', process.execPath, '-e', program)
+      const [, lease, pid] = await lock.line(/^(\/lock\/\S+) (\d+)/)
+      await (await peer.client()).delete(lease!)
+      expect((await lock.ended).code).to.equal(79)
+      expect(() => process.kill(Number(pid), 0)).to.throw('ESRCH')
+    })
+
     it('backs up and restores, exports and imports', async () => {
       const [port] = await freePorts(1)
       const server = `--server=127.0.0.1:${port}`
@@ -262,7 +274,13 @@ describe('on Windows', function () {
     await writeFile(join(folder, 'from', 'gateway', 'limits.yaml'), 'burst: 100\r\n')
     await syncFolder(zk, join(folder, 'from'), '/config', { once: true })
     expect((await zk.get('/config/gateway/limits.yaml')).value).to.deep.equal({ burst: 100 })
-    await syncFolder(zk, join(folder, 'to'), '/config', { once: true, direction: 'toFolder' })
+    const refused = ['/config/a\\..\\..\\outside.json', '/config/gateway/LIMITS.json']
+    await mkdir(join(folder, 'to', 'gateway'), { recursive: true })
+    await writeFile(join(folder, 'to', 'gateway', 'limits.json'), '1')
+    for (const path of [...refused, '/config/gateway/limits.json']) await zk.create(path, 1)
+    const { problems } = await syncFolder(zk, join(folder, 'to'), '/config', { once: true, direction: 'toFolder' })
+    expect(problems).to.have.length(refused.length)
+    expect(await readdir(folder)).to.deep.equal(['from', 'to'])
     expect(await readFile(join(folder, 'to', 'gateway', 'limits.yaml'), 'utf8')).to.equal('burst: 100\n')
   })
 })

@@ -19,6 +19,8 @@ export class Wine {
     NODE_OPTIONS: '--preserve-symlinks',
     // Wine takes the encoding of file names from the locale.
     LC_ALL: 'C.UTF-8',
+    // Wine would ask this machine's print server for its printers.
+    CUPS_SERVER: join(this.#folder, 'no-print-server'),
     DISPLAY: undefined,
   }
 
