@@ -24,7 +24,6 @@ export interface WaitQueue {
   readonly readers?: readonly string[] | undefined
   /** The recipe's option `acl`. */
   readonly acl?: Acl | undefined
-  readonly blocker?: (earlier: readonly Contender[]) => Contender | undefined
 }
 
 /** A read of one znode costs about as much as this many names in a list. */

@@ -51,8 +51,6 @@ export function inOneSession(internals: ClientInternals, write: () => Promise<un
   }
 }
 
-export { inDoubt, within as writeWithin }
-
 /** Like `within`, for a write that continues after a limit. The error of a limit then has the outcome `unknown`. */
 export function awaitWithin(
   internals: ClientInternals,

@@ -18,7 +18,7 @@ export interface WaitOptions {
   readonly signal?: AbortSignal | undefined
   /**
    * In ms. The call then rejects with OPERATION_TIMEOUT. With 0 it waits for no other process, and for the answers of
-   * the ensemble at most 1 s.
+   * the ensemble at most 5 s.
    * @default no limit
    */
   readonly timeout?: number | undefined
@@ -34,8 +34,8 @@ export interface ScopeOptions extends WaitOptions {
 const failures = new WeakMap<AbortSignal, unknown>()
 /** Ends a call with `timeout: 0`, by the signal of the call. */
 const impatient = new WeakMap<AbortSignal, () => void>()
-/** How long the requests of a call with `timeout: 0` may take. */
-const REQUESTS_MS = 1000
+/** How long the requests of a call with `timeout: 0` may take. It allows for twenty round trips between regions. */
+const REQUESTS_MS = 5000
 
 /** Throws OPERATION_TIMEOUT if this is the signal of a call with `timeout: 0`. Call it before a wait for others. */
 export function beforeWaiting(signal: AbortSignal): void {

@@ -12,7 +12,6 @@ import { PerPath } from './per-path.js'
 import { Retry, type ScopeOptions, unlessAborted, untilDone, type WaitOptions, within } from './scope.js'
 import type { AnyClient } from './znodes.js'
 
-export { contendersIn } from './contender-order.js'
 export type { WaitQueue }
 
 /**

@@ -12,18 +12,8 @@ import { answered, Retry } from './scope.js'
 export type AnyClient = Client<any>
 
 /**
- * Creates a znode and its missing ancestors as containers, which are deleted some time after their last child.
- * It works bottom-up, because the client may lack the permission to create the ancestors that exist.
- *
- * @param acl from `aclFor`
- */
-export async function createContainers(zk: AnyClient, path: string, signal: AbortSignal, acl?: Acl): Promise<void> {
-  const create = () => zk.create(path, undefined, { container: true, ifMissing: true, acl, signal })
-  await inContainers(zk, path, signal, create, acl)
-}
-
-/**
  * Runs `create`. If the parent of `path` is missing, creates the ancestors as containers and retries.
+ * It works bottom-up, because the client may lack the permission to create the ancestors that exist.
  * Rejects with NO_NODE if the client's chroot is missing.
  *
  * @param acl of the ancestors, from `aclFor`
@@ -33,7 +23,7 @@ export async function inContainers<R>(
   path: string,
   signal: AbortSignal,
   create: () => Promise<R>,
-  acl?: Acl,
+  acl: Acl,
 ): Promise<R> {
   const retry = new Retry(internalsOf(zk), signal)
   for (;;) {
@@ -41,10 +31,12 @@ export async function inContainers<R>(
       return await create()
     } catch (error) {
       if (!hasCode(error, 'NO_NODE')) throw error
-      if (path.lastIndexOf('/') === 0 && (await zk.exists('/', { signal })) === undefined)
+      const parent = parentOf(path)
+      if (parent === '/' && (await zk.exists('/', { signal })) === undefined)
         throw new ZooKeeperError('NO_NODE', `${path}: the client's chroot does not exist`, { path, cause: error })
       await retry.after(error)
-      if (path.lastIndexOf('/') > 0) await createContainers(zk, parentOf(path), signal, acl)
+      const createParent = () => zk.create(parent, undefined, { container: true, ifMissing: true, acl, signal })
+      if (parent !== '/') await inContainers(zk, parent, signal, createParent, acl)
     }
   }
 }

@@ -45,7 +45,7 @@ describe('a wait for a lease', () => {
       cutOff()
       for (const timeout of [0, 1]) {
         const [code, ms] = await timed(() => use(zk, '/r', done, { timeout }))
-        expect([code, Math.round(ms)]).to.deep.equal(['OPERATION_TIMEOUT', timeout || 1000])
+        expect([code, Math.round(ms)]).to.deep.equal(['OPERATION_TIMEOUT', timeout || 5000])
       }
     })
 
