@@ -60,7 +60,7 @@ describe('a semaphore with a dead waiter', () => {
     expect(await contentOf(zk, '/s/locks')).to.have.length(1)
   })
 
-  it('K3: passes a waiter of Curator or kazoo, but leaves it its znode and its permit', async () => {
+  it('K3, K4: passes a waiter of Curator or kazoo, but leaves it its znode and its permit', async () => {
     const other = await ensemble.client(follower)
     await other.create('/s/locks/theirs-lock-', undefined, { ephemeral: true, sequential: true, parents: true })
     const semaphore = new Semaphore(zk, '/s', { permits: 3 })
