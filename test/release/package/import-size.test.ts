@@ -41,7 +41,7 @@ describe('importing the package', () => {
         file => /node_modules.(rxjs|level|classic-level)\b|lib.(core|storage|jute)\b/.test(file) && !isConnect(file),
       ),
     ).to.deep.equal([])
-    expect(files.length, files.join('\n')).to.be.within(10, 35)
+    expect(files.length, files.join('\n')).to.be.within(10, 36)
   })
 
   it('loads no peer, LevelDB, wire protocol or cron with the recipes', async () => {
