@@ -4,21 +4,25 @@
  * - `'…'` and `` `…` `` keep their text. In `"…"`, `\n` is a line end. Quoted values may span lines.
  * - Variables are not expanded: `$HOME` stays `$HOME`.
  * - What those programs silently skip or truncate is an error here: a line without `=`, an open quote, text after a
- *   closing quote, and a `#` within an unquoted value.
+ *   closing quote, a `#` that touches an unquoted value, and a no-break space around one. A shell keeps the last two.
+ * - Of two lines with the same name the last one counts, as in those programs.
  */
-import { FileFault, faultAt } from './file-fault.js'
+import { isPlainObject } from '../values/frozen.js'
+import { FileFault, faultAt, ODD_SPACES, shown, type Warn } from './file-fault.js'
 
 const BLANK = /[ \t]*(?:#[^\n]*)?(?:\n|$)/y
 const NAME = /[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*/y
 const QUOTED = /"([^"]*)"|'([^']*)'|`([^`]*)`/y
-const BARE = /[^\n]*/y
+const BARE = /[^\n#]*/y
+const ODD_START = new RegExp(`^[${ODD_SPACES}]`)
+const ODD_END = new RegExp(`[${ODD_SPACES}][ \\t]*$`)
 
 /**
  * @param text with LF as line ends
  * @example parseEnv('export PORT=8080 # http') // { PORT: '8080' }
  * @throws FileFault with line and column
  */
-export function parseEnv(text: string): Record<string, string> {
+export function parseEnv(text: string, warn?: Warn): Record<string, string> {
   const values = new Map<string, string>()
   let at = 0
   const match = (pattern: RegExp): RegExpExecArray | null => {
@@ -32,22 +36,35 @@ export function parseEnv(text: string): Record<string, string> {
   }
   while (at < text.length) {
     if (match(BLANK) !== null) continue
+    const start = at
     const name = match(NAME)?.[1] ?? fail('expected NAME=value')
+    if (values.has(name)) warn?.(`${shown(name)} is given twice; the last value counts`, start)
     if (/["'`]/.test(text[at] ?? '')) {
       const quoted = match(QUOTED) ?? fail(`the quote ${text[at]} is not closed`)
       values.set(name, quoted[1]?.replaceAll('\\n', '\n') ?? quoted[2] ?? quoted[3]!)
       if (match(BLANK) === null) fail('unexpected text after the closing quote')
     } else {
-      const start = at
-      const line = match(BARE)![0]
-      const comment = line.indexOf('#')
-      at = start + comment
-      if (comment > 0 && !/\s/.test(line[comment - 1]!)) fail('a comment begins here; put the value in quotes')
-      at = start + line.length + 1
-      values.set(name, (comment < 0 ? line : line.slice(0, comment)).trim())
+      const value = match(BARE)![0]
+      if (ODD_START.test(value) || ODD_END.test(value))
+        throw faultAt(text, at - value.length, 'some programs drop the space around this value; delete or quote it')
+      const isComment = /[ \t]/.test(text[at - 1]!) || (value === '' && text.startsWith('# ', at))
+      if (text[at] === '#' && !isComment) fail('a comment begins here; put the value in quotes')
+      match(BLANK)
+      values.set(name, value.trim())
     }
   }
   return Object.fromEntries(values)
+}
+
+/**
+ * The value that an .env file gives back: numbers and booleans become strings.
+ *
+ * @example withTexts({ PORT: 8080 }) // { PORT: '8080' }
+ */
+export function withTexts(value: unknown): unknown {
+  if (!isPlainObject(value)) return value
+  const asText = (item: unknown): unknown => (typeof item === 'object' ? item : String(item))
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, asText(item)]))
 }
 
 /**
@@ -55,20 +72,21 @@ export function parseEnv(text: string): Record<string, string> {
  * @throws FileFault for a value that the format cannot hold
  */
 export function formatEnv(value: unknown): string {
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
+  if (!isPlainObject(value))
     throw new FileFault('an .env file holds names and values, so the znode must hold an object')
-  return Object.entries(value)
-    .map(([name, item]) => {
-      if (!/^[\w.-]+$/.test(name)) throw new FileFault(`${JSON.stringify(name)} is not a valid name in an .env file`)
-      if (typeof item === 'object') throw new FileFault(`${name} is not a scalar, and an .env file holds only scalars`)
-      return `${name}=${quote(name, String(item))}\n`
-    })
-    .join('')
+  const lines = Object.entries(value).map(([name, item]) => {
+    if (!/^[\w.-]+$/.test(name))
+      throw new FileFault(`${JSON.stringify(shown(name))} is not a valid name in an .env file`)
+    if (typeof item === 'object') throw new FileFault(`${name} is not a scalar, and an .env file holds only scalars`)
+    return `${name}=${quote(name, String(item))}`
+  })
+  return `${lines.join('\n')}\n`
 }
 
 function quote(name: string, text: string): string {
-  if (/^[^\s"'`#\\][^\n\r"'`#\\]*$/.test(text) && text === text.trim()) return text
-  if (text === '') return ''
+  if (/[\r\p{Surrogate}]/u.test(text))
+    throw new FileFault(`${name} has a carriage return or half of a surrogate pair, which an .env file cannot hold`)
+  if (!/[\n"'`#\\]/.test(text) && text === text.trim() && !ODD_START.test(text) && !ODD_END.test(text)) return text
   const sign = ["'", '`'].find(sign => !text.includes(sign))
   if (sign !== undefined) return `${sign}${text}${sign}`
   if (text.includes('"') || text.includes('\\n'))

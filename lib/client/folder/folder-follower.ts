@@ -18,7 +18,7 @@ const POLL_MS = 1000
 /** A slow listing lengthens the interval, so that polling takes at most 5 % of the time. */
 const PAUSE_PER_LISTING = 20
 const noop = (): void => undefined
-const NOTHING: FolderPass = { changes: [], problems: [], kept: [] }
+const NOTHING: FolderPass = { changes: [], problems: [], kept: [], warnings: [] }
 
 export class FolderFollower {
   readonly #sync: FolderSync
@@ -83,7 +83,7 @@ export class FolderFollower {
   }
 
   #reportIfNew(pass: FolderPass): void {
-    const warnings = JSON.stringify([pass.problems, pass.kept])
+    const warnings = JSON.stringify([pass.problems, pass.kept, pass.warnings])
     if (pass.changes.length > 0 || warnings !== this.#lastWarnings) this.#report(pass)
     this.#lastWarnings = warnings
   }

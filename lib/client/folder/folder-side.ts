@@ -12,9 +12,9 @@ import { FileFault } from './file-fault.js'
 import { fileText, formatOf, jsonOf } from './file-formats.js'
 import { fingerprintOf, isMissing, type Listing, listFolder } from './folder-listing.js'
 import type { Contents, PlannedChange } from './sync-plan.js'
+import { FILE_BYTES_MAX } from './value-checks.js'
 
-/** A larger file would not fit into a znode. */
-const FILE_BYTES_MAX = 16 * 1024 * 1024
+export const DANGLING = 'the target of the link is missing; restore it, or delete the link'
 /** After this many attempts, files that are still changing are skipped, so that they do not block the others. */
 const ATTEMPTS_MAX = 20
 const READ_AT_ONCE = 32
@@ -25,12 +25,14 @@ export interface FolderContent {
   readonly listing: Listing
   readonly contents: Contents
   readonly faults: ReadonlyMap<string, Error>
+  readonly warnings: ReadonlyMap<string, FileFault | string>
 }
 
 interface ReadFile {
   /** The file's fingerprint when it was read, as in `Listing.files`. */
   readonly fingerprint: string
   readonly content: string | Error
+  readonly warning?: FileFault | undefined
   readonly endsWithinLine?: boolean
 }
 
@@ -92,7 +94,9 @@ export class FolderSide {
     this.#read = read
     const contents = new Map<string, string | undefined>()
     const faults = new Map<string, Error>()
-    for (const [name, { content }] of read) {
+    const warnings = new Map<string, FileFault | string>(listing.skipped)
+    for (const [name, { content, warning }] of read) {
+      if (warning !== undefined) warnings.set(name, warning)
       contents.set(name, content instanceof Error ? undefined : content)
       if (content instanceof Error) faults.set(name, content)
     }
@@ -100,7 +104,7 @@ export class FolderSide {
       contents.set(name, undefined)
       faults.set(name, new FileFault(reason))
     }
-    return { listing, contents, faults }
+    return { listing, contents, faults, warnings }
   }
 
   async #readFile(name: string, fingerprint: string): Promise<ReadFile> {
@@ -111,7 +115,9 @@ export class FolderSide {
       const [bytes, format] = [await readFile(join(this.root, name)), formatOf(name)!]
       // In UTF-16, a zero byte may follow the line end.
       const endsWithinLine = format !== 'json' && !/[\r\n]\0?$/.test(bytes.subarray(-2).toString('latin1'))
-      return { fingerprint, content: await jsonOf(bytes, format), endsWithinLine }
+      let warning: FileFault | undefined
+      const content = await jsonOf(bytes, format, found => (warning = found))
+      return { fingerprint, content, warning, endsWithinLine }
     } catch (error) {
       return { fingerprint, content: error as Error }
     }
@@ -122,6 +128,7 @@ export class FolderSide {
    * its format cannot hold the value, and with the errors of Node.js.
    */
   async write({ name, json }: PlannedChange, listing: Listing): Promise<void> {
+    if (listing.dangling.has(name)) throw new FileFault(DANGLING)
     const text = json === undefined ? undefined : await fileText(json, formatOf(name)!)
     if (text !== undefined && process.platform === 'win32' && name.split('/').some(part => NOT_ON_WINDOWS.test(part)))
       throw new FileFault('no file on Windows can have this name')

@@ -6,11 +6,12 @@
  * - An empty source changes nothing unless that is allowed: it may be a volume that is not mounted.
  */
 
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
 import { FileFault } from './file-fault.js'
+import { formatOf, jsonInFile } from './file-formats.js'
 import { isMissing } from './folder-listing.js'
-import { type FolderContent, type FolderSide, TargetChanged } from './folder-side.js'
+import { DANGLING, type FolderContent, type FolderSide, TargetChanged } from './folder-side.js'
 import { type Contents, type PlannedChange, planSync, type SyncPlan } from './sync-plan.js'
 import type { TreeContent, TreeSide } from './tree-side.js'
 
@@ -45,6 +46,8 @@ export interface FolderPass {
   readonly problems: readonly FolderProblem[]
   /** The target's znodes or files that another program has changed. They stay until the source changes too. */
   readonly kept: readonly string[]
+  /** What the target lacks although nothing has failed: skipped files, and the first rounded number of a file. */
+  readonly warnings: readonly Omit<FolderProblem, 'code'>[]
 }
 
 export function problemOf(error: unknown, file: string, subject = file): FolderProblem {
@@ -66,9 +69,17 @@ const conflicts = ['BAD_VERSION', 'NODE_EXISTS', 'NO_NODE', 'NOT_EMPTY'] as cons
 
 /** A missing target folder counts as empty. It is created with its first file. */
 const NO_FOLDER: FolderContent = {
-  listing: { state: '', folders: new Map(), files: new Map(), unreadable: new Map() },
+  listing: {
+    state: '',
+    folders: new Map(),
+    files: new Map(),
+    unreadable: new Map(),
+    dangling: new Set(),
+    skipped: new Map(),
+  },
   contents: new Map(),
   faults: new Map(),
+  warnings: new Map(),
 }
 
 interface FolderSyncOptions {
@@ -126,7 +137,13 @@ export class FolderSync {
     const [from, to] = isToTree ? [folder, tree] : [tree, folder]
     this.#refuseEmpty(from.contents, to.contents)
     const problems = new Map([...from.faults].map(([name, fault]) => [name, this.#problem(name, fault)]))
-    const source = new Map(from.contents)
+    const warnings = new Map(from.warnings)
+    const source = isToTree ? new Map(folder.contents) : asInFiles(tree.contents)
+    for (const name of isToTree ? folder.listing.dangling : []) {
+      source.set(name, undefined)
+      if (tree.znodes.has(this.#tree.pathOf(name))) problems.set(name, this.#problem(name, DANGLING))
+      else warnings.set(name, `skipped: ${DANGLING}`)
+    }
     const refuse = (name: string, error: unknown): void => {
       source.set(name, undefined)
       problems.set(name, this.#problem(name, error, isToTree))
@@ -136,6 +153,10 @@ export class FolderSync {
       changes: this.#changesOf(plan).map(change => this.#reported(change)),
       problems: [...problems.values()],
       kept: plan.kept.map(name => (isToTree ? this.#tree.pathOf(name) : join(this.#files.root, name))),
+      warnings: [...warnings].map(([name, cause]) => {
+        const { code: _, ...warning } = this.#problem(name, cause)
+        return warning
+      }),
     }
   }
 
@@ -217,4 +238,9 @@ export class FolderSync {
     const location = { path: this.#tree.pathOf(name), file: join(this.#files.root, name) }
     return { kind, ...location, before: parsed(before), after: parsed(json), overwrites }
   }
+}
+
+/** The values of znodes as their files give them back, so that a written file counts as equal. */
+function asInFiles(contents: Contents): Map<string, string | undefined> {
+  return new Map([...contents].map(([name, json]) => [name, json && jsonInFile(json, formatOf(basename(name))!)]))
 }

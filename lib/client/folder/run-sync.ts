@@ -37,7 +37,7 @@ export interface SyncFolderOptions {
   readonly acl?: Acl | undefined
   /** Ends the sync. */
   readonly signal?: AbortSignal | undefined
-  /** Gets the first pass, and then each pass that made changes or whose problems differ from the previous pass. */
+  /** Gets the first pass, and then each pass that made changes or has other problems or warnings than the last. */
   readonly report?: ((pass: FolderPass) => void) | undefined
 }
 

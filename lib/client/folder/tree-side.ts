@@ -13,7 +13,8 @@ import { type MultiOp, op } from '../calls/transaction.js'
 import type { Client } from '../client.js'
 import { raw } from '../values/codec.js'
 import type { Stat } from '../values/stat.js'
-import { formatOf, isConfigurationFolder, textOf } from './file-formats.js'
+import type { FileFault } from './file-fault.js'
+import { formatOf, isConfigurationFolder, jsonBy, textOf, whySkipped } from './file-formats.js'
 import { parseJson } from './strict-json.js'
 import type { Contents, PlannedChange } from './sync-plan.js'
 
@@ -26,6 +27,7 @@ export interface TreeContent {
   readonly znodes: ReadonlyMap<string, Found>
   readonly contents: Contents
   readonly faults: ReadonlyMap<string, Error>
+  readonly warnings: ReadonlyMap<string, FileFault | string>
 }
 
 const encoder = new TextEncoder()
@@ -55,13 +57,22 @@ export class TreeSide {
     const znodes = new Map<string, Found>()
     const contents = new Map<string, string | undefined>()
     const faults = new Map<string, Error>()
+    const warnings = new Map<string, FileFault | string>()
     try {
       for await (const { path, value, stat } of this.#client.walk(this.root, { signal })) {
         znodes.set(path, { bytes: value, stat })
         const name = this.nameOf(path)
-        if (value === undefined || stat.ephemeralOwner !== 0n || !isConfiguration(name)) continue
+        if (value === undefined || stat.ephemeralOwner !== 0n || !isInConfigurationFolder(name)) continue
+        if (formatOf(nameOf(`/${name}`)) === undefined) {
+          const reason = value.length > 0 && name !== '' ? whySkipped(nameOf(path)) : undefined
+          if (reason !== undefined) warnings.set(name, reason)
+          continue
+        }
         try {
-          contents.set(name, JSON.stringify(parseJson(textOf(value))))
+          contents.set(
+            name,
+            jsonBy(parseJson, textOf(value), warning => warnings.set(name, warning)),
+          )
         } catch (error) {
           contents.set(name, undefined)
           faults.set(name, error as Error)
@@ -70,7 +81,7 @@ export class TreeSide {
     } catch (error) {
       if (!hasCode(error, 'NO_NODE')) throw error
     }
-    return { znodes, contents, faults }
+    return { znodes, contents, faults, warnings }
   }
 
   /**
@@ -139,7 +150,6 @@ export class TreeSide {
   }
 }
 
-function isConfiguration(name: string): boolean {
-  const folders = name.split('/').slice(0, -1)
-  return formatOf(nameOf(`/${name}`)) !== undefined && folders.every(isConfigurationFolder)
+function isInConfigurationFolder(name: string): boolean {
+  return name.split('/').slice(0, -1).every(isConfigurationFolder)
 }

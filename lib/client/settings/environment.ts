@@ -1,35 +1,24 @@
 /**
  * Reads settings from environment variables.
  *
- * - Names are listed one by one, or derived: with the prefix GATEWAY, `GATEWAY_MAX_RETRIES` is `maxRetries`, and
- *   `GATEWAY_TLS__PORT` is `tls.port`.
+ * - Names are listed one by one, or derived: with the prefix GATEWAY, `GATEWAY_TLS__PORT` is `tls.port`.
+ * - A derived name takes the spelling that the schema, the defaults or the tree have, such as `baseURL` or `base_url`.
+ *   Without one it is in camel case.
  * - A variable without a value counts as missing.
- * - A value is text. If the schema rejects the text, it is tried as JSON and as a boolean.
  */
 import { badArguments } from '../values/client-options.js'
-import type { MergedSources } from './merged-sources.js'
+import { isPlainObject } from '../values/frozen.js'
+import { type StandardSchema, validate } from '../values/schema.js'
+import { DEPTH_MAX, fieldOf, type MergedSources } from './merged-sources.js'
 
 export type Variables = Readonly<Record<string, string | undefined>>
 
-const BOOLEANS = new Map([
-  ...['true', '1', 'yes', 'on'].map(word => [word, true] as const),
-  ...['false', '0', 'no', 'off'].map(word => [word, false] as const),
-])
-
-export function putEnvironment(
-  given: MergedSources,
-  env: string | Readonly<Record<string, string>>,
-  variables: Variables,
-): void {
-  const values = new Map(Object.entries(variables))
-  const named =
-    typeof env === 'string'
-      ? derived(env, [...values.keys()])
-      : Object.entries(env).map(([setting, name]) => [setting.split('.'), name] as const)
-  for (const [path, name] of named) {
-    const text = values.get(name)
-    if (text !== undefined && text !== '') given.put(path, text, { from: 'environment', at: name }, alternatives(text))
-  }
+export interface Variable {
+  readonly name: string
+  readonly text: string
+  /** The names of its setting, or the parts of its own name that they are derived from. */
+  readonly parts: readonly string[]
+  readonly isDerived: boolean
 }
 
 export function checkEnvironment(env: unknown): void {
@@ -40,32 +29,142 @@ export function checkEnvironment(env: unknown): void {
     throw badArguments("settings: env must be a prefix, as 'GATEWAY', or a table: { retries: 'GATEWAY_RETRIES' }")
 }
 
-function derived(env: string, names: readonly string[]): (readonly [readonly string[], string])[] {
-  const prefix = env.endsWith('_') ? env : `${env}_`
+/** The variables that `env` selects and that have a value. A later one overrides an earlier one. */
+export function variablesOf(env: string | Readonly<Record<string, string>>, variables: Variables): Variable[] {
+  const values = new Map(Object.entries(variables))
+  const isDerived = typeof env === 'string'
+  const named = isDerived
+    ? withPrefix(env.endsWith('_') ? env : `${env}_`, [...values.keys()])
+    : Object.entries(env).map(([setting, name]) => ({ name, parts: setting.split('.') }))
+  return named
+    .map(({ name, parts }) => ({ name, text: values.get(name) ?? '', parts, isDerived }))
+    .filter(({ text }) => text !== '')
+    .sort((a, b) => a.parts.length - b.parts.length)
+}
+
+function withPrefix(prefix: string, names: readonly string[]): { name: string; parts: string[] }[] {
   // Sorted, because the order of an environment is not defined.
   const own = names.filter(name => name.startsWith(prefix) && name.length > prefix.length).sort()
-  return own.map(name => [name.slice(prefix.length).split('__').map(camelCase), name])
+  return own.map(name => ({ name, parts: name.slice(prefix.length).split('__') }))
+}
+
+/** Merges the variables into `given`. Returns the names of those whose setting the schema does not ask for. */
+export function putEnvironment(
+  given: MergedSources,
+  variables: readonly Variable[],
+  schema: StandardSchema<unknown>,
+): string[] {
+  const placed = variables.map(variable => ({ ...variable, path: [] as string[], isAsked: false }))
+  // One level at a time, because the names of a level depend on the spelling above it.
+  for (let depth = 0, open = placed; open.length > 0; depth++) {
+    const paths = open.map(({ path }) => path)
+    const names = depth < DEPTH_MAX ? namesAt(paths, given, schema) : []
+    for (const [index, variable] of open.entries()) {
+      const part = variable.parts[depth]!
+      const { asked, present } = names[index] ?? {}
+      const name = variable.isDerived ? (asked?.find(part) ?? present?.find(part) ?? camelCase(part)) : part
+      variable.path.push(name)
+      variable.isAsked = asked?.has(name) === true
+    }
+    open = open.filter(({ parts }) => parts.length > depth + 1)
+  }
+  for (const { name, text, path } of placed) given.put(path, text, { from: 'environment', at: name }, text)
+  return placed.filter(({ isAsked }) => !isAsked).map(({ name }) => name)
+}
+
+interface Names {
+  /** The names that the schema looks up in an object. */
+  readonly asked: Spellings
+  /** The names that the defaults and the tree have in it. */
+  readonly present: Spellings
+}
+
+/**
+ * The names in the object at each path. A Standard Schema does not list its fields, so it validates a copy of the
+ * sources in which proxies record each look-up.
+ */
+function namesAt(
+  paths: readonly (readonly string[])[],
+  given: MergedSources,
+  schema: StandardSchema<unknown>,
+): Names[] {
+  const holder = { top: given.object() }
+  const recorded = new Map<unknown, Names>()
+  const found = paths.map(path => {
+    let [parent, name]: [object, string] = [holder, 'top']
+    for (const next of path) [parent, name] = [objectIn(parent, name), next]
+    const known = recorded.get(fieldOf(parent, name))
+    if (known !== undefined) return known
+    const fields = objectIn(parent, name)
+    const names = { asked: new Spellings([]), present: new Spellings(Object.keys(fields)) }
+    recorded.set(setField(parent, name, recording(fields, names.asked)), names)
+    return names
+  })
+  try {
+    validate(schema, holder.top)
+  } catch {
+    // The validation of the real sources reports a schema that throws.
+  }
+  return found
+}
+
+/** The object in a field. Any other value is replaced by an empty object. */
+function objectIn(parent: object, name: string): object {
+  const value = fieldOf(parent, name)
+  return isPlainObject(value) ? value : setField(parent, name, {})
+}
+
+/** Unlike an assignment, it is safe for `__proto__`. */
+function setField(parent: object, name: string, value: object): object {
+  Object.defineProperty(parent, name, { value, enumerable: true, configurable: true, writable: true })
+  return value
+}
+
+function recording(fields: object, asked: Spellings): object {
+  const recorded =
+    <Result>(trap: (target: object, name: string | symbol) => Result) =>
+    (target: object, name: string | symbol): Result => {
+      if (typeof name === 'string') asked.add(name)
+      return trap(target, name)
+    }
+  const { get, has, getOwnPropertyDescriptor } = Reflect
+  return new Proxy(fields, {
+    get: recorded(get),
+    has: recorded(has),
+    getOwnPropertyDescriptor: recorded(getOwnPropertyDescriptor),
+  })
+}
+
+/** A set of names that finds one by the way in which a variable spells it. */
+class Spellings {
+  readonly #names = new Set<string>()
+  readonly #byLetters = new Map<string, string>()
+
+  constructor(names: readonly string[]) {
+    for (const name of names) this.add(name)
+  }
+
+  add(name: string): void {
+    this.#names.add(name)
+    if (!this.#byLetters.has(lettersOf(name))) this.#byLetters.set(lettersOf(name), name)
+  }
+
+  has(name: string): boolean {
+    return this.#names.has(name)
+  }
+
+  /** @example new Spellings(['baseURL']).find('BASE_URL') // 'baseURL' */
+  find(part: string): string | undefined {
+    const closest = [camelCase(part), part.toLowerCase(), part].find(name => this.#names.has(name))
+    return closest ?? this.#byLetters.get(lettersOf(part))
+  }
+}
+
+function lettersOf(name: string): string {
+  return name.toLowerCase().replace(/[^\p{Letter}\p{Number}]/gu, '')
 }
 
 function camelCase(words: string): string {
   const [first = '', ...others] = words.toLowerCase().split('_')
   return first + others.map(word => word.slice(0, 1).toUpperCase() + word.slice(1)).join('')
-}
-
-/** The alternative readings of a text. The first is repeated last, so that the error refers to it if none fits. */
-function alternatives(text: string): unknown[] {
-  const json = asJson(text)
-  const flag = BOOLEANS.get(text.toLowerCase())
-  const readings = json === undefined ? [] : [json]
-  return flag === undefined ? readings : [...readings, flag, json ?? text]
-}
-
-/** Parses a text as a JSON number, boolean, array or object. */
-function asJson(text: string): unknown {
-  try {
-    const value: unknown = JSON.parse(text)
-    return typeof value === 'string' ? undefined : value
-  } catch {
-    return undefined
-  }
 }

@@ -16,7 +16,9 @@ import { badArguments } from '../values/client-options.js'
 import { invalidData } from '../values/codec.js'
 import { deepFreeze, isPlainObject, withSameParts } from '../values/frozen.js'
 import type { StandardSchema } from '../values/schema.js'
+import { putEnvironment, type Variable } from './environment.js'
 import { MergedSources, type Origin, validateMerged } from './merged-sources.js'
+import { isChangedNumber } from './readings.js'
 import { HIDDEN, type Secrets } from './secrets.js'
 import { type Content, putTree } from './tree-source.js'
 
@@ -27,7 +29,14 @@ interface SettingsDependencies<T> {
   readonly mirror: Mirror<Content>
   readonly internals: Pick<ClientInternals, 'clock' | 'warn'>
   readonly putDefaults: (given: MergedSources) => void
-  readonly putEnvironment: (given: MergedSources) => void
+  readonly variables: readonly Variable[]
+}
+
+interface Valid<T> {
+  readonly value: T
+  readonly given: MergedSources
+  /** The variables whose settings the schema does not ask for. */
+  readonly unasked: readonly string[]
 }
 
 /**
@@ -42,7 +51,7 @@ export class Settings<T> implements AsyncDisposable {
   readonly #dependencies: SettingsDependencies<T>
   readonly #values: Subscribers<T>
   readonly #problems: Subscribers<ZooKeeperError | undefined>
-  #valid: { readonly value: T; readonly given: MergedSources }
+  #valid: Valid<T>
   #invalid: ZooKeeperError | undefined
   #end: { readonly error: ZooKeeperError | undefined } | undefined
 
@@ -51,6 +60,8 @@ export class Settings<T> implements AsyncDisposable {
     const { mirror, internals } = dependencies
     this.#dependencies = dependencies
     this.#valid = this.#made()
+    const idle = idleVariables(this.#valid)
+    if (idle.length > 0) internals.warn('environment variables match no setting, and set nothing', { variables: idle })
     const unknown = dependencies.secrets.unmatched(this.#valid.given.parts().map(([path]) => path))
     if (unknown.length > 0)
       internals.warn('secrets names settings that have no value; a misspelt name hides nothing', { secrets: unknown })
@@ -118,8 +129,8 @@ export class Settings<T> implements AsyncDisposable {
 
   #changed(): void {
     try {
-      const { value, given } = this.#made()
-      this.#valid = { value: deepFreeze(withSameParts(this.#valid.value, value) as T), given }
+      const made = this.#made()
+      this.#valid = { ...made, value: deepFreeze(withSameParts(this.#valid.value, made.value) as T) }
       this.#invalid = undefined
     } catch (error) {
       this.#invalid = error as ZooKeeperError
@@ -131,12 +142,12 @@ export class Settings<T> implements AsyncDisposable {
   }
 
   /** Throws INVALID_DATA, and CODEC_ERROR if the schema itself fails. */
-  #made(): { readonly value: T; readonly given: MergedSources } {
-    const { path, schema, secrets, mirror, putDefaults, putEnvironment } = this.#dependencies
+  #made(): Valid<T> {
+    const { path, schema, secrets, mirror, putDefaults, variables } = this.#dependencies
     const given = new MergedSources()
     putDefaults(given)
     const errors = putTree(given, mirror.snapshot(), path)
-    putEnvironment(given)
+    const unasked = putEnvironment(given, variables, schema)
     if (errors.length > 0) throw invalidData(errors, path)
     let result: ReturnType<typeof validateMerged<T>>
     try {
@@ -146,10 +157,11 @@ export class Settings<T> implements AsyncDisposable {
       const cause = secrets.any ? undefined : error
       throw new ZooKeeperError('CODEC_ERROR', `the schema of the settings of ${path} fails`, { path, cause })
     }
-    if (result.issues === undefined) return { value: deepFreeze(result.value), given }
+    if (result.issues === undefined) return { value: deepFreeze(result.value), given, unasked }
     const issues = secrets.hide(result.issues, given).map(({ path, message }) => {
-      const at = given.part(path.map(String))?.origin.at
-      return { path, message: at === undefined ? message : `${message} (from ${at})` }
+      const part = given.part(path.map(String))
+      const why = isChangedNumber(part?.text ?? '') ? '; JavaScript would change this number, so it stays text' : ''
+      return { path, message: part?.origin.at === undefined ? message : `${message}${why} (from ${part.origin.at})` }
     })
     throw invalidData(issues, path)
   }
@@ -189,8 +201,6 @@ export interface Explanation {
 
 /** One row for each value, and one for each setting that the schema has dropped, sorted by name. */
 function explain(value: unknown, given: MergedSources, secrets: Secrets): Explanation[] {
-  const values = valuesOf(value, [])
-  const parts = given.parts()
   const row = (path: readonly string[], value: unknown, origin: Origin | undefined): Explanation => ({
     name: path.join('.'),
     value: secrets.has(path) ? HIDDEN : value,
@@ -198,9 +208,10 @@ function explain(value: unknown, given: MergedSources, secrets: Secrets): Explan
     ...(origin?.at === undefined ? {} : { at: origin.at }),
     ...(origin?.sinceMs === undefined ? {} : { since: new Date(origin.sinceMs) }),
   })
-  const used = values.map(([path, value]) => row(path, value, parts.find(([of]) => sharePrefix(of, path))?.[1].origin))
-  const unused = parts
-    .filter(([of]) => !values.some(([path]) => sharePrefix(of, path)))
+  const used = valuesOf(value, []).map(([path, value]) => row(path, value, given.originOf(path)))
+  const unused = given
+    .parts()
+    .filter(([path]) => !isUsed(value, path))
     // It may be a secret under a misspelt name.
     .map(
       ([path, { value, origin }]): Explanation => ({
@@ -218,8 +229,19 @@ function valuesOf(value: unknown, path: readonly string[]): (readonly [readonly 
   return fields.flatMap(([name, part]) => valuesOf(part, [...path, name]))
 }
 
-/** Whether one path is a prefix of the other. */
-function sharePrefix(a: readonly string[], b: readonly string[]): boolean {
-  const length = Math.min(a.length, b.length)
-  return a.slice(0, length).every((name, index) => name === b[index])
+/** Whether the settings have the field at `path`, or a leaf value above it. */
+function isUsed(settings: unknown, path: readonly string[]): boolean {
+  let found = settings
+  for (const name of path) {
+    if (!isPlainObject(found)) break
+    if (!Object.hasOwn(found, name)) return false
+    found = found[name]
+  }
+  return true
+}
+
+/** The variables that have no part in the settings. */
+function idleVariables({ value, given, unasked }: Valid<unknown>): string[] {
+  const used = new Set(given.parts().map(([path, { origin }]) => isUsed(value, path) && origin.at))
+  return unasked.filter(name => !used.has(name))
 }

@@ -8,6 +8,7 @@
 import type { SchemaIssue } from '../../model/errors.js'
 import { isPlainObject } from '../values/frozen.js'
 import { type StandardSchema, validate } from '../values/schema.js'
+import { jsonReading, readingLike, readingsOf } from './readings.js'
 
 export interface Origin {
   readonly from: 'default' | 'znode' | 'environment'
@@ -21,90 +22,141 @@ export interface Origin {
 class Leaf {
   value: unknown
   readonly origin: Origin
-  #alternatives: readonly unknown[]
+  /** The text that the value was read from. */
+  readonly text: string | undefined
+  /** The readings that are left to try. Undefined until the schema refuses the first. */
+  #readings: unknown[] | undefined
 
-  /** @param alternatives other readings of the source text, in the order to try: `"3"` for 3 */
-  constructor(value: unknown, origin: Origin, alternatives: readonly unknown[]) {
+  constructor(value: unknown, origin: Origin, text: string | undefined) {
     this.value = value
     this.origin = origin
-    this.#alternatives = alternatives
+    this.text = text
   }
 
   /** Switches to the next reading. Returns false if none is left. */
   nextReading(): boolean {
-    if (this.#alternatives.length === 0) return false
-    this.value = this.#alternatives[0]
-    this.#alternatives = this.#alternatives.slice(1)
+    this.#readings ??= this.text === undefined ? [] : readingsOf(this.text)
+    if (this.#readings.length === 0) return false
+    this.value = this.#readings.shift()
     return true
   }
 }
 
-/** A deeper object is treated as one leaf. */
-const DEPTH_MAX = 32
+class Fields extends Map<string, Fields | Leaf> {
+  /** The same as text, if one small znode holds the whole object. */
+  asText: Leaf | undefined
+}
 
-type Fields = Map<string, Fields | Leaf>
+/** A deeper object is treated as one leaf. */
+export const DEPTH_MAX = 32
 
 export class MergedSources {
-  readonly #fields: Fields = new Map()
+  readonly #fields = new Fields()
 
-  /** @param alternatives see `Leaf`; ignored for objects with fields. */
-  put(path: readonly string[], value: unknown, origin: Origin, alternatives: readonly unknown[] = []): void {
-    if (value === undefined) return
-    const names = isPlainObject(value) && path.length < DEPTH_MAX ? Object.keys(value) : []
-    if (names.length > 0) {
-      for (const name of names) this.put([...path, name], (value as Record<string, unknown>)[name], origin)
-      return
+  /** @param source the text of the variable or small znode, unless it is a string of JSON */
+  put(path: readonly string[], value: unknown, origin: Origin, source?: string): void {
+    if (value === undefined || (path.length === 0 && !isPlainObject(value))) return
+    const before = this.#at(path)
+    const text = source ?? (typeof value === 'string' && origin.from !== 'default' ? value : undefined)
+    // A string of JSON stays one until the schema refuses it, but an object must merge before that.
+    const like = before instanceof Fields ? {} : source === undefined ? undefined : before?.value
+    const read = text !== undefined && text === value ? readingLike(like, text) : value
+    if (isPlainObject(read) && path.length < DEPTH_MAX) {
+      this.#putFields(path, read, origin)
+      const fields = this.#at(path)
+      if (fields instanceof Fields) {
+        if (source !== undefined && !(before instanceof Fields)) fields.asText = new Leaf(source, origin, source)
+        return
+      }
     }
-    if (path.length === 0) return
-    const last = path.at(-1)!
-    const parent = this.#parentOf(path)
-    const isNothingNew = isPlainObject(value) && parent.get(last) instanceof Map
-    if (!isNothingNew) parent.set(last, new Leaf(value, origin, alternatives))
+    this.#replace(path, new Leaf(read, origin, text))
+  }
+
+  /** Switches the value at `path` to its next reading. Returns false if none is left. */
+  nextReading(path: readonly string[]): boolean {
+    const found = this.#at(path)
+    if (found instanceof Fields && found.asText !== undefined) {
+      this.#replace(path, found.asText)
+      return true
+    }
+    if (!(found instanceof Leaf && found.nextReading())) return false
+    if (isPlainObject(found.value)) this.put(path, found.value, found.origin)
+    return true
   }
 
   part(path: readonly string[]): Leaf | undefined {
+    const found = this.#at(path)
+    return found instanceof Leaf ? found : undefined
+  }
+
+  /** The origin of the leaf at or above `path`, or of the first one below it. */
+  originOf(path: readonly string[]): Origin | undefined {
     let found: Fields | Leaf | undefined = this.#fields
-    for (const name of path) found = found instanceof Map ? found.get(name) : undefined
-    return found instanceof Map ? undefined : found
+    for (let depth = 0; found instanceof Fields; depth++)
+      found = depth < path.length ? found.get(path[depth]!) : found.values().next().value
+    return found?.origin
   }
 
   /** Each leaf with its path. */
   parts(): (readonly [readonly string[], Leaf])[] {
     const listed = (fields: Fields, path: readonly string[]): (readonly [readonly string[], Leaf])[] =>
       [...fields].flatMap(([name, field]) =>
-        field instanceof Map ? listed(field, [...path, name]) : [[[...path, name], field] as const],
+        field instanceof Fields ? listed(field, [...path, name]) : [[[...path, name], field] as const],
       )
     return listed(this.#fields, [])
   }
 
+  /** The merged value. Its objects are new in each call. */
   object(): unknown {
-    const made = (fields: Fields): unknown =>
-      Object.fromEntries([...fields].map(([name, field]) => [name, field instanceof Map ? made(field) : field.value]))
+    const made = (field: Fields | Leaf): unknown => {
+      if (field instanceof Leaf) return isPlainObject(field.value) ? { ...field.value } : field.value
+      return Object.fromEntries([...field].map(([name, inner]) => [name, made(inner)]))
+    }
     return made(this.#fields)
   }
 
-  #parentOf(path: readonly string[]): Fields {
+  #putFields(path: readonly string[], value: object, origin: Origin): void {
+    for (const [name, part] of Object.entries(value)) this.put([...path, name], part, origin)
+  }
+
+  #replace(path: readonly string[], leaf: Leaf): void {
+    this.#fieldsAt(path.slice(0, -1)).set(path.at(-1)!, leaf)
+  }
+
+  #at(path: readonly string[]): Fields | Leaf | undefined {
+    let found: Fields | Leaf | undefined = this.#fields
+    for (const name of path) found = found instanceof Fields ? found.get(name) : undefined
+    return found
+  }
+
+  /** Makes `path` an object. A text on the way that is a JSON object keeps its fields. */
+  #fieldsAt(path: readonly string[]): Fields {
     let fields = this.#fields
-    for (const name of path.slice(0, -1)) {
+    for (const [depth, name] of path.entries()) {
       const known = fields.get(name)
-      const next: Fields = known instanceof Map ? known : new Map()
-      if (next !== known) fields.set(name, next)
-      fields = next
+      fields.asText = undefined
+      if (known instanceof Fields) fields = known
+      else {
+        const made = new Fields()
+        fields.set(name, made)
+        fields = made
+        const inner = known?.text === undefined ? undefined : jsonReading(known.text)
+        if (isPlainObject(inner)) this.#putFields(path.slice(0, depth + 1), inner, known!.origin)
+      }
     }
+    fields.asText = undefined
     return fields
   }
 }
 
-/**
- * Validates the merged sources. A text from the environment or from a leaf znode has several readings, such as `"3"`
- * and 3. If the schema rejects one, the next is tried.
- */
+/** Validates the merged sources. A text has several readings, such as `"3"` and 3. The first that fits is taken. */
 export function validateMerged<T>(given: MergedSources, schema: StandardSchema<T>): ReturnType<typeof validate<T>> {
   for (;;) {
     const result = validate(schema, given.object())
-    const refused = new Set(result.issues?.map(({ path }) => given.part(path.map(String))))
+    // Several issues may be about one value.
+    const refused = new Map(result.issues?.map(({ path }) => [JSON.stringify(path.map(String)), path.map(String)]))
     let hasNextReading = false
-    for (const part of refused) if (part?.nextReading() === true) hasNextReading = true
+    for (const path of refused.values()) if (given.nextReading(path)) hasNextReading = true
     if (!hasNextReading) return result
   }
 }
@@ -123,15 +175,18 @@ function differences(like: unknown, value: unknown, path: readonly string[]): Sc
   const [wanted, found] = [kindOf(like), kindOf(value)]
   if (wanted !== found) return [{ path, message: `must be ${wanted}, and is ${found}` }]
   if (!isPlainObject(like)) return []
-  const fields = new Map(Object.entries(value as object))
-  return Object.entries(like).flatMap(([name, part]) => differences(part, fields.get(name), [...path, name]))
+  return Object.entries(like).flatMap(([name, part]) => differences(part, fieldOf(value, name), [...path, name]))
 }
 
 /** Keeps only the fields that `like` has. */
 function picked(like: unknown, value: unknown): unknown {
   if (!isPlainObject(like) || Object.keys(like).length === 0) return value
-  const fields = new Map(Object.entries(value as object))
-  return Object.fromEntries(Object.entries(like).map(([name, part]) => [name, picked(part, fields.get(name))]))
+  return Object.fromEntries(Object.entries(like).map(([name, part]) => [name, picked(part, fieldOf(value, name))]))
+}
+
+/** An own field of an object. */
+export function fieldOf(value: unknown, name: string): unknown {
+  return Object.hasOwn(value as object, name) ? (value as Record<string, unknown>)[name] : undefined
 }
 
 function kindOf(value: unknown): string {

@@ -5,7 +5,7 @@ import { badArguments, type CallOptions, callNames, checkCallOptions, checkCodec
 import type { Codec } from '../values/codec.js'
 import { copyOf, isPlainObject } from '../values/frozen.js'
 import { checkSchema, type StandardSchema } from '../values/schema.js'
-import { checkEnvironment, putEnvironment, type Variables } from './environment.js'
+import { checkEnvironment, type Variables, variablesOf } from './environment.js'
 import { Settings } from './live-settings.js'
 import { schemaLike } from './merged-sources.js'
 import { Secrets } from './secrets.js'
@@ -15,7 +15,8 @@ import { contentBy, jsonOrText } from './tree-source.js'
 export interface SettingsOptions extends CallOptions {
   /**
    * The environment variables that override the tree: a prefix, or a table of names.
-   * With `'GATEWAY'`, `GATEWAY_MAX_RETRIES` is `maxRetries`, and `GATEWAY_TLS__PORT` is `tls.port`.
+   * With `'GATEWAY'`, `GATEWAY_MAX_RETRIES` is `maxRetries` or `max_retries`, whichever the schema, the defaults or the
+   * tree have. `GATEWAY_TLS__PORT` is `tls.port`. The log warns of a variable that sets nothing.
    *
    * @default none
    * @example { retries: 'GATEWAY_RETRIES', 'tls.port': 'HTTPS_PORT' }
@@ -55,7 +56,7 @@ export async function openSettings<T>(
   if (codec !== undefined) checkCodec('settings', codec)
   checkEnvironment(env)
   const own = copyOf(defaults)
-  const read = { ...variables }
+  const read = env === undefined ? [] : variablesOf(env, variables)
   const mirror = await zk.mirror(path, {
     codec: codec === undefined ? jsonOrText : contentBy(codec),
     signal,
@@ -70,9 +71,7 @@ export async function openSettings<T>(
       mirror,
       internals,
       putDefaults: given => given.put([], own, { from: 'default' }),
-      putEnvironment: given => {
-        if (env !== undefined) putEnvironment(given, env, read)
-      },
+      variables: read,
     })
   } catch (error) {
     await mirror.close()

@@ -57,8 +57,9 @@ function textsOf(value: unknown): string[] {
   const todo = [value]
   while (todo.length > 0) {
     const each = todo.pop()
-    if (typeof each === 'object' && each !== null) todo.push(...Object.keys(each), ...Object.values(each))
-    else if (each !== undefined && each !== null) texts.push(String(each))
+    if (each === undefined || each === null) continue
+    if (typeof each !== 'object') texts.push(String(each))
+    else for (const [name, part] of Object.entries(each)) todo.push(name, part)
   }
   return texts
 }

@@ -12,21 +12,19 @@ import type { MirrorSnapshot } from '../mirror/mirror-snapshot.js'
 import type { Codec } from '../values/codec.js'
 import { isPlainObject } from '../values/frozen.js'
 import type { MergedSources, Origin } from './merged-sources.js'
+import { jsonReading } from './readings.js'
 
-/** The decoded content of a znode with its alternative readings, or a validation error. */
+/** The decoded content of a znode with the text that it was read from, or a validation error. */
 export type Content =
-  | { readonly value: unknown; readonly alternatives?: readonly unknown[]; readonly error?: undefined }
+  | { readonly value: unknown; readonly source?: string; readonly error?: undefined }
   | { readonly error: string }
 
 export const jsonOrText: Codec<Content> = contentOf('JSON or text', bytes => {
   const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
   if (text === '') return { value: undefined }
-  try {
-    const value: unknown = JSON.parse(text)
-    return typeof value === 'string' ? { value } : { value, alternatives: [text] }
-  } catch {
-    return { value: text }
-  }
+  const value = jsonReading(text)
+  if (value === undefined) return { value: text, source: text }
+  return typeof value === 'string' ? { value } : { value, source: text }
 })
 
 /** Wraps the application's codec. */
@@ -61,7 +59,7 @@ export function putTree(given: MergedSources, tree: MirrorSnapshot<Content>, pat
     if (content.error !== undefined) issues.push({ path: names, message: `the znode ${at} ${content.error}` })
     else if (name === '' && content.value !== undefined && !isPlainObject(content.value))
       issues.push({ path: names, message: `the znode ${at} has no object` })
-    else given.put(names, content.value, origin, content.alternatives)
+    else given.put(names, content.value, origin, name === '' ? undefined : content.source)
   }
   return issues
 }

@@ -71,11 +71,19 @@ describe('vivarium sync', function () {
   })
 
   it('names the line of a file that it cannot use, syncs the others, and ends with 1', async () => {
-    write('a.json', '{ "a": 1, }')
+    write('a.json', '{ "a": 1, b }')
     write('b.toml', 'b = 1')
-    const fault = '/config/a.json: line 1, column 11: expected a name in double quotes, found "}"'
+    const fault = '/config/a.json: line 1, column 11: expected a name in double quotes, found "b"'
     const { code, lines } = await syncConfig('--once')
     expect([code, ...[...lines].sort()]).to.deep.equal([1, fault, '/config/b.toml created'])
+  })
+
+  it('names a file that it skips, and ends with 0', async () => {
+    write('a.json', '1')
+    write('b.ini', 'b = 1')
+    const warning = '/config/b.ini: skipped: the name does not end in .json, .yaml, .yml, .toml or .env'
+    const { code, lines } = await syncConfig('--once')
+    expect([code, ...[...lines].sort()]).to.deep.equal([0, '/config/a.json created', warning])
   })
 
   it('ends with 0 at a signal, also while a file cannot be used', async () => {

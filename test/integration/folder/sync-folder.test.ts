@@ -8,6 +8,7 @@ import {
   renameSync,
   rmSync,
   symlinkSync,
+  unlinkSync,
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -186,7 +187,38 @@ describe('a subtree that follows a folder', () => {
     symlinkSync('user@host.4711', join(folder, '.#a.json'))
     symlinkSync('nowhere.json', join(folder, 'broken-link.json'))
     symlinkSync('.', join(folder, 'circle'))
-    expect(changesOf(await once())).to.deep.equal(['created /config/a.json'])
+    const pass = await once()
+    expect(changesOf(pass)).to.deep.equal(['created /config/a.json'])
+    expect(pass.problems).to.deep.equal([])
+    const skipped = ['#a.json#', '.#a.json', 'README.md', 'a.json.bak', 'a.json~', 'broken-link.json']
+    expect(pass.warnings.map(({ message }) => message.split(': skipped: ')[0])).to.deep.equal(
+      skipped.map(name => join(folder, name)),
+    )
+  })
+
+  it('keeps the znodes of a link whose target is gone, until the link is deleted (F4)', async () => {
+    write('.volume/a.json', '1')
+    write('b.json', '1')
+    symlinkSync('.volume', join(folder, 'linked'))
+    symlinkSync('.volume/a.json', join(folder, 'c.json'))
+    await once()
+    rmSync(join(folder, '.volume'), { recursive: true })
+    const { changes, problems } = await once()
+    expect(changes).to.deep.equal([])
+    expect(problems.map(({ file }) => file)).to.deep.equal([join(folder, 'c.json'), join(folder, 'linked')])
+    expect(problems[0]!.message).to.include('the target of the link is missing')
+    rmSync(join(folder, 'b.json'))
+    expect(await once().catch(error => error.code)).to.equal('SOURCE_EMPTY')
+    write('b.json', '1')
+    unlinkSync(join(folder, 'linked'))
+    expect(changesOf(await once())).to.deep.equal(['deleted /config/linked/a.json'])
+  })
+
+  it('warns of a value that a file loses, with its line', async () => {
+    write('.env', 'A=1\nA=2\n')
+    const file = join(folder, '.env')
+    const message = `${file}: line 2, column 1: A is given twice; the last value counts`
+    expect((await once()).warnings).to.deep.equal([{ message, file, line: 2, column: 1 }])
   })
 
   it('says which names no znode can have, and loads the others', async () => {
@@ -329,6 +361,17 @@ describe('a folder that follows a subtree', () => {
     await zk.delete('/config/sub', { recursive: true })
     await until('no folder sub', () => !existsSync(join(folder, 'sub')))
     expect(readdirSync(folder).sort()).to.deep.equal(['.env', 'a.json'])
+  })
+
+  it('has nothing to change after a pass, and names the znodes that it skips', async () => {
+    await zk.create('/config/a.toml', { db: { host: 'a' }, retries: 3 }, { parents: true })
+    await zk.create('/config/.env', { PORT: 80 })
+    await zk.create('/config/empty.env', {})
+    await zk.create('/config/gateway', {})
+    const first = await once(toFolder)
+    expect([first.changes.length, first.problems]).to.deep.equal([3, []])
+    expect(first.warnings.map(({ message }) => message).join()).to.match(/^\/config\/gateway: skipped: /)
+    expect(await once(toFolder)).to.deep.include({ changes: [], problems: [], kept: [] })
   })
 
   it('leaves a file with the same value as it is, with its comments, and writes through links', async () => {

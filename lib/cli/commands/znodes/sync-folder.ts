@@ -73,9 +73,13 @@ interface Style {
 /** Returns the callback that prints each pass. */
 function printer(out: Output, style: Style): (pass: FolderPass) => void {
   let isFirst = true
-  return ({ changes, problems, kept }) => {
+  let warned = new Set<string>()
+  return ({ changes, problems, kept, warnings }) => {
     for (const change of changes) out.result(asJson(change, style), asText(change, style))
     for (const problem of problems) out.diagnostic({ kind: 'problem', ...problem }, problem.message)
+    for (const warning of warnings)
+      if (!warned.has(warning.message)) out.diagnostic({ kind: 'warning', ...warning }, warning.message)
+    warned = new Set(warnings.map(({ message }) => message))
     for (const path of kept)
       out.diagnostic({ kind: 'kept', path }, `${path} was changed there, and stays until its source changes`)
     if (isFirst && changes.length + problems.length + kept.length === 0)

@@ -4,7 +4,7 @@
  */
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { parseJson } from '../../../../lib/client/folder/strict-json.js'
+import { parseJson, parseJsonFile } from '../../../../lib/client/folder/strict-json.js'
 
 const outcome = (parse: () => unknown): unknown => {
   try {
@@ -41,6 +41,7 @@ describe('the JSON of configuration files', () => {
     ['["a\n"]', 'line 1, column 4: expected the rest of a string, found "\\n"'],
     ['[1', 'line 1, column 3: expected "," or "]", found the end of the file'],
     ['', 'line 1, column 1: expected a value, found the end of the file'],
+    ['{"a": 1,\n "\\u0061": 2}', 'line 2, column 2: the name "a" is given twice; delete one'],
     ['1 2', 'line 1, column 3: expected the end of the file, found "2"'],
     ['[1e999]', 'line 1, column 2: JavaScript would change the number 1e999 to Infinity; write it as a string'],
     ['1e-999', 'line 1, column 1: JavaScript would change the number 1e-999 to 0; write it as a string'],
@@ -54,6 +55,23 @@ describe('the JSON of configuration files', () => {
       expect(() => parseJson(text)).to.throw(Error, reason)
     })
   }
+
+  it('may have comments and trailing commas in a file', () => {
+    const gap = fc.constantFrom('', ' ', '/**/', '/* "a", ] // */', '// "b" /*\n', '//\r')
+    fc.assert(
+      fc.property(fc.jsonValue(), gap, gap, (value, before, after) => {
+        const lines = JSON.stringify(value, undefined, 1).split('\n')
+        const comma = (index: number): string => (/^ *[\]}]/.test(lines[index + 1] ?? '') ? ',' : '')
+        const text = lines.map((line, index) => line + before + comma(index) + after).join('')
+        expect(JSON.stringify(parseJsonFile(text))).to.equal(JSON.stringify(value))
+      }),
+      { seed: 1, numRuns: 200 },
+    )
+  })
+
+  it('may repeat a name if no value is lost', () => {
+    expect(parseJson('{"a": 1, "a": 1, "//": "x", "//": "y"}')).to.deep.equal({ a: 1, '//': 'y' })
+  })
 
   it('keeps numbers that JavaScript can hold, however they are written', () => {
     for (const text of [
