@@ -19,6 +19,7 @@ import {
   type ParsedNode,
   Parser,
   type Scalar,
+  type ScalarTag,
   type Tags,
   visit,
   type YAMLError,
@@ -63,17 +64,34 @@ export function parseYaml(text: string, warn?: Warn): unknown {
   return value
 }
 
+/** YAML allows these only as escapes, or YAML 1.1 takes them for line ends. The writer does not escape them. */
+const UNPRINTABLE = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g
+
+/** YAML 1.1 reads `1e-7` as text, and `1.0e-7` as a number. */
+const WITH_POINT: ScalarTag = {
+  tag: `${TAG}float`,
+  default: true,
+  test: /^-?\d\.0e[-+]\d+$/,
+  identify: value => typeof value === 'number' && /^-?\de/.test(String(value)),
+  resolve: Number,
+  stringify: ({ value }) => String(value).replace('e', '.0e'),
+}
+
+/** Writes text that YAML 1.1 and YAML 1.2 read alike. */
 export function formatYaml(value: unknown): string {
-  if (typeof value === 'string') return `${JSON.stringify(value)}\n`
-  const document = new Document(value, { compat: 'yaml-1.1', aliasDuplicateObjects: false })
+  const document = new Document(value, { compat: 'yaml-1.1', customTags: tags => [WITH_POINT, ...tags] })
   visit(document, {
-    Scalar(_, node) {
-      const text = typeof node.value === 'string' ? node.value : ''
-      if (text === '<<' || /^\s|\ufeff/.test(text) || MISPLACED_SPACE.test(text)) node.type = 'QUOTE_DOUBLE'
+    Scalar(key, node) {
+      const text = node.value
+      if (typeof text !== 'string') return
+      const isOdd = /^\s|^(?:<<|=)$/.test(text) || text.search(UNPRINTABLE) >= 0 || MISPLACED_SPACE.test(text)
+      const hasBareTab = text.includes('\t') && !text.includes('\n')
+      if (key === null || isOdd || hasBareTab) node.type = 'QUOTE_DOUBLE'
     },
   })
-  // The writer garbles some strings when it breaks them into several lines within quotes.
-  return document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY })
+  return document
+    .toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY })
+    .replace(UNPRINTABLE, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
 /** Stops at the limit of nesting, before the parser overflows the stack. */

@@ -72,3 +72,10 @@ for (const format of ['json', 'yaml', 'toml', 'env'] as const) {
       })
   })
 }
+
+describe('a written YAML file', () => {
+  it('has no form that YAML 1.1 reads differently', async () => {
+    const written = await fileText(JSON.stringify([1e-7, 'a\u0085\u2028\x7f', '=', 'no', 'a\tb']), 'yaml')
+    expect(written).to.equal('- 1.0e-7\n- "a\\u0085\\u2028\\u007f"\n- "="\n- "no"\n- "a\\tb"\n')
+  })
+})
