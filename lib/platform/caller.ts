@@ -39,15 +39,9 @@ export function withCurrentStack<E>(error: E): E {
 export function withCallers<E>(error: E, site?: Error): E {
   if (!isOurs(error)) return error
   const lines = String(error.stack).split('\n')
-  const frames = String(
-    (
-      site ??
-      capture(
-        withoutStack(() => new Error()),
-        withCallers,
-      )
-    ).stack,
-  ).split('\n')
+  const here = site ?? withoutStack(() => new Error())
+  if (site === undefined) capture(here, withCallers)
+  const frames = String(here.stack).split('\n')
   const added = frames.slice(1).filter(frame => !lines.includes(frame))
   if (lines.length < STACK_LINES_MAX) error.stack = [...lines, ...added].join('\n')
   return error
@@ -62,10 +56,9 @@ function isOurs(error: unknown): error is ZooKeeperError {
   return error instanceof ZooKeeperError && Object.isExtensible(error)
 }
 
-function capture(error: Error, above: (error: never) => unknown): Error {
+function capture(error: Error, above: (error: never) => unknown): void {
   const limit = Error.stackTraceLimit
   withFramesMax(limit > 0 ? limit + OWN_FRAMES : 0, () => Error.captureStackTrace(error, above))
-  return error
 }
 
 function withFramesMax<R>(frames: number, act: () => R): R {
