@@ -17,7 +17,16 @@ import { Lease } from '../lease/lease.js'
 import { PerPath, sharedRead } from '../lease/per-path.js'
 import { aclFor } from '../lease/protection.js'
 import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
-import { answered, stateWhere, unlessAborted, untilDone, untilEnd, type WaitOptions, within } from '../lease/scope.js'
+import {
+  answered,
+  beforeWaiting,
+  stateWhere,
+  unlessAborted,
+  untilDone,
+  untilEnd,
+  type WaitOptions,
+  within,
+} from '../lease/scope.js'
 import { type LineMember, membersBelow } from '../lease/wait-queue-view.js'
 import { type AnyClient, childrenOf } from '../lease/znodes.js'
 
@@ -199,6 +208,7 @@ export class DoubleBarrier {
       const others = [...present].filter(name => name !== mine && round.has(name))
       const next = last ? others.at(-1) : others[0]
       if (next === undefined) break
+      beforeWaiting(signal)
       await gone(next)
     }
     this.#endsRound = last

@@ -11,6 +11,7 @@ import { type ClientInternals, type HeldSession, internalsOf } from '../../clien
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { parentOf } from '../../model/tree/path.js'
+import { rethrowWithCallers } from '../../platform/caller.js'
 import { onAbort, waitFor } from '../../platform/waits.js'
 import { awaitWithin } from '../lease/once.js'
 import { aclFor } from '../lease/protection.js'
@@ -127,7 +128,8 @@ export class PersistentNode<T> implements AsyncDisposable {
       this.#wake()
       return this.#change.done
     }
-    return isLimits(options) ? awaitWithin(this.#internals, `setting ${this.path}`, options, write) : write()
+    if (!isLimits(options)) return write().catch(rethrowWithCallers)
+    return awaitWithin(this.#internals, `setting ${this.path}`, options, write)
   }
 
   /**

@@ -14,7 +14,7 @@ import { giveBack, type QueueContext, QueueItem } from './queue-item.js'
 import { deliveriesOf } from './queue-layout.js'
 
 /**
- * Resolves with undefined if the item is held by another taker, or has become a dead letter.
+ * Resolves with `collision` if another taker was faster, and with undefined if the item has become a dead letter.
  * Rejects with NO_NODE if the item or a folder is gone.
  *
  * @param isFree asked just before the transaction
@@ -24,13 +24,13 @@ export async function claim<T>(
   id: string,
   isFree: () => boolean,
   signal: AbortSignal,
-): Promise<QueueItem<T> | undefined> {
+): Promise<QueueItem<T> | 'collision' | undefined> {
   const { zk, layout, folders, name } = context
   const internals = internalsOf(zk)
   const acl = await folders.acl(signal)
   // With the value at hand, giving up is one request, which is sent before the application can close the client.
   const { value } = await answered(internals, signal, () => zk.withCodec(raw).get(layout.entry(id), { signal }))
-  if (!isFree()) return undefined
+  if (!isFree()) return 'collision'
   const path = joinPath(layout.entry(id), uuid(internals.random))
   const steps = [
     op.create(path, undefined, { ephemeral: true, acl }),
@@ -40,7 +40,7 @@ export async function claim<T>(
     await once(internals, signal, 'NODE_EXISTS', () => zk.withCodec(text).multi(steps, { signal }))
     return await deliver<T>(context, id, path, signal)
   } catch (error) {
-    if (hasCode(error, 'NODE_EXISTS')) return undefined
+    if (hasCode(error, 'NODE_EXISTS')) return 'collision'
     const { session } = internals
     if (session !== undefined) untilEnd(session, over => giveUp(context, id, path, value, over)).catch(() => undefined)
     // The claim is undone, so its outcome is not in doubt.

@@ -130,7 +130,9 @@ export class QueueTaker<T> {
     let item: QueueItem<T> | undefined
     this.#trying.add(id)
     try {
-      item = await claim<T>(this.#context, id, () => view.isFree(id), signal)
+      const claimed = await claim<T>(this.#context, id, () => view.isFree(id), signal)
+      this.#choice = Math.max(1, this.#choice + (claimed === 'collision' ? CHOICE_GROWS : -1))
+      if (claimed !== 'collision') item = claimed
     } catch (error) {
       if (!hasCode(error, 'NO_NODE')) throw error
       if (view.isFree(id)) await this.#context.folders.restore(signal)
@@ -138,7 +140,6 @@ export class QueueTaker<T> {
       this.#trying.delete(id)
       if (item === undefined) this.#failures.next(undefined)
     }
-    this.#choice = Math.max(1, this.#choice + (item === undefined ? CHOICE_GROWS : -1))
     return item
   }
 

@@ -268,7 +268,7 @@ export const recipeMutants: readonly RecipeMutant[] = [
         return async function (this: Client, path, options) {
           const read = await get.call(this, path, options)
           const state = JSON.parse(String(read.value))
-          const value = JSON.stringify({ ...state, since: state.since - 2000 })
+          const value = JSON.stringify({ ...state, since: state.since - 2000, last: undefined })
           return { ...read, value: value as unknown as Uint8Array }
         }
       }),

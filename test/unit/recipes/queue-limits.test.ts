@@ -1,6 +1,6 @@
 /** What counts as a delivery, what a failure leads to, and the limits of a queue. */
 import { expect } from 'chai'
-import { type Client, json, op } from '../../../lib/index.js'
+import { type Client, json, op, text } from '../../../lib/index.js'
 import { Queue } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { codeOf, upTo } from '../../integration/channels/observations.js'
@@ -74,6 +74,13 @@ describe('a queue', () => {
     await queue.put('a')
     await (await queue.take()).fail({ status: 503 })
     expect((await queue.dead())[0]!.reason).to.equal('{ status: 503 }')
+  })
+
+  it('keeps its order after items that its codec cannot read', async () => {
+    await new Queue(zk.withCodec(text), '/q').putAll(['{', '{', '{'])
+    const queue = new Queue(zk, '/q')
+    await queue.putAll(upTo(5))
+    expect(await drain(queue, 5)).to.deep.equal(upTo(5))
   })
 
   it('creates its folders again while it is in use', async () => {
