@@ -65,8 +65,9 @@ export function isFirstStart({ unheard, holding, origins }: FirstStartWait): boo
 /** The log line of an unsynced voter whose vote does not count. */
 export function describeWait(self: PeerId, { unheard, holding, origins }: FirstStartWait): string {
   if (origins.length > 1)
-    return `${named(origins)} were declared the origin of the ensemble, and only one member can be: choose one, and move the data of the others away`
+    return `${named(origins)} were declared the origin of the ensemble, and only one member can be: stop all members, and move the data away on all but one`
   const own = origins.includes(self) ? 'declared the origin of the ensemble' : 'no history on this disk'
+  if (unheard.length + holding.length === 0) return `${own}: a first start waits for its election`
   if (holding.length === 0) return `${own}: a first start waits for ${named(unheard)}`
   if (origins.length > 0) return `${own}, but these others are not empty: ${named(holding)}`
   return `${own}, and this is no first start: its vote does not count until it has synced with a leader (not empty: ${named(holding)})`

@@ -23,7 +23,7 @@ import { linkCauses } from './link-causes.js'
 import { reportStatus, type StatusReport, type StatusSource } from './status-report.js'
 
 const KEEP_ONE_ORIGIN =
-  'Stop all but one of these members, move their data away (dataDir/vivarium after an import or a restore), ' +
+  'Stop all members, move the data away on all but one (dataDir/vivarium after an import or a restore), ' +
   'and start them again'
 
 /** A member counts as silent after four missed pings, with a minimum that allows for a busy machine. */

@@ -74,7 +74,7 @@ function report(meter: Meter, source: () => Promise<Metrics>): () => void {
     for (const [key, [name, attributes]] of vanished)
       if (!gauges.has(key)) observe(name, ZERO_WHEN_GONE.includes(name) ? 0 : Number.NaN, attributes)
     // The SDK is still iterating over its callbacks.
-    if (isLast) queueMicrotask(() => meter.removeBatchObservableCallback(collect, all))
+    if (isLast) void Promise.resolve().then(() => meter.removeBatchObservableCallback(collect, all))
   }
   meter.addBatchObservableCallback(collect, all)
   return () => {

@@ -129,12 +129,10 @@ describe('a move from a ZooKeeper whose JVM has the charset ISO 8859-1', functio
     for (const { dataDir } of members)
       expect((await exits(0, ['import', dataDir, '--data-dir', dataDir, '--yes'])).stderr).to.include('one member only')
     for (const member of members) member.start()
-    await members[0]!.line(/1, 2, 3 were declared the origin.*move the data of the others away/)
-    for (const member of members.slice(1)) {
-      await member.stop()
-      member.moveDataAway()
-      member.start()
-    }
+    await members[0]!.line(/1, 2, 3 were declared the origin.*stop all members, and move the data away on all but one/)
+    await Promise.all(members.map(member => member.stop()))
+    for (const member of members.slice(1)) member.moveDataAway()
+    for (const member of members) member.start()
     for (const member of members) await member.hasImport()
   })
 })
