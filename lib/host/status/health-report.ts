@@ -137,7 +137,7 @@ function* peerWarnings({ state }: StatusReport, host: StatusSource): Generator<H
     const aheadMs = host.core.replica.time - host.options.clock.wall()
     if (aheadMs > TIME_AHEAD_MS_MAX) {
       const ahead = `the ensemble's time is ${Math.round(aheadMs / 1000)} s ahead of this machine's clock`
-      yield warningCause('time-ahead', `${ahead}. ctime and mtime stand still until the leader's clock reaches it`)
+      yield warningCause('time-ahead', `${ahead}. ctime and mtime advance when the leader's clock reaches it`)
     }
     const { watches } = host.core.counts
     if (watchesWarnAbove > 0 && watches > watchesWarnAbove) {
