@@ -1,8 +1,8 @@
 /**
  * Maps zxids to fencing tokens, which must grow and be safe integers. A zxid has 64 bits, and a safe integer has 53.
  * - In a *low epoch*, below 2²¹, the token is the zxid.
- * - A *high epoch* has only 2¹⁸ tokens of its own. If it has more txns, it takes the tokens of the following epochs, and
- *   the next leader skips those epochs.
+ * - A *high epoch* has only 2¹⁸ tokens of its own. If it has more txns, it takes the tokens of the following epochs,
+ *   and the next leader skips those epochs.
  *
  * An ensemble gets high epochs from the clock: by the restore of an old backup, or by the option `epochFromClock`.
  */

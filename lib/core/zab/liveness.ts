@@ -10,8 +10,8 @@ import type { ProtocolOptions } from '../protocol-options.js'
 import type { Leadership } from './leadership.js'
 
 /**
- * A ping's number has 32 bits on the wire, and constant syncs use them up in days. The leader steps down at this number,
- * which leaves room for the pings of the current step.
+ * A ping's number has 32 bits on the wire, and constant syncs use them up in days. The leader steps down at this
+ * number, which leaves room for the pings of the current step.
  */
 export const PING_NUMBER_MAX = 0xffff_0000
 
