@@ -1,7 +1,7 @@
 /**
  * The time that all processes share: the leader's wall clock, which stamps every write.
  * - Apache ZooKeeper's stamps go back with that clock.
- * - vivarium's never go back (C12). After a clock was ahead, they stand still until the leader's clock reaches them.
+ * - vivarium's never go back (C12). After a clock was ahead, they do not advance until the leader's clock reaches them.
  *   Meanwhile this process uses its own wall clock.
  */
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
@@ -12,7 +12,7 @@ import type { AnyClient } from './znodes.js'
 
 /** The maximum age of a reading. Between readings, the local clock extrapolates. */
 export const READING_MS_MAX = 10_000
-/** A stamp this close to the local wall clock is good enough, even if it stands still. */
+/** A stamp this close to the local wall clock is good enough, even if it does not advance. */
 const CLOSE_MS = 1000
 /** Every wall clock that runs advances within this time. That of Windows may take 16 ms. */
 const ADVANCES_MS = 50
@@ -21,7 +21,7 @@ const ADVANCES_MS = 50
 export interface TimeBounds {
   readonly earliest: number
   readonly latest: number
-  /** The time is that of this process, because the ensemble's stands still. */
+  /** The time is that of this process, because the ensemble's does not advance. */
   readonly isLocal: boolean
 }
 

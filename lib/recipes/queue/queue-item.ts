@@ -4,7 +4,6 @@
  * - If the lease is lost first, the item is delivered again.
  */
 
-import { inspect } from 'node:util'
 import { type MultiOp, op } from '../../client/calls/transaction.js'
 import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
@@ -224,7 +223,13 @@ export class QueueItem<T> implements AsyncDisposable {
 /** `String` would turn a thrown object into `[object Object]`. */
 function textOf(reason: unknown): string {
   if (reason instanceof Error) return reason.message
-  return typeof reason === 'object' ? inspect(reason) : String(reason)
+  if (reason?.constructor !== Object) return String(reason)
+  try {
+    return JSON.stringify(reason)
+  } catch {
+    // It has a cycle or a bigint.
+    return String(reason)
+  }
 }
 
 /** Restates the error of a multi for the caller, which does not see the first `own` steps. */

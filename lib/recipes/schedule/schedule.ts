@@ -22,7 +22,8 @@ export interface ScheduleOptions extends RecipeOptions {
   readonly timeZone?: string | undefined
   /**
    * In ms, from 0. A run that was missed because no process was up starts late, or is skipped after this time.
-   * Several missed runs collapse into the latest. With 0, only runs that a process has waited for start. @default no limit
+   * Several missed runs collapse into the latest. With 0, only runs that a process has waited for start.
+   * @default no limit
    */
   readonly startWithin?: number | undefined
   /**

@@ -73,7 +73,7 @@ describe('a queue', () => {
     const queue = new Queue(zk, '/q')
     await queue.put('a')
     await (await queue.take()).fail({ status: 503 })
-    expect((await queue.dead())[0]!.reason).to.equal('{ status: 503 }')
+    expect((await queue.dead())[0]!.reason).to.equal('{"status":503}')
   })
 
   it('keeps its order after items that its codec cannot read', async () => {
