@@ -2,7 +2,7 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { posix } from 'node:path'
 
-// What lib/platform/installed-package.ts finds at run time. That module names this file.
+// What lib/platform/installed-package.ts finds at run time.
 writeFileSync(
   'dist/lib/traced-files.js',
   `// Never run. File tracers follow these imports.
@@ -11,6 +11,9 @@ import './worker-main.js'
 import './monitoring/admin/page/main.js'
 `,
 )
+// It must be an import, because Turbopack does not look into a file that a path names. Bundlers have the condition
+// `module`, by which package.json maps this import back to the importing file.
+appendFileSync('dist/lib/platform/installed-package.js', "export const tracedFiles = () => import('#traced-files')\n")
 
 // A tracer that ignores the condition `module-sync` follows `require` to the CommonJS copy. Node.js loads the ES module.
 for (const entry of Object.values(JSON.parse(readFileSync('package.json', 'utf8')).exports)) {

@@ -3,7 +3,7 @@
  * scripts of the admin page. A bundle takes them from the package that is installed beside or above it.
  *
  * - Bundlers must not follow the paths here. They would inline the files, or keep the paths of the build machine.
- * - File tracers must find the files. `tracedFiles` leads them there.
+ * - File tracers must find the files. .ci/traced-files.mjs adds an import for them to the built module.
  */
 import Module from 'node:module'
 import { isAbsolute, join } from 'node:path'
@@ -42,11 +42,6 @@ export function resolveInstalled(name: string): string {
 /** Loads the CommonJS module that `resolveInstalled` finds. */
 export function requireInstalled<T>(name: string): T {
   return requireFrom(here)(resolveInstalled(name))
-}
-
-/** Never called. File tracers, such as that of Next.js, keep this file and what it imports. The build writes it. */
-export function tracedFiles(): URL {
-  return new URL('../traced-files.js', import.meta.url)
 }
 
 /** The package.json of the package. Undefined in a bundle that has no installed package. */

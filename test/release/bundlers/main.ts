@@ -1,0 +1,59 @@
+/**
+ * npm run test:bundlers -- [--only webpack,yarn] [--keep]
+ *
+ * Packs the package, and runs the trials of trials.ts with it, two at a time. Needs npm's registry.
+ * `--keep` leaves their folders.
+ */
+import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { root } from '../../support/built.js'
+import { lowestRxjs, npmInstall, run, writeApplication } from './project.js'
+import { installTools } from './tools.js'
+import { trials } from './trials.js'
+
+const all = Object.keys(trials)
+const { values } = parseArgs({
+  options: { only: { type: 'string', default: all.join() }, keep: { type: 'boolean', default: false } },
+})
+const names = values.only.split(',')
+if (!names.every(name => all.includes(name))) {
+  console.error(`--only takes some of ${all.join()}, and got ${JSON.stringify(values.only)}`)
+  process.exit(2)
+}
+
+// Outside the repository, whose node_modules would supply what a tool has left out.
+const folder = realpathSync(mkdtempSync(join(tmpdir(), 'vivarium-bundlers-')))
+const remove = (path: string) => rmSync(path, { recursive: true, force: true })
+process.once('exit', () => (values.keep ? console.log(`kept: ${folder}`) : remove(folder)))
+
+const template = join(folder, 'template')
+const [tarball] = await Promise.all([installPackage(), installTools()])
+const waiting = names.values()
+await Promise.all([runTrials(), runTrials()])
+
+async function runTrials(): Promise<void> {
+  for (const name of waiting) await runTrial(name)
+}
+
+async function runTrial(name: string): Promise<void> {
+  const began = performance.now()
+  const [project, deployed] = [join(folder, `${name}-project`), join(folder, name)]
+  cpSync(template, project, { recursive: true, verbatimSymlinks: true })
+  try {
+    await trials[name]!({ tarball, project, deployed, remove: () => remove(project) })
+    console.log(`${name}: ok in ${Math.round((performance.now() - began) / 1000)} s`)
+  } catch (error) {
+    console.log(`${name}: FAILED\n${(error as Error).message}`)
+    process.exitCode = 1
+  }
+}
+
+async function installPackage(): Promise<string> {
+  const [{ filename }] = JSON.parse(await run(root, ['npm', 'pack', '--json', '--pack-destination', folder]))
+  const tarball = join(folder, filename)
+  await npmInstall(template, { vivarium: `file:${tarball}`, rxjs: lowestRxjs })
+  writeApplication(template)
+  return tarball
+}

@@ -1,0 +1,93 @@
+/** What bundlers and file tracers rely on, without the tools of `npm run test:bundlers`. Needs a build. */
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, posix } from 'node:path'
+import { expect } from 'chai'
+import { type BuildOptions, build } from 'esbuild'
+import { builtFile, root } from '../../support/built.js'
+import type { Failures } from '../bundlers/application.js'
+import { run, writeApplication } from '../bundlers/project.js'
+
+const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+
+describe('a bundle of the package', function () {
+  this.timeout(120_000)
+  let folder: string
+
+  /** Links the checkout and its rxjs into a folder. */
+  function install(place: string): void {
+    mkdirSync(join(folder, place, 'node_modules'), { recursive: true })
+    symlinkSync(root, join(folder, place, 'node_modules', 'vivarium'), 'junction')
+    symlinkSync(join(root, 'node_modules', 'rxjs'), join(folder, place, 'node_modules', 'rxjs'), 'junction')
+  }
+
+  async function bundle(outfile: string, more: BuildOptions = {}): Promise<string[]> {
+    const { metafile } = await build({
+      entryPoints: [join(folder, 'project', 'app.mjs')],
+      outfile: join(folder, outfile),
+      bundle: true,
+      platform: 'node',
+      format: 'esm',
+      // The checkout's tsconfig.json maps the package to its sources.
+      tsconfigRaw: {},
+      ...more,
+      metafile: true,
+    })
+    return Object.keys(metafile.inputs)
+  }
+
+  const failuresOf = async (file: string): Promise<Failures> => JSON.parse(await run(folder, [process.execPath, file]))
+
+  before(() => {
+    folder = realpathSync(mkdtempSync(join(tmpdir(), 'vivarium-bundle-')))
+    install('project')
+    writeApplication(join(folder, 'project'))
+  })
+  after(() => rmSync(folder, { recursive: true, force: true }))
+
+  it('finds the installed package where it runs, though import.meta.url is a path of the build', async () => {
+    install('deployed')
+    const url = 'file:///build/node_modules/vivarium/dist/lib/platform/installed-package.js'
+    await bundle('deployed/app.mjs', { define: { 'import.meta.url': JSON.stringify(url) } })
+    expect(await failuresOf('deployed/app.mjs')).to.deep.equal({})
+  })
+
+  it('says what to install or set if the package is missing', async () => {
+    await bundle('alone/app.mjs')
+    const failures = await failuresOf('alone/app.mjs')
+    expect(failures).to.have.all.keys('disk', 'thread', 'page', 'yaml')
+    expect(failures.disk).to.match(/^STORAGE_FAILED: /)
+    expect(failures.thread).to.match(/^BAD_OPTIONS: /)
+    expect(failures.page).to.include('NO_SCRIPT').and.not.include(folder)
+    for (const message of Object.values(failures))
+      expect(message).to.include('node_modules folder').and.include("serverExternalPackages: ['vivarium']")
+  })
+
+  it('leaves out the files that a tracer keeps', async () => {
+    const bundled = await bundle('bundled.mjs', { write: false })
+    // Without the condition `module`, esbuild resolves as a tracer does.
+    const traced = await bundle('traced.mjs', { write: false, conditions: [] })
+    for (const file of ['classic-level/binding.js', 'lib/worker-main.js', 'admin/page/main.js']) {
+      const isIn = (files: string[]) => files.some(each => each.endsWith(file))
+      expect([isIn(bundled), isIn(traced)], file).to.deep.equal([false, true])
+    }
+  })
+})
+
+describe('the manifest of the package', () => {
+  it('has CommonJS entry points that name their ES modules for tracers', () => {
+    for (const entry of Object.values<{ require?: string; default: string }>(manifest.exports)) {
+      if (entry.require === undefined) continue
+      const [, named = ''] =
+        /join\(__dirname, '(.*)'\)/.exec(readFileSync(builtFile('..', entry.require), 'utf8')) ?? []
+      expect(`./${posix.join(posix.dirname(entry.require), named)}`).to.equal(entry.default)
+    }
+  })
+
+  it('takes rxjs by a range, and pins every other dependency', () => {
+    const { rxjs, ...others } = manifest.dependencies
+    expect(rxjs).to.match(/^\^7\./)
+    expect(others).to.have.property('classic-level')
+    for (const version of Object.values(others)) expect(version).to.match(/^\d+\.\d+\.\d+$/)
+  })
+})
