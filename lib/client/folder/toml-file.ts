@@ -5,7 +5,6 @@
  * - A written file has its names in the order of the value. The writer of smol-toml would move tables to the end.
  */
 import { parse, TomlDate, TomlError } from 'smol-toml'
-import { isPlainObject } from '../values/frozen.js'
 import { FileFault, faultAt, shown, type Warn } from './file-fault.js'
 import { checkNumber, DEPTH_MAX, dateText, nestingOf, TOO_DEEP } from './value-checks.js'
 
@@ -89,12 +88,14 @@ function checkBare(literal: string, text: string, offset: number, warn: Warn | u
 
 type Table = Readonly<Record<string, unknown>>
 
+const isTable = (value: unknown): value is Table => typeof value === 'object' && value !== null && !Array.isArray(value)
+
 /** Each header repeats the names above it. Below a longer header, tables are inline. */
 const HEADER_LENGTH_MAX = 200
 
 /** @throws FileFault if TOML has no such value */
 export function formatToml(value: unknown): string {
-  if (!isPlainObject(value)) throw new FileFault('a TOML file is a table, so the znode must hold an object')
+  if (!isTable(value)) throw new FileFault('a TOML file is a table, so the znode must hold an object')
   const lines: string[] = []
   addTable(lines, value, '', '')
   return `${lines.join('\n').trimStart()}\n`
@@ -105,7 +106,7 @@ function addTable(lines: string[], table: Table, prefix: string, header: string)
   const fields = Object.entries(table)
   const isSection = (value: unknown): boolean =>
     prefix.length <= HEADER_LENGTH_MAX &&
-    (isPlainObject(value) || (Array.isArray(value) && value.length > 0 && value.every(isPlainObject)))
+    (isTable(value) || (Array.isArray(value) && value.length > 0 && value.every(isTable)))
   // A header takes all lines after it, so only the tables after the last other value get one.
   const inlineCount = fields.findLastIndex(([, value]) => !isSection(value)) + 1
   if (inlineCount > 0 || fields.length === 0 || header.startsWith('[[')) lines.push('', header)

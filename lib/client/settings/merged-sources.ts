@@ -24,18 +24,21 @@ class Leaf {
   readonly origin: Origin
   /** The text that the value was read from. */
   readonly text: string | undefined
+  /** The text is a string of JSON, so an error calls it a string. */
+  readonly #isQuoted: boolean
   /** The readings that are left to try. Undefined until the schema refuses the first. */
   #readings: unknown[] | undefined
 
-  constructor(value: unknown, origin: Origin, text: string | undefined) {
+  constructor(value: unknown, origin: Origin, text: string | undefined, isQuoted = false) {
     this.value = value
     this.origin = origin
     this.text = text
+    this.#isQuoted = isQuoted
   }
 
   /** Switches to the next reading. Returns false if none is left. */
   nextReading(): boolean {
-    this.#readings ??= this.text === undefined ? [] : readingsOf(this.text)
+    this.#readings ??= this.text === undefined ? [] : [...readingsOf(this.text), ...(this.#isQuoted ? [this.text] : [])]
     if (this.#readings.length === 0) return false
     this.value = this.#readings.shift()
     return true
@@ -69,7 +72,7 @@ export class MergedSources {
         return
       }
     }
-    this.#replace(path, new Leaf(read, origin, text))
+    this.#replace(path, new Leaf(read, origin, text, source === undefined))
   }
 
   /** Switches the value at `path` to its next reading. Returns false if none is left. */

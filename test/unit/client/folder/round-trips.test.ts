@@ -44,7 +44,7 @@ for (const format of ['json', 'yaml', 'toml', 'env'] as const) {
   }
 
   describe(`a round trip in ${format}`, () => {
-    it('keeps a value with the order of its names, or says what the format lacks', () =>
+    it('keeps a value with the order of its names, or says what the format lacks (F5)', () =>
       fc.assert(
         fc.asyncProperty(values[format], value => expectRoundTrip(JSON.stringify(value))),
         runs,

@@ -100,6 +100,7 @@ describe('a variable', () => {
     expect(found).to.deep.equal({ PORT: 80, DEBUG: false })
     const schema = z.object({ a: z.union([z.number(), z.string()]) })
     expect(await read({ schema, defaults: { a: 1 } }, {}, { '': '{"a":"2"}' })).to.deep.equal({ a: '2' })
+    expect(await read({ schema: z.object({ a: z.string().min(2) }) }, {}, { '': '{"a":"2"}' })).to.match(/too small/i)
   })
 
   it('keeps all digits of a long number, or says why it cannot', async () => {
