@@ -3,7 +3,7 @@
  * scripts of the admin page. A bundle takes them from the package that is installed beside or above it.
  *
  * - Bundlers must not follow the paths here. They would inline the files, or keep the paths of the build machine.
- * - File tracers must find the files. .ci/traced-files.mjs adds an import for them to the built module.
+ * - File tracers must find the files. The build adds an import for them to this module.
  */
 import Module from 'node:module'
 import { isAbsolute, join } from 'node:path'

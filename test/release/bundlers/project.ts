@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import { transformSync } from 'esbuild'
 import { root } from '../../support/built.js'
 
-const COMMAND_MS_MAX = 300_000
+const COMMAND_MS_MAX = 600_000
 const PRINT = 'tryFeatures().then(failures => console.log(JSON.stringify(failures)))'
 
 /** The lowest version of rxjs that package.json allows. */

@@ -28,6 +28,7 @@ describe('a bundle of the package', function () {
       bundle: true,
       platform: 'node',
       format: 'esm',
+      logLevel: 'error',
       // The checkout's tsconfig.json maps the package to its sources.
       tsconfigRaw: {},
       ...more,
