@@ -13,11 +13,11 @@ import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
+import { ConcurrencyLimit } from '../lease/concurrency-limit.js'
 import { PerPath } from '../lease/per-path.js'
 import { aclFor } from '../lease/protection.js'
 import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
 import { stateWhere, untilDone, type WaitOptions, within } from '../lease/scope.js'
-import { Turns } from '../lease/turns.js'
 import { type AnyClient, inContainers, uuid } from '../lease/znodes.js'
 
 export interface LatchOptions extends AclOptions {
@@ -36,7 +36,7 @@ export interface PartOptions extends WaitOptions {
 const COUNT_MAX = 100_000
 
 /** The parts of one client are reported in turn. At once, each write would make all others conflict. */
-const reports = new PerPath<Turns>()
+const reports = new PerPath<ConcurrencyLimit>()
 
 /**
  * @example
@@ -83,8 +83,8 @@ export class Latch {
         const report = () => untilDone(this.#internals, signal, () => this.#report(part, signal))
         return reports.use(
           { zk: this.#zk, owner: this.#internals, path: this.path },
-          () => new Turns(1),
-          turns => turns.pass(signal, report),
+          () => new ConcurrencyLimit(1),
+          limit => limit.run(signal, report),
         )
       },
       ['part'],

@@ -8,10 +8,10 @@ import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
+import { ConcurrencyLimit } from './concurrency-limit.js'
 import { PerPath } from './per-path.js'
 import { aclFor } from './protection.js'
 import { answered, Retry, untilEnd } from './scope.js'
-import { Turns } from './turns.js'
 import { type AnyClient, inContainers, settledPaths, uuid } from './znodes.js'
 
 export interface OwnContender {
@@ -26,7 +26,7 @@ export interface OwnContender {
 
 /** A burst of contenders must not delay the other requests of their client, or its pings. */
 const JOINS_AT_ONCE = 100
-const joins = new PerPath<Turns>()
+const joins = new PerPath<ConcurrencyLimit>()
 
 /**
  * Creates a contender's znode in `parent`, which becomes a container if it is missing. `label` precedes the number.
@@ -45,8 +45,8 @@ export function createContender(
 ): Promise<OwnContender> {
   return joins.use(
     { zk, owner: internalsOf(zk), path: parent },
-    () => new Turns(JOINS_AT_ONCE),
-    turns => turns.pass(signal, () => join(zk, parent, label, data, signal, option)),
+    () => new ConcurrencyLimit(JOINS_AT_ONCE),
+    limit => limit.run(signal, () => join(zk, parent, label, data, signal, option)),
   )
 }
 

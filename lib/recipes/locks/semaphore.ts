@@ -1,7 +1,7 @@
 /**
  * A distributed semaphore, granted in FIFO order. The layout is that of Curator's InterProcessSemaphoreV2 (permits.ts).
  * The first contender waits for free permits, and takes all that it needs in one transaction. So two contenders never
- * deadlock on each other's permits. permit-line.ts says when a contender need not be first.
+ * deadlock on each other's permits. permit-waiters.ts says when a contender need not be first.
  */
 import { map, type Observable } from 'rxjs'
 import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
@@ -16,7 +16,7 @@ import { contend, contendOnce, type WaitQueue } from '../lease/wait-queue.js'
 import { members$ } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { KAZOO_LOCK, LOCK } from './lock.js'
-import { labelOf, PermitLine, wantedBy } from './permit-line.js'
+import { labelOf, PermitWaiters, wantedBy } from './permit-waiters.js'
 import { type PermitMember, Permits } from './permits.js'
 
 export interface SemaphoreOptions extends RecipeOptions {
@@ -33,7 +33,7 @@ const PERMITS_MAX = 10_000
 /** This many fit into one transaction, even with long paths. */
 const PERMITS_AT_ONCE_MAX = 1000
 
-const lines = new PerPath<PermitLine>()
+const permitWaiters = new PerPath<PermitWaiters>()
 
 /**
  * @example
@@ -133,28 +133,32 @@ export class Semaphore {
   async #take(wanted: number, signal: AbortSignal): Promise<Lease> {
     await this.#permits.agreement(signal)
     return contend(this.#zk, { ...this.#queue, label: labelOf(wanted) }, this.#name, signal, async contender => {
-      const turn = await this.#inLine(contender.session, line => line.turn(contender, signal))
-      if (turn === 'lost') return undefined
-      return this.#permits.take({ contender, wanted, name: this.#name, isServed: turn === 'served' }, signal)
+      const reached = await this.#withWaiters(contender.session, waiters => waiters.wait(contender, signal))
+      if (reached === 'lost') return undefined
+      return this.#permits.take({ contender, wanted, name: this.#name, isServed: reached === 'served' }, signal)
     })
   }
 
   async #try(wanted: number, signal: AbortSignal): Promise<Lease | undefined> {
     const session = await internalsOf(this.#zk).nextSession({ signal })
     await this.#permits.agreement(signal)
-    if (!(await this.#inLine(session, line => line.admits(wanted, signal)))) return undefined
+    if (!(await this.#withWaiters(session, waiters => waiters.admits(wanted, signal)))) return undefined
     return contendOnce(this.#zk, { ...this.#queue, label: labelOf(wanted) }, this.#name, signal, async contender => {
-      if (!(await this.#inLine(contender.session, line => line.serves(contender, signal)))) return undefined
+      if (!(await this.#withWaiters(contender.session, waiters => waiters.serves(contender, signal)))) return undefined
       return this.#permits.take({ contender, wanted, name: this.#name, isServed: true }, signal)
     })
   }
 
-  #inLine<R>(session: HeldSession, work: (line: PermitLine) => Promise<R>): Promise<R> {
+  #withWaiters<R>(session: HeldSession, work: (waiters: PermitWaiters) => Promise<R>): Promise<R> {
     const zk = this.#zk
     const layout = { queue: this.#queue, leases: this.#permits.leases, total: this.#total }
     // Objects that disagree on the total must not share their counts.
     const path = `${this.#permits.path}\0${this.#total}`
-    return lines.use({ zk, owner: session, path }, unused => new PermitLine(zk, session, layout, unused), work)
+    return permitWaiters.use(
+      { zk, owner: session, path },
+      unused => new PermitWaiters(zk, session, layout, unused),
+      work,
+    )
   }
 }
 

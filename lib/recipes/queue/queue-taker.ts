@@ -9,10 +9,10 @@ import { merge, NEVER, type Observable, Subject } from 'rxjs'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { jitter } from '../../platform/waits.js'
+import { ConcurrencyLimit } from '../lease/concurrency-limit.js'
 import { createContender, type OwnContender } from '../lease/contender.js'
 import { READING_MS_MAX } from '../lease/leader-time.js'
 import { beforeWaiting, Retry, stateWhere, unlessAborted } from '../lease/scope.js'
-import { Turns } from '../lease/turns.js'
 import { claim } from './queue-claim.js'
 import { QueueDelays } from './queue-delays.js'
 import type { QueueContext, QueueItem } from './queue-item.js'
@@ -22,17 +22,17 @@ import { after, followQueue, type QueueView } from './queue-view.js'
 /** How much `#choice` grows after a collision. It shrinks by 1 after a success, so one attempt in five fails. */
 const CHOICE_GROWS = 4
 /** How long the first waiter has to take a free item, or to end a delay. */
-const PATIENCE_MS = 1000
+const TAKE_WITHIN_MS = 1000
 
 /** A taker that has just come, the first of this process that waits, or that one with its znode in `takers/`. */
-type Standing = 'new' | 'first' | OwnContender
+type TakerState = 'new' | 'first' | OwnContender
 
 export class QueueTaker<T> {
   readonly #context: QueueContext
   readonly #internals: ClientInternals
   readonly #views: Observable<QueueView>
   readonly #delays: QueueDelays
-  readonly #waiting = new Turns(1)
+  readonly #waiting = new ConcurrencyLimit(1)
   /** The items that this process is claiming. */
   readonly #trying = new Set<string>()
   /** Emits when a claim has failed, which may leave no trace in the tree. */
@@ -58,7 +58,7 @@ export class QueueTaker<T> {
         const free = await this.#takeFree('new', signal)
         if (free !== undefined) return free
         beforeWaiting(signal)
-        const item = await this.#waiting.pass(signal, () => this.#waitAndTake(signal))
+        const item = await this.#waiting.run(signal, () => this.#waitAndTake(signal))
         if (item !== undefined) return item
       } catch (error) {
         if (!hasCode(error, 'SESSION_EXPIRED')) throw error
@@ -108,13 +108,13 @@ export class QueueTaker<T> {
   }
 
   /** Takes the first free item. Resolves with undefined if there is none for this taker. */
-  async #takeFree(standing: Standing, signal: AbortSignal): Promise<QueueItem<T> | undefined> {
+  async #takeFree(taker: TakerState, signal: AbortSignal): Promise<QueueItem<T> | undefined> {
     if (this.#leaving !== undefined) await unlessAborted(signal, this.#leaving)
     const retry = new Retry(this.#internals, signal)
     for (let former: string | undefined; ; ) {
       const view = await this.#view(signal)
-      if ((await this.#nextDelayInMs(view, standing, signal)) <= 0) await this.#delays.endDue(signal)
-      const candidates = this.#candidates(view, standing, this.#choice)
+      if ((await this.#nextDelayInMs(view, taker, signal)) <= 0) await this.#delays.endDue(signal)
+      const candidates = this.#candidates(view, taker, this.#choice)
       if (candidates.length === 0) return undefined
       // Squaring favours the first items, so that none waits long.
       const id = candidates[Math.floor(jitter(1, this.#internals.random) ** 2 * candidates.length)]!
@@ -148,26 +148,26 @@ export class QueueTaker<T> {
   }
 
   /** Other waiters leave the end of a delay to the first one. */
-  async #nextDelayInMs(view: QueueView, standing: Standing, signal: AbortSignal): Promise<number> {
-    const defers = typeof standing === 'object' && this.#turnAt(view, standing) > this.#internals.clock.now()
-    return (await this.#delays.nextInMs(view.delayed, signal)) + (defers ? PATIENCE_MS : 0)
+  async #nextDelayInMs(view: QueueView, taker: TakerState, signal: AbortSignal): Promise<number> {
+    const defers = typeof taker === 'object' && this.#turnAt(view, taker) > this.#internals.clock.now()
+    return (await this.#delays.nextInMs(view.delayed, signal)) + (defers ? TAKE_WITHIN_MS : 0)
   }
 
   /** The time from which this taker leaves nothing for the waiters in `takers/`, on the client's clock. */
-  #turnAt({ firstWaiter, free }: QueueView, standing: Standing): number {
-    if (firstWaiter === undefined || (typeof standing === 'object' && standing.name === firstWaiter))
+  #turnAt({ firstWaiter, free }: QueueView, taker: TakerState): number {
+    if (firstWaiter === undefined || (typeof taker === 'object' && taker.name === firstWaiter))
       return Number.NEGATIVE_INFINITY
     const now = this.#internals.clock.now()
     const expected = this.#expected
     if (expected?.waiter !== firstWaiter || (free.length === 0 && expected.by > now))
-      this.#expected = free.length === 0 ? undefined : { waiter: firstWaiter, by: now + PATIENCE_MS }
+      this.#expected = free.length === 0 ? undefined : { waiter: firstWaiter, by: now + TAKE_WITHIN_MS }
     return this.#expected?.by ?? Number.POSITIVE_INFINITY
   }
 
   /** The first free items that this taker may take, all of one priority. */
-  #candidates(view: QueueView, standing: Standing, most: number): string[] {
-    const inTree = this.#turnAt(view, standing) > this.#internals.clock.now() ? view.waiting : 0
-    let left = Math.max(inTree, standing === 'new' ? this.#waiting.calls : 0)
+  #candidates(view: QueueView, taker: TakerState, most: number): string[] {
+    const inTree = this.#turnAt(view, taker) > this.#internals.clock.now() ? view.waiting : 0
+    let left = Math.max(inTree, taker === 'new' ? this.#waiting.calls : 0)
     const candidates: string[] = []
     if (view.free.length <= left) return candidates
     for (const id of view.free) {

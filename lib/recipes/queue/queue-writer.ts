@@ -9,11 +9,11 @@ import { internalsOf } from '../../client/session/client-internals.js'
 import { raw } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
+import { ConcurrencyLimit } from '../lease/concurrency-limit.js'
 import { createContender, type OwnContender } from '../lease/contender.js'
 import { inOneSession, once } from '../lease/once.js'
 import { answered, beforeWaiting, Retry, unlessAborted } from '../lease/scope.js'
 import { compareSequence } from '../lease/sequence.js'
-import { Turns } from '../lease/turns.js'
 import { uuid } from '../lease/znodes.js'
 import type { QueueContext } from './queue-item.js'
 import { delayedEntry, entryPrefix, reservationLabel, reservationOf } from './queue-layout.js'
@@ -38,9 +38,9 @@ interface Listing {
 export class QueueWriter<T> {
   readonly #context: QueueContext
   readonly #sizeMax: number
-  readonly #inFlight = new Turns(PUTS_AT_ONCE)
+  readonly #inFlight = new ConcurrencyLimit(PUTS_AT_ONCE)
   /** Concurrent puts share a listing, and send their items in the order of the calls. */
-  readonly #counting = new Turns(1)
+  readonly #counting = new ConcurrencyLimit(1)
   #listing: Listing = { size: 0, ahead: new Map() }
 
   constructor(context: QueueContext, sizeMax: number) {
@@ -51,7 +51,7 @@ export class QueueWriter<T> {
   /** Rejects with QUEUE_FULL, with the error of the write, and with the reason of `signal`. */
   put(put: Put<T>, signal: AbortSignal): Promise<void> {
     const { zk, folders } = this.#context
-    return this.#inFlight.pass(signal, async () => {
+    return this.#inFlight.run(signal, async () => {
       for (const retry = new Retry(internalsOf(zk), signal); ; ) {
         try {
           return await this.#attempt(put, await folders.acl(signal), signal)
@@ -88,7 +88,7 @@ export class QueueWriter<T> {
     const { zk, layout } = this.#context
     let former: Listing | undefined
     for (const retry = new Retry(internalsOf(zk), signal); ; ) {
-      const listing = await this.#counting.pass(signal, async () =>
+      const listing = await this.#counting.run(signal, async () =>
         this.#listing !== former && this.#listing.ahead.has(name) ? this.#listing : this.#list(signal),
       )
       const ahead = listing.ahead.get(name)

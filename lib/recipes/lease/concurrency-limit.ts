@@ -6,7 +6,7 @@ interface Arrival extends Linked<Arrival> {
   readonly admit: () => void
 }
 
-export class Turns {
+export class ConcurrencyLimit {
   readonly #atOnce: number
   readonly #waiting = new LinkedQueue<Arrival>()
   #running = 0
@@ -20,8 +20,8 @@ export class Turns {
     return this.#running + this.#waiting.size
   }
 
-  /** Runs `work` in its turn. Rejects with the reason of `signal` if that aborts first. */
-  async pass<R>(signal: AbortSignal, work: () => Promise<R>): Promise<R> {
+  /** Runs `work` when the limit allows. Rejects with the reason of `signal` if that aborts first. */
+  async run<R>(signal: AbortSignal, work: () => Promise<R>): Promise<R> {
     if (this.#running < this.#atOnce) this.#running += 1
     else await this.#admission(signal)
     try {

@@ -59,7 +59,7 @@ export interface SemaphoreLayout {
 /** Why a waiter stops waiting for the contenders before it. */
 const MAY_PASS = 'the permits suffice'
 
-export class PermitLine {
+export class PermitWaiters {
   readonly #zk: AnyClient
   readonly #internals: ClientInternals
   readonly #session: HeldSession
@@ -96,7 +96,7 @@ export class PermitLine {
   }
 
   /** Waits until the contender is first, or may pass the others, or is gone. */
-  async turn(contender: OwnContender, signal: AbortSignal): Promise<'first' | 'served' | 'lost'> {
+  async wait(contender: OwnContender, signal: AbortSignal): Promise<'first' | 'served' | 'lost'> {
     signal.throwIfAborted()
     const waiting = new AbortController()
     const unlisten = onAbort(signal, () => waiting.abort(signal.reason))
