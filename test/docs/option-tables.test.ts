@@ -70,11 +70,13 @@ describe('the tables of docs/options.md: Peer.open', () => {
       inFlightBytesMax,
       emptyDiffMax,
       ownThread: thread,
+      firstEpoch,
       ...chosen
     } = protocol
     expect(emptyDiffMax).to.equal(10_000)
     expect([digestEvery, applyAtOnce, readOnlyAfterMs, inFlightBytesMax]).to.deep.equal([128, 1000, 2000, 2 ** 23])
-    const known = [...Object.keys(resolved), ...Object.keys({ ...chosen, thread }), 'dataDir', 'members']
+    const derived = { thread, epochFromClock: firstEpoch > 1 }
+    const known = [...Object.keys(resolved), ...Object.keys({ ...chosen, ...derived }), 'dataDir', 'members']
     const partsOfJoin = ['bootstrap', 'zone', 'joinTimeoutMs', 'signal']
     expect(named.sort()).to.deep.equal([...known, ...partsOfJoin].sort())
   })

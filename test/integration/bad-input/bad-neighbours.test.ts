@@ -56,7 +56,7 @@ describe('bad neighbours', () => {
     })
 
     /** The intruder is refused and does not count, both sides report the reason, and nothing has changed. */
-    const keptOut = async (code: string, stranger: Peer, as = 3): Promise<void> => {
+    const keptOut = async (code: string, stranger: Peer, as = 3, unseen = '/a'): Promise<void> => {
       const [one] = peers as [Peer]
       const before = contents(one)
       await until(`${code} at the stranger`, () => trouble(stranger, 1).includes(code))
@@ -67,7 +67,7 @@ describe('bad neighbours', () => {
       expect(stranger.status.serving).to.equal(false)
       expect(stranger.health().ok).to.equal(false)
       await refused(stranger.client({ timeout: 100 }), 'CONNECTION_LOSS')
-      expect(stranger.view.exists('/a')).to.equal(false)
+      expect(stranger.view.exists(unseen)).to.equal(false)
       expect(contents(one)).to.deep.equal(before)
       expect(one.health().ok).to.equal(true)
       await zk.set('/a', 'two')
@@ -112,7 +112,9 @@ describe('bad neighbours', () => {
         await cp(original, copy, { recursive: true })
         const member = await open(3, { dataDir: original })
         await until('the member is linked', () => member.status.members.every(({ connected }) => connected))
-        await keptOut('DUPLICATE_PEER', await open(3, { dataDir: copy }, 'second'))
+        // The copy shows what it had committed.
+        await zk.create('/after-the-copy')
+        await keptOut('DUPLICATE_PEER', await open(3, { dataDir: copy }, 'second'), 3, '/after-the-copy')
         expect(member.health().ok).to.equal(true)
       } finally {
         await Promise.all(peers.map(peer => peer.close()))
