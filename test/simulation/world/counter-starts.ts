@@ -6,6 +6,7 @@ import { TreeContents } from '../../../lib/core/tree/tree-contents.js'
 import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.js'
 import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.js'
 import { EPOCHS_END, HIGH_EPOCH_MIN } from '../../../lib/model/fence.js'
+import { CONTAINER_SENTINEL, type Znode } from '../../../lib/model/tree/znode.js'
 import { MAX_COUNTER, sameZxid, ZERO, zxid } from '../../../lib/model/zxid.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { replaceMethod } from '../mutants/mutant.js'
@@ -14,7 +15,7 @@ export interface CounterStarts {
   readonly epoch: number
   /** The counter of the first zxid in most epochs, see `firstCounter`. */
   readonly counter: number
-  /** The version, ACL version and sequence number of a new znode. */
+  /** The version, ACL version and sequence number of a new znode, except a container. */
   readonly version: number
   /** The cxid before the first one of a client. */
   readonly cxid: number
@@ -46,6 +47,8 @@ export function firstCounter({ counter }: CounterStarts, epoch: number): number 
 export function startCounters(starts: CounterStarts): () => void {
   const { version } = starts
   const counters = { version, aversion: version, cversion: version }
+  // Only the sequence number 0 shows that a container was never used.
+  const isContainer = ({ owner }: Pick<Znode, 'owner'>) => owner === CONTAINER_SENTINEL
   const undos = [
     replaceMethod(LeaderBroadcast.prototype, 'nextZxid', nextZxid => {
       return function (this: LeaderBroadcast) {
@@ -56,13 +59,13 @@ export function startCounters(starts: CounterStarts): () => void {
     replaceMethod(TreeContents.prototype, 'add', add => {
       return function (this: TreeContents, path, znode) {
         const isNew = znode.version === 0 && sameZxid(znode.czxid, znode.mzxid) && !sameZxid(znode.czxid, ZERO)
-        return add.call(this, path, isNew ? Object.assign(znode, counters) : znode)
+        return add.call(this, path, isNew && !isContainer(znode) ? Object.assign(znode, counters) : znode)
       }
     }),
     replaceMethod(TreeOverlay.prototype, 'created', created => {
       return function (this: TreeOverlay, path, made, parentCversion, at) {
         created.call(this, path, made, parentCversion, at)
-        Object.assign(this.state(path)!, counters)
+        if (!isContainer(made)) Object.assign(this.state(path)!, counters)
       }
     }),
   ]

@@ -73,7 +73,7 @@ export class ModelTree {
   readonly #past = new Map<string, { readonly at: number; readonly znode: ModelZnode | undefined }[]>()
   readonly #firstVersion: number
 
-  /** @param firstVersion the versions and the sequence number of a new znode */
+  /** @param firstVersion the versions and the sequence number of a new znode, except a container */
   constructor(firstVersion = 0) {
     this.#firstVersion = firstVersion
   }
@@ -229,7 +229,7 @@ export class ModelTree {
       { ...above, created: next(above.created), children: withName(above.children, name(path)) },
       at,
     )
-    const first = this.#firstVersion
+    const first = owner === CONTAINER ? 0 : this.#firstVersion
     const counters = { version: first, aversion: first, created: first }
     this.#put(path, { ...system(), ...counters, data: request.data, acl, owner, createdAt: at, modifiedAt: at }, at)
     this.#quotas.created(path, at)
