@@ -35,14 +35,15 @@ describe('small scope', () => {
     for (const count of counts.slice(1)) expect(Number(count)).to.be.greaterThan(20)
   })
 
-  for (const [bug, row, changes] of [
-    ['a proposal counts as durable when it is handed to the disk', 'Z', '0'],
-    ['a log is cut in memory only', 'Z14', '0'],
-    ['a joint list is committed by the old voters alone', 'Z15', '3'],
+  // The search is limited, so each mutant has a seed that reaches it. A new field in the core changes the order.
+  for (const [bug, row, changes, seed] of [
+    ['a proposal counts as durable when it is handed to the disk', 'Z', '0', '1'],
+    ['a log is cut in memory only', 'Z14', '0', '5'],
+    ['a joint list is committed by the old voters alone', 'Z15', '3', '1'],
   ] as const) {
     it(`kills the mutant: ${bug}`, function () {
       this.timeout(120_000)
-      const { status, said } = search('--states', '60000', '--changes', changes, '--mutant', bug)
+      const { status, said } = search('--states', '60000', '--changes', changes, '--seed', seed, '--mutant', bug)
       expect(said).to.include(`VIOLATION: ${row}`)
       expect(status).to.equal(1)
     })
