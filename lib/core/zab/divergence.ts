@@ -51,12 +51,10 @@ export class Divergence {
     }
   }
 
-  /** Whether a quorum is synced without this learner and without the quarantined ones. */
+  /** Whether a quorum is synced without this learner. Quarantined ones count, since they may be the majority. */
   canSpare(learner: LearnerProgress): boolean {
     const { quorum, self, learners } = this.#leadership
-    const others = [...learners.values()].filter(
-      each => each !== learner && each.votes && each.has('synced') && !each.setAside,
-    )
+    const others = [...learners.values()].filter(each => each !== learner && each.votes && each.has('synced'))
     return quorum.isQuorum([self, ...others.map(each => each.peer)])
   }
 

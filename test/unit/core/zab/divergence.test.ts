@@ -104,6 +104,17 @@ describe('divergence', () => {
     expect(w.effects().filter(each => each.kind === 'disconnect')).to.deep.equal([])
   })
 
+  it('Z31: repairs quarantined voters one at a time when the others are no quorum', () => {
+    const w = world()
+    const leader = lead(w)
+    for (const learner of leader.learners.values()) learner.setAside = true
+    leader.tick(1)
+    leader.tick(2)
+    expect(w.effects().filter(({ kind }) => kind === 'disconnect')).to.deep.equal([
+      { kind: 'disconnect', link: 12, reason: 'its state differs: it gets a snapshot' },
+    ])
+  })
+
   it('Z31, Z20: sends a new snapshot that covers the whole log of the learner', () => {
     const w = world()
     const leader = lead(w, [2])
