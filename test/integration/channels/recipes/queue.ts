@@ -138,9 +138,16 @@ export const queueSuite = suite('Queue', ({ bench, it, simulated }) => {
     let most = 0
     let now = 0
     const clock = bench.clockOf(2)
+    // On a busy machine a claim takes longer than a handler, so the first handlers wait for each other.
+    let release = () => {}
+    const threeRun = new Promise<void>(resolve => {
+      release = resolve
+    })
     const working = two.work(
       async ({ value, deliveries }) => {
         most = Math.max(most, ++now)
+        if (now === 3) release()
+        await threeRun
         await new Promise<void>(resolve => clock.schedule(100, resolve))
         now--
         if (value === 3 && deliveries < 3) throw new Error('not yet')
