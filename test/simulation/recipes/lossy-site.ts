@@ -2,7 +2,7 @@
  * An application in the process of a peer. Answers in flight can be lost: the client then attaches again, while its
  * requests may still take effect.
  */
-import type { Channel, ChannelReceiver } from '../../../lib/client/channel/channel.js'
+import type { Channel, ChannelAttachment, ChannelReceiver } from '../../../lib/client/channel/channel.js'
 import { type Client, openClient } from '../../../lib/client/client.js'
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
@@ -33,8 +33,12 @@ export class LossySite extends PeerSite {
     return this.#loseAnswers?.() ?? false
   }
 
-  /** A channel that can lose its attachment, as a connection does. Its peer notices when the next one arrives. */
+  /**
+   * A channel that can lose its attachment, as a connection does. Its peer notices when the next one arrives, or when
+   * the client gives that one up. Until then it keeps the session alive.
+   */
   #lossy(channel: Channel): Channel {
+    const unnoticed = new Set<ChannelAttachment>()
     return {
       ...channel,
       attach: (options, receiver) => {
@@ -43,16 +47,18 @@ export class LossySite extends PeerSite {
           (['attached', 'reply', 'failed', 'event', 'serving', 'detached'] as const).map(name => [
             name,
             (...args: never[]) => {
+              if (name === 'detached') unnoticed.delete(attachment)
               if (!live) return
               if (name === 'detached') live = false
               ;(receiver[name] as (...given: never[]) => void)(...args)
             },
           ]),
         ) as unknown as ChannelReceiver
-        const attachment = channel.attach(options, only)
+        const attachment: ChannelAttachment = channel.attach(options, only)
         this.#loseAnswers = () => {
           if (!live || !this.#openedIn?.alive || this.#openedIn.paused) return false
           live = false
+          unnoticed.add(attachment)
           receiver.detached('CONNECTION_LOSS')
           return true
         }
@@ -60,7 +66,7 @@ export class LossySite extends PeerSite {
           send: (cxid, request) => attachment.send(cxid, request),
           heldUntil: attachment.heldUntil,
           detach: () => {
-            if (live) attachment.detach()
+            if (live) for (const each of [attachment, ...unnoticed]) each.detach()
             live = false
           },
         }
