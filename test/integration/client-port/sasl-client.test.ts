@@ -40,7 +40,7 @@ async function logIn(peer: Peer, name: string): Promise<WireClient> {
 describe('a client that asks for SASL', () => {
   const fixture = new PortFixture()
 
-  it("is told of ZooKeeper's FIPS mode if the mechanism is refused, and not if its password is", async () => {
+  it("learns of ZooKeeper's FIPS mode if the mechanism is refused, and not if its password is", async () => {
     const refusalBy = (peer: Peer) =>
       messageOf(connectClient(`127.0.0.1:${peer.clientPort!.port}`, { sasl: { username: 'alice', password: 'x' } }))
     expect(await refusalBy(await fixture.open({ port: 0 }))).to.match(/AUTH_FAILED.*zookeeper\.fips-mode=false/)
