@@ -80,9 +80,14 @@ describe('vivarium lock and elect', function () {
       console.log('      skipped: only Linux shows the processes of a session')
       this.skip()
     })
-    /** `timeout` leads a process group of its own. The other child ignores SIGTERM. */
-    const CHILDREN = `timeout 90 sh -c 'echo "holds $VIVARIUM_LEASE 0"; exec sleep 90' &
-      (trap '' TERM; echo ignores; exec sleep 90) & trap 'echo passed on' WINCH; until read line; do :; done`
+    /**
+     * `timeout` leads a process group of its own. The second child ignores SIGTERM. The trap is set before a child can
+     * announce itself, and the script blocks in `wait`, since `read` misses a signal that comes just before it.
+     */
+    const CHILDREN = `trap 'echo passed on' WINCH; exec 3<&0
+      timeout 90 sh -c 'echo "holds $VIVARIUM_LEASE 0"; exec sleep 90' &
+      (trap '' TERM; echo ignores; exec sleep 90) &
+      { read line <&3; exit 0; } & until wait $!; [ $? != 156 ]; do :; done`
     const endings: Record<string, [code: number | null, end: (holder: RunningProgram, path: string) => unknown]> = {
       'the script ends': [7, holder => holder.type('')],
       'the lease is lost': [79, (_, path) => place.run(`delete ${path}`)],
