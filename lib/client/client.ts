@@ -426,7 +426,9 @@ export class Client<T = Uint8Array>
   #withHistory<R>(path: string, scope: CallScope, read: (reader: ZnodeHistoryReader<T>) => Promise<R>): Promise<R> {
     const { session } = this.#shared
     const reader = new ZnodeHistoryReader(session.channel.history, this.#requests, this.#codec)
-    return session.within(read(reader), path, scope)
+    // The history has no mark for a stale answer.
+    const work = session.isStarting ? session.held.next(scope).then(() => read(reader)) : read(reader)
+    return session.within(work, path, scope)
   }
 
   #decoded(path: string, { data, stat, zxid }: Bytes): Data<T> {
@@ -467,6 +469,7 @@ export async function openResolved<T>(
     clock: channel.clock,
     random,
     acl: resolved.acl,
+    waits: resolved.wait,
     warn: (message, fields) => channel.warn?.(message, fields),
     get session() {
       return session.held.present

@@ -17,6 +17,7 @@ import { BackupService } from './backup/backup-service.js'
 import { Audit } from './clients/audit.js'
 import type { LocalChannelDependencies } from './clients/local-attachment.js'
 import { LocalChannels } from './clients/local-channel.js'
+import { ReplicaReads } from './clients/replica-reads.js'
 import { RootAccess } from './clients/root-access.js'
 import { SubtreeFeeds } from './feeds/subtree-feeds.js'
 import { ZnodeHistoryService } from './feeds/znode-history.js'
@@ -81,6 +82,7 @@ export class PeerParts implements EffectTargets {
   readonly meters: Meters | undefined
   readonly alarm: Alarm
   readonly stop: EffectTargets['stop']
+  readonly #replicaReads: ReplicaReads
   readonly #leaderLog: LeaderLog
   readonly #onStatusChanged: () => void
 
@@ -105,9 +107,12 @@ export class PeerParts implements EffectTargets {
     this.rootAccess = new RootAccess({ access, authenticator, audit, rootAcl: () => replica().tree.get('/')!.acl })
     this.znodeHistory =
       storage.znodeHistory && new ZnodeHistoryService({ store: () => storage.znodeHistory!, replica, access })
+    this.commitPoint = new CommitPoint(core, storage)
+    this.#replicaReads = new ReplicaReads(core, access, this.commitPoint.replayed)
     this.feeds = new SubtreeFeeds({
       storage,
       replica,
+      hasState: () => this.#replicaReads.hasState,
       log: () => core.log,
       logGrown: () => this.log.grown(),
       afterLoop,
@@ -127,6 +132,7 @@ export class PeerParts implements EffectTargets {
     this.channels = new LocalChannels({
       peerReads: { backups, upgrade, inspect: host.inspect, afterLoop },
       followSubtree: (...feed) => this.feeds.follow(...feed),
+      readReplica: (...read) => this.#replicaReads.read(...read),
       znodeHistory: this.znodeHistory,
       offer: input => host.offer(screened(input, options)),
       push,
@@ -206,7 +212,6 @@ export class PeerParts implements EffectTargets {
         this.checkpointer.review()
       },
     })
-    this.commitPoint = new CommitPoint(core, storage)
     this.space = new DiskSpace({
       freeBytes: storage.freeBytes?.bind(storage),
       volumeBytes: storage.volumeBytes?.bind(storage),
@@ -221,6 +226,7 @@ export class PeerParts implements EffectTargets {
 
   statusChanged(status: PeerStatus): void {
     this.channels.serving(status.serving, status.confirming)
+    this.#replicaReads.serving(status.serving)
     this.feeds.serving(status.serving)
     if (status.serving) this.checkpointer.review()
     this.links.follow(status)

@@ -105,10 +105,11 @@ export class OpenedPeer extends PeerClass {
   }
 
   /**
-   * Opens a session on this peer, without a socket. Waits for the ensemble, within `options.timeout`.
-   * The client has all rights, unless `identities` restrict it.
+   * Opens a session on this peer, without a socket. Waits for the ensemble, within `options.timeout`, unless `wait` is
+   * false. The client has all rights, unless `identities` restrict it.
    *
    * @example await using zk = await peer.client({ codec: json })
+   * @example await using zk = await peer.client({ wait: false, onExpiry: 'renew' })
    * @example await using zk = await peer.client({ identities: [{ scheme: 'digest', id: digestOf('alice:secret') }] })
    * @throws CLOSED if the peer is not running, CONNECTION_LOSS if no session was opened within `options.timeout`
    */

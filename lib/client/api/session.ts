@@ -22,7 +22,7 @@ export interface ClientSession {
 
   /**
    * The session's id (as in `stat.ephemeralOwner`) and negotiated timeout in ms. Between two sessions, the values of
-   * the previous one.
+   * the previous one. Before the first session of a client with `wait: false`, the id is 0n.
    *
    * @example zk.session.id
    */
@@ -48,7 +48,8 @@ export interface ClientSession {
 
   /**
    * Closes the session after the earlier calls, which deletes its ephemeral znodes. Observables complete. Idempotent,
-   * and never rejects. If the ensemble is unreachable, the session expires there.
+   * and never rejects. If the ensemble is unreachable, the session expires there. Before the first session of a client
+   * with `wait: false` it ends at once, and the waiting calls reject with CLOSED.
    *
    * @example await zk.close()
    */

@@ -110,6 +110,12 @@ export interface Channel {
     | ((path: string, options: FollowOptions, receiver: SubtreeFeedReceiver) => () => void)
     | undefined
   /**
+   * Reads the replica's last committed state, without a session or a leader. Resolves with undefined if the replica has
+   * no state. Never rejects.
+   * @default state streams wait for the first session
+   */
+  readonly readReplica?: ((request: LookUpRequest) => Promise<ResponseAt | undefined>) | undefined
+  /**
    * Calls back when the replica has stopped for good, for a client that is between attachments. Returns a function
    * that cancels the callback. @default the client finds out when it next attaches
    */

@@ -41,7 +41,7 @@ export interface FollowedZnode {
 /** Called in order, never before `followSubtree` has returned or after the feed was stopped. Must not throw. */
 export interface SubtreeFeedReceiver {
   /**
-   * The whole subtree at `zxid`. Transactions after it follow. Without `since` this is the first call.
+   * The whole subtree at `zxid`. Transactions after it follow. Without `since` a feed begins with it.
    * `resynchronised`: transactions before it are missing. The receiver must delete every znode that is not in
    * `znodes`.
    * @param time the wall-clock time of the transaction `zxid`, in milliseconds. @default unknown
@@ -49,7 +49,10 @@ export interface SubtreeFeedReceiver {
   snapshot(zxid: Zxid, znodes: ReadonlyMap<string, FollowedZnode>, why: 'begin' | 'resynchronised', time?: number): void
   /** A batch of transactions that touch the subtree, in zxid order. */
   transactions(list: readonly CommittedTransaction[]): void
-  /** Whether the replica is cut off from a working ensemble. While it is, newer transactions may exist. */
+  /**
+   * Whether the replica is cut off from a working ensemble. While it is, newer transactions may exist.
+   * A feed that begins stale reports that before its snapshot.
+   */
   stale(stale: boolean): void
   /** The last call. `error` is undefined if the replica has closed. */
   ended(error: ZooKeeperError | undefined): void

@@ -250,8 +250,10 @@ export interface MirrorOptions<T> extends CallOptions {
   /** @default the client's */
   readonly codec?: Codec<T> | undefined
   /**
-   * With false, the call resolves at once, in the state `loading`. So a service can start while the ensemble is down.
-   * @default true: resolves when the subtree is loaded
+   * True: the call resolves when the subtree is loaded. False: it resolves at once, in the state `loading`.
+   * For a client with `wait: false`, only true waits for the ensemble. Otherwise the mirror is loaded if the replica in
+   * this process has a state, or by default if a server is connected.
+   * @default the client's `wait`
    */
   readonly wait?: boolean | undefined
 }
@@ -284,13 +286,20 @@ export async function openMirror<T>(
     }
   }
   const mirror = new Mirror(at.path, new MirrorCopy(at.server, codec, at.chroot, mirrors), internals, follow)
-  if (wait === false) return mirror
+  if (wait === false && session.waits) return mirror
   try {
-    await session.within(mirror.ready, at.path, scope)
+    const isAwaited = session.waits || (wait ?? session.attached)
+    await session.within(isAwaited ? mirror.ready : loadedFromReplica(mirror, session), at.path, scope)
     return mirror
   } catch (error) {
     await mirror.close()
     if (!(error instanceof ZooKeeperError) || error.code !== 'CONNECTION_LOSS') throw error
     throw new ZooKeeperError(error.code, `the mirror of ${at.path} was not complete within its timeout`, at)
   }
+}
+
+/** Resolves when the mirror is loaded, or as soon as it is clear that loading needs the ensemble. */
+async function loadedFromReplica(mirror: Pick<Mirror<unknown>, 'ready'>, { channel }: Session): Promise<void> {
+  const answer = await channel.readReplica?.({ kind: 'exists', path: '/', watch: false })
+  if (answer !== undefined) await mirror.ready
 }

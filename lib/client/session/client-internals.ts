@@ -40,6 +40,8 @@ export interface ClientInternals {
   readonly random: ClientRandom
   /** The client's option `acl`, which each create without an `acl` of its own gets. */
   readonly acl?: Acl | undefined
+  /** The client's option `wait`. @default true */
+  readonly waits?: boolean
   /** Writes a warning to the peer's logger. */
   warn(message: string, fields: Readonly<Record<string, unknown>>): void
   /** Counts a lost lease. Set by the peer that opened the client. */

@@ -91,6 +91,11 @@ export class Reconnector {
     }
   }
 
+  /** True until the first session of a client that was opened without waiting for one. */
+  get isStarting(): boolean {
+    return !this.#options.wait && this.#identity === undefined
+  }
+
   /** True if no session exists, none is being opened, and no call waits for one. */
   get isIdle(): boolean {
     const isAttaching = this.#attachment !== undefined && !this.#hasFormer
@@ -226,7 +231,9 @@ export class Reconnector {
     else this.#session.listener()?.suspended()
   }
 
-  #onDetached(code: ErrorCode, taken?: number): void {
+  #onDetached(reported: ErrorCode, taken?: number): void {
+    // A first session that expired while it was being opened is only a failed attempt: the application never had it.
+    const code = reported === 'SESSION_EXPIRED' && this.isStarting ? 'CONNECTION_LOSS' : reported
     this.pending.takenUpTo(taken)
     if (this.attached && code === 'CONNECTION_LOSS') this.#expireAt(this.#attachment!.heldUntil(this.info.timeoutMs))
     this.#attachment = undefined

@@ -5,7 +5,7 @@
 
 import { BehaviorSubject, defer, type Observable, of } from 'rxjs'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import type { AuthRequest, Request } from '../../model/messages/request.js'
+import type { AuthRequest, LookUpRequest, Request } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
 import type { Acl } from '../../model/tree/acl.js'
 import type { Zxid } from '../../model/zxid.js'
@@ -20,7 +20,7 @@ import { HeldSessions } from './held-sessions.js'
 import type { PendingCall } from './pending-calls.js'
 import { Reconnector } from './reconnector.js'
 import { SessionCalls } from './session-calls.js'
-import { endedBy } from './session-end.js'
+import { endedBy, isFinal } from './session-end.js'
 import { SessionTimers } from './session-timers.js'
 import type { CallScope, ClientState, SessionInfo, SessionListener } from './session-types.js'
 import { withTraceContext } from './traced-calls.js'
@@ -58,11 +58,15 @@ export class Session {
     this.#calls = new SessionCalls(this.#reconnector, this.#timers, channel.clock, () => this.end)
   }
 
-  /** Resolves when attached. Rejects after a final error, by the signal, or at the deadline, `withinMs` from now. */
+  /**
+   * Resolves when attached, or at once without `wait`. Rejects after a final error, by the signal, or at the deadline,
+   * `withinMs` from now.
+   */
   async open(listener: SessionListener, scope: CallScope, withinMs = this.#options.timeoutMs): Promise<void> {
     this.#listener = listener
-    const opened = this.held.next(scope)
-    if (scope.signal?.aborted !== true) this.#reconnector.attach()
+    const mayAttach = scope.signal?.aborted !== true
+    const opened = this.waits || !mayAttach ? this.held.next(scope) : undefined
+    if (mayAttach) this.#reconnector.attach()
     try {
       await opened
     } catch (error) {
@@ -94,6 +98,16 @@ export class Session {
   /** The client's default ACL, if it has one. */
   get acl(): Acl | undefined {
     return this.#options.acl
+  }
+
+  /** False if the client was opened without waiting for the ensemble. */
+  get waits(): boolean {
+    return this.#options.wait
+  }
+
+  /** True until the first session of a client that does not wait. */
+  get isStarting(): boolean {
+    return this.#reconnector.isStarting
   }
 
   get gate(): FeedGate {
@@ -186,6 +200,24 @@ export class Session {
     this.#reconnector.sendInternal({ request, answered, failed, internal: true })
   }
 
+  /**
+   * The read of a state stream. Only while attached or starting. A starting client reads its replica directly (C27).
+   * That fails with CONNECTION_LOSS if the replica gives no state, or if the session has begun meanwhile.
+   */
+  readState(
+    request: LookUpRequest,
+    answered: (answer: ResponseAt) => void,
+    failed: (error: ZooKeeperError) => void,
+  ): void {
+    if (!this.isStarting) return this.sendInternal(request, answered, failed)
+    void Promise.resolve(this.channel.readReplica?.(request)).then(answer => {
+      // The client may still add an identity, and the ACL may have changed. So only a session is refused.
+      const isRefused = answer?.response.kind === 'error' && answer.response.code === 'NO_AUTH'
+      if (answer !== undefined && !isRefused && this.isStarting) answered(answer)
+      else failed(new ZooKeeperError('CONNECTION_LOSS', `reading ${request.path} needs a session`))
+    })
+  }
+
   /** Calls back after this attempt's back-off, unless the session ends first. Returns a function that cancels it. */
   retryLater(attempt: number, callback: () => void): () => void {
     return this.#timers.schedule(backOffMs(attempt, this.#random), callback)
@@ -193,12 +225,12 @@ export class Session {
 
   /**
    * Ends the session after the earlier calls were answered. Never rejects. If the ensemble does not confirm, the
-   * session expires there.
+   * session expires there. Before the first session, the calls that wait for it fail at once.
    */
   close(): Promise<void> {
     this.#reconnector.closing = true
     this.#closed ??= new Promise<void>(resolve => {
-      if (this.#end !== undefined || this.#reconnector.isIdle) {
+      if (this.#end !== undefined || this.#reconnector.isIdle || this.isStarting) {
         this.#finish(this.#end ?? endedBy('CLOSED'))
         resolve()
         return
@@ -235,6 +267,9 @@ export class Session {
 
   /** Ends the session, from every state that is not final. */
   #finish(end: ZooKeeperError): void {
+    // No promise of the application may be waiting to report this.
+    if (this.#end === undefined && this.isStarting && isFinal(end.code))
+      this.channel.warn?.('a client has ended before its first session', { code: end.code, why: end.message })
     this.#end ??= end
     this.#reconnector.end()
     this.#timers.cancelAll()

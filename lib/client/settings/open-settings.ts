@@ -1,4 +1,5 @@
 /** Opens typed settings: validates the options and connects the sources. */
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Client } from '../client.js'
 import { internalsOf } from '../session/client-internals.js'
 import { badArguments, type CallOptions, callNames, checkCallOptions, checkCodec } from '../values/client-options.js'
@@ -30,9 +31,9 @@ export interface SettingsOptions extends CallOptions {
   // biome-ignore lint/suspicious/noExplicitAny: the schema checks what it decodes
   readonly codec?: Codec<any> | undefined
   /**
-   * With false, the call does not wait for the tree, so a service can start while the ensemble is down. Until the tree
-   * is loaded, the settings come from the defaults and the environment, and `state$` emits `loading`.
-   * @default true
+   * With false, the call does not wait for the ensemble. Until the tree is loaded, the settings come from the defaults
+   * and the environment, and `state$` emits `loading`. A client with `wait: false` first loads what its replica has.
+   * @default the client's `wait`
    */
   readonly wait?: boolean | undefined
 }
@@ -63,8 +64,8 @@ export async function openSettings<T>(
     timeout,
     wait,
   })
-  try {
-    return new Settings<T>({
+  const open = (): Settings<T> =>
+    new Settings<T>({
       path,
       schema: schema ?? (schemaLike(own) as StandardSchema<T>),
       secrets: new Secrets(secrets),
@@ -73,8 +74,30 @@ export async function openSettings<T>(
       putDefaults: given => given.put([], own, { from: 'default' }),
       variables: read,
     })
+  try {
+    const mayBeOutdated = internals.waits === false && mirror.state !== 'live'
+    return mayBeOutdated ? await openOrCatchUp(open, () => zk.sync('/', { signal, timeout })) : open()
   } catch (error) {
     await mirror.close()
     throw error
+  }
+}
+
+/**
+ * The ensemble may have what the defaults lack, or a correction of the replica's invalid value. A process that exits
+ * with INVALID_DATA before its replica has caught up would do so at every start.
+ */
+async function openOrCatchUp<T>(open: () => Settings<T>, sync: () => Promise<unknown>): Promise<Settings<T>> {
+  try {
+    return open()
+  } catch (cause) {
+    if (!hasCode(cause, 'INVALID_DATA')) throw cause
+    await sync().catch((error: unknown) => {
+      if (!hasCode(error, 'CONNECTION_LOSS')) throw error
+      const { message, path } = cause as ZooKeeperError
+      const why = `the ensemble did not answer in time, and the settings are not valid without it: ${message}`
+      throw new ZooKeeperError('CONNECTION_LOSS', why, { path, cause })
+    })
+    return open()
   }
 }

@@ -8,7 +8,7 @@
  */
 
 import { ZooKeeperError } from '../../model/errors.js'
-import type { Request } from '../../model/messages/request.js'
+import type { LookUpRequest } from '../../model/messages/request.js'
 import type { Response } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import { compareZxid, isAfter, type Zxid } from '../../model/zxid.js'
@@ -49,7 +49,7 @@ export interface StreamSink<V> {
 export class ConflatedRead {
   readonly #session: Session
   readonly #retry: RetryTimer
-  readonly #request: Request
+  readonly #request: LookUpRequest
   readonly #answered: (response: Response, zxid: Zxid) => void
   readonly #refused: (error: ZooKeeperError) => void
   #reading = false
@@ -59,7 +59,7 @@ export class ConflatedRead {
 
   constructor(
     session: Session,
-    request: Request,
+    request: LookUpRequest,
     answered: (response: Response, zxid: Zxid) => void,
     refused: (error: ZooKeeperError) => void,
   ) {
@@ -77,7 +77,7 @@ export class ConflatedRead {
 
   read(): void {
     this.#due = true
-    if (this.#stopped || !this.#session.attached) return
+    if (this.#stopped || !(this.#session.attached || this.#session.isStarting)) return
     if (this.#reading) {
       this.#again = true
       return
@@ -85,7 +85,7 @@ export class ConflatedRead {
     this.#retry.cancel()
     this.#reading = true
     this.#again = false
-    this.#session.sendInternal(
+    this.#session.readState(
       this.#request,
       ({ response, zxid }) => {
         this.#reading = false

@@ -159,7 +159,7 @@ export class Streams {
   events(path: string, recursive: boolean, chroot: Chroot): Observable<ZnodeEvent> {
     const mode = recursive ? 'persistentRecursive' : 'persistent'
     const events = this.#started<ZnodeEvent>(sink => {
-      let hasGap = false
+      let hasGap = this.#session.isStarting
       return this.#watches.observe(path, mode, {
         event: ({ type, path, zxid }) =>
           sink.next({ type, path: chroot.toClient(path), zxid: zxid && zxidToBigint(zxid) }),
@@ -198,6 +198,7 @@ export class Streams {
     const start = (sink: StateSink<V>): StateSource<V> => {
       const stream = create(sink)
       const unwatch = this.#watches.observe(path, mode, stream)
+      if (this.#session.isStarting) stream.resumed()
       return {
         current: () => stream.current(),
         stop: () => {

@@ -127,7 +127,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
       const request = round.todo.pop()
       if (request === undefined) break
       round.inFlight += 1
-      this.#session.sendInternal(
+      this.#session.readState(
         request,
         ({ response, zxid }) => {
           if (round !== this.#round) return

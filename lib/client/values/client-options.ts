@@ -15,6 +15,7 @@ import {
   oneOf,
   optionErrors,
   throwIfAny,
+  trueOrFalse,
   wholeNumber,
 } from '../../platform/option-checks.js'
 import { type Codec, raw } from './codec.js'
@@ -35,6 +36,15 @@ export interface ClientOptions<T = Uint8Array> {
    * @default 'end'
    */
   readonly onExpiry?: 'end' | 'renew' | undefined
+  /**
+   * With false, the client is returned at once, and opens its session whenever the ensemble is available. Until then
+   * settings, mirrors and state streams give the last committed state of this process's replica, marked stale. Without
+   * one, settings have their defaults. Calls and leases wait for the session, each within its own limits.
+   *
+   * @example const zk = await peer.client({ wait: false, onExpiry: 'renew' })
+   * @default true: opening waits for a session, within `timeout`
+   */
+  readonly wait?: boolean | undefined
   /** The default timeout of a call, and the timeout of opening and closing, in ms. @default 30_000 */
   readonly timeout?: number | undefined
   /** The path that this client sees as `/`. It is not created. @default '/' */
@@ -58,7 +68,7 @@ export interface ClientOptions<T = Uint8Array> {
    * @default every client has all rights
    */
   readonly acl?: Acl | undefined
-  /** Aborts opening. */
+  /** Aborts opening. It has no effect once the client is returned. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -79,6 +89,7 @@ const checks: Checks<ClientOptions> = {
   codec: must(isCodec, 'a codec with a name, encode and decode'),
   sessionTimeoutMs: positive,
   onExpiry: oneOf(['end', 'renew']),
+  wait: trueOrFalse,
   timeout: positive,
   chroot: value => {
     const wrong = typeof value === 'string' ? validatePath(value) : 'not a string'
@@ -99,6 +110,7 @@ export function resolveClientOptions<T>(options: ClientOptions<T>, errors: reado
     codec: options.codec ?? (raw as unknown as Codec<T>),
     sessionTimeoutMs: options.sessionTimeoutMs ?? 10_000,
     onExpiry: options.onExpiry ?? 'end',
+    wait: options.wait ?? true,
     timeout: options.timeout ?? 30_000,
     chroot: options.chroot ?? '/',
     pendingCallsMax: options.pendingCallsMax ?? 65_536,

@@ -24,6 +24,7 @@ import type { SubtreeFeeds } from '../feeds/subtree-feeds.js'
 import type { ZnodeHistoryService } from '../feeds/znode-history.js'
 import type { Audit } from './audit.js'
 import { type PeerReadDependencies, PeerReads, peerPathOf } from './peer-reads.js'
+import type { ReplicaReads } from './replica-reads.js'
 
 export type ClientEffect = Extract<Effect, { readonly kind: 'attached' | 'reply' | 'fail' | 'notify' | 'detachClient' }>
 export type Serving = { readonly kind: 'serving'; readonly serving: boolean; readonly confirming: boolean }
@@ -39,6 +40,7 @@ export interface LocalChannelDependencies {
   /** Answers an embedded client's look-up synchronously. Undefined if it must go through the inbox. */
   readonly lookUp: (client: ClientId, request: LookUpRequest) => ResponseAt | undefined
   readonly followSubtree: SubtreeFeeds['follow']
+  readonly readReplica: ReplicaReads['read']
   /** Undefined without `historyKept`. */
   readonly znodeHistory?: Pick<ZnodeHistoryService, 'of'> | undefined
   readonly peerReads: PeerReadDependencies

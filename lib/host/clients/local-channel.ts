@@ -71,6 +71,7 @@ export class LocalChannels {
       expiresWithLease: true,
       followSubtree: (path, options, receiver) =>
         this.#dependencies.followSubtree(path, options, receiver, caller().identities),
+      readReplica: request => this.#dependencies.readReplica(request, caller().identities),
       history: this.#dependencies.znodeHistory?.of(caller().identities),
     }
   }

@@ -4,6 +4,7 @@
  * - The core reports applied txns only while there are subscriptions.
  * - Changes are delivered after a batch of steps, never inside one, and before any response that reflects them.
  * - A resumed subscription reads the log (log-replay.ts), and goes live without a gap or a duplicate.
+ * - A subscription begins only when the replica has a state (C27).
  * - If the log does not reach back, or a snapshot has replaced the replica, it gets the whole subtree.
  */
 import type { CommittedChange, FollowOptions, SubtreeFeedReceiver } from '../../client/channel/subtree-feed.js'
@@ -23,6 +24,7 @@ import { appliedChanges, seenBy } from './txn-changes.js'
 
 interface SubtreeFeedsDependencies extends Omit<LogReplayDependencies, 'applied'> {
   readonly replica: () => Replica
+  readonly hasState: () => boolean
   readonly push: (input: Input) => void
   readonly access: Access
   readonly logger: Logger
@@ -44,7 +46,9 @@ export class SubtreeFeeds {
   /** True once the core has confirmed that it reports every further txn. */
   #reported = false
   #replaced = false
-  #stale = false
+  #serving = false
+  /** As reported to the subscriptions. */
+  #stale = true
   #closed = false
 
   constructor(dependencies: SubtreeFeedsDependencies) {
@@ -102,14 +106,21 @@ export class SubtreeFeeds {
       this.#due.clear()
       for (const subscription of due) subscription.flush()
     }
-    if (this.#reported) for (const subscription of this.#waiting) this.#begin(subscription)
+    if (this.#serving) this.#markStale(false)
+    if (this.#reported && this.#waiting.size > 0 && this.#dependencies.hasState())
+      for (const subscription of this.#waiting) this.#begin(subscription)
   }
 
+  /** The feeds go live after the batch, when they have the txns with which the replica has caught up. */
   serving(serving: boolean): void {
-    if (this.#stale === !serving) return
-    this.#stale = !serving
-    for (const subscription of this.#subscriptions)
-      if (!this.#waiting.has(subscription)) subscription.stale(this.#stale)
+    this.#serving = serving
+    if (!serving) this.#markStale(true)
+  }
+
+  #markStale(stale: boolean): void {
+    if (this.#stale === stale) return
+    this.#stale = stale
+    for (const subscription of this.#subscriptions) if (!this.#waiting.has(subscription)) subscription.stale(stale)
   }
 
   /** Ends all feeds. Resolves when none reads the log any more. */
@@ -129,7 +140,8 @@ export class SubtreeFeeds {
     const { zxid, time } = replica
     const { at: since } = subscription
     if (since !== undefined && isAfter(since, zxid)) return
-    this.#waiting.delete(subscription)
+    if (this.#stale) subscription.stale(true)
+    if (!this.#waiting.delete(subscription)) return
     if (since === undefined) {
       this.#join(subscription)
       subscription.snapshot(replica, 'begin')
@@ -140,7 +152,6 @@ export class SubtreeFeeds {
       // The log does not record which ACL a znode had.
       this.#resynchronise(subscription)
     } else this.#replay(subscription, since)
-    if (this.#stale) subscription.stale(true)
   }
 
   #replay(subscription: Subscription, since: Zxid): void {

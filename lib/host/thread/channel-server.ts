@@ -52,6 +52,9 @@ export class ChannelServer {
         this.#feeds.get(id)?.cancel()
         this.#feeds.delete(id)
       },
+      readReplica: ({ id, identities, request }) => {
+        void answerCall(mailbox, id, () => this.#channel(identities).readReplica!(request))
+      },
       history: ({ id, identities, method, given }) => {
         const history = this.#channel(identities).history!
         void answerCall(mailbox, id, () => Reflect.apply(history[method], history, given))

@@ -5,7 +5,7 @@
 import type { AttachOptions, ChannelReceiver } from '../../client/channel/channel.js'
 import type { CommittedTransaction, FollowedZnode, FollowOptions } from '../../client/channel/subtree-feed.js'
 import type { ErrorCode, Outcome } from '../../model/errors.js'
-import type { ClientRequest } from '../../model/messages/request.js'
+import type { ClientRequest, LookUpRequest } from '../../model/messages/request.js'
 import type { Response } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import type { Identities } from '../../model/tree/acl.js'
@@ -25,6 +25,7 @@ export type Rights = Identities | undefined
 
 export type Call =
   | Message<'history', { identities: Rights; method: 'at' | 'changes' | 'differences'; given: readonly unknown[] }>
+  | Message<'readReplica', { identities: Rights; request: LookUpRequest }>
   | Message<'readings'>
   | Message<'leave', { timeoutMs: number }>
   | Message<'certificates', { changes: Certificates }>

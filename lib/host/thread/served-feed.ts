@@ -51,7 +51,7 @@ export class ServedFeed implements SubtreeFeedReceiver {
     // Snapshots are counted separately. Otherwise one that exceeds the backlog would trigger the next snapshot.
     this.#mailbox.whenRead(() => this.#unreadSnapshots--)
     if (++this.#unreadSnapshots > 1) this.#pause(zxid)
-    // A stale replica reports that right after its snapshot.
+    // A stale replica has reported that before its snapshot.
     else queueMicrotask(() => this.#isBehind && this.stale(false))
   }
 

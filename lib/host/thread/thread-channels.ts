@@ -8,6 +8,7 @@ import { SharedMirrors } from '../../client/channel/shared-mirrors.js'
 import { UpdateLocks } from '../../client/channel/update-locks.js'
 import type { ChannelHistory } from '../../client/channel/znode-history.js'
 import { isIdentities } from '../../model/messages/request-check.js'
+import type { ResponseAt } from '../../model/messages/response.js'
 import type { ApplicationMailbox } from './mailbox.js'
 import type { Rights } from './messages.js'
 import { Calls } from './promised-calls.js'
@@ -45,6 +46,9 @@ export class ThreadChannels {
       onStopped: this.#stopListeners.add,
       expiresWithLease: true,
       followSubtree: (path, options, receiver) => this.#feeds.follow(identities, path, options, receiver),
+      // The call fails if the thread has ended, which also ends the client.
+      readReplica: request =>
+        this.calls.make<ResponseAt | undefined>({ kind: 'readReplica', identities, request }).catch(() => undefined),
       history: historyKept && this.#history(identities),
     }
   }

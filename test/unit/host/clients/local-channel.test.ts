@@ -45,6 +45,7 @@ describe('local channel', () => {
       clock: systemClock(),
       heldUntil: () => undefined,
       followSubtree: () => () => undefined,
+      readReplica: async () => undefined,
       lookUp: () => undefined,
       peerReads: {
         backups: { read: async () => new Uint8Array(0), end() {} },
