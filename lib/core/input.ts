@@ -37,9 +37,11 @@ export type Input =
   | { readonly kind: 'tick' }
   /**
    * This process was paused for `ms` and has resumed. Delivered before all inputs that queued up meanwhile. Pauses
-   * shorter than `stallMsMin` are not reported.
+   * shorter than `stallMsMin` are a `shortStall`.
    */
   | { readonly kind: 'stalled'; readonly ms: number }
+  /** A pause that needs no confirmation by the leader. Many of them make this peer a bad leader. */
+  | { readonly kind: 'shortStall'; readonly ms: number }
   /** The application's thread is alive. Sent only to a peer with `ownThread`. */
   | { readonly kind: 'heartbeat' }
   /**
@@ -47,6 +49,8 @@ export type Input =
    * both sides speak, by default the highest.
    */
   | { readonly kind: 'linked'; readonly peer: PeerId; readonly link: LinkId; readonly protocol?: number }
+  /** The host has stopped reading all links because this peer cannot keep up, or reads them again. */
+  | { readonly kind: 'linksPaused'; readonly paused: boolean }
   /** Another peer knows of a committed configuration, which overrides this peer's static one. */
   | { readonly kind: 'listCommitted' }
   /** The link is closed and delivers no more messages. Also completes `disconnect`. */

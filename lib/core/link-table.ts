@@ -3,6 +3,8 @@ import type { LinkId, PeerId } from '../model/ids.js'
 import { PROTOCOL_HIGHEST } from '../model/messages/peer-protocol.js'
 
 export class LinkTable {
+  /** The host does not read the links, as back-pressure. */
+  paused = false
   readonly #byPeer = new Map<PeerId, LinkId>()
   readonly #byLink = new Map<LinkId, PeerId>()
 

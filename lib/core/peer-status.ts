@@ -3,6 +3,8 @@ import type { DynamicConfig } from '../model/members/member-list.js'
 import type { RoleName } from '../model/messages/messages.js'
 import type { Zxid } from '../model/zxid.js'
 
+export type HandoverCause = 'slow-log' | 'low-disk' | 'stalls'
+
 export type PeerPhase = 'election' | 'discovery' | 'synchronization' | 'broadcast'
 
 /** The status of a peer. The host is notified of every change except those of the zxids, which it polls. */
@@ -35,8 +37,10 @@ export interface PeerStatus {
   readonly repairing: boolean
   /** Voters known to be in that state, this peer included. */
   readonly damagedVoters: readonly PeerId[]
-  /** This peer stepped down because its log was slow, and is ineligible for a while. */
+  /** This peer has handed the leadership over, and is ineligible for a while. */
   readonly standsAside: boolean
+  /** Why it last did so. */
+  readonly handoverCause: HandoverCause | undefined
   /** Voters known to have never synced with a leader, this peer included. They count only at bootstrap (Z29). */
   readonly freshVoters: readonly PeerId[]
   /** What blocks the bootstrap. Undefined once this peer has synced or has a leader. */
@@ -109,7 +113,7 @@ export interface ListChangeWait {
   readonly possible: boolean
 }
 
-/** Ignores the zxids, `replaying` and `standsAside`, which the host polls. */
+/** Ignores the zxids, `replaying`, `standsAside` and `handoverCause`, which the host polls. */
 export function sameStatus(a: PeerStatus, b: PeerStatus): boolean {
   return (
     a.role === b.role &&

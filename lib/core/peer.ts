@@ -112,6 +112,7 @@ export class PeerCore {
       epochs: new EpochKeeper(outbox, recovered.epochs, voterSetOf(config)),
       checksums: this.#state.checksums,
       damaged: recovered.damage !== undefined,
+      requests: this.#service.clients.table,
       ...parts,
     })
   }
@@ -123,6 +124,7 @@ export class PeerCore {
     this.#statusNow = undefined
     try {
       this.#now = now
+      if (input.kind === 'stalled') this.#roles.stalled(input.ms, now.monotonic)
       if (input.kind === 'request' || input.kind === 'stalled') this.#expireBeforeInput()
       this.#route(input)
       this.#settle()
@@ -166,6 +168,7 @@ export class PeerCore {
       repairing,
       damagedVoters: voterStates.damaged,
       standsAside: this.#roles.standsAside(this.#now.monotonic),
+      handoverCause: this.#roles.handoverCause,
       freshVoters: voterStates.fresh,
       firstStartWait: serving ? undefined : candidacy.firstStartWait,
       listChangeWait: candidacy.listChangeWait,
@@ -245,10 +248,15 @@ export class PeerCore {
         // A looking peer needs no confirmation: it syncs with the next leader anyway.
         if (this.#roles.name !== 'looking') this.#service.clients.stalled(now)
         return
+      case 'shortStall':
+        return this.#roles.health.stalled(input.ms, now.monotonic)
       case 'heartbeat':
         return this.#service.clients.attachments.heartbeat(now.monotonic)
       case 'linked':
         return this.#onLinked(input.peer, input.link, input.protocol)
+      case 'linksPaused':
+        this.#links.paused = input.paused
+        return
       case 'listCommitted':
         return this.#roles.onListCommitted()
       case 'unlinked': {
@@ -302,6 +310,7 @@ export class PeerCore {
         return this.#stop({ code: input.code, message: input.reason })
       case 'storageSpace':
         this.#service.storageLow = input.low
+        this.#roles.health.diskLow = input.low
         return
       case 'clientAttached':
         return this.#service.clients.attach(input.client, input.attachment, now)
@@ -336,12 +345,18 @@ export class PeerCore {
     this.#reportStatus()
     if (this.#nextToApply() !== undefined) this.#nextBatchAt = Math.min(this.#nextBatchAt, now.monotonic + 1)
     const closesAt = this.#closing?.until ?? Number.POSITIVE_INFINITY
-    const next = Math.min(this.#roles.nextAt, this.#service.nextAt, this.#nextBatchAt, closesAt)
-    // A postponed deadline needs no effect. The earlier wake-up fires, and the new time is requested then.
-    if (next !== Number.POSITIVE_INFINITY && (next < this.#wakeAt || this.#wakeAt <= now.monotonic)) {
-      this.#outbox.put({ kind: 'wakeAt', at: next })
-      this.#wakeAt = next
-    }
+    this.#wake(Math.min(this.#roles.nextAt, this.#service.nextAt, this.#nextBatchAt, closesAt))
+  }
+
+  /**
+   * A deadline that is postponed a little needs no effect: the earlier wake-up fires, and the new time is requested
+   * then. One that a heartbeat postpones does, or an idle learner would wake up once more for each.
+   */
+  #wake(at: number): void {
+    const isKept = at >= this.#wakeAt && at - this.#wakeAt < this.#options.tickMs / 4
+    if (at === Number.POSITIVE_INFINITY || (isKept && this.#wakeAt > this.#now.monotonic)) return
+    this.#outbox.put({ kind: 'wakeAt', at })
+    this.#wakeAt = at
   }
 
   /**
@@ -520,9 +535,9 @@ function learnersOf(
   return {
     followers,
     observers: active.length - followers,
-    learners: all.map(({ peer, link, stage, votes, setAside, differsAt, acked, heardAt }) => ({
+    learners: all.map(({ peer, link, couldLead, acked, heardAt }) => ({
       peer,
-      caughtUp: stage === 'active' && votes && !setAside && differsAt === undefined,
+      caughtUp: couldLead,
       acked,
       heardAt,
       protocol: links.protocolOf(link),

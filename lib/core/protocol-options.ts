@@ -12,6 +12,12 @@ export const protocolNumbers = {
   initLimitTicks: { min: 1, max: 1000, byDefault: 10 },
   /** Ticks of silence after which a link counts as dead. @default 5 */
   syncLimitTicks: { min: 1, max: 1000, byDefault: 5 },
+  /**
+   * How long a learner waits for the leader's answer to a probe, beyond the round trip. When a quorum has waited that
+   * long, it elects another leader. 0: no probes, so only `syncLimitTicks` ends a silent leader.
+   * @default 300
+   */
+  probeTimeoutMs: { min: 0, max: 60_000, byDefault: 300, cfg: 'vivarium.probeTimeoutMs' },
   /** The shortest session timeout that a client gets. @default 2 × tickMs */
   sessionTimeoutMinMs: { min: 1, max: DAY_MS, byDefault: { ticks: 2 } },
   /** The longest session timeout that a client gets. @default 20 × tickMs */
@@ -33,7 +39,8 @@ export const protocolNumbers = {
   answerBytesMax: { min: 4 * MIB, max: 1024 * MIB, byDefault: 32 * MIB },
   /**
    * A leader hands over when its own log takes this much longer than a quorum of the others', and four times as long,
-   * in the median of 5 ticks. 0 for never.
+   * in the median of 5 ticks. It also does when its recent stalls exceed four times theirs by ten times this much.
+   * 0 for never.
    * @default 200
    */
   slowLeaderMs: { min: 0, max: 60_000, byDefault: 200 },

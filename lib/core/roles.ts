@@ -11,31 +11,37 @@ import { Candidacy, type CandidacyDependencies } from './candidacy.js'
 import { type Decision, FastLeaderElection } from './election/fast-leader-election.js'
 import { HeardNotifications } from './election/heard-notifications.js'
 import { isDamaged, type Vote } from './election/vote.js'
-import type { PeerPhase } from './peer-status.js'
+import { type DetectorDependencies, FailureDetector, type WaitingRequests } from './failure-detector.js'
+import type { HandoverCause, PeerPhase } from './peer-status.js'
+import { ProbeTimeout } from './probe-timeout.js'
 import { jointQuorum } from './quorum/list-change.js'
 import { voterSetsOf } from './quorum/member-lists.js'
 import { type Quorum, quorumOf } from './quorum/quorum.js'
 import { HandoverPause } from './zab/handover.js'
 import { Leader } from './zab/leader.js'
 import { Learner } from './zab/learner.js'
+import { LocalHealth } from './zab/local-health.js'
 import type { ZabEvents } from './zab/zab-events.js'
 
 interface RolesDependencies extends CandidacyDependencies {
   readonly events: ZabEvents
+  readonly requests: WaitingRequests
 }
 
 type Role =
   /** `election` is undefined until the storage operations of the previous role have completed. */
   | { readonly kind: 'looking'; readonly election: FastLeaderElection | undefined }
   | { readonly kind: 'leading'; readonly leader: Leader }
-  | { readonly kind: 'learning'; readonly learner: Learner }
+  | { readonly kind: 'learning'; readonly learner: Learner; readonly detector: FailureDetector }
 
 export class Roles {
   readonly candidacy: Candidacy
+  readonly health: LocalHealth
   readonly #deps: RolesDependencies
+  readonly #detection: DetectorDependencies
   /** The quorum system of the active configuration, as last announced. */
   #quorum: Quorum
-  /** When a peer that is ineligible because of its slow log restarts the election. */
+  /** When a peer that is ineligible after a handover restarts the election. */
   #ineligibleUntil = Number.POSITIVE_INFINITY
   readonly #handoverPause: HandoverPause
   #role: Role = { kind: 'looking', election: undefined }
@@ -52,6 +58,14 @@ export class Roles {
     this.#heard = new HeardNotifications(deps.self, this.#quorum.voters)
     this.#handoverPause = new HandoverPause(deps.options.tickMs)
     this.candidacy = new Candidacy(deps, this.#heard, () => this.#role.kind === 'looking')
+    this.health = new LocalHealth(deps.options)
+    this.#detection = {
+      ...deps,
+      timeout: new ProbeTimeout(deps.options),
+      notifications: () => this.#heard.all(),
+      hasVote: () => !this.candidacy.repairing && !this.candidacy.own.fresh,
+      announce: () => this.announce(),
+    }
   }
 
   get leader(): Leader | undefined {
@@ -59,6 +73,9 @@ export class Roles {
   }
   get learner(): Learner | undefined {
     return this.#role.kind === 'learning' ? this.#role.learner : undefined
+  }
+  get #detector(): FailureDetector | undefined {
+    return this.#role.kind === 'learning' ? this.#role.detector : undefined
   }
   get name(): RoleName {
     if (this.#role.kind === 'leading') return 'leading'
@@ -111,9 +128,19 @@ export class Roles {
     return this.#quorum.isQuorum(counted) ? [] : others.filter(id => uncounted.has(id))
   }
 
-  /** True for a while after this peer stepped down because its log was slow. Its vote loses to all others. */
+  /** True for a while after this peer has handed over. Its vote loses to all others. */
   standsAside(now: number): boolean {
     return this.#handoverPause.standsAside(now)
+  }
+
+  get handoverCause(): HandoverCause | undefined {
+    return this.#handoverPause.cause
+  }
+
+  /** This process was paused. */
+  stalled(ms: number, now: number): void {
+    this.health.stalled(ms, now)
+    this.#detector?.stalled(now)
   }
 
   onLinked(peer: PeerId, link: LinkId, now: number): void {
@@ -149,6 +176,9 @@ export class Roles {
 
   onMessage(peer: PeerId, link: LinkId, message: PeerMessage, now: number): void {
     const role = this.#role
+    if (role.kind === 'learning' && link === role.learner.link) role.detector.onLeaderMessage(message, now)
+    if (message.kind === 'probe') return this.#deps.outbox.send(link, this.health.report(now))
+    if (message.kind === 'probeRequest') return this.#detector?.onProbeRequest(message.leader)
     if (message.kind === 'notification') return this.#onNotification(peer, link, message, now)
     if (message.kind === 'learnerInfo') {
       if (role.kind === 'looking') this.#earlyLearners.set(peer, { link, info: message })
@@ -158,7 +188,9 @@ export class Roles {
       return
     }
     if (role.kind === 'leading') role.leader.onMessage(peer, message, now)
-    else if (role.kind === 'learning' && link === role.learner.link) role.learner.onMessage(message, now)
+    // An answer to a probe does not show that the other peer leads, so it postpones none of the learner's limits.
+    else if (role.kind === 'learning' && link === role.learner.link && message.kind !== 'probeAck')
+      role.learner.onMessage(message, now)
     // Any other message is left over from an earlier role of this peer, and is ignored.
   }
 
@@ -196,8 +228,10 @@ export class Roles {
     if (role.kind === 'leading') {
       if (this.#hasLostItsVoters(role.leader)) role.leader.stepDown('the voters that elected this peer have left')
       role.leader.tick(now)
-    } else if (role.kind === 'learning') role.learner.tick(now)
-    else if (role.election !== undefined) this.#decided(role.election.tick(now), now)
+    } else if (role.kind === 'learning') {
+      role.learner.tick(now)
+      role.detector.tick(now)
+    } else if (role.election !== undefined) this.#decided(role.election.tick(now), now)
     else if (this.#deps.outbox.drained) this.#elect(now)
   }
 
@@ -220,7 +254,7 @@ export class Roles {
   get nextAt(): number {
     const role = this.#role
     if (role.kind === 'leading') return role.leader.nextAt
-    if (role.kind === 'learning') return role.learner.nextAt
+    if (role.kind === 'learning') return Math.min(role.learner.nextAt, role.detector.nextAt)
     return Math.min(role.election?.nextAt ?? Number.POSITIVE_INFINITY, this.#ineligibleUntil)
   }
 
@@ -297,6 +331,18 @@ export class Roles {
     ) {
       role.learner.leave(`peer ${peer} is not going to lead`)
     }
+    if (this.#isOvertakenBy(heard)) {
+      const reason = `peer ${heard.leader} leads a later epoch`
+      if (role.kind === 'leading') role.leader.stepDown(reason)
+      else role.learner.leave(reason)
+    }
+  }
+
+  /** A quorum has promised a later epoch to another leader, so this peer's epoch can commit nothing more. */
+  #isOvertakenBy({ role, leader, epoch }: Notification): boolean {
+    return (
+      this.#established && role !== 'looking' && role !== 'repairing' && leader !== this.leaderId && epoch > this.epoch
+    )
   }
 
   /** True when the elected peer will not lead: it has another role, another vote or a later round. */
@@ -327,6 +373,7 @@ export class Roles {
           log,
           checksums,
           handoverPause: this.#handoverPause,
+          health: this.health,
           options,
           firstStart,
           isUnsynced: voter => this.#heard.get(voter)?.fresh === true,
@@ -356,7 +403,7 @@ export class Roles {
         link,
         now,
       )
-      this.#role = { kind: 'learning', learner }
+      this.#role = { kind: 'learning', learner, detector: new FailureDetector(this.#detection, learner, now) }
       learner.start()
     }
     this.#earlyLearners.clear()
@@ -401,6 +448,7 @@ export class Roles {
       round: this.#round,
       ...this.candidacy.own,
       ...(electorates ? { electorates } : lists && { lists }),
+      ...(this.#detector?.suspects && { suspects: true }),
     }
   }
 }

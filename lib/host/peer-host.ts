@@ -234,7 +234,8 @@ export class PeerHost implements StatusSource {
     log.flush()
     commitPoint.review()
     feeds.deliver()
-    links.setPaused(this.#stepper.congested || log.congested)
+    const paused = this.#stepper.congested || log.congested
+    if (links.setPaused(paused)) this.push({ kind: 'linksPaused', paused })
     if (this.#changed) this.publish()
   }
 

@@ -130,11 +130,9 @@ export class Stepper {
     const { stalls, meters } = parts()
     const monotonic = clock.now()
     const stall = stalls.take(monotonic)
-    meters?.timeIs(monotonic, stall !== undefined)
-    if (stall !== undefined) {
-      this.#inbox.putFirst(stall)
-      stalled()
-    }
+    meters?.timeIs(monotonic, stall?.kind === 'stalled')
+    if (stall !== undefined) this.#inbox.putFirst(stall)
+    if (stall?.kind === 'stalled') stalled()
     return { monotonic, wall: clock.wall() }
   }
 }

@@ -35,7 +35,7 @@ const nextSteps = {
   'disk-slow': 'Give dataDir a faster disk, or one of its own',
   'disk-damaged': 'Check the disk. A leader repairs the data; if the peer does not start, run "vivarium fsck"',
   'disk-failed': 'Check the disk and the log of the kernel, then start the peer again',
-  'slow-leader': "Check this member's disk",
+  'slow-leader': "Check this member's disk and event loop",
 
   'event-loop-blocked': 'Open the peer with thread: true, or move long work to a worker thread',
   'process-frozen': 'Look for SIGSTOP, a paused container or machine, CPU limits and swapping',
@@ -96,6 +96,7 @@ export function healthOf(causes: readonly HealthCause[]): Health {
 export const silenceReasons = {
   quorum: 'a quorum is silent',
   leader: 'the leader is silent',
+  suspected: 'the leader answers no probes of a quorum',
   learner: 'the learner is silent',
 } as const
 

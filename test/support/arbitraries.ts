@@ -201,6 +201,7 @@ export const peerMessages: ByKind<PeerMessage> = {
         blank: fc.constant(true as const),
         origin: fc.constant(true as const),
         promised: uint32,
+        suspects: fc.constant(true as const),
         lists: fc.record({ epoch: uint32, electorates }),
         electorates,
       },
@@ -212,6 +213,9 @@ export const peerMessages: ByKind<PeerMessage> = {
     role: fc.constantFrom('participant', 'observer'),
     acceptedEpoch: uint32,
   }),
+  probe: fc.record({ kind: kind('probe') }),
+  probeAck: fc.record({ kind: kind('probeAck'), stalledMs: uint32, diskLow: fc.boolean() }),
+  probeRequest: fc.record({ kind: kind('probeRequest'), leader: peerId }),
   leaderInfo: fc.record({ kind: kind('leaderInfo'), epoch: uint32 }),
   ackEpoch: fc.record(
     {

@@ -134,6 +134,7 @@ export const cfgKeys = {
   'vivarium.sessionlessMax': 'vivarium',
   'vivarium.diskFreeBytesMin': 'vivarium',
   'vivarium.watchesWarnAbove': 'vivarium',
+  'vivarium.probeTimeoutMs': 'vivarium',
   'vivarium.autopilot': 'vivarium',
   'vivarium.autopilot.voters': 'vivarium',
   'vivarium.autopilot.replaceAfterMs': 'vivarium',

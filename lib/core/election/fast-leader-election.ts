@@ -166,8 +166,7 @@ export class FastLeaderElection {
   #candidateIsAbsent(): boolean {
     const { leader } = this.#vote
     if (leader === this.#self || (this.#candidateHeard() && !this.#isStranded())) return false
-    const isUnsynced = this.#unsynced.has(leader) && !this.#voterState.isFirstStart()
-    if ([...this.#peers.linked()].includes(leader) && !this.#withdrawn.has(leader) && !isUnsynced) return false
+    if ([...this.#peers.linked()].includes(leader) && !this.#hasWithdrawn(leader)) return false
     return [this.#vote, this.#ownVote].some(vote => this.#rules.quorumFor(vote).isQuorum(this.#backers()))
   }
 
@@ -217,6 +216,8 @@ export class FastLeaderElection {
     const backers = this.#established.agreeing(
       each => each.leader === heard.leader && each.epoch === heard.epoch && this.#counts(each),
     )
+    // With this peer the leader may have a quorum again, although its other followers are silent or out of reach.
+    if (!this.#repairing && !this.#voterState.own.fresh && heard.epoch >= this.#ownVote.epoch) backers.push(this.#self)
     const announced = this.#established.get(heard.leader)
     const leads = heard.leader !== this.#self && announced?.role === 'leading' && this.#rules.canWin(announced)
     if (leads && this.#rules.quorumFor(announced).isQuorum(backers)) {
@@ -269,7 +270,12 @@ export class FastLeaderElection {
   #candidateHeard(): boolean {
     const { leader } = this.#vote
     if (leader === this.#self) return this.#votes
-    return this.#ballots.get(leader)?.leader === leader && !this.#withdrawn.has(leader)
+    return this.#ballots.get(leader)?.leader === leader && !this.#hasWithdrawn(leader)
+  }
+
+  /** The peer is no candidate any more. It may have lost its disk since it got the votes. */
+  #hasWithdrawn(peer: PeerId): boolean {
+    return this.#withdrawn.has(peer) || (this.#unsynced.has(peer) && !this.#voterState.isFirstStart())
   }
 
   #allLinkedAgree({ voters }: Quorum, backers: readonly PeerId[]): boolean {

@@ -196,6 +196,11 @@ export class ClientTable {
     this.inFlight.left(client)
   }
 
+  /** The oldest outstanding request of each client. */
+  firstRequests(): Outstanding[] {
+    return this.all().flatMap(client => client.first ?? [])
+  }
+
   all(): AttachedClient[] {
     return [...this.#byClient.values()]
   }

@@ -33,11 +33,11 @@ export class ExpiryQueue {
     this.#tickMs = tickMs
   }
 
-  /** Starts or restarts the deadline of this session, with its full timeout. */
-  track(session: SessionId, timeoutMs: number, now: number): void {
+  /** Starts or restarts the deadline of this session, with its full timeout, and once `graceMs` more. */
+  track(session: SessionId, timeoutMs: number, now: number, graceMs = 0): void {
     this.remove(session)
     this.#checkedAt ??= now
-    const deadline = this.#roundUp(now + timeoutMs)
+    const deadline = this.#roundUp(now + timeoutMs + graceMs)
     this.#tracked.set(session, { timeoutMs, deadline })
     this.#enter(session, deadline)
   }

@@ -1,33 +1,44 @@
 /**
- * Leadership transfer. A leader whose log is slower than a quorum of the others finishes the proposals in flight,
- * leaves new requests to the next leader, steps down and stays ineligible for a while.
- * - The others must be several times faster, so a leader never hands over when all disks are slow.
+ * Leadership transfer. A leader whose log is slow, whose disk is low, or whose process stalls again and again finishes
+ * the proposals in flight, leaves new requests to the next leader, steps down and stays ineligible for a while.
+ * - A quorum of the others must be much better off, so a leader never hands over when all have the same trouble.
  * - It steps down when a quorum of the others has its whole log, or after one tick.
  * - A leader that a reconfig has removed from the voters also hands over, once the others have that change (Z28).
  * - Safety does not depend on any of this: an election is safe with any set of candidates.
  */
+import type { ProbeAck } from '../../model/messages/messages.js'
 import { sameZxid } from '../../model/zxid.js'
+import type { HandoverCause } from '../peer-status.js'
+import type { ProtocolOptions } from '../protocol-options.js'
 import type { Leadership } from './leadership.js'
+import type { LocalHealth } from './local-health.js'
 import { LogLatency } from './log-latency.js'
 
-/** How many times faster the others must be. A smaller gain is not worth an election. */
-const SPEED_RATIO_MIN = 4
+/** How many times better off the others must be. A smaller gain is not worth an election. */
+const RATIO_MIN = 4
+/** The stalls must add up to this many times `slowLeaderMs`. Fewer could be chance where all members pause alike. */
+const STALLS_MIN = 10
+
+type HandoverOptions = Pick<ProtocolOptions, 'slowLeaderMs' | 'tickMs' | 'syncLimitTicks'>
 
 export class Handover {
   readonly #leadership: Leadership
   readonly #pause: HandoverPause
-  readonly #slowLeaderMs: number
-  readonly #tickMs: number
+  readonly #health: LocalHealth
+  readonly #options: HandoverOptions
   readonly #race: LogLatency
+  #beganAt: number | undefined
   #considerAt = 0
+  /** The voters were asked for their local health at the last consideration. */
+  #hasProbed = false
   #retireBy: number | undefined
   #inProgress: { readonly reason: string; readonly giveUpAt: number } | undefined
 
-  constructor(leadership: Leadership, pause: HandoverPause, options: { slowLeaderMs: number; tickMs: number }) {
+  constructor(leadership: Leadership, pause: HandoverPause, health: LocalHealth, options: HandoverOptions) {
     this.#leadership = leadership
     this.#pause = pause
-    this.#slowLeaderMs = options.slowLeaderMs
-    this.#tickMs = options.tickMs
+    this.#health = health
+    this.#options = options
     this.#race = new LogLatency(leadership, options.tickMs)
   }
 
@@ -42,34 +53,76 @@ export class Handover {
   /** Called at the end of every step of an established leader. */
   tick(now: number): void {
     if (!this.#leadership.quorum.voters.has(this.#leadership.self)) return this.#retire(now)
-    if (this.#slowLeaderMs === 0) return
-    this.#race.tick(now)
+    this.#beganAt ??= now
+    if (this.#options.slowLeaderMs > 0) this.#race.tick(now)
+    if (this.#inProgress === undefined && this.#hasProbed) this.#compareHealth(now)
+    if (this.#inProgress === undefined && now >= this.#considerAt) this.#consider(now)
     if (this.#inProgress !== undefined && (this.#race.othersHaveAll || now >= this.#inProgress.giveUpAt))
       this.#leadership.stepDown(this.#inProgress.reason)
-    if (this.#inProgress !== undefined || now < this.#considerAt) return
-    this.#considerAt = now + this.#tickMs / 2
-    if (!this.#pause.lasts(now)) this.#consider(now)
   }
 
   /** A removed leader first applies its removal. Otherwise it would be a candidate again. */
   #retire(now: number): void {
     const { log } = this.#leadership
-    this.#retireBy ??= now + this.#tickMs
+    this.#retireBy ??= now + this.#options.tickMs
     if (log.lists.length === 0 && (this.isFullyReplicated || now >= this.#retireBy))
       this.#leadership.stepDown('it hands over because it is no longer a voter')
   }
 
   #consider(now: number): void {
+    const { slowLeaderMs, tickMs, syncLimitTicks } = this.#options
+    this.#considerAt = now + tickMs / 2
+    const { diskLow, stalledMs } = this.#health.report(now)
+    const isPaused = this.#pause.lasts(now)
+    // A low disk stops all writes, so that leader tries again long before its pause ends.
+    if (diskLow) this.#hasProbed = !isPaused || now - this.#beganAt! >= syncLimitTicks * tickMs
+    else this.#hasProbed = !isPaused && slowLeaderMs > 0 && stalledMs >= STALLS_MIN * slowLeaderMs
+    if (this.#hasProbed) this.#probeVoters()
+    if (!isPaused) this.#compareLogs(now)
+  }
+
+  /** Voters of an earlier release get no probe, and so never count as better off. */
+  #probeVoters(): void {
+    const { learners, quorum, outbox } = this.#leadership
+    for (const learner of learners.values()) {
+      learner.health = undefined
+      if (learner.couldLead && quorum.voters.has(learner.peer)) outbox.send(learner.link, { kind: 'probe' })
+    }
+  }
+
+  #compareHealth(now: number): void {
+    const { slowLeaderMs } = this.#options
+    const { diskLow, stalledMs } = this.#health.report(now)
+    const isCalmer = (other: ProbeAck) => stalledMs - RATIO_MIN * other.stalledMs >= STALLS_MIN * slowLeaderMs
+    if (!this.#quorumReports(other => !other.diskLow && (diskLow || (slowLeaderMs > 0 && isCalmer(other))))) return
+    const reason = diskLow
+      ? 'it hands over: its disk is low, and a quorum of the others has room'
+      : `it hands over: it has lately stalled for ${stalledMs} ms, and a quorum of the others much less`
+    this.#leadership.outbox.report('warn', `this leader is ${diskLow ? 'refusing writes' : 'slow'}, ${reason}`)
+    this.#begin(diskLow ? 'low-disk' : 'stalls', reason, now)
+  }
+
+  #quorumReports(isBetterOff: (health: ProbeAck) => boolean): boolean {
+    const { learners, quorum } = this.#leadership
+    const those = [...learners.values()].filter(each => each.couldLead && each.health && isBetterOff(each.health))
+    return quorum.isQuorum(those.map(each => each.peer))
+  }
+
+  #compareLogs(now: number): void {
+    const { slowLeaderMs } = this.#options
     const times = this.#race.times(now)
     if (times === undefined) return
     const { ownMs, othersMs } = times
-    if (ownMs - othersMs < this.#slowLeaderMs || ownMs < SPEED_RATIO_MIN * othersMs) return
-    const { outbox, events } = this.#leadership
+    if (ownMs - othersMs < slowLeaderMs || ownMs < RATIO_MIN * othersMs) return
     const reason = `it hands over: its own log takes ${ownMs} ms, that of a quorum of the others ${othersMs} ms`
-    outbox.report('warn', `this leader is slow, ${reason} (medians, slowLeaderMs is ${this.#slowLeaderMs})`)
-    this.#pause.begin(now)
-    this.#inProgress = { reason, giveUpAt: now + this.#tickMs }
-    events.handsOver()
+    this.#leadership.outbox.report('warn', `this leader is slow, ${reason} (medians, slowLeaderMs is ${slowLeaderMs})`)
+    this.#begin('slow-log', reason, now)
+  }
+
+  #begin(cause: HandoverCause, reason: string, now: number): void {
+    this.#pause.begin(now, cause)
+    this.#inProgress = { reason, giveUpAt: now + this.#options.tickMs }
+    this.#leadership.events.handsOver()
   }
 }
 
@@ -78,13 +131,15 @@ const FIRST_PAUSE = 30
 const LONGEST_PAUSE = 64 * FIRST_PAUSE
 
 /**
- * The back-off after a leader has stepped down because its log was slow.
- * - A peer steps down for this reason at most once per pause. Each pause is twice as long as the last, up to an hour.
- *   So leadership does not flap, even when one disk after the other is slow.
+ * The back-off after a leader has handed over.
+ * - A peer hands over once per pause, unless its disk is low. Each pause is twice as long as the last, up to an
+ *   hour. So leadership does not flap, even when one disk after the other is slow.
  * - During the pause the peer is ineligible: its vote loses to all others.
  * - If no other peer becomes leader, it is eligible again, since it may be the only one that can lead.
  */
 export class HandoverPause {
+  /** Why the last pause began. */
+  cause: HandoverCause | undefined
   readonly #longestMs: number
   #nextMs: number
   #endsAt = Number.NEGATIVE_INFINITY
@@ -95,7 +150,8 @@ export class HandoverPause {
     this.#longestMs = LONGEST_PAUSE * tickMs
   }
 
-  begin(now: number): void {
+  begin(now: number, cause: HandoverCause): void {
+    this.cause = cause
     this.#endsAt = now + this.#nextMs
     this.#nextMs = Math.min(2 * this.#nextMs, this.#longestMs)
     this.#needed = false

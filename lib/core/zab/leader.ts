@@ -23,12 +23,14 @@ import { LeaderSynchronization } from './leader-synchronization.js'
 import type { Leadership, LeadershipDependencies } from './leadership.js'
 import { LearnerProgress } from './learner-progress.js'
 import { Liveness, PING_NUMBER_MAX, Silence } from './liveness.js'
+import type { LocalHealth } from './local-health.js'
 import type { StateChecksums } from './state-checksums.js'
 import type { ZabEvents } from './zab-events.js'
 import type { ZabLog } from './zab-log.js'
 
 interface LeaderDependencies extends LeadershipDependencies {
   readonly handoverPause: HandoverPause
+  readonly health: LocalHealth
   readonly options: ProtocolOptions
 }
 
@@ -79,7 +81,7 @@ export class Leader implements Leadership {
     this.#establishBy = now + deps.options.initLimitTicks * deps.options.tickMs
     this.#liveness = new Liveness(this, deps.options.tickMs, now)
     this.#silence = new Silence(this, deps.options, now)
-    this.#handover = new Handover(this, deps.handoverPause, deps.options)
+    this.#handover = new Handover(this, deps.handoverPause, deps.health, deps.options)
     this.#discovery = new LeaderDiscovery(this, this.#liveness, deps.options.firstEpoch)
     this.#divergence = new Divergence(this)
     this.#synchronization = new LeaderSynchronization(this, this.#liveness, this.#divergence, deps.options)
@@ -134,11 +136,15 @@ export class Leader implements Leadership {
         return true
       case 'pong':
         if (message.number > learner.pong) learner.pong = message.number
+        learner.pongAt = now
         this.events.touched(message.touched)
         this.#liveness.onPong(now)
         this.#discovery.onPong(now)
         this.#advance()
         if (message.mark !== undefined) this.#divergence.onChecksum(learner, message.mark)
+        return true
+      case 'probeAck':
+        learner.health = message
         return true
       case 'request':
         if (learner.stage !== 'active') return false

@@ -1,5 +1,6 @@
 import type { LinkId, PeerId } from '../../model/ids.js'
 import type { MemberRole } from '../../model/members/ensemble-config.js'
+import type { ProbeAck } from '../../model/messages/messages.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
 
 /**
@@ -37,6 +38,13 @@ export class LearnerProgress {
   /** Monotonic time of its last message, and the last ping it answered. */
   heardAt: number
   pong = 0
+  /** Monotonic time at which that answer arrived. */
+  pongAt = 0
+  /** The last pong from which it may renew its leases, and a later one that arrived too late for that (liveness.ts). */
+  timelyPong = 0
+  latePong: { readonly number: number; readonly at: number } | undefined
+  /** Its local health, as it answered this leader's last probe. */
+  health: ProbeAck | undefined
   /** The last zxid at which its digest matched the leader's, and the first at which it did not (Z31). */
   agreedAt: Zxid | undefined
   differsAt: Zxid | undefined
@@ -71,6 +79,11 @@ export class LearnerProgress {
   /** Whether its pongs count for the quorum that follows this leader. */
   get counts(): boolean {
     return this.votes && !this.fresh && this.has('accepted')
+  }
+
+  /** It is active, and its state is not in doubt. If it is a voter, it could be the next leader. */
+  get couldLead(): boolean {
+    return this.votes && this.stage === 'active' && !this.setAside && this.differsAt === undefined
   }
 
   has(stage: LearnerStage): boolean {

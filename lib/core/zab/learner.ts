@@ -95,6 +95,9 @@ export class Learner {
   get link(): LinkId | undefined {
     return this.#link
   }
+  get ended(): boolean {
+    return this.#ended
+  }
   /** UPTODATE has arrived: this peer is part of the ensemble. */
   get established(): boolean {
     return this.#stage === 'broadcast'

@@ -3,11 +3,16 @@
  * - When a quorum has answered ping n, this peer still led its epoch after it sent n (C8, C14). That confirms all syncs
  *   that arrived before n, like Raft's ReadIndex.
  * - One round is in flight at a time. Syncs that arrive meanwhile share the next one (ZOOKEEPER-2136).
+ * - A ping tells a learner from which of its pongs it may renew its leases. That pong has arrived at most
+ *   `pongDelayMsMax` after this peer provably still led. The next leader adds that time to every session's timeout, so
+ *   those leases end before it can expire their sessions (S12).
  */
 import { silenceReasons } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
+import { pongDelayMsMax } from '../../model/tree/session-record.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { Leadership } from './leadership.js'
+import type { LearnerProgress } from './learner-progress.js'
 
 /**
  * A ping's number has 32 bits on the wire, and constant syncs use them up in days. The leader steps down at this
@@ -18,6 +23,7 @@ export const PING_NUMBER_MAX = 0xffff_0000
 export class Liveness {
   readonly #leadership: Leadership
   readonly #intervalMs: number
+  readonly #pongDelayMsMax: number
   #number = 0
   #nextAt: number
   #confirmed = 0
@@ -31,6 +37,7 @@ export class Liveness {
   constructor(leadership: Leadership, tickMs: number, now: number) {
     this.#leadership = leadership
     this.#intervalMs = tickMs / 2
+    this.#pongDelayMsMax = pongDelayMsMax(tickMs)
     this.#nextAt = now
     this.#quorumAt = now
   }
@@ -81,12 +88,23 @@ export class Liveness {
     this.#nextAt = now + this.#intervalMs
     const { learners, outbox, events } = this.#leadership
     events.touched(events.takeTouches(this.#number))
-    for (const learner of learners.values()) {
-      outbox.send(learner.link, { kind: 'ping', number: this.#number, heard: Math.min(learner.pong, this.#confirmed) })
-    }
+    for (const learner of learners.values())
+      outbox.send(learner.link, { kind: 'ping', number: this.#number, heard: this.heardFrom(learner) })
     const number = this.#number
     this.#count(now)
     return number
+  }
+
+  /** The last pong from which the learner may renew its leases. A late one waits until a later ping is confirmed. */
+  heardFrom(learner: LearnerProgress): number {
+    const timelyUntil = this.#quorumAt + this.#pongDelayMsMax
+    if (learner.latePong !== undefined && learner.latePong.at <= timelyUntil) {
+      learner.timelyPong = learner.latePong.number
+      learner.latePong = undefined
+    }
+    if (learner.pongAt <= timelyUntil) learner.timelyPong = learner.pong
+    else learner.latePong ??= { number: learner.pong, at: learner.pongAt }
+    return Math.min(learner.timelyPong, this.#confirmed)
   }
 
   #count(now: number): void {

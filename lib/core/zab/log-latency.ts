@@ -94,10 +94,7 @@ export class LogLatency {
   #others(): Zxid | undefined {
     const { learners, quorum } = this.#leadership
     const acked = new Map<PeerId, Zxid>()
-    for (const learner of learners.values()) {
-      const whole = !learner.setAside && learner.differsAt === undefined
-      if (learner.votes && learner.stage === 'active' && whole) acked.set(learner.peer, learner.acked)
-    }
+    for (const learner of learners.values()) if (learner.couldLead) acked.set(learner.peer, learner.acked)
     return committedBy(quorum, acked)
   }
 }

@@ -150,14 +150,15 @@ export class Links {
     this.#links.get(link)?.resume('snapshot')
   }
 
-  /** Pauses or resumes all links, as back-pressure while this peer cannot keep up. */
-  setPaused(paused: boolean): void {
-    if (paused === this.#paused) return
+  /** Pauses or resumes all links, as back-pressure while this peer cannot keep up. True if that is a change. */
+  setPaused(paused: boolean): boolean {
+    if (paused === this.#paused) return false
     this.#paused = paused
     for (const link of this.#links.values()) {
       if (paused) link.pause('congestion')
       else link.resume('congestion')
     }
+    return true
   }
 
   async close(): Promise<void> {

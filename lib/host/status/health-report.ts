@@ -121,6 +121,12 @@ function linkWarnings({ role, phase, leader, members }: StatusReport, host: Stat
   return linkCauses({ members, silenceLimitMs, silentMs, causeOf: member => links.causeOf(member) })
 }
 
+const handoverReasons = {
+  'slow-log': 'its disk was slow',
+  'low-disk': 'its disk was low',
+  stalls: 'its process stalled again and again',
+} as const
+
 function* peerWarnings({ state }: StatusReport, host: StatusSource): Generator<HealthCause> {
   const { space, commits, stalls, recentEvents } = host.monitors
   const { watchesWarnAbove } = host.options
@@ -145,8 +151,11 @@ function* peerWarnings({ state }: StatusReport, host: StatusSource): Generator<H
       yield warningCause('too-many-watches', `too many watches: ${figures}`)
     }
   }
-  if (host.core.status.standsAside)
-    yield warningCause('slow-leader', 'this peer stepped down because its disk was slow; it avoids leading for a while')
+  const { standsAside, handoverCause = 'slow-log' } = host.core.status
+  if (standsAside) {
+    const why = handoverReasons[handoverCause]
+    yield warningCause('slow-leader', `this peer stepped down because ${why}; it avoids leading for a while`)
+  }
   if (host.loggerFailure !== undefined)
     yield warningCause('logger-failed', `the logger threw: ${String(host.loggerFailure)}`)
 }

@@ -27,7 +27,9 @@ interface StallWatchDependencies {
   readonly logger: Logger
   /** Without it, each stall counts as a blocked event loop. */
   readonly probe?: Pick<PoolProbe, 'loopBusyMs'>
-  readonly protocol: Pick<ProtocolOptions, 'tickMs' | 'syncLimitTicks'> & { readonly ownThread?: boolean }
+  readonly protocol: Pick<ProtocolOptions, 'tickMs' | 'syncLimitTicks' | 'probeTimeoutMs'> & {
+    readonly ownThread?: boolean
+  }
 }
 
 interface Detected extends Stall {
@@ -51,6 +53,9 @@ export class StallWatch {
   #last: Detected | undefined
   /** A stall that the core has not been notified of. */
   #pending: Stall | undefined
+  /** The time of shorter stalls that the core has not been notified of, and the end of the last one. */
+  #shortMs = 0
+  #shortUntil: number
   /** The core knows of all stalls up to this time. Stalls before its start do not matter. */
   #reportedUntil: number
   readonly #warned = new Map<StallCode, { readonly at: number; readonly ms: number }>()
@@ -61,6 +66,7 @@ export class StallWatch {
     this.#dependencies = dependencies
     this.#msMin = stallMsMin(dependencies.protocol)
     this.#reportedUntil = dependencies.clock.now()
+    this.#shortUntil = this.#reportedUntil
     this.#busy = { at: this.#reportedUntil, ms: dependencies.probe?.loopBusyMs() ?? 0 }
   }
 
@@ -69,7 +75,7 @@ export class StallWatch {
     this.#poll()
     const stall = this.#pending
     const busyMs = stall !== undefined || now - this.#busy.at >= BUSY_SAMPLE_MS ? this.#takeBusyMs(now) : 0
-    if (stall === undefined) return undefined
+    if (stall === undefined) return this.#takeShort()
     this.#pending = undefined
     this.#reportedUntil = stall.since + stall.ms
     const code = this.#last?.since === stall.since ? this.#last.code : this.#codeOf(stall, busyMs)
@@ -112,6 +118,12 @@ export class StallWatch {
     return this.#last === undefined ? Number.POSITIVE_INFINITY : this.#dependencies.clock.now() - this.#reportedUntil
   }
 
+  #takeShort(): Input | undefined {
+    const ms = this.#shortMs
+    this.#shortMs = 0
+    return ms === 0 ? undefined : { kind: 'shortStall', ms }
+  }
+
   /** How long the event loop has been busy since the last call. */
   #takeBusyMs(now: number): number {
     const before = this.#busy.ms
@@ -130,8 +142,11 @@ export class StallWatch {
     const stall = this.#dependencies.clock.takeStall?.()
     if (stall === undefined) return
     // A stall that the core already knows of may have continued.
-    const newMs = stall.since + stall.ms - Math.max(stall.since, this.#reportedUntil)
-    if (newMs >= this.#msMin && stall.ms >= (this.#pending?.ms ?? 0)) this.#pending = stall
+    const end = stall.since + stall.ms
+    if (end - Math.max(stall.since, this.#reportedUntil) < this.#msMin) {
+      this.#shortMs += Math.max(0, Math.floor(end - Math.max(stall.since, this.#reportedUntil, this.#shortUntil)))
+      this.#shortUntil = end
+    } else if (stall.ms >= (this.#pending?.ms ?? 0)) this.#pending = stall
   }
 
   #recentAt(now: number): readonly Detected[] {
@@ -146,14 +161,15 @@ export class StallWatch {
   }
 
   #advice(code: StallCode, ms: number): string {
-    const { tickMs, syncLimitTicks } = this.#dependencies.protocol
+    const { tickMs, syncLimitTicks, probeTimeoutMs } = this.#dependencies.protocol
+    const asLeader = probeTimeoutMs === 0 ? '' : `, and after about ${probeTimeoutMs} ms if it leads`
     const remedy =
       code === 'process-frozen'
         ? 'Look for CPU limits and swapping'
         : 'Open the peer with thread: true, move long work to a worker thread or split it'
     return (
       `this process stalled for ${ms} ms, with its event loop blocked or suspended. ` +
-      `After ${syncLimitTicks * tickMs} ms the other members continue without it. ` +
+      `After ${syncLimitTicks * tickMs} ms the other members continue without it${asLeader}. ` +
       `${remedy}, or raise tickMs on all members`
     )
   }

@@ -97,7 +97,7 @@ const messages = new UnionCodec<PeerMessage>({
       if (added === 0) return common
       const flags = reader.uint()
       const ofLists = added - (flags & 8 ? 2 : 1)
-      if (flags > 15 || (flags === 0 && added === 1) || ofLists < 0 || ofLists > 2)
+      if (flags > 31 || (flags === 0 && added === 1) || ofLists < 0 || ofLists > 2)
         return reader.fail('invalid voter-state flags')
       return {
         ...common,
@@ -105,6 +105,7 @@ const messages = new UnionCodec<PeerMessage>({
         ...(flags & 2 ? { blank: true } : {}),
         ...(flags & 4 ? { origin: true } : {}),
         ...(flags & 8 ? { promised: reader.uint() } : {}),
+        ...(flags & 16 ? { suspects: true } : {}),
         ...(ofLists === 1 ? { electorates: readVoterSets(reader) } : {}),
         ...(ofLists === 2 ? { lists: { epoch: reader.uint(), electorates: readVoterSets(reader) } } : {}),
       }
@@ -349,6 +350,27 @@ const messages = new UnionCodec<PeerMessage>({
     },
     read: reader => ({ kind: 'diverged', zxid: readZxid(reader), judged: reader.bool() }),
   },
+  probe: {
+    type: 25,
+    items: 0,
+    write() {},
+    read: () => ({ kind: 'probe' }),
+  },
+  probeAck: {
+    type: 26,
+    items: 2,
+    write(writer, message) {
+      writer.uint(message.stalledMs)
+      writer.bool(message.diskLow)
+    },
+    read: reader => ({ kind: 'probeAck', stalledMs: reader.uint(), diskLow: reader.bool() }),
+  },
+  probeRequest: {
+    type: 27,
+    items: 1,
+    write: (writer, message) => writer.uint(message.leader),
+    read: reader => ({ kind: 'probeRequest', leader: readPeerId(reader) }),
+  },
 })
 
 function systemItems({ system }: StateDigest): number {
@@ -375,8 +397,8 @@ function without<T>(value: T, [name, ...inner]: readonly string[]): T {
   return (inner.length === 0 ? rest : { ...rest, [name]: without(field, inner) }) as T
 }
 
-function voterStateFlags({ fresh, blank, origin, promised }: Notification): number {
-  return (fresh ? 1 : 0) + (blank ? 2 : 0) + (origin ? 4 : 0) + (promised === undefined ? 0 : 8)
+function voterStateFlags({ fresh, blank, origin, promised, suspects }: Notification): number {
+  return (fresh ? 1 : 0) + (blank ? 2 : 0) + (origin ? 4 : 0) + (promised === undefined ? 0 : 8) + (suspects ? 16 : 0)
 }
 
 /** The number of optional items after the round. The voter-state flags come first if there is any other. */

@@ -39,6 +39,8 @@ export interface Notification {
   readonly lists?: FormerVoterSets
   /** Replaces `lists` under a dynamic configuration: see `Vote`. A leader sends the voter sets now in force. */
   readonly electorates?: readonly VoterSet[]
+  /** A learner's leader has not answered its probe in time. The learner still follows it. */
+  readonly suspects?: true
 }
 
 /** learner → leader: I follow (or observe) you. ZooKeeper's FOLLOWERINFO / OBSERVERINFO. */
@@ -136,7 +138,7 @@ export interface Ping {
   readonly kind: 'ping'
   /** A sequence number, which the pong echoes. */
   readonly number: number
-  /** The last ping that both a quorum and this learner have answered. What that pong reported is safe. */
+  /** The last pong of this learner from which it may renew its leases (zab/liveness.ts). */
   readonly heard: number
 }
 export interface Pong {
@@ -146,6 +148,22 @@ export interface Pong {
   readonly touched: readonly SessionId[]
   /** This learner's latest state checksum (Z31). */
   readonly mark?: StateChecksum
+}
+/** learner → leader: are you alive? leader → voter: how would you do as the leader? */
+export interface Probe {
+  readonly kind: 'probe'
+}
+/** The answer to a probe, with the sender's local health. */
+export interface ProbeAck {
+  readonly kind: 'probeAck'
+  /** The sum of its recent stalls. */
+  readonly stalledMs: number
+  readonly diskLow: boolean
+}
+/** learner → voter: I miss this leader. Probe it too, if you follow it. */
+export interface ProbeRequest {
+  readonly kind: 'probeRequest'
+  readonly leader: PeerId
 }
 /**
  * leader → learner: your state at `zxid` differs from mine, so serve no clients (Z31).
@@ -214,6 +232,9 @@ export type PeerMessage =
   | Commit
   | Ping
   | Pong
+  | Probe
+  | ProbeAck
+  | ProbeRequest
   | Diverged
   | ForwardedRequest
   | Refused

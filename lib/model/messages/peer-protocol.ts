@@ -9,10 +9,13 @@ import type { ForwardableRequest } from './request.js'
 import type { Txn } from './txn.js'
 
 export const PROTOCOL_LOWEST = 1
-export const PROTOCOL_HIGHEST = 5
+export const PROTOCOL_HIGHEST = 6
 
 /** The first version that supports dynamic configuration. */
 export const DYNAMIC_CONFIG_SINCE = 5
+
+/** The first version whose peers answer probes. */
+export const PROBES_SINCE = 6
 
 /** The version for each kind. It is a function where the value's fields decide. */
 type Since<U extends { readonly kind: string }> = {
@@ -56,7 +59,7 @@ const txns: Since<Txn> = {
  * An older link gets the message without them.
  */
 export const messageVersions = {
-  notification: { since: 1, lists: 4, electorates: DYNAMIC_CONFIG_SINCE, promised: 5 },
+  notification: { since: 1, lists: 4, electorates: DYNAMIC_CONFIG_SINCE, promised: 5, suspects: PROBES_SINCE },
   learnerInfo: { since: 1 },
   leaderInfo: { since: 1 },
   ackEpoch: { since: 1 },
@@ -80,6 +83,9 @@ export const messageVersions = {
   revalidate: { since: 1 },
   revalidated: { since: 1 },
   diverged: { since: 1 },
+  probe: { since: PROBES_SINCE },
+  probeAck: { since: PROBES_SINCE },
+  probeRequest: { since: PROBES_SINCE },
 } as const
 
 /** Leaders of this version and later accept the writes of local sessions, which only the client's own peer knows. */

@@ -17,3 +17,8 @@ const CLOCK_DRIFT_MAX = 0.01
 export function leaseMs(timeoutMs: number): number {
   return timeoutMs * (1 - CLOCK_DRIFT_MAX)
 }
+
+/** How late a pong may be and still renew leases at once. A new leader gives each session that much more time. */
+export function pongDelayMsMax(tickMs: number): number {
+  return tickMs / 4
+}

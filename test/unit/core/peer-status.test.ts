@@ -6,6 +6,7 @@ import { lookingStatus, otherStatus } from '../../support/peer-statuses.js'
 const asked: readonly string[] = [
   'peer',
   'standsAside',
+  'handoverCause',
   'logged',
   'committed',
   'applied',

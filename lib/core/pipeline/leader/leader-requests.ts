@@ -8,7 +8,7 @@ import type { PeerId, SessionId } from '../../../model/ids.js'
 import type { ForwardedRequest, Refused, Revalidate, Revalidated, Synced } from '../../../model/messages/messages.js'
 import { DYNAMIC_CONFIG_SINCE } from '../../../model/messages/peer-protocol.js'
 import type { Proposal } from '../../../model/messages/txn.js'
-import type { SessionRecord } from '../../../model/tree/session-record.js'
+import { pongDelayMsMax, type SessionRecord } from '../../../model/tree/session-record.js'
 import { sameZxid, ZERO, type Zxid } from '../../../model/zxid.js'
 import type { Now } from '../../input.js'
 import type { LeaderMembers } from '../../operations/operation.js'
@@ -73,8 +73,9 @@ export class LeaderRequests implements Submission {
     this.#spans = deps.spans
     this.#prepare = new PrepareStage({ ...deps, proposer: deps.leader }, now)
     this.#expiry = new ExpiryQueue(deps.options.tickMs)
+    const graceMs = pongDelayMsMax(deps.options.tickMs)
     for (const { session, timeoutMs } of deps.replica.sessions.all())
-      this.#expiry.track(session, timeoutMs, now.monotonic)
+      this.#expiry.track(session, timeoutMs, now.monotonic, graceMs)
     this.#reaper = new Reaper(deps.replica.tree, deps.ages, deps.options, now.monotonic)
     this.#members = deps.members
     // An ensemble with data waits for its operator, because no earlier release can read a log with a configuration.

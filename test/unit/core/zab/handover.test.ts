@@ -43,7 +43,7 @@ class Race {
       },
     }
     const { slowLeaderMs = 200, pause = this.pause } = options
-    this.handover = new Handover(leadership, pause, { slowLeaderMs, tickMs: TICK })
+    this.handover = new Handover(leadership, pause, this.zab.health, { slowLeaderMs, tickMs: TICK, syncLimitTicks: 5 })
   }
 
   /** Advances the time. Returns the events that occurred. */
@@ -145,7 +145,7 @@ describe('the pause between two handovers of a peer', () => {
     expect(pause.lasts(0)).to.equal(false)
     let now = 0
     for (const ticks of [30, 60, 120, 240, 480, 960, 1920, 1920]) {
-      pause.begin(now)
+      pause.begin(now, 'slow-log')
       expect(pause.lasts(now + ticks * TICK - 1)).to.equal(true)
       now += ticks * TICK
       expect(pause.lasts(now)).to.equal(false)
@@ -154,14 +154,14 @@ describe('the pause between two handovers of a peer', () => {
 
   it('keeps a leader that is slow again from stepping down', () => {
     const pause = new HandoverPause(TICK)
-    pause.begin(0)
+    pause.begin(0, 'slow-log')
     expect(new Race([500, 10, 20], { pause }).pass(59_000)).to.deep.equal([])
     expect(new Race([500, 10, 20], { pause }).pass(62_000)[0]).to.equal('handsOver')
   })
 
   it('L1: does not keep it ineligible when no other peer could lead', () => {
     const pause = new HandoverPause(TICK)
-    pause.begin(0)
+    pause.begin(0, 'slow-log')
     expect(pause.standsAside(1000)).to.equal(true)
     pause.noLeaderEstablished()
     expect(pause.standsAside(1000)).to.equal(false)
@@ -169,7 +169,7 @@ describe('the pause between two handovers of a peer', () => {
     // An attempt to join had failed, and the next one has found a leader.
     pause.leaderEstablished()
     expect(pause.standsAside(1000)).to.equal(true)
-    pause.begin(100_000)
+    pause.begin(100_000, 'slow-log')
     expect(pause.standsAside(101_000)).to.equal(true)
   })
 })

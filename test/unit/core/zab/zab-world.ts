@@ -7,6 +7,7 @@ import { EpochKeeper } from '../../../../lib/core/zab/epochs.js'
 import { HandoverPause } from '../../../../lib/core/zab/handover.js'
 import { Leader } from '../../../../lib/core/zab/leader.js'
 import { Learner } from '../../../../lib/core/zab/learner.js'
+import { LocalHealth } from '../../../../lib/core/zab/local-health.js'
 import { StateChecksums } from '../../../../lib/core/zab/state-checksums.js'
 import type { ZabEvents } from '../../../../lib/core/zab/zab-events.js'
 import { ZabLog } from '../../../../lib/core/zab/zab-log.js'
@@ -55,6 +56,7 @@ export class ZabWorld {
   /** If false, the log is too long to be applied at once. */
   applies = true
   readonly handoverPause = new HandoverPause(defaultProtocolOptions.tickMs)
+  readonly health = new LocalHealth(defaultProtocolOptions)
   readonly events: ZabEvents
 
   constructor(log: readonly Proposal[] = [], epochs = { accepted: 0, current: 0 }) {
@@ -132,6 +134,7 @@ export class ZabWorld {
         log,
         checksums,
         handoverPause,
+        health: this.health,
         options: defaultProtocolOptions,
         firstStart,
         reconfigurable: false,

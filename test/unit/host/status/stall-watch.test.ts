@@ -24,7 +24,7 @@ describe('stall watch', () => {
       clock: { now: clock.now, wall: clock.wall, takeStall },
       logger: { ...silentLogger, warn: message => void warnings.push(message) },
       probe: { loopBusyMs: () => busyMs },
-      protocol: { tickMs: 2000, syncLimitTicks: 5 },
+      protocol: { tickMs: 2000, syncLimitTicks: 5, probeTimeoutMs: 300 },
     })
   })
   const standStill = (ms: number): void => {
@@ -33,10 +33,10 @@ describe('stall watch', () => {
   }
   const take = () => watch.take(clock.now())
 
-  it('C20: reports each stall to the core once, and none below a quarter of tickMs', () => {
+  it('C20: reports each stall to the core once, and one below a quarter of tickMs as short', () => {
     expect(take()).to.equal(undefined)
     standStill(499)
-    expect([watch.isPending, take()]).to.deep.equal([false, undefined])
+    expect([watch.isPending, take()]).to.deep.equal([false, { kind: 'shortStall', ms: 499 }])
     standStill(500)
     expect([watch.isPending, take()]).to.deep.equal([true, { kind: 'stalled', ms: 500 }])
     expect([watch.isPending, take()]).to.deep.equal([false, undefined])
@@ -57,11 +57,21 @@ describe('stall watch', () => {
     take()
     clock.advance(400)
     untaken = { since, ms: 1000 }
-    expect(take()).to.equal(undefined)
+    expect(take()).to.deep.equal({ kind: 'shortStall', ms: 400 })
     clock.advance(100)
     untaken = { since, ms: 1100 }
     expect(take()).to.deep.equal({ kind: 'stalled', ms: 1100 })
     expect(watch.times.longestMs).to.equal(1100)
+  })
+
+  it('reports each part of a short stall once', () => {
+    const since = clock.now()
+    standStill(100)
+    expect(take()).to.deep.equal({ kind: 'shortStall', ms: 100 })
+    clock.advance(30)
+    untaken = { since, ms: 130 }
+    expect([take(), take()]).to.deep.equal([{ kind: 'shortStall', ms: 30 }, undefined])
+    expect(watch.times.longestMs).to.equal(0)
   })
 
   it('reports the longest of a minute, and the last with its end', () => {

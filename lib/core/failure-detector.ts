@@ -1,0 +1,191 @@
+/**
+ * A learner's quick detection of a silent leader. There is one detector for each time that a peer follows a leader.
+ * 1. **Probe.** A learner that waits for its leader and hears nothing sends a PROBE, and asks the voters to do the same.
+ *    It waits while a client does, while it synchronises, and when a heartbeat is overdue. At rest it sends nothing.
+ * 2. **Suspicion.** If the silence lasts (probe-timeout.ts), it says in its notification that it suspects the leader.
+ *    It goes on following, and takes the suspicion back when it hears from the leader.
+ * 3. **Pre-vote.** It leaves only when a quorum of voters has given up on the leader. So one bad link deposes nobody.
+ *
+ * Only time in which this peer ran and read its links counts as silence. Safety does not depend on any of this: a peer
+ * may leave its leader at any moment (docs/design.md).
+ */
+import { silenceReasons } from '../model/health-causes.js'
+import type { PeerId } from '../model/ids.js'
+import type { Notification, PeerMessage } from '../model/messages/messages.js'
+import { PROBES_SINCE } from '../model/messages/peer-protocol.js'
+import { isDamaged } from './election/vote.js'
+import type { LinkTable } from './link-table.js'
+import type { Outbox } from './outbox.js'
+import type { ProbeTimeout } from './probe-timeout.js'
+import type { ProtocolOptions } from './protocol-options.js'
+import type { Quorum } from './quorum/quorum.js'
+import type { Learner } from './zab/learner.js'
+import type { ZabLog } from './zab/zab-log.js'
+
+/** The requests of this peer's clients that are not answered yet. */
+export interface WaitingRequests {
+  readonly outstanding: number
+  /** The oldest request of each client. */
+  firstRequests(): readonly object[]
+}
+
+export interface DetectorDependencies {
+  readonly self: PeerId
+  readonly options: ProtocolOptions
+  readonly outbox: Outbox
+  readonly links: LinkTable
+  readonly log: Pick<ZabLog, 'installing'>
+  readonly members: { readonly quorum: Quorum }
+  readonly requests: WaitingRequests
+  readonly timeout: ProbeTimeout
+  /** The last notification of each linked member. */
+  notifications(): Iterable<readonly [PeerId, Notification]>
+  /** Whether this peer's vote would count in an election. */
+  hasVote(): boolean
+  /** `suspects` has changed. */
+  announce(): void
+}
+
+/** A probe without an answer. Its times are those in which this peer could have heard one. */
+interface Probe {
+  ageMs: number
+  /** Since the last message of the leader. */
+  silentMs: number
+  /** Since the last message which shows that the leader hears a quorum. */
+  stuckMs: number
+  checkedAt: number
+}
+
+/** The silence before a probe, and the time between two looks at the clock, are this fraction of `probeTimeoutMs`. */
+const INTERVALS_PER_TIMEOUT = 6
+
+export class FailureDetector {
+  readonly #deps: DetectorDependencies
+  readonly #learner: Learner
+  readonly #intervalMs: number
+  readonly #isOn: boolean
+  #heardAt: number
+  #waitsSince: number | undefined
+  /** A probe is due although the leader may not be silent. */
+  #isProbeWanted = false
+  #wasEstablished = false
+  #probe: Probe | undefined
+  #suspects = false
+
+  constructor(deps: DetectorDependencies, learner: Learner, now: number) {
+    const { options, links } = deps
+    this.#deps = deps
+    this.#learner = learner
+    this.#intervalMs = Math.ceil(options.probeTimeoutMs / INTERVALS_PER_TIMEOUT)
+    this.#isOn = options.probeTimeoutMs > 0 && links.protocolWith(learner.leader) >= PROBES_SINCE
+    this.#heardAt = now
+  }
+
+  get suspects(): boolean {
+    return this.#suspects
+  }
+
+  onLeaderMessage(message: PeerMessage, now: number): void {
+    this.#heardAt = now
+    // The leader has no quorum for its last ping, or lacks this peer's answer. Perhaps it only sends.
+    if (message.kind === 'ping' && message.heard < message.number - 1) this.#isProbeWanted = true
+    const probe = this.#probe
+    if (probe === undefined) return
+    this.#count(probe, now)
+    if (this.#learner.established) this.#deps.timeout.heardAfter(probe.silentMs, now)
+    probe.silentMs = 0
+    if (message.kind === 'commit' || message.kind === 'inform') probe.stuckMs = 0
+    if (message.kind !== 'probeAck') return
+    this.#deps.timeout.measured(probe.ageMs)
+    this.#probe = undefined
+  }
+
+  /** Another learner misses this leader. */
+  onProbeRequest(leader: PeerId): void {
+    if (leader === this.#learner.leader) this.#isProbeWanted = true
+  }
+
+  /** This process was paused. What it measured before says nothing about the present. */
+  stalled(now: number): void {
+    if (this.#probe !== undefined) this.#probe = { ...this.#probe, silentMs: 0, stuckMs: 0, checkedAt: now }
+  }
+
+  /** Called at the end of every step. */
+  tick(now: number): void {
+    if (!this.#isOn || this.#learner.ended) return
+    const { established } = this.#learner
+    this.#waitsSince = this.#deps.requests.outstanding > 0 || !established ? (this.#waitsSince ?? now) : undefined
+    // The first probe measures the round trip.
+    if (established && !this.#wasEstablished) this.#isProbeWanted = true
+    this.#wasEstablished = established
+    if (this.#probe !== undefined) this.#count(this.#probe, now)
+    else if (now >= this.#probeAt || this.#isProbeWanted) this.#sendProbe(now)
+    this.#isProbeWanted = false
+    this.#setSuspicion(this.#probe !== undefined && this.#isOverdue(this.#probe, now))
+    if (this.#suspects && this.#quorumHasGivenUp()) this.#leave(now)
+  }
+
+  get nextAt(): number {
+    if (!this.#isOn || this.#suspects) return Number.POSITIVE_INFINITY
+    return this.#probe === undefined ? this.#probeAt : this.#probe.checkedAt + this.#intervalMs
+  }
+
+  get #probeAt(): number {
+    const heartbeatAt = this.#heardAt + this.#deps.options.tickMs / 2
+    return Math.min(heartbeatAt, Math.max(this.#heardAt, this.#waitsSince ?? heartbeatAt)) + this.#intervalMs
+  }
+
+  #sendProbe(now: number): void {
+    const { outbox, links, members } = this.#deps
+    const { leader, link } = this.#learner
+    this.#probe = { ageMs: 0, silentMs: 0, stuckMs: 0, checkedAt: now }
+    outbox.send(link!, { kind: 'probe' })
+    if (now < this.#probeAt) return
+    // The voters begin to count now, so the pre-vote takes no second timeout.
+    for (const [peer, to] of links.entries())
+      if (peer !== leader && members.quorum.voters.has(peer) && links.protocolOf(to) >= PROBES_SINCE)
+        outbox.send(to, { kind: 'probeRequest', leader })
+  }
+
+  /** A gap of more than two intervals between two steps is a pause of this peer, and counts as one interval. */
+  #count(probe: Probe, now: number): void {
+    const gapMs = now - probe.checkedAt
+    probe.checkedAt = now
+    if (this.#deps.links.paused) return
+    const ms = gapMs > 2 * this.#intervalMs && !this.#suspects ? this.#intervalMs : gapMs
+    probe.ageMs += ms
+    probe.silentMs += ms
+    probe.stuckMs += ms
+  }
+
+  #isOverdue({ silentMs, stuckMs }: Probe, now: number): boolean {
+    const { timeout, log, options } = this.#deps
+    const timeoutMs = timeout.ms(now)
+    // The core does not see the chunks of a snapshot, only the heartbeats between them.
+    if (log.installing) return silentMs >= timeoutMs + options.tickMs
+    return silentMs >= timeoutMs || (this.#learner.established && stuckMs >= timeoutMs + options.tickMs)
+  }
+
+  #setSuspicion(suspects: boolean): void {
+    if (suspects === this.#suspects) return
+    this.#suspects = suspects
+    this.#deps.announce()
+  }
+
+  /** The pre-vote: whether the voters that suspect this leader, or have left it, could elect another one. */
+  #quorumHasGivenUp(): boolean {
+    const { self, members } = this.#deps
+    const { leader } = this.#learner
+    const voters = this.#deps.hasVote() ? [self] : []
+    for (const [peer, heard] of this.#deps.notifications())
+      if (peer !== leader && (heard.suspects || heard.leader !== leader) && !heard.fresh && !isDamaged(heard))
+        voters.push(peer)
+    return members.quorum.isQuorum(voters)
+  }
+
+  #leave(now: number): void {
+    const { timeout, requests } = this.#deps
+    timeout.deposed(this.#learner.established, requests.firstRequests(), now)
+    this.#learner.leave(silenceReasons.suspected)
+  }
+}
