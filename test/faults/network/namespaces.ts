@@ -14,7 +14,8 @@ const UNUSED_MAC = '02:00:00:00:ff:ff'
 const INSIDE = 'VIVARIUM_TEST_NAMESPACES'
 
 const own = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc']
-const unshare = process.getuid?.() === 0 ? own : ['--user', '--map-root-user', ...own]
+/** The arguments of `unshare`, before those of the program. */
+export const unshare = process.getuid?.() === 0 ? own : ['--user', '--map-root-user', ...own]
 
 export function insideNamespaces(): boolean {
   return process.env[INSIDE] !== undefined
@@ -91,6 +92,17 @@ export async function namespaces(members: number): Promise<Network> {
       }
     },
   }
+}
+
+/** Lets this process connect to the members. */
+export function joinMembersNetwork(): void {
+  ip(`addr replace ${SUBNET}.254/24 dev hub`)
+}
+
+/** Silently drops all that the member sends and receives, both from the same instant. Returns the way to undo that. */
+export function isolate(member: number): () => void {
+  ip(`link set v${member} nomaster`)
+  return () => ip(`link set v${member} master hub`)
 }
 
 function nameOf(member: number): string {
