@@ -27,7 +27,7 @@ interface Bounds {
   readonly whole: boolean
 }
 
-/** The defaults of `seconds` and `rounds` make the usual questions take about five minutes. */
+/** The defaults of `seconds` and `rounds` make the usual questions take about nine minutes. */
 const DEFAULTS = { seconds: '1.5', rounds: '3', nodes: '1000000', minutes: '10' } as const
 const BOUNDS: Readonly<Record<keyof typeof DEFAULTS | 'in-flight', Bounds>> = {
   seconds: { from: 0.1, to: 3600, whole: false },

@@ -2,6 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Contest, type ContestOptions } from './contest.js'
+import { Elections } from './elections.js'
 import { hardware } from './machine.js'
 import type { Figure, Question } from './question.js'
 import { warmUp } from './questions/calls.js'
@@ -11,7 +12,7 @@ import { progressLine } from './report/progress.js'
 import { tableOf, verdictsOf } from './report/table.js'
 import { Watchdog } from './watchdog.js'
 
-export interface ComparisonOptions extends Omit<ContestOptions, 'progress'> {
+export interface ComparisonOptions extends Omit<ContestOptions, 'progress' | 'elections'> {
   /** The folder for `report.json` and `report.html`. */
   readonly out: string
 }
@@ -29,30 +30,38 @@ export async function compare(questions: readonly Question[], options: Compariso
     watchdog.begins(step)
     progress.say(step)
   }
-  const contest = await Contest.open({ ...options, progress: say })
+  const elected: string[] = []
+  const elections = new Elections(line => elected.push(line))
+  const contest = await Contest.open({ ...options, progress: say, elections })
   const figures: Figure[] = []
   const programs = [contest.vivarium, contest.zookeeper, contest.etcd].flatMap(each => each?.program ?? [])
   const absent = [...contest.absent, ...questions.flatMap(question => question.absent?.() ?? [])]
   const command = ['npm run bench --', ...process.argv.slice(2)].join(' ')
-  const report: Report = { machine: hardware(), programs, absent, at: new Date().toISOString(), command, figures }
+  const at = new Date().toISOString()
+  const report: Report = { machine: hardware(), programs, absent, at, command, figures, elections: elected }
   try {
-    await watchdog.over(warmUp(contest))
+    await watchdog.over(elections.unlessFailed('warm-up', contest.ensembles, () => warmUp(contest)))
     for (const question of questions) {
-      figures.push(...(await watchdog.over(question.ask(contest))))
+      const asked = elections.unlessFailed(question.name, contest.ensembles, () => question.ask(contest))
+      figures.push(...((await watchdog.over(asked)) ?? []))
       // An interrupted run keeps what it has measured.
       await save(report, options.out)
     }
     // After an error they are killed at the exit: a server that hangs would not close.
     await contest.close()
-  } finally {
+  } catch (error) {
     progress.end()
+    for (const line of elected) console.error(line)
+    throw error
   }
+  progress.end()
   const said = [
     report.machine,
     [...programs, ...report.absent].join(' · '),
     tableOf(figures),
     verdictsOf(checkGoals(figures)),
     peersAhead(figures).join('\n'),
+    elected.join('\n'),
   ]
   console.log(said.filter(text => text !== '').join('\n\n'))
   console.log(`\nplots: ${join(options.out, 'report.html')}`)

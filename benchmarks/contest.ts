@@ -6,7 +6,8 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { mkdir } from 'node:fs/promises'
 import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { type Ensemble, type Shape, THREE_VOTERS } from './ensembles/ensemble.js'
+import type { Elections } from './elections.js'
+import { type Ensemble, LOOPBACK, type Network, type Shape, THREE_VOTERS } from './ensembles/ensemble.js'
 import { startEtcd } from './ensembles/etcd.js'
 import { startVivarium, type VivariumEnsemble } from './ensembles/vivarium.js'
 import { startZooKeeper } from './ensembles/zookeeper.js'
@@ -37,6 +38,7 @@ export interface ContestOptions {
   readonly alone?: boolean
   /** Called with the name of each measurement. */
   readonly progress: (text: string) => void
+  readonly elections: Elections
 }
 
 export class Contest {
@@ -67,7 +69,11 @@ export class Contest {
     )
   }
 
-  static async open(options: ContestOptions, shape = THREE_VOTERS): Promise<Contest> {
+  static async open(
+    options: ContestOptions,
+    shape = THREE_VOTERS,
+    networkOf: (who: Contestant) => Network = () => LOOPBACK,
+  ): Promise<Contest> {
     const directory = await temporaryFolder()
     const folder = async (name: string) => {
       await mkdir(join(directory, name))
@@ -75,9 +81,11 @@ export class Contest {
     }
     const none = 'not asked for'
     const [vivarium, zookeeper, etcd] = await Promise.all([
-      startVivarium(await folder('vivarium'), shape),
-      options.alone ? none : startZooKeeper(await folder('zookeeper'), shape, options.zookeeper),
-      options.alone ? none : startEtcd(await folder('etcd'), shape, options.etcd),
+      startVivarium(await folder('vivarium'), shape, { network: networkOf('vivarium') }),
+      options.alone
+        ? none
+        : startZooKeeper(await folder('zookeeper'), shape, networkOf('ZooKeeper'), options.zookeeper),
+      options.alone ? none : startEtcd(await folder('etcd'), shape, networkOf('etcd'), options.etcd),
     ])
     return new Contest(options, directory, vivarium, zookeeper, etcd)
   }
@@ -87,7 +95,7 @@ export class Contest {
     this.options.progress(`starting ensembles of ${shape.voters} voters and ${shape.observers} observers`)
     const contest = await Contest.open(this.options, shape)
     try {
-      return await work(contest)
+      return await this.options.elections.during(undefined, contest.ensembles, () => work(contest))
     } finally {
       await contest.close()
     }
@@ -116,12 +124,18 @@ export class Contest {
     for (let round = 0; round < this.options.rounds; round++) {
       const order = round % 2 === 0 ? [...turns] : [...turns].reverse()
       for (const [who, turn] of order) {
-        this.options.progress(`${what} · ${who} · round ${round + 1} of ${this.options.rounds}`)
-        await untilQuiet(() => cpuMs([...this.ensembles.values()].flatMap(ensemble => ensemble.pids())))
-        results.get(who)!.push(await turn())
+        const step = `${what} · ${who} · round ${round + 1} of ${this.options.rounds}`
+        this.options.progress(step)
+        const result = await this.options.elections.during(step, this.ensembles, () => this.quiet().then(turn))
+        results.get(who)!.push(result)
       }
     }
     return results
+  }
+
+  /** Resolves when all servers are idle, or after 2 s. */
+  quiet(): Promise<void> {
+    return untilQuiet(() => cpuMs([...this.ensembles.values()].flatMap(ensemble => ensemble.pids())))
   }
 
   /** Runs a load in the generator's process. */

@@ -1,11 +1,14 @@
 /**
  * Compares the CPU time per operation of two kinds of servers. On a shared machine it is steadier than a rate.
  * Both run in turn, each time in new processes, under the same load.
+ * A measurement with an election is reported and repeated.
  */
 import { type ChildProcess, fork } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { Elections } from './elections.js'
 import type { Ensemble } from './ensembles/ensemble.js'
 import type { Load } from './load/closed-loop.js'
 import type { Job } from './load/generator.js'
@@ -42,7 +45,7 @@ export async function costRatios(
       for (const which of pair % 2 === 0 ? (['now', 'before'] as const) : (['before', 'now'] as const)) {
         const directory = join(scratch, `${which}-${pair}`)
         await mkdir(directory)
-        costs[which].push(await measure(await starts[which](directory), generator))
+        costs[which].push(await measure(which, await starts[which](directory), generator))
       }
   } finally {
     generator.kill()
@@ -55,16 +58,28 @@ export async function costRatios(
 }
 
 /** CPU time of all servers for one operation in ms, for each of `OPERATIONS`. */
-async function measure(ensemble: Ensemble, generator: ChildProcess): Promise<number[]> {
+async function measure(which: string, ensemble: Ensemble, generator: ChildProcess): Promise<number[]> {
+  const elections = new Elections(console.log)
   const costs: number[] = []
   for (const operation of OPERATIONS) {
     const job: Job = { kind: 'calls', hosts: ensemble.hosts, pids: ensemble.pids(), operation, ...LOAD }
-    const answer = new Promise<{ readonly result: Load }>(resolve => generator.once('message', resolve))
-    generator.send(job)
-    costs.push((await answer).result.serverCpuMs)
+    costs.push(
+      await elections.repeating(operation, new Map([[`vivarium (${which})`, ensemble]]), () => costOf(job, generator)),
+    )
   }
   await ensemble.stop()
   return costs
+}
+
+/** Rejects if calls failed: the CPU time for each of the others would be wrong, or not a number. */
+async function costOf(job: Job, generator: ChildProcess): Promise<number> {
+  const answered = once(generator, 'message')
+  generator.send(job)
+  const [answer] = (await answered) as [{ readonly result: Load } | { readonly error: string }]
+  if ('error' in answer) throw new Error(answer.error)
+  const { errors, perSecond, serverCpuMs } = answer.result
+  if (errors > 0 || perSecond === 0) throw new Error(`${errors} calls failed, and ${perSecond} a second succeeded`)
+  return serverCpuMs
 }
 
 /** @param heads the headings of the two columns of times */

@@ -27,6 +27,11 @@ export function residentMiB(pids: readonly number[]): number {
   return (kib * 1024) / MIB
 }
 
+/** Whether SIGSTOP has reached every thread of the process. */
+export function isStopped(pid: number): boolean {
+  return readdirSync(`/proc/${pid}/task`).every(thread => statFields(Number(thread))[0] === 'T')
+}
+
 export function openHandles(pid: number): number {
   return readdirSync(`/proc/${pid}/fd`).length
 }

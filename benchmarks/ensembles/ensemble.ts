@@ -17,17 +17,28 @@ export const THREE_VOTERS: Shape = { voters: 3, observers: 0 }
 /** The index of each server. */
 export const serversOf = ({ voters, observers }: Shape): number[] => [...Array(voters + observers).keys()]
 
+/** Where the servers of an ensemble run. */
+export interface Network {
+  address(server: number): string
+  /** The command that starts a program in the server's network namespace, as the same process. */
+  prefix(server: number): readonly string[]
+}
+
+export const LOOPBACK: Network = { address: () => '127.0.0.1', prefix: () => [] }
+
 export interface Ensemble {
   /** The name and version of the program. */
   readonly program: string
-  /** The addresses for clients, `127.0.0.1:port`, in the order of the servers. */
+  /** The addresses for clients, such as `127.0.0.1:2181`, in the order of the servers. */
   readonly hosts: readonly string[]
   /** The process ids of the servers that run. */
   pids(): number[]
   /** The process id of one server. */
   pid(server: number): number
-  /** The index of the leader. Waits until there is one that all others follow. */
+  /** The index of the leader. Waits until there is one that all other running servers follow. */
   leader(): Promise<number>
+  /** The epoch or term of that leader. Each election raises it. Rejects after a minute without a leader. */
+  epoch(): Promise<number>
   /** Sends SIGKILL. Resolves with the time of the kill, in ms of the monotonic clock. */
   kill(server: number): Promise<number>
   /** Stops a server gracefully. Resolves when it has exited, with the time of the request. */
@@ -56,15 +67,18 @@ export async function leaderLast(ensemble: Pick<Ensemble, 'hosts' | 'leader'>): 
 export class Servers {
   readonly #children = new Map<number, ChildProcess>()
   readonly #directory: string
+  readonly #network: Network
 
-  constructor(directory: string) {
+  constructor(directory: string, network: Network) {
     this.#directory = directory
+    this.#network = network
   }
 
   start(server: number, command: string, args: readonly string[]): number {
     const log = openSync(this.log(server), 'a')
     const at = monotonicMs()
-    const child = owned(spawn(command, args, { ...OWN_GROUP, stdio: ['ignore', log, log] }))
+    const [first, ...rest] = [...this.#network.prefix(server), command, ...args]
+    const child = owned(spawn(first!, rest, { ...OWN_GROUP, stdio: ['ignore', log, log] }))
     closeSync(log)
     this.#children.set(server, child)
     return at
@@ -74,8 +88,12 @@ export class Servers {
     return join(this.#directory, `${server}.log`)
   }
 
+  running(): number[] {
+    return [...this.#children.keys()].sort((a, b) => a - b)
+  }
+
   pids(): number[] {
-    return [...this.#children.keys()].sort((a, b) => a - b).map(server => this.pid(server))
+    return this.running().map(server => this.pid(server))
   }
 
   pid(server: number): number {
@@ -108,9 +126,14 @@ export async function ended(child: ChildProcess, how: () => void): Promise<numbe
 export async function eventually<T>(ask: () => Promise<T | undefined>, timeoutMs = 60_000, everyMs = 50): Promise<T> {
   const until = performance.now() + timeoutMs
   for (;;) {
-    const answer = await ask().catch(() => undefined)
+    let cause: unknown
+    const answer = await ask().catch(error => {
+      cause = error
+      return undefined
+    })
     if (answer !== undefined) return answer
-    if (performance.now() > until) throw new Error(`no answer within ${timeoutMs} ms`)
+    if (performance.now() > until)
+      throw new Error(`no answer within ${timeoutMs} ms${cause === undefined ? '' : `: ${cause}`}`)
     await new Promise(resolve => setTimeout(resolve, everyMs))
   }
 }

@@ -1,23 +1,28 @@
 /** Members of etcd with their defaults: Debian's package, or the program in a folder. */
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
-import { type Ensemble, eventually, Servers, type Shape, serversOf } from './ensemble.js'
+import { type Ensemble, eventually, type Network, Servers, type Shape, serversOf } from './ensemble.js'
 import { freePorts } from './free-ports.js'
 
 /** The default of 2 GiB is reached within minutes of such a load. */
 const QUOTA_BYTES = 8 * 1024 ** 3
 
 /** Resolves with the reason if it cannot run here. */
-export async function startEtcd(directory: string, shape: Shape, folder?: string): Promise<Ensemble | string> {
+export async function startEtcd(
+  directory: string,
+  shape: Shape,
+  network: Network,
+  folder?: string,
+): Promise<Ensemble | string> {
   if (shape.observers > 0) return 'without observers'
   const command = folder === undefined ? 'etcd' : join(folder, 'etcd')
   const version = versionOf(command)
   if (version === undefined) return 'absent: apt-get install etcd-server'
   const all = serversOf(shape)
   const ports = await freePorts(2 * all.length)
-  const hosts = all.map(server => `127.0.0.1:${ports[server]}`)
-  const peerUrl = (server: number) => `http://127.0.0.1:${ports[all.length + server]}`
-  const servers = new Servers(directory)
+  const hosts = all.map(server => `${network.address(server)}:${ports[server]}`)
+  const peerUrl = (server: number) => `http://${network.address(server)}:${ports[all.length + server]}`
+  const servers = new Servers(directory, network)
   const start = (server: number) =>
     servers.start(server, command, [
       `--name=e${server}`,
@@ -32,14 +37,15 @@ export async function startEtcd(directory: string, shape: Shape, folder?: string
       '--enable-pprof',
     ])
   for (const server of all) start(server)
-  const leader = () =>
+  const leadership = () =>
     eventually(async () => {
-      const statuses = await Promise.all(hosts.map(status))
-      const leaders = new Set(statuses.map(each => each.leader))
-      return leaders.size === 1 && statuses[0]!.leader !== undefined
-        ? statuses.findIndex(each => each.header.member_id === each.leader)
-        : undefined
+      const running = servers.running()
+      const statuses = await Promise.all(running.map(server => status(hosts[server]!)))
+      const leads = statuses.findIndex(each => each.header.member_id === each.leader)
+      if (leads < 0 || new Set(statuses.map(each => each.leader)).size > 1) return undefined
+      return { server: running[leads]!, epoch: Number(statuses[leads]!.raftTerm) }
     })
+  const leader = async () => (await leadership()).server
   await leader()
   return {
     program: `etcd ${version}`,
@@ -47,6 +53,7 @@ export async function startEtcd(directory: string, shape: Shape, folder?: string
     pids: () => servers.pids(),
     pid: server => servers.pid(server),
     leader,
+    epoch: async () => (await leadership()).epoch,
     kill: server => servers.end(server, 'SIGKILL'),
     end: server => servers.end(server, 'SIGTERM'),
     start,
@@ -80,6 +87,7 @@ async function liveBytes(host: string): Promise<number> {
 interface Status {
   readonly header: { readonly member_id: string }
   readonly leader?: string
+  readonly raftTerm: string
 }
 
 /** Through the JSON gateway, as all calls that are not measured. */

@@ -4,22 +4,25 @@ import { tcp } from '../../transports/tcp/index.js'
 import type { MemberJob } from '../load/embedded/embedded.js'
 import type { Answer, MemberConfig, MemberStatus } from './vivarium.js'
 
-const { id, dataDir, ports, voters, clientPort, options } = JSON.parse(process.argv[2]!) as MemberConfig
+const { id, dataDir, peers, voters, clientPort, options } = JSON.parse(process.argv[2]!) as MemberConfig
 // The callback swallows the error of a send after the harness has exited.
 const send = (message: MemberStatus | Answer) => process.connected && process.send!(message, () => {})
 
+const own = peers[id - 1]!
 const peer = await Peer.open({
   ...options,
   id,
   dataDir,
-  transport: tcp({ port: ports[id - 1]! }),
+  // An address outside loopback is in a network namespace of the benchmark.
+  transport: tcp({ ...own, insecure: true }),
   members: Object.fromEntries(
-    ports.map((port, at) => [
+    peers.map(({ host, port }, at) => [
       at + 1,
-      { address: `tcp://127.0.0.1:${port}`, role: at < voters ? 'participant' : 'observer' },
+      { address: `tcp://${host}:${port}`, role: at < voters ? 'participant' : 'observer' },
     ]),
   ),
   clientPort: {
+    host: own.host,
     port: clientPort,
     connectionsPerAddressMax: 0,
     connectionsPerSecondMax: 0,
@@ -27,7 +30,7 @@ const peer = await Peer.open({
     sessionlessMax: 0,
   },
 })
-peer.status$.subscribe(({ role, serving }) => send({ kind: 'status', role, serving }))
+peer.status$.subscribe(({ role, serving, epoch }) => send({ kind: 'status', role, serving, epoch }))
 process.on('disconnect', () => void peer.close())
 // The harness has ended while the peer opened.
 if (!process.connected) void peer.close()

@@ -11,7 +11,7 @@ import type { PeerOptions } from '../../lib/index.js'
 import type { MemberJob, MemberResult } from '../load/embedded/embedded.js'
 import { monotonicMs } from '../machine.js'
 import { OWN_GROUP, owned } from '../processes.js'
-import { type Ensemble, ended, type Shape, serversOf } from './ensemble.js'
+import { type Ensemble, ended, eventually, LOOPBACK, type Network, type Shape, serversOf } from './ensemble.js'
 import { freePorts } from './free-ports.js'
 
 const OWN_MEMBER = fileURLToPath(new URL(`./vivarium-member${extname(import.meta.url)}`, import.meta.url))
@@ -20,7 +20,8 @@ const OWN_MEMBER = fileURLToPath(new URL(`./vivarium-member${extname(import.meta
 export interface MemberConfig {
   readonly id: number
   readonly dataDir: string
-  readonly ports: readonly number[]
+  /** Of all members, in the order of their ids. */
+  readonly peers: readonly { readonly host: string; readonly port: number }[]
   readonly voters: number
   readonly clientPort: number
   readonly options: Partial<PeerOptions>
@@ -31,6 +32,8 @@ export interface VivariumOptions {
   readonly program?: string
   /** The options of each peer. @default those of Peer.open */
   readonly options?: Partial<PeerOptions>
+  /** @default loopback */
+  readonly network?: Network
 }
 
 /** The messages that a member sends unprompted. */
@@ -38,6 +41,7 @@ export interface MemberStatus {
   readonly kind: 'status'
   readonly role: string
   readonly serving: boolean
+  readonly epoch: number
 }
 
 /** The answer to a job. */
@@ -58,18 +62,19 @@ export interface VivariumEnsemble extends Ensemble {
 export async function startVivarium(
   directory: string,
   shape: Shape,
-  { program = OWN_MEMBER, options = {} }: VivariumOptions = {},
+  { program = OWN_MEMBER, options = {}, network = LOOPBACK }: VivariumOptions = {},
 ): Promise<VivariumEnsemble> {
   const all = serversOf(shape)
   const ports = await freePorts(2 * all.length)
+  const peers = all.map(server => ({ host: network.address(server), port: ports[all.length + server]! }))
   const members = new Map<number, Member>()
   const listeners: (() => void)[] = []
   const dataDir = (server: number) => join(directory, String(server))
   const start = (server: number): number => {
     const at = monotonicMs()
     const clientPort = ports[server]!
-    const config = { options, id: server + 1, dataDir: dataDir(server), ports: ports.slice(all.length), clientPort }
-    const child = startMember(program, { ...config, voters: shape.voters })
+    const config = { options, id: server + 1, dataDir: dataDir(server), peers, clientPort }
+    const child = startMember(program, { ...config, voters: shape.voters }, network.prefix(server))
     const member: Member = { child, status: undefined }
     members.set(server, member)
     child.on('message', (message: MemberStatus | Answer) => {
@@ -79,11 +84,11 @@ export async function startVivarium(
     })
     return at
   }
-  const whole = () => all.every(server => members.get(server)?.status?.serving)
+  const leadership = () => leadershipOf(new Map([...members].map(([server, { status }]) => [server, status])))
   const leader = async (): Promise<number> => {
     for (;;) {
-      const found = all.find(server => members.get(server)?.status?.role === 'leading')
-      if (whole() && found !== undefined) return found
+      const found = leadership()
+      if (found !== undefined) return found.server
       await new Promise<void>(resolve => listeners.push(resolve))
     }
   }
@@ -103,10 +108,11 @@ export async function startVivarium(
   await leader()
   return {
     program: `vivarium ${version()}`,
-    hosts: all.map(server => `127.0.0.1:${ports[server]}`),
+    hosts: all.map(server => `${network.address(server)}:${ports[server]}`),
     pids: () => [...members.keys()].sort((a, b) => a - b).map(pid),
     pid,
     leader,
+    epoch: () => eventually(async () => leadership()?.epoch),
     kill(server) {
       const child = take(server)
       return ended(child, () => child.kill('SIGKILL'))
@@ -126,10 +132,24 @@ export async function startVivarium(
   }
 }
 
-function startMember(program: string, config: MemberConfig): ChildProcess {
-  const execArgv = [...(program.endsWith('.ts') ? ['--import', 'tsx'] : []), ...profileArguments(config.id)]
+/** Undefined until all members serve in the epoch of one leader. A deposed leader may still report that it leads. */
+export function leadershipOf(
+  statuses: ReadonlyMap<number, MemberStatus | undefined>,
+): { readonly server: number; readonly epoch: number } | undefined {
+  const leads = [...statuses].find(([, status]) => status?.role === 'leading')
+  if (leads === undefined) return undefined
+  const { epoch } = leads[1]!
+  const agree = [...statuses.values()].every(status => status?.serving && status.epoch === epoch)
+  return agree ? { server: leads[0], epoch } : undefined
+}
+
+function startMember(program: string, config: MemberConfig, prefix: readonly string[]): ChildProcess {
+  const flags = [...(program.endsWith('.ts') ? ['--import', 'tsx'] : []), ...profileArguments(config.id)]
+  const [execPath, ...execArgv] = [...prefix, process.execPath, ...flags]
   const stdio: ('ignore' | 'inherit' | 'ipc')[] = ['ignore', 'inherit', 'inherit', 'ipc']
-  return owned(fork(program, [JSON.stringify(config)], { ...OWN_GROUP, execArgv, stdio, serialization: 'advanced' }))
+  return owned(
+    fork(program, [JSON.stringify(config)], { ...OWN_GROUP, execPath, execArgv, stdio, serialization: 'advanced' }),
+  )
 }
 
 /** Rejects with the member's error, or if it ends. */

@@ -6,7 +6,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { type Ensemble, eventually, Servers, type Shape, serversOf } from './ensemble.js'
+import { type Ensemble, eventually, type Network, Servers, type Shape, serversOf } from './ensemble.js'
 import { freePorts } from './free-ports.js'
 
 const PACKAGED = '/usr/share/java'
@@ -27,28 +27,35 @@ function classPath(folder: string | undefined): string | undefined {
 }
 
 /** Resolves with the reason if it cannot run here. */
-export async function startZooKeeper(directory: string, shape: Shape, folder?: string): Promise<Ensemble | string> {
+export async function startZooKeeper(
+  directory: string,
+  shape: Shape,
+  network: Network,
+  folder?: string,
+): Promise<Ensemble | string> {
   const jars = classPath(folder)
   if (jars === undefined) return 'absent: apt-get install zookeeper'
   const all = serversOf(shape)
   const ports = await freePorts(3 * all.length)
-  const hosts = all.map(server => `127.0.0.1:${ports[server]}`)
-  const servers = new Servers(directory)
+  const hosts = all.map(server => `${network.address(server)}:${ports[server]}`)
+  const servers = new Servers(directory, network)
   const start = (server: number) =>
     servers.start(server, 'java', [...JVM, '-cp', jars, MAIN, config(directory, server)])
   for (const server of all) {
     await mkdir(join(directory, String(server)), { recursive: true })
     await writeFile(join(directory, String(server), 'myid'), String(server + 1))
-    await writeFile(config(directory, server), settings(directory, server, ports, shape))
+    await writeFile(config(directory, server), settings(directory, server, ports, shape, network))
     start(server)
   }
-  const modes = () => Promise.all(hosts.map(async host => /Mode: (\w+)/.exec(await srvr(host))?.[1]))
-  const leader = () =>
+  const leadership = () =>
     eventually(async () => {
-      const reported = await modes()
-      const leads = reported.findIndex(mode => mode === 'leader' || mode === 'standalone')
-      return leads >= 0 && !reported.includes(undefined) ? leads : undefined
+      const running = servers.running()
+      const reports = await Promise.all(running.map(server => srvr(hosts[server]!)))
+      const leads = reports.findIndex(report => /Mode: (leader|standalone)/.test(report))
+      if (leads < 0 || !reports.every(report => report.includes('Mode: '))) return undefined
+      return { server: running[leads]!, epoch: Number(BigInt(/Zxid: (\w+)/.exec(reports[leads]!)![1]!) >> 32n) }
     })
+  const leader = async () => (await leadership()).server
   await leader()
   return {
     program: `Apache ZooKeeper ${/version: ([\d.]+)/.exec(await srvr(hosts[0]!))?.[1]}`,
@@ -56,6 +63,7 @@ export async function startZooKeeper(directory: string, shape: Shape, folder?: s
     pids: () => servers.pids(),
     pid: server => servers.pid(server),
     leader,
+    epoch: async () => (await leadership()).epoch,
     kill: server => servers.end(server, 'SIGKILL'),
     end: server => servers.end(server, 'SIGTERM'),
     start,
@@ -79,20 +87,20 @@ export async function startZooKeeper(directory: string, shape: Shape, folder?: s
 
 const config = (directory: string, server: number) => join(directory, String(server), 'zoo.cfg')
 
-function settings(directory: string, server: number, ports: readonly number[], shape: Shape): string {
+function settings(directory: string, server: number, ports: readonly number[], shape: Shape, network: Network): string {
   const all = serversOf(shape)
-  const peerPorts = (each: number) => `${ports[all.length + each]}:${ports[2 * all.length + each]}`
+  const peer = (each: number) => `${network.address(each)}:${ports[all.length + each]}:${ports[2 * all.length + each]}`
   return [
     'tickTime=2000',
     'initLimit=10',
     'syncLimit=5',
     `dataDir=${join(directory, String(server))}`,
     `clientPort=${ports[server]}`,
-    'clientPortAddress=127.0.0.1',
+    `clientPortAddress=${network.address(server)}`,
     'maxClientCnxns=0',
     'admin.enableServer=false',
     '4lw.commands.whitelist=srvr',
-    ...all.map(each => `server.${each + 1}=127.0.0.1:${peerPorts(each)}${each < shape.voters ? '' : ':observer'}`),
+    ...all.map(each => `server.${each + 1}=${peer(each)}${each < shape.voters ? '' : ':observer'}`),
     '',
   ].join('\n')
 }

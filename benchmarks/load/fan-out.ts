@@ -30,7 +30,9 @@ export async function fanOut({ hosts, watchers, changes, pids }: FanOut): Promis
   const sessions = await openSessions(hosts, watchers)
   let notified = 0
   let allNotified = () => {}
+  let lost = (_error: Error) => {}
   for (const session of sessions) {
+    session.onEnd = () => lost(new Error('a watcher has lost its connection'))
     session.onEvent = () => {
       notified++
       if (notified === watchers) allNotified()
@@ -43,8 +45,9 @@ export async function fanOut({ hosts, watchers, changes, pids }: FanOut): Promis
     notified = 0
     await Promise.all(sessions.map(session => session.call(sync(PATH))))
     await Promise.all(sessions.map(session => session.call(get(PATH, true))))
-    const done = new Promise<void>(resolve => {
+    const done = new Promise<void>((resolve, reject) => {
       allNotified = resolve
+      lost = reject
     })
     const before = cpuMs(pids)
     const ownBefore = process.cpuUsage()

@@ -1,4 +1,5 @@
 /** Creates many znodes of 100 bytes, a thousand below each parent. */
+import { eventually } from '../ensembles/ensemble.js'
 import { create, NODE_EXISTS } from './requests.js'
 import { Session } from './session.js'
 
@@ -17,23 +18,29 @@ export interface Fill {
 export const filledPath = (index: number): string => `${parentPath(index)}/${index}`
 const parentPath = (index: number): string => `${ROOT}/${Math.floor(index / PER_PARENT)}`
 
-/** One session on each server fills one parent after another. */
+/** One session on each server fills one parent after another. An election ends its connection, but not the work. */
 export async function fill({ hosts, from, to }: Fill): Promise<void> {
-  const sessions = await Promise.all(hosts.map(host => Session.open(host)))
   const data = new Uint8Array(100).fill(120)
-  await sessions[0]!.call(create(ROOT, EMPTY), NODE_EXISTS)
+  const fillParent = async (session: Session, first: number): Promise<true> => {
+    const calls = [ROOT, parentPath(first)].map(path => session.call(create(path, EMPTY), NODE_EXISTS))
+    for (let index = first; index < Math.min(first + PER_PARENT, to); index++) {
+      calls.push(session.call(create(filledPath(index), data), NODE_EXISTS))
+    }
+    await Promise.all(calls)
+    return true
+  }
   let next = from
-  const lane = async (session: Session): Promise<void> => {
+  const lane = async (host: string): Promise<void> => {
+    let session: Session | undefined
     while (next < to) {
       const first = next
       next += PER_PARENT
-      const calls = [session.call(create(parentPath(first), EMPTY), NODE_EXISTS)]
-      for (let index = first; index < Math.min(next, to); index++) {
-        calls.push(session.call(create(filledPath(index), data)))
-      }
-      await Promise.all(calls)
+      await eventually(async () => {
+        if (!session?.isOpen) session = await Session.open(host)
+        return fillParent(session, first)
+      })
     }
+    await session?.close()
   }
-  await Promise.all(sessions.map(lane))
-  await Promise.all(sessions.map(session => session.close()))
+  await Promise.all(hosts.map(lane))
 }

@@ -16,14 +16,19 @@ export const NO_NODE = -101
 const OPEN_ACL = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }]
 export const Flag = { persistent: 0, ephemeral: 1, sequential: 2, ephemeralSequential: 3 } as const
 
-export function connectFrame(timeoutMs: number): Buffer {
+/** What a client needs to continue its session on another connection. */
+export type Credentials = Pick<records.ConnectRequest, 'sessionId' | 'passwd'>
+
+const NEW_SESSION: Credentials = { sessionId: records.NO_SESSION, passwd: new Uint8Array(records.PASSWORD_BYTES) }
+
+export function connectFrame(timeoutMs: number, { sessionId, passwd } = NEW_SESSION): Buffer {
   return frame(writer =>
     records.connectRequest.write(writer, {
       protocolVersion: 0,
       lastZxidSeen: ZERO,
       timeOut: timeoutMs,
-      sessionId: records.NO_SESSION,
-      passwd: new Uint8Array(records.PASSWORD_BYTES),
+      sessionId,
+      passwd,
       readOnly: false,
     }),
   )

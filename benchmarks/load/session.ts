@@ -4,7 +4,9 @@
  */
 import { connect, type Socket } from 'node:net'
 import { OpCode, Xid } from '../../lib/zookeeper/jute/op-codes.js'
-import { connectFrame, type RequestFrame, requestFrame, XID_AT } from './requests.js'
+import { JuteReader } from '../../lib/zookeeper/jute/reader.js'
+import { connectResponse } from '../../lib/zookeeper/jute/records.js'
+import { type Credentials, connectFrame, type RequestFrame, requestFrame, XID_AT } from './requests.js'
 
 /** The code of an answer that did not come: the connection ended. */
 export const CONNECTION_LOSS = -4
@@ -15,6 +17,9 @@ const INCOMING = Buffer.alloc(64 * 1024)
 /** `error` is 0, or ZooKeeper's code. `body` is valid until the callback returns. */
 export type Answered = (error: number, body: Buffer) => void
 
+/** The server has answered that the session has expired. */
+export class SessionExpired extends Error {}
+
 export class Session {
   readonly #socket: Socket
   readonly #answered: Answered[] = []
@@ -23,10 +28,14 @@ export class Session {
   #xid = 0
   #rest: Buffer | undefined
   #out: Buffer[] = []
-  #begun: ((accepted: boolean) => void) | undefined
+  /** Gets the connect response, or undefined if the connection ends first. */
+  #begun: ((response: Buffer | undefined) => void) | undefined
+  #response: Buffer | undefined
   #isOpen = true
   /** Called for each event of a watch. */
   onEvent: (() => void) | undefined
+  /** Called when the connection has ended. */
+  onEnd: (() => void) | undefined
 
   private constructor(host: string) {
     const [address, port] = host.split(':')
@@ -45,15 +54,29 @@ export class Session {
     socket.on('close', () => this.#end())
   }
 
-  /** @param host such as `127.0.0.1:2181` */
-  static async open(host: string, timeoutMs = 30_000): Promise<Session> {
+  /**
+   * @param host such as `127.0.0.1:2181`
+   * @param resumed the session to continue. Without it, a new one begins.
+   */
+  static async open(host: string, timeoutMs = 30_000, resumed?: Credentials): Promise<Session> {
     const session = new Session(host)
-    const accepted = new Promise<boolean>(resolve => {
+    const answered = new Promise<Buffer | undefined>(resolve => {
       session.#begun = resolve
     })
-    session.#socket.write(connectFrame(timeoutMs))
-    if (!(await accepted)) throw new Error(`${host} gives no session`)
+    session.#socket.write(connectFrame(timeoutMs, resumed))
+    session.#response = await answered
+    if (session.#response === undefined) throw new Error(`${host} gives no session`)
+    // protocolVersion, then timeOut, which is 0 for a refusal.
+    if (session.#response.readInt32BE(4) <= 0) throw new SessionExpired(`${host} refuses the session`)
     return session
+  }
+
+  get credentials(): Credentials {
+    return connectResponse.read(new JuteReader(this.#response!))
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen
   }
 
   /** The frame may be used again at once: it is copied. */
@@ -110,8 +133,7 @@ export class Session {
 
   #take(frame: Buffer): void {
     if (this.#begun !== undefined) {
-      // protocolVersion, then timeOut, which is 0 for a refusal.
-      this.#begun(frame.readInt32BE(4) > 0)
+      this.#begun(Buffer.from(frame))
       this.#begun = undefined
       return
     }
@@ -127,8 +149,9 @@ export class Session {
 
   #end(): void {
     this.#isOpen = false
-    this.#begun?.(false)
+    this.#begun?.(undefined)
     for (const answered of this.#answered.splice(0).slice(this.#taken)) answered(CONNECTION_LOSS, Buffer.alloc(0))
     this.#taken = 0
+    this.onEnd?.()
   }
 }

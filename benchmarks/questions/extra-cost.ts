@@ -38,10 +38,16 @@ export async function extraCosts(contest: Contest, extra: Extra): Promise<Figure
 async function percentMore(contest: Contest, extra: Extra, inFlight: number): Promise<number> {
   const [off, on] = await Promise.all([start(extra.off), start(extra.on)])
   try {
-    const [offMs, onMs] = await contest.generate<[number, number]>({
-      ...{ kind: 'pairedCalls', operation: 'set', bytes: 100, pair: [off.servers, on.servers] },
-      ...{ inFlight, warmCalls: extra.warmCalls, ms: extra.length * contest.options.ms },
-    })
+    const ensembles = new Map([
+      [`vivarium without ${extra.name}`, off.ensemble],
+      [`vivarium with ${extra.name}`, on.ensemble],
+    ])
+    const [offMs, onMs] = await contest.options.elections.during(undefined, ensembles, () =>
+      contest.generate<[number, number]>({
+        ...{ kind: 'pairedCalls', operation: 'set', bytes: 100, pair: [off.servers, on.servers] },
+        ...{ inFlight, warmCalls: extra.warmCalls, ms: extra.length * contest.options.ms },
+      }),
+    )
     return 100 * (onMs / offMs - 1)
   } finally {
     await Promise.all([off.stop(), on.stop()])
@@ -52,6 +58,7 @@ async function start(options: Partial<PeerOptions>) {
   const folder = await temporaryFolder()
   const ensemble = await startVivarium(folder, THREE_VOTERS, { options })
   return {
+    ensemble,
     servers: { hosts: await leaderLast(ensemble), pids: ensemble.pids() },
     stop: () => ensemble.stop().then(() => removeFolder(folder)),
   }

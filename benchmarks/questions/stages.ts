@@ -18,10 +18,12 @@ export const stages: Question = {
     try {
       const { hosts, pids, embedded } = contest.vivarium
       const ms = options.ms * options.rounds
-      const [, ...members] = await Promise.all([
-        contest.generate({ ...CALLS, hosts, pids: pids(), ms }),
-        ...hosts.map((_, server) => embedded(server, { kind: 'stages', afterMs: CALLS.warmMs, ms })),
-      ])
+      const [, ...members] = await options.elections.during(what, contest.ensembles, () =>
+        Promise.all([
+          contest.generate({ ...CALLS, hosts, pids: pids(), ms }),
+          ...hosts.map((_, server) => embedded(server, { kind: 'stages', afterMs: CALLS.warmMs, ms })),
+        ]),
+      )
       const samplesOf = (name: string) => members.reduce((sum, samples) => sum + samples.get(name)!, 0)
       const total = STAGES.reduce((sum, name) => sum + samplesOf(name), 0)
       const parts = STAGES.map(name => ({ name, value: (100 * samplesOf(name)) / total }))

@@ -42,6 +42,11 @@ export const goals: readonly Goal[] = [
   { figure: 'million-start', who: 'vivarium', ratio: 0.2 },
   { figure: 'failover', who: 'vivarium', value: 30 },
   { figure: 'failover', who: 'vivarium', measure: 'worst', value: 150 },
+  ...['failover-frozen', 'failover-cut'].flatMap((figure): Goal[] => [
+    { figure, who: 'vivarium', value: 500 },
+    { figure, who: 'vivarium', measure: 'worst', value: 1500 },
+    { figure: `${figure}-given-up`, who: 'vivarium', value: 0 },
+  ]),
   ...rows.flatMap(({ rateId, cpuId }) => [rateId, cpuId].map((figure): Goal => ({ figure, who: 'connect', ratio: 1 }))),
 ]
 

@@ -17,6 +17,8 @@ export interface Report {
   readonly at: string
   readonly command: string
   readonly figures: readonly Figure[]
+  /** One sentence for each election that no question caused on purpose. */
+  readonly elections: readonly string[]
 }
 
 /** The latency axis leaves out the extremes, of which each run has others. */
@@ -40,9 +42,7 @@ export function pageOf(report: Report): string {
     .map(who => `<li class="${who}">${who}</li>`)
     .join('')}</ul>
 ${verdictTable(checkGoals(figures))}
-${peersAhead(figures)
-  .map(line => `<p>${asText(line)}</p>`)
-  .join('')}
+${[...peersAhead(figures), ...report.elections].map(line => `<p>${asText(line)}</p>`).join('')}
 ${section('Rates', curves(figures))}
 ${section('Latencies', latencies(figures))}
 ${section('Over time', timelines(figures))}

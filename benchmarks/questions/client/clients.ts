@@ -22,7 +22,6 @@ export const clients: Question = {
   absent: () => rivals.flatMap(([, name]) => whyAbsent(name) ?? []),
   async ask(contest) {
     const ensemble = contest.zookeeper ?? contest.vivarium
-    const host = ensemble.hosts[await ensemble.leader()]!
     const installed = rivals.filter(([, name]) => whyAbsent(name) === undefined).map(([library]) => library)
     const figures = new Map<Row, Figure[]>()
     const asked = rows.filter(({ inFlight }) => contest.options.inFlight?.includes(inFlight) ?? true)
@@ -33,11 +32,12 @@ export const clients: Question = {
         library => library !== 'zookeeper-native' || row.operation !== 'multi',
       )
       const { ms, rounds: count, progress } = contest.options
-      const job = { kind: 'clientCalls', ...row, libraries, host, ms, pids: ensemble.pids() } as const
+      const job = { kind: 'clientCalls', ...row, libraries, ms, pids: ensemble.pids() } as const
       const rounds: Load[][] = []
       for (let round = 1; round <= count; round++) {
         progress(`${row.what} · round ${round} of ${count}`)
-        rounds.push(await contest.generate({ ...job, warmMs: round === 1 ? firstWarmMs(row) : WARM_MS / 2 }))
+        const host = ensemble.hosts[await ensemble.leader()]!
+        rounds.push(await contest.generate({ ...job, host, warmMs: round === 1 ? firstWarmMs(row) : WARM_MS / 2 }))
       }
       const loadsOf = (at: number) => rounds.map(loads => loads[at]!)
       figures.set(

@@ -20,7 +20,6 @@ export const ceiling: Question = {
     const { vivarium, options } = contest
     const what = `set of ${BYTES} bytes, ${IN_FLIGHT} in flight, as a share of a bare loop`
     const window = { inFlight: IN_FLIGHT, warmMs: WARM_MS, ms: options.ms }
-    const leader = await vivarium.leader()
     const load = { kind: 'calls', operation: 'set', bytes: BYTES, ...window, pids: vivarium.pids() } as const
     const bare = await startBareLoop()
     const shares = new Map<Contestant, () => Promise<Share>>([
@@ -28,7 +27,7 @@ export const ceiling: Question = {
         'vivarium',
         async () => share(await bare.run(window), await contest.generate({ ...load, hosts: vivarium.hosts })),
       ],
-      ['embedded', async () => share(await bare.run(window), await vivarium.embedded(leader, load))],
+      ['embedded', async () => share(await bare.run(window), await vivarium.embedded(await vivarium.leader(), load))],
     ])
     try {
       return [...(await contest.takeTurns(what, shares))].map(([who, rounds]) => figure(what, who, rounds))

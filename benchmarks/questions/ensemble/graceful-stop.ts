@@ -19,7 +19,8 @@ export const gracefulStop: Question = {
   async ask(contest) {
     const what = 'longest pause of the writes when the leader stops gracefully'
     const turns = new Map<Contestant, () => Promise<Stop>>()
-    for (const [who, ensemble] of contest.speakers) turns.set(who, () => stopLeader(contest, ensemble))
+    for (const [who, ensemble] of contest.speakers)
+      turns.set(who, () => contest.options.elections.caused(who, ensemble, () => stopLeader(contest, ensemble)))
     return [...(await contest.takeTurns(what, turns))].map(
       ([who, rounds]): Figure => ({
         id: 'graceful-stop',

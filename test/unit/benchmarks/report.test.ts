@@ -10,6 +10,7 @@ const report: Report = {
   at: '2026-01-01T00:00:00.000Z',
   command: 'npm run bench --',
   figures: [],
+  elections: [],
 }
 const SCRIPT = '<script>alert("1")</script>&'
 
@@ -51,11 +52,16 @@ describe('page of the benchmarks', () => {
       command: `npm run bench -- ${SCRIPT}`,
       programs: [SCRIPT],
       absent: [SCRIPT],
+      elections: [SCRIPT],
       machine: SCRIPT,
       figures: [1, 2].map(x => figure('vivarium', [x], { ...more, id: `${x}`, timeline, at: { ...at, x } })),
     })
     expect(page).to.include('&lt;script&gt;alert(&quot;1&quot;)&lt;/script&gt;&amp;')
     expect(page).not.to.match(/<script|alert\("/)
+  })
+
+  it('names the elections', () => {
+    expect(pageOf({ ...report, elections: ['etcd had an election'] })).to.include('<p>etcd had an election</p>')
   })
 
   it('draws a curve of two points, and none of one', () => {
