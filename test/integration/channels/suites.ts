@@ -4,6 +4,7 @@ import { callsSuite } from './client/calls.js'
 import { membersSuite } from './client/members.js'
 import { readsSuite } from './client/reads.js'
 import { sessionsSuite } from './client/sessions.js'
+import { startingSuite } from './client/starting.js'
 import { streamsSuite } from './client/streams.js'
 import { transactionsSuite } from './client/transactions.js'
 import { viewsSuite } from './client/views.js'
@@ -35,6 +36,7 @@ export const suites = [
   pastSuite,
   readsSuite,
   sessionsSuite,
+  startingSuite,
   streamsSuite,
   transactionsSuite,
   viewsSuite,
