@@ -99,6 +99,8 @@ export class Latch {
    */
   wait(options: WaitOptions = {}): Promise<void> {
     return within(this.#internals, `waiting for ${this.path}`, options, async signal => {
+      // Before the client's first session, the replica may still have the latch of an earlier round.
+      await this.#internals.nextSession({ signal })
       await stateWhere(this.#zk.exists$(joinPath(this.path, 'open')), ({ exists }) => exists, signal)
     })
   }

@@ -38,6 +38,7 @@ import { hostSites } from './host-sites.js'
 import { CALL_MS, HostWorkload } from './host-workload.js'
 import { SessionMoves } from './session-moves.js'
 import type { Site } from './site.js'
+import { StartingClients } from './starting-clients.js'
 import { Transfers } from './transfers.js'
 import { watchForUncaught } from './uncaught.js'
 
@@ -104,6 +105,7 @@ class HostRun {
   readonly #reaped: Reaped
   readonly #transfers: Transfers
   readonly #past: PastStates
+  readonly #starting: StartingClients
   readonly #counted: Counted
   readonly #spans: SpanHistory | undefined
   readonly #sites: readonly Site[]
@@ -132,6 +134,7 @@ class HostRun {
     this.#transfers = new Transfers(this.#chain)
     this.#past = new PastStates(this.#chain, this.#verdict, new SeededRandom(scenario.seed, 'past states'))
     const verdict = this.#verdict
+    this.#starting = new StartingClients(this.#chain, verdict, new SeededRandom(seed, 'starting clients'))
     this.#counted = new Counted(this.#chain)
     this.#spans = scenario.traced ? new SpanHistory(this.#chain, verdict) : undefined
     this.#ensemble = new VirtualEnsemble({
@@ -173,6 +176,7 @@ class HostRun {
       observer: {
         started: (peer, initial) => {
           this.#counted.started(peer)
+          this.#starting.started(peer, initial)
           verdict.guard(() => this.#chain.started(peer, initial))
         },
         stepped: (peer, core, input, now, effects) => {
@@ -266,6 +270,14 @@ class HostRun {
     await this.#until(waitMaxMs, progress, 'L2', () => `a healthy ensemble answers nothing: ${this.#states()}`)
     this.#note('quiet')
     this.#workload.quiet()
+    this.#starting.quiet = true
+    if (this.#scenario.startingClients)
+      await this.#until(
+        waitMaxMs,
+        () => this.#starting.waiting.length === 0,
+        'C27',
+        () => `${this.#starting.waiting} has not gone live`,
+      )
     await this.#until(
       waitMaxMs + this.#walkingMs(),
       () => this.#workload.idle,
@@ -428,6 +440,7 @@ class HostRun {
       }
       if (!this.#faults.quiet || !this.#serving) this.#wellSince = undefined
       else this.#wellSince ??= now
+      if (this.#scenario.startingClients) for (const site of this.#sites) this.#starting.look(site, now)
       const readsMetrics = ++this.#looks % METRICS_EVERY === 0
       for (const { id, opened, host, process } of this.#ensemble.running) {
         if (readsMetrics) this.#counted.look(id, host!)

@@ -101,6 +101,8 @@ export interface HostScenario {
   readonly historyChanges: number | undefined
   /** Applications in the processes of peers have mirrors (mirror-history.ts). */
   readonly mirrors: boolean
+  /** Processes of peers also open clients with `wait: false` (starting-clients.ts). No seed draws it. */
+  readonly startingClients?: boolean | undefined
   /** Both tracing channels have a subscriber, and each call sends a trace context (span-history.ts). */
   readonly traced: boolean
   /** Machines sleep now and then, in addition to all other faults. Their monotonic clocks pause meanwhile. */
@@ -264,6 +266,17 @@ export const renewing: HostScenarioChange = {
   durationMs: 8000,
 }
 
+/** Processes restart, often without a quorum or with an empty disk, and their clients do not wait. */
+export const starting: HostScenarioChange = {
+  startingClients: true,
+  voters: 3,
+  clients: 3,
+  roaming: 0,
+  faultEveryMs: 400,
+  faults: ['crash', 'crashAll', 'partition', 'isolateLeader', 'wipedDisk', 'damagedDisk', 'slowDisk', 'pause'],
+  durationMs: 5000,
+}
+
 /** The names by which `npm run simulate` knows them. */
 export const hostModes: Readonly<Record<string, HostScenarioChange>> = {
   snapshots,
@@ -273,5 +286,6 @@ export const hostModes: Readonly<Record<string, HostScenarioChange>> = {
   leaderless,
   sleeping,
   renewing,
+  starting,
   traced: { traced: true },
 }

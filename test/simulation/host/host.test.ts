@@ -9,7 +9,15 @@ import { expect } from 'chai'
 import { root } from '../../support/built.js'
 import { readKills } from '../mutants/run/kills.js'
 import { hostRun } from './host-run.js'
-import { asBefore, type HostScenarioChange, leaderless, renewing, snapshots, somebodies } from './host-scenario.js'
+import {
+  asBefore,
+  type HostScenarioChange,
+  leaderless,
+  renewing,
+  snapshots,
+  somebodies,
+  starting,
+} from './host-scenario.js'
 import { hostMutants } from './mutants/host-mutants.js'
 
 const OTHER_SEEDS_MAX = 20
@@ -44,6 +52,10 @@ describe('simulation of hosts and clients', function () {
 
   it('S11, S12: holds for seeds 1 and 2 with clients that renew their sessions', async () => {
     expect(await violationsOf(1, 2, renewing)).to.deep.equal([])
+  })
+
+  it('C27: holds for seeds 1 and 2 with clients that start without a quorum', async () => {
+    expect(await violationsOf(1, 2, starting)).to.deep.equal([])
   })
 
   it('C10, L2: holds for seeds 1 and 2 with containers and TTL znodes', async () => {
