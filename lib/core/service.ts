@@ -39,6 +39,7 @@ interface ServiceDependencies {
   readonly log: ZabLog
   readonly state: StateMachine
   readonly members: MemberLists
+  readonly lockId?: Uint8Array | undefined
   /** The time of the current step. */
   readonly now: () => Now
 }
@@ -54,10 +55,11 @@ export class Service {
 
   constructor(deps: ServiceDependencies) {
     this.#deps = deps
-    const { self, options, random, access, outbox, state } = deps
+    const { self, options, random, access, outbox, state, lockId } = deps
     const storageLow = () => this.storageLow
     const replica = () => state.replica
-    this.clients = new RequestPipeline({ self, options, random, access, outbox, replica, storageLow }, deps.now())
+    const parts = { self, options, random, access, outbox, replica, storageLow, lockId }
+    this.clients = new RequestPipeline(parts, deps.now())
   }
 
   /** This peer leads and is a quorum by itself: no other peer can have ended a session. */

@@ -47,6 +47,12 @@ export interface Recovered {
   readonly damage?: { readonly reason: string } | undefined
   /** Old log that was found unreadable while opening. `history` describes what is left. */
   readonly lostHistory?: LostHistory | undefined
+  /**
+   * A few bytes that name the exclusive lock which this store holds until `close`. The peer ends at once the sessions
+   * that embedded clients had under the same id. So two stores that can be open at once must never have equal ids: not
+   * a copy of the data, and not on another machine. Without it, those sessions expire after their timeout.
+   */
+  readonly lockId?: Uint8Array | undefined
   /** Warnings for the operator, to be logged. No data are lost. */
   readonly warnings?: readonly string[]
 }

@@ -114,7 +114,7 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'storage/lock',
-    files: ['lib/storage/level/directory/file-lock.ts', 'lib/storage/level/directory/directory-owner.ts'],
+    files: ['file-lock', 'application-lock', 'directory-owner'].map(name => `lib/storage/level/directory/${name}.ts`),
     may: ['storage/level', 'node:*'],
     reason: 'Node.js takes a lock on a file by a command or a socket',
   },
@@ -175,7 +175,11 @@ export const layers: readonly Layer[] = [
     mayAsType: CONTRACTS,
     reason: 'both ends work over any message port, so the simulation runs them',
   },
-  { name: 'host/thread/node', may: ['platform', 'platform/*', 'client', 'host', 'host/*', 'transports', 'node:*'] },
+  {
+    name: 'host/thread/node',
+    may: ['platform', 'platform/*', 'storage/lock', 'client', 'host', 'host/*', 'transports', 'node:*'],
+    reason: "storage/lock: the application's thread holds a lock of its own",
+  },
 
   { name: 'zookeeper/jute', may: [] },
   {

@@ -9,6 +9,7 @@
 import type { ErrorCode } from '../../model/errors.js'
 import type { ClientId, PeerId, SessionId } from '../../model/ids.js'
 import type { Revalidated } from '../../model/messages/messages.js'
+import type { Proposal } from '../../model/messages/txn.js'
 import type { Random } from '../../model/random.js'
 import type { Identities } from '../../model/tree/acl.js'
 import { leaseMs } from '../../model/tree/session-record.js'
@@ -24,6 +25,7 @@ import type { WatchRegistry } from '../watch/watch-registry.js'
 import { AttachedClient, type ClientTable } from './clients.js'
 import { Confirmation, isOfNoPeer } from './confirmation.js'
 import { EmbeddedSessions } from './embedded-sessions.js'
+import { FormerSessions, SECRET_BYTES } from './former-sessions.js'
 import type { Submission } from './forward.js'
 import { type AttachmentHooks, LocalAttachments } from './local-attachments.js'
 
@@ -34,6 +36,7 @@ export interface AttachmentDependencies {
   readonly outbox: Outbox
   /** The current replica. A snapshot replaces it. */
   readonly replica: () => Replica
+  readonly lockId?: Uint8Array | undefined
 }
 
 /**
@@ -52,6 +55,7 @@ export class AttachmentLifecycle implements AttachmentHooks {
   readonly #ids: SessionIds
   readonly #revalidations = new Revalidations()
   readonly #embedded: EmbeddedSessions
+  readonly #former: FormerSessions
   readonly local: LocalAttachments
   readonly confirmation = new Confirmation()
   #submission: Submission | undefined
@@ -62,6 +66,7 @@ export class AttachmentLifecycle implements AttachmentHooks {
     this.#watches = watches
     this.#ids = new SessionIds(deps.self, now.wall, deps.random)
     this.#embedded = new EmbeddedSessions(deps.options.ownThread)
+    this.#former = new FormerSessions(deps.lockId)
     this.local = new LocalAttachments(deps.options, clients, this, now.monotonic)
   }
 
@@ -85,9 +90,10 @@ export class AttachmentLifecycle implements AttachmentHooks {
     this.#embedded.unlinked()
   }
 
-  led(submission: Submission): void {
+  led(submission: Submission, unapplied: readonly Proposal[], now: Now): void {
     this.#submission = submission
     this.local.led()
+    this.#former.close(submission, this.#deps.replica().sessions, unapplied, now)
   }
 
   /**
@@ -96,7 +102,7 @@ export class AttachmentLifecycle implements AttachmentHooks {
    */
   continues(client: AttachedClient, now: Now): boolean {
     if (client.readOnly) this.local.endReadOnly(client)
-    else if (!client.attached && client.local) this.local.attach(client, true, now.monotonic)
+    else if (!client.attached && client.local) this.#attachLocal(client, now)
     else if (!client.attached && client.attachment.resume !== undefined) this.#revalidate(client, now)
     else return true
     return false
@@ -109,7 +115,7 @@ export class AttachmentLifecycle implements AttachmentHooks {
    * Undefined for a client that is refused.
    */
   attach(id: ClientId, attachment: Attachment, now: Now): AttachedClient | undefined {
-    const { options, random, outbox } = this.#deps
+    const { options, outbox } = this.#deps
     const replica = this.#deps.replica()
     if (isAfter(attachment.lastZxidSeen, replica.zxid)) {
       // C3: this replica is behind what the client has seen.
@@ -119,11 +125,11 @@ export class AttachmentLifecycle implements AttachmentHooks {
     const timeoutMs = Math.min(Math.max(attachment.timeoutMs, options.sessionTimeoutMinMs), options.sessionTimeoutMaxMs)
     const { resume } = attachment
     const session = resume?.session ?? this.#newSession(replica)
-    const password = resume?.password ?? random.bytes(16)
+    const password = resume?.password ?? this.#newPassword(attachment)
     const client = new AttachedClient(id, attachment, timeoutMs, session, password, replica.zxid, now.monotonic)
     this.#clients.add(client)
     client.local = resume === undefined ? options.localSessionsEnabled : this.local.has(session)
-    if (client.local) this.local.attach(client, this.#submission !== undefined, now.monotonic)
+    if (client.local) this.#attachLocal(client, now)
     else if (isOfNoPeer(session)) this.detach(client, 'SESSION_EXPIRED')
     // Only a leader can validate this session. A read-only peer detaches the client, so that it tries another peer.
     else if (this.local.readOnly && !attachment.embedded) this.detach(client, 'CONNECTION_LOSS')
@@ -132,6 +138,22 @@ export class AttachmentLifecycle implements AttachmentHooks {
       this.#clients.push(client, 0, { kind: 'createSession', session, timeoutMs, password })
     } else this.#revalidate(client, now)
     return client
+  }
+
+  /** A local session needs no txn, so it would overtake those that end the former sessions. */
+  #attachLocal(client: AttachedClient, now: Now): void {
+    this.local.attach(client, this.#submission !== undefined && !this.#former.isClosing, now.monotonic)
+  }
+
+  /** The session has ended, or the leader has refused a request of it. It may be one of a former process. */
+  formerSettled(session: SessionId, now: Now): void {
+    if (!this.#former.forget(session)) return
+    for (const client of this.#clients.all()) if (!client.attached && client.local) this.#attachLocal(client, now)
+  }
+
+  #newPassword({ embedded }: Attachment): Uint8Array {
+    const secret = this.#deps.random.bytes(SECRET_BYTES)
+    return embedded ? this.#former.passwordOf(secret) : secret
   }
 
   #newSession(replica: Replica): SessionId {

@@ -65,7 +65,7 @@ export class RequestPipeline {
 
   /** This peer has synced with a leader, or leads. `unapplied` are the entries that are not committed yet. */
   resume(submission: Submission, unapplied: readonly Proposal[], now: Now): void {
-    this.attachments.led(submission)
+    this.attachments.led(submission, unapplied, now)
     const inDoubt = new RequestsInDoubt(unapplied)
     for (const client of this.table.all()) {
       if (!this.attachments.continues(client, now)) continue

@@ -176,8 +176,10 @@ export class RequestStages {
         this.#attachments.detach(client, 'SESSION_MOVED')
       }
     }
-    if (closedSession !== undefined)
+    if (closedSession !== undefined) {
       this.#attachments.sessionClosed(closedSession, proposal.cxid === 0 ? 'SESSION_EXPIRED' : 'CLOSED')
+      this.#attachments.formerSettled(closedSession, now)
+    }
     for (const waiting of this.#clients.syncing) this.answerReady(waiting, now)
     this.resumeWaiting(now)
   }
@@ -212,7 +214,7 @@ export class RequestStages {
 
   #refuse({ session, cxid, code }: Refused, now: Now): void {
     const client = this.#clients.ofSession(session)
-    if (client === undefined) return
+    if (client === undefined) return this.#attachments.formerSettled(session, now)
     if (code === 'SESSION_MOVED') return this.#attachments.detach(client, 'SESSION_MOVED')
     const entry = client.outstanding().find(each => each.cxid === cxid)
     if (entry === undefined || !entry.submitted) return

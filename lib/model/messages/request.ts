@@ -68,7 +68,7 @@ export interface SyncRequest extends Traceable {
   readonly kind: 'sync'
   readonly path: string
 }
-/** A peer makes it when a client attaches. A client never sends it. The password is 16 random bytes. */
+/** A peer makes it when a client attaches. A client never sends it. The password has 16 random bytes. */
 export interface CreateSessionRequest extends SessionRecord {
   readonly kind: 'createSession'
 }

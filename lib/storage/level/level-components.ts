@@ -15,7 +15,7 @@ import type { Recovered, StorageIdentity } from '../storage.js'
 import { type HistoryKept, historyLimits } from '../znode-history.js'
 import { beginSettingAside, endSettingAside, findDamagedData, setAside } from './directory/damaged-data.js'
 import { DataDirectory, takeLock } from './directory/data-directory.js'
-import { directoryIdOf } from './directory/directory-owner.js'
+import { directoryIdOf, lockIdOf } from './directory/directory-owner.js'
 import { readIdentity } from './directory/identity.js'
 import { ownDirectory } from './directory/own-directory.js'
 import { deleteZnodeHistory, LevelZnodeHistory } from './history/level-znode-history.js'
@@ -144,6 +144,7 @@ export class ComponentOpener {
       const recovered = {
         identity: { ...identity, place: await directoryIdOf(directory.location, identity.incarnation) },
         ...{ epochs, image, suffix, history, committed: mark.value.committed },
+        lockId: await lockIdOf(location),
         ...(damaged === undefined ? {} : { damage: { reason: damaged.reason } }),
         ...(lostHistory === undefined ? {} : { lostHistory }),
         ...(warnings.length === 0 ? {} : { warnings }),

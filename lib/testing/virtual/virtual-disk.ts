@@ -115,7 +115,8 @@ export class VirtualDisk {
   }
 
   async open(): Promise<Recovered> {
-    const recovered = await this.#store.open()
+    // A disk has one process at a time, and cannot be copied.
+    const recovered = { ...(await this.#store.open()), lockId: Buffer.from(this.#incarnation, 'hex').subarray(0, 8) }
     this.#identity = recovered.identity
     this.epochs = recovered.epochs
     if (this.#damage === 'unseen') {

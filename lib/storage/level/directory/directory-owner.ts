@@ -7,8 +7,9 @@
  */
 import { createHash } from 'node:crypto'
 import { readdir, readFile, readlink, stat, writeFile } from 'node:fs/promises'
-import { hostname } from 'node:os'
+import { hostname, networkInterfaces } from 'node:os'
 import path from 'node:path'
+import { hasApplication } from './application-lock.js'
 import { HELD } from './directory-lock.js'
 
 /** Earlier releases write only the first two fields. */
@@ -27,6 +28,8 @@ interface Owner {
 }
 
 const FILE = 'owner'
+const BOOT_ID = '/proc/sys/kernel/random/boot_id'
+const LOCK_ID_BYTES = 8
 
 /** The caller must hold the lock. */
 export async function writeOwner(directory: string, opener: string): Promise<void> {
@@ -81,6 +84,35 @@ export async function directoryIdOf(directory: string, incarnation: string): Pro
   return createHash('sha256').update(`${incarnation} ${ino} ${birthtimeNs}`).digest('hex').slice(0, 32)
 }
 
+/**
+ * `Recovered.lockId`: names the file `lock/held` in this running kernel. The caller must hold the lock, which proves
+ * that all earlier holders have ended. A copy has another file, and a cloned or moved volume another device or kernel.
+ * Undefined while the clients of an earlier holder may still run.
+ */
+export async function lockIdOf(directory: string): Promise<Uint8Array | undefined> {
+  const kernel = await kernelHere()
+  if (kernel === undefined || (await hasApplication(directory))) return undefined
+  const { dev, ino, birthtimeNs } = await stat(path.join(directory, HELD), { bigint: true })
+  // The path tells snapshots apart on a network file system, where they may share device and inode.
+  const digest = createHash('sha256').update(`${kernel} ${dev} ${ino} ${birthtimeNs} ${directory}`).digest()
+  return Uint8Array.from(digest.subarray(0, LOCK_ID_BYTES))
+}
+
+/** Equal for the containers of one machine. Without a boot id, the addresses tell a machine from its clone. */
+async function kernelHere(): Promise<string | undefined> {
+  const boot = await readFile(BOOT_ID, 'utf8').catch(() => undefined)
+  if (boot !== undefined) return boot
+  try {
+    const addresses = Object.values(networkInterfaces()).flatMap(all => all ?? [])
+    // Temporary IPv6 addresses change by themselves.
+    const lasting = addresses.map(({ mac, family, address }) => (family === 'IPv4' ? `${mac} ${address}` : mac))
+    return [hostname(), ...new Set(lasting.sort())].join(' ')
+  } catch {
+    // Some sandboxes hide the interfaces.
+    return undefined
+  }
+}
+
 async function readOwner(directory: string): Promise<Owner | undefined> {
   try {
     const owner: unknown = JSON.parse(await readFile(path.join(directory, FILE), 'utf8'))
@@ -118,7 +150,7 @@ async function isOpen({ pid, system, held }: Owner): Promise<boolean | undefined
 /** Equal for two processes that share a pid space: the same boot of one machine, and the same PID namespace. */
 async function systemHere(): Promise<string> {
   try {
-    const boot = await readFile('/proc/sys/kernel/random/boot_id', 'utf8')
+    const boot = await readFile(BOOT_ID, 'utf8')
     return `${boot.trim()} ${await readlink('/proc/self/ns/pid')}`
   } catch {
     return hostname()

@@ -1,0 +1,56 @@
+/**
+ * Ends the sessions that embedded clients had at an earlier peer on this data directory (S14).
+ * - The password of an embedded session ends with the id of the directory's lock, so the replicated table names them.
+ * - A peer gets that id only when the clients of all earlier holders of the lock have ended (`Recovered.lockId`).
+ * - No other client can resume such a session: the API does not reveal its password.
+ * - They are closed before this peer grants a new session, so no client of it finds their ephemerals.
+ */
+
+import type { SessionId } from '../../model/ids.js'
+import type { Proposal } from '../../model/messages/txn.js'
+import type { SessionRecord } from '../../model/tree/session-record.js'
+import type { Now } from '../input.js'
+import { type SessionTable, samePassword } from '../session/session-table.js'
+import type { Submission } from './forward.js'
+
+/** The length of the random part of every password. */
+export const SECRET_BYTES = 16
+
+export class FormerSessions {
+  readonly #lockId: Uint8Array | undefined
+  /** Undefined until this peer has its first leader. Later, its own sessions have the lock id too. */
+  #former: Set<SessionId> | undefined
+
+  constructor(lockId: Uint8Array | undefined) {
+    this.#lockId = lockId
+  }
+
+  /** The password of a new embedded session. */
+  passwordOf(secret: Uint8Array): Uint8Array {
+    return this.#lockId === undefined ? secret : Uint8Array.of(...secret, ...this.#lockId)
+  }
+
+  /** Called for each new leader, because the previous one may have lost the requests. */
+  close(leader: Submission, sessions: SessionTable, unapplied: readonly Proposal[], now: Now): void {
+    if (this.#lockId === undefined || this.#former?.size === 0) return
+    const opening = unapplied.flatMap(({ txn }) => (txn.kind === 'createSession' ? [txn] : []))
+    const former = [...sessions.all(), ...opening].filter(record => this.isFormer(record))
+    this.#former = new Set(former.map(({ session }) => session))
+    // With cxid 0, every release treats the txn as an expiry.
+    for (const { session } of former)
+      leader.submit({ kind: 'request', session, cxid: 0, identities: [], request: { kind: 'closeSession' } }, now)
+  }
+
+  get isClosing(): boolean {
+    return (this.#former?.size ?? 0) > 0
+  }
+
+  /** The session has ended, or the leader has refused to end it. True if it was the last former one. */
+  forget(session: SessionId): boolean {
+    return this.#former?.delete(session) === true && this.#former.size === 0
+  }
+
+  isFormer({ session, password }: SessionRecord): boolean {
+    return this.#former?.has(session) ?? samePassword(password.subarray(SECRET_BYTES), this.#lockId!)
+  }
+}
