@@ -113,6 +113,7 @@ const REAPS = { containerCheckIntervalMs: 300, containerNeverUsedMs: 800 }
 
 function protocolOf({
   world,
+  probeTimeoutMs,
   localSessions,
   lifetimes,
   quotas,
@@ -122,6 +123,7 @@ function protocolOf({
 }: Scenario): World['options']['protocol'] {
   return {
     ...world.protocol,
+    probeTimeoutMs,
     ...(localSessions && {
       localSessionsEnabled: true,
       localSessionsUpgradingEnabled: localSessions === 'upgraded',

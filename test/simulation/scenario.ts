@@ -9,6 +9,7 @@ import { type NetworkFault, networkFaultKinds } from './faults/network-faults.js
 import { type ProcessFault, processFaultKinds } from './faults/process-faults.js'
 import type { FamilyPlan, Sought } from './faults/strikes.js'
 import type { MemberPlan } from './members/member-scenario.js'
+import { probeTimeoutOf, SHORT_PROBE_TIMEOUT_MS } from './probe-timeouts.js'
 import { damageKinds } from './world/disk/disk-damage.js'
 import { type DiskFault, writeFaultKinds } from './world/disk/simulated-disk.js'
 import type { WorldOptions } from './world/world.js'
@@ -73,6 +74,8 @@ export interface Families {
 
 export interface Scenario {
   readonly world: WorldOptions
+  /** The option of all peers. */
+  readonly probeTimeoutMs: number
   readonly clients: number
   /** Mean time between two faults. Undefined for no faults. */
   readonly faultEveryMs: number | undefined
@@ -143,6 +146,7 @@ function ordinaryScenarioOf(seed: number): Scenario {
       networkMs: random.pick([0.3, 1, 3]),
       diskMs: random.pick([0.3, 1, 5, 12]),
     },
+    probeTimeoutMs: probeTimeoutOf(seed),
     lifetimes,
     quotas,
     clients: 2 + random.below(4),
@@ -199,7 +203,7 @@ function familiesOf(seed: number): Families {
 export type ScenarioChange = Partial<Omit<Scenario, 'world'>> & { readonly world?: Partial<WorldOptions> }
 
 /** Turns off the features that older mutants and recorded runs do not have. */
-export const asBefore: ScenarioChange = { lifetimes: false, quotas: false, eagerAclCheck: false }
+export const asBefore: ScenarioChange = { lifetimes: false, quotas: false, eagerAclCheck: false, probeTimeoutMs: 0 }
 
 export function changeScenario(scenario: Scenario, change: ScenarioChange = {}): Scenario {
   const alone = change.faults !== undefined || 'faultEveryMs' in change
@@ -309,6 +313,20 @@ export const stalls: ScenarioChange = {
   durationMs: 9000,
 }
 
+/** Leaders are replaced long before they notice it. Some learners stay with them, over links that hold messages back. */
+export const quickElections: ScenarioChange = {
+  world: { voters: 5, observers: 2, networkMs: 1, diskMs: 1, protocol: { syncLimitTicks: 10 } },
+  probeTimeoutMs: SHORT_PROBE_TIMEOUT_MS,
+  clients: 8,
+  pipelining: 1,
+  turnMs: 60,
+  faults: ['isolateLeader', 'partition'],
+  faultEveryMs: 1200,
+  families: { network: { everyMs: 150, kinds: ['clog', 'swizzle', 'swizzle', 'slowReader', 'cutMinority'] } },
+  diskFaultEveryMs: undefined,
+  durationMs: 9000,
+}
+
 /** Replicas lag: before each of many checkpoints they wait for their slow log. Leaders are cut off. */
 export const lagging: ScenarioChange = {
   world: { voters: 3, observers: 0, checkpointEntries: 4, diskMs: 5, networkMs: 0.3 },
@@ -376,6 +394,7 @@ export const nearEnds: ScenarioChange = { world: { nearEnds: true }, quotas: fal
 export const modes: Readonly<Record<string, ScenarioChange>> = {
   flapping,
   stalls,
+  'quick-elections': quickElections,
   rotting,
   'bad-disks': badDisks,
   'damage-in-motion': damageInMotion,

@@ -30,6 +30,8 @@ export interface VirtualEnsembleOptions {
   /** Mean delays. A single delay is at most ten times as long. */
   readonly networkMs: number
   readonly diskMs: number
+  /** Draws the delay of one direction, in place of `networkMs`. */
+  readonly delayMs?: (random: SeededRandom) => number
   /** @default 0 */
   readonly splitChance?: number
   readonly pace?: (peer: PeerId, random: SeededRandom) => Pace
@@ -68,7 +70,7 @@ export class VirtualEnsemble {
     this.network = new VirtualNetwork({
       timeline,
       random,
-      delayMs: () => this.slowness * draw(random, networkMs),
+      delayMs: () => this.slowness * (options.delayMs?.(random) ?? draw(random, networkMs)),
       splitChance,
       arrived: (from, to, bytes) => this.#arrived(from, to, bytes),
     })

@@ -15,7 +15,12 @@ import { mutants } from '../mutants/mutants.js'
 import type { Depth, Outcome } from '../outcome.js'
 import { recipeMutants } from '../recipes/recipe-mutants.js'
 import { recipeRun } from '../recipes/recipe-run.js'
-import { type RecipeScenario, type RecipeScenarioChange, recipeScenarioOf } from '../recipes/recipe-scenario.js'
+import {
+  type RecipeScenario,
+  type RecipeScenarioChange,
+  recipeScenarioOf,
+  asBefore as recipesAsBefore,
+} from '../recipes/recipe-scenario.js'
 import { run } from '../run.js'
 import { asBefore, changeScenario, modes, type Scenario, type ScenarioChange, scenarioOf } from '../scenario.js'
 import { seek } from './seek.js'
@@ -103,8 +108,14 @@ function hostChangeOf(job: Job): HostScenarioChange {
 }
 
 function recipeChangeOf(job: Job): RecipeScenarioChange {
-  const mode = job.mode === undefined ? recipeMutant(job)?.scenario : { recipes: [job.mode] }
-  return { ...mode, ...channelOf(job), ...(job.change as RecipeScenarioChange | undefined) }
+  const mutant = recipeMutant(job)
+  const mode = job.mode === undefined ? mutant?.scenario : { recipes: [job.mode] }
+  return {
+    ...(mutant && recipesAsBefore),
+    ...mode,
+    ...channelOf(job),
+    ...(job.change as RecipeScenarioChange | undefined),
+  }
 }
 
 const channelOf = ({ channel }: Job) => channel && { channel }

@@ -8,9 +8,11 @@ import { CallChecker } from './calls/calls.js'
 import { StatChecker } from './calls/stats.js'
 import { CommitPointChecker } from './commit-point.js'
 import { DamageChecker } from './damage.js'
+import { DeposedChecker } from './deposed.js'
 import { EpochChecker } from './epochs.js'
 import { FailStopChecker } from './fail-stop.js'
 import { FreshDiskChecker } from './fresh-disks.js'
+import { LeaseChecker } from './leases.js'
 import { Ledger } from './ledger.js'
 import { LinkChecker } from './links.js'
 import { OwnerChecker } from './owners.js'
@@ -46,6 +48,8 @@ export function makeCheckers(world: World): { readonly all: readonly Check[]; re
     new AttachmentChecker(ledger, calls.model),
     new SessionChecker(ledger),
     new OwnerChecker(ledger),
+    new LeaseChecker(ledger),
+    new DeposedChecker(ledger),
     new StatChecker(ledger),
     new StallChecker(ledger),
     ...(world.options.spares === undefined ? [] : [new ReconfigurationChecker(ledger), new AdmissionChecker(ledger)]),

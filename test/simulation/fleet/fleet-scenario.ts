@@ -1,5 +1,6 @@
 /** The kind of fleet that a seed stands for. */
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
+import { probeTimeoutOf } from '../probe-timeouts.js'
 
 export const TICK_MS = 200
 export const REPLACE_AFTER_MS = 4000
@@ -16,6 +17,7 @@ export interface FleetScenario {
   readonly zones: number
   readonly networkMs: number
   readonly diskMs: number
+  readonly probeTimeoutMs: number
   /** With 0, members catch up by snapshots. */
   readonly logEntriesKept: number
   readonly faultEveryMs: number
@@ -33,6 +35,7 @@ export function fleetScenarioOf(seed: number): FleetScenario {
     zones: random.pick([0, 2, 3]),
     networkMs: random.pick([0.3, 2, 6]),
     diskMs: random.pick([0.3, 2, 6]),
+    probeTimeoutMs: probeTimeoutOf(seed),
     logEntriesKept: random.pick([0, 10_000]),
     faultEveryMs: random.pick([400, 1000, 2500]),
     durationMs: 25_000,

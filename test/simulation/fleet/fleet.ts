@@ -29,7 +29,7 @@ export class Fleet {
   #lastPlace = 100
 
   constructor(scenario: FleetScenario, trace: ((line: string) => void) | undefined) {
-    const { seed, networkMs, diskMs, logEntriesKept } = scenario
+    const { seed, networkMs, diskMs, probeTimeoutMs, logEntriesKept } = scenario
     this.scenario = scenario
     this.ensemble = new VirtualEnsemble({
       timeline: this.time,
@@ -39,6 +39,7 @@ export class Fleet {
       diskMs,
       peer: {
         tickMs: TICK_MS,
+        probeTimeoutMs,
         finalizeWaitMs: 20,
         notificationMinMs: 20,
         notificationMaxMs: 2000,

@@ -147,6 +147,7 @@ class HostRun {
       splitChance,
       peer: {
         tickMs,
+        probeTimeoutMs: scenario.probeTimeoutMs,
         sessionTimeoutMinMs: 400,
         sessionTimeoutMaxMs: 4000,
         finalizeWaitMs: 20,

@@ -2,6 +2,7 @@
  * The scenario of a seed at the depth of hosts and clients. It is drawn from the seed, so that runs differ in shape.
  */
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
+import { probeTimeoutOf } from '../probe-timeouts.js'
 
 export const channelKinds = ['wire', 'thread'] as const
 export type ChannelKind = (typeof channelKinds)[number]
@@ -61,6 +62,7 @@ export interface HostScenario {
   readonly diskMs: number
   readonly splitChance: number
   readonly tickMs: number
+  readonly probeTimeoutMs: number
   readonly checkpointLogBytes: number
   readonly logEntriesKept: number
   /** How much faster or slower a clock may run, as a fraction. */
@@ -132,6 +134,7 @@ export const asBefore = {
   mirrors: false,
   traced: false,
   sleeps: false,
+  probeTimeoutMs: 0,
 } satisfies HostScenarioChange
 
 export function hostScenarioOf(seed: number, change: HostScenarioChange = {}): HostScenario {
@@ -145,6 +148,7 @@ export function hostScenarioOf(seed: number, change: HostScenarioChange = {}): H
     diskMs: random.pick([0.3, 1, 5]),
     splitChance: random.pick([0, 0.05, 0.3]),
     tickMs: 200,
+    probeTimeoutMs: probeTimeoutOf(seed),
     checkpointLogBytes: random.pick([1024, 4096, 65_536]),
     logEntriesKept: random.pick([0, 10, 100]),
     drift: random.pick([0, 0.02, 0.02, 0.3]),

@@ -3,6 +3,7 @@ import { accessMutants } from './access.js'
 import { diskMutants } from './disks.js'
 import { durabilityMutants } from './durability.js'
 import { electionMutants } from './elections.js'
+import { failoverMutants } from './failover.js'
 import { freshDiskMutants } from './fresh-disks.js'
 import { historyMutants } from './history.js'
 import { lifetimeMutants } from './lifetimes.js'
@@ -30,6 +31,7 @@ export const mutants: readonly Mutant[] = [
   ...watchMutants,
   ...stateMutants,
   ...slownessMutants,
+  ...failoverMutants,
   ...diskMutants,
   ...freshDiskMutants,
   ...accessMutants,

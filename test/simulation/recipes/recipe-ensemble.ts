@@ -29,6 +29,7 @@ export function recipeEnsemble(
     diskMs,
     peer: {
       tickMs: TICK_MS,
+      probeTimeoutMs: rest.probeTimeoutMs,
       sessionTimeoutMinMs: 400,
       sessionTimeoutMaxMs: 4000,
       finalizeWaitMs: 20,

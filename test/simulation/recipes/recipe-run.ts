@@ -27,7 +27,7 @@ import { Grants } from './grants.js'
 import type { Life } from './life.js'
 import { LossySite } from './lossy-site.js'
 import { recipeEnsemble } from './recipe-ensemble.js'
-import { type RecipeScenario, type RecipeScenarioChange, recipeScenarioOf } from './recipe-scenario.js'
+import { asBefore, type RecipeScenario, type RecipeScenarioChange, recipeScenarioOf } from './recipe-scenario.js'
 import { Store } from './store.js'
 import type { Trial } from './trials/trial.js'
 import { trials } from './trials/trials.js'
@@ -55,7 +55,11 @@ const WAKES_MS = 250
 const WAIT_MAX_MS = 15_000
 
 export async function recipeRun(seed: number, options: RecipeRunOptions = {}): Promise<RecipeRunResult> {
-  const scenario = recipeScenarioOf(seed, { ...options.mutant?.scenario, ...options.scenario })
+  const scenario = recipeScenarioOf(seed, {
+    ...(options.mutant && asBefore),
+    ...options.mutant?.scenario,
+    ...options.scenario,
+  })
   const undo = options.mutant?.apply()
   const { firstSequence } = scenario
   const undoSequences = firstSequence === 0 ? undefined : renumberSequences(created => firstSequence + created)

@@ -4,6 +4,7 @@
  */
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { HostFaultKind, HostScenario } from '../host/host-scenario.js'
+import { probeTimeoutOf } from '../probe-timeouts.js'
 import { trials } from './trials/trials.js'
 
 export interface RecipeScenario
@@ -14,6 +15,7 @@ export interface RecipeScenario
     | 'observers'
     | 'networkMs'
     | 'diskMs'
+    | 'probeTimeoutMs'
     | 'checkpointLogBytes'
     | 'logEntriesKept'
     | 'drift'
@@ -33,6 +35,9 @@ export interface RecipeScenario
 }
 
 export type RecipeScenarioChange = Partial<RecipeScenario>
+
+/** Turns off the features that are newer than the recorded seeds of mutants. */
+export const asBefore: RecipeScenarioChange = { probeTimeoutMs: 0 }
 
 /** Faults that end sessions, cut holders off, pause them or lose answers. Other runs damage disks. */
 export const recipeFaultKinds: readonly HostFaultKind[] = [
@@ -72,6 +77,7 @@ export function recipeScenarioOf(seed: number, change: RecipeScenarioChange = {}
     observers: random.pick([0, 0, 1]),
     networkMs: random.pick([0.3, 1, 3]),
     diskMs: random.pick([0.3, 1, 5]),
+    probeTimeoutMs: probeTimeoutOf(seed),
     checkpointLogBytes: random.pick([1024, 4096, 65_536]),
     logEntriesKept: random.pick([0, 10, 100]),
     drift: random.pick([0, DRIFT_MAX, DRIFT_MAX]),

@@ -1,0 +1,87 @@
+/** Mutants of the two arguments by which a leader may be replaced at any moment: S14 and Z33. */
+import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.js'
+import { LeaderRequests } from '../../../lib/core/pipeline/leader/leader-requests.js'
+import { Service } from '../../../lib/core/service.js'
+import { ExpiryQueue } from '../../../lib/core/session/expiry-queue.js'
+import { Liveness } from '../../../lib/core/zab/liveness.js'
+import { quickElections } from '../scenario.js'
+import { type Mutant, replaceMethod } from './mutant.js'
+
+export const failoverMutants: readonly Mutant[] = [
+  {
+    name: 'a ping confirms a pong however late it came',
+    rows: ['S14'],
+    scenario: quickElections,
+    apply: () =>
+      replaceMethod(Liveness.prototype, 'heardFrom', () => {
+        return function (this: Liveness, learner) {
+          return Math.min(learner.pong, this.confirmed)
+        }
+      }),
+  },
+  {
+    name: 'a leader renews its own leases without a quorum',
+    rows: ['S14'],
+    scenario: quickElections,
+    apply: () =>
+      replaceMethod(AttachmentLifecycle.prototype, 'takeTouches', takeTouches => {
+        return function (this: AttachmentLifecycle, ping, now) {
+          const touched = takeTouches.call(this, ping, now)
+          if (this.submission instanceof LeaderRequests) this.confirmed(ping, now, false)
+          return touched
+        }
+      }),
+  },
+  {
+    name: 'a new leader gives sessions no extra time',
+    rows: ['S14'],
+    scenario: quickElections,
+    apply: () =>
+      replaceMethod(ExpiryQueue.prototype, 'track', track => {
+        return function (this: ExpiryQueue, session, timeoutMs, now) {
+          track.call(this, session, timeoutMs, now)
+        }
+      }),
+  },
+  {
+    name: 'a new leader keeps the deadlines of its predecessor',
+    rows: ['S2', 'S14', 'C16'],
+    scenario: quickElections,
+    apply: () => {
+      const pingedAt = new WeakMap<AttachmentLifecycle, number>()
+      const undoPings = replaceMethod(AttachmentLifecycle.prototype, 'confirmed', confirmed => {
+        return function (this: AttachmentLifecycle, ping, now, isAlone) {
+          pingedAt.set(this, now)
+          confirmed.call(this, ping, now, isAlone)
+        }
+      })
+      const undoLead = replaceMethod(Service.prototype, 'lead', lead => {
+        return function (this: Service, leader) {
+          const since = pingedAt.get(this.clients.attachments)
+          const undoTrack = replaceMethod(ExpiryQueue.prototype, 'track', track => {
+            return function (this: ExpiryQueue, session, timeoutMs, now, graceMs = 0) {
+              track.call(this, session, timeoutMs, now, graceMs - (now - (since ?? now)))
+            }
+          })
+          lead.call(this, leader)
+          undoTrack()
+        }
+      })
+      return () => {
+        undoLead()
+        undoPings()
+      }
+    },
+  },
+  {
+    name: 'a leader takes an earlier ping as proof that it still leads',
+    rows: ['Z33'],
+    scenario: quickElections,
+    apply: () =>
+      replaceMethod(Liveness.prototype, 'proof', () => {
+        return function (this: Liveness) {
+          return this.confirmed
+        }
+      }),
+  },
+]
