@@ -55,6 +55,8 @@ export interface PeerInitial {
     readonly history: HistorySummary
     /** The log has lost entries that this peer acknowledged. The epochs are intact. */
     readonly damage?: { readonly reason: string } | undefined
+    /** Names the lock of the data directory, whose earlier holders have all ended (S14). */
+    readonly lockId?: Uint8Array | undefined
   }
 }
 
@@ -106,7 +108,8 @@ export class PeerCore {
     this.#checkpoints = new Checkpoints(outbox, this.#log, () => this.replica)
     this.#members = new MemberLists(config, { applied: () => this.#state.list, unapplied: () => this.#log.lists })
     const parts = { self: peer, options, outbox, links: this.#links, log: this.#log, members: this.#members }
-    this.#service = new Service({ random, access, state: this.#state, now: () => this.#now, ...parts })
+    const { lockId } = recovered
+    this.#service = new Service({ random, access, lockId, state: this.#state, now: () => this.#now, ...parts })
     this.#roles = new Roles({
       events: this.#events(),
       epochs: new EpochKeeper(outbox, recovered.epochs, voterSetOf(config)),

@@ -2,6 +2,7 @@
 import { listensAt } from '../../../../transports/blueprint.js'
 import { guardLogger } from '../../../platform/logger.js'
 import { takeTransport } from '../../../platform/transport/transport.js'
+import { lockForApplication } from '../../../storage/level/directory/application-lock.js'
 import { type PeerOptions, resolvePeerOptions } from '../../options/peer-options.js'
 import { OpenedPeer } from '../../peer.js'
 import { serveJoin } from '../relayed-join.js'
@@ -23,7 +24,7 @@ export async function openPeerInThread(options: PeerOptions, opener: string): Pr
   const thread = startWorker(crossing, opener)
   receiveOutput(thread.mailbox, logger, audit)
   void thread.ended.then(serveJoin(thread.mailbox, options))
-  return new Promise((resolve, reject) => {
+  const opening = new Promise<OpenedPeer>((resolve, reject) => {
     thread.mailbox.on({
       opened: opened => {
         if (transport !== undefined) listensAt(transport, opened.address!)
@@ -33,4 +34,13 @@ export async function openPeerInThread(options: PeerOptions, opener: string): Pr
     })
     void thread.ended.then(({ error, death }) => reject(error ?? death))
   })
+  const peer = await opening
+  if (resolved.dataDir === ':memory:') return peer
+  const lock = await lockForApplication(resolved.dataDir!).catch(async error => {
+    await Promise.allSettled([peer.close()])
+    throw error
+  })
+  // `ThreadedPeer` has subscribed earlier, so its clients have ended by then.
+  void thread.ended.then(() => lock?.release())
+  return peer
 }

@@ -23,6 +23,7 @@ import { formatZxid, isAfter, isAtMost, sameZxid, ZERO, type Zxid, zxidToBigint 
 import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.js'
 import { Violation } from '../../checkers/violation.js'
 import { ChainRules } from './chain-rules.js'
+import { RestartedSessions } from './restarted-sessions.js'
 
 export interface Committed {
   readonly proposal: Proposal
@@ -76,6 +77,7 @@ export class Chain implements PeerObserver {
   proposed = 0n
   readonly closedSessions = new Map<bigint, bigint>()
   readonly #dependencies: ChainDependencies
+  readonly #restarted = new RestartedSessions()
   readonly #index = new Map<bigint, number>()
   readonly #records = new Map<PeerId, PeerRecord>()
   readonly #past = new Map<string, { readonly at: bigint; readonly state: ZnodeState | undefined }[]>()
@@ -129,8 +131,9 @@ export class Chain implements PeerObserver {
     return this.#past.get(path)?.at(-1)?.state
   }
 
-  started(peer: PeerId, { recovered }: CoreInitial): void {
-    const { image, suffix } = recovered
+  started(peer: PeerId, initial: CoreInitial): void {
+    const { image, suffix } = initial.recovered
+    this.#restarted.started(peer, initial)
     this.#records.set(peer, { log: [...suffix], applied: image.zxid, installing: undefined })
   }
 
@@ -159,6 +162,7 @@ export class Chain implements PeerObserver {
       }
     }
     if (record.installing === undefined) this.#deliver(peer, record, core.replica.zxid)
+    this.#restarted.stepped(peer, core, input, effects)
   }
 
   #deliver(peer: PeerId, record: PeerRecord, applied: Zxid): void {

@@ -27,6 +27,7 @@ import { feedMutants } from './feed-mutants.js'
 import { every, type HostMutant } from './host-mutant.js'
 import { instrumentMutants } from './instrument-mutants.js'
 import { renewalMutants } from './renewal-mutants.js'
+import { restartMutants } from './restart-mutants.js'
 import { pastMutants } from './znode-history-mutants.js'
 
 /** All mutants at this depth, with those of the other files. */
@@ -37,6 +38,7 @@ export const hostMutants: readonly HostMutant[] = [
   ...instrumentMutants,
   ...pastMutants,
   ...renewalMutants,
+  ...restartMutants,
   ...clientAccessMutants,
   {
     name: 'the time that a machine slept is not counted',
