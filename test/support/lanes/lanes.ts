@@ -9,7 +9,12 @@ import { root } from '../built.js'
  */
 export const lanes = {
   /** `.ci/run --full`: soak tests, and the real-time run of suites that `extended` runs on virtual time. */
-  long: ['integration/channels/real-time', 'integration/process/many-cycles', 'integration/storage/leveldb/crash-'],
+  long: [
+    'integration/channels/real-time',
+    'simulation/outages/full-size',
+    'integration/process/many-cycles',
+    'integration/storage/leveldb/crash-',
+  ],
   /** `npm run test:extended`: mutants, whole suites, and tests that need other programs, the registry or Git. */
   extended: [
     'simulation/host/',
