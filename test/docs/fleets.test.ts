@@ -30,7 +30,9 @@ describe('examples of fleets', function () {
 
   it('nightly-job runs once in the fleet, and another process takes over', async () => {
     start('nightly-job', '* * * * * *')
-    const [, by] = await fleet[0]!.line(/ done by process (\d)$/)
+    // A member that has not yet got the data cannot replace the one that stops.
+    const [report] = await Promise.all(fleet.map(program => program.line(/ done by process (\d)$/)))
+    const by = report![1]
     const first = fleet[Number(by) - 1]!
     const others = fleet.filter(program => program !== first)
     first.signal('SIGTERM')

@@ -1,6 +1,7 @@
 /**
  * Real peers in this process, over the memory transport or TCP, with data in memory or in LevelDB.
  * - Waits end by condition, not after a fixed time.
+ * - Their clock leaves out the pauses of the process, so the leader stays until a test stops it.
  * - `cut` approximates a power failure. It closes the network first, so the peer cannot hand over.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -12,6 +13,7 @@ import { MemoryStorage } from '../../lib/storage/memory/memory-storage.js'
 import { memory, memoryNetwork } from '../../transports/memory/index.js'
 import { tcp } from '../../transports/tcp/index.js'
 import { freePorts } from './free-ports.js'
+import { steadyClock } from './steady-clock.js'
 
 export type EnsembleKind = 'memory' | 'tcp and LevelDB'
 
@@ -65,6 +67,7 @@ export class TestEnsemble {
       members: this.members,
       transport,
       tickMs: 100,
+      clock: steadyClock,
       ...(options.dataDir === undefined ? this.#place(id) : {}),
       ...options,
     })

@@ -13,6 +13,7 @@ import { Peer, text } from '../../../lib/index.js'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { contents, Heard } from '../../support/refusal.js'
+import { steadyClock } from '../../support/steady-clock.js'
 import { checkpoint } from '../cli/data-directories.js'
 import { flipped, type Pass } from '../storage/data-dir.js'
 
@@ -33,7 +34,15 @@ describe('old history that has rotted', function () {
       which.map(async id => {
         const heard = new Heard()
         const transport = memory({ network, name: String(id) })
-        const peer = await Peer.open({ id, members, transport, dataDir: place(id), tickMs: 100, logger: heard })
+        const peer = await Peer.open({
+          id,
+          members,
+          transport,
+          dataDir: place(id),
+          tickMs: 100,
+          clock: steadyClock,
+          logger: heard,
+        })
         open.set(id, { peer, heard })
       }),
     )

@@ -17,6 +17,7 @@ import { ipc } from '../../../transports/ipc/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { contents, leavesNothing, refused } from '../../support/refusal.js'
+import { steadyClock } from '../../support/steady-clock.js'
 
 const MOST = 1_048_486
 
@@ -29,8 +30,8 @@ describe('bad input', () => {
     let before: ReturnType<typeof contents>
     let zxid: bigint
     beforeEach(async () => {
-      // Long ticks, because the largest inputs block a busy machine for seconds, which `health()` would report.
-      peer = await Peer.open({ id: 1, dataDir: ':memory:', tickMs: 10_000 })
+      // The largest inputs block a busy machine for seconds, which `health()` would report with the system's clock.
+      peer = await Peer.open({ id: 1, dataDir: ':memory:', clock: steadyClock })
       zk = await peer.client({ codec: text })
       await zk.create('/a', 'one')
       await zk.create('/a/b', 'two')

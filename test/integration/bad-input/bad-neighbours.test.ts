@@ -15,9 +15,10 @@ import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
 import { contents, Heard, leavesNothing, refused } from '../../support/refusal.js'
+import { steadyClock } from '../../support/steady-clock.js'
 
 const members = { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }
-const timing = { tickMs: 100, closeTimeoutMs: 1000 } as const
+const timing = { tickMs: 100, clock: steadyClock, closeTimeoutMs: 1000 } as const
 
 describe('bad neighbours', () => {
   leavesNothing()
@@ -331,7 +332,7 @@ describe('bad neighbours', () => {
       await two.close()
       await until('peer 1 has noticed', () => !one.status.serving)
       const controller = new AbortController()
-      const started = performance.now()
+      const started = steadyClock.now()
       const calls: [string, Promise<ZooKeeperError>][] = []
       for (const [options, code] of [
         [{ timeout: 100 }, 'CONNECTION_LOSS'],
@@ -358,12 +359,12 @@ describe('bad neighbours', () => {
         // The last calls were aborted before they began.
         expect(outcome, what).to.be.oneOf(at < 20 ? ['not-applied', 'unknown'] : ['not-applied'])
       }
-      expect(performance.now() - started).to.be.below(1000)
+      expect(steadyClock.now() - started).to.be.below(1000)
       expect(contents(one)).to.deep.equal(before)
       const waiting = refused(zk.set('/a', 'x'), ['CLOSED', 'SESSION_EXPIRED'])
-      const closing = performance.now()
+      const closing = steadyClock.now()
       await one.close()
-      expect(performance.now() - closing).to.be.below(3000)
+      expect(steadyClock.now() - closing).to.be.below(3000)
       await waiting
       await zk.close()
       await refused(zk.get('/a'), ['CLOSED', 'SESSION_EXPIRED'])
@@ -375,9 +376,9 @@ describe('bad neighbours', () => {
       const zk = await one.client({ codec: text, sessionTimeoutMs: 400, timeout: 300 })
       await two.close()
       await until('peer 1 has noticed', () => !one.status.serving)
-      const started = performance.now()
+      const started = steadyClock.now()
       await Promise.all([zk.close(), zk.close()])
-      expect(performance.now() - started).to.be.below(1500)
+      expect(steadyClock.now() - started).to.be.below(1500)
       await refused(zk.get('/'), ['CLOSED', 'SESSION_EXPIRED'])
     })
   })

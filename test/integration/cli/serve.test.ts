@@ -6,6 +6,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
@@ -148,7 +149,11 @@ describe('vivarium serve', function () {
     await two.ask(OpCode.sync, records.syncRequest, { path: '/' })
     expect((await two.ask(OpCode.exists, records.watchRequest, { path: '/shared', watch: false })).err).to.equal(0)
     const modes = await Promise.all([3, 4, 5].map(at => word(ports[at]!, 'srvr')))
-    expect(modes.map(text => /Mode: (\w+)/.exec(text)?.[1]).sort()).to.deep.equal(['follower', 'follower', 'leader'])
+    expect(modes.map(answer => /Mode: (\w+)/.exec(answer)?.[1]).sort()).to.deep.equal([
+      'follower',
+      'follower',
+      'leader',
+    ])
   })
 
   it('exits with 1 and prints the reason when the file is missing or invalid', async () => {
@@ -205,10 +210,9 @@ describe('vivarium serve', function () {
         'quit',
       ]
       const zkCli = spawn(ZKCLI, ['-waitforconnection', '-server', `127.0.0.1:${port}`])
-      let said = ''
-      for (const stream of [zkCli.stdout, zkCli.stderr]) stream.on('data', part => (said += part))
+      const outputs = Promise.all([zkCli.stdout, zkCli.stderr].map(stream => text(stream)))
       zkCli.stdin.end(`${commands.join('\n')}\n`)
-      await new Promise(resolve => zkCli.once('exit', resolve))
+      const said = (await outputs).join('\n')
       for (const expected of [
         'Created /hello',
         'world',

@@ -6,6 +6,7 @@ import { type AdminServerOptions, type AuditEvent, digestOf, Peer, text } from '
 import type { PeerId } from '../../../lib/model/ids.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { steadyClock } from '../../support/steady-clock.js'
 import { WireClient } from '../../support/zookeeper/wire-client.js'
 
 describe('the AdminServer', () => {
@@ -16,6 +17,7 @@ describe('the AdminServer', () => {
       id: 1,
       dataDir: ':memory:',
       tickMs: 100,
+      clock: steadyClock,
       clientPort: { port: 0, adminServer },
       ...more,
     })

@@ -14,6 +14,7 @@ import { until } from '../../../lib/testing/compliance/until.js'
 import { OpCode, Xid } from '../../../lib/zookeeper/jute/op-codes.js'
 import * as records from '../../../lib/zookeeper/jute/records.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { steadyClock } from '../../support/steady-clock.js'
 import { bodyOf, WireClient, word } from '../../support/zookeeper/wire-client.js'
 
 const acl = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }]
@@ -25,7 +26,14 @@ describe('the client port', () => {
 
   async function open(options: Partial<ClientPortOptions> = {}, logger?: Logger): Promise<void> {
     const clientPort = { port: 0, ...options }
-    peer = await Peer.open({ id: 1, dataDir: ':memory:', tickMs: 100, clientPort, ...(logger && { logger }) })
+    peer = await Peer.open({
+      id: 1,
+      dataDir: ':memory:',
+      tickMs: 100,
+      clock: steadyClock,
+      clientPort,
+      ...(logger && { logger }),
+    })
     await peer.serving()
     port = peer.clientPort!.port
   }
@@ -199,8 +207,8 @@ describe('the client port', () => {
 
     it('expires when its client is silent, and lives while it pings (S2, S3)', async () => {
       const silent = await WireClient.connect(port, { timeOut: 200 })
-      const until = Date.now() + 800
-      while (Date.now() < until) {
+      const until = steadyClock.now() + 800
+      while (steadyClock.now() < until) {
         await client.ping()
         await new Promise(resolve => setImmediate(resolve))
       }
@@ -486,6 +494,7 @@ describe('the client port', () => {
           id,
           dataDir: ':memory:',
           tickMs: 100,
+          clock: steadyClock,
           members,
           transport: memory({ network, name: String(id) }),
           clientPort: { port: 0, fourLetterWords: ['srvr', 'ruok', 'isro', 'mntr', 'srst'], leaderServes },
@@ -643,7 +652,7 @@ describe('the client port', () => {
         return Date.parse(date!)
       }
       const first = await endsAt()
-      expect(first).to.be.within(Date.now() - 1000, Date.now() + 2200)
+      expect(first).to.be.within(steadyClock.wall() - 1000, steadyClock.wall() + 2200)
       await until('the session ends later', async () => {
         await client.ping()
         return (await endsAt()) > first

@@ -15,6 +15,7 @@ import {
   Permission,
   text,
 } from '../../../lib/index.js'
+import { steadyClock } from '../../support/steady-clock.js'
 
 /** Records what a feed emits. */
 class Feed {
@@ -65,7 +66,8 @@ class Feed {
 
 describe('changes$', () => {
   let dataDir: string
-  const open = (options: Partial<PeerOptions> = {}) => Peer.open({ id: 1, dataDir, tickMs: 100, ...options })
+  const open = (options: Partial<PeerOptions> = {}) =>
+    Peer.open({ id: 1, dataDir, tickMs: 100, clock: steadyClock, ...options })
   beforeEach(async () => {
     dataDir = await mkdtemp(join(tmpdir(), 'vivarium-feeds-'))
   })
@@ -172,7 +174,7 @@ describe('changes$', () => {
     expect(codeOf('/b', token)).to.equal('INVALID_TOKEN')
     expect(codeOf('/a', 5n)).to.equal('BAD_ARGUMENTS')
 
-    await using other = await Peer.open({ id: 1, dataDir: ':memory:', tickMs: 100 })
+    await using other = await Peer.open({ id: 1, dataDir: ':memory:', tickMs: 100, clock: steadyClock })
     await using stranger = await other.client({ codec: text })
     const early = new Feed(stranger.changes$('/a', { since: token }))
     await stranger.create('/a', 'other')

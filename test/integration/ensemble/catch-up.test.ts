@@ -16,6 +16,7 @@ import type { PeerId } from '../../../lib/model/ids.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { steadyClock } from '../../support/steady-clock.js'
 import { type TappedCall, TappedStorage } from '../../support/tapped-storage.js'
 
 /** A log retention that 3 MB of writes exceed. */
@@ -67,6 +68,7 @@ class Ensemble {
       transport,
       storage: new TappedStorage(store, call => calls.push(call)),
       tickMs: 200,
+      clock: steadyClock,
       ...(checkpointLogBytes === undefined ? {} : { checkpointLogBytes }),
     })
     this.peers.set(id, peer)

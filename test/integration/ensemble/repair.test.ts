@@ -11,6 +11,7 @@ import { Peer, text } from '../../../lib/index.js'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { contents, refused } from '../../support/refusal.js'
+import { steadyClock } from '../../support/steady-clock.js'
 import { writtenBytes } from '../../support/written-bytes.js'
 
 const ids = [1, 2, 3]
@@ -25,7 +26,7 @@ describe('a damaged member', function () {
   const place = (id: number): string => join(root, String(id))
   const start = async (id: number): Promise<Peer> => {
     const transport = memory({ network, name: String(id) })
-    const peer = await Peer.open({ id, members, transport, dataDir: place(id), tickMs: 100 })
+    const peer = await Peer.open({ id, members, transport, dataDir: place(id), tickMs: 100, clock: steadyClock })
     open.push(peer)
     return peer
   }

@@ -9,6 +9,7 @@ import { Peer } from '../../../lib/index.js'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
+import { steadyClock } from '../../support/steady-clock.js'
 
 const SECRET = 'marker-secret-3f9a'
 
@@ -27,7 +28,17 @@ describe('two peers with a secret', () => {
     for (const [i, secret] of secrets.entries()) {
       const transport = tcp({ port: ports[i]!, ...(secret === undefined ? {} : { secret }) })
       const logger = { debug: log, info: log, warn: (...said: unknown[]) => log('WARN', ...said), error: log }
-      peers.push(await Peer.open({ id: i + 1, dataDir: ':memory:', members, transport, tickMs: 100, logger }))
+      peers.push(
+        await Peer.open({
+          id: i + 1,
+          dataDir: ':memory:',
+          members,
+          transport,
+          tickMs: 100,
+          clock: steadyClock,
+          logger,
+        }),
+      )
     }
     return [peers[0]!, peers[1]!, logged]
   }

@@ -5,6 +5,7 @@ import { expect } from 'chai'
 import { firstValueFrom, toArray } from 'rxjs'
 import { cbor, hasCode, json, op, Peer } from '../../../lib/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
+import { steadyClock } from '../../support/steady-clock.js'
 
 const rejection = (promise: Promise<unknown>): Promise<unknown> =>
   promise.then(
@@ -14,7 +15,7 @@ const rejection = (promise: Promise<unknown>): Promise<unknown> =>
 
 describe('a single peer', () => {
   it('is a program of three lines', async () => {
-    await using peer = await Peer.open({ id: 1, dataDir: ':memory:' })
+    await using peer = await Peer.open({ id: 1, dataDir: ':memory:', clock: steadyClock })
     await using zk = await peer.client({ codec: json })
     expect(await zk.create('/config', { dark: true })).to.equal('/config')
     expect((await zk.get('/config')).value).to.deep.equal({ dark: true })

@@ -2,6 +2,7 @@ import { expect } from 'chai'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
+import { steadyClock } from '../../support/steady-clock.js'
 import { TappedStorage } from '../../support/tapped-storage.js'
 import { TestEnsemble } from '../../support/test-ensemble.js'
 
@@ -10,7 +11,7 @@ class SlowStorage extends TappedStorage {
   delayMs = 0
   override async append(proposals: readonly Proposal[]): Promise<void> {
     await super.append(proposals)
-    if (this.delayMs > 0) await new Promise(resolve => setTimeout(resolve, this.delayMs))
+    if (this.delayMs > 0) await new Promise<void>(resolve => steadyClock.schedule(this.delayMs, resolve))
   }
 }
 
@@ -41,16 +42,16 @@ describe('three peers, the disks of which are slow', function () {
     let writes = 0
     let longestMs = 0
     const write = async (): Promise<void> => {
-      const at = performance.now()
+      const at = steadyClock.now()
       await clients[followers[writes % 2]! - 1]!.set('/a', String(++writes))
-      longestMs = Math.max(longestMs, performance.now() - at)
+      longestMs = Math.max(longestMs, steadyClock.now() - at)
     }
     while (ensemble.peers.get(leader)!.status.role === 'leading') await write()
     await ensemble.serving()
     const successor = ensemble.leader
     expect(successor).to.not.equal(leader)
     const { epoch } = ensemble.peers.get(successor)!.status
-    for (const until = performance.now() + 1000; performance.now() < until; ) await write()
+    for (const until = steadyClock.now() + 1000; steadyClock.now() < until; ) await write()
     expect(ensemble.peers.get(successor)!.status.epoch).to.equal(epoch)
     expect(ensemble.leader).to.equal(successor)
     expect(said.filter(each => each.includes('this leader is slow'))).to.have.length(1)
@@ -68,7 +69,7 @@ describe('three peers, the disks of which are slow', function () {
     const client = await ensemble.client(1)
     await client.create('/a', '0')
     for (const disk of disks.values()) disk.delayMs = 100
-    for (const until = performance.now() + 2500; performance.now() < until; )
+    for (const until = steadyClock.now() + 2500; steadyClock.now() < until; )
       await Promise.all([client.set('/a', '1'), client.set('/a', '2')])
     expect(ensemble.leader).to.equal(leader)
     expect(ensemble.peers.get(leader)!.status.epoch).to.equal(epoch)

@@ -6,6 +6,7 @@ import { until } from '../../../lib/testing/compliance/until.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { type Credentials, makeAuthority } from '../../support/certificates.js'
 import { freePorts } from '../../support/free-ports.js'
+import { steadyClock } from '../../support/steady-clock.js'
 
 describe('two peers with tls', () => {
   const ca = makeAuthority()
@@ -28,7 +29,9 @@ describe('two peers with tls', () => {
       const tls = { ...certificates[id]!, ca: ca.cert }
       const transport = tcp({ port: ports[id - 1]!, tls })
       const logger = { debug() {}, info() {}, warn, error() {} }
-      peers.push(await Peer.open({ id, dataDir: ':memory:', members, transport, tickMs: 100, logger }))
+      peers.push(
+        await Peer.open({ id, dataDir: ':memory:', members, transport, tickMs: 100, clock: steadyClock, logger }),
+      )
     }
     return [peers[0]!, peers[1]!, warnings]
   }

@@ -14,6 +14,7 @@ import { until } from '../../../lib/testing/compliance/until.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
 import { contents, refused } from '../../support/refusal.js'
+import { steadyClock } from '../../support/steady-clock.js'
 
 const ids = [1, 2, 3]
 
@@ -27,7 +28,16 @@ describe('a lost majority', function () {
   const place = (name: number | string): string => join(root, String(name))
   const start = async (id: number, ensemble: string, options: Partial<PeerOptions> = {}): Promise<Peer> => {
     const transport = tcp({ port: ports[id - 1]! })
-    const peer = await Peer.open({ id, ensemble, members, transport, dataDir: place(id), tickMs: 100, ...options })
+    const peer = await Peer.open({
+      id,
+      ensemble,
+      members,
+      transport,
+      dataDir: place(id),
+      tickMs: 100,
+      clock: steadyClock,
+      ...options,
+    })
     open.push(peer)
     return peer
   }

@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
+import { steadyClock } from '../../support/steady-clock.js'
 import { TestEnsemble } from '../../support/test-ensemble.js'
 
 const CALLS = 8
@@ -57,13 +58,13 @@ describe('an application with eight pbkdf2 calls in flight', () => {
         }),
       )
       const peer = ensemble.peers.get(leader)!
-      const giveUpAt = performance.now() + 40_000
-      const until = performance.now() + 5000
+      const giveUpAt = steadyClock.now() + 40_000
+      const until = steadyClock.now() + 5000
       let writes = 0
       // Longer than a session timeout, and longer than a leader waits for its followers.
-      while (performance.now() < until || peer.health().reasons.length === 0) {
+      while (steadyClock.now() < until || peer.health().reasons.length === 0) {
         await clients[writes % 3]!.set('/count', String(++writes))
-        if (performance.now() > giveUpAt) throw new Error(`no trouble seen: ${JSON.stringify(peer.status.commits)}`)
+        if (steadyClock.now() > giveUpAt) throw new Error(`no trouble seen: ${JSON.stringify(peer.status.commits)}`)
       }
       expect(peer.health().ok).to.equal(true)
       expect(peer.health().reasons.join()).to.match(/commits are slow .* libuv's pool.*UV_THREADPOOL_SIZE/)

@@ -24,6 +24,7 @@ export class Ours {
           members,
           transport: memory({ network, name: String(id) }),
           tickMs: TICK_MS,
+          syncLimitTicks: 60,
           sessionTimeoutMaxMs: 60_000,
           enforceQuota: true,
           superDigest: digestOf(SUPER),
