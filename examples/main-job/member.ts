@@ -7,7 +7,9 @@
  * One of the members keeps the configuration in sync with the folder.
  * Run by main.ts: `node member.js <id> <options as JSON>`.
  */
+import { readSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { skip } from 'rxjs'
 import { type Client, type FolderPass, json, Peer, syncFolder } from 'vivarium'
 import { Group, lead } from 'vivarium/recipes'
@@ -15,6 +17,8 @@ import { tcp } from 'vivarium/transports/tcp'
 import { describeChanges } from './json-changes.js'
 import type { JobOptions } from './options.js'
 import { type FromMember, MEMBER_IDS, type ToMember } from './protocol.js'
+
+const SYNC_EVERY_MS = 100
 
 const id = Number(process.argv[2])
 const { dataDir, basePort, configDir } = JSON.parse(process.argv[3]!) as JobOptions
@@ -27,12 +31,22 @@ let session: Promise<void> = Promise.resolve()
 
 // Ctrl-C reaches the whole process group, but only the supervisor acts on it. Without a supervisor the member exits.
 process.on('SIGINT', () => {})
+process.on('SIGUSR2', () => send({ kind: 'freeze' }))
 process.on('disconnect', () => void end())
 process.on('message', (message: ToMember) => {
-  if (message.kind === 'leave') void leave().then(() => send({ kind: 'left' }))
+  if (message.kind === 'freeze') freeze()
+  else if (message.kind === 'leave') void leave().then(() => send({ kind: 'left' }))
   else void end()
 })
 const begun = begin()
+
+/**
+ * The other members see what they would see after SIGSTOP: open connections and no answer. Unlike SIGSTOP, a blocking
+ * read works on Windows, and it ends when the supervisor dies.
+ */
+function freeze(): void {
+  readSync(0, Buffer.alloc(1))
+}
 
 async function begin(): Promise<void> {
   try {
@@ -64,12 +78,22 @@ async function live(peer: Peer): Promise<void> {
     zk.session$.pipe(skip(1)).subscribe(() => say('session expired, continues with a new one'))
     showMembers(zk)
     showConfiguration(zk)
+    void keepCalling(zk)
     await new Group(zk, '/members').join({ name: String(id), data: { pid: process.pid } }, { signal })
     await lead(zk, '/config-writer', lease => follow(zk!, lease.signal), { signal })
   } catch (error) {
     if (!signal.aborted) say(`stops: ${(error as Error).message}`)
   } finally {
     await zk?.close()
+  }
+}
+
+/** Stands for the calls of a busy service. A member notices a silent leader soonest while it waits for an answer. */
+async function keepCalling(zk: Client<unknown>): Promise<void> {
+  while (!leaving.signal.aborted) {
+    // A call fails only while the member has no leader or no session, and other lines say so.
+    await zk.sync().catch(() => {})
+    await pause(SYNC_EVERY_MS, undefined, { ref: false })
   }
 }
 

@@ -15,8 +15,12 @@ export type FromMember =
   | { readonly kind: 'line'; readonly text: string }
   | { readonly kind: 'status'; readonly status: MemberStatus }
   | { readonly kind: 'left' }
+  /** The user has asked for this member to be frozen, by a signal. */
+  | { readonly kind: 'freeze' }
 
 export type ToMember =
+  /** Block your event loop until your standard input has a byte or ends. */
+  | { readonly kind: 'freeze' }
   /** End your session, so that the other members see you leave. */
   | { readonly kind: 'leave' }
   /** Close your peer and exit. */

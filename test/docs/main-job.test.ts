@@ -28,6 +28,21 @@ describe('npm start', function () {
   }
   const everyMember = (program: RunningProgram, text: string, members = [1, 2, 3]) =>
     Promise.all(members.map(id => program.line(new RegExp(`member ${id}  ${text}`))))
+  /** The leader that the job has named last. On a busy machine another member may lead by now. */
+  const lastLeader = async (program: RunningProgram) => {
+    const pattern = /leader (\d): kill -9 (\d+); freeze: kill -USR2 \2$/
+    await program.line(pattern)
+    const namedAt = program.lines.findLastIndex(line => pattern.test(line))
+    const [, leader, pid] = await program.line(pattern, namedAt)
+    return { leader, pid: Number(pid), namedAt, survivors: [1, 2, 3].filter(id => id !== Number(leader)) }
+  }
+  /** Resolves with the number of the first line after the signal. */
+  const freeze = async (program: RunningProgram, pid: number): Promise<number> => {
+    const frozenAt = program.lines.length
+    process.kill(pid, 'SIGUSR2')
+    await program.line(/member \d {2}frozen for 8 s/, frozenAt)
+    return frozenAt
+  }
 
   before(async () => {
     builtFile('examples', 'main-job', 'main.js')
@@ -53,20 +68,19 @@ describe('npm start', function () {
     edit('gateway/limits.json', '"burst": 150', '"burst": 175')
     await everyMember(program, '/config/gateway/limits.json: perClient.burst 150 -> 175')
 
-    const leaders = program.lines.flatMap(line => /leader (\d): kill -9 (\d+)/.exec(line) ?? [])
-    const [, leader, pid] = leaders.slice(-3)
-    const survivors = [1, 2, 3].filter(id => id !== Number(leader))
-    const killedAt = program.lines.length
-    process.kill(Number(pid), 'SIGKILL')
-    await program.line(new RegExp(`member ${leader}  is gone: SIGKILL`), killedAt)
-    await program.line(new RegExp(`leader [${survivors.join('')}]: kill -9`), killedAt)
+    const { leader, pid, namedAt, survivors } = await lastLeader(program)
+    process.kill(pid, 'SIGKILL')
+    const { input: gone } = await program.line(new RegExp(`member ${leader}  is gone: SIGKILL`), namedAt)
+    await program.line(new RegExp(`leader [${survivors.join('')}]: kill -9`), namedAt)
+    const hadStayed = !program.lines.slice(namedAt + 1, program.lines.indexOf(gone)).some(line => /leader/.test(line))
+    if (hadStayed) await program.line(new RegExp(`took over from member ${leader} after \\d+ ms`), namedAt)
     edit('logging.json', '"info"', '"debug"')
     await everyMember(program, '/config/logging.json: level "info" -> "debug"', survivors)
 
     const restartedAt = program.lines.length
     process.kill(Number(supervisor), 'SIGUSR2')
     await program.line(new RegExp(`member ${leader}  starts again on the data it left`), restartedAt)
-    await program.line(new RegExp(`member ${leader}  following .* pid \\d+$`), restartedAt)
+    await program.line(new RegExp(`member ${leader}  (following|leading) .* pid \\d+$`), restartedAt)
     await program.line(new RegExp(`member ${leader}  members: 1, 2, 3`), restartedAt)
     rmSync(join(config, 'logging.json'))
     await everyMember(program, '/config/logging.json: deleted')
@@ -79,22 +93,45 @@ describe('npm start', function () {
   it('survives a paused leader: another leads, every member opens a session again', async () => {
     const program = start('--for', '110s')
     await everyMember(program, 'members: 1, 2, 3')
-    const [, leader, pid] = await program.line(/leader (\d): kill -9 (\d+)/)
-    const survivors = [1, 2, 3].filter(id => id !== Number(leader))
+    const { leader, pid, namedAt, survivors } = await lastLeader(program)
     const frozenAt = program.lines.length
-    process.kill(Number(pid), 'SIGSTOP')
+    process.kill(pid, 'SIGSTOP')
     try {
-      await program.line(new RegExp(`leader [${survivors.join('')}]: kill -9`), frozenAt)
+      await program.line(new RegExp(`leader [${survivors.join('')}]: kill -9`), namedAt)
+      await program.line(new RegExp(`members: ${survivors.join(', ')}$`), frozenAt)
     } finally {
-      process.kill(Number(pid), 'SIGCONT')
+      process.kill(pid, 'SIGCONT')
     }
     await program.line(new RegExp(`member ${leader}  session expired, continues with a new one`), frozenAt)
-    await program.line(new RegExp(`member ${leader}  following .* pid \\d+$`), frozenAt)
+    await program.line(new RegExp(`member ${leader}  (following|leading) .* pid \\d+$`), frozenAt)
     await Promise.all([1, 2, 3].map(id => program.line(new RegExp(`member ${id}  members: 1, 2, 3`), frozenAt)))
     expect(program.lines.filter(line => line.includes('session expired')).length).to.be.at.most(6)
     const [, supervisor] = await program.line(/kill -USR2 (\d+)/)
+    // The end of the job wakes a member that is frozen in either way.
+    await freeze(program, pid)
+    process.kill(pid, 'SIGSTOP')
     process.kill(Number(supervisor), 'SIGTERM')
     expect(await program.ended, program.lines.join('\n')).to.deep.equal({ code: 0, signal: null })
+  })
+
+  it('freezes its leader, says who took over, and leaves no frozen process when it is killed', async () => {
+    const program = start('--for', '110s')
+    const [, supervisor] = await program.line(/kill -USR2 (\d+)/)
+    await everyMember(program, 'members: 1, 2, 3')
+    for (let isReplaced = false; !isReplaced; ) {
+      const { leader, pid, survivors } = await lastLeader(program)
+      const frozenAt = await freeze(program, pid)
+      const tookOver = `member [${survivors.join('')}]  took over from member ${leader} after \\d+ ms`
+      // On a busy machine the frozen member may not have been the leader any more.
+      isReplaced = (await program.line(new RegExp(`(${tookOver})|wakes up`), frozenAt))[1] !== undefined
+      process.kill(Number(supervisor), 'SIGUSR2')
+      await program.line(new RegExp(`member ${leader}  wakes up`), frozenAt)
+      await program.line(new RegExp(`member ${leader}  (following|leading) .* pid \\d+$`), frozenAt)
+    }
+    await freeze(program, (await lastLeader(program)).pid)
+    process.kill(Number(supervisor), 'SIGKILL')
+    // The members share the job's output, which closes when the last of them has ended.
+    await program.ended
   })
 
   it('works again on the data it left', async () => {

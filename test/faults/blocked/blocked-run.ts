@@ -39,8 +39,9 @@ export class BlockedRun {
     this.#directory = directory
     const ports = await freePorts(3)
     const members = Object.fromEntries(ports.map((port, index) => [index + 1, `tcp://127.0.0.1:${port}`]))
-    // A leader whose disk is busy would hand over, which is not what this run looks for.
-    const common = { members, thread, slowLeaderMs: 0 }
+    // A busy machine would make the leader hand over, or pause it long enough to be replaced.
+    // The rows `blocked` of ../outages count elections with the default options.
+    const common = { members, thread, slowLeaderMs: 0, probeTimeoutMs: 0 }
     this.members = ports.map(
       (port, at) => new Member({ ...common, id: at + 1, port, dataDir: join(directory, `${at}`) }),
     )

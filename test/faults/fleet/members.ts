@@ -18,8 +18,8 @@ export class Members {
 
   constructor(trial: Trial, options: Partial<PeerOptions>) {
     this.#trial = trial
-    // On a loaded machine a slow leader would hand over, and that would count as an election.
-    this.#options = { slowLeaderMs: 0, closeTimeoutMs: 10_000, ...options }
+    // On a loaded machine a slow leader would hand over, or be replaced, and that would count as an election.
+    this.#options = { slowLeaderMs: 0, probeTimeoutMs: 0, closeTimeoutMs: 10_000, ...options }
     trial.site.zone = name => (name === 'peers' ? [...trial.running].map(each => each.launch.machine.address) : [])
   }
 

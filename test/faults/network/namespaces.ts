@@ -4,11 +4,11 @@
  * - When its first process ends, its other processes, namespaces, interfaces and names disappear too.
  * - A direction is cut with a false link-layer address. No interface accepts its frames, and no error comes back.
  */
-import { spawn, spawnSync } from 'node:child_process'
+import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
+import { promisify } from 'node:util'
 import type { Direction, Network } from '../crash/network.js'
 
-const SUBNET = '10.77.0'
 const PORT = 2888
 const UNUSED_MAC = '02:00:00:00:ff:ff'
 const INSIDE = 'VIVARIUM_TEST_NAMESPACES'
@@ -46,78 +46,79 @@ export function prepareInside(): void {
   // The outer process has exited.
   process.stdin.on('close', () => process.exit(1)).resume()
   // `ip netns` keeps its names in /run. This file system disappears with the namespace.
-  run('mount', ['-t', 'tmpfs', 'tmpfs', '/run'])
+  execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', '/run'])
   mkdirSync('/run/netns')
-  ip('link set lo up')
   // Without an address of its own, a bridge changes it when interfaces come and go.
-  ip(`link add hub address ${macOf(0)} type bridge`)
-  ip('link set hub up')
+  ipSync(['link set lo up', 'link add hub address 02:00:00:00:00:00 type bridge', 'link set hub up'])
 }
 
-/** Works only inside the namespaces. */
+let latestSubnet = -1
+
+/** Works only inside the namespaces. Each network has its own addresses, so several can exist side by side. */
 export async function namespaces(members: number): Promise<Network> {
+  latestSubnet = (latestSubnet + 1) % 256
+  const subnet = latestSubnet
+  const nameOf = (member: number) => `net${subnet}m${member}`
+  const hostOf = (member: number) => `10.77.${subnet}.${member}`
+  const macOf = (member: number) => `02:00:00:00:${hexadecimal(subnet)}:${hexadecimal(member)}`
   const all = Array.from({ length: members }, (_, index) => index + 1)
-  for (const member of all) {
-    const name = nameOf(member)
-    ip(`netns add ${name}`)
-    ip(`link add v${member} type veth peer name eth0 netns ${name}`)
-    ip(`link set v${member} master hub up`)
-    ip(`-n ${name} link set lo up`)
-    ip(`-n ${name} link set eth0 address ${macOf(member)} up`)
-    ip(`-n ${name} addr add ${SUBNET}.${member}/24 dev eth0`)
-  }
-  const wholeTable = (isCut: (from: number, to: number) => boolean): void => {
-    for (const from of all) {
-      const lines = all
-        .filter(to => to !== from)
-        .map(
-          to =>
-            `neigh replace ${SUBNET}.${to} lladdr ${isCut(from, to) ? UNUSED_MAC : macOf(to)} dev eth0 nud permanent`,
-        )
-      ip(`-n ${nameOf(from)} -batch -`, lines.join('\n'))
+  const names = all.map(nameOf)
+  await ip(
+    names.flatMap(name => [
+      `netns add ${name}`,
+      `link add ${name} type veth peer name eth0 netns ${name}`,
+      `link set ${name} master hub up`,
+    ]),
+  )
+  for (const member of all)
+    await ip(
+      ['link set lo up', `link set eth0 address ${macOf(member)} up`, `addr add ${hostOf(member)}/24 dev eth0`],
+      nameOf(member),
+    )
+  const cut = async (directions: readonly Direction[]): Promise<void> => {
+    const entry = (from: number, to: number) => {
+      const isCut = directions.some(each => each[0] === from && each[1] === to)
+      return `neigh replace ${hostOf(to)} lladdr ${isCut ? UNUSED_MAC : macOf(to)} dev eth0 nud permanent`
     }
+    const tableOf = (from: number) => all.filter(to => to !== from).map(to => entry(from, to))
+    await Promise.all(all.map(from => ip(tableOf(from), nameOf(from))))
   }
-  wholeTable(() => false)
+  await cut([])
   return {
-    addresses: all.map(member => `tcp://${SUBNET}.${member}:${PORT}`),
-    listen: member => ({ port: PORT, host: `${SUBNET}.${member}`, insecure: true }),
+    addresses: all.map(member => `tcp://${hostOf(member)}:${PORT}`),
+    listen: member => ({ port: PORT, host: hostOf(member), insecure: true }),
     prefix: member => ['ip', 'netns', 'exec', nameOf(member)],
-    cut: async (directions: readonly Direction[]) =>
-      wholeTable((from, to) => directions.some(each => each[0] === from && each[1] === to)),
-    close: async () => {
-      for (const member of all) {
-        // The kernel removes a namespace with a delay, but an interface at once.
-        ip(`link del v${member}`)
-        ip(`netns del ${nameOf(member)}`)
-      }
-    },
+    cut,
+    // The kernel removes a namespace with a delay, but an interface at once.
+    close: () => ip(names.flatMap(name => [`link del ${name}`, `netns del ${name}`])),
   }
 }
 
-/** Lets this process connect to the members. */
+/** Lets this process connect to the members of the latest network. */
 export function joinMembersNetwork(): void {
-  ip(`addr replace ${SUBNET}.254/24 dev hub`)
+  ipSync([`addr replace 10.77.${latestSubnet}.254/24 dev hub`])
 }
 
-/** Silently drops all that the member sends and receives, both from the same instant. Returns the way to undo that. */
+/**
+ * Silently drops all that a member of the latest network sends and receives, both from the same instant.
+ * Returns the way to undo that.
+ */
 export function isolate(member: number): () => void {
-  ip(`link set v${member} nomaster`)
-  return () => ip(`link set v${member} master hub`)
+  const name = `net${latestSubnet}m${member}`
+  ipSync([`link set ${name} nomaster`])
+  return () => ipSync([`link set ${name} master hub`])
 }
 
-function nameOf(member: number): string {
-  return `member${member}`
+function ipSync(commands: readonly string[]): void {
+  execFileSync('ip', ['-batch', '-'], { input: `${commands.join('\n')}\n` })
 }
 
-function macOf(member: number): string {
-  return `02:00:00:00:00:${member.toString(16).padStart(2, '0')}`
+function hexadecimal(byte: number): string {
+  return byte.toString(16).padStart(2, '0')
 }
 
-function ip(args: string, input?: string): void {
-  run('ip', args.split(' '), input)
-}
-
-function run(command: string, args: readonly string[], input?: string): void {
-  const { status, stderr, error } = spawnSync(command, args, { encoding: 'utf8', input })
-  if (status !== 0) throw new Error(`${command} ${args.join(' ')}: ${error?.message ?? stderr}`)
+async function ip(commands: readonly string[], namespace?: string): Promise<void> {
+  const running = promisify(execFile)('ip', [...(namespace === undefined ? [] : ['-n', namespace]), '-batch', '-'])
+  running.child.stdin!.end(`${commands.join('\n')}\n`)
+  await running
 }

@@ -40,7 +40,8 @@ function row(name: string, cycles: readonly CycleResult[]): string[] {
   ]
 }
 
-function table(rows: readonly (readonly string[])[]): string {
+/** The first column is aligned to the left, the others to the right. */
+export function table(rows: readonly (readonly string[])[]): string {
   const widths = rows[0]!.map((_, column) => Math.max(...rows.map(each => each[column]!.length)))
   return rows
     .map(cells =>
