@@ -3,7 +3,7 @@
  * `connect()` at this member's client port. Run by member.ts: `member-program <Plan as JSON>`.
  */
 import { existsSync } from 'node:fs'
-import type { Client, PeerOptions, PeerStatus } from '../../../lib/index.js'
+import type { Client, PeerOptions, StatusReport } from '../../../lib/index.js'
 import type { TcpOptions } from '../../../transports/tcp/index.js'
 import type { Release } from '../../release/upgrade/releases.js'
 import { machineNow } from '../blocked/writer.js'
@@ -24,7 +24,7 @@ export interface Plan {
   readonly isIdle: boolean
 }
 
-export type Status = Pick<PeerStatus, 'leader' | 'epoch' | 'serving'>
+export type Status = Pick<StatusReport, 'leader' | 'epoch' | 'serving'>
 export type Order = readonly [number: number, name: keyof Orders, ...given: unknown[]]
 export type FromMember = { readonly status: Status } | { readonly number: number; readonly answer?: unknown }
 
