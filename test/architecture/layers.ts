@@ -275,6 +275,7 @@ export const mayUseClockAndRandom: ReadonlyMap<string, string> = new Map([
   ['lib/platform/clock.ts', 'the clock'],
   ['lib/platform/timers.ts', 'the timers of Node.js, which the clock uses'],
   ['lib/platform/random.ts', 'randomness'],
+  ['lib/recipes/shutdown.ts', 'a signal of the process comes on real time'],
   ['lib/cli/', 'the simulation does not run it'],
   ['lib/monitoring/admin/page/', 'it runs in a browser'],
   ['lib/storage/level/directory/durable-file.ts', 'waits for a file that is in use on Windows'],

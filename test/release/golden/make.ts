@@ -50,11 +50,12 @@ async function open(id: number): Promise<void> {
   peers.set(id, await Peer.open({ id, ...options, ...sessions, enforceQuota: true, reconfigEnabled }))
 }
 
-/** Stops the peer abruptly, so that its sessions stay open. */
+/** Stops the peer abruptly, so that its sessions stay open. With a new lock, its next start does not end them. */
 async function cut(id: number): Promise<void> {
   await transports.get(id)!.close()
   await peers.get(id)!.close()
   peers.delete(id)
+  await rm(join(parent, String(id), 'lock', 'held'))
 }
 
 async function together(): Promise<void> {
