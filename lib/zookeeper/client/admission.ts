@@ -19,6 +19,8 @@ export interface OpenedSession {
   readonly connection: WireConnection
   readonly capabilities: ServerCapabilities
   readonly grant: Grant
+  /** The session has a former connection with unanswered requests (session-fence.ts). */
+  readonly needsFence: boolean
 }
 
 export class SessionOpener {
@@ -53,7 +55,8 @@ export class SessionOpener {
     if (readOnly && !grant.readOnly) return this.attempt({ ...attempt, round: 0 }, highest)
 
     await handshake.authenticate({ session, level: highest })
-    const level = await handshake.level({ session, level: highest })
+    const needsFence = lease.needsFence && session === this.#requested.resume?.session
+    const level = await handshake.level({ session, level: highest }, !needsFence)
     if (level === undefined) return this.attempt(attempt, (highest - 1) as Level)
     const capabilities = { session, level }
     // A deposed leader of Apache ZooKeeper still lets sessions resume.
@@ -61,7 +64,7 @@ export class SessionOpener {
       const answer = await handshake.request({ kind: 'sync', path: '/' }, capabilities)
       if ('code' in answer) throw new ConnectError(`the server answers with ${answer.code}`)
     }
-    return { endpoint: attempt.endpoint, connection: handshake.connection, capabilities, grant }
+    return { endpoint: attempt.endpoint, connection: handshake.connection, capabilities, grant, needsFence }
   }
 }
 

@@ -3,7 +3,8 @@ import type { Client } from '../../client/client.js'
 import type { ConnectOptions } from './connect-options.js'
 
 /**
- * Opens a client over ZooKeeper's protocol, to vivarium or to Apache ZooKeeper. Resolves when it has a session.
+ * Opens a client over ZooKeeper's protocol, to vivarium or to Apache ZooKeeper.
+ * Resolves when it has a session, or at once with `wait: false`.
  * Rejects with BAD_ARGUMENTS (`servers`), BAD_OPTIONS, AUTH_FAILED, ABORTED, and after `connectTimeoutMs` with
  * CONNECTION_LOSS, whose message has each address that was tried and why it failed.
  *

@@ -8,7 +8,7 @@ import type { ErrorCode } from '../../model/errors.js'
 import type { ClientRequest } from '../../model/messages/request.js'
 import { ZERO } from '../../model/zxid.js'
 import { DigestMd5Client, NO_DIGEST_MD5, type SaslCredentials } from '../../platform/auth/digest-md5.js'
-import { vivariumMark } from '../jute/extensions.js'
+import { keepOpenMark, vivariumMark } from '../jute/extensions.js'
 import { OpCode } from '../jute/op-codes.js'
 import * as records from '../jute/records.js'
 import type { WireCall } from './calls/wire-call.js'
@@ -34,19 +34,28 @@ const probes = new Map<Level, ClientRequest>([
   [Level.zookeeper36, { kind: 'setWatches', since: ZERO, ...NO_WATCHES }],
   [Level.zookeeper35, { kind: 'checkWatches', path: '/', type: 'any' }],
 ])
-const IDENTIFY_SERVER: WireCall<{ readonly kind: 'vivarium' | 'zookeeper37' }> = {
-  opCode: OpCode.whoAmI,
-  write: writer => vivariumMark.write(writer, true),
-  read(reader) {
-    records.clientInfos.read(reader)
-    return { kind: vivariumMark.read(reader) ? 'vivarium' : 'zookeeper37' }
-  },
+
+/** @param keepsOpen asks vivarium to keep the connection open during elections (session-fence.ts) */
+export function identifyServer(keepsOpen: boolean): WireCall<{ readonly kind: 'vivarium' | 'zookeeper37' }> {
+  return {
+    opCode: OpCode.whoAmI,
+    write(writer) {
+      vivariumMark.write(writer, true)
+      keepOpenMark.write(writer, keepsOpen)
+    },
+    read(reader) {
+      records.clientInfos.read(reader)
+      return { kind: vivariumMark.read(reader) ? 'vivarium' : 'zookeeper37' }
+    },
+  }
 }
 
 export class Handshake {
   readonly connection: WireConnection
   /** The connect response. Its `timeOut` is 0 if the session has expired. */
   readonly granted: Promise<records.ConnectResponse>
+  /** How long the slowest answered step took. */
+  slowestStepMs = 0
   readonly #options: WireOptions
   readonly #deps: WireDependencies
   readonly #stepped: () => void
@@ -93,10 +102,12 @@ export class Handshake {
   }
 
   /** The server's level. Undefined if it is lower than assumed; the server then closes the connection. */
-  async level(capabilities: ServerCapabilities): Promise<Level | undefined> {
+  async level(capabilities: ServerCapabilities, keepsOpen: boolean): Promise<Level | undefined> {
     if (capabilities.level === Level.zookeeper34) return capabilities.level
     const probe = probes.get(capabilities.level)
-    const answer = await (probe === undefined ? this.#call(IDENTIFY_SERVER) : this.request(probe, capabilities))
+    const answer = await (probe === undefined
+      ? this.#call(identifyServer(keepsOpen))
+      : this.request(probe, capabilities))
     if (answer.kind === 'vivarium') return Level.vivarium
     if (!('code' in answer) || answer.code === 'NO_WATCHER') return capabilities.level
     if (answer.code === 'UNIMPLEMENTED') return undefined
@@ -146,7 +157,12 @@ export class Handshake {
       this.#reject = reject
       if (this.#failure !== undefined) return reject(this.#failure)
       this.#stepped()
-      begin(resolve)
+      const { clock } = this.#deps
+      const since = clock.now()
+      begin(result => {
+        this.slowestStepMs = Math.max(this.slowestStepMs, clock.now() - since)
+        resolve(result)
+      })
     })
   }
 }

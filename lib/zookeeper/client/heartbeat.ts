@@ -56,22 +56,26 @@ export class Heartbeat {
       this.#lastSentAt = sentAt
       this.#after(this.#intervalMs, () => this.#beat())
     }
-    // Keep half of the remaining time for a reconnect to another server.
-    const leftMs = Math.min(this.#lease.expiresAt - sentAt, grant.timeoutMs)
-    this.#awaitAnswer(sentAt, Math.max(this.#intervalMs, leftMs / 2))
+    this.#awaitAnswer(sentAt)
     sendDirect(connection, capabilities)(grant.readOnly ? { kind: 'ping' } : SYNC, (answer, zxid) => {
       if (answer.kind !== 'done' || isVivarium || !this.#lease.hasEphemerals) ended(answer, zxid)
       else withQuorumSync(connection, capabilities)(SYNC, ended)
     })
   }
 
-  /** A server that still responds to earlier requests is only busy, so its timeout restarts. */
-  #awaitAnswer(since: number, timeoutMs: number): void {
+  /**
+   * Waits for half of the time that the session has left, and keeps the other half for a move to another server.
+   * A server that still responds to earlier requests is only busy, so the wait restarts. Watch events do not count:
+   * a follower that cannot reach its leader may still receive commits.
+   */
+  #awaitAnswer(since: number): void {
+    const { connection, grant } = this.#opened
+    const leftMs = Math.min(this.#lease.expiryAfter(connection.answeredAt) - since, grant.timeoutMs)
+    const timeoutMs = Math.max(this.#intervalMs, leftMs) / 2
     this.#after(since + timeoutMs - this.#clock.now(), () =>
       this.#after(READ_GRACE_MS, () => {
-        const { heardAt } = this.#lease
-        if (heardAt > since) this.#awaitAnswer(heardAt, timeoutMs)
-        else this.#opened.connection.fail(`no answer to a heartbeat within ${Math.round(timeoutMs)} ms`)
+        if (connection.answeredAt > since) this.#awaitAnswer(connection.answeredAt)
+        else connection.fail(`no answer to a heartbeat within ${Math.round(timeoutMs)} ms`)
       }),
     )
   }

@@ -26,6 +26,8 @@ interface Listed {
 }
 
 export class ServerList {
+  /** How long the slowest step of the last successful handshake took. */
+  slowestStepMs = 0
   readonly #deps: WireDependencies
   #listed: Listed[]
   /** The last error of each address. */

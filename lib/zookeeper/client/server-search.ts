@@ -3,6 +3,7 @@
  *
  * - Each step of an attempt gets a share of the timeout. So a silent connection leaves time for further attempts, also
  *   at the same address. The share grows only after time-outs, for servers that are slow.
+ * - With many addresses that share is short, so a step gets at least twice the time that the last handshake needed.
  * - The back-off applies between rounds. After `stop` no socket or timer is left.
  */
 import type { AttachOptions } from '../../client/channel/channel.js'
@@ -65,10 +66,12 @@ export class ServerSearch {
     for (let round = 0; ; round++) {
       for await (const endpoint of servers.round(lookUp => this.#withTimeout(() => this.#lookUpMs(round), lookUp))) {
         try {
-          return await this.#withTimeout(
+          const result = await this.#withTimeout(
             () => this.#stepMs(),
             stepped => attempt({ endpoint, round, dial: requested => this.#dial(endpoint, requested, stepped) }),
           )
+          servers.slowestStepMs = this.#handshake!.slowestStepMs
+          return result
         } catch (error) {
           const { code, message } = error as ConnectError
           this.#handshake?.connection.close()
@@ -121,9 +124,10 @@ export class ServerSearch {
 
   /** Doubles after as many time-outs as there are addresses. Refusals do not count: a restart causes many. */
   #stepMs(): number {
-    const { size } = this.#state.servers
+    const { size, slowestStepMs } = this.#state.servers
     const firstMs = Math.min(this.#roundMs / size, Math.max(STEP_MS, this.#roundMs / STEPS_PER_ROUND))
-    return this.#withinLease(backOff(Math.floor(this.#timeOuts / size), firstMs, this.#roundMs))
+    const shareMs = this.#withinLease(backOff(Math.floor(this.#timeOuts / size), firstMs, this.#roundMs))
+    return Math.max(shareMs, Math.min(2 * slowestStepMs, STEP_MS, this.#leftMs / 3))
   }
 
   /** A resolver repeats a lost query by itself, so a look-up gets the whole share of its address. */
@@ -133,9 +137,11 @@ export class ServerSearch {
 
   /** Leaves time for each other address, or for one more attempt, before the session expires. */
   #withinLease(ms: number): number {
-    const { servers, lease, deps } = this.#state
-    const leftMs = Math.max(lease.expiresAt - deps.clock.now(), this.#roundMs / STEPS_PER_ROUND)
-    return Math.min(ms, leftMs / Math.max(2, servers.size))
+    return Math.min(ms, this.#leftMs / Math.max(2, this.#state.servers.size))
+  }
+
+  get #leftMs(): number {
+    return Math.max(this.#state.lease.leftMs, this.#roundMs / STEPS_PER_ROUND)
   }
 
   get #roundMs(): number {

@@ -21,6 +21,8 @@ export interface Grant {
 }
 
 export class SessionLease {
+  /** A connection to vivarium has ended with unanswered requests, and no fence has been committed since. */
+  needsFence = false
   readonly #clock: ClientClock
   #grant: Grant | undefined
   #provedAt = Number.NEGATIVE_INFINITY
@@ -39,12 +41,19 @@ export class SessionLease {
 
   /** Infinity while there is no session to lose. */
   get expiresAt(): number {
-    if (!this.#isAlive) return Number.POSITIVE_INFINITY
-    return this.#hasEphemerals ? this.heldUntil : this.#heardAt + leaseMs(this.#grant!.timeoutMs)
+    return this.expiryAfter(this.#heardAt)
   }
 
-  get heardAt(): number {
-    return this.#heardAt
+  /** When the session expires locally if its server is silent from this time on. */
+  expiryAfter(heardAt: number): number {
+    if (!this.#isAlive) return Number.POSITIVE_INFINITY
+    return this.#hasEphemerals ? this.heldUntil : heardAt + leaseMs(this.#grant!.timeoutMs)
+  }
+
+  /** The time left to reach a server. The ensemble may expire a session without ephemerals before its client does. */
+  get leftMs(): number {
+    const now = this.#clock.now()
+    return (this.#isAlive && this.heldUntil > now ? this.heldUntil : this.expiresAt) - now
   }
 
   get isAlive(): boolean {
@@ -69,7 +78,10 @@ export class SessionLease {
 
   /** A locally expired session stays expired: the client resumes it only to close it. */
   granted(grant: Grant): void {
-    if (grant.session !== this.#grant?.session) this.#isAlive = true
+    if (grant.session !== this.#grant?.session) {
+      this.#isAlive = true
+      this.needsFence = false
+    }
     this.#grant = grant
     this.#provedAt = grant.requestedAt
     this.#heardAt = this.#clock.now()
@@ -80,8 +92,7 @@ export class SessionLease {
   }
 
   /** Records that a server sent data. False if the lease has already expired. */
-  heard(): boolean {
-    const now = this.#clock.now()
+  heard(now: number): boolean {
     if (now >= this.expiresAt) return false
     this.#heardAt = now
     return true

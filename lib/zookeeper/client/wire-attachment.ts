@@ -21,6 +21,7 @@ import { WatchModes } from './dialects/watch-modes.js'
 import type { ConnectError } from './handshake.js'
 import { Heartbeat } from './heartbeat.js'
 import { type ClientState, ServerSearch } from './server-search.js'
+import { fenceFormerConnections } from './session-fence.js'
 
 interface Dialect {
   readonly send: Send
@@ -39,6 +40,7 @@ export class WireAttachment implements ChannelAttachment {
     ({ emit }) => emit(),
     error => this.#end(`the client threw while it handled a response: ${error}`),
   )
+  #opened: OpenedSession | undefined
   #dialect: Dialect | undefined
   #server: string | undefined
   #cancelExpiry = (): void => undefined
@@ -90,13 +92,14 @@ export class WireAttachment implements ChannelAttachment {
     if (this.#isOver) return
     const { lease, servers, deps, options } = this.#state
     const { connection, endpoint, grant } = opened
-    if (!lease.heard()) return this.#end(LEASE_EXPIRED, 'SESSION_EXPIRED')
+    if (!lease.heard(deps.clock.now())) return this.#end(LEASE_EXPIRED, 'SESSION_EXPIRED')
     if (connection.isClosed) return this.#end('the server has closed the connection')
     const dialect = dialectOf(opened, event => this.#deliver(() => this.#receiver.event(event)))
+    this.#opened = opened
     this.#dialect = dialect
     this.#server = formatServer(endpoint)
     connection.listener = {
-      heard: () => lease.heard() || this.#end(LEASE_EXPIRED, 'SESSION_EXPIRED'),
+      heard: now => lease.heard(now) || this.#end(LEASE_EXPIRED, 'SESSION_EXPIRED'),
       isDelivering: () => !this.#deliveries.idle && !this.#deliveries.ended,
       event: event => dialect.event(event),
       closed: (why, code) => this.#end(why, code),
@@ -104,6 +107,7 @@ export class WireAttachment implements ChannelAttachment {
     servers.used(endpoint)
     lease.granted(grant)
     this.#watchExpiry()
+    if (opened.needsFence) fenceFormerConnections(opened, lease)
     this.#running.push(new Heartbeat(opened, lease, deps.clock))
     if (grant.readOnly) this.#awaitLeader(grant.timeoutMs)
     this.#deliver(() => this.#receiver.attached(grant))
@@ -153,7 +157,11 @@ export class WireAttachment implements ChannelAttachment {
   }
 
   #stop(): void {
+    if (this.#isOver) return
     this.#isOver = true
+    const opened = this.#opened
+    if (opened?.capabilities.level === Level.vivarium && opened.connection.hasUnanswered)
+      this.#state.lease.needsFence = true
     this.#cancelExpiry()
     for (const each of this.#running) each.stop()
   }

@@ -10,6 +10,7 @@ import type { ErrorCode } from '../../model/errors.js'
 import { type ErrorResponse, errorResponse, type Response } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import { later, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import type { ClientClock } from '../../platform/clock.js'
 import { nextTick } from '../../platform/timers.js'
 import { FRAME_HEADER_BYTES, FrameDecoder } from '../../platform/transport/frame.js'
 import { eventOf } from '../jute/model-values.js'
@@ -38,7 +39,7 @@ export type Answered<R = Response> = (answer: Answer<R>, zxid: Zxid) => void
 interface ConnectionListener {
   granted?(session: records.ConnectResponse): void
   /** Called when bytes arrive, before they are decoded. */
-  heard?(): void
+  heard?(now: number): void
   /** True while responses and events of the last read are being delivered, one per tick. */
   isDelivering?(): boolean
   event?(event: WatchEvent): void
@@ -57,6 +58,7 @@ interface PendingRequest {
 export class WireConnection {
   listener: ConnectionListener
   readonly #socket: WireSocket
+  readonly #clock: ClientClock
   readonly #frameBytesMax: number
   readonly #writer = new JuteWriter()
   readonly #decoder = new FrameDecoder({ frameBytesMax: ANSWER_BYTES_MAX, reusesBuffer: true })
@@ -64,6 +66,8 @@ export class WireConnection {
   #last: PendingRequest | undefined
   #xid = 0
   #zxid = ZERO
+  #heardAt = Number.NEGATIVE_INFINITY
+  #answeredAt = Number.NEGATIVE_INFINITY
   #stage: 'connecting' | 'granted' | 'closed' = 'connecting'
 
   constructor(
@@ -74,6 +78,7 @@ export class WireConnection {
     listener: ConnectionListener,
   ) {
     this.listener = listener
+    this.#clock = deps.clock
     this.#frameBytesMax = frameBytesMax
     this.#socket = deps.dial(endpoint, {
       opened: () => {
@@ -89,6 +94,15 @@ export class WireConnection {
 
   get isClosed(): boolean {
     return this.#stage === 'closed'
+  }
+
+  get hasUnanswered(): boolean {
+    return this.#first !== undefined
+  }
+
+  /** When the last response arrived, or part of a frame that may be one. Watch events do not count. */
+  get answeredAt(): number {
+    return this.#decoder.midFrame ? this.#heardAt : this.#answeredAt
   }
 
   /** Call only after `granted`. If the connection ends first, `answered` is not called. */
@@ -152,7 +166,8 @@ export class WireConnection {
   readonly #flushSoon = (): void => nextTick(this.#flush)
 
   #take(bytes: Uint8Array): void {
-    this.listener.heard?.()
+    this.#heardAt = this.#clock.now()
+    this.listener.heard?.(this.#heardAt)
     this.#decoder.push(bytes)
     try {
       while (!this.isClosed) {
@@ -169,6 +184,7 @@ export class WireConnection {
 
   #granted(session: records.ConnectResponse): void {
     this.#stage = 'granted'
+    this.#answeredAt = this.#heardAt
     this.#decoder.established()
     this.listener.granted?.(session)
   }
@@ -178,6 +194,7 @@ export class WireConnection {
     const zxid = reader.zxid()
     const error = reader.int()
     if (xid === Xid.notification) return this.listener.event?.(eventOf(records.watcherEvent.read(reader), zxid))
+    this.#answeredAt = this.#heardAt
     let pending = this.#first
     while (pending !== undefined && (pending.xid !== xid || pending.answer !== undefined)) pending = pending.next
     if (pending === undefined) reader.fail(`an answer to request ${xid}, which was not sent`)

@@ -2,6 +2,7 @@
  * vivarium's extensions to ZooKeeper's protocol, for its own client. Other clients and servers are unaffected.
  *
  * - A `whoAmI` may carry a marker as its body. ZooKeeper ignores it; vivarium echoes it after the response.
+ * - A second marker asks the server to keep the connection open during an election. Earlier releases ignore it.
  * - Only a server that echoed the marker receives the multi step `CHECK_READ`.
  * - Such a server also accepts a `reconfig` followed by the marker and the change as JSON, which has more fields.
  * - Such a server may receive a trace context after the body of a write or sync. Earlier releases ignore it.
@@ -15,17 +16,22 @@ import { type TraceContext, traceContextOf } from '../../model/messages/trace-co
 import type { JuteReader } from './reader.js'
 import { type Jute, text, zxid } from './schema.js'
 
-/** `viv1` in ASCII. */
-const MARK = 0x76697631
-
 /** Whether the marker is present. */
-export const vivariumMark: Jute<boolean> = {
-  bytesMin: 0,
-  read: reader => reader.remaining >= 4 && reader.int() === MARK,
-  write(writer, isThere) {
-    if (isThere) writer.int(MARK)
-  },
+function marker(value: number): Jute<boolean> {
+  return {
+    bytesMin: 0,
+    read: reader => reader.remaining >= 4 && reader.int() === value,
+    write(writer, isThere) {
+      if (isThere) writer.int(value)
+    },
+  }
 }
+
+/** `viv1` in ASCII. */
+export const vivariumMark = marker(0x76697631)
+
+/** `vivk` in ASCII. The client must fence the connection if it leaves it with unanswered requests (session-fence.ts). */
+export const keepOpenMark = marker(0x7669766b)
 
 /** Decoding drops the fields that only the ensemble may set. */
 export const memberChange: Jute<MemberChange> = {

@@ -11,7 +11,7 @@ import { invariant } from '../../model/invariant.js'
 import type { ClientRequest, Request } from '../../model/messages/request.js'
 import type { Response } from '../../model/messages/response.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
-import { memberChange, vivariumMark } from './extensions.js'
+import { keepOpenMark, memberChange, vivariumMark } from './extensions.js'
 import { aclOf, aclRecord, asSeen, createOf, rootOr, setDataOf, statRecord, watchedOf } from './model-values.js'
 import { readMulti, readMultiRead, writeMultiResults, writeReadResults } from './multi-records.js'
 import { addWatchModes, NO_ZXID, OpCode, watchTypes } from './op-codes.js'
@@ -31,6 +31,8 @@ export interface Translated {
   readonly last?: boolean
   /** The request has the marker of vivarium's own client (extensions.ts). */
   readonly isMarked?: boolean
+  /** The client asks to keep its connection open during elections. */
+  readonly keepsOpen?: boolean
   /** Writes the body of a successful response. */
   answer(writer: JuteWriter, response: Response): void
 }
@@ -154,6 +156,7 @@ const whoAmI: Row = reader => {
   return {
     request: { kind: 'whoAmI' },
     isMarked,
+    keepsOpen: isMarked && keepOpenMark.read(reader),
     answer: answer('identities', (writer, { identities }) => {
       const clientInfo = identities.map(({ scheme, user }) => ({ authScheme: scheme, user }))
       records.clientInfos.write(writer, { clientInfo })

@@ -4,6 +4,7 @@
  * - The first message must be a connect request or a four-letter word.
  * - Responses are sent in request order, each with the xid of its request (C2).
  * - A watch event is sent before any response that reflects its change, because both come from one FIFO (W1).
+ * - Without a leader the connection is closed, unless its client has asked to keep it open during an election.
  * - Malformed input closes only this connection.
  * - If the client reads slowly, its requests wait. If too many wait, reading stops, and its session may expire.
  */
@@ -44,6 +45,8 @@ import {
 } from './wire-frames.js'
 
 const NAME_LOGGED_MAX = 100
+/** A peer that has no leader for longer than this is probably cut off, so its clients should try another one. */
+const ELECTION_MS_MAX = 2000
 
 export class ClientConnection implements ChannelReceiver, FrameConsumer, RequestOwner {
   readonly traffic = new Traffic()
@@ -67,6 +70,10 @@ export class ClientConnection implements ChannelReceiver, FrameConsumer, Request
   #readOnly = false
   /** The connect request had the `readOnly` field. */
   #hasReadOnlyField = false
+  /** The client has asked to keep the connection open during elections. */
+  #keepsOpen = false
+  /** When the peer lost its leader. Undefined once it serves clients again. */
+  #leaderLostAt: number | undefined
   readonly #outstanding: OutstandingRequests
   /** A request that closes the connection was received. Later requests are ignored. */
   #lastTaken = false
@@ -119,6 +126,7 @@ export class ClientConnection implements ChannelReceiver, FrameConsumer, Request
     if (sessionless && now - this.origin.openedAt > sessionlessTimeoutMs) this.abort()
     else if (this.#frames.isLate(now)) this.abort()
     else if (this.isEnding && now - this.#endingSince > frameTimeoutMs) this.abort()
+    else if (this.#leaderLostAt !== undefined && now - this.#leaderLostAt > ELECTION_MS_MAX) this.end()
   }
 
   // --- input from the client
@@ -179,6 +187,10 @@ export class ClientConnection implements ChannelReceiver, FrameConsumer, Request
     if (asked.kind === 'auth' && asked.scheme === 'ensemble' && this.#deps.ensembleNames !== undefined)
       return this.#checkEnsemble(request.xid, Buffer.from(asked.auth).toString(), this.#deps.ensembleNames)
     if (request.translated.isMarked) this.#out.recordPerFrame = false
+    if (request.translated.keepsOpen) {
+      this.#keepsOpen = true
+      this.#outstanding.skipHandshakeCxids()
+    }
     this.#lastTaken = request.translated.last === true
     this.#backpressure.add({ request, bytes: frame.length })
     this.#submit()
@@ -266,9 +278,14 @@ export class ClientConnection implements ChannelReceiver, FrameConsumer, Request
     if (this.#pushedBytes > this.#deps.limits.outQueueBytesMax) this.abort()
   }
 
-  /** Without a quorum, only read-only clients stay connected. After a stall, all wait for the leader to confirm. */
+  /** Read-only clients need no leader. After a stall, all clients wait for the leader to confirm. */
   serving(serving: boolean, confirming = false): void {
-    if (!serving && !confirming && !this.#readOnly) this.end()
+    if (confirming || this.#readOnly) return
+    if (serving) {
+      // With `leaderServes: false`, a peer that has won the election does not serve clients.
+      if (this.#leaderLostAt !== undefined && this.#deps.serves()) this.#leaderLostAt = undefined
+    } else if (this.#keepsOpen && !this.#frames.isOver) this.#leaderLostAt ??= this.#deps.clock.now()
+    else this.end()
   }
 
   detached(code: ErrorCode): void {

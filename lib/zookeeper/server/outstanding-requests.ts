@@ -96,6 +96,9 @@ export const KEEP_ALIVE_PING: WireRequest = {
   translated: { request: { kind: 'ping' }, answer: () => {} },
 }
 
+/** More than the requests of any handshake. */
+const HANDSHAKE_CXIDS = 1024
+
 export class OutstandingRequests {
   readonly #deps: RequestDependencies
   readonly #owner: RequestOwner
@@ -143,6 +146,14 @@ export class OutstandingRequests {
     this.lastAt = pending.since
     shared.submitted(bytes)
     throttle.submit(pending)
+  }
+
+  /**
+   * Numbers later requests above those of a handshake. The core matches txns to requests by cxid, and must not take the
+   * fence that the client sends on its next connection for a request of this one.
+   */
+  skipHandshakeCxids(): void {
+    this.#lastCxid = Math.max(this.#lastCxid, HANDSHAKE_CXIDS)
   }
 
   /** Keeps the session alive with a ping when a request arrives and is held back. */

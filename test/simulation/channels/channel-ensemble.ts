@@ -1,6 +1,7 @@
 /**
  * An `Ensemble` on virtual time whose clients can also be network clients, or clients in another thread.
- * Each client lives in the process of a member, so `partition`, `pause` and `kill` of that member apply to it.
+ * A client lives on a machine of its own, or in the process of a member. Then `partition`, `pause` and `kill` of
+ * that member apply to it.
  */
 import type { Client } from '../../../lib/client/client.js'
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'
@@ -10,6 +11,7 @@ import { Ensemble, startEnsemble } from '../../../lib/testing/open-ensemble.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Driver } from '../../../lib/testing/virtual/driver.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
+import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
 import type { ConnectOptions } from '../../../lib/zookeeper/client/connect-options.js'
 import { ApplicationThread } from './application-thread.js'
 import { ClientMachine } from './client-machine.js'
@@ -49,6 +51,25 @@ export class ChannelEnsemble extends Ensemble {
       isCut: (_, peer) => !ensemble.network.joins(home.id, peer),
     })
     return machine.connect(servers, options)
+  }
+
+  /** A machine for network clients, which no fault of a member affects. It cannot reach the members in `cut`. */
+  machine(cut: ReadonlySet<number>): ClientMachine {
+    const ensemble = this.#world
+    return new ClientMachine({
+      name: 'machine',
+      ensemble,
+      process: new VirtualProcess(ensemble.timeline, {}),
+      random: this.#random,
+      wayMs: 0.2,
+      splitChance: 0.1,
+      isCut: (_, peer) => cut.has(peer),
+    })
+  }
+
+  /** The other members receive nothing from this one until `heal`. It still receives from them. */
+  mute(id: number): void {
+    for (const other of this.#world.peers.keys()) this.#world.network.block(id as PeerId, other)
   }
 
   /** Opens a client in the application's thread of member `id`. The ensemble needs `peer: { thread: true }`. */

@@ -68,9 +68,10 @@ export const channelMutants: readonly HostMutant[] = [
     rows: ['C14'],
     scenario: { ...wire, faults: ['crashSilently', 'pause'] },
     apply: () => {
-      const undo = (['expiresAt', 'heardAt'] as const).map(name =>
-        replaceGetter(SessionLease.prototype, name, () => () => Number.MAX_SAFE_INTEGER),
-      )
+      const undo = [
+        replaceGetter(SessionLease.prototype, 'expiresAt', () => () => Number.MAX_SAFE_INTEGER),
+        replaceGetter(WireConnection.prototype, 'answeredAt', () => () => Number.MAX_SAFE_INTEGER),
+      ]
       return () => {
         for (const each of undo) each()
       }

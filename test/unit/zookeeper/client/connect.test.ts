@@ -213,6 +213,34 @@ describe('connect', () => {
       })
     }
 
+    for (const server of ['vivarium', 'Apache']) {
+      it(`is resumed in time although all other servers but one are silent: ${server}`, async () => {
+        servers.isVivarium = server === 'vivarium'
+        const list = [...'abcdefg']
+        const zk = await owner(list.join())
+        const states = statesOf(zk)
+        await servers.advance(5000)
+        servers.moods.set(servers.address, 'silent')
+        servers.stalls.push(...list.slice(2).map(() => -1))
+        await servers.advance(10_000)
+        expect(states).to.deep.equal(['connected', 'connecting', 'connected'])
+        await zk.close()
+      })
+
+      it(`is resumed in time at one of many distant servers: ${server}`, async () => {
+        servers.isVivarium = server === 'vivarium'
+        servers.delayMs = 200
+        const opened = owner([...'abcdefghijklmnopqrstuvwxyz'].join())
+        await servers.advance(5000)
+        const states = statesOf(await opened)
+        servers.moods.set(servers.address, 'cut off')
+        await servers.advance(11_000)
+        expect(states).to.deep.equal(['connected', 'connecting', 'connected'])
+        servers.delayMs = 0
+        await (await opened).close()
+      })
+    }
+
     it('is not held longer by resuming it at a deposed leader', async () => {
       servers.isVivarium = false
       const states = statesOf(await owner('a'))
