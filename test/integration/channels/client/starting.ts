@@ -1,7 +1,7 @@
 /** A client with `wait: false`, in a process that has no quorum. */
 import { expect } from 'chai'
 import { type ClientOptions, digestOf, json, Permission, settings } from '../../../../lib/index.js'
-import { Lock } from '../../../../lib/recipes/index.js'
+import { Latch, Lock } from '../../../../lib/recipes/index.js'
 import type { Ensemble } from '../../../../lib/testing/index.js'
 import { expected } from '../differences.js'
 import { record, refused, watched } from '../observations.js'
@@ -115,5 +115,18 @@ export const startingSuite = suite('wait: false', ({ bench, it, simulated }) => 
     bench.heal()
     const config = await bench.run(opening)
     await bench.until(() => config.value.retries === 2)
+  })
+
+  simulated('K9: passes no latch that is open only in its replica', async ensemble => {
+    const other = await restartBehind(
+      ensemble,
+      async zk => void (await new Latch(zk, '/latch', { count: 1 }).countDown()),
+    )
+    await other.delete('/latch', { recursive: true })
+    const hasPassed = watched(new Latch(await start(), '/latch', { count: 1 }).wait())
+    await bench.settle()
+    bench.heal()
+    await bench.settle(20_000)
+    expect(hasPassed()).to.equal(false)
   })
 })
