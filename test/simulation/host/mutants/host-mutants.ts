@@ -28,6 +28,7 @@ import { every, type HostMutant } from './host-mutant.js'
 import { instrumentMutants } from './instrument-mutants.js'
 import { renewalMutants } from './renewal-mutants.js'
 import { restartMutants } from './restart-mutants.js'
+import { startMutants } from './start-mutants.js'
 import { pastMutants } from './znode-history-mutants.js'
 
 /** All mutants at this depth, with those of the other files. */
@@ -38,6 +39,7 @@ export const hostMutants: readonly HostMutant[] = [
   ...instrumentMutants,
   ...pastMutants,
   ...renewalMutants,
+  ...startMutants,
   ...restartMutants,
   ...clientAccessMutants,
   {
