@@ -7,7 +7,7 @@
  * - A file is written under another name and then renamed, so programs never read half of it.
  */
 import { mkdir, readFile, realpath, rename, rmdir, stat, unlink, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { FileFault } from './file-fault.js'
 import { fileText, formatOf, jsonOf } from './file-formats.js'
 import { fingerprintOf, isMissing, type Listing, listFolder } from './folder-listing.js'
@@ -112,7 +112,7 @@ export class FolderSide {
     if (size > FILE_BYTES_MAX)
       return { fingerprint, content: new FileFault(`${size} bytes; at most ${FILE_BYTES_MAX} are read`) }
     try {
-      const [bytes, format] = [await readFile(join(this.root, name)), formatOf(name)!]
+      const [bytes, format] = [await readFile(join(this.root, name)), formatOf(basename(name))!]
       // In UTF-16, a zero byte may follow the line end.
       const endsWithinLine = format !== 'json' && !/[\r\n]\0?$/.test(bytes.subarray(-2).toString('latin1'))
       let warning: FileFault | undefined
@@ -129,7 +129,7 @@ export class FolderSide {
    */
   async write({ name, json }: PlannedChange, listing: Listing): Promise<void> {
     if (listing.dangling.has(name)) throw new FileFault(DANGLING)
-    const text = json === undefined ? undefined : await fileText(json, formatOf(name)!)
+    const text = json === undefined ? undefined : await fileText(json, formatOf(basename(name))!)
     if (text !== undefined && process.platform === 'win32' && name.split('/').some(part => NOT_ON_WINDOWS.test(part)))
       throw new FileFault('no file on Windows can have this name')
     const location = join(this.root, name)

@@ -214,6 +214,14 @@ describe('a subtree that follows a folder', () => {
     expect(changesOf(await once())).to.deep.equal(['deleted /config/linked/a.json'])
   })
 
+  it('takes the format of a file from its own name, in both directions', async () => {
+    write('shop/.env.local', 'A=1\n')
+    expect(changesOf(await once())).to.deep.equal(['created /config/shop/.env.local'])
+    await zk.set('/config/shop/.env.local', { A: '2' })
+    await once({ direction: 'toFolder' })
+    expect(readFileSync(join(folder, 'shop', '.env.local'), 'utf8')).to.equal('A=2\n')
+  })
+
   it('warns of a value that a file loses, with its line', async () => {
     write('.env', 'A=1\nA=2\n')
     const file = join(folder, '.env')
