@@ -135,13 +135,15 @@ describe('vivarium serve', function () {
 
   it('serves as one of three members, each with its myid, and they share their data', async () => {
     const ports = await freePorts(6)
+    // An election would close the connections of the raw clients, which do not reconnect.
+    const steady = ['initLimit=20', 'syncLimit=20', 'vivarium.probeTimeoutMs=0']
     const servers = [1, 2, 3].map(id => `server.${id}=127.0.0.1:${ports[id - 1]}:3888`)
     for (const id of [1, 2, 3]) {
       const dataDir = join(folder, String(id))
       mkdirSync(dataDir)
       writeFileSync(join(dataDir, 'myid'), `${id}\n`)
       const clients = [`clientPort=${ports[id + 2]}`, 'clientPortAddress=127.0.0.1']
-      serve(`${id}.cfg`, 'tickTime=200', 'initLimit=20', 'syncLimit=20', `dataDir=${dataDir}`, ...clients, ...servers)
+      serve(`${id}.cfg`, ...steady, `dataDir=${dataDir}`, ...clients, ...servers)
     }
     await Promise.all([3, 4, 5].map(at => serving(ports[at]!)))
     const [one, two] = [await WireClient.connect(ports[3]!), await WireClient.connect(ports[4]!)]

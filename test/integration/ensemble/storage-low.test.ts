@@ -52,6 +52,8 @@ describe('three peers, one of them with a disk that is low', function () {
     const clients = await Promise.all([leader, followers[0]!].map(id => ensemble.client(id)))
     await clients[0]!.create('/a', 'before')
     await clients[1]!.create('/lock', 'x', { ephemeral: true })
+    // The leader would hand over if a quorum of the others had room.
+    await low(followers[1]!, true)
     const peer = await low(leader, true)
     for (const client of clients) {
       expect(await refusal(client.create('/b'))).to.equal('STORAGE_LOW not-applied')
@@ -73,6 +75,7 @@ describe('three peers, one of them with a disk that is low', function () {
     expect(await next.exists('/b')).to.equal(undefined)
     await next.delete('/a')
     await low(leader, false)
+    await low(followers[1]!, false)
     expect(await refusal(next.create('/b'))).to.equal('taken')
     expect(peer.health().reasons).to.deep.equal([])
     await clients[0]!.close()
@@ -92,8 +95,8 @@ describe('three peers, one of them with a disk that is low', function () {
   })
 
   it('knows the error by its code', async () => {
-    await low(ensemble.leader, true)
-    await using client = await ensemble.client(ensemble.leader)
+    const { id } = await low(ensemble.followers[0]!, true)
+    await using client = await ensemble.client(id)
     const error = await client.create('/a').catch((error: unknown) => error)
     expect(hasCode(error, 'STORAGE_LOW')).to.equal(true)
   })

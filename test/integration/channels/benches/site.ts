@@ -30,6 +30,7 @@ export const PEER_OPTIONS = {
   syncLimitTicks: 40,
   sessionTimeoutMaxMs: 60_000,
   slowLeaderMs: 0,
+  probeTimeoutMs: 0,
   containerCheckIntervalMs: 1000,
   historyKept: {},
 } as const

@@ -18,6 +18,8 @@ export class VivariumServer {
   constructor({ id, port, lines }: { id: number; port: number; lines: readonly string[] }) {
     this.port = port
     const own = [`dataDir=${this.#dataDir}`, `clientPort=${port}`, 'clientPortAddress=127.0.0.1']
+    // A pause of a busy machine must not change the leader, which would disconnect the clients under test.
+    own.push('vivarium.probeTimeoutMs=0')
     writeFileSync(join(this.#dataDir, 'myid'), String(id))
     writeFileSync(join(this.#dataDir, 'zoo.cfg'), [...own, ...lines].join('\n'))
   }
