@@ -1,5 +1,5 @@
 /**
- * S14: a lease ends before its session can expire, however soon the leader is replaced. Two bounds meet at a quarter
+ * S15: a lease ends before its session can expire, however soon the leader is replaced. Two bounds meet at a quarter
  * of a tick after a leader was established:
  * - No earlier leader renews a lease from a later time.
  * - That leader counts the timeout of no inherited session from an earlier time.
@@ -74,7 +74,7 @@ export class LeaseChecker implements WorldObserver, LedgerListener {
       const afterMs = until - leaseMs(session!.timeoutMs) - successor.clocks.get(peer.id)!
       if (afterMs > marginMs)
         throw new Violation(
-          'S14',
+          'S15',
           `peer ${peer.id} of epoch ${epoch} renews the lease of ${name} from ${afterMs} ms after epoch ${successor.epoch} was established`,
         )
     }
@@ -87,7 +87,7 @@ export class LeaseChecker implements WorldObserver, LedgerListener {
     const ledMs = monotonic - takeover!.clocks.get(leader)!
     if (ledMs < timeoutMs + this.#marginMs)
       throw new Violation(
-        'S14',
+        'S15',
         `peer ${leader} expires session ${session} of ${timeoutMs} ms after leading ${ledMs} ms`,
       )
   }

@@ -1,4 +1,4 @@
-/** Mutants of the two arguments by which a leader may be replaced at any moment: S14 and Z33. */
+/** Mutants of the two arguments by which a leader may be replaced at any moment: S15 and Z33. */
 import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.js'
 import { LeaderRequests } from '../../../lib/core/pipeline/leader/leader-requests.js'
 import { Service } from '../../../lib/core/service.js'
@@ -9,19 +9,8 @@ import { type Mutant, replaceMethod } from './mutant.js'
 
 export const failoverMutants: readonly Mutant[] = [
   {
-    name: 'a ping confirms a pong however late it came',
-    rows: ['S14'],
-    scenario: quickElections,
-    apply: () =>
-      replaceMethod(Liveness.prototype, 'heardFrom', () => {
-        return function (this: Liveness, learner) {
-          return Math.min(learner.pong, this.confirmed)
-        }
-      }),
-  },
-  {
     name: 'a leader renews its own leases without a quorum',
-    rows: ['S14'],
+    rows: ['S15'],
     scenario: quickElections,
     apply: () =>
       replaceMethod(AttachmentLifecycle.prototype, 'takeTouches', takeTouches => {
@@ -34,7 +23,7 @@ export const failoverMutants: readonly Mutant[] = [
   },
   {
     name: 'a new leader gives sessions no extra time',
-    rows: ['S14'],
+    rows: ['S15'],
     scenario: quickElections,
     apply: () =>
       replaceMethod(ExpiryQueue.prototype, 'track', track => {
@@ -45,7 +34,7 @@ export const failoverMutants: readonly Mutant[] = [
   },
   {
     name: 'a new leader keeps the deadlines of its predecessor',
-    rows: ['S2', 'S14', 'C16'],
+    rows: ['S2', 'S15', 'C16'],
     scenario: quickElections,
     apply: () => {
       const pingedAt = new WeakMap<AttachmentLifecycle, number>()

@@ -1,10 +1,11 @@
-/** Mutants of elections and epochs that only scripts use. Each reproduces the bug of a ticket. */
+/** Mutants of elections and epochs that only scripts use. Most reproduce the bug of a ticket. */
 import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
 import type { PeerCore } from '../../../lib/core/peer.js'
 import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.js'
 import { Roles } from '../../../lib/core/roles.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
 import { LearnerProgress } from '../../../lib/core/zab/learner-progress.js'
+import { Liveness } from '../../../lib/core/zab/liveness.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { zxid } from '../../../lib/model/zxid.js'
 import { changeEffects, replaceGetter, replaceMethod } from '../mutants/mutant.js'
@@ -107,4 +108,15 @@ export const leasesForGood: Bug = {
   name: 'a peer never looks how long its clients have been away',
   rows: ['C14', 'C16'],
   apply: () => replaceMethod(AttachmentLifecycle.prototype, 'tick', () => () => undefined),
+}
+
+export const latePongsCount: Bug = {
+  name: 'a ping confirms a pong however late it came',
+  rows: ['S15'],
+  apply: () =>
+    replaceMethod(Liveness.prototype, 'heardFrom', () => {
+      return function (this: Liveness, learner) {
+        return Math.min(learner.pong, this.confirmed)
+      }
+    }),
 }

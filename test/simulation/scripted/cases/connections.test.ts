@@ -77,7 +77,8 @@ describe('connections', () => {
   plays(
     'ZOOKEEPER-4923: a first session that cannot be established ends in time (L2)',
     async () => {
-      const script = new HostScript()
+      // Without the failure detector, a paused leader outlasts the client's time limit.
+      const script = new HostScript({ peer: { probeTimeoutMs: 0 } })
       const lone = script.peer(1)
       await script.of(lone.start())
       await script.pass(LONG_MS)

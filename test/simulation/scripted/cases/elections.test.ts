@@ -8,23 +8,24 @@ describe('an election', () => {
   plays(
     'ZOOKEEPER-1732, ZOOKEEPER-1818: a restarted peer joins members whose rounds differ',
     () => {
-      const script = Script.begin(3)
-      script.serving(1, 2, 3)
+      // An observer needs the word of both. A voter would be a quorum with the leader alone.
+      const script = Script.begin(3, { observers: 1 })
       for (let times = 0; times < 3; times++) {
         script.reset(3, 1)
         script.until('1 looks', () => script.status(1).role === 'looking')
         script.serving(1)
       }
-      script.crash(2)
+      script.crash(2, 4)
       const since = script.recording.event
-      script.start(2)
-      script.until('2 hears both', () =>
-        [1, 3].every(id => script.recording.receives(2, id, 'notification', since).length > 0),
+      script.start(4)
+      script.until('4 hears both', () =>
+        [1, 3].every(id => script.recording.receives(4, id, 'notification', since).length > 0),
       )
-      const [a, b] = [1, 3].map(id => script.recording.receives(2, id, 'notification', since)[0]!.message)
+      const [a, b] = [1, 3].map(id => script.recording.receives(4, id, 'notification', since)[0]!.message)
       script.reached('their rounds differ', a!.round !== b!.round && a!.role === 'following' && b!.role === 'leading')
       const { notificationMaxMs } = script.world.protocol
-      script.soon('L1', '2 joins', () => script.status(2).serving, notificationMaxMs)
+      script.soon('L1', '4 joins', () => script.status(4).serving, notificationMaxMs)
+      script.comeBack(2)
       script.demand('E3', 'the same leader', script.leader === 3 && script.ledger.leaderships.size === 1)
       script.end()
     },
@@ -34,15 +35,22 @@ describe('an election', () => {
   plays(
     'a leader that still applies its history is found by looking peers, and survives the loss of a link',
     () => {
-      const script = Script.begin(3)
+      const script = Script.begin(3, { observers: 1 })
       script.writes(script.client(3), 600)
       script.allHaveAll()
-      script.crash(1, 2, 3)
+      script.crash(1, 2, 3, 4)
       script.start(1, 2)
       const applies = () => script.status(2).phase === 'broadcast' && !script.status(2).serving
       script.until('2 leads, and applies', applies)
+      const since = script.recording.event
+      // An observer needs the word of both.
+      script.start(4)
+      script.until('4 hears both', () =>
+        [1, 2].every(id => script.recording.receives(4, id, 'notification', since).length > 0),
+      )
+      script.soon('L1', '4 observes', () => script.status(4).role === 'observing', 20)
       script.start(3)
-      script.soon('L1', '3 follows', () => script.status(3).role === 'following', 100)
+      script.soon('L1', '3 follows', () => script.status(3).role === 'following', 200)
       script.reached('2 still applies', applies())
       const { size } = script.ledger.leaderships
       script.reset(1, 2)
@@ -63,8 +71,11 @@ describe('an election', () => {
       script.start(1, 2)
       script.until('2 leads, and is not established', () => held.waiting && !script.status(2).serving)
       const since = script.recording.event
+      // 3 would join 2 at its first word, and perhaps before it has sent its vote to 1.
+      const word = script.holdLink(2, 3, ['notification'])
       script.start(3)
       script.run(200)
+      word.release()
       held.release()
       script.soon('L1', 'all serve', () => [1, 2, 3].every(id => script.status(id).serving), 1000)
       const { size } = script.ledger.leaderships

@@ -204,7 +204,9 @@ describe('NEWLEADER', () => {
       const epochs = script.holdDisk(1, 'saveEpochs')
       script.until('NEWLEADER is being adopted', () => epochs.waiting)
       script.holdLink(3, 2, ['proposal'])
+      const { counter } = script.lastOn(3)
       const call = writer.write()
+      script.until('3 has logged the entry', () => script.lastOn(3).counter > counter)
       script.until('the log writer of 1 holds the entry', () => {
         return script.recording
           .receives(1, 3, 'proposal', since)

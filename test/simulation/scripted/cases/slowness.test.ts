@@ -52,11 +52,14 @@ describe('a leader that was stopped', () => {
   plays(
     'etcd-20418: gives no stale answer when it resumes, although it still considers itself the leader',
     () => {
-      const script = Script.begin(3)
+      // Without the failure detector, it is replaced only after its own limit has passed.
+      const script = Script.begin(3, { protocol: { probeTimeoutMs: 0 } })
       const [one, another] = [script.client(3), script.client(3)]
       script.writes(one, 2)
       const other = script.client(2)
       script.peer(3).pause()
+      // The word of a later leader would end its role at once.
+      for (const id of [1, 2]) script.holdLink(id, 3, ['notification'])
       script.until('2 leads', () => script.leader === 2)
       script.serving(1, 2)
       script.answered(other.write('/new'))
@@ -71,6 +74,7 @@ describe('a leader that was stopped', () => {
       script.peer(3).resume()
       script.run(5)
       script.demand('Z24', '3 leads no more', script.status(3).role !== 'leading')
+      script.releaseAll()
       script.soon('L2', 'each ends', () => calls.every(call => call.outcome !== undefined), 2000)
       // Calls that were not lost have waited for the new leader.
       const old = calls.filter(({ outcome }) => outcome?.kind === 'answered' && outcome.response.kind === 'error')
@@ -104,11 +108,15 @@ describe('a leader that was stopped', () => {
         held.release()
         script.run(20)
         script.reset(sender, stopped)
+        for (const id of [sender, 3]) script.holdLink(id, stopped, ['notification'])
         script.start(3)
         script.until('another leads', () => script.leader !== undefined && script.status(3).serving)
         script.answered(script.client(3).write('/new'))
         script.run(awayMs)
         script.peer(stopped).resume()
+        script.run(20)
+        script.soon('Z24', 'it does not lead', () => script.status(stopped).role !== 'leading', 2000)
+        script.releaseAll()
         script.soon('L2', 'it ends', () => call.outcome !== undefined, 2000)
         const { outcome } = call
         const old = outcome?.kind === 'answered' && outcome.response.kind === 'error'

@@ -1,0 +1,94 @@
+/** Mutants of the failure detector. They cost elections, and break no promise of safety. */
+
+import { FailureDetector } from '../../../lib/core/failure-detector.js'
+import { ProbeTimeout } from '../../../lib/core/probe-timeout.js'
+import { Roles } from '../../../lib/core/roles.js'
+import { SeededRandom } from '../../../lib/testing/seeded-random.js'
+import { replaceMethod } from '../mutants/mutant.js'
+import type { Bug } from '../scripted/played.js'
+
+function together(...undos: readonly (() => void)[]): () => void {
+  return () => {
+    for (const undo of undos) undo()
+  }
+}
+
+export const noPreVote: Bug = {
+  name: 'a learner leaves its leader without a pre-vote',
+  rows: ['L12'],
+  apply: () => {
+    let suspects = false
+    return together(
+      replaceMethod(FailureDetector.prototype, 'tick', tick => {
+        return function (this: FailureDetector, now) {
+          tick.call(this, now)
+          suspects = this.suspects
+        }
+      }),
+      replaceMethod(Roles.prototype, 'tick', tick => {
+        return function (this: Roles, now) {
+          suspects = false
+          tick.call(this, now)
+          if (suspects) this.learner?.leave('it suspects its leader')
+        }
+      }),
+    )
+  },
+}
+
+export const stalledPeerAccuses: Bug = {
+  name: 'a learner counts its own stall as silence of the leader',
+  rows: ['L12'],
+  apply: () => {
+    const steppedAt = new WeakMap<FailureDetector, number>()
+    return together(
+      replaceMethod(FailureDetector.prototype, 'stalled', () => () => {}),
+      replaceMethod(FailureDetector.prototype, 'tick', tick => {
+        return function (this: FailureDetector, now) {
+          // The detector gets the steps that the stall has left out.
+          for (let at = this.nextAt; at < now && at > (steppedAt.get(this) ?? now); at = this.nextAt) {
+            steppedAt.set(this, at)
+            tick.call(this, at)
+          }
+          steppedAt.set(this, now)
+          tick.call(this, now)
+        }
+      }),
+    )
+  },
+}
+
+export const noLengthening: Bug = {
+  name: 'a false suspicion does not lengthen the wait',
+  rows: ['L12', 'L10'],
+  apply: () =>
+    together(
+      replaceMethod(ProbeTimeout.prototype, 'heardAfter', () => () => {}),
+      replaceMethod(ProbeTimeout.prototype, 'deposed', () => () => {}),
+    ),
+}
+
+/** How long after its start a peer suspects at random. A run must come to rest in the end. */
+const RANDOM_FOR_MS = 4000
+
+/** Learners suspect their leader at random moments, and now and then leave it without a pre-vote. */
+export function suspectAtRandom(seed: number): () => void {
+  const random = new SeededRandom(seed, 'suspicions')
+  const startedAt = new WeakMap<Roles, number>()
+  let isRandom = false
+  return together(
+    replaceMethod(ProbeTimeout.prototype, 'ms', ms => {
+      return function (this: ProbeTimeout, now) {
+        return isRandom && random.chance(0.5) ? 0 : ms.call(this, now)
+      }
+    }),
+    replaceMethod(Roles.prototype, 'tick', tick => {
+      return function (this: Roles, now) {
+        if (!startedAt.has(this)) startedAt.set(this, now)
+        isRandom = now - startedAt.get(this)! < RANDOM_FOR_MS
+        tick.call(this, now)
+        if (isRandom && random.chance(0.01)) this.learner?.leave('it suspects its leader at random')
+      }
+    }),
+  )
+}

@@ -1,0 +1,26 @@
+/** Safety does not rest on the failure detector: with one that suspects at random, every checker stays silent. */
+import { expect } from 'chai'
+import { SHORT_PROBE_TIMEOUT_MS } from '../probe-timeouts.js'
+import { recipeRun } from '../recipes/recipe-run.js'
+import { run } from '../run.js'
+import { quickElections } from '../scenario.js'
+import { suspectAtRandom } from './detector-bugs.js'
+
+describe('a failure detector that suspects at random', function () {
+  this.timeout(120_000)
+
+  it('S15, Z33: breaks no promise of the core in seeds 1 and 2', () => {
+    for (const seed of [1, 2]) {
+      const scenario = { ...quickElections, durationMs: 4000 }
+      const { violation } = run(seed, { scenario, mutant: { apply: () => suspectAtRandom(seed) } })
+      expect(violation, `seed ${seed}`).to.equal(undefined)
+    }
+  })
+
+  it('K2, K3: breaks no promise of locks in seed 1', async () => {
+    const scenario = { voters: 3, recipes: ['lock'], probeTimeoutMs: SHORT_PROBE_TIMEOUT_MS, durationMs: 4000 }
+    const { violation, grants } = await recipeRun(1, { scenario, mutant: { apply: () => suspectAtRandom(1) } })
+    expect(violation).to.equal(undefined)
+    expect(grants).to.be.above(0)
+  })
+})

@@ -1,0 +1,88 @@
+/**
+ * A leader that is replaced long before `syncLimitTicks`, with default options. Peer 3 leads at first, and observer 4
+ * stays with it when both are cut off in silence.
+ */
+import { defaultProtocolOptions } from '../../../../lib/core/protocol-options.js'
+import type { PeerId } from '../../../../lib/model/ids.js'
+import { latePongsCount } from '../election-bugs.js'
+import { mutant, plays } from '../played.js'
+import { Script } from '../script.js'
+
+const { tickMs, syncLimitTicks } = defaultProtocolOptions
+const TIMEOUT_MS = 10_000
+
+function begin(): Script {
+  return Script.begin(3, { observers: 1, protocol: defaultProtocolOptions })
+}
+
+function embeddedAt(script: Script, id: number) {
+  const client = script.world.client({ embedded: true, timeoutMs: TIMEOUT_MS, keepsCounting: true })
+  client.attach(script.peer(id))
+  return client
+}
+
+/** Returns when another peer leads, and has made a write. */
+function depose(script: Script): void {
+  const writer = script.client(1)
+  const { network } = script.world
+  for (const a of [1, 2] as PeerId[])
+    for (const b of [3, 4] as PeerId[]) {
+      network.block(a, b)
+      network.block(b, a)
+    }
+  script.answered(writer.write('/new'))
+  script.reached('3 believes that it leads', script.leader !== 3 && script.status(3).serving)
+}
+
+describe('a leader that is replaced early', () => {
+  plays(
+    'S15: renews no lease past the deadline of its successor, also not from a late pong',
+    () => {
+      const script = begin()
+      const clients = [3, 4].map(id => embeddedAt(script, id))
+      script.until('both are attached', () => clients.every(({ attached }) => attached))
+      const sessions = clients.map(({ session }) => session!.id)
+      const ping = script.holdLink(3, 4, ['ping'])
+      script.until('a ping waits', () => ping.waiting)
+      // The voters answer that ping before they are cut off, and the observer long after.
+      script.run(20)
+      depose(script)
+      script.run(2 * tickMs)
+      ping.release()
+      script.soon('S3', 'both sessions expire', () => sessions.every(id => !script.ledger.ref.sessions.has(id)))
+      script.end()
+    },
+    latePongsCount,
+    mutant('a leader renews its own leases without a quorum'),
+  )
+
+  plays(
+    'Z33: answers reads until syncLimitTicks, and no write, sync or attachment',
+    () => {
+      const script = begin()
+      const clients = [3, 4].map(id => ({
+        reads: script.client(id),
+        syncs: script.client(id),
+        writes: script.client(id),
+      }))
+      const moving = script.client(4)
+      depose(script)
+      const reads = clients.map(({ reads }) => reads.call({ kind: 'exists', path: '/new', watch: false }))
+      const calls = clients.flatMap(({ syncs, writes }) => [syncs.call({ kind: 'sync', path: '/' }), writes.write()])
+      moving.attach(script.peer(3))
+      script.run(tickMs)
+      const stale = reads.every(({ outcome }) => outcome?.kind === 'answered' && outcome.response.kind === 'error')
+      script.reached('the reads are stale', stale)
+      const stopped = () => [3, 4].every(id => !script.status(id).serving)
+      script.soon('Z24', 'both stop serving', stopped, syncLimitTicks * tickMs)
+      script.demand(
+        'Z33',
+        'nothing else is answered',
+        calls.every(({ outcome }) => outcome?.kind !== 'answered'),
+      )
+      script.demand('Z33', 'no session is resumed', !moving.attached)
+      script.end()
+    },
+    mutant('a leader takes an earlier ping as proof that it still leads'),
+  )
+})
