@@ -94,7 +94,7 @@ export class Candidacy implements VoterState {
     const isVoter = this.#quorum.voters.has(self)
     const isStatic = members.isFixed && (isVoter || !this.#heardOfList)
     const votes = (isVoter || !isStatic) && !this.#damaged
-    // A peer whose state has diverged could not serve clients (Z31), and one that has handed over would be a bad leader.
+    // A peer whose state has diverged could not serve clients (Z31), and one that has handed over would lead badly.
     // Both vote with zxid zero, so that any other candidate beats them.
     const ownVote: Vote =
       votes && !checksums.diverged && !standsAside

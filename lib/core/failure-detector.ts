@@ -1,13 +1,13 @@
 /**
  * A learner's quick detection of a silent leader. There is one detector for each time that a peer follows a leader.
- * 1. **Probe.** A learner that waits for its leader and hears nothing sends a PROBE, and asks the voters to do the same.
+ * 1. **Probe.** A learner that waits for its leader and hears nothing sends a PROBE, and asks the voters to do so too.
  *    It waits while a client does, while it synchronises, and when a heartbeat is overdue. At rest it sends nothing.
  * 2. **Suspicion.** If the silence lasts (probe-timeout.ts), it says in its notification that it suspects the leader.
  *    It goes on following, and takes the suspicion back when it hears from the leader.
- * 3. **Pre-vote.** It leaves only when a quorum of voters has given up on the leader. So one bad link deposes nobody.
+ * 3. **Pre-vote.** It leaves only when a quorum of voters has given up on the leader. So one bad link is harmless.
+ * 4. **Local health.** Only time in which this peer ran and read its links counts as silence.
  *
- * Only time in which this peer ran and read its links counts as silence. Safety does not depend on any of this: a peer
- * may leave its leader at any moment (docs/design.md).
+ * Safety does not depend on any of this: a peer may leave its leader at any moment (docs/design.md).
  */
 import { silenceReasons } from '../model/health-causes.js'
 import type { PeerId } from '../model/ids.js'
@@ -127,7 +127,10 @@ export class FailureDetector {
 
   get nextAt(): number {
     if (!this.#isOn || this.#suspects) return Number.POSITIVE_INFINITY
-    return this.#probe === undefined ? this.#probeAt : this.#probe.checkedAt + this.#intervalMs
+    if (this.#probe === undefined) return this.#probeAt
+    const { checkedAt, silentMs } = this.#probe
+    const leftMs = Math.ceil(this.#deps.timeout.ms(checkedAt) - silentMs)
+    return checkedAt + (leftMs > 0 ? Math.min(leftMs, this.#intervalMs) : this.#intervalMs)
   }
 
   get #probeAt(): number {

@@ -195,7 +195,9 @@ export function reportUpgrade(self: PeerId, { appliedList }: PeerStatus, links: 
 }
 
 /** @example describeUpgrade(report) // 'protocol 5 is held back by member 2 (protocol 4)' */
-export function describeUpgrade({ protocol, confirmed, heldBackBy }: UpgradeReport): string {
+export function describeUpgrade({ confirmed, heldBackBy }: UpgradeReport): string {
+  // Later versions store nothing new, and so need no confirmation.
+  const protocol = DYNAMIC_CONFIG_SINCE
   if (confirmed) return `protocol ${protocol} is confirmed`
   if (heldBackBy.length === 0)
     return `all members speak protocol ${protocol}; it is not confirmed, so a downgrade works`

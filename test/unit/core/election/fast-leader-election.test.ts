@@ -69,6 +69,15 @@ describe('fast leader election', () => {
     expect(elect.tick(10 + defaultProtocolOptions.finalizeWaitMs)).to.deep.equal({ vote: vote(2, 1, 7), round: 1 })
   })
 
+  it('Z29: does not decide for a candidate that has lost its disk since it got the votes', () => {
+    const { elect } = election(1, vote(1, 1, 5), { round: 4 })
+    elect.start(0)
+    elect.onNotification(peer(3), says('looking', 4, vote(3, 1, 7)), 0)
+    elect.onNotification(peer(3), { ...says('looking', 1, vote(3, 0, 0)), fresh: true, blank: true }, 10)
+    expect(elect.tick(1000)).to.equal(undefined)
+    expect(elect.notification()).to.include({ leader: 1, round: 5 })
+  })
+
   it('E2: adopts no vote of a lower round, and replies to its sender', () => {
     const { elect, said } = election(1, vote(1, 1, 5), { round: 4 })
     elect.start(0)

@@ -121,3 +121,14 @@ describe('expiry queue', () => {
     )
   })
 })
+
+describe('the grace of a session under a new leader', () => {
+  it('S12: delays its first deadline, which an early touch does not bring forward', () => {
+    const queue = new ExpiryQueue(100)
+    queue.track(id(1), 1000, 0, 500)
+    queue.touch(id(1), 10)
+    expect(queue.nextDeadline()).to.equal(1600)
+    queue.touch(id(1), 700)
+    expect(queue.nextDeadline()).to.equal(1800)
+  })
+})

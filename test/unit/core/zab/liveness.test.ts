@@ -31,6 +31,28 @@ describe('a peer that has stalled', () => {
   }
 })
 
+describe('the pong from which a learner may renew its leases', () => {
+  it('S12: is a late one only once a quorum has answered a later ping', () => {
+    const bench = new Bench(3, 1)
+    bench.startAll()
+    bench.pass(2000)
+    const lags: number[] = []
+    bench.filter = (_from, to, message) => {
+      if (to === 4 && message.kind === 'ping') lags.push(message.number - message.heard)
+      return true
+    }
+    for (const delayMs of [400, 600, 600, 600, 400, 400]) {
+      bench.held.add('4 3')
+      const pings = lags.length
+      bench.pass(1000, () => lags.length > pings)
+      bench.pass(delayMs)
+      bench.held.clear()
+      bench.settle()
+    }
+    expect(lags).to.deep.equal([1, 1, 2, 2, 2, 1])
+  })
+})
+
 describe('a leader that closes', () => {
   it('R3: hands over under a load that never pauses, and proposes nothing more', () => {
     const bench = ensemble()
