@@ -168,7 +168,9 @@ describe('the tables of docs/options.md: clientPort', () => {
 describe('the tables of docs/options.md: clients and transports', () => {
   it('have the options of peer.client, and their defaults', () => {
     const { timeoutMs, codec, ...rest } = resolveClientOptions({})
-    const actual = new Map<string, unknown>(Object.entries({ ...rest, codec: codec.name, timeout: timeoutMs }))
+    const actual = new Map<string, unknown>(
+      Object.entries({ ...rest, codec: codec.name, timeout: timeoutMs, wait: `${rest.wait}` }),
+    )
     const rows = optionsUnder('## `peer.client(options)`')
     expect(rows.map(({ name }) => name).sort()).to.deep.equal([...actual.keys()].sort())
     for (const { name, byDefault } of rows) {
