@@ -104,6 +104,15 @@ describe('golden data directories', () => {
     expect(await committedIn('0.1-columns')).to.equal(undefined)
   })
 
+  it('0.2-lock has passwords that end with a lock id', async () => {
+    const lengthsIn = async (version: string) => {
+      const { checkpoint }: Stored = (await contentsOf(version)).stored
+      return [...new Set(checkpoint.sessions.map(({ password }) => password.hex.length / 2))]
+    }
+    expect(await lengthsIn('0.2-lock')).to.deep.equal([24])
+    expect(await lengthsIn('0.2-commit')).to.deep.equal([16])
+  })
+
   for (const name of ['0.1-history', '0.1-pieces', '0.1-columns'])
     it(`${name} has the znode history, with the deletions by closed sessions`, async () => {
       const contents = await contentsOf(name)
@@ -154,7 +163,7 @@ interface Stored {
   readonly epochs: { readonly current: number }
   readonly checkpoint: {
     readonly zxid: string
-    readonly sessions: readonly object[]
+    readonly sessions: readonly { readonly password: { readonly hex: string } }[]
     readonly nodes: readonly (readonly [string, { readonly owner?: string }])[]
   }
   readonly suffix: readonly string[]
