@@ -11,6 +11,7 @@ import { sameZxid } from '../../model/zxid.js'
 import type { HandoverCause } from '../peer-status.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { Leadership } from './leadership.js'
+import type { LearnerProgress } from './learner-progress.js'
 import type { LocalHealth } from './local-health.js'
 import { LogLatency } from './log-latency.js'
 
@@ -29,8 +30,6 @@ export class Handover {
   readonly #race: LogLatency
   #beganAt: number | undefined
   #considerAt = 0
-  /** The voters were asked for their local health at the last consideration. */
-  #hasProbed = false
   #retireBy: number | undefined
   #inProgress: { readonly reason: string; readonly giveUpAt: number } | undefined
 
@@ -55,7 +54,6 @@ export class Handover {
     if (!this.#leadership.quorum.voters.has(this.#leadership.self)) return this.#retire(now)
     this.#beganAt ??= now
     if (this.#options.slowLeaderMs > 0) this.#race.tick(now)
-    if (this.#inProgress === undefined && this.#hasProbed) this.#compareHealth(now)
     if (this.#inProgress === undefined && now >= this.#considerAt) this.#consider(now)
     if (this.#inProgress !== undefined && (this.#race.othersHaveAll || now >= this.#inProgress.giveUpAt))
       this.#leadership.stepDown(this.#inProgress.reason)
@@ -75,9 +73,8 @@ export class Handover {
     const { diskLow, stalledMs } = this.#health.report(now)
     const isPaused = this.#pause.lasts(now)
     // A low disk stops all writes, so that leader tries again long before its pause ends.
-    if (diskLow) this.#hasProbed = !isPaused || now - this.#beganAt! >= syncLimitTicks * tickMs
-    else this.#hasProbed = !isPaused && slowLeaderMs > 0 && stalledMs >= STALLS_MIN * slowLeaderMs
-    if (this.#hasProbed) this.#probeVoters()
+    const mayHandOver = !isPaused || (diskLow && now - this.#beganAt! >= syncLimitTicks * tickMs)
+    if (mayHandOver && (diskLow || (slowLeaderMs > 0 && stalledMs >= STALLS_MIN * slowLeaderMs))) this.#probeVoters()
     if (!isPaused) this.#compareLogs(now)
   }
 
@@ -90,7 +87,10 @@ export class Handover {
     }
   }
 
-  #compareHealth(now: number): void {
+  /** Hands over once a quorum of the others has reported a better local health. */
+  onProbeAck(learner: LearnerProgress, health: ProbeAck, now: number): void {
+    learner.health = health
+    if (this.#inProgress !== undefined) return
     const { slowLeaderMs } = this.#options
     const { diskLow, stalledMs } = this.#health.report(now)
     const isCalmer = (other: ProbeAck) => stalledMs - RATIO_MIN * other.stalledMs >= STALLS_MIN * slowLeaderMs

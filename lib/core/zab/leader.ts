@@ -144,7 +144,8 @@ export class Leader implements Leadership {
         if (message.mark !== undefined) this.#divergence.onChecksum(learner, message.mark)
         return true
       case 'probeAck':
-        learner.health = message
+        if (!this.established) return false
+        this.#handover.onProbeAck(learner, message, now)
         return true
       case 'request':
         if (learner.stage !== 'active') return false
