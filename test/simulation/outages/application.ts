@@ -1,6 +1,5 @@
 /** An application in an outage: a client with default options. It writes, and has what an outage may cost it. */
 import type { Client } from '../../../lib/client/client.js'
-import { hasCode } from '../../../lib/model/errors.js'
 import { type Lease, Lock } from '../../../lib/recipes/index.js'
 import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
@@ -17,8 +16,6 @@ export class Application {
   readonly failures: string[] = []
   /** When it made the latest write that has succeeded. */
   wroteAt = Number.NEGATIVE_INFINITY
-  /** A member without a leader closes the connections of its client port, as ZooKeeper does. */
-  mayLoseConnection = false
   lease: Lease | undefined
   /** The last value of WATCHED. */
   watched: string | undefined
@@ -58,7 +55,7 @@ export class Application {
       await this.zk.set('/', `${this.name} at ${madeAt}`)
       this.wroteAt = Math.max(this.wroteAt, madeAt)
     } catch (error) {
-      if (!(this.mayLoseConnection && hasCode(error, 'CONNECTION_LOSS'))) this.failures.push(`${error}`)
+      this.failures.push(`${error}`)
     }
   }
 

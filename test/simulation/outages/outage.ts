@@ -168,7 +168,6 @@ export class Outage {
         isCut: () => false,
       })
       const connected = new Application(name, member, await machine.connect(`zk${member.id}`, { codec: text }), time)
-      connected.mayLoseConnection = true
       return [own, connected]
     }
     applications.push(...(await script.of(Promise.all(script.peers.map(open)))).flat())

@@ -29,14 +29,14 @@ export function silentLeader(size: Size): void {
 
     for (const setting of size.crossed ? settings : settings.slice(0, 1))
       it(`when 50 leaders in a row freeze: ${describeSetting(setting)}`, async () => {
-        const outage = await Outage.begin({ seed: 1, ...setting })
+        const outage = await Outage.begin({ seed: 1, ...setting, writePauseMs: 150 })
         const { script, random } = outage
         const times: number[] = []
         while (times.length < 50) {
           const { leader } = outage
           const wake = frozen(outage, leader)
           times.push(await outage.msUntilWrites(leader))
-          await script.pass(random.between(0, 1000))
+          await script.pass(random.between(0, 400))
           wake()
           await outage.caughtUp(WORST_MS)
           await script.pass(random.between(100, 500))

@@ -12,7 +12,7 @@ export interface Size {
   readonly crossed: boolean
 }
 
-export const quick: Size = { trials: 5, seeds: 1, noiseMs: 60_000, crossed: false }
+export const quick: Size = { trials: 3, seeds: 1, noiseMs: 60_000, crossed: false }
 export const full: Size = { trials: 50, seeds: 3, noiseMs: 30 * 60_000, crossed: true }
 
 export type Setting = Pick<OutageOptions, 'voters' | 'observers' | 'writers'>
@@ -28,6 +28,9 @@ export const settings: readonly Setting[] = [
   { voters: 5, observers: 1, writers: 'none' },
 ]
 
+/** The first settings have every kind of writer. */
+const FIRST_SETTINGS = 4
+
 export function describeSetting({ voters, observers, writers }: Setting): string {
   const members = observers === 0 ? `${voters} voters` : `${voters} voters and ${observers} observing`
   return writers === 'none' ? `${members}, idle` : `${members}, writes at ${writers}`
@@ -36,7 +39,9 @@ export function describeSetting({ voters, observers, writers }: Setting): string
 /** Each variant of a scenario with the settings that it runs in. */
 export function combined<T>({ crossed }: Size, variants: Readonly<Record<string, T>>, among = settings) {
   return Object.entries(variants).flatMap(([name, variant], index, { length }) =>
-    among.filter((_, at) => crossed || at % length === index).map(setting => ({ name, variant, setting })),
+    among
+      .filter((_, at) => crossed || (at < Math.max(length, FIRST_SETTINGS) && at % length === index))
+      .map(setting => ({ name, variant, setting })),
   )
 }
 

@@ -175,7 +175,8 @@ export class SmallWorld {
       for (const { zxid } of disk.log) ranges.add(zxid)
       const image = { zxid: ZERO, time: 0, digest: EMPTY_DIGEST, nodes: [], sessions: [] }
       const recovered = { epochs: disk.epochs, image, suffix: disk.log, history: ranges.summary() }
-      const options = { ...defaultProtocolOptions, reconfigEnabled }
+      // A suspicion takes several timers. A probe would only use up the one that can end a role.
+      const options = { ...defaultProtocolOptions, reconfigEnabled, probeTimeoutMs: 0 }
       return { peer: id, config: id === JOINER ? JOINERS_LIST : FIRST_LIST, options, random, access, recovered }
     }
     const key = `${id} ${lives} ${describe(disk)}`
