@@ -54,7 +54,7 @@ export const weightMutants: readonly Mutant[] = [
   },
   {
     name: 'a leader takes the answers of most voters for a proof that it leads',
-    rows: ['C8', 'Z24', 'C14'],
+    rows: ['C8', 'Z24', 'C14', 'Z33', 'S15'],
     // Partitions that last long enough for the other side to elect a leader.
     scenario: {
       ...weights,
