@@ -9,7 +9,7 @@ import type { Release } from '../../release/upgrade/releases.js'
 import { machineNow } from '../blocked/writer.js'
 import { Application } from './application.js'
 
-const WRITE_EVERY_MS = 200
+const WRITE_EVERY_MS = 500
 const CHECK_LEASE_EVERY_MS = 50
 
 export interface Plan {
@@ -70,8 +70,8 @@ if (!isIdle) for (const application of applications) setInterval(() => applicati
 
 const orders = {
   hold: () => Promise.all(applications.map(application => application.hold())),
-  /** Resolves with the time at which each application had a write acknowledged. */
-  write: () => Promise.all(applications.map(application => application.write(own, 0))).then(machineNow),
+  /** Resolves with the time at which each application had a write acknowledged. That of `connect()` is last. */
+  write: () => Promise.all(applications.map(application => application.write(own, 0).then(machineNow))),
   beat: (beat: number) => applications[0]!.write('/beat', beat),
   beats: () => applications.map(({ beat }) => beat),
   losses: () => applications.map(application => application.takeLosses()),

@@ -18,6 +18,8 @@ const HEARTBEAT_MS = 1000
 export interface Round {
   /** From the beginning of the fault until each application of the others has had a new write acknowledged. */
   readonly writesAgainMs: number
+  /** The same, of the embedded clients alone. */
+  readonly embeddedMs: number
   readonly elections: number
   /** These three are of the applications at the other members. */
   readonly failedCalls: readonly string[]
@@ -36,7 +38,7 @@ export async function runRound(row: Row, ensemble: Ensemble, setting: Setting, n
 
   const cure = await row.fault(victim, ensemble, random)
   const began = machineNow()
-  let writtenAt: number[]
+  let writtenAt: number[][]
   let takenAt: number[] = []
   try {
     if (row.isIdle) await pause(LIMITS_MS)
@@ -56,7 +58,8 @@ export async function runRound(row: Row, ensemble: Ensemble, setting: Setting, n
 
   const losses = (await Promise.all(others.map(member => member.order('losses')))).flat()
   return {
-    writesAgainMs: Math.max(...writtenAt) - began,
+    writesAgainMs: Math.max(...writtenAt.flat()) - began,
+    embeddedMs: Math.max(began, ...writtenAt.flatMap(times => times.slice(0, -1))) - began,
     elections: ensemble.elections - elections,
     failedCalls: losses.flatMap(({ calls }) => calls),
     sessionsLost: losses.reduce((sum, { sessions }) => sum + sessions, 0),

@@ -2,12 +2,22 @@
 import type { Round } from './round.js'
 import type { Row } from './rows.js'
 
-export const columns = ['rounds', 'median ms', 'worst ms', 'elections', 'calls failed', 'sessions lost', 'leases lost']
+export const columns = [
+  'rounds',
+  'median ms',
+  'worst ms',
+  'embedded median',
+  'elections',
+  'calls failed',
+  'sessions lost',
+  'leases lost',
+]
 
 /** In the order of `columns`. */
 export function figuresOf(row: Row, rounds: readonly Round[]): string[] {
   const { medianMs, worstMs, elections, failedCalls, sessionsLost, leasesLost } = summarize(rounds)
-  const times = [medianMs, worstMs].map(ms => (row.writesAgain === undefined ? '-' : ms))
+  const embeddedMs = medianOf(rounds.map(({ embeddedMs }) => embeddedMs))
+  const times = [medianMs, worstMs, embeddedMs].map(ms => (row.writesAgain === undefined ? '-' : ms))
   return [rounds.length, ...times, elections, failedCalls.length, sessionsLost, leasesLost].map(String)
 }
 
@@ -31,12 +41,16 @@ export function violationsOf(row: Row, thread: boolean, rounds: readonly Round[]
   ].filter(violation => typeof violation === 'string')
 }
 
+function medianOf(ms: readonly number[]): number {
+  return Math.round(ms.toSorted((a, b) => a - b)[Math.floor(ms.length / 2)] ?? 0)
+}
+
 function summarize(rounds: readonly Round[]) {
-  const times = rounds.map(({ writesAgainMs }) => Math.round(writesAgainMs)).sort((a, b) => a - b)
+  const times = rounds.map(({ writesAgainMs }) => writesAgainMs)
   const sum = (name: 'elections' | 'sessionsLost' | 'leasesLost') => rounds.reduce((sum, each) => sum + each[name], 0)
   return {
-    medianMs: times[Math.floor(times.length / 2)] ?? 0,
-    worstMs: times.at(-1) ?? 0,
+    medianMs: medianOf(times),
+    worstMs: Math.round(Math.max(0, ...times)),
     elections: sum('elections'),
     failedCalls: rounds.flatMap(({ failedCalls }) => failedCalls),
     sessionsLost: sum('sessionsLost'),
