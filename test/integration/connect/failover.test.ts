@@ -6,6 +6,7 @@ import { Lock } from '../../../lib/recipes/index.js'
 import type { EnsembleOptions } from '../../../lib/testing/ensemble-options.js'
 import { Handshake } from '../../../lib/zookeeper/client/handshake.js'
 import { type ChannelEnsemble, openChannelEnsemble } from '../../simulation/channels/channel-ensemble.js'
+import { unconfirmedHeartbeat } from '../../simulation/channels/channel-mutants.js'
 import { replaceMethod } from '../../simulation/mutants/mutant.js'
 import { record } from '../channels/observations.js'
 
@@ -143,14 +144,25 @@ describe('connect, while members fail', function () {
         })
   })
 
-  it('K2: its lease ends before the next one begins, although a deposed leader still serves it', async () => {
-    await open(5)
-    const { lease, cut } = await clientAt(followers[0]!)
-    const rival = await ensemble.client(followers[1]!)
-    for (const id of followers.slice(1)) cut.add(id)
-    cutOff(leader, followers[0]!)
-    await ensemble.run(new Lock(rival, `/lock-${followers[0]}`).acquire())
-    expect(lease.signal.aborted).to.equal(true)
+  describe('K2: while a deposed leader still serves it', () => {
+    async function isLostBeforeNextGrant(): Promise<boolean> {
+      await open(5)
+      const { lease, cut } = await clientAt(followers[0]!)
+      const rival = await ensemble.client(followers[1]!)
+      for (const id of followers.slice(1)) cut.add(id)
+      cutOff(leader, followers[0]!)
+      await ensemble.run(new Lock(rival, `/lock-${followers[0]}`).acquire())
+      return lease.signal.aborted
+    }
+
+    it('its lease ends before the next one begins', async () => {
+      expect(await isLostBeforeNextGrant()).to.equal(true)
+    })
+
+    it(`the check notices that ${unconfirmedHeartbeat.name}`, async () => {
+      const undo = unconfirmedHeartbeat.apply()
+      expect(await isLostBeforeNextGrant().finally(undo)).to.equal(false)
+    })
   })
 
   it('S6: a write that waits at its former member is not applied after a move and an election', async () => {

@@ -1,5 +1,6 @@
 /** Mutants of the network client and the thread channel. */
 import { EmbeddedSessions } from '../../../lib/core/pipeline/embedded-sessions.js'
+import { SyncBarrier } from '../../../lib/core/pipeline/leader/sync-barrier.js'
 import { PeerMailbox } from '../../../lib/host/thread/mailbox.js'
 import { ServedFeed } from '../../../lib/host/thread/served-feed.js'
 import { SharedDeadline } from '../../../lib/host/thread/shared-deadline.js'
@@ -153,3 +154,14 @@ export const channelLeaseMutants: readonly RecipeMutant[] = [
     apply: () => replaceMethod(SharedDeadline.prototype, 'read', () => () => Number.MAX_SAFE_INTEGER),
   },
 ]
+
+/** Random runs do not reach this mutant, so test/integration/connect/failover.test.ts has its scenario. */
+export const unconfirmedHeartbeat: Pick<HostMutant, 'name' | 'apply'> = {
+  name: 'a deposed leader answers the heartbeat of a network client',
+  apply: () =>
+    replaceMethod(SyncBarrier.prototype, 'add', add => {
+      return function (this: SyncBarrier, sync) {
+        add.call(this, { ...sync, proof: 0 })
+      }
+    }),
+}
