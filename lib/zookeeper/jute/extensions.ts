@@ -30,7 +30,7 @@ function marker(value: number): Jute<boolean> {
 /** `viv1` in ASCII. */
 export const vivariumMark = marker(0x76697631)
 
-/** `vivk` in ASCII. The client must fence the connection if it leaves it with unanswered requests (session-fence.ts). */
+/** `vivk` in ASCII. Its sender must fence a connection that it leaves with unanswered requests. */
 export const keepOpenMark = marker(0x7669766b)
 
 /** Decoding drops the fields that only the ensemble may set. */
