@@ -40,6 +40,8 @@ export function silentLeader(size: Size): void {
           wake()
           await outage.caughtUp(WORST_MS)
           await script.pass(random.between(100, 500))
+          // A leader renews leases with its second heartbeat. Some leader must last that long in each session timeout.
+          if (times.length % 5 === 0) await script.pass(TICK_MS)
         }
         demandTimes(times)
         script.equal('L12', 'the elections', outage.elections.length, 50)
