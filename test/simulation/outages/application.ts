@@ -20,7 +20,6 @@ export class Application {
   /** The last value of WATCHED. */
   watched: string | undefined
   readonly #time: Timeline
-  #isWriting = false
 
   constructor(name: string, member: VirtualPeer, zk: Client<string>, time: Timeline) {
     this.name = name
@@ -59,16 +58,11 @@ export class Application {
     }
   }
 
-  /** Writes until `stopWriting`, with this pause after each answer. */
+  /** Writes from now on, with this pause after each answer. */
   keepWriting(pauseMs: () => number): void {
     const next = (): void => {
-      if (this.#isWriting) void this.write().then(() => this.#time.after(pauseMs(), next))
+      void this.write().then(() => this.#time.after(pauseMs(), next))
     }
-    this.#isWriting = true
     next()
-  }
-
-  stopWriting(): void {
-    this.#isWriting = false
   }
 }

@@ -38,7 +38,7 @@ export function costs(size: Size): void {
       { voters: 5, older: [4], isQuick: true },
     ]
     for (const [name, trouble] of Object.entries(troubles))
-      for (const { voters, older, isQuick } of mixes)
+      for (const { voters, older, isQuick } of mixes.filter((_, index) => size.crossed || index % 2 === 0))
         it(`when the leader ${name}: ${voters} voters, of which ${older} are older`, async () => {
           const all = Array.from({ length: voters }, (_, index) => index + 1)
           const before = await pauseBeside(all, voters, trouble)

@@ -44,6 +44,8 @@ export class Outage {
   readonly elections: number[] = []
   /** The members that have left a leader, or stopped leading. */
   readonly left = new Set<PeerId>()
+  /** How often a leader has handed over. */
+  handovers = 0
   writers: readonly Application[] = []
   readonly #options: OutageOptions
 
@@ -103,11 +105,6 @@ export class Outage {
     if (!this.writers.includes(writers[0]!)) void writers[0]!.write()
     await this.script.soon('L10', 'the others write again', () => writers.every(each => each.wroteAt >= since))
     return this.now - since
-  }
-
-  stopWriters(): void {
-    for (const writer of this.writers) writer.stopWriting()
-    this.writers = []
   }
 
   /** L11: no call of these applications has failed, and they have all that they had. */
@@ -180,6 +177,8 @@ export class Outage {
     let { epoch } = this.leader.host!.core.status
     this.script.listen((peer, _input, effects) => {
       for (const effect of effects) {
+        if (effect.kind === 'report' && effect.message.startsWith('back to the election: it hands over'))
+          this.handovers += 1
         if (effect.kind !== 'statusChanged') continue
         const { status } = effect
         if (status.role === 'looking') this.left.add(peer)

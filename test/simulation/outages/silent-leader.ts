@@ -28,11 +28,11 @@ export function silentLeader(size: Size): void {
       })
 
     for (const setting of size.crossed ? settings : settings.slice(0, 1))
-      it(`when 50 leaders in a row freeze: ${describeSetting(setting)}`, async () => {
+      it(`when ${size.freezes} leaders in a row freeze: ${describeSetting(setting)}`, async () => {
         const outage = await Outage.begin({ seed: 1, ...setting, writePauseMs: 150 })
         const { script, random } = outage
         const times: number[] = []
-        while (times.length < 50) {
+        while (times.length < size.freezes) {
           const { leader } = outage
           const wake = frozen(outage, leader)
           times.push(await outage.msUntilWrites(leader))
@@ -44,7 +44,8 @@ export function silentLeader(size: Size): void {
           if (times.length % 5 === 0) await script.pass(TICK_MS)
         }
         demandTimes(times)
-        script.equal('L12', 'the elections', outage.elections.length, 50)
+        // A member that has been frozen often hands over when it leads again (L13).
+        script.equal('L12', 'the elections', outage.elections.length - outage.handovers, size.freezes)
         await outage.loseNothing(outage.applications)
       })
   })

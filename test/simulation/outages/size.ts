@@ -6,14 +6,16 @@ export interface Size {
   readonly trials: number
   /** The seeds of each other scenario. */
   readonly seeds: number
+  /** How many leaders of one ensemble freeze in a row. */
+  readonly freezes: number
   /** How long noise lasts. Other lasting troubles take a fifth of that. */
   readonly noiseMs: number
   /** Whether a scenario runs in every setting. Otherwise its variants take the settings in turn. */
   readonly crossed: boolean
 }
 
-export const quick: Size = { trials: 3, seeds: 1, noiseMs: 60_000, crossed: false }
-export const full: Size = { trials: 50, seeds: 3, noiseMs: 30 * 60_000, crossed: true }
+export const quick: Size = { trials: 2, seeds: 1, freezes: 10, noiseMs: 60_000, crossed: false }
+export const full: Size = { trials: 50, seeds: 3, freezes: 50, noiseMs: 30 * 60_000, crossed: true }
 
 export type Setting = Pick<OutageOptions, 'voters' | 'observers' | 'writers'>
 
