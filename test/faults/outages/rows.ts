@@ -24,8 +24,8 @@ export interface Row extends Setup {
   readonly sparesThread?: boolean
   /** Bounds of the time until the others have written again. */
   readonly writesAgain?: { readonly medianMs: number; readonly worstMs: number }
-  /** The code with which calls may fail. */
-  readonly refusal?: string
+  /** The failures of calls that are expected, as `client: code`. */
+  readonly refusals?: readonly string[]
   /** No other row may run beside it. */
   readonly runsAlone?: boolean
 }
@@ -46,6 +46,8 @@ const handover = { victim: 'leader', lasts: 'handover', elections: 1 } as const
 const mixed = { ...failover, fault: faults.freeze, rounds: 2, writesAgain: atTheLimit } as const
 const blocked = { fault: faults.block, sparesThread: true } as const
 const flaps = (fault: Fault) => faults.flapping(fault, [100, 1500], [100, 1500])
+/** ZooKeeper's protocol has no code for a low disk. */
+const lowDiskRefusals = ['embedded: STORAGE_LOW', 'connect: QUOTA_EXCEEDED']
 const HOUR_MS = 3_600_000
 
 export const rows: readonly Row[] = [
@@ -90,7 +92,7 @@ export const rows: readonly Row[] = [
   { ...handover, name: 'blocks-often', fault: faults.blockOften(800, 700), sparesThread: true },
   // Each block is shorter than `probeTimeoutMs`.
   { ...handover, name: 'blocks-briefly', fault: faults.blockOften(250, 250), sparesThread: true },
-  { ...handover, name: 'low-disk', fault: faults.fillDisk, hasSmallDisks: true, refusal: 'STORAGE_LOW' },
+  { ...handover, name: 'low-disk', fault: faults.fillDisk, hasSmallDisks: true, refusals: lowDiskRefusals },
 
   { ...mixed, name: 'one-old', old: [3] },
   { ...mixed, name: 'two-old', old: [1, 3] },

@@ -26,7 +26,7 @@ export function violationsOf(row: Row, thread: boolean, rounds: readonly Round[]
   const bound = row.writesAgain
   const electionsMax = thread && row.sparesThread ? 0 : row.elections
   const restless = rounds.filter(({ elections }) => elections > electionsMax).length
-  const failures = new Set(failedCalls.filter(call => !call.endsWith(`: ${row.refusal}`)))
+  const failures = new Set(failedCalls.filter(call => !row.refusals?.includes(call)))
   const losses = [
     failures.size > 0 && `calls have failed: ${[...failures].join(', ')}`,
     sessionsLost > 0 && `healthy members have lost ${sessionsLost} sessions`,
