@@ -79,7 +79,7 @@ export class Leader implements Leadership {
     this.reconfigurable = deps.reconfigurable
     this.isUnsynced = deps.isUnsynced
     this.#establishBy = now + deps.options.initLimitTicks * deps.options.tickMs
-    this.#liveness = new Liveness(this, deps.options.tickMs, now)
+    this.#liveness = new Liveness(this, deps.options, now)
     this.#silence = new Silence(this, deps.options, now)
     this.#handover = new Handover(this, deps.handoverPause, deps.health, deps.options)
     this.#discovery = new LeaderDiscovery(this, this.#liveness, deps.options.firstEpoch)
@@ -124,6 +124,7 @@ export class Leader implements Leadership {
       case 'ackNewLeader':
         if (learner.stage !== 'streamed' || message.epoch !== this.epoch) return false
         this.#synchronization.onAckNewLeader(learner)
+        this.#liveness.pingSoon(now)
         if (this.established) {
           this.#synchronization.activate(learner)
           this.#broadcast.onSynced(learner)
@@ -135,6 +136,7 @@ export class Leader implements Leadership {
         this.#activateObservers()
         return true
       case 'pong':
+        if (learner.pong === 0) this.#liveness.pingSoon(now)
         if (message.number > learner.pong) learner.pong = message.number
         learner.pongAt = now
         this.events.touched(message.touched)

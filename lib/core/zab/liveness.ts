@@ -23,6 +23,7 @@ export const PING_NUMBER_MAX = 0xffff_0000
 export class Liveness {
   readonly #leadership: Leadership
   readonly #intervalMs: number
+  readonly #soonMs: number
   readonly #pongDelayMsMax: number
   #number = 0
   #nextAt: number
@@ -34,9 +35,10 @@ export class Liveness {
   /** The send time of each ping that no quorum has answered yet. */
   readonly #sentAt = new Map<number, number>()
 
-  constructor(leadership: Leadership, tickMs: number, now: number) {
+  constructor(leadership: Leadership, { tickMs, probeTimeoutMs }: ProtocolOptions, now: number) {
     this.#leadership = leadership
     this.#intervalMs = tickMs / 2
+    this.#soonMs = probeTimeoutMs === 0 ? this.#intervalMs : Math.ceil(probeTimeoutMs / 4)
     this.#pongDelayMsMax = pongDelayMsMax(tickMs)
     this.#nextAt = now
     this.#quorumAt = now
@@ -65,6 +67,14 @@ export class Liveness {
 
   tick(now: number): void {
     if (now >= this.#nextAt) this.ping(now)
+  }
+
+  /**
+   * A new learner needs two pings to renew its leases. With probes this leader may be replaced sooner than two
+   * heartbeats, and so may the next ones. Learners that join together share the pings.
+   */
+  pingSoon(now: number): void {
+    this.#nextAt = Math.min(this.#nextAt, now + this.#soonMs)
   }
 
   onPong(now: number): void {

@@ -40,8 +40,6 @@ export function silentLeader(size: Size): void {
           wake()
           await outage.caughtUp(WORST_MS)
           await script.pass(random.between(100, 500))
-          // A leader renews leases with its second heartbeat. Some leader must last that long in each session timeout.
-          if (times.length % 5 === 0) await script.pass(TICK_MS)
         }
         demandTimes(times)
         // A member that has been frozen often hands over when it leads again (L13).
