@@ -46,6 +46,8 @@ export class Roles {
   readonly #handoverPause: HandoverPause
   #role: Role = { kind: 'looking', election: undefined }
   #round = 0
+  /** The role ends because its candidate has found a better one. That does not show that this peer must lead. */
+  #wasOutvoted = false
   /** The vote that decided the current role. */
   #vote: Vote | undefined
   readonly #heard: HeardNotifications
@@ -261,7 +263,8 @@ export class Roles {
   /** Ends any role. The election begins when the storage queue is empty. */
   look(reason: string): void {
     if (this.#established) this.#handoverPause.leaderEstablished()
-    else this.#handoverPause.noLeaderEstablished()
+    else if (!this.#wasOutvoted) this.#handoverPause.noLeaderEstablished()
+    this.#wasOutvoted = false
     this.leader?.end(reason)
     this.learner?.end(reason)
     this.#role = { kind: 'looking', election: undefined }
@@ -329,6 +332,7 @@ export class Roles {
       !role.learner.established &&
       this.#willNotLead(heard)
     ) {
+      this.#wasOutvoted = true
       role.learner.leave(`peer ${peer} is not going to lead`)
     }
     if (this.#isOvertakenBy(heard)) {

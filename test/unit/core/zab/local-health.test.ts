@@ -36,6 +36,22 @@ describe('a leader whose disk is low', () => {
     expect(ensemble.run(120)).to.deep.equal([2, 2])
   })
 
+  it('does not win again when it has first elected a voter that then finds a better one', () => {
+    const ensemble = new Ensemble().low(3)
+    ensemble.held.add('1 2').add('2 1')
+    ensemble.pass(2000, () => ensemble.peer(3).core.status.role === 'looking')
+    ensemble.held.add('1 3')
+    ensemble.link(1, 3)
+    ensemble.settle()
+    ensemble.held.delete('2 1')
+    ensemble.settle()
+    ensemble.held.delete('1 3')
+    ensemble.settle()
+    expect(ensemble.peer(3).core.status.standsAside).to.equal(true)
+    ensemble.held.clear()
+    expect(ensemble.run(3)).to.deep.equal([2, 2])
+  })
+
   it('stays unless a quorum of the others has room', () => {
     expect(new Ensemble().low(1, 3).run(30)).to.deep.equal([3, 1])
   })
