@@ -74,11 +74,11 @@ export function noise(size: Size): void {
 
   describe('L12: false suspicions lengthen the wait', () => {
     plays(
-      'so pauses of up to 450 ms everywhere cause at most one election a minute',
+      'so pauses of up to 480 ms everywhere cause at most one election a minute',
       async () => {
         const outage = await Outage.begin({ seed: 1, ...settings[0]!, writePauseMs: 200 })
         const { script, random } = outage
-        const rhythm = { lastsMs: () => random.between(250, 450), restsMs: () => random.between(500, 2500) }
+        const rhythm = { lastsMs: () => random.between(250, 480), restsMs: () => random.between(500, 1500) }
         for (const member of script.peers) repeated(outage, () => frozen(outage, member), rhythm)
         await script.pass(size.noiseMs)
         script.demand('L12', `${outage.elections.length} elections`, outage.elections.length <= minutes)
