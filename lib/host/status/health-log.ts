@@ -139,7 +139,7 @@ export function healthLog(host: Host, options: Pick<StatusSource['options'], 'cl
   }
 }
 
-const PROBES_SINCE_PROTOCOL = 5
+const REPLIES_SINCE_PROTOCOL = 5
 /** A reply looks like a probe. A peer that sent either within this time does not reply, so the exchange ends. */
 const ECHO_MS = 2000
 
@@ -159,7 +159,7 @@ function probePeers(
   if (role === 'leading' || phase !== 'broadcast') return
   const missesLeader = links.some(link => link.peer === leader && link.silentMs(now) >= probeAfterMs)
   for (const link of links) {
-    if (link.peer === leader || link.protocolHighest < PROBES_SINCE_PROTOCOL) continue
+    if (link.peer === leader || link.protocolHighest < REPLIES_SINCE_PROTOCOL) continue
     const silentMs = link.silentMs(now)
     if (missesLeader && (link.awaitsAnswer || silentMs >= probeAfterMs)) link.probe(now)
     else if (link.hasAnswered && silentMs < CHECK_MS && now - link.repeatedAt > ECHO_MS) link.repeatNotification(now)

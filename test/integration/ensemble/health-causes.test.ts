@@ -3,13 +3,16 @@ import { expect } from 'chai'
 import { healthLog } from '../../../lib/host/status/health-log.js'
 import { type Machine, World } from '../members/movable-peers.js'
 
-describe('the causes of health()', () => {
+for (const probeTimeoutMs of [300, 0])
+  describe(`the causes of health(), with probeTimeoutMs ${probeTimeoutMs}`, () => causes(probeTimeoutMs))
+
+function causes(probeTimeoutMs: number): void {
   let world: World
   let all: Machine[]
   let leader: Machine
   let one: Machine
   let two: Machine
-  const options = { tickMs: 2000, watchesWarnAbove: 3 }
+  const options = { tickMs: 2000, watchesWarnAbove: 3, probeTimeoutMs }
 
   const logging = (machine: Machine) => machine.host.openEndpoint(healthLog(machine.host, machine.options))
   const causesOf = ({ peer }: Machine) =>
@@ -52,15 +55,17 @@ describe('the causes of health()', () => {
   })
 
   it('name a frozen leader before its timeout, in one line, and the frozen peer blames no other', async () => {
+    // The next leader reports it. Until there is one, the first follower does.
+    const reporter = probeTimeoutMs > 0 ? two : one
     leader.process.pause()
     await world.pass(5500)
     for (const each of [one, two]) expect(causesOf(each)).to.deep.equal([`member-silent ${leader.id}`])
-    expect(logged('health', 'member-silent')).to.deep.equal([one.id])
+    expect(logged('health', 'member-silent')).to.deep.equal([reporter.id])
     leader.process.resume()
     expect(causesOf(leader)).to.deep.equal([])
     await world.pass(3000)
     expect([leader, one, two].map(causesOf)).to.deep.equal([['process-frozen'], [], []])
-    expect(logged('health', 'member-silent')).to.deep.equal([one.id])
+    expect(logged('health', 'member-silent')).to.deep.equal([reporter.id])
   })
 
   it('never call a follower cut off whose leader is frozen', async () => {
@@ -185,4 +190,4 @@ describe('the causes of health()', () => {
     for (const field of ['health', 'resolved'] as const)
       expect(logged(field, 'too-many-watches')).to.deep.equal([one.id])
   })
-})
+}
