@@ -6,6 +6,7 @@
  * - A ping tells a learner from which of its pongs it may renew its leases. That pong has arrived at most
  *   `pongDelayMsMax` after this peer provably still led. The next leader adds that time to every session's timeout, so
  *   those leases end before it can expire their sessions (S12).
+ * - Only an established leader renews leases. Until then, the log of its predecessor may still win, with their expiry.
  */
 import { silenceReasons } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
@@ -107,6 +108,7 @@ export class Liveness {
 
   /** The last pong from which the learner may renew its leases. A late one waits until a later ping is confirmed. */
   heardFrom(learner: LearnerProgress): number {
+    if (!this.#leadership.established) return 0
     const timelyUntil = this.#quorumAt + this.#pongDelayMsMax
     if (learner.latePong !== undefined && learner.latePong.at <= timelyUntil) {
       learner.timelyPong = learner.latePong.number
@@ -136,7 +138,7 @@ export class Liveness {
         this.#quorumAt = at
         this.#sentAt.delete(sent)
       }
-      events.pinged(number)
+      if (this.#leadership.established) events.pinged(number)
       if (this.#wanted && this.#confirmed === this.#number) this.ping(now)
       return
     }

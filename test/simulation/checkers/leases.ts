@@ -32,6 +32,8 @@ export class LeaseChecker implements WorldObserver, LedgerListener {
   readonly #marginMs: number
   /** The oldest first. */
   readonly #takeovers: Takeover[] = []
+  /** The latest epoch that each peer has joined. One that loses its leader before NEWLEADER shows an earlier one again. */
+  readonly #joined = new Map<PeerId, number>()
   #hasDrifted = false
 
   constructor(ledger: Ledger) {
@@ -53,7 +55,9 @@ export class LeaseChecker implements WorldObserver, LedgerListener {
   stepped(peer: SimulatedPeer, _input: Input, { monotonic }: Now, effects: readonly Effect[]): void {
     this.#hasDrifted ||= peer.clock.rate !== 1
     const { role, epoch } = this.#ledger.record(peer.id).status
-    if (epoch < (this.#ledger.established?.epoch ?? 0)) this.#renewals(peer, epoch, monotonic)
+    const joined = Math.max(epoch, this.#joined.get(peer.id) ?? 0)
+    this.#joined.set(peer.id, joined)
+    if (joined < (this.#ledger.established?.epoch ?? 0)) this.#renewals(peer, joined, monotonic)
     if (role !== 'leading') return
     for (const effect of effects) {
       if (effect.kind !== 'append') continue

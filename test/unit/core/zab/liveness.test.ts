@@ -51,6 +51,22 @@ describe('the pong from which a learner may renew its leases', () => {
     }
     expect(lags).to.deep.equal([1, 1, 2, 2, 2, 1])
   })
+
+  it('S12: is none before the leader is established, and the leader renews none either', () => {
+    const bench = ensemble()
+    bench.peer(2).attach(7)
+    bench.pass(3000)
+    const heldUntil = (id: number) => {
+      const { core } = bench.peer(id)
+      return core.heldUntil([...core.attached()][0]!.session, bench.time)
+    }
+    const before = [1, 2].map(heldUntil)
+    bench.filter = (_from, _to, { kind }) => kind !== 'ackNewLeader'
+    for (const id of [1, 2]) bench.unlink(id, 3)
+    bench.pass(3000)
+    expect(bench.peer(2).core.status).to.include({ role: 'leading', phase: 'synchronization' })
+    expect([1, 2].map(heldUntil)).to.deep.equal(before)
+  })
 })
 
 describe('a leader that closes', () => {
