@@ -4,8 +4,11 @@
  * Run by cluster.ts: `member.ts <MemberConfig as JSON>`.
  */
 import type { PeerId } from '../../../lib/model/ids.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
+import { zxidToBigint } from '../../../lib/model/zxid.js'
 import { Peer } from '../../../lib/peer.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
+import type { Recovered, SnapshotHeader, SnapshotInstaller } from '../../../lib/storage/storage.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { mutateProcess, tapped } from './mutants.js'
 import { Observers } from './observers.js'
@@ -24,7 +27,31 @@ const send = (message: FromMember): Promise<void> =>
 process.on('disconnect', () => process.exit(1))
 
 mutateProcess(mutant)
-const store = new LevelStorage({ dataDir, ensemble: 'crash', peer: id as PeerId, logBytesKept })
+
+/** A member may apply a txn before its own log has it (Z22). */
+class WatchedStorage extends LevelStorage {
+  /** The disk has every txn up to this zxid that the member has applied. */
+  durable = 0n
+
+  override async open(): Promise<Recovered> {
+    const recovered = await super.open()
+    this.durable = zxidToBigint(recovered.suffix.at(-1)?.zxid ?? recovered.image.zxid)
+    return recovered
+  }
+
+  /** A snapshot is durable before it is applied. */
+  override installSnapshot(snapshot: SnapshotHeader): Promise<SnapshotInstaller> {
+    this.durable = zxidToBigint(snapshot.zxid)
+    return super.installSnapshot(snapshot)
+  }
+
+  override async append(proposals: readonly Proposal[]): Promise<void> {
+    await super.append(proposals)
+    this.durable = zxidToBigint(proposals.at(-1)!.zxid)
+  }
+}
+
+const store = new WatchedStorage({ dataDir, ensemble: 'crash', peer: id as PeerId, logBytesKept })
 const peer = await Peer.open({
   id,
   ensemble: 'crash',
@@ -66,6 +93,7 @@ process.on('message', async (message: ToMember) => {
       ephemerals.push({ path, owner: peer.view.get(path)!.stat.ephemeralOwner })
     }
     const unseen = observers?.unseen() ?? []
-    await send({ kind: 'state', zxid: peer.view.zxid, digest: peer.view.digest, ephemerals, unseen })
+    const { zxid, digest } = peer.view
+    await send({ kind: 'state', zxid, digest, isLogged: store.durable >= zxid, ephemerals, unseen })
   }
 })

@@ -66,6 +66,8 @@ export interface MemberState {
   readonly ephemerals: readonly { readonly path: string; readonly owner: bigint }[]
   /** Znodes for which a stream shows something other than the replica. */
   readonly unseen: readonly string[]
+  /** Its own log has everything that it has applied. */
+  readonly isLogged: boolean
 }
 
 /** A read behind a sync. It must not be older than any write that was acknowledged before it began. */

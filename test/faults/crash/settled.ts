@@ -23,7 +23,8 @@ export async function progress(cluster: Cluster, ledger: Ledger): Promise<void> 
 }
 
 /**
- * Pauses the writers and waits until all replicas are at one zxid, and only live sessions have ephemerals. Then checks:
+ * Pauses the writers and waits until all replicas are at one zxid and have logged it, and only live sessions have
+ * ephemerals. Then checks:
  * - All digests are equal.
  * - Every acknowledged ephemeral of a live session exists.
  * - Every stream shows what its replica holds.
@@ -42,7 +43,7 @@ export async function checkLive(cluster: Cluster, ledger: Ledger): Promise<{ zxi
     const states = [...(await cluster.states()).values()]
     const [first] = states
     const settled =
-      states.every(({ zxid }) => zxid === first!.zxid) &&
+      states.every(({ zxid, isLogged }) => zxid === first!.zxid && isLogged) &&
       states.every(({ ephemerals }) => ephemerals.every(({ owner }) => sessions.has(owner))) &&
       states.every(({ unseen }) => unseen.length === 0)
     if (!settled) {
