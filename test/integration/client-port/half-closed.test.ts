@@ -26,6 +26,11 @@ async function answerTo(port: number, text: string): Promise<string> {
   return answer
 }
 
+/** `dump` has a heading for each second in which connections expire, so their number depends on the clock. */
+function linesOf(answer: string): number {
+  return answer.split('\n').filter(line => !line.includes(' expire at ')).length
+}
+
 describe('a client that closes its half of the connection', () => {
   let peer: Peer
   let port: number
@@ -43,7 +48,7 @@ describe('a client that closes its half of the connection', () => {
     await client.ask(OpCode.create, records.createRequest, { path: '/a', data: null, acl, flags: 0 })
     for (const text of WORDS.split(' ')) {
       const [whole, answer] = [await word(port, text), await answerTo(port, text)]
-      expect([text, answer.split('\n').length]).to.deep.equal([text, whole.split('\n').length])
+      expect([text, linesOf(answer)]).to.deep.equal([text, linesOf(whole)])
       expect(answer.length, text).to.be.greaterThan(0)
     }
   })
