@@ -5,7 +5,7 @@
  * - One round is in flight at a time. Syncs that arrive meanwhile share the next one (ZOOKEEPER-2136).
  * - A ping tells a learner from which of its pongs it may renew its leases. That pong has arrived at most
  *   `pongDelayMsMax` after this peer provably still led. The next leader adds that time to every session's timeout, so
- *   those leases end before it can expire their sessions (S12).
+ *   those leases end before it can expire their sessions (S15).
  * - Only an established leader renews leases. Until then, the log of its predecessor may still win, with their expiry.
  */
 import { silenceReasons } from '../../model/health-causes.js'

@@ -32,7 +32,7 @@ export class LeaseChecker implements WorldObserver, LedgerListener {
   readonly #marginMs: number
   /** The oldest first. */
   readonly #takeovers: Takeover[] = []
-  /** The latest epoch that each peer has joined. One that loses its leader before NEWLEADER shows an earlier one again. */
+  /** The latest epoch that each peer has joined. Its status goes back if it loses its leader before NEWLEADER. */
   readonly #joined = new Map<PeerId, number>()
   #hasDrifted = false
 
