@@ -95,11 +95,15 @@ export class VirtualPeer {
     return this.host === undefined ? undefined : this.#opened
   }
 
-  /** Rejects like Peer.open, or with CLOSED if the peer crashes meanwhile. Time must pass for it to settle. */
-  async start(): Promise<OpenedPeer> {
+  /**
+   * Rejects like Peer.open, or with CLOSED if the peer crashes meanwhile. Time must pass for it to settle.
+   * @param more options of this start only
+   */
+  async start(more: Partial<PeerOptions> = {}): Promise<OpenedPeer> {
     if (this.#host?.lifecycle.ended) this.crash(false)
     if (this.process !== undefined) throw new ZooKeeperError('BAD_ARGUMENTS', `peer ${this.id} is up already`)
-    const { timeline, network, pace, random, options, members, logger } = this.#dependencies
+    const { timeline, network, pace, random, members, logger } = this.#dependencies
+    const options = { ...this.#dependencies.options, ...more }
     const process = new VirtualProcess(timeline, pace)
     this.#process = process
     this.starts += 1
