@@ -225,6 +225,11 @@ export class PeerCore {
     return { ...learnersOf(leader, this.#links), pendingSyncs, since: leader.establishedAt, deadlines }
   }
 
+  /** The members that keep up with this peer's leader, as far as this peer can tell. */
+  inStep(): readonly PeerId[] {
+    return this.#roles.inStep
+  }
+
   /** Sessions with the paths that they watch. */
   watched(): Iterable<readonly [SessionId, ReadonlySet<string>]> {
     return this.#service.clients.watched()

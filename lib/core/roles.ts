@@ -130,6 +130,24 @@ export class Roles {
     return this.#quorum.isQuorum(counted) ? [] : others.filter(id => uncounted.has(id))
   }
 
+  /**
+   * The voters and possible voters that keep up with this peer's leader, of those that this peer has a link to.
+   * A closed link shows at once, anything else with the leader's next ping.
+   */
+  get inStep(): readonly PeerId[] {
+    const { leaderId, epoch, phase } = this
+    if (phase === 'election' || phase === 'discovery' || this.#detector?.suspects) return []
+    const lagging = (this.leader ?? this.learner)?.lagging ?? []
+    const follows = ({ role, fresh, suspects, ...vote }: Notification) =>
+      (role === 'following' || role === 'leading') &&
+      !fresh &&
+      !suspects &&
+      vote.leader === leaderId &&
+      vote.epoch === epoch
+    const others = [...this.#heard.all()].filter(([, heard]) => follows(heard)).map(([peer]) => peer)
+    return [...others, ...(this.serving ? [this.#deps.self] : [])].filter(peer => !lagging.includes(peer))
+  }
+
   /** True for a while after this peer has handed over. Its vote loses to all others. */
   standsAside(now: number): boolean {
     return this.#handoverPause.standsAside(now)

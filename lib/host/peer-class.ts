@@ -26,4 +26,10 @@ export const peerMembers = {
   [Symbol.asyncDispose]: 'method',
 } as const
 
+/**
+ * The key under which the promise of `Peer.open` has the `HealthCause` for which it waits, for `healthHandler`.
+ * It is a registered symbol, so another copy of this package finds it too.
+ */
+export const WAITS_FOR = Symbol.for('vivarium.waitsFor')
+
 export const PeerClass = knownClass('Peer', peerMembers)

@@ -8,7 +8,7 @@
 import type { Channel } from '../client/channel/channel.js'
 import type { Input } from '../core/input.js'
 import type { ErrorCode } from '../model/errors.js'
-import { causeFields, failure } from '../model/health-causes.js'
+import { causeFields, failure, type HealthCause } from '../model/health-causes.js'
 import { sameZxid, ZERO } from '../model/zxid.js'
 import { guardLogger, type Logger } from '../platform/logger.js'
 import { queueMicrotask } from '../platform/timers.js'
@@ -48,6 +48,9 @@ export class PeerHost implements StatusSource {
   loggerFailure: unknown
   /** Set by autopilot, which then calls `publish`. */
   autopilot: AutopilotReport | undefined
+  /** Set by a peer with `join` that has no leader: what its last probe of the others has shown. */
+  missingQuorum: HealthCause | undefined
+  firstServedAt: number | undefined
   readonly #storage: Storage
   readonly #lifecycle = new Lifecycle()
   readonly #changeListeners = new Set<() => void>()
@@ -241,6 +244,10 @@ export class PeerHost implements StatusSource {
 
   publish(): void {
     this.#changed = false
+    if (this.core.status.serving) {
+      this.firstServedAt ??= this.options.clock.now()
+      this.missingQuorum = undefined
+    }
     for (const listener of this.#changeListeners) queueMicrotask(listener)
   }
 

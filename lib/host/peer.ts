@@ -265,6 +265,7 @@ export class OpenedPeer extends PeerClass {
   /**
    * For a health check of the process: whether this peer is part of a working ensemble, and what is wrong. Never
    * throws. `causes` has a stable code and the next step for each reason: see docs/troubleshooting.md.
+   * `safeToStop` says whether this member can stop now without costing the quorum.
    *
    * @example response.writeHead(peer.health().ok ? 200 : 503).end(peer.health().reasons.join('; '))
    */

@@ -9,4 +9,6 @@ export interface SteppedCore extends Pick<PeerCore, Reads> {
   step(input: Input, now: Now): readonly Effect[]
   /** For the admin page. A core of the simulation has none. */
   readonly attached?: PeerCore['attached']
+  /** For `health()`. A scripted core has none. */
+  readonly inStep?: PeerCore['inStep']
 }

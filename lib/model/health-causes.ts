@@ -13,10 +13,24 @@ const nextSteps = {
   'peer-failed': 'Read the error in the log, then start the peer again',
   'thread-silent': "Look for CPU limits and swapping. Restart the process if the peer's thread stays silent",
   'no-quorum': 'Start or reconnect members until a majority of the voters is linked',
+  'majority-lost':
+    'Start those voters with their former directories. If these are gone, run "vivarium recover", ' +
+    'or start the survivors with VIVARIUM_RECOVER',
   'catching-up': 'Wait. The peer serves when it has the history of its leader',
   'first-start': 'Start every voter once. After a loss of data, see "vivarium recover"',
   'list-change': 'Start the former voters that the message names',
+  settling: 'Stop no other member yet. The wait ends by itself, and sooner if you start the voters that are down',
   diverged: "Wait for the snapshot, then test this machine's memory and disk",
+
+  joining: 'Wait. The peer asks again by itself',
+  'discovery-failed': 'Fix the name or the function in the option join',
+  'seed-silent': 'Start the peers that do not answer, or take them out of discovery. Compare secret and ensemble',
+  'too-few-peers': 'Start more peers with the option bootstrap',
+  'bootstrap-conflict': 'Give all peers the same option bootstrap, and each its own address',
+  'no-ensemble': 'Start the members. For the first start of an ensemble, give its peers the option bootstrap',
+  'ensemble-gone': 'Start the members with their data directories, and check that join finds them',
+  'other-ensemble': "Start the members of this directory's ensemble, or give the two ensembles different names",
+  recovering: 'Follow the steps of the recovery that the message names',
 
   'member-down': 'Start that member. If it runs, check its address and the network',
   'member-silent': 'Check whether that process is suspended or blocked, then the network',
@@ -66,18 +80,30 @@ export interface HealthCause {
   readonly member?: PeerId
 }
 
-export interface Health {
+export interface StopSafety {
+  /** Why `safeToStop` is false. Absent while it is true. */
+  readonly whyNotSafeToStop?: string
+  /**
+   * Why a rolling update should not stop the next member yet. It is present only for a limited time after this member
+   * has begun to serve. The option `readyWhenSafeToStop` of `healthHandler` waits until it is absent.
+   */
+  readonly settling?: string
+}
+
+export interface Health extends StopSafety {
   /** Alive and part of a working ensemble. */
   readonly ok: boolean
   /** The problems, including mere warnings, which leave `ok` true. */
   readonly reasons: readonly string[]
   /** The same for programs: one cause for each reason, in the same order. */
   readonly causes: readonly HealthCause[]
+  /** Whether this member can stop now without costing the quorum. It is about one member at a time. */
+  readonly safeToStop: boolean
 }
 
 /** A cause that keeps the peer from serving. */
-export function blockingCause(code: HealthCode, message: string): HealthCause {
-  return { code, message, next: nextSteps[code], blocking: true }
+export function blockingCause(code: HealthCode, message: string, next: string = nextSteps[code]): HealthCause {
+  return { code, message, next, blocking: true }
 }
 
 /** A cause that leaves `ok` true. */
@@ -85,8 +111,19 @@ export function warningCause(code: HealthCode, message: string, member?: PeerId)
   return { code, message, next: nextSteps[code], blocking: false, ...(member !== undefined && { member }) }
 }
 
-export function healthOf(causes: readonly HealthCause[]): Health {
-  return { ok: !causes.some(({ blocking }) => blocking), reasons: causes.map(({ message }) => message), causes }
+export function healthOf(causes: readonly HealthCause[], stop: StopSafety = {}): Health {
+  const [ok, reasons] = [!causes.some(({ blocking }) => blocking), causes.map(({ message }) => message)]
+  return { ok, reasons, causes, safeToStop: stop.whyNotSafeToStop === undefined, ...stop }
+}
+
+/** The same health with one more cause. A blocking one must be the only one of its kind. */
+export function withCause({ ok, reasons, causes, safeToStop, ...stop }: Health, cause: HealthCause): Health {
+  return healthOf(cause.blocking ? [cause, ...causes] : [...causes, cause], stop)
+}
+
+/** The health of a peer whose part in the quorum is unknown, so that it does not count as safe to stop. */
+export function unknownHealth(code: HealthCode, message: string): Health {
+  return healthOf([blockingCause(code, message)], { whyNotSafeToStop: message })
 }
 
 /**

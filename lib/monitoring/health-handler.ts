@@ -1,46 +1,58 @@
 /**
- * Answers /livez, /readyz and /startupz for node:http, express and fastify. It imports none of them.
+ * Answers /livez, /readyz, /startupz and /stopz for node:http, express and fastify. It imports none of them.
  *
  * - It reads the method and the path of a request, and nothing else. No answer quotes the request.
  * - It has no timer and no subscription, so there is nothing to close.
  */
+import { WAITS_FOR } from '../host/peer-class.js'
 import { ZooKeeperError } from '../model/errors.js'
-import { blockingCause, FAILED, failure, type Health, healthOf } from '../model/health-causes.js'
+import {
+  blockingCause,
+  FAILED,
+  failure,
+  type Health,
+  type HealthCause,
+  healthOf,
+  unknownHealth,
+  withCause,
+} from '../model/health-causes.js'
 import { aFunction, checkOptions, trueOrFalse, withInherited } from '../platform/option-checks.js'
 import { type HttpResponse, isRead, respond } from './http-adapter.js'
 
 /** The paths that `healthHandler` answers. */
-export const healthPaths = Object.freeze(['/livez', '/readyz', '/startupz'] as const)
+export const healthPaths = Object.freeze(['/livez', '/readyz', '/startupz', '/stopz'] as const)
 type HealthPath = (typeof healthPaths)[number]
 
 interface Probed {
   readonly health: Health
   /** `Peer.open` has resolved. */
   readonly isOpen: boolean
-  /** The application's own condition for readiness. */
-  readonly isReady: () => boolean
+  /** Why a peer that serves is not ready, by the options of the handler. */
+  readonly whyNotReady: (health: Health) => HealthCause | undefined
 }
 
-const OPENING: Health = healthOf([blockingCause('not-running', 'the peer is opening')])
+const OPENING: Health = unknownHealth('not-running', 'the peer is opening')
 
 /**
  * `ok` is the verdict of this probe. The reasons are all of the peer's, including those that the probe ignores.
  * - Liveness fails only if a restart helps. A restart does not restore a majority, and it destroys data in memory.
  * - Start-up does not wait for a majority either, since an orchestrator restarts what starts too slowly.
  */
-function probe(path: HealthPath, { health, isOpen, isReady }: Probed): Health {
+function probe(path: HealthPath, { health, isOpen, whyNotReady }: Probed): Health {
   switch (path) {
     case '/livez':
       return { ...health, ok: !hasFailed(health) }
     case '/startupz':
       return { ...health, ok: isOpen && !hasFailed(health) }
-    case '/readyz':
+    case '/stopz':
+      return { ...health, ok: health.safeToStop }
+    case '/readyz': {
       if (!health.ok) return health
       // A partitioned leader has no quorum, although it steps down only after syncLimitTicks.
       if (health.causes.some(({ code }) => code === 'cut-off')) return { ...health, ok: false }
-      return isReady()
-        ? health
-        : healthOf([blockingCause('not-running', 'the application is not ready'), ...health.causes])
+      const cause = whyNotReady(health)
+      return cause === undefined ? health : withCause(health, cause)
+    }
   }
 }
 
@@ -59,6 +71,12 @@ export type HealthSource = HasHealth | PromiseLike<HasHealth> | (() => HasHealth
 export interface HealthHandlerOptions {
   /** The application's own condition for /readyz, such as a warm cache. @default always true */
   readonly ready?: () => boolean
+  /**
+   * After a start, /readyz also waits until the quorum would survive the stop of the next member. It waits only once,
+   * and at most `syncLimitTicks` ticks. A standby waits `replaceAfterMs` and `promoteAfterMs` longer for a vote.
+   * @default false
+   */
+  readonly readyWhenSafeToStop?: boolean
   /** False answers only `ok`, for a public port: the reasons name addresses and certificates. @default true */
   readonly details?: boolean
 }
@@ -72,32 +90,40 @@ interface Request {
 export type HealthHandler = (request: Request, response: HttpResponse, next?: () => void) => void
 
 const JSON_TYPE = 'application/json; charset=utf-8'
-const checks = { ready: aFunction(), details: trueOrFalse }
+const APPLICATION_STEP = 'Wait until the option ready of healthHandler returns true'
+const checks = { ready: aFunction(), readyWhenSafeToStop: trueOrFalse, details: trueOrFalse }
 
 /**
- * Probes for Kubernetes and load balancers. Each answers 200 or 503, with `{ ok, reasons, causes }` as JSON.
+ * Probes for Kubernetes and load balancers. Each answers 200 or 503, with `peer.health()` as JSON.
  * - `/livez`: the peer has not failed. It does not depend on the other members.
  * - `/readyz`: the peer serves, with a quorum.
  * - `/startupz`: `Peer.open` has resolved, and the peer has not failed.
+ * - `/stopz`: this member can stop now without costing the quorum.
  *
- * As a middleware it answers these three paths, and passes on all others. As a server or a route it matches the end of
+ * As a middleware it answers these four paths, and passes on all others. As a server or a route it matches the end of
  * the path, and answers 404 to others. Methods other than GET and HEAD get 405.
  *
  * @example createServer(healthHandler(peer)).listen(8080)
- * @example app.use(healthHandler(Peer.open(options))) // express; answers while the peer opens
+ * @example app.use(healthHandler(Peer.open(options))) // express; says why the peer has not joined yet
  * @example app.addHook('onRequest', healthHandler(peer)) // fastify
  * @throws BAD_OPTIONS
  */
 export function healthHandler(source: HealthSource, options: HealthHandlerOptions = {}): HealthHandler {
   checkOptions('healthHandler', withInherited(options, checks), checks)
-  const { ready = () => true, details = true } = options
+  const { ready = () => true, readyWhenSafeToStop = false, details = true } = options
   const current = follow(source)
+  let hasSettled = !readyWhenSafeToStop
+  const whyNotReady = ({ settling }: Health): HealthCause | undefined => {
+    hasSettled ||= settling === undefined
+    if (!hasSettled) return blockingCause('settling', `not ready: ${settling}`)
+    return ready() === true ? undefined : blockingCause('not-running', 'the application is not ready', APPLICATION_STEP)
+  }
   const answer = (path: HealthPath): Health => {
     try {
-      return probe(path, { ...current(), isReady: () => ready() === true })
+      return probe(path, { ...current(), whyNotReady })
     } catch (error) {
       // An application function threw. A probe must not crash the process.
-      return failedWith(error)
+      return { ...failedWith(error), safeToStop: false }
     }
   }
   return (request, response, next) => {
@@ -116,12 +142,12 @@ export function healthHandler(source: HealthSource, options: HealthHandlerOption
 
 function follow(source: HealthSource): () => { readonly health: Health; readonly isOpen: boolean } {
   let peer: HasHealth | undefined
-  let before = OPENING
+  let failed: Health | undefined
   if (hasMethod<HasHealth>(source, 'health')) peer = source
   else if (hasMethod<PromiseLike<HasHealth>>(source, 'then'))
     source.then(
       opened => (peer = opened),
-      (error: unknown) => (before = failedWith(error)),
+      (error: unknown) => (failed = failedWith(error)),
     )
   else if (typeof source !== 'function')
     throw new ZooKeeperError(
@@ -130,8 +156,14 @@ function follow(source: HealthSource): () => { readonly health: Health; readonly
     )
   return () => {
     const open = typeof source === 'function' ? source() : peer
-    return { health: open?.health() ?? before, isOpen: open !== undefined }
+    return { health: open?.health() ?? failed ?? whileOpening(source), isOpen: open !== undefined }
   }
+}
+
+/** A peer that waits to join has no part in a quorum, so it is safe to stop. */
+function whileOpening(opening: object): Health {
+  const cause = (opening as { readonly [WAITS_FOR]?: HealthCause })[WAITS_FOR]
+  return cause === undefined ? OPENING : healthOf([cause])
 }
 
 function failedWith(error: unknown): Health {

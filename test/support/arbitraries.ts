@@ -242,7 +242,10 @@ export const peerMessages: ByKind<PeerMessage> = {
   upToDate: fc.record({ kind: kind('upToDate'), committed: zxid }),
   ack: fc.record({ kind: kind('ack'), zxid }),
   commit: fc.record({ kind: kind('commit'), zxid }),
-  ping: fc.record({ kind: kind('ping'), number: uint32, heard: uint32 }),
+  ping: fc.record(
+    { kind: kind('ping'), number: uint32, heard: uint32, lagging: fc.array(peerId, { minLength: 1 }) },
+    { requiredKeys: ['kind', 'number', 'heard'] },
+  ),
   pong: fc.record(
     {
       kind: kind('pong'),

@@ -88,6 +88,10 @@ export class Leader implements Leadership {
     this.#broadcast = new LeaderBroadcast(this)
   }
 
+  get lagging(): readonly PeerId[] {
+    return this.#liveness.lagging
+  }
+
   get quorum(): Quorum {
     return this.#deps.quorum
   }

@@ -53,6 +53,8 @@ interface LearnerDependencies {
 export class Learner {
   readonly leader: PeerId
   readonly role: MemberRole
+  /** The members that the leader's last ping named as lagging. A leader below protocol 6 names none. */
+  lagging: readonly PeerId[] | undefined
   readonly #outbox: Outbox
   readonly #events: ZabEvents
   readonly #epochs: EpochKeeper
@@ -151,6 +153,7 @@ export class Learner {
       case 'commit':
         return this.#onCommit(message.zxid)
       case 'ping':
+        this.lagging = message.lagging
         this.#onPing(message.number, message.heard)
         return true
       case 'diverged':

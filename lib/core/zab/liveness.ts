@@ -12,6 +12,7 @@ import { silenceReasons } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { pongDelayMsMax } from '../../model/tree/session-record.js'
 import type { ProtocolOptions } from '../protocol-options.js'
+import { LaggingMembers } from './lagging-members.js'
 import type { Leadership } from './leadership.js'
 import type { LearnerProgress } from './learner-progress.js'
 
@@ -22,6 +23,7 @@ import type { LearnerProgress } from './learner-progress.js'
 export const PING_NUMBER_MAX = 0xffff_0000
 
 export class Liveness {
+  readonly #lagging: LaggingMembers
   readonly #leadership: Leadership
   readonly #intervalMs: number
   readonly #soonMs: number
@@ -38,6 +40,7 @@ export class Liveness {
 
   constructor(leadership: Leadership, { tickMs, probeTimeoutMs }: ProtocolOptions, now: number) {
     this.#leadership = leadership
+    this.#lagging = new LaggingMembers(leadership, tickMs)
     this.#intervalMs = tickMs / 2
     this.#soonMs = probeTimeoutMs === 0 ? this.#intervalMs : Math.ceil(probeTimeoutMs / 4)
     this.#pongDelayMsMax = pongDelayMsMax(tickMs)
@@ -52,6 +55,11 @@ export class Liveness {
   /** The number of the last ping that a quorum has answered. */
   get confirmed(): number {
     return this.#confirmed
+  }
+
+  /** The members that the last ping named as lagging. */
+  get lagging(): readonly PeerId[] {
+    return this.#lagging.ids
   }
 
   /** The number of the last ping sent. */
@@ -99,8 +107,12 @@ export class Liveness {
     this.#nextAt = now + this.#intervalMs
     const { learners, outbox, events } = this.#leadership
     events.touched(events.takeTouches(this.#number))
-    for (const learner of learners.values())
-      outbox.send(learner.link, { kind: 'ping', number: this.#number, heard: this.heardFrom(learner) })
+    this.#lagging.review(now)
+    const { lagging } = this
+    for (const learner of learners.values()) {
+      const ping = { kind: 'ping', number: this.#number, heard: this.heardFrom(learner) } as const
+      outbox.send(learner.link, lagging.length === 0 ? ping : { ...ping, lagging })
+    }
     const number = this.#number
     this.#count(now)
     return number

@@ -20,6 +20,7 @@ import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import { displaced } from '../links/link-errors.js'
 import { linkCauses } from './link-causes.js'
+import { stopSafety } from './safe-to-stop.js'
 import { reportStatus, type StatusReport, type StatusSource } from './status-report.js'
 
 const KEEP_ONE_ORIGIN =
@@ -39,12 +40,13 @@ export function silentAfterMs({ protocol }: Pick<StatusSource['options'], 'proto
 export function reportHealth(host: StatusSource): Health {
   const status = reportStatus(host)
   const blocking = whyNotServing(status, host)
-  return healthOf([
+  const causes = [
     ...(blocking === undefined ? [] : [blocking]),
     ...voterWarnings(status, host),
     ...linkWarnings(status, host),
     ...peerWarnings(status, host),
-  ])
+  ]
+  return healthOf(causes, stopSafety(host, causes))
 }
 
 /** Why the peer does not serve. The first cause that applies wins. */

@@ -1,6 +1,7 @@
 /** The public status of a peer, as one plain value. It is derived from the core's status, links and lifecycle. */
 import type { FirstStartWait, ListChangeWait, PeerStatus } from '../../core/peer-status.js'
 import type { ZooKeeperError } from '../../model/errors.js'
+import type { HealthCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import type { MemberRole } from '../../model/members/ensemble-config.js'
 import { type MemberList, toMemberList } from '../../model/members/member-entries.js'
@@ -113,7 +114,7 @@ export interface StatusReport extends Pick<PeerStatus, 'role' | 'phase' | 'leade
 export interface StatusSource {
   readonly options: Pick<
     ResolvedPeerOptions,
-    'id' | 'ensemble' | 'config' | 'protocol' | 'clock' | 'dataDir' | 'clientPort' | 'watchesWarnAbove'
+    'id' | 'ensemble' | 'config' | 'protocol' | 'clock' | 'dataDir' | 'clientPort' | 'watchesWarnAbove' | 'autopilot'
   >
   readonly core: Omit<SteppedCore, 'step' | 'lookUp'>
   readonly lifecycle: Pick<Lifecycle, 'state' | 'error' | 'ended'>
@@ -133,6 +134,9 @@ export interface StatusSource {
   /** The error that the application's logger threw. */
   readonly loggerFailure: unknown
   readonly autopilot: AutopilotReport | undefined
+  readonly missingQuorum: HealthCause | undefined
+  /** The monotonic time at which this peer began to serve for the first time since it was opened. */
+  readonly firstServedAt: number | undefined
   /** Whether reads are current. Also false right after a stall, before the core has processed it. */
   isServing(): boolean
   /** Bytes on disk; 0 for a storage without a disk. */

@@ -8,7 +8,16 @@
 
 import type { Channel } from '../../client/channel/channel.js'
 import type { ZooKeeperError } from '../../model/errors.js'
-import { blockingCause, causeFields, failure, type Health, healthOf, warningCause } from '../../model/health-causes.js'
+import {
+  blockingCause,
+  causeFields,
+  failure,
+  type Health,
+  healthOf,
+  unknownHealth,
+  warningCause,
+  withCause,
+} from '../../model/health-causes.js'
 import type { Certificates } from '../../platform/auth/client-tls.js'
 import type { ReplicaView } from '../clients/replica-view.js'
 import { refusalOf } from '../lifecycle.js'
@@ -109,11 +118,10 @@ export class ThreadedPeer implements RunningPeer {
   }
 
   health(): Health {
-    const { causes } = this.#health()
+    const health = this.#health()
     const thrown = this.#options.loggerFailure()
-    return healthOf(
-      thrown === undefined ? causes : [...causes, warningCause('logger-failed', `the logger threw: ${String(thrown)}`)],
-    )
+    if (thrown === undefined) return health
+    return withCause(health, warningCause('logger-failed', `the logger threw: ${String(thrown)}`))
   }
 
   readings(): Promise<readonly Reading[] | undefined> {
@@ -152,11 +160,12 @@ export class ThreadedPeer implements RunningPeer {
   #health(): Health {
     const { state, error } = this.#withClosing(this.#published)
     if (error !== undefined) return healthOf([failure(error)])
-    if (this.#closing !== undefined) return healthOf([blockingCause('not-running', `the peer is ${state}`)])
+    if (state === 'closed') return healthOf([blockingCause('not-running', 'the peer is closed')])
+    if (state === 'closing') return unknownHealth('not-running', 'the peer is closing')
     try {
       return this.#thread.ask('health')
     } catch (error) {
-      return healthOf([blockingCause('thread-silent', `not serving: ${(error as Error).message}`)])
+      return unknownHealth('thread-silent', `not serving: ${(error as Error).message}`)
     }
   }
 

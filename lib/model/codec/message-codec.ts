@@ -7,6 +7,7 @@
  */
 
 import { hasCode, ZooKeeperError } from '../errors.js'
+import { MAX_PEER_ID } from '../ids.js'
 import type { MemberRole } from '../members/ensemble-config.js'
 import type { Notification, PeerMessage, RoleName } from '../messages/messages.js'
 import { messageVersions, PROTOCOL_HIGHEST } from '../messages/peer-protocol.js'
@@ -238,11 +239,16 @@ const messages = new UnionCodec<PeerMessage>({
   ping: {
     type: 17,
     items: 2,
+    added: { max: MAX_PEER_ID, of: ({ lagging }) => lagging?.length ?? 0 },
     write(writer, message) {
       writer.uint(message.number)
       writer.uint(message.heard)
+      for (const id of message.lagging ?? []) writer.uint(id)
     },
-    read: reader => ({ kind: 'ping', number: reader.uint(), heard: reader.uint() }),
+    read(reader, added) {
+      const common = { kind: 'ping', number: reader.uint(), heard: reader.uint() } as const
+      return added === 0 ? common : { ...common, lagging: Array.from({ length: added }, () => readPeerId(reader)) }
+    },
   },
   pong: {
     type: 18,

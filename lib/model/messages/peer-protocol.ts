@@ -75,7 +75,7 @@ export const messageVersions = {
   upToDate: { since: 1 },
   ack: { since: 1 },
   commit: { since: 1 },
-  ping: { since: 1 },
+  ping: { since: 1, lagging: 6 },
   pong: { since: 1, 'mark.digest.system': 3 },
   request: { since: 1, 'request.trace': 5 },
   refused: { since: 1 },

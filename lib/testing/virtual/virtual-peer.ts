@@ -251,6 +251,7 @@ function boundToProcess(core: PeerCore, peer: PeerId, process: VirtualProcess, o
     heldUntil: (session, now) => core.heldUntil(session, now),
     lookUp: (client, request, now) => core.lookUp(client, request, now),
     watched: () => core.watched(),
+    inStep: () => core.inStep(),
     get marks() {
       return core.marks
     },

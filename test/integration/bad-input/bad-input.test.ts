@@ -42,7 +42,7 @@ describe('bad input', () => {
       try {
         // Nothing has changed, and the client and its peer still work.
         expect(contents(peer)).to.deep.equal(before)
-        expect(peer.health()).to.deep.equal({ ok: true, reasons: [], causes: [] })
+        expect(peer.health()).to.deep.include({ ok: true, reasons: [], causes: [] })
         expect((await zk.get('/a')).value).to.equal('one')
         await zk.set('/a', 'more')
       } finally {

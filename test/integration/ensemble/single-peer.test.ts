@@ -19,7 +19,7 @@ describe('a single peer', () => {
     await using zk = await peer.client({ codec: json })
     expect(await zk.create('/config', { dark: true })).to.equal('/config')
     expect((await zk.get('/config')).value).to.deep.equal({ dark: true })
-    expect(peer.health()).to.deep.equal({ ok: true, reasons: [], causes: [] })
+    expect(peer.health()).to.deep.include({ ok: true, reasons: [], causes: [] })
   })
 
   it('shows its replica synchronously', async () => {

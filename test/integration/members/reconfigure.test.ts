@@ -29,7 +29,7 @@ describe('reconfigure', function () {
       for (const id of [1, 2, 3]) ensemble.kill(id)
       expect(list.members).to.have.keys('4', '5', '6')
       await (await ensemble.client(5)).create('/before/after')
-      expect(peer(5).health()).to.deep.equal({ ok: true, reasons: [], causes: [] })
+      expect(peer(5).health()).to.deep.include({ ok: true, reasons: [], causes: [] })
     })
 
   it('shows each list once, at peers and clients, and leaves no session', async () => {

@@ -22,7 +22,7 @@ describe('healthHandler', function () {
     await once(server.listen(0, '127.0.0.1'), 'listening')
     const ask = (path: string, method = 'GET') =>
       fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`, { method })
-    const statuses = (paths: readonly string[] = healthPaths) =>
+    const statuses = (paths: readonly string[] = healthPaths.slice(0, 3)) =>
       Promise.all(paths.map(async p => (await ask(p)).status))
     return { ask, statuses }
   }

@@ -122,6 +122,6 @@ for (const [what, sleeps] of [
       expect(warnings.length).to.equal(1)
       expect(states.filter(serving => !serving).length).to.equal(3)
       await pass(60_000)
-      expect(opened!.health()).to.deep.equal({ ok: true, reasons: [], causes: [] })
+      expect(opened!.health()).to.deep.include({ ok: true, reasons: [], causes: [] })
     })
   })

@@ -192,6 +192,7 @@ describe('peer host', () => {
       await settle()
       expect(core.inputs.length).to.equal(steps)
       expect(peer.health()).to.deep.equal({
+        safeToStop: true,
         ok: false,
         reasons: [`failed: ${failure!.message}`],
         causes: [blockingCause('peer-failed', `failed: ${failure!.message}`)],

@@ -6,10 +6,17 @@ describe('health()', () => {
   it('has no reason while a lone peer serves, and says why it does not after close()', async () => {
     const peer = await Peer.open({ id: 1, dataDir: ':memory:' })
     await peer.serving()
-    expect(peer.health()).to.deep.equal({ ok: true, reasons: [], causes: [] })
+    expect(peer.health()).to.deep.equal({
+      ok: true,
+      reasons: [],
+      causes: [],
+      safeToStop: false,
+      whyNotSafeToStop: 'the other voters are no quorum without this one',
+    })
     await peer.close()
     expect(peer.health()).to.deep.equal({
       ok: false,
+      safeToStop: true,
       reasons: ['the peer is closed'],
       causes: [blockingCause('not-running', 'the peer is closed')],
     })
@@ -23,7 +30,7 @@ describe('health()', () => {
     const peer = await Peer.open({ id: 1, dataDir: ':memory:', logger })
     try {
       await peer.serving()
-      expect(peer.health()).to.deep.equal({
+      expect(peer.health()).to.deep.include({
         ok: true,
         reasons: ['the logger threw: Error: no room for logs'],
         causes: [warningCause('logger-failed', 'the logger threw: Error: no room for logs')],

@@ -42,6 +42,8 @@ describe('a peer whose thread answers no blocking call', () => {
     expect(peer.status).to.include({ role: 'leading', serving: false })
     expect(peer.health()).to.deep.equal({
       ok: false,
+      safeToStop: false,
+      whyNotSafeToStop: 'not serving: OPERATION_TIMEOUT: no answer',
       reasons: ['not serving: OPERATION_TIMEOUT: no answer'],
       causes: [blockingCause('thread-silent', 'not serving: OPERATION_TIMEOUT: no answer')],
     })

@@ -1,0 +1,49 @@
+/**
+ * Says what a quorum lacks, and the step that brings it back. Members and joining peers use the same words.
+ *
+ * A recovery may lose writes. So it is advised only on evidence that the missing voters have lost their data, and
+ * never because time has passed.
+ */
+import { voterSetsOf } from '../../core/quorum/member-lists.js'
+import { quorumInEach } from '../../core/quorum/quorum.js'
+import { blockingCause, type HealthCause } from '../../model/health-causes.js'
+import type { PeerId } from '../../model/ids.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
+
+export interface QuorumFacts {
+  readonly list: DynamicConfig
+  /** The members that answer. */
+  readonly present: readonly PeerId[]
+  /** The voters that run without their data, or in whose place an empty peer runs. */
+  readonly emptied: readonly PeerId[]
+}
+
+const ELECTING =
+  'Wait for the election. If this lasts, read the health of each voter, and check the network between them'
+
+/** 'majority-lost' if the voters that may still have their data are no quorum, and else 'no-quorum'. */
+export function quorumCause({ list, present, emptied }: QuorumFacts): HealthCause {
+  const quorum = quorumInEach(voterSetsOf(list))
+  const voters = [...quorum.voters].sort((a, b) => a - b)
+  const sound = voters.filter(id => !emptied.includes(id))
+  if (!quorum.isQuorum(sound)) {
+    const lost = namedVoters(voters.filter(id => emptied.includes(id)))
+    return blockingCause('majority-lost', `the majority is lost: empty or damaged directories have replaced ${lost}`)
+  }
+  if (quorum.isQuorum(sound.filter(id => present.includes(id))))
+    return blockingCause('no-quorum', 'enough voters answer, and have elected no leader yet', ELECTING)
+  const missing = sound.filter(id => !present.includes(id))
+  const entries = [...list.members, ...(list.former ?? [])]
+  const addresses = missing.map(id => entries.find(each => each.id === id)!.address)
+  const start = `Start or reconnect ${namedVoters(missing)}, with the same data as before`
+  return blockingCause(
+    'no-quorum',
+    `the quorum lacks ${namedVoters(missing)} (last at ${addresses.join(', ')})`,
+    `${start}. If that is impossible, see docs/troubleshooting.md#no-quorum`,
+  )
+}
+
+/** @example namedVoters([2, 3]) // 'voters 2, 3' */
+export function namedVoters(ids: readonly PeerId[]): string {
+  return `${ids.length === 1 ? 'voter' : 'voters'} ${ids.join(', ')}`
+}

@@ -1,0 +1,57 @@
+/**
+ * Whether this member can stop without costing the quorum, and whether a rolling update may go on to the next one.
+ *
+ * - Every member answers by itself, from the notifications of the others and the pings of its leader.
+ * - A voter that is leaving counts as stopped already. During a change, the former and the new voters need a quorum.
+ * - The answer reserves nothing: two members that ask at the same time may both get a yes.
+ */
+import { voterSetsOf } from '../../core/quorum/member-lists.js'
+import { type Quorum, quorumInEach } from '../../core/quorum/quorum.js'
+import type { HealthCause, StopSafety } from '../../model/health-causes.js'
+import type { PeerId } from '../../model/ids.js'
+import { sameZxid, ZERO } from '../../model/zxid.js'
+import { namedVoters } from './quorum-causes.js'
+import type { StatusSource } from './status-report.js'
+
+/** @param causes a member that one of them is about does not count. */
+export function stopSafety(host: StatusSource, causes: readonly HealthCause[]): StopSafety {
+  const { core, lifecycle, options } = host
+  if (lifecycle.ended) return {}
+  if (lifecycle.state !== 'running') return { whyNotSafeToStop: `the peer is ${lifecycle.state}` }
+  const { list, leader } = core.status
+  const quorum = quorumInEach(voterSetsOf(list))
+  const gone = new Set([...causes.map(({ member }) => member), ...list.members.map(each => each.leaving && each.id)])
+  const inStep = (core.inStep?.() ?? []).filter(id => !gone.has(id))
+  const settling = whyUnsettled(host, quorum, inStep)
+  const rest = settling === undefined ? {} : { settling }
+  if (!quorum.voters.has(options.id) || survives(quorum, inStep, options.id)) return rest
+  const lagging = [...quorum.voters].filter(id => id !== options.id && !inStep.includes(id))
+  const whyNotSafeToStop = !survives(quorum, quorum.voters, options.id)
+    ? 'the other voters are no quorum without this one'
+    : leader === undefined
+      ? 'this voter has no leader, and the next election may need it'
+      : `the quorum needs this voter while it lacks ${namedVoters(lagging)}`
+  return { whyNotSafeToStop, ...rest }
+}
+
+function survives(quorum: Quorum, present: Iterable<PeerId>, stopped: PeerId): boolean {
+  return quorum.isQuorum([...present].filter(id => id !== stopped))
+}
+
+/**
+ * Why the stop of some voter would cost a quorum that it need not cost, for a while after this member's start.
+ * The time is limited, or a rolling update could never reach a member that is down.
+ */
+function whyUnsettled(host: StatusSource, quorum: Quorum, inStep: readonly PeerId[]): string | undefined {
+  const { id, clock, protocol, autopilot } = host.options
+  const { list } = host.core.status
+  const isStandby = list.members.some(member => member.id === id && member.standby) && !quorum.voters.has(id)
+  const mayGetVote = autopilot !== undefined && isStandby && !sameZxid(list.version, ZERO)
+  const promotionMs = mayGetVote ? autopilot.replaceAfterMs + autopilot.promoteAfterMs : 0
+  const limitMs = protocol.syncLimitTicks * protocol.tickMs + promotionMs
+  if (host.firstServedAt === undefined || clock.now() - host.firstServedAt >= limitMs) return undefined
+  const voters = [...quorum.voters]
+  if (mayGetVote && voters.length === 2) return 'two voters survive no stop, and this standby has no vote yet'
+  if (voters.every(voter => survives(quorum, inStep, voter) || !survives(quorum, voters, voter))) return undefined
+  return `the quorum survives no further stop while it lacks ${namedVoters(voters.filter(each => !inStep.includes(each)))}`
+}
