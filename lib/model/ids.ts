@@ -13,6 +13,8 @@ export type PeerId = Brand<number, 'PeerId'>
  * It is a string because maps use it as a key, and a double cannot hold 64 bits.
  */
 export type SessionId = Brand<string, 'SessionId'>
+/** The session id of the txns that a peer makes by itself. */
+export const NO_SESSION = '0000000000000000' as SessionId
 
 /** One established connection between two peers. Ids are never reused, so a late event of an old link is detected. */
 export type LinkId = Brand<number, 'LinkId'>

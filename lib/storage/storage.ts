@@ -192,8 +192,13 @@ export interface DataLocation {
   release(): Promise<void>
   readNote(name: NoteName): Promise<string | undefined>
   saveNote(name: NoteName, text: string): Promise<void>
-  /** Moves data and metadata files out of the way, which leaves an empty location. */
-  setAside(): Promise<void>
+  /**
+   * Moves data and metadata files out of the way, which leaves an empty location.
+   * @param keep they may hold writes that exist nowhere else, so no later call deletes them
+   */
+  setAside(keep?: boolean): Promise<void>
+  /** Atomically gives the data another peer id. Only for data that have never voted. */
+  renumber(peer: PeerId): Promise<void>
   /** A store to open after `release`. In an empty location it gets this incarnation, or else a random one. */
   storage(peer: PeerId, incarnation?: string): Storage
 }

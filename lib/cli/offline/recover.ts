@@ -15,7 +15,13 @@ import { decodeIdentity } from '../../storage/level/directory/identity.js'
 import { locateData, RECOVERING } from '../../storage/level/directory/own-directory.js'
 import { LevelStorage } from '../../storage/level/level-storage.js'
 import type { OfflineDirectory } from '../../storage/level/offline/offline-directory.js'
-import { BACKUP_PREFIX, RECORDS, Replacement, type ReplacementPlan } from '../../storage/level/offline/replacement.js'
+import {
+  BACKUP_PREFIX,
+  RECORDS,
+  Replacement,
+  type ReplacementPlan,
+  unusedBackupName,
+} from '../../storage/level/offline/replacement.js'
 import type { StorageIdentity } from '../../storage/storage.js'
 import { refuse } from '../command.js'
 import { versionOfPackage } from '../version.js'
@@ -103,7 +109,7 @@ async function* replace(
     const { incarnation } = await build(make(), taken, set, epochsOf(examination, set))
     await finish(make(), set.lastIntact!.zxid)
     const at = new Date().toISOString()
-    const backup = await unusedName(taken.location, `${BACKUP_PREFIX}${at.replace(/[-:]|\.\d+/g, '')}`)
+    const backup = await unusedBackupName(taken.location, at.replace(/[-:]|\.\d+/g, ''))
     const common = {
       ensemble: options.ensemble,
       incarnation,
@@ -118,14 +124,6 @@ async function* replace(
   } finally {
     if (!ready) await replacement.abandon()
   }
-}
-
-/** Two recoveries within a second must not share a backup. */
-async function unusedName(directory: string, name: string): Promise<string> {
-  const taken = new Set(await readdir(directory))
-  let unused = name
-  for (let count = 2; taken.has(unused); count++) unused = `${name}-${count}`
-  return unused
 }
 
 /** Checked first, since taking the lock would create its file in any directory. */

@@ -8,6 +8,7 @@
 
 import type { PeerId } from '../../model/ids.js'
 import { type EnsembleConfig, type VoterSet, voterSetOf } from '../../model/members/ensemble-config.js'
+import { succeeds } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { type Quorum, quorumInEach } from './quorum.js'
@@ -23,12 +24,15 @@ export class MemberLists {
   readonly configured: EnsembleConfig
   readonly #source: ListSource
   #heardOfCommit: boolean
+  /** The newest list of a recovered ensemble that the host knows, or else the list at the start. */
+  #recovered: DynamicConfig
   #cached: { readonly list: DynamicConfig; readonly quorum: Quorum } | undefined
 
   /** @param config a version other than zero means that the host knows of a committed configuration. */
   constructor(config: EnsembleConfig, source: ListSource) {
     this.configured = { version: ZERO, members: config.members }
     this.#source = source
+    this.#recovered = config
     this.#heardOfCommit = !sameZxid(config.version, ZERO)
   }
 
@@ -56,6 +60,10 @@ export class MemberLists {
   hearOfCommit(): void {
     this.#heardOfCommit = true
   }
+  hearOfRecovery(list: DynamicConfig): void {
+    this.#heardOfCommit = true
+    this.#recovered = list
+  }
 
   /** The static configuration is active, as far as this peer knows. */
   get isFixed(): boolean {
@@ -64,9 +72,11 @@ export class MemberLists {
 
   /**
    * Whether a peer with this log is a candidate. A removed voter is one until it knows that its removal is committed.
-   * The others may still need its vote, which it does not give to a shorter log.
+   * The others may still need its vote, which it does not give to a shorter log. The log of an ensemble that
+   * a recovery has replaced elects no leader.
    */
   mayLead(peer: PeerId): boolean {
+    if (succeeds(this.#recovered, this.inForce)) return false
     const lists = [this.#source.applied() ?? [], this.#source.unapplied()].flat()
     return lists.flatMap(voterSetsOf).some(voters => voters.some(({ id }) => id === peer))
   }

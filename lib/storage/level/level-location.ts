@@ -2,6 +2,7 @@
  * A data directory before its store is opened: the lock, the identity and the metadata files.
  * - A new directory stays in its first start (data-directory.ts) until the peer has an id.
  * - Data are set aside into `rejoining/`, which becomes `before-rejoin/` at the end. After a crash, `take` continues.
+ * - Data that are kept go through `superseded/` to `before-recovery-member/` in the same way.
  */
 
 import { mkdir } from 'node:fs/promises'
@@ -9,17 +10,19 @@ import path from 'node:path'
 import type { PeerId } from '../../model/ids.js'
 import type { DataLocation, NoteName, Storage, StorageIdentity } from '../storage.js'
 import { claim, declareFirstStart, takeLock, unclaim } from './directory/data-directory.js'
-import { hasEntry, move, removeFolder, renameEntry, syncDirectory } from './directory/durable-file.js'
+import { hasEntry, move, removeFolder, renameEntry, syncDirectory, writeAtomically } from './directory/durable-file.js'
 import type { FileLock } from './directory/file-lock.js'
-import { readIdentity } from './directory/identity.js'
+import { encodeIdentity, readIdentity } from './directory/identity.js'
 import { readNote, saveNote } from './directory/metadata-files.js'
 import { METADATA_FILES, ownDirectory } from './directory/own-directory.js'
 import { deleteZnodeHistory } from './history/level-znode-history.js'
 import { LevelStorage, type LevelStorageOptions } from './level-storage.js'
 import { asStorageError } from './leveldb/fail-stop.js'
+import { unusedBackupName } from './offline/replacement.js'
 
 const REJOINING = 'rejoining'
 const BEFORE_REJOIN = 'before-rejoin'
+const SUPERSEDED = 'superseded'
 const DATA = ['identity', 'mark', 'log', 'tree', 'damaged', ...METADATA_FILES]
 
 type LevelLocationOptions = Omit<LevelStorageOptions, 'peer'> & { readonly opener: string }
@@ -44,6 +47,7 @@ export class LevelLocation implements DataLocation {
       if (!(await hasEntry(location, 'identity'))) await declareFirstStart(location)
       this.#lock = await takeLock(location)
       if (await hasEntry(location, REJOINING)) await this.setAside()
+      if (await hasEntry(location, SUPERSEDED)) await this.setAside(true)
       return (await hasEntry(location, 'identity')) ? await readIdentity(location) : undefined
     } catch (error) {
       await this.release()
@@ -70,10 +74,11 @@ export class LevelLocation implements DataLocation {
     return saveNote(this.#options.dataDir, name, text)
   }
 
-  async setAside(): Promise<void> {
+  async setAside(keep = false): Promise<void> {
     const location = this.#location!
-    const [moving, moved] = [path.join(location, REJOINING), path.join(location, BEFORE_REJOIN)]
+    const moving = path.join(location, keep ? SUPERSEDED : REJOINING)
     try {
+      const moved = path.join(location, keep ? await unusedBackupName(location, 'member') : BEFORE_REJOIN)
       await mkdir(moving, { recursive: true, mode: 0o700 })
       await declareFirstStart(location)
       for (const name of DATA) await move(location, name, moving)
@@ -83,6 +88,18 @@ export class LevelLocation implements DataLocation {
       await syncDirectory(location)
     } catch (error) {
       throw asStorageError(`setting the data of ${location} aside`, error)
+    }
+  }
+
+  async renumber(peer: PeerId): Promise<void> {
+    const location = this.#location!
+    try {
+      await writeAtomically(
+        path.join(location, 'identity'),
+        encodeIdentity({ ...(await readIdentity(location)), peer }),
+      )
+    } catch (error) {
+      throw asStorageError(`giving the data of ${location} the id ${peer}`, error)
     }
   }
 

@@ -11,6 +11,7 @@ export function memoryLocation(options: Omit<MemoryStorageOptions, 'peer'>): Dat
     readNote: nothing,
     saveNote: nothing,
     setAside: nothing,
+    renumber: nothing,
     storage: (peer, incarnation) => new MemoryStorage({ ...options, peer, ...(incarnation && { incarnation }) }),
   }
 }

@@ -116,8 +116,10 @@ export class VirtualDisk {
 
   async open(): Promise<Recovered> {
     // A disk has one process at a time, and cannot be copied.
-    const recovered = { ...(await this.#store.open()), lockId: Buffer.from(this.#incarnation, 'hex').subarray(0, 8) }
-    this.#identity = recovered.identity
+    const lockId = Buffer.from(this.#incarnation, 'hex').subarray(0, 8)
+    const stored = await this.#store.open()
+    this.#identity = { ...stored.identity, peer: this.#options.peer }
+    const recovered = { ...stored, identity: this.#identity, lockId }
     this.epochs = recovered.epochs
     if (this.#damage === 'unseen') {
       await this.#store.close()
@@ -170,6 +172,11 @@ export class VirtualDisk {
       setAside: async () => {
         requireAlive()
         this.wipe()
+      },
+      renumber: async peer => {
+        requireAlive()
+        this.#options = { ...this.#options, peer }
+        this.#identity &&= { ...this.#identity, peer }
       },
       storage: (peer, incarnation = this.#incarnation) => {
         requireAlive()

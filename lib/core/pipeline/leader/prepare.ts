@@ -6,7 +6,7 @@
  * - Every accepted request gets a zxid, even if it fails (C7). A refusal is sent at once, in the order of the link.
  */
 import type { RefusalCode } from '../../../model/errors.js'
-import type { PeerId, SessionId } from '../../../model/ids.js'
+import { NO_SESSION, type PeerId, type SessionId } from '../../../model/ids.js'
 import type { ForwardedRequest } from '../../../model/messages/messages.js'
 import { PROTOCOL_LOWEST, txnSince } from '../../../model/messages/peer-protocol.js'
 import type { ReapRequest, WriteRequest } from '../../../model/messages/request.js'
@@ -47,8 +47,6 @@ export interface PrepareDependencies {
   readonly lowestProtocol: () => number
 }
 
-/** The session id of the leader's own requests. */
-const NO_SESSION = '0000000000000000' as SessionId
 /** Clients can cause quota warnings at will, so they are rate-limited. */
 const QUOTA_WARNINGS_APART_MS = 60_000
 

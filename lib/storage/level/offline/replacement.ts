@@ -109,6 +109,14 @@ export class Replacement {
   }
 }
 
+/** The name of a folder for old contents that `location` does not have yet. */
+export async function unusedBackupName(location: string, suffix: string): Promise<string> {
+  const taken = new Set(await readdir(location))
+  let unused = `${BACKUP_PREFIX}${suffix}`
+  for (let count = 2; taken.has(unused); count++) unused = `${BACKUP_PREFIX}${suffix}-${count}`
+  return unused
+}
+
 function encodePlan(plan: ReplacementPlan): string {
   const text = JSON.stringify(plan)
   return `${text}\n${crc32(Buffer.from(text))}\n`
