@@ -5,6 +5,7 @@
 
 import type { ErrorCode } from '../model/errors.js'
 import type { ClientId, LinkId, OperationNumber, PeerId, SessionId } from '../model/ids.js'
+import type { DynamicConfig } from '../model/members/member-list.js'
 import type { PeerMessage } from '../model/messages/messages.js'
 import type { Request } from '../model/messages/request.js'
 import type { Identities } from '../model/tree/acl.js'
@@ -53,6 +54,8 @@ export type Input =
   | { readonly kind: 'linksPaused'; readonly paused: boolean }
   /** Another peer knows of a committed configuration, which overrides this peer's static one. */
   | { readonly kind: 'listCommitted' }
+  /** A recovery has replaced this peer's ensemble. The peer leaves that one, and logs `list` if it is the voter. */
+  | { readonly kind: 'recovered'; readonly list: DynamicConfig }
   /** The link is closed and delivers no more messages. Also completes `disconnect`. */
   | { readonly kind: 'unlinked'; readonly peer: PeerId; readonly link: LinkId }
   | { readonly kind: 'message'; readonly link: LinkId; readonly message: PeerMessage }

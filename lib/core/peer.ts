@@ -9,7 +9,8 @@
 import type { ErrorCode } from '../model/errors.js'
 import type { ClientId, LinkId, PeerId, SessionId } from '../model/ids.js'
 import { invariant, unreachable } from '../model/invariant.js'
-import { type EnsembleConfig, voterSetOf } from '../model/members/ensemble-config.js'
+import { type EnsembleConfig, voterSetOf, votersOf } from '../model/members/ensemble-config.js'
+import type { DynamicConfig } from '../model/members/member-list.js'
 import type { Epochs, HistorySummary } from '../model/messages/log-summary.js'
 import type { LookUpRequest } from '../model/messages/request.js'
 import type { ResponseAt } from '../model/messages/response.js'
@@ -27,6 +28,7 @@ import { type LeadershipStatus, type PeerStatus, sameStatus } from './peer-statu
 import type { ClientSummary } from './pipeline/request-pipeline.js'
 import type { ProtocolOptions } from './protocol-options.js'
 import { MemberLists } from './quorum/member-lists.js'
+import { logRecovery } from './recovery-entry.js'
 import type { Replica } from './replica.js'
 import { Roles } from './roles.js'
 import { Service } from './service.js'
@@ -67,6 +69,7 @@ export class PeerCore {
   readonly #links = new LinkTable()
   readonly #reports: TreeReports
   readonly #log: ZabLog
+  readonly #epochs: EpochKeeper
   readonly #state: StateMachine
   readonly #members: MemberLists
   readonly #checkpoints: Checkpoints
@@ -110,9 +113,10 @@ export class PeerCore {
     const parts = { self: peer, options, outbox, links: this.#links, log: this.#log, members: this.#members }
     const { lockId } = recovered
     this.#service = new Service({ random, access, lockId, state: this.#state, now: () => this.#now, ...parts })
+    this.#epochs = new EpochKeeper(outbox, recovered.epochs, voterSetOf(config))
     this.#roles = new Roles({
       events: this.#events(),
-      epochs: new EpochKeeper(outbox, recovered.epochs, voterSetOf(config)),
+      epochs: this.#epochs,
       checksums: this.#state.checksums,
       damaged: recovered.damage !== undefined,
       requests: this.#service.clients.table,
@@ -267,6 +271,8 @@ export class PeerCore {
         return
       case 'listCommitted':
         return this.#roles.onListCommitted()
+      case 'recovered':
+        return this.#onRecovered(input.list)
       case 'unlinked': {
         const peer = this.#links.remove(input.link)
         if (peer !== undefined) this.#roles.onUnlinked(peer, input.link, now.monotonic)
@@ -384,6 +390,16 @@ export class PeerCore {
 
   get #replaying(): boolean {
     return isAfter(this.#replayTo, this.replica.zxid)
+  }
+
+  #onRecovered(list: DynamicConfig): void {
+    const reason = 'a recovery has replaced the ensemble'
+    this.#members.hearOfRecovery(list)
+    for (const [, link] of [...this.#links.entries()]) this.#outbox.disconnect(link, reason)
+    const parts = { outbox: this.#outbox, epochs: this.#epochs, log: this.#log, replica: this.replica }
+    if (votersOf(list).has(this.#self)) logRecovery(list, parts, this.#now.wall)
+    this.#ending = reason
+    this.#endRole()
   }
 
   #onLinked(peer: PeerId, link: LinkId, protocol: number | undefined): void {

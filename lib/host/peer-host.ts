@@ -14,6 +14,7 @@ import { guardLogger, type Logger } from '../platform/logger.js'
 import { queueMicrotask } from '../platform/timers.js'
 import type { SnapshotHeader, Storage, StorageSizes } from '../storage/storage.js'
 import type { ChannelOptions } from './clients/local-channel.js'
+import type { Loss } from './join/recovery/loss.js'
 import { Lifecycle } from './lifecycle.js'
 import type { RecoveredPeer } from './log/recovery.js'
 import { WholeState } from './log/whole-state.js'
@@ -48,6 +49,8 @@ export class PeerHost implements StatusSource {
   loggerFailure: unknown
   /** Set by autopilot, which then calls `publish`. */
   autopilot: AutopilotReport | undefined
+  /** Set by join/recovery/ while the members that answer can form no quorum. It then calls `publish`. */
+  loss: Loss | undefined
   /** Set by a peer with `join` that has no leader: what its last probe of the others has shown. */
   missingQuorum: HealthCause | undefined
   firstServedAt: number | undefined

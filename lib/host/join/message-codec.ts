@@ -10,6 +10,7 @@ import { isDynamicConfig } from '../../model/members/member-list.js'
 import { isRecord } from '../../platform/option-checks.js'
 import { ADDRESS_LENGTH_MAX, SEEDS_MAX } from '../options/join-options.js'
 import type { JoinRequest, JoinResponse } from './messages.js'
+import { isCopy, isLoss, isToken } from './recovery/loss.js'
 
 /** Returns the checked value, or throws. */
 type Read = (value: unknown, name: string) => unknown
@@ -64,6 +65,8 @@ const sender = { ensemble: when(value => typeof value === 'string'), from: recor
 
 const requests: Record<JoinRequest['kind'], Fields> = {
   survey: sender,
+  recover: { ...sender, token: optional(when(isToken)) },
+  supersede: { ...sender, list: membership.list, ifUnused: optional(flag) },
   prepare: { ...sender, ballot },
   accept: { ...sender, plan: proposal },
   admit: { ...sender, founding: optional(text(255)) },
@@ -82,9 +85,17 @@ const responses: Record<JoinResponse['kind'], Fields> = {
       witness: optional(flag),
     }),
   },
-  member: { ...membership, serving: flag, founders: optional(voters) },
+  member: {
+    ...membership,
+    serving: flag,
+    copy: optional(when(isCopy)),
+    loss: optional(when(isLoss)),
+    founders: optional(voters),
+  },
   admitted: { seat: record(membership) },
   displaced: {},
+  loss: { loss: when(isLoss) },
+  recovered: {},
   refused: { reason: text(1000) },
 }
 

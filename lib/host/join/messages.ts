@@ -7,6 +7,7 @@
 import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
+import type { Copy, Loss } from './recovery/loss.js'
 
 /** A peer's description of itself, from which its entry in the member list is made. */
 export interface PeerDescription extends Pick<Member, 'address' | 'zone' | 'clientAddress' | 'secureClientAddress'> {
@@ -51,6 +52,10 @@ export interface Membership {
 
 export type JoinRequestBody =
   | { readonly kind: 'survey' }
+  /** Asks what a recovery would lose. With the token of that loss, the member with the best copy recovers. */
+  | { readonly kind: 'recover'; readonly token?: string | undefined }
+  /** The ensemble of `list` replaces that of the receiver. With `ifUnused`, only if that has taken no write. */
+  | { readonly kind: 'supersede'; readonly list: DynamicConfig; readonly ifUnused?: boolean | undefined }
   | { readonly kind: 'prepare'; readonly ballot: Ballot }
   | { readonly kind: 'accept'; readonly plan: BootstrapProposal }
   /** `founding` is the bootstrap id in the list of the sender's data. */
@@ -72,6 +77,9 @@ export interface JoiningPeerState {
 export interface MemberState extends Membership {
   readonly kind: 'member'
   readonly serving: boolean
+  /** Absent from a member with a fixed list, or of an earlier release. */
+  readonly copy?: Copy | undefined
+  readonly loss?: Loss | undefined
   /** The initial voters. Set only while it waits for the others among them. */
   readonly founders?: readonly InitialVoter[] | undefined
 }
@@ -80,6 +88,9 @@ export type JoinResponse =
   | JoiningPeerState
   | MemberState
   | { readonly kind: 'admitted'; readonly seat: Membership }
+  | { readonly kind: 'loss'; readonly loss: Loss }
+  /** The sender belongs to the recovered ensemble. */
+  | { readonly kind: 'recovered' }
   /** The sender's id belongs to another data directory. */
   | { readonly kind: 'displaced' }
   /** Also used locally when no response has arrived. */

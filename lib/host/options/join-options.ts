@@ -1,5 +1,6 @@
 /** The options with which a peer finds its ensemble without a list of members. */
 
+import { isRecoveryId } from '../../model/members/lineage.js'
 import { abortSignal, type Checks, isRecord, must, wholeNumber } from '../../platform/option-checks.js'
 import type { Transport } from '../../platform/transport/transport.js'
 
@@ -23,6 +24,15 @@ export interface JoinOptions {
   readonly bootstrap?: { readonly expect: number } | 'single'
   /** The failure domain of a joining peer, such as a rack. Autopilot spreads the voters over zones. @default none */
   readonly zone?: string
+  /**
+   * The consent to recover from a lost majority: the token that `health()` and the log print with what may be lost. One
+   * process with it is enough, also an empty one. A token names one loss, so the option can stay.
+   * With `'backup'`, peers bootstrap only together with a restored directory. An empty text is the same as none.
+   *
+   * @example recover: process.env.VIVARIUM_RECOVER
+   * @default none
+   */
+  readonly recover?: string | undefined
   /** How long `Peer.open` waits for an id, in ms. Then it rejects with OPERATION_TIMEOUT. @default no limit */
   readonly joinTimeoutMs?: number
   /** Ends the wait for an id: `Peer.open` rejects with ABORTED. It has no effect on an open peer. */
@@ -34,6 +44,7 @@ export interface ResolvedJoin {
   /** The number of initial voters. Undefined for a peer that never bootstraps. */
   readonly expect: number | undefined
   readonly zone: string | undefined
+  readonly recover?: string | undefined
   readonly timeoutMs: number | undefined
   readonly signal: AbortSignal | undefined
   /** The options have `id` and `members` too, so `join` only helps to find members that have moved. */
@@ -61,6 +72,10 @@ export const joinChecks: Checks<JoinOptions> = {
   ),
   joinTimeoutMs: wholeNumber({ min: 1, max: 86_400_000 }),
   signal: abortSignal,
+  recover: must(
+    value => typeof value === 'string' && (value === '' || value === 'backup' || isRecoveryId(value)),
+    "the token that health() prints after a lost majority, like 0x20000000c-1a2b3c4d5e6f, or 'backup'",
+  ),
 }
 
 function isExpectation(value: unknown): boolean {
@@ -77,6 +92,9 @@ export function resolveJoin(options: Given, errors: string[]): ResolvedJoin | un
   const refuse = (names: readonly (keyof Given)[], why: string): void => {
     for (const name of names) if (options[name] !== undefined) errors.push(`${name} ${why}`)
   }
+  const recover = options.recover || undefined
+  if (recover !== undefined && (options.members !== undefined || (join ?? bootstrap) === undefined))
+    errors.push('recover needs join, without members. With a fixed list, stop all and run: vivarium recover DIRECTORY')
   if (join === undefined && bootstrap === undefined) {
     refuse(['zone', 'joinTimeoutMs'], 'needs join or bootstrap')
     return undefined
@@ -95,7 +113,7 @@ export function resolveJoin(options: Given, errors: string[]): ResolvedJoin | un
     errors.push('join is missing: the initial voters need it to find each other')
   const find = typeof join === 'function' || join === undefined ? join : () => seeds
   const expect = bootstrap === 'single' ? 1 : bootstrap?.expect
-  return { find, expect, zone, timeoutMs: joinTimeoutMs, signal, isListed }
+  return { find, expect, zone, recover, timeoutMs: joinTimeoutMs, signal, isListed }
 }
 
 export function validateSeeds(seeds: unknown, transport: Pick<Transport, 'understands'>): string | undefined {
