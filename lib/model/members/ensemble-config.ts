@@ -41,6 +41,8 @@ export interface Member extends MemberOptions {
   readonly role: MemberRole
   /** The id of the member's data directory. If unset, any directory may use this member id. */
   readonly incarnation?: string
+  /** The member's data are in memory only, so it never returns after its process has ended. */
+  readonly volatile?: boolean
   /** The member has announced a graceful leave. */
   readonly leaving?: boolean
 }

@@ -84,6 +84,7 @@ export function isMember(value: unknown): value is Member {
     secureClientAddress: isText,
     electionPort: isCount,
     standby: isSwitch,
+    volatile: isSwitch,
     leaving: isSwitch,
   }
   const fits = hasShape(value, { id: isPeerId, address: isText, role }, optional)
