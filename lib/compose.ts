@@ -8,27 +8,36 @@ import type { PeerHost } from './host/peer-host.js'
 import { LocalPeer } from './host/running-peer.js'
 import { healthLog } from './host/status/health-log.js'
 import { serverFacts, serverLists, serverMode } from './host/status/server-facts.js'
+import type { HealthCause } from './model/health-causes.js'
 import type { DataLocation, Storage } from './storage/storage.js'
 import type { ClientPort, ClientPortDependencies } from './zookeeper/server/client-port.js'
 import type { AdminServerDependencies } from './zookeeper/words/admin-server.js'
 
+/** Gets each reason for which `Peer.open` waits. */
+type Waiting = (cause: HealthCause) => void
+
 /** Implements `Peer.open`, which is documented in peer.ts. */
-export async function openPeer(options: PeerOptions, opener: string): Promise<OpenedPeer> {
+export async function openPeer(options: PeerOptions, opener: string, waiting: Waiting): Promise<OpenedPeer> {
   const resolved = resolvePeerOptions(options)
-  return new OpenedPeer(await openLocalPeer(resolved, opener), resolved)
+  return new OpenedPeer(await openLocalPeer(resolved, opener, waiting), resolved)
 }
 
 /**
  * Opens a peer in this thread.
  * @param opener the application's call site of `Peer.open`.
  */
-export async function openLocalPeer(resolved: ResolvedPeerOptions, opener: string): Promise<LocalPeer> {
+export async function openLocalPeer(
+  resolved: ResolvedPeerOptions,
+  opener: string,
+  waiting?: Waiting,
+): Promise<LocalPeer> {
   if (!resolved.protocol.reconfigEnabled) return openMember(resolved, opener)
   const { openJoining } = await import('./host/join/open-joining.js')
   return openJoining(resolved, {
     location: () => locationOf(resolved, opener),
     lookUp: async (name, signal) => (await import('../transports/tcp/resolve-seeds.js')).resolveSeeds(name, signal),
     open: options => openMember(options, opener),
+    ...(waiting && { waiting }),
   })
 }
 

@@ -5,8 +5,9 @@
 import { makeCodec } from './client/values/codec.js'
 import type { PeerOptions } from './host/options/peer-options.js'
 import type { OpenedPeer } from './host/peer.js'
-import { PeerClass } from './host/peer-class.js'
+import { PeerClass, WAITS_FOR } from './host/peer-class.js'
 import { decodeCborValue, encodeCborValue } from './model/codec/cbor.js'
+import type { HealthCause } from './model/health-causes.js'
 import { callerOf, rethrowWithCallers } from './platform/caller.js'
 // Loaded with the package, before a test can replace the timers.
 import './platform/timers.js'
@@ -21,6 +22,7 @@ interface PeerOpening {
   /**
    * Opens a peer: recovers its data, listens, and joins the ensemble. Resolves when the peer runs; `serving()` resolves
    * when it is part of a working ensemble. With `join`, a new directory first waits until it has an id.
+   * Meanwhile `healthHandler` takes the promise, and says why it waits.
    *
    * @example
    * const peer = await Peer.open({ id: 1, dataDir: ':memory:' })
@@ -40,14 +42,21 @@ interface PeerOpening {
 /** A peer of a ZooKeeper ensemble, in this process. */
 export type Peer = OpenedPeer
 export const Peer = Object.assign(PeerClass, {
-  async open(options: PeerOptions): Promise<OpenedPeer> {
-    // Before the first await, which takes the application's frames off the stack.
-    const opener = callerOf(new Error())
-    if (options?.thread === true) {
-      const { openPeerInThread } = await import('./host/thread/node/open-thread.js')
-      return openPeerInThread(options, opener).catch(rethrowWithCallers)
-    }
-    const { openPeer } = await import('./compose.js')
-    return openPeer(options, opener).catch(rethrowWithCallers)
+  open(options: PeerOptions): Promise<OpenedPeer> {
+    let waitsFor: HealthCause | undefined
+    const opening = open(options, callerOf(new Error()), cause => {
+      waitsFor = cause
+    })
+    return Object.defineProperty(opening, WAITS_FOR, { get: () => waitsFor })
   },
 }) as unknown as typeof OpenedPeer & PeerOpening
+
+/** @param opener the application's call site. The first await takes its frames off the stack. */
+async function open(options: PeerOptions, opener: string, waiting: (cause: HealthCause) => void): Promise<OpenedPeer> {
+  if (options?.thread === true) {
+    const { openPeerInThread } = await import('./host/thread/node/open-thread.js')
+    return openPeerInThread(options, opener, waiting).catch(rethrowWithCallers)
+  }
+  const { openPeer } = await import('./compose.js')
+  return openPeer(options, opener, waiting).catch(rethrowWithCallers)
+}

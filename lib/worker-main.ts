@@ -35,7 +35,7 @@ async function run({ options, opener, messages, calls }: WorkerData): Promise<vo
       signal: relayedSignal(mailbox),
       clock,
     })
-    const peer = await openLocalPeer(resolved, opener)
+    const peer = await openLocalPeer(resolved, opener, cause => mailbox.send({ kind: 'waiting', cause }))
     Object.assign(answers, answersOf(peer))
     await servePeer(mailbox, peer, resolved)
     mailbox.send({ kind: 'ended', error: pack(undefined) })

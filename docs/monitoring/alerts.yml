@@ -29,7 +29,10 @@ groups:
 
       # These do not pass by themselves.
       - alert: VivariumBroken
-        expr: vivarium_health_cause{cause=~"peer-failed|disk-full|disk-failed|disk-damaged|diverged|duplicate-id"} == 1
+        expr: |
+          vivarium_health_cause{
+            cause=~"peer-failed|disk-full|disk-failed|disk-damaged|diverged|duplicate-id|majority-lost"
+          } == 1
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.cause }}."
@@ -47,7 +50,7 @@ groups:
       - alert: VivariumTroubled
         expr: |
           vivarium_health_cause{
-            cause!~"peer-failed|disk-full|disk-failed|disk-damaged|diverged|duplicate-id",
+            cause!~"peer-failed|disk-full|disk-failed|disk-damaged|diverged|duplicate-id|majority-lost",
             cause!~"clock-set|process-frozen|too-many-clients"
           } == 1
         for: 3m

@@ -17,7 +17,7 @@ const nextSteps = {
     'Start those voters with their former directories. If these are gone, run "vivarium recover", ' +
     'or start the survivors with VIVARIUM_RECOVER',
   'catching-up': 'Wait. The peer serves when it has the history of its leader',
-  'first-start': 'Start every voter once. After a loss of data, see "vivarium recover"',
+  'first-start': 'Start every voter once',
   'list-change': 'Start the former voters that the message names',
   settling: 'Stop no other member yet. The wait ends by itself, and sooner if you start the voters that are down',
   diverged: "Wait for the snapshot, then test this machine's memory and disk",

@@ -96,11 +96,15 @@ export class PendingCalls {
     return (code, message, cause) => this.#abandon(entry, code, message, cause)
   }
 
-  /** Fails every call whose deadline has passed. Returns the earliest remaining deadline, or Infinity. */
-  expire(now: number): number {
+  /**
+   * Fails every call whose deadline has passed. Returns the earliest remaining deadline, or Infinity.
+   * @param why the likely reason, for the message.
+   */
+  expire(now: number, why?: string): number {
+    const late = `within its timeout${why === undefined ? '' : `: ${why}`}`
     for (const entry of this.#all())
       if (deadlineOf(entry) <= now)
-        this.#abandon(entry, 'CONNECTION_LOSS', `${entry.cxid ? 'no answer' : 'not sent'} within its timeout`)
+        this.#abandon(entry, 'CONNECTION_LOSS', `${entry.cxid ? 'no answer' : 'not sent'} ${late}`)
     return this.#all().reduce((earliest, entry) => Math.min(earliest, deadlineOf(entry)), Number.POSITIVE_INFINITY)
   }
 

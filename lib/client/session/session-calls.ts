@@ -36,7 +36,7 @@ export class SessionCalls {
     this.#reconnector = reconnector
     this.#pending = reconnector.pending
     this.#clock = clock
-    this.#deadlines = new DeadlineTimer(timers, clock, now => this.#pending.expire(now))
+    this.#deadlines = new DeadlineTimer(timers, clock, now => this.#pending.expire(now, this.#whyStuck))
     this.#end = end
   }
 
@@ -151,6 +151,12 @@ export class SessionCalls {
     this.#deadlines.end()
     for (const fail of [...this.#waits]) fail(code)
     this.#pending.end(code, whyEnded(code))
+  }
+
+  get #whyStuck(): string | undefined {
+    const { attached, serving } = this.#reconnector
+    if (!attached) return 'the client has no connection to a peer that has a quorum'
+    return serving ? undefined : "the client's peer has no quorum"
   }
 
   /** The error that has ended the call's session or the client, if any. */

@@ -9,6 +9,7 @@
 export const catalog = {
   vivarium_info: ['gauge', 'Always 1. Its labels name the ensemble and this peer.'],
   vivarium_healthy: ['gauge', '1 while health() is ok.'],
+  vivarium_safe_to_stop: ['gauge', '1 while this member can stop without costing the quorum.'],
   vivarium_health_cause: ['gauge', '1 while health() reports this cause.'],
   vivarium_serving: ['gauge', '1 while reads are current and writes are accepted.'],
   vivarium_role: ['gauge', '1 for the role of this peer.'],

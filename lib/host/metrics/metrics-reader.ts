@@ -4,7 +4,7 @@
  * does not respond.
  */
 import type { LeaseLoss } from '../../client/session/client-internals.js'
-import { blockingCause, type Health, healthCodes, healthOf } from '../../model/health-causes.js'
+import { type Health, healthCodes, unknownHealth } from '../../model/health-causes.js'
 import type { Clock } from '../../platform/clock.js'
 import type { RunningPeer } from '../running-peer.js'
 import type { StatusReport } from '../status/status-report.js'
@@ -43,7 +43,7 @@ export class MetricsReader {
     // Requesting the status from an unresponsive thread would block this thread.
     const ofStatus =
       ofPeer === undefined
-        ? statusReadings({ ...this.#peer.reported(), serving: false }, healthOf([blockingCause('thread-silent', '')]))
+        ? statusReadings({ ...this.#peer.reported(), serving: false }, unknownHealth('thread-silent', ''))
         : statusReadings(this.#peer.status(), this.#peer.health())
     const lost = Object.entries(this.#leasesLost).map(([reason, count]) =>
       value('vivarium_leases_lost_total', count, { reason }),
@@ -53,14 +53,15 @@ export class MetricsReader {
   }
 }
 
-function* statusReadings(status: StatusReport, { ok, causes }: Health): Generator<Reading> {
+function* statusReadings(status: StatusReport, { ok, causes, safeToStop }: Health): Generator<Reading> {
   yield value('vivarium_info', 1, { ensemble: status.ensemble, id: String(status.id) })
   yield value('vivarium_healthy', ok)
+  yield value('vivarium_safe_to_stop', safeToStop)
   const named = new Set(causes.map(({ code }) => code))
   for (const cause of healthCodes) yield value('vivarium_health_cause', named.has(cause), { cause })
   yield value('vivarium_serving', status.serving)
   for (const role of ROLES) yield value('vivarium_role', role === status.role, { role })
   yield value('vivarium_epoch', status.epoch)
-  for (const { id, self, connected } of status.members)
-    if (!self) yield value('vivarium_member_connected', connected, { member: String(id) })
+  for (const { id, self, connected, linkNeeded } of status.members)
+    if (!self && linkNeeded) yield value('vivarium_member_connected', connected, { member: String(id) })
 }

@@ -2,7 +2,7 @@
  * Checks the peer's health twice a second. Logs one line when a cause appears, and one when it clears.
  *
  * - A cause must persist to be logged, and stay absent to count as cleared. A normal election logs nothing here.
- * - Only the leader logs a cause about another member. The connected member with the lowest id logs about the leader.
+ * - Only the leader logs a cause about another member. The connected voter with the lowest id logs about the leader.
  * - A cause that another part logs at once is skipped.
  */
 
@@ -11,7 +11,7 @@ import type { Health, HealthCause, HealthCode } from '../../model/health-causes.
 import type { Logger } from '../../platform/logger.js'
 import type { Link } from '../links/link.js'
 import { reportHealth, silentAfterMs } from './health-report.js'
-import { reportStatus, type StatusReport, type StatusSource } from './status-report.js'
+import { type BriefStatus, briefStatus, type StatusSource } from './status-report.js'
 
 const CHECK_MS = 500
 const CLEARED_AFTER_MS = 1000
@@ -28,6 +28,7 @@ interface Rule {
 
 const rules: Readonly<Partial<Record<HealthCode, Rule>>> = {
   'no-quorum': { afterMs: 3000, level: 'error' },
+  'majority-lost': { afterMs: 3000, level: 'error' },
   'catching-up': { afterMs: 3000, level: 'info' },
   'first-start': { afterMs: 10_000 },
   'list-change': { afterMs: 10_000 },
@@ -56,7 +57,7 @@ interface Tracked {
 }
 
 interface HealthCheck extends Pick<Health, 'causes'> {
-  readonly status: StatusReport
+  readonly status: BriefStatus
   /** Codes that other parts have already logged. */
   readonly logged: readonly HealthCode[]
 }
@@ -110,7 +111,10 @@ class HealthLog {
 /** The peer that logs about `member`. Undefined without a leader: each peer then logs the members that it misses. */
 function reporterOf(member: number, { status: { leader, members } }: HealthCheck): number | undefined {
   if (member !== leader) return leader
-  return Math.min(...members.filter(({ id, connected }) => connected && id !== leader).map(({ id }) => id))
+  const linked = members.filter(({ id, connected }) => connected && id !== leader)
+  // Only voters have links to all members, so only they agree on the lowest id. Beside a single voter, observers log.
+  const voters = linked.filter(({ role }) => role === 'participant')
+  return Math.min(...(voters.length > 0 ? voters : linked).map(({ id }) => id))
 }
 
 type Host = StatusSource & { readonly logger: Logger; readonly links: { readonly all: readonly Link[] } }
@@ -123,8 +127,8 @@ export function healthLog(host: Host, options: Pick<StatusSource['options'], 'cl
     cancel = options.clock.schedule(CHECK_MS, check)
     const now = options.clock.now()
     probePeers(host.core.status, host.links.all, now, silentAfterMs(options) / 2)
-    const { causes } = reportHealth(host)
-    log.check(now, { causes, status: reportStatus(host), logged: host.monitors.commits.warned })
+    const status = briefStatus(host)
+    log.check(now, { causes: reportHealth(host, status).causes, status, logged: host.monitors.commits.warned })
   }
   return {
     open: async () => {
@@ -148,6 +152,7 @@ const ECHO_MS = 2000
  *
  * - Both the probe and its reply repeat the sender's last election notification, which is a no-op for the other core.
  * - Nothing is sent while the leader responds. TCP keep-alive detects a dead machine only on an idle connection.
+ * - The failure detector cannot tell: it gets answers from the leader only. Members of protocol 5 expect the reply.
  * - Only `health()` depends on the replies. Members below protocol 5 do not reply, and are not probed.
  */
 function probePeers(

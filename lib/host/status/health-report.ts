@@ -5,7 +5,6 @@
  * - A warning leaves `ok` true, since a restart would not help.
  * - Each cause has a code from model/health-causes.ts.
  */
-import { describeWait } from '../../core/election/first-start.js'
 import { describeListChange } from '../../core/quorum/list-change.js'
 import { quorumOf } from '../../core/quorum/quorum.js'
 import {
@@ -13,19 +12,17 @@ import {
   failure,
   type Health,
   type HealthCause,
+  type HealthCode,
   healthOf,
   warningCause,
 } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import { displaced } from '../links/link-errors.js'
+import { firstStartCause, quorumShortfall } from './leaderless-causes.js'
 import { linkCauses } from './link-causes.js'
 import { stopSafety } from './safe-to-stop.js'
-import { reportStatus, type StatusReport, type StatusSource } from './status-report.js'
-
-const KEEP_ONE_ORIGIN =
-  'Stop all members, move the data away on all but one (dataDir/vivarium after an import or a restore), ' +
-  'and start them again'
+import { type BriefStatus, briefStatus, type StatusSource } from './status-report.js'
 
 /** A member counts as silent after four missed pings, with a minimum that allows for a busy machine. */
 const SILENT_TICKS = 2
@@ -37,43 +34,51 @@ export function silentAfterMs({ protocol }: Pick<StatusSource['options'], 'proto
   return Math.max(SILENT_TICKS * protocol.tickMs, SILENT_MS_MIN)
 }
 
-export function reportHealth(host: StatusSource): Health {
-  const status = reportStatus(host)
-  const blocking = whyNotServing(status, host)
-  const causes = [
-    ...(blocking === undefined ? [] : [blocking]),
-    ...voterWarnings(status, host),
-    ...linkWarnings(status, host),
-    ...peerWarnings(status, host),
-  ]
-  return healthOf(causes, stopSafety(host, causes))
+/** The warnings whose usual step, to start a member or to wait for it, does not end a lost majority. */
+const OUTDONE_BY_LOSS: readonly HealthCode[] = ['member-down', 'voter-empty', 'voter-damaged']
+
+export function reportHealth(host: StatusSource, status = briefStatus(host)): Health {
+  const ofLinks = linkWarnings(status, host)
+  const shortfall = quorumShortfall(host, ofLinks)
+  const blocking = whyNotServing(status, host, shortfall)
+  let warnings = [...voterWarnings(status, host), ...ofLinks, ...peerWarnings(status, host)]
+  if (shortfall?.code === 'majority-lost') {
+    const { next } = shortfall
+    const others = warnings.map(each => (OUTDONE_BY_LOSS.includes(each.code) ? { ...each, next } : each))
+    warnings = [{ ...shortfall, blocking: false }, ...others]
+  }
+  return healthOf(blocking === undefined ? warnings : [blocking, ...warnings], stopSafety(host, ofLinks))
 }
 
 /** Why the peer does not serve. The first cause that applies wins. */
-function whyNotServing(status: StatusReport, host: StatusSource): HealthCause | undefined {
+function whyNotServing(
+  status: BriefStatus,
+  host: StatusSource,
+  shortfall: HealthCause | undefined,
+): HealthCause | undefined {
   const { options } = host
   const { state, error, serving, diverged, role, phase, firstStart, listChange } = status
   if (error !== undefined) return failure(error)
   if (state === 'repairing')
-    return blockingCause('disk-damaged', `damaged, waiting for a leader to repair it: ${host.damage}`)
+    return blockingCause('disk-damaged', `damaged, waiting for a leader to repair it: ${host.damage}`, shortfall?.next)
   if (state !== 'running') return blockingCause('not-running', `the peer is ${state}`)
-  const notServing = (code: HealthCause['code'], why: string) => blockingCause(code, `not serving: ${why}`)
+  const notServing = (code: HealthCode, why: string, next?: string) => blockingCause(code, `not serving: ${why}`, next)
   if (host.links.known.displaced) return notServing('duplicate-id', displaced(options.id).message)
   if (diverged)
     return notServing('diverged', `${role}, the replica differs from the ensemble's and waits for a snapshot`)
-  if (firstStart !== undefined) {
-    const cause = notServing('first-start', describeWait(options.id, firstStart))
-    return firstStart.origins.length > 1 ? { ...cause, next: KEEP_ONE_ORIGIN } : cause
-  }
+  if (firstStart !== undefined) return firstStartCause(options.id, firstStart, shortfall)
   if (listChange !== undefined)
     return notServing('list-change', describeListChange(votersOf(options.config), listChange))
   // A peer that waits for the leader's confirmation after a stall is healthy.
   if (serving || host.core.status.serving || host.core.status.confirming) return undefined
   if (phase === 'broadcast') return notServing('catching-up', `${role}, still applying its log`)
-  return notServing(phase === 'synchronization' ? 'catching-up' : 'no-quorum', `${role}, no established leader`)
+  if (shortfall === undefined) return notServing('catching-up', `${role}, no established leader`)
+  // Alerts on a missing quorum use this code, so a lost majority is a further cause.
+  const detail = shortfall.code === 'no-quorum' ? `: ${shortfall.message}` : ''
+  return notServing('no-quorum', `${role}, no established leader${detail}`, shortfall.next)
 }
 
-function* voterWarnings(status: StatusReport, host: StatusSource): Generator<HealthCause> {
+function* voterWarnings(status: BriefStatus, host: StatusSource): Generator<HealthCause> {
   const { serving, firstStart, members, reconfiguring } = status
   const { damagedVoters, freshVoters } = host.core.status
   const quorum = quorumOf(host.core.status.list)
@@ -99,7 +104,7 @@ function* voterWarnings(status: StatusReport, host: StatusSource): Generator<Hea
     yield warningCause('not-member', 'this peer is not a member: it follows without a vote')
 }
 
-function linkWarnings({ role, phase, leader, members }: StatusReport, host: StatusSource): HealthCause[] {
+function linkWarnings({ role, phase, leader, members }: BriefStatus, host: StatusSource): HealthCause[] {
   const { options, links, monitors } = host
   const { notificationMaxMs } = options.protocol
   const pingTimeoutMs = silentAfterMs(options)
@@ -120,7 +125,8 @@ function linkWarnings({ role, phase, leader, members }: StatusReport, host: Stat
       role === 'leading' ? learners.find(({ peer }) => peer === member)?.caughtUp !== false : member === leader
     return sendsPings && phase === 'broadcast' ? pingTimeoutMs : Number.POSITIVE_INFINITY
   }
-  return linkCauses({ members, silenceLimitMs, silentMs, causeOf: member => links.causeOf(member) })
+  const needed = members.filter(({ linkNeeded }) => linkNeeded)
+  return linkCauses({ members: needed, silenceLimitMs, silentMs, causeOf: member => links.causeOf(member) })
 }
 
 const handoverReasons = {
@@ -129,7 +135,7 @@ const handoverReasons = {
   stalls: 'its process stalled again and again',
 } as const
 
-function* peerWarnings({ state }: StatusReport, host: StatusSource): Generator<HealthCause> {
+function* peerWarnings({ state }: BriefStatus, host: StatusSource): Generator<HealthCause> {
   const { space, commits, stalls, recentEvents } = host.monitors
   const { watchesWarnAbove } = host.options
   if (space.low) {

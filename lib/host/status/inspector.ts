@@ -73,6 +73,7 @@ export function inspect(
 function inspectMember(peer: StatusSource): InspectedMember {
   const { id, ensemble, state, role, serving, leader, epoch, members, clients } = reportStatus(peer)
   const { replica, counts, leadership } = peer.core
+  const { causes, safeToStop } = reportHealth(peer)
   const acked = new Map(leadership?.learners.map(learner => [learner.peer, formatZxid(learner.acked)]))
   return {
     ...{ id, ensemble, state, role, serving, leader, epoch, clients },
@@ -80,9 +81,9 @@ function inspectMember(peer: StatusSource): InspectedMember {
     znodes: replica.tree.size,
     sessions: replica.sessions.size,
     watches: counts.watches,
-    causes: reportHealth(peer).causes,
-    links: members.map(({ id, address, role, connected, trouble }) => ({
-      ...{ id, address, connected, trouble },
+    ...{ causes, safeToStop },
+    links: members.map(({ id, address, role, connected, linkNeeded, trouble }) => ({
+      ...{ id, address, connected, needed: linkNeeded, trouble },
       votes: role !== 'observer',
       acked: acked.get(id),
     })),

@@ -9,6 +9,7 @@ import { configText } from '../../model/members/server-lines.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { openDescriptors, processEnvironment } from '../../platform/process-facts.js'
 import type { StorageSizes } from '../../storage/storage.js'
+import { reportHealth } from './health-report.js'
 import { leaderGauges, peerGauges } from './peer-figures.js'
 import { type AutopilotReport, reportStatus, type StatusSource } from './status-report.js'
 
@@ -64,6 +65,7 @@ export function serverLists(peer: StatusSource) {
     digests: () => core.marks,
     sizes: () => peer.storageSizes(),
     checkpoint: () => peer.lastCheckpoint(),
+    whyNotSafeToStop: () => reportHealth(peer).whyNotSafeToStop,
     descriptors: openDescriptors,
     environment: () => [['zookeeper.version', VERSION] as const, ...processEnvironment()],
     configuration: (ports: Listening, sizes: StorageSizes) => configuration(peer, ports, sizes),

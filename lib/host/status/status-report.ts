@@ -28,6 +28,8 @@ export interface MemberReport {
   readonly self: boolean
   /** Whether this peer has a link to the member. True for this peer itself. */
   readonly connected: boolean
+  /** False if neither this peer nor the member votes. The two need no link, so its absence is no problem. */
+  readonly linkNeeded: boolean
   /** The last error of the link, while it is down. */
   readonly trouble: string | undefined
 }
@@ -145,7 +147,14 @@ export interface StatusSource {
   lastCheckpoint(): Promise<{ readonly zxid: Zxid; readonly time: number } | undefined>
 }
 
+/** The status without its costliest part, for the checks that run twice a second. */
+export type BriefStatus = Omit<StatusReport, 'memberList'>
+
 export function reportStatus(peer: StatusSource): StatusReport {
+  return { ...briefStatus(peer), memberList: toMemberList(peer.core.status.appliedList) }
+}
+
+export function briefStatus(peer: StatusSource): BriefStatus {
   const { options, core, monitors } = peer
   const { role, phase, leader, epoch, diverged, repairing, logged, committed, applied } = core.status
   const { firstStartWait, listChangeWait, list, appliedList } = core.status
@@ -168,7 +177,6 @@ export function reportStatus(peer: StatusSource): StatusReport {
     firstStart: alive ? firstStartWait : undefined,
     listChange: alive ? listChangeWait : undefined,
     members: reportMembers(peer),
-    memberList: toMemberList(appliedList),
     reconfiguring: appliedList.former !== undefined || !sameZxid(list.version, appliedList.version),
     upgrade: reportUpgrade(options.id, core.status, peer.links.state),
     storageLow: alive && monitors.space.low,
@@ -184,7 +192,11 @@ function reportMembers({ options, core, links: { state } }: StatusSource): Membe
   return core.status.appliedList.members.map(({ id, address, role }) => {
     const self = id === options.id
     const link = links.get(id)
-    return { id, address, role, self, connected: self || link?.connected === true, trouble: link?.lastError }
+    const [connected, linkNeeded] = [
+      self || link?.connected === true,
+      (link as { needed?: boolean } | undefined)?.needed ?? true,
+    ]
+    return { id, address, role, self, connected, linkNeeded, trouble: link?.lastError }
   })
 }
 

@@ -5,6 +5,7 @@
 import type { AttachOptions, ChannelReceiver } from '../../client/channel/channel.js'
 import type { CommittedTransaction, FollowedZnode, FollowOptions } from '../../client/channel/subtree-feed.js'
 import type { ErrorCode, Outcome } from '../../model/errors.js'
+import type { HealthCause } from '../../model/health-causes.js'
 import type { ClientRequest, LookUpRequest } from '../../model/messages/request.js'
 import type { Response } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
@@ -69,6 +70,8 @@ export type ToApplication =
   | Message<'log', { level: LogLevel; message: string; fields: readonly (readonly [string, Packed])[] }>
   | Message<'span', { span: RelayedSpan }>
   | Message<'audit', { event: AuditEvent }>
+  /** Why the peer has not opened yet. */
+  | Message<'waiting', { cause: HealthCause }>
   /** `address` is that of the transport. */
   | Message<'opened', { status: PackedStatus; addresses: Addresses; address: string | undefined }>
   | Message<'status', { status: PackedStatus }>

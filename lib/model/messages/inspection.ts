@@ -31,6 +31,8 @@ export interface InspectedLink {
   readonly address: string
   readonly votes: boolean
   readonly connected: boolean
+  /** False between two members that do not vote, which need no link. Earlier releases omit it. */
+  readonly needed?: boolean
   readonly trouble?: string | undefined
   /** Only a leader knows the end of a learner's durable log. */
   readonly acked?: string | undefined
@@ -50,6 +52,8 @@ export interface InspectedMember {
   readonly clients: number
   readonly watches: number
   readonly causes: readonly HealthCause[]
+  /** Earlier releases omit it. */
+  readonly safeToStop?: boolean
   /** All members, this peer included. */
   readonly links: readonly InspectedLink[]
   /** Oldest first. */

@@ -101,10 +101,11 @@ class PeerSource implements Source {
         ...{ id, ensemble, state, role, epoch, serving: false, applied: `0x${applied.toString(16)}` },
         ...{ znodes: 0, sessions: 0, clients: 0, watches: 0, roles: this.#roles },
         causes: this.#peer.health().causes,
-        links: members.map(({ id, address, role, connected }) => ({
+        links: members.map(({ id, address, role, connected, linkNeeded }) => ({
           id,
           address,
           connected,
+          needed: linkNeeded,
           votes: role !== 'observer',
         })),
       }

@@ -22,6 +22,7 @@ import type { PeerHost } from '../../host/peer-host.js'
 import { LocalPeer } from '../../host/running-peer.js'
 import type { SteppedCore } from '../../host/stepped-core.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import type { HealthCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Random } from '../../model/random.js'
 import type { Logger } from '../../platform/logger.js'
@@ -67,6 +68,8 @@ export class VirtualPeer {
   starts = 0
   /** The options of the last start. */
   options: ResolvedPeerOptions | undefined
+  /** Why the last start waited last, before it had its id. */
+  waitsFor: HealthCause | undefined
   /** The machine has failed, and answers nothing until the next start. */
   isSilent = false
   readonly #dependencies: VirtualPeerDependencies
@@ -120,12 +123,15 @@ export class VirtualPeer {
     })
     this.options = resolved
     this.isSilent = false
+    this.waitsFor = undefined
     try {
       const open = (member: ResolvedPeerOptions) => this.#open(member, process)
       const location = async () => this.disk.location(process, options.dataDir === ':memory:')
-      await (resolved.protocol.reconfigEnabled
-        ? openJoining(resolved, { location, open, lookUp: noDns })
-        : open(resolved))
+      const waiting = (cause: HealthCause): void => {
+        this.waitsFor = cause
+      }
+      const dependencies = { location, open, lookUp: noDns, waiting }
+      await (resolved.protocol.reconfigEnabled ? openJoining(resolved, dependencies) : open(resolved))
       return this.#opened!
     } catch (error) {
       if (joins && !process.alive) throw new ZooKeeperError('CLOSED', `peer ${this.id} has crashed`, { cause: error })

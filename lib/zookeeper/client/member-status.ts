@@ -22,12 +22,17 @@ export interface MemberStatus {
   readonly problem?: string
   /** The notes of the leader's autopilot. */
   readonly autopilot?: readonly string[]
+  /** Only with `asksStop`. Absent for Apache ZooKeeper and earlier releases. */
+  readonly safeToStop?: boolean
+  readonly whyNotSafeToStop?: string
 }
 
 export interface QueryOptions {
   readonly dependencies: WireDependencies
   readonly timeoutMs: number
   readonly signal: AbortSignal
+  /** Also asks whether the member is safe to stop, which takes a second connection. */
+  readonly asksStop?: boolean
 }
 
 /** One status for each address of the server: a host name may resolve to a whole ensemble. */
@@ -67,7 +72,17 @@ export function isAt({ server }: MemberStatus, address: string): boolean {
   return [server.split(' ')[0], resolved && formatServer({ host: resolved, port: Number(port) })].includes(address)
 }
 
-function query(endpoint: Endpoint, { dependencies, timeoutMs, signal }: QueryOptions): Promise<MemberStatus> {
+/** Apache ZooKeeper gets the bare word only: it may reset a connection with bytes that it has not read. */
+async function query(endpoint: Endpoint, options: QueryOptions): Promise<MemberStatus> {
+  const status = await ask('srvr', endpoint, options)
+  return options.asksStop && status.version?.includes('vivarium') ? ask('srvr stop', endpoint, options) : status
+}
+
+function ask(
+  word: string,
+  endpoint: Endpoint,
+  { dependencies, timeoutMs, signal }: QueryOptions,
+): Promise<MemberStatus> {
   signal.throwIfAborted()
   let answer = ''
   const statusWith = (problem: string): MemberStatus => ({
@@ -78,7 +93,7 @@ function query(endpoint: Endpoint, { dependencies, timeoutMs, signal }: QueryOpt
   return waitFor(dependencies.clock, { ms: timeoutMs, signal }, atLimit, resolve => {
     const end = (problem: string): void => resolve(statusWith(problem))
     const socket = dependencies.dial(endpoint, {
-      opened: () => socket.write(Buffer.from('srvr')),
+      opened: () => socket.write(Buffer.from(word)),
       data: bytes => {
         answer += Buffer.from(bytes).toString()
         if (answer.length > ANSWER_LENGTH_MAX) end('the answer is too long')
@@ -96,6 +111,7 @@ function statusIn(answer: string): Omit<MemberStatus, 'server'> {
   if (role === undefined || zxid === undefined)
     return { role: 'unknown', problem: `it answers ${JSON.stringify(answer.trim().slice(0, 80))}` }
   const autopilot = answer.match(/(?<=^Autopilot: )\P{Cc}+/gmu)
+  const [, verdict, whyNotSafeToStop] = /^Safe to stop: (yes|no)(?:, (\P{Cc}+))?/mu.exec(answer) ?? []
   return {
     role,
     epoch: Number(BigInt(zxid) >> 32n),
@@ -104,5 +120,7 @@ function statusIn(answer: string): Omit<MemberStatus, 'server'> {
     connections: Number(field(/^Connections: (\d+)/m)),
     version: field(/^Zookeeper version: ([^,\n]+)/m),
     ...(autopilot && { autopilot }),
+    ...(verdict && { safeToStop: verdict === 'yes' }),
+    ...(whyNotSafeToStop && { whyNotSafeToStop }),
   }
 }

@@ -67,7 +67,7 @@ type Answer = (view: ServerView, report: ServerFacts, argument: Buffer) => strin
 
 const words: ReadonlyMap<string, Answer> = new Map<string, Answer>([
   ['ruok', () => 'imok'],
-  ['srvr', (view, report) => version(report) + statistics(view, report)],
+  ['srvr', (view, report, argument) => version(report) + statistics(view, report) + stopLine(view, argument)],
   [
     'stat',
     (view, report) => `${version(report)}Clients:\n${clients(view, briefConnection)}\n${statistics(view, report)}`,
@@ -112,6 +112,13 @@ const words: ReadonlyMap<string, Answer> = new Map<string, Answer>([
 
 function version({ version, mode }: ServerFacts): string {
   return `Zookeeper version: ${version}\n${mode === 'read-only' ? 'READ-ONLY mode; serving only read-only clients\n' : ''}`
+}
+
+/** Only `srvr stop` has this line, so that `srvr` has the same lines as in ZooKeeper. */
+function stopLine({ lists }: ServerView, argument: Buffer): string {
+  if (argument.toString('latin1').trim() !== 'stop') return ''
+  const why = lists.whyNotSafeToStop()
+  return lines([`Safe to stop: ${why === undefined ? 'yes' : `no, ${why}`}`])
 }
 
 function statistics(view: ServerView, { mode, zxid, gauges, leadership, autopilot }: ServerFacts): string {

@@ -16,7 +16,7 @@ import { UNAVAILABLE } from '../../exit-codes.js'
 import { aligned, hex } from '../../output.js'
 import { serverFlags } from '../../server-flags.js'
 
-const HEADINGS = ['SERVER', 'ROLE', 'EPOCH', 'ZXID', 'LAG', 'ZNODES', 'CONNECTIONS', '']
+const HEADINGS = ['SERVER', 'ROLE', 'EPOCH', 'ZXID', 'LAG', 'ZNODES', 'CONNECTIONS', 'STOP', '']
 
 const leads = ({ role }: MemberStatus): boolean => role === 'leader' || role === 'standalone'
 const serves = (member: MemberStatus): boolean => leads(member) || ['follower', 'observer'].includes(member.role)
@@ -26,6 +26,7 @@ export const status = command({
   summary: 'prints the role, epoch, zxid and lag of each member',
   details: `It asks every address of --server, and the other members if /zookeeper/config has their client ports.
 LAG is the number of transactions that a member is behind the leader.
+STOP is safe if that member can stop now without costing the quorum.
 A last line on standard error names the members that may run an older release.`,
   operands: [],
   flags: serverFlags,
@@ -36,8 +37,8 @@ A last line on standard error names the members that may run an older release.`,
     call.signal.throwIfAborted()
     const [leader] = members.filter(leads).sort((a, b) => b.epoch! - a.epoch!)
     const rows = members.map(member => ({ ...member, lag: lagOf(member, leader) }))
-    const cells = rows.map(({ server, role, epoch, zxid, lag, znodes, connections, problem = '' }) =>
-      [server, role, epoch, zxid, lag, znodes, connections, problem].map(cell =>
+    const cells = rows.map(({ server, role, epoch, zxid, lag, znodes, connections, ...rest }) =>
+      [server, role, epoch, zxid, lag, znodes, connections, ...stopCells(rest)].map(cell =>
         typeof cell === 'bigint' ? hex(cell) : `${cell ?? '-'}`,
       ),
     )
@@ -50,12 +51,17 @@ A last line on standard error names the members that may run an older release.`,
   },
 })
 
+function stopCells({ safeToStop, whyNotSafeToStop, problem }: Partial<MemberStatus>): [string | undefined, string] {
+  const verdict = safeToStop ? 'safe' : 'unsafe'
+  return [safeToStop === undefined ? undefined : verdict, problem ?? whyNotSafeToStop ?? '']
+}
+
 async function queryMembers({ connection, out, signal }: Call<typeof serverFlags>): Promise<MemberStatus[]> {
   const { server, options } = connection()
   const { systemDependencies } = await import('../../../zookeeper/client/system-dependencies.js')
   const { resolveConnectOptions } = await import('../../../zookeeper/client/connect-options.js')
   const { servers, tls, connectTimeoutMs } = resolveConnectOptions(server, options).wire
-  const queryOptions = { dependencies: systemDependencies(tls), timeoutMs: connectTimeoutMs, signal }
+  const queryOptions = { dependencies: systemDependencies(tls), timeoutMs: connectTimeoutMs, signal, asksStop: true }
   const query = (servers: readonly Server[]) => Promise.all(servers.map(server => queryServer(server, queryOptions)))
 
   const first = await query(servers)

@@ -1,5 +1,6 @@
 /** `Peer.open({ thread: true })`, in the application's thread. If it rejects, the peer's thread has ended. */
 import { listensAt } from '../../../../transports/blueprint.js'
+import type { HealthCause } from '../../../model/health-causes.js'
 import { guardLogger } from '../../../platform/logger.js'
 import { takeTransport } from '../../../platform/transport/transport.js'
 import { lockForApplication } from '../../../storage/level/directory/application-lock.js'
@@ -11,8 +12,15 @@ import { crossingOptions } from '../thread-options.js'
 import { ThreadedPeer } from '../threaded-peer.js'
 import { startWorker } from './peer-worker.js'
 
-/** @param opener the application's call site of `Peer.open`. */
-export async function openPeerInThread(options: PeerOptions, opener: string): Promise<OpenedPeer> {
+/**
+ * @param opener the application's call site of `Peer.open`.
+ * @param waiting gets each reason for which the peer has not opened yet.
+ */
+export async function openPeerInThread(
+  options: PeerOptions,
+  opener: string,
+  waiting: (cause: HealthCause) => void,
+): Promise<OpenedPeer> {
   const resolved = resolvePeerOptions(options)
   const crossing = crossingOptions(options)
   const { id, transport, audit } = resolved
@@ -26,6 +34,7 @@ export async function openPeerInThread(options: PeerOptions, opener: string): Pr
   void thread.ended.then(serveJoin(thread.mailbox, options))
   const opening = new Promise<OpenedPeer>((resolve, reject) => {
     thread.mailbox.on({
+      waiting: ({ cause }) => waiting(cause),
       opened: opened => {
         if (transport !== undefined) listensAt(transport, opened.address!)
         const peer = new ThreadedPeer(thread, opened, { ...resolved, logger, loggerFailure: () => failure })

@@ -28,6 +28,7 @@ export interface MemberView {
   readonly lag: number | undefined
   readonly clients: number | undefined
   readonly watches: number | undefined
+  readonly safeToStop: boolean | undefined
   readonly links: readonly { readonly id: number; readonly connected: boolean }[]
   /** False if the member was not queried, so all its facts come from other members. */
   readonly asked: boolean

@@ -31,7 +31,7 @@ function figures({ leader = 'None', epoch, znodes, sessions }: EnsembleView): Co
 }
 
 function memberCard(member: MemberView): Content {
-  const { name, role, address, server, zxid, clients, watches, links, problems, asked } = member
+  const { name, role, address, server, zxid, clients, watches, safeToStop, links, problems, asked } = member
   const tone = tones.get(role) ?? 'warn'
   const linkBadges = links.map(({ id, connected }) =>
     badge(connected ? 'good' : 'bad', `${connected ? 'up' : 'down'}: member ${id}`),
@@ -47,6 +47,7 @@ function memberCard(member: MemberView): Content {
       ['Lag', lagOf(member)],
       ['Clients', clients !== undefined && count(clients)],
       ['Watches', watches !== undefined && count(watches)],
+      ['Safe to stop', safeToStop !== undefined && (safeToStop ? 'yes' : 'no')],
       ['Links', links.length > 0 && h('div', { class: 'row' }, linkBadges)],
     ]),
     [...new Set(problems.map(({ code }) => code))].map(code =>

@@ -2,7 +2,7 @@
  * The members as the admin page shows them, merged from the answers of those that responded.
  * A member's own report wins. The others add its links, the errors of those links, and its lag if they lead.
  */
-import type { InspectedMember } from '../../../model/messages/inspection.js'
+import type { InspectedLink, InspectedMember } from '../../../model/messages/inspection.js'
 import type { Election, ElectionsView, EnsembleView, MemberView, Problem } from '../page/answers.js'
 import type { MemberAnswer } from '../source.js'
 
@@ -50,7 +50,11 @@ function identified(answers: readonly MemberAnswer[]): readonly MemberAnswer[] {
   const missing = new Set(links.map(({ id }) => id).filter(id => !answers.some(answer => answer.id === id)))
   const nameless = answers.filter(({ id }) => id === undefined)
   const [id] = missing
-  if (missing.size !== 1 || nameless.length !== 1 || links.some(link => link.id === id && link.connected))
+  if (
+    missing.size !== 1 ||
+    nameless.length !== 1 ||
+    links.some(link => link.id === id && (link.connected || !isTelling(link)))
+  )
     return answers
   return answers.map(answer => (answer === nameless[0] ? { ...answer, id } : answer))
 }
@@ -89,10 +93,16 @@ function memberView(
     lag: undefined,
     clients: report?.clients ?? status?.connections,
     watches: report?.watches,
-    links: links.map(({ id, connected }) => ({ id, connected })),
+    safeToStop: report?.safeToStop,
+    links: links.filter(isTelling).map(({ id, connected }) => ({ id, connected })),
     asked: own !== undefined,
     problems,
   }
+}
+
+/** A link that is not needed says nothing by its absence. */
+function isTelling({ connected, needed = true }: InspectedLink): boolean {
+  return connected || needed
 }
 
 function isListed(member: number, { id, links }: InspectedMember): boolean {
@@ -107,9 +117,10 @@ function ownRole(answer: MemberAnswer | undefined): string | undefined {
 }
 
 /** Only the leader knows its followers. If only a follower has a link to this member, it is assumed to follow. */
-function roleSeenBy(toIt: readonly { other: InspectedMember; link: InspectedMember['links'][number] }[]): string {
+function roleSeenBy(toIt: readonly { other: InspectedMember; link: InspectedLink }[]): string {
   const linked = toIt.filter(({ link }) => link.connected)
-  if (linked.length === 0) return 'unreachable'
+  if (linked.length === 0)
+    return toIt.length > 0 && !toIt.some(({ link }) => isTelling(link)) ? 'observer' : 'unreachable'
   const { other, link } = linked.find(({ other }) => other.serving) ?? {}
   if (other === undefined || link === undefined) return 'unknown'
   if (other.leader === link.id) return 'leader'

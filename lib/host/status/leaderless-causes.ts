@@ -1,0 +1,47 @@
+/** The causes of a member that has no leader: what the quorum or the first start lacks, and the step that helps. */
+import { describeWait } from '../../core/election/first-start.js'
+import type { FirstStartWait } from '../../core/peer-status.js'
+import { isQuorumInEach } from '../../core/quorum/list-change.js'
+import { voterSetsOf } from '../../core/quorum/member-lists.js'
+import { blockingCause, type HealthCause } from '../../model/health-causes.js'
+import type { PeerId } from '../../model/ids.js'
+import { sameZxid, ZERO } from '../../model/zxid.js'
+import { namedVoters, quorumCause } from './quorum-causes.js'
+import type { StatusSource } from './status-report.js'
+
+const KEEP_ONE_ORIGIN =
+  'Stop all members, move the data away on all but one (dataDir/vivarium after an import or a restore), ' +
+  'and start them again'
+const WAIT = 'Wait. The peer serves when it has synchronized with a leader'
+
+/**
+ * What the quorum lacks, as this member sees it. Undefined while it follows a leader.
+ * @param linkCauses a member that one of them is about does not answer.
+ */
+export function quorumShortfall(host: StatusSource, linkCauses: readonly HealthCause[]): HealthCause | undefined {
+  const { list, role, phase, logged, freshVoters, damagedVoters, firstStartWait, listChangeWait } = host.core.status
+  if (host.lifecycle.state !== 'running' || (role !== 'looking' && phase !== 'discovery')) return undefined
+  const answers = (id: PeerId) => !linkCauses.some(({ member }) => member === id)
+  const linked = host.links.state.filter(({ connected }) => connected).map(({ peer }) => peer)
+  const present = [host.options.id, ...linked].filter(answers)
+  // Empty voters are normal at a first start, also at one from restored data.
+  const hasData = firstStartWait ? firstStartWait.holding.length > 0 : !sameZxid(logged, ZERO)
+  const isLoss = hasData && listChangeWait === undefined && !firstStartWait?.origins.length
+  const seen = quorumCause({ list, present, emptied: [...damagedVoters, ...(isLoss ? freshVoters : [])] })
+  // An empty peer that joins has no link, so only a probe finds it.
+  const isProbedLoss = host.missingQuorum?.code === 'majority-lost' && !isQuorumInEach(voterSetsOf(list), present)
+  return isProbedLoss ? host.missingQuorum : seen
+}
+
+/** The cause of a voter without a history. */
+export function firstStartCause(self: PeerId, wait: FirstStartWait, shortfall: HealthCause | undefined): HealthCause {
+  return blockingCause('first-start', `not serving: ${describeWait(self, wait)}`, firstStartStep(wait, shortfall))
+}
+
+function firstStartStep({ unheard, holding, origins }: FirstStartWait, shortfall: HealthCause | undefined): string {
+  if (origins.length > 1) return KEEP_ONE_ORIGIN
+  if (shortfall === undefined) return WAIT
+  if (holding.length === 0) return unheard.length === 0 ? WAIT : `Start or reconnect ${namedVoters(unheard)}`
+  if (origins.length === 0) return shortfall.next
+  return `Stop ${namedVoters(holding)}, move the data away there, and start with an empty directory`
+}
