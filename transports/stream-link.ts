@@ -8,6 +8,7 @@
  */
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import type { TLSSocket } from 'node:tls'
 import { invariant } from '../lib/model/invariant.js'
 import { clearImmediate, clearTimeout, setImmediate, setTimeout } from '../lib/platform/timers.js'
 import { FrameDecoder } from '../lib/platform/transport/frame.js'
@@ -46,7 +47,9 @@ export interface StreamLinkOptions {
 export class StreamLink implements Connection {
   readonly remote: string
   readonly identity: readonly string[] | undefined
-  readonly #socket: Duplex
+  #socket: Duplex
+  /** Another protocol has the socket, and has not yet handed back its own. */
+  #upgrading = false
   readonly #options: StreamLinkOptions
   readonly #decoder: FrameDecoder
   readonly #greetingFrames: number
@@ -87,12 +90,44 @@ export class StreamLink implements Connection {
       firstFrameBytesMax: FIRST_FRAME_BYTES_MAX + overheadBytes,
       frameBytesMax: FRAME_BYTES_MAX + overheadBytes,
     })
+    this.#watch(socket)
+  }
+
+  #watch(socket: Duplex): void {
     socket.on('error', error => {
       this.#error ??= wrapError('TRANSPORT_FAILED', `connection with ${this.remote}`, error)
+      socket.destroy() // a TLS socket stays open after a record that is not authentic
     })
     // Prevents half-open connections. Some streams, such as the sockets of an HTTP server, do not end by themselves.
     socket.once('end', () => socket.end())
     socket.once('close', this.#onSocketClosed)
+  }
+
+  /** True over TLS. Undefined otherwise, because another stream may encrypt too. */
+  get encrypted(): true | undefined {
+    return (this.#socket as Partial<TLSSocket>).encrypted
+  }
+
+  /**
+   * Lets a protocol such as TLS take over the socket, after the frames that were sent. Call it while a frame is being
+   * delivered, and send nothing until `continueOn`. Bytes behind that frame end the link with PROTOCOL_ERROR: they
+   * would pass for bytes of the new protocol.
+   */
+  upgrade(begin: (socket: Duplex, continueOn: (upgraded: Duplex) => void) => void): void {
+    if (this.#nextFrame() !== undefined || this.#decoder.midFrame)
+      this.#fail(transportError('PROTOCOL_ERROR', `${this.remote} sent more before the connection was secured`))
+    if (this.#ending || this.#socket.destroyed) return
+    this.#flush()
+    this.#upgrading = true
+    const raw = this.#socket.off('data', this.#onData)
+    begin(raw, upgraded => {
+      if (raw.destroyed) return void upgraded.on('error', () => undefined).destroy()
+      this.#upgrading = false
+      raw.off('close', this.#onSocketClosed)
+      this.#socket = upgraded
+      this.#watch(upgraded)
+      upgraded.on('data', this.#onData)
+    })
   }
 
   start(handlers: ConnectionHandlers): void {
@@ -198,7 +233,7 @@ export class StreamLink implements Connection {
     } finally {
       this.#delivering = false
     }
-    if (this.#paused || this.#ending) return
+    if (this.#paused || this.#ending || this.#upgrading) return
     if (this.#socketClosed) this.#reportClosed()
     else {
       if (decoder.midFrame) this.#watchFrame()
@@ -233,6 +268,7 @@ export class StreamLink implements Connection {
 
   close(): void {
     if (this.#ending) return
+    if (this.#upgrading) return this.destroy()
     this.#ending = true
     if (this.#socketClosed) {
       setImmediate(this.#reportClosed)

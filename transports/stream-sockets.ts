@@ -9,7 +9,6 @@ import type { ListenOptions, Server, ServerOpts, Socket } from 'node:net'
 import { ZooKeeperError } from '../lib/model/errors.js'
 import { clearTimeout, setTimeout } from '../lib/platform/timers.js'
 import { Listener } from '../lib/platform/transport/listener.js'
-import type { Connection } from '../lib/platform/transport/transport.js'
 import { dialAborted, transportClosed, transportError, wrapError } from '../lib/platform/transport/transport-errors.js'
 import { StreamLink, type StreamLinkOptions } from './stream-link.js'
 
@@ -79,7 +78,7 @@ export class StreamSockets {
     return this.#closing !== undefined
   }
 
-  async listen(listening: Listening, accept: (connection: Connection) => void): Promise<void> {
+  async listen(listening: Listening, accept: (link: StreamLink) => void): Promise<void> {
     const { server, event, at, address } = listening
     if (this.closed) throw transportClosed()
     const listener = new Listener(server, listening.sockets)

@@ -1,13 +1,12 @@
 /**
- * The exchange in which two peers prove to each other that they know the shared secret, before any other frame.
- * Dialler: nonce. Acceptor: nonce. Dialler: proof. Acceptor: proof. A program that merely dials never gets a proof.
+ * The exchange in which two peers choose a secret that both have, before any other frame. The dialler sends its nonce,
+ * then the acceptor. If both can encrypt, TLS follows and proves the secret. Otherwise each sends a proof, the dialler
+ * first. A program that merely dials never gets a proof.
  *
- * - No timers and no sockets: sealed-connection.ts has them. A frame must have the exact length and head.
- * - Keys exist only after the other side has proven the secret with the fresh nonce of this connection.
+ * - No timers and no sockets: secret-connection.ts has them. A frame must have the exact length and head.
  * - This prevents replayed and spliced handshakes, and unauthenticated peers that join (CVE-2018-8012).
  * Layout: the head (6) of lib/platform/transport/handshake.ts, then a nonce or a proof (32).
  */
-import { randomBytes } from 'node:crypto'
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import {
   decodeRefusal,
@@ -18,76 +17,117 @@ import {
   writeHandshakeHead,
 } from '../../lib/platform/transport/handshake.js'
 import { transportError } from '../../lib/platform/transport/transport-errors.js'
-import {
-  NONCE_BYTES,
-  type Nonces,
-  otherRole,
-  PROOF_BYTES,
-  type Role,
-  type SessionKeys,
-  type SharedSecret,
-} from './shared-secret.js'
+import { type Offer, offerIn, offeringNonce, plainNonce } from './nonce.js'
+import { NONCE_BYTES, type Nonces, otherRole, PROOF_BYTES, type Role, type SharedSecret } from './shared-secret.js'
 
-/** How many frames each side sends. */
+/** How many frames each side sends before its owner's. With TLS, a renewal frame takes the place of the proof. */
 export const EXCHANGE_FRAMES = 2
 
 const WRONG_SECRET = { health: 'wrong-secret' } as const
+/** Both sides must classify this text as link-refused: see transport-errors.ts. */
+const NOT_ENCRYPTED = 'requireEncryption is set, and one side cannot encrypt: it runs release 0.2, or not on Node.js'
+
+export type Encryption = 'required' | 'preferred' | 'unavailable'
+
+export interface ExchangeOptions {
+  readonly role: Role
+  readonly secrets: readonly SharedSecret[]
+  readonly encryption: Encryption
+  /** The secret that a dialler proves if the acceptor offers none. @default the first */
+  readonly guess?: SharedSecret | undefined
+}
+
+export interface Agreement {
+  readonly secret: SharedSecret
+  readonly nonces: Nonces
+  /** If true, TLS must still prove the secret. Otherwise the other side has proven it. */
+  readonly encrypts: boolean
+}
 
 interface ExchangeStep {
   /** Send this frame. */
-  readonly reply?: Uint8Array
-  /** The other side has proven that it knows the secret. */
-  readonly keys?: SessionKeys
+  readonly reply?: Uint8Array | undefined
+  /** The exchange is over. */
+  readonly agreement?: Agreement
 }
 
 export class SecretExchange {
-  readonly #secret: SharedSecret
-  readonly #role: Role
-  readonly #own = randomBytes(NONCE_BYTES)
-  #nonces: Nonces | undefined
+  /** Whether this side is the dialler, and has sent the proof of `guess`. */
+  hasGuessed = false
+  readonly #options: ExchangeOptions
+  readonly #opening: Uint8Array | undefined
+  /** Set while this side waits for a proof of one of these secrets. */
+  #awaited: { readonly nonces: Nonces; readonly secrets: readonly SharedSecret[] } | undefined
 
-  constructor(secret: SharedSecret, role: Role) {
-    this.#secret = secret
-    this.#role = role
+  constructor(options: ExchangeOptions) {
+    this.#options = options
+    this.#opening = options.role === 'dialler' ? this.#nonceFor(options.secrets) : undefined
   }
 
   /** The frame that this side sends first. Undefined for the acceptor. */
   opening(): Uint8Array | undefined {
-    return this.#role === 'dialler' ? encode(handshakeKinds.nonce, this.#own) : undefined
+    return this.#opening && encode(handshakeKinds.nonce, this.#opening)
   }
 
   /**
    * Handles the next frame of the other side. Throws
-   * - HANDSHAKE_REFUSED if the other side does not know the secret, or says that this side does not,
+   * - HANDSHAKE_REFUSED if the two sides have no secret in common, or if one requires encryption in vain,
    * - PROTOCOL_ERROR for an invalid frame.
    */
   take(frame: Uint8Array): ExchangeStep {
     if (isRefusal(frame)) throw refusedThere(frame)
-    return this.#nonces === undefined ? this.#takeNonce(frame) : this.#takeProof(frame, this.#nonces)
+    if (this.#awaited === undefined) return this.#takeNonce(decode(handshakeKinds.nonce, frame, NONCE_BYTES))
+    return this.#takeProof(
+      decode(handshakeKinds.proof, frame, PROOF_BYTES),
+      this.#awaited.nonces,
+      this.#awaited.secrets,
+    )
   }
 
-  #takeNonce(frame: Uint8Array): ExchangeStep {
-    const theirs = decode(handshakeKinds.nonce, frame, NONCE_BYTES)
-    if (this.#role === 'acceptor') {
-      this.#nonces = { dialler: theirs, acceptor: this.#own }
-      return { reply: encode(handshakeKinds.nonce, this.#own) }
-    }
-    this.#nonces = { dialler: this.#own, acceptor: theirs }
-    return { reply: this.#proof(this.#nonces) }
+  #takeNonce(theirs: Uint8Array): ExchangeStep {
+    const { role, encryption } = this.#options
+    const offer = offerIn(theirs, otherRole(role))
+    const secrets = this.#candidates(offer)
+    const secret = secrets[0]!
+    const encrypts = offer?.canEncrypt === true && encryption !== 'unavailable'
+    if (!encrypts && encryption === 'required') throw transportError('HANDSHAKE_REFUSED', NOT_ENCRYPTED)
+    const own = this.#opening ?? (offer === undefined ? plainNonce() : this.#nonceFor(secrets))
+    const nonces = role === 'dialler' ? { dialler: own, acceptor: theirs } : { dialler: theirs, acceptor: own }
+    const reply = role === 'acceptor' ? encode(handshakeKinds.nonce, own) : undefined
+    if (encrypts) return { reply, agreement: { secret, nonces, encrypts } }
+    this.#awaited = { nonces, secrets }
+    this.hasGuessed = role === 'dialler' && offer === undefined
+    return { reply: reply ?? this.#proof(secret, nonces) }
   }
 
-  #takeProof(frame: Uint8Array, nonces: Nonces): ExchangeStep {
-    const theirs = decode(handshakeKinds.proof, frame, PROOF_BYTES)
-    if (!this.#secret.proves(theirs, otherRole(this.#role), nonces)) {
-      throw transportError('HANDSHAKE_REFUSED', 'the other side has another shared secret', WRONG_SECRET)
-    }
-    const keys = this.#secret.sessionKeys(nonces)
-    return this.#role === 'acceptor' ? { reply: this.#proof(nonces), keys } : { keys }
+  /** The secrets that the other side may prove. Only an acceptor that has got no offer has several. */
+  #candidates(offer: Offer | undefined): readonly SharedSecret[] {
+    const { role, secrets, guess = secrets[0]! } = this.#options
+    if (offer === undefined) return role === 'dialler' ? [guess] : secrets
+    const common = secrets.find(secret => offer.has(secret))
+    if (common === undefined) throw anotherSecret()
+    return [common]
   }
 
-  #proof(nonces: Nonces): Uint8Array {
-    return encode(handshakeKinds.proof, this.#secret.prove(this.#role, nonces))
+  #takeProof(proof: Uint8Array, nonces: Nonces, secrets: readonly SharedSecret[]): ExchangeStep {
+    const { role } = this.#options
+    const secret = secrets.find(each => each.proves(proof, otherRole(role), nonces))
+    if (secret === undefined) throw anotherSecret()
+    const reply = role === 'acceptor' ? this.#proof(secret, nonces) : undefined
+    return { reply, agreement: { secret, nonces, encrypts: false } }
   }
+
+  #nonceFor(secrets: readonly SharedSecret[]): Uint8Array {
+    return offeringNonce(this.#options.role, secrets, this.#options.encryption !== 'unavailable')
+  }
+
+  #proof(secret: SharedSecret, nonces: Nonces): Uint8Array {
+    return encode(handshakeKinds.proof, secret.prove(this.#options.role, nonces))
+  }
+}
+
+function anotherSecret(): ZooKeeperError {
+  return transportError('HANDSHAKE_REFUSED', 'the other side has another shared secret', WRONG_SECRET)
 }
 
 function encode(kind: number, body: Uint8Array): Uint8Array {
@@ -110,7 +150,7 @@ function decode(kind: number, frame: Uint8Array, length: number): Uint8Array {
   if (found !== kind || frame.length !== HANDSHAKE_HEAD_BYTES + length) {
     throw transportError('PROTOCOL_ERROR', 'malformed exchange of the shared secret', WRONG_SECRET)
   }
-  return frame.slice(HANDSHAKE_HEAD_BYTES)
+  return Uint8Array.from(frame.subarray(HANDSHAKE_HEAD_BYTES))
 }
 
 function refusedThere(frame: Uint8Array): ZooKeeperError {

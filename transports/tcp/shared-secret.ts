@@ -1,14 +1,17 @@
 /**
- * Makes proofs of a shared secret, and the keys of each connection. No other file has access to the secret.
+ * Makes proofs of a shared secret, and the keys of each connection. It never gives the secret away.
  *
  * - The secret is a KeyObject in a private field, so no inspect, log, error or JSON shows it (CVE-2026-24308).
  * - Proofs are compared in constant time.
- * - The role (dialler or acceptor) and both nonces are part of every proof and key.
+ * - Every proof and key belongs to one connection. Every proof names its role: dialler or acceptor.
  * Source: HMAC (RFC 2104) and HKDF (RFC 5869) with SHA-256.
  */
 import { createHmac, createSecretKey, hkdfSync, type KeyObject, timingSafeEqual } from 'node:crypto'
 
 export const SECRET_BYTES_MIN = 16
+/** How many secrets the options or a file may list. */
+export const SECRETS_MAX = 2
+export const HINT_BYTES = 3
 export const NONCE_BYTES = 32
 export const PROOF_BYTES = 32
 
@@ -40,18 +43,38 @@ export class SharedSecret {
     this.#proofKey = this.#derive(NONE, `${CONTEXT}: proofs`)
   }
 
+  equals(other: SharedSecret): boolean {
+    return this.#secret.equals(other.#secret)
+  }
+
+  /** Lets another holder of this secret recognise it. */
+  hint(role: Role, random: Uint8Array): Buffer {
+    return this.#mac(`hint of the ${role}`, random).subarray(0, HINT_BYTES)
+  }
+
   /** Proves that `role` knows the secret. The proof cannot be a replay, because it contains the other side's nonce. */
   prove(role: Role, { dialler, acceptor }: Nonces): Uint8Array {
-    return createHmac('sha256', this.#proofKey)
-      .update(`${CONTEXT}: proof of the ${role}\0`)
-      .update(dialler)
-      .update(acceptor)
-      .digest()
+    return this.#mac(`proof of the ${role}`, dialler, acceptor)
   }
 
   /** Whether a proof of PROOF_BYTES is the one of `role`. */
   proves(proof: Uint8Array, role: Role, nonces: Nonces): boolean {
     return timingSafeEqual(proof, this.prove(role, nonces))
+  }
+
+  /** Proves that `role` knows the secret, within the TLS session that has exported `binding`. */
+  renew(role: Role, binding: Uint8Array): Uint8Array {
+    return this.#mac(`renewal of the ${role}`, binding)
+  }
+
+  /** Whether a proof of PROOF_BYTES is the renewal of `role`. */
+  renews(proof: Uint8Array, role: Role, binding: Uint8Array): boolean {
+    return timingSafeEqual(proof, this.renew(role, binding))
+  }
+
+  /** The key for TLS. It has 32 bytes whatever the length of the secret, which suits every security level. */
+  preSharedKey({ dialler, acceptor }: Nonces): Uint8Array {
+    return this.#mac('pre-shared key', dialler, acceptor)
   }
 
   sessionKeys({ dialler, acceptor }: Nonces): SessionKeys {
@@ -60,6 +83,12 @@ export class SharedSecret {
       dialler: this.#derive(salt, `${CONTEXT}: frames of the dialler`),
       acceptor: this.#derive(salt, `${CONTEXT}: frames of the acceptor`),
     }
+  }
+
+  #mac(purpose: string, ...parts: readonly Uint8Array[]): Buffer {
+    const hmac = createHmac('sha256', this.#proofKey).update(`${CONTEXT}: ${purpose}\0`)
+    for (const part of parts) hmac.update(part)
+    return hmac.digest()
   }
 
   #derive(salt: Uint8Array, info: string): KeyObject {

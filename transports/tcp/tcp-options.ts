@@ -6,17 +6,22 @@
  * - Certificates are always verified. No option turns that off.
  */
 import { isIPv6 } from 'node:net'
+import { resolve } from 'node:path'
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import {
   type Checks,
   isObject,
   must,
+  nonEmptyString,
   optionErrors,
   throwIfAny,
   trueOrFalse,
   wholeNumber,
 } from '../../lib/platform/option-checks.js'
-import { SECRET_BYTES_MIN, SharedSecret } from './shared-secret.js'
+import { RUNTIME_HAS_PSK } from './psk-tls.js'
+import type { Encryption } from './secret-exchange.js'
+import { SecretFile } from './secret-file.js'
+import { SECRET_BYTES_MIN, SECRETS_MAX, SharedSecret } from './shared-secret.js'
 import { isHostName, isLoopback, isWildcard, parseTcpAddress } from './tcp-address.js'
 
 /** Mutual TLS (1.2 or newer): each side shows a certificate signed by `ca`. PEM, as text or bytes. */
@@ -41,13 +46,25 @@ export interface TcpOptions {
   readonly advertise?: string
   readonly tls?: TlsOptions
   /**
-   * An alternative to `tls`: at least 16 random bytes (`openssl rand -base64 32`), the same at every peer. An
-   * eavesdropper can try weak ones offline. Text counts as UTF-8. The secret authenticates peers and frames, and does
-   * NOT encrypt.
+   * An alternative to `tls`: at least 16 random bytes (`openssl rand -base64 32`). An eavesdropper can try weak ones
+   * offline. Text counts as UTF-8. The secret authenticates peers and encrypts their links.
+   * A list has one or two secrets, in any order. Two peers link if they have one in common.
+   * @example secret: [newSecret, oldSecret]
    */
-  readonly secret?: string | Uint8Array
+  readonly secret?: string | Uint8Array | readonly (string | Uint8Array)[]
   /**
-   * Allows a host outside loopback without `tls` or `secret`. Any program that reaches the port can then change all
+   * In place of `secret`: a text file with one or two secrets, each on a line. The peer reads it again every second.
+   * It keeps its secrets while the file is missing, empty or malformed.
+   * @example secretFile: '/run/secrets/shop-peers'
+   */
+  readonly secretFile?: string
+  /**
+   * Refuses peers that have the secret and cannot encrypt: those of release 0.2, and those on Bun, Deno or Electron.
+   * @default false
+   */
+  readonly requireEncryption?: boolean
+  /**
+   * Allows a host outside loopback without `tls` or a secret. Any program that reaches the port can then change all
    * data.
    * @default false
    */
@@ -59,12 +76,17 @@ export interface ResolvedTcpOptions {
   readonly host: string
   readonly advertise: string | undefined
   readonly tls: TlsOptions | undefined
-  readonly secret: SharedSecret | undefined
+  /** Those of `secret`, or those that `secretFile` has at the start. */
+  readonly secrets: readonly SharedSecret[] | undefined
+  readonly secretFile: SecretFile | undefined
+  readonly encryption: Encryption
 }
 
 const isHost = (value: unknown) => typeof value === 'string' && (isIPv6(value) || isHostName(value))
 const bytesIn = (value: unknown) =>
   typeof value === 'string' || value instanceof Uint8Array ? Buffer.byteLength(value) : 0
+const areSecrets = (values: readonly unknown[]) =>
+  values.length >= 1 && values.length <= SECRETS_MAX && values.every(value => bytesIn(value) >= SECRET_BYTES_MIN)
 
 const checks: Checks<TcpOptions> = {
   port: wholeNumber({ min: 0, max: 65_535 }),
@@ -74,7 +96,12 @@ const checks: Checks<TcpOptions> = {
     "an address like 'tcp://10.0.0.1:2888'",
   ),
   tls: must(isObject, 'an object { key, cert, ca }'),
-  secret: must(value => bytesIn(value) >= SECRET_BYTES_MIN, `text or bytes, at least ${SECRET_BYTES_MIN} bytes`),
+  secret: must(
+    value => areSecrets(Array.isArray(value) ? [...value] : [value]),
+    `text or bytes, at least ${SECRET_BYTES_MIN} bytes, or a list of one or two such secrets`,
+  ),
+  secretFile: nonEmptyString,
+  requireEncryption: trueOrFalse,
   insecure: trueOrFalse,
 }
 
@@ -92,21 +119,29 @@ const tlsChecks: Checks<TlsOptions> = {
 /** Throws BAD_OPTIONS, which lists all invalid options. */
 export function resolveTcpOptions(options: TcpOptions): ResolvedTcpOptions {
   if (!isObject(options)) throw new ZooKeeperError('BAD_OPTIONS', 'tcp() takes an object, e.g. { port: 2888 }')
-  const { port, host = '127.0.0.1', advertise, tls, secret, insecure } = options
+  const { port, host = '127.0.0.1', advertise, tls, secret, secretFile, requireEncryption, insecure } = options
   // The known options are listed again, so that inherited ones are validated too.
-  const given = { ...options, port, host, advertise, tls, secret, insecure }
+  const given = { ...options, port, host, advertise, tls, secret, secretFile, requireEncryption, insecure }
   const errors = optionErrors(given, checks, { required: ['port'] })
   if (isObject(tls)) {
     const givenTls = { ...tls, key: tls.key, cert: tls.cert, ca: tls.ca, names: tls.names }
     errors.push(...optionErrors(givenTls, tlsChecks, { prefix: 'tls.', required: ['key', 'cert', 'ca'] }))
   }
-  if (secret !== undefined && tls !== undefined)
-    errors.push('give tls or secret, not both: tls does all that secret does')
+  const hasSecret = secret !== undefined || secretFile !== undefined
+  if (hasSecret && tls !== undefined) errors.push('give tls or secret, not both: tls does all that secret does')
+  if (secret !== undefined && secretFile !== undefined) errors.push('give secret or secretFile, not both')
+  if (requireEncryption === true && tls === undefined) {
+    if (!hasSecret) errors.push('requireEncryption needs tls, secret or secretFile')
+    else if (!RUNTIME_HAS_PSK) errors.push('requireEncryption needs tls here: only Node.js encrypts with a secret')
+  }
   if (isWildcard(host) && advertise === undefined)
     errors.push(`advertise is needed with host ${host}: other peers cannot dial a wildcard`)
-  if (isHost(host) && !isLoopback(host) && tls === undefined && secret === undefined && insecure !== true)
+  if (isHost(host) && !isLoopback(host) && tls === undefined && !hasSecret && insecure !== true)
     errors.push(`host ${host} is not loopback: give tls or secret, or write insecure: true if the network is trusted`)
   throwIfAny('tcp()', errors)
-  const secretBytes = typeof secret === 'string' ? Buffer.from(secret) : secret
-  return { port, host, advertise, tls, secret: secretBytes && new SharedSecret(secretBytes) }
+  const file = secretFile === undefined ? undefined : new SecretFile(resolve(secretFile))
+  const secrets =
+    secret === undefined ? file?.secrets : [secret].flat().map(each => new SharedSecret(Buffer.from(each)))
+  const encryption = requireEncryption ? 'required' : RUNTIME_HAS_PSK ? 'preferred' : 'unavailable'
+  return { port, host, advertise, tls, secrets, secretFile: file, encryption }
 }

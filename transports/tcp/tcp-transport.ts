@@ -16,22 +16,16 @@ import {
   connect as tlsConnect,
 } from 'node:tls'
 import { hasCode, ZooKeeperError } from '../../lib/model/errors.js'
+import { type Logger, silentLogger } from '../../lib/platform/logger.js'
 import { clearTimeout, setTimeout } from '../../lib/platform/timers.js'
 import type { Connection, RefusedConnection, Transport } from '../../lib/platform/transport/transport.js'
-import {
-  dialAborted,
-  transportClosed,
-  transportError,
-  withHealthCode,
-  wrapError,
-} from '../../lib/platform/transport/transport-errors.js'
+import { transportClosed, transportError, withHealthCode } from '../../lib/platform/transport/transport-errors.js'
 import { withBlueprint } from '../blueprint.js'
 import { StreamSockets } from '../stream-sockets.js'
 import { SEAL_BYTES } from './frame-seal.js'
 import { resolveHost } from './resolve-host.js'
-import { SealedConnection } from './sealed-connection.js'
 import { EXCHANGE_FRAMES } from './secret-exchange.js'
-import type { SharedSecret } from './shared-secret.js'
+import { SecretGuard } from './secret-guard.js'
 import { formatTcpAddress, parseTcpAddress } from './tcp-address.js'
 import { type ResolvedTcpOptions, resolveTcpOptions, type TcpOptions, type TlsOptions } from './tcp-options.js'
 import { caError, warningsAboutCertificate } from './tls-material.js'
@@ -45,7 +39,7 @@ const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 10_000 } as const
 /** Socket options of a plain server. A TLS server sets the same on each connection. */
 const PLAIN = { noDelay: true, ...KEEP_ALIVE } as const
 const TLS_HANDSHAKE_MS = 5_000
-/** The frames of the exchange come before the owner's first frame. A seal is added to each frame. */
+/** The frames of the exchange come before the owner's first frame. Without TLS, each frame has a seal. */
 const SEALED = { greetingFrames: EXCHANGE_FRAMES + 1, overheadBytes: SEAL_BYTES } as const
 
 /**
@@ -54,22 +48,24 @@ const SEALED = { greetingFrames: EXCHANGE_FRAMES + 1, overheadBytes: SEAL_BYTES 
  * @example
  * const transport = tcp({ port: 2888 })                                            // loopback
  * const transport = tcp({ port: 2888, host: '10.0.0.1', tls: { key, cert, ca } })  // elsewhere: mutual TLS
- * const transport = tcp({ port: 2888, host: '10.0.0.1', secret })                  // or a secret: no encryption
+ * const transport = tcp({ port: 2888, host: '10.0.0.1', secretFile })              // or a shared secret
  *
- * Throws BAD_OPTIONS, which lists all invalid options.
+ * Throws BAD_OPTIONS, which lists all invalid options, or says why `secretFile` is not usable.
  * `listen` rejects with PORT_IN_USE, TRANSPORT_FAILED, or BAD_OPTIONS if tls.ca holds no certificate.
  * `dial` rejects with TRANSPORT_FAILED, ABORTED, or HANDSHAKE_REFUSED if one side did not prove the secret.
  */
 export function tcp(options: TcpOptions): Transport {
-  const transport = new TcpTransport(resolveTcpOptions(options))
-  return withBlueprint(transport, { kind: 'tcp', options: copyOf(options) })
+  const resolved = resolveTcpOptions(options)
+  return withBlueprint(new TcpTransport(resolved), { kind: 'tcp', options: copyOf(options, resolved.secretFile?.path) })
 }
 
 /** Copies the secrets, because the application may zero them once it has the transport. */
-function copyOf({ port, host, advertise, insecure, secret, tls }: TcpOptions): unknown {
-  const own = (value: string | Uint8Array | undefined) => (value instanceof Uint8Array ? new Uint8Array(value) : value)
+function copyOf(options: TcpOptions, secretFile: string | undefined): unknown {
+  const { port, host, advertise, insecure, requireEncryption, secret, tls } = options
+  const own = (value: string | Uint8Array) => (value instanceof Uint8Array ? new Uint8Array(value) : value)
   const ownTls = tls && { key: own(tls.key), cert: own(tls.cert), ca: own(tls.ca), names: tls.names?.slice() }
-  return { port, host, advertise, insecure, secret: own(secret), tls: ownTls }
+  const secrets = secret && [secret].flat().map(own)
+  return { port, host, advertise, insecure, requireEncryption, secret: secrets, secretFile, tls: ownTls }
 }
 
 export class TcpTransport implements Transport {
@@ -77,6 +73,7 @@ export class TcpTransport implements Transport {
   readonly #resolveHost: typeof resolveHost
   readonly #context: SecureContext | undefined
   readonly #sockets: StreamSockets
+  readonly #guard: SecretGuard | undefined
   readonly #closing = new AbortController()
   /** The TCP socket under each dialled TLS socket. */
   readonly #raw = new WeakMap<Socket, Socket>()
@@ -84,14 +81,22 @@ export class TcpTransport implements Transport {
   readonly #refusals = new Set<() => void>()
   readonly warnings: readonly string[]
   #port: number
+  #logger = silentLogger
 
   constructor(options: ResolvedTcpOptions, resolve: typeof resolveHost = resolveHost) {
     this.#options = options
     this.#resolveHost = resolve
     this.#port = options.port
-    this.#sockets = new StreamSockets(options.secret === undefined ? {} : SEALED)
+    this.#guard = options.secrets && new SecretGuard(options.secrets, options.encryption)
+    this.#sockets = new StreamSockets(this.#guard === undefined ? {} : SEALED)
     this.#context = secureContext(options)
-    this.warnings = options.tls === undefined ? [] : warningsAboutCertificate(options.tls, Date.now())
+    this.warnings = options.tls
+      ? warningsAboutCertificate(options.tls, Date.now())
+      : (options.secretFile?.warnings ?? [])
+  }
+
+  logTo(logger: Logger): void {
+    this.#logger = logger
   }
 
   get address(): string {
@@ -106,7 +111,8 @@ export class TcpTransport implements Transport {
     accept: (connection: Connection) => void,
     refused: (connection: RefusedConnection) => void = () => undefined,
   ): Promise<void> {
-    const { host, port, tls, secret } = this.#options
+    const { host, port, tls, secretFile } = this.#options
+    const guard = this.#guard
     const invalidCa = tls && caError(tls)
     if (invalidCa !== undefined) throw new ZooKeeperError('BAD_OPTIONS', `tcp(): ${invalidCa}`)
     this.#sockets.reserve()
@@ -124,9 +130,13 @@ export class TcpTransport implements Transport {
             ? {}
             : { identify: (socket: Socket, raw: Socket | undefined) => this.#admit(socket, raw, tls.names, refused) }),
         },
-        secret === undefined ? accept : connection => this.#requireSecret(connection, secret, accept),
+        guard === undefined
+          ? accept
+          : link =>
+              guard.accept(link, connection => (this.#sockets.closed ? connection.destroy() : accept(connection))),
       )
       this.#port = (server.address() as AddressInfo).port
+      secretFile?.follow(secrets => guard?.keyring.replace(secrets), this.#logger)
     } catch (error) {
       this.#sockets.release()
       throw error
@@ -139,11 +149,11 @@ export class TcpTransport implements Transport {
       throw transportError('TRANSPORT_FAILED', `'${address}' is no address of this transport: tcp://host:port`)
     }
     const { host, port } = target
-    const { tls, secret } = this.#options
+    const { tls } = this.#options
     let failure: unknown
     for (const ip of await this.#resolve(host, signal)) {
-      try {
-        const link = await this.#sockets.dial({
+      const open = () =>
+        this.#sockets.dial({
           address,
           signal,
           event: tls === undefined ? 'connect' : 'secureConnect',
@@ -152,7 +162,8 @@ export class TcpTransport implements Transport {
             ? {}
             : { identify: (socket: Socket) => this.#verifyServer(socket, tls.names ?? [host], address) }),
         })
-        return secret === undefined ? link : await this.#prove(link, secret, address, signal)
+      try {
+        return await (this.#guard?.dial(open, address, signal) ?? open())
       } catch (error) {
         // Report the failure of the first address. `localhost` is ::1 last, and there may be no IPv6.
         if (failure === undefined || !hasCode(error, 'TRANSPORT_FAILED')) failure = error
@@ -160,40 +171,6 @@ export class TcpTransport implements Transport {
       }
     }
     throw failure
-  }
-
-  /** If a connection does not prove the secret, the owner gets it already closed, with the reason and no frames. */
-  #requireSecret(link: Connection, secret: SharedSecret, accept: (connection: Connection) => void): void {
-    new SealedConnection(link, {
-      secret,
-      role: 'acceptor',
-      settled: connection => {
-        if (this.#sockets.closed) connection.destroy()
-        else accept(connection)
-      },
-    })
-  }
-
-  #prove(link: Connection, secret: SharedSecret, address: string, signal: AbortSignal): Promise<Connection> {
-    return new Promise((resolve, reject) => {
-      const onAbort = () => {
-        link.destroy()
-        settle()
-        reject(dialAborted(address))
-      }
-      const settle = () => signal.removeEventListener('abort', onAbort)
-      if (signal.aborted) return onAbort()
-      signal.addEventListener('abort', onAbort)
-      new SealedConnection(link, {
-        secret,
-        role: 'dialler',
-        settled: (connection, error) => {
-          settle()
-          if (error === undefined) resolve(connection)
-          else reject(wrapError(error.code, `cannot reach ${address}`, error))
-        },
-      })
-    })
   }
 
   /** `close` also ends a resolution in progress. */
@@ -211,6 +188,7 @@ export class TcpTransport implements Transport {
 
   close(): Promise<void> {
     this.#closing.abort()
+    this.#options.secretFile?.close()
     for (const end of this.#refusals) end()
     return this.#sockets.close()
   }

@@ -125,6 +125,7 @@ export const cfgKeys = {
   'vivarium.zone': 'vivarium',
   'vivarium.address': 'vivarium',
   'vivarium.secretFile': 'vivarium',
+  'vivarium.requireEncryption': 'vivarium',
   'vivarium.crlFile': 'vivarium',
   'vivarium.clientSocket': 'vivarium',
   'vivarium.clientSocketMode': 'vivarium',

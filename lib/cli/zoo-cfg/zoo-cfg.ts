@@ -32,6 +32,7 @@ export interface ZooCfg {
   /** Where this peer listens for other members; undefined if it is standalone. */
   readonly quorum: { readonly host: string; readonly port: number; readonly advertise: string } | undefined
   readonly secretFile: string | undefined
+  readonly requireEncryption: boolean
   readonly insecure: boolean
   /** Whether audit events go to the log. */
   readonly audit: boolean
@@ -95,6 +96,7 @@ export function readZooCfg(
   if ((values.number('electionAlg') ?? ELECTION_ALGORITHM) !== ELECTION_ALGORITHM)
     values.errors.push('electionAlg must be 3, or left out')
   const insecure = values.strictFlag('vivarium.insecure') ?? false
+  const requireEncryption = values.strictFlag('vivarium.requireEncryption') ?? false
   const audit = values.flag('audit.enable') ?? false
   const listening = standalone ? join.own : own
   const quorum = listening && readQuorum(values, listening)
@@ -104,7 +106,8 @@ export function readZooCfg(
   if (errors.length > 0) throw new ZooKeeperError('BAD_OPTIONS', errors.join('; '))
   const warnings = [...new Set(values.warnings)]
   const folders = { dataDir: dataDir!, dataLogDir }
-  return { id: join.own ? undefined : id, options, ...folders, quorum, secretFile, insecure, audit, warnings }
+  const security = { secretFile, requireEncryption, insecure }
+  return { id: join.own ? undefined : id, options, ...folders, quorum, ...security, audit, warnings }
 }
 
 function serversOf(values: CfgValues, textIn: (file: string) => string): readonly CfgServer[] {
@@ -264,7 +267,9 @@ function skipsAcl(values: CfgValues): boolean | undefined {
 /** Applies only to a peer that listens for other members. */
 function checkPeerSecurity(values: CfgValues, secretFile: string | undefined): void {
   if (values.strictFlag('sslQuorum') === true)
-    values.errors.push('sslQuorum: peers configured by a file do not use TLS; they authenticate by vivarium.secretFile')
+    values.errors.push('sslQuorum: peers configured by a file have no certificates; give vivarium.secretFile')
+  if (values.strictFlag('vivarium.requireEncryption') === true && secretFile === undefined)
+    values.errors.push('vivarium.requireEncryption needs vivarium.secretFile')
   for (const key of ['quorum.auth.serverRequireSasl', 'quorum.auth.learnerRequireSasl'] as const)
     if (values.strictFlag(key) === true && secretFile === undefined)
       values.errors.push(`${key}: there is no SASL between peers; they authenticate by vivarium.secretFile`)

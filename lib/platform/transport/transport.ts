@@ -7,6 +7,7 @@
  * - A network failure never throws: a failed dial rejects, a failed connection closes.
  */
 import { ZooKeeperError } from '../../model/errors.js'
+import type { Logger } from '../logger.js'
 
 export interface Transport {
   /**
@@ -17,6 +18,8 @@ export interface Transport {
   listen(accept: (connection: Connection) => void, refused?: (connection: RefusedConnection) => void): Promise<void>
   /** Problems in its options that do not prevent a start. The peer logs them. */
   readonly warnings?: readonly string[]
+  /** The peer calls this before `listen`, for a transport that has events of its own to log. */
+  logTo?(logger: Logger): void
   /** The address that others can dial, such as `tcp://127.0.0.1:2888`. Valid once the transport listens. */
   readonly address: string
   /** Whether `dial` understands this address. A list of members with any other address is refused at once. */
@@ -61,6 +64,8 @@ export interface Connection {
    * Undefined if the transport does not authenticate.
    */
   readonly identity?: readonly string[] | undefined
+  /** For `status` and the log. Undefined if the transport is not meant to encrypt. */
+  readonly encrypted?: boolean | undefined
   /** Call this in the event-loop turn in which you get the connection. Frames are buffered until then. */
   start(handlers: ConnectionHandlers): void
   /**

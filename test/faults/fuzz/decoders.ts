@@ -316,7 +316,7 @@ function encodeJute({ index, value }: { index: number; value: unknown }): Uint8A
   return Uint8Array.from(writer.take())
 }
 
-const secret = new SharedSecret(Buffer.from('a secret of the fuzz test, long enough'))
+const secrets = [new SharedSecret(Buffer.from('a secret of the fuzz test, long enough'))]
 
 export const decoders: readonly Decoder[] = [
   row({
@@ -372,8 +372,8 @@ export const decoders: readonly Decoder[] = [
   }),
   row({
     name: 'exchange of a secret',
-    samples: () => [new SecretExchange(secret, 'dialler').opening()!],
-    decode: bytes => new SecretExchange(secret, 'dialler').take(bytes),
+    samples: () => [new SecretExchange({ role: 'dialler', secrets, encryption: 'preferred' }).opening()!],
+    decode: bytes => new SecretExchange({ role: 'acceptor', secrets, encryption: 'preferred' }).take(bytes),
     isTyped: codes('PROTOCOL_ERROR', 'HANDSHAKE_REFUSED'),
   }),
   row({

@@ -18,9 +18,12 @@ import { Recorder } from '../../../lib/testing/compliance/transport-bench.js'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { StreamLink } from '../../../transports/stream-link.js'
 import { type TcpOptions, tcp } from '../../../transports/tcp/index.js'
-import { SealedConnection } from '../../../transports/tcp/sealed-connection.js'
+import { Keyring } from '../../../transports/tcp/keyring.js'
+import { PskTls } from '../../../transports/tcp/psk-tls.js'
+import { SecretConnection } from '../../../transports/tcp/secret-connection.js'
 import { SharedSecret } from '../../../transports/tcp/shared-secret.js'
 import { runChecks } from '../../support/run-checks.js'
+import { tcpWithoutPsk } from './secret-transports.js'
 
 const MARKER = 'marker-secret-3f9a'
 const OTHER = 'another-secret-77c1'
@@ -34,6 +37,16 @@ runChecks(
     createAt: address => tcp({ port: portOf(address), secret: MARKER }),
     unusedAddress: () => 'tcp://127.0.0.1:1',
     connections: 300,
+  }),
+)
+
+runChecks(
+  'tcp with a secret and without encryption as a transport',
+  transportChecks({
+    create: () => tcpWithoutPsk({ port: 0, secret: MARKER }),
+    createAt: address => tcpWithoutPsk({ port: portOf(address), secret: MARKER }),
+    unusedAddress: () => 'tcp://127.0.0.1:1',
+    connections: 30,
   }),
 )
 
@@ -62,8 +75,14 @@ describe('tcp transport with a secret', () => {
     opened.push(transport)
     return transport
   }
-  const listening = async (options?: Partial<TcpOptions>) => {
-    const transport = make(options)
+  /** An acceptor that cannot encrypt, so its connections have proofs and seals. */
+  const sealing = () => {
+    const transport = tcpWithoutPsk({ port: 0, secret: MARKER })
+    opened.push(transport)
+    return listen(transport)
+  }
+  const listening = (options?: Partial<TcpOptions>) => listen(make(options))
+  const listen = async (transport: Transport) => {
     const accepted: Recorder[] = []
     await transport.listen(connection => accepted.push(new Recorder(connection)))
     return { transport, accepted }
@@ -136,7 +155,18 @@ describe('tcp transport with a secret', () => {
     await until('answered', () => near.texts()[0] === 'and back')
     expect(near.connection.identity).to.equal(undefined)
     expect(() => make({ secret: MARKER, tls: { key: 'k', cert: 'c', ca: 'a' } })).to.throw(/BAD_OPTIONS.*not both/)
-    for (const bad of ['', 'x'.repeat(15), new Uint8Array(15), 7, null, {}, ['x'.repeat(16)]]) {
+    for (const bad of [
+      '',
+      'x'.repeat(15),
+      new Uint8Array(15),
+      7,
+      null,
+      {},
+      [],
+      [MARKER, 'short'],
+      [MARKER, OTHER, MARKER],
+      [[MARKER]],
+    ]) {
       expect(() => make({ secret: bad as never }), inspect(bad)).to.throw(/BAD_OPTIONS.*secret must/)
     }
     make({ secret: 'é'.repeat(8) })
@@ -199,7 +229,7 @@ describe('tcp transport with a secret', () => {
     })
 
     it('a replayed exchange, and all that followed it', async () => {
-      const side = await listening()
+      const side = await sealing()
       const said: Buffer[] = []
       const address = await between(side.transport.address, (direction, _index, frame) => {
         if (direction === 'out') said.push(frame)
@@ -272,10 +302,18 @@ describe('tcp transport with a secret', () => {
         let outcome: Error | undefined
         const address = await serve(socket => {
           const link = new StreamLink(socket, { remote: 'slow', onClosed: () => undefined, greetingFrames: 3 })
-          const settled = (_: SealedConnection, error: Error | undefined) => {
+          const settled = (_: SecretConnection, error: Error | undefined) => {
             outcome = error
           }
-          new SealedConnection(link, { secret: new SharedSecret(Buffer.from(MARKER)), role, exchangeMs: 60, settled })
+          const keyring = new Keyring([new SharedSecret(Buffer.from(MARKER))])
+          new SecretConnection(link, {
+            keyring,
+            encryption: 'preferred',
+            tls: new PskTls(),
+            role,
+            exchangeMs: 60,
+            settled,
+          })
         })
         const socket = keep(connect(portOf(address), '127.0.0.1'))
         socket.resume()
@@ -302,10 +340,10 @@ describe('tcp transport with a secret', () => {
     })
   })
 
-  describe('refuses frames that are not the next ones the other side has sent:', () => {
+  describe('without encryption, refuses frames that are not the next ones the other side has sent:', () => {
     /** Sends five frames each way through a proxy that changes one direction. */
     const tampered = async (direction: Direction, tamper: (index: number, frame: Buffer) => readonly Buffer[]) => {
-      const { transport, accepted } = await listening()
+      const { transport, accepted } = await sealing()
       const address = await between(transport.address, (way, index, frame) =>
         way === direction && index >= 2 ? tamper(index - 2, frame) : [frame],
       )
@@ -351,7 +389,7 @@ describe('tcp transport with a secret', () => {
     }
 
     it('sent back to their sender', async () => {
-      const { transport, accepted } = await listening()
+      const { transport, accepted } = await sealing()
       let reflect: Buffer | undefined
       const address = await between(transport.address, (direction, index, frame) => {
         if (direction === 'out' && index === 2) reflect = frame
@@ -367,7 +405,7 @@ describe('tcp transport with a secret', () => {
     })
 
     it('spliced in from another connection of the same two', async () => {
-      const { transport, accepted } = await listening()
+      const { transport, accepted } = await sealing()
       let taken: Buffer | undefined
       const address = await between(transport.address, (direction, index, frame) => {
         if (direction !== 'out' || index !== 2) return [frame]

@@ -69,17 +69,9 @@ function myidIn(dataDir: string): string | undefined {
 }
 
 function optionsOf(cfg: ZooCfg): PeerOptions {
-  const { id, options, dataDir, quorum, secretFile, insecure } = cfg
-  const transport =
-    quorum === undefined
-      ? {}
-      : {
-          transport: tcp({
-            ...quorum,
-            ...(secretFile === undefined ? {} : { secret: bytesOf(secretFile).toString().trim() }),
-            insecure,
-          }),
-        }
+  const { id, options, dataDir, quorum, secretFile, requireEncryption, insecure } = cfg
+  const security = { ...(secretFile !== undefined && { secretFile }), requireEncryption, insecure }
+  const transport = quorum === undefined ? {} : { transport: tcp({ ...quorum, ...security }) }
   return {
     ...options,
     ...transport,

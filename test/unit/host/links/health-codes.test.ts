@@ -43,13 +43,14 @@ function thrownBy(action: () => unknown): Error {
   throw new Error('nothing was thrown')
 }
 
-const exchange = (secret: string, role: Role) => new SecretExchange(new SharedSecret(Buffer.from(secret)), role)
+const exchange = (secret: string, role: Role) =>
+  new SecretExchange({ role, secrets: [new SharedSecret(Buffer.from(secret))], encryption: 'preferred' })
 
 /** The errors of the shared secret. Each is also sent to the other side. */
 const secretErrors: Record<string, () => Error> = {
   'another secret': () => {
     const [dialler, acceptor] = [exchange('one', 'dialler'), exchange('two', 'acceptor')]
-    return thrownBy(() => acceptor.take(dialler.take(acceptor.take(dialler.opening()!).reply!).reply!))
+    return thrownBy(() => acceptor.take(dialler.opening()!))
   },
   'no secret at the dialler': () => {
     const versions = { protocolLowest: 1, protocolHighest: 1 }

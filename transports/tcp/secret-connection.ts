@@ -1,11 +1,15 @@
 /**
- * A connection between two peers that share a secret: first the exchange, then frames with a seal each.
+ * A connection between two peers that share a secret: first the exchange, then frames within TLS. If one side cannot
+ * encrypt, each frame has a seal instead.
  *
  * - Until the other side has proven the secret, no frame is delivered to the owner or sent for it.
- * - The exchange may take 5 s in all.
+ * - The exchange and the TLS handshake may take 5 s in all.
  * - A frame with a wrong seal ends the connection with PROTOCOL_ERROR. No later frame is delivered.
+ * - The connection ends when this side has withdrawn every secret that the other side has proven.
  * - The link underneath provides back-pressure and orderly closing.
  */
+import type { Socket } from 'node:net'
+import type { TLSSocket } from 'node:tls'
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import { invariant } from '../../lib/model/invariant.js'
 import { clearTimeout, setImmediate, setTimeout } from '../../lib/platform/timers.js'
@@ -17,22 +21,26 @@ import {
   FRAME_BYTES_MAX,
 } from '../../lib/platform/transport/transport.js'
 import { healthCodeOf, transportError } from '../../lib/platform/transport/transport-errors.js'
+import type { StreamLink } from '../stream-link.js'
 import { FrameSeal } from './frame-seal.js'
-import { SecretExchange } from './secret-exchange.js'
-import { otherRole, type Role, type SessionKeys, type SharedSecret } from './shared-secret.js'
+import type { Keyring } from './keyring.js'
+import type { PskTls } from './psk-tls.js'
+import { type Agreement, type ExchangeOptions, SecretExchange } from './secret-exchange.js'
+import { SecretRenewal } from './secret-renewal.js'
+import { otherRole, type SharedSecret } from './shared-secret.js'
 
 const EXCHANGE_MS = 5_000
 
-interface SealedConnectionOptions {
-  readonly secret: SharedSecret
-  readonly role: Role
+interface SecretConnectionOptions extends Omit<ExchangeOptions, 'secrets'> {
+  readonly keyring: Keyring
+  readonly tls: PskTls
   /** Time limit of the exchange. @default 5000 */
   readonly exchangeMs?: number | undefined
   /**
    * Called exactly once, when the exchange is over. With an `error` it has failed, and the connection closes.
    * The owner starts the connection in the same turn of the event loop. It may ignore a failed one.
    */
-  settled(connection: SealedConnection, error: ZooKeeperError | undefined): void
+  settled(connection: SecretConnection, error: ZooKeeperError | undefined): void
 }
 
 interface Seals {
@@ -40,14 +48,19 @@ interface Seals {
   readonly in: FrameSeal
 }
 
-export class SealedConnection implements Connection {
+export class SecretConnection implements Connection {
   readonly remote: string
-  readonly #link: Connection
-  readonly #options: SealedConnectionOptions
+  readonly #link: StreamLink
+  readonly #options: SecretConnectionOptions
   readonly #exchange: SecretExchange
   readonly #deadline: NodeJS.Timeout
   #settled = false
+  /** The secret that the connection is made with. */
+  #secret: SharedSecret | undefined
+  /** An established connection has either seals or, within TLS, renewals. */
   #seals: Seals | undefined
+  #renewal: SecretRenewal | undefined
+  #unfollow: (() => void) | undefined
   #handlers: ConnectionHandlers | undefined
   #sentFirst = false
   /** The owner has ended the connection, so `closed` has no error. */
@@ -55,21 +68,19 @@ export class SealedConnection implements Connection {
   #error: ZooKeeperError | undefined
   #closedWith: { readonly error: Error | undefined } | undefined
 
-  constructor(link: Connection, options: SealedConnectionOptions) {
+  constructor(link: StreamLink, options: SecretConnectionOptions) {
     this.#link = link
     this.#options = options
     this.remote = link.remote
-    this.#exchange = new SecretExchange(options.secret, options.role)
+    this.#exchange = new SecretExchange({ ...options, secrets: options.keyring.secrets })
     const exchangeMs = options.exchangeMs ?? EXCHANGE_MS
     this.#deadline = setTimeout(() => {
       const message = `the shared secret was not proven within ${exchangeMs} ms`
-      this.#error = transportError('HANDSHAKE_REFUSED', message, { health: 'member-silent' })
-      link.destroy()
-      this.#settle(this.#error)
+      this.#fail(transportError('HANDSHAKE_REFUSED', message, { health: 'member-silent' }))
     }, exchangeMs)
     this.#deadline.unref()
     link.start({
-      frame: bytes => (this.#seals === undefined ? this.#exchangeFrame(bytes) : this.#sealedFrame(bytes, this.#seals)),
+      frame: bytes => this.#onFrame(bytes),
       drained: () => this.#handlers?.drained(),
       closed: error => this.#onClosed(error),
     })
@@ -84,12 +95,21 @@ export class SealedConnection implements Connection {
     else this.#link.resume()
   }
 
+  get encrypted(): boolean {
+    return this.#renewal !== undefined
+  }
+
+  /** Whether this side has dialled a peer of 0.2, and has tried the secret `guess`. */
+  get hasGuessed(): boolean {
+    return this.#exchange.hasGuessed
+  }
+
   get bufferedBytes(): number {
     return this.#link.bufferedBytes
   }
 
   send(parts: readonly Uint8Array[]): boolean {
-    if (this.#seals === undefined || this.#ended || this.#error !== undefined) return true
+    if (!this.#settled || this.#ended || this.#error !== undefined) return true
     let length = 0
     for (let i = 0; i < parts.length; i++) length += parts[i]!.length
     invariant(length <= FRAME_BYTES_MAX, 'a frame is within FRAME_BYTES_MAX')
@@ -97,7 +117,7 @@ export class SealedConnection implements Connection {
       invariant(length <= FIRST_FRAME_BYTES_MAX, 'the first frame is within FIRST_FRAME_BYTES_MAX')
       this.#sentFirst = true
     }
-    return this.#link.send([...parts, this.#seals.out.seal(parts, length)])
+    return this.#link.send(this.#seals === undefined ? parts : [...parts, this.#seals.out.seal(parts, length)])
   }
 
   pause(): void {
@@ -118,23 +138,76 @@ export class SealedConnection implements Connection {
     this.#link.destroy()
   }
 
+  #onFrame(bytes: Uint8Array): void {
+    if (this.#renewal !== undefined) {
+      if (this.#renewal.take(bytes)) this.#checkSecret()
+      else this.#handlers?.frame(bytes)
+    } else if (this.#seals !== undefined) this.#sealedFrame(bytes, this.#seals)
+    else this.#exchangeFrame(bytes)
+  }
+
   #exchangeFrame(bytes: Uint8Array): void {
     if (this.#settled) return
     try {
-      const { reply, keys } = this.#exchange.take(bytes)
+      const { reply, agreement } = this.#exchange.take(bytes)
       if (reply !== undefined) this.#link.send([reply])
-      if (keys !== undefined) this.#establish(keys)
+      if (agreement === undefined) return
+      this.#secret = agreement.secret
+      if (agreement.encrypts) this.#startTls(agreement)
+      else this.#startSeals(agreement)
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error
       this.#refuse(error)
     }
   }
 
-  #establish(keys: SessionKeys): void {
+  #startSeals({ secret, nonces }: Agreement): void {
     const { role } = this.#options
+    const keys = secret.sessionKeys(nonces)
     this.#seals = { out: new FrameSeal(keys[role]), in: new FrameSeal(keys[otherRole(role)]) }
+    this.#establish()
+  }
+
+  #startTls({ secret, nonces }: Agreement): void {
+    const { role, tls } = this.#options
+    this.#link.upgrade((raw, continueOn) =>
+      tls.start(raw as Socket, {
+        role,
+        key: secret.preSharedKey(nonces),
+        secured: (socket: TLSSocket) => {
+          continueOn(socket)
+          if (this.#settled || socket.destroyed) return
+          this.#renewal = new SecretRenewal(socket, role)
+          this.#establish()
+        },
+        failed: (cause: NodeJS.ErrnoException & { reason?: string }) => {
+          // A lost connection says nothing about the other side. #onClosed reports it.
+          if (this.#settled || cause.code === 'ECONNRESET' || cause.syscall !== undefined) return
+          const message = `the other side did not prove the shared secret by TLS: ${cause.reason ?? cause.message}`
+          this.#fail(transportError('HANDSHAKE_REFUSED', message, { health: 'wrong-secret', cause }))
+        },
+      }),
+    )
+  }
+
+  #establish(): void {
     this.#link.pause() // until the owner has started
-    this.#settle(undefined)
+    this.#unfollow = this.#options.keyring.onChange(() => this.#renew())
+    // The secrets may have changed during the exchange.
+    this.#renew()
+    if (!this.#settled) this.#settle(undefined)
+  }
+
+  #renew(): void {
+    if (this.#renewal !== undefined) this.#link.send(this.#renewal.frameFor(this.#options.keyring.secrets))
+    this.#checkSecret()
+  }
+
+  #checkSecret(): void {
+    const { secrets } = this.#options.keyring
+    if (secrets.some(secret => secret.equals(this.#secret!) || this.#renewal?.hasProven(secret))) return
+    const message = 'the other side has proven only a shared secret that is withdrawn'
+    this.#fail(transportError('HANDSHAKE_REFUSED', message, { health: 'wrong-secret' }))
   }
 
   #sealedFrame(bytes: Uint8Array, seals: Seals): void {
@@ -143,11 +216,14 @@ export class SealedConnection implements Connection {
       this.#handlers?.frame(frame)
       return
     }
-    this.#error = transportError(
-      'PROTOCOL_ERROR',
-      `a frame of ${this.remote} is not authentic: changed, repeated or out of its order`,
-    )
+    const message = `a frame of ${this.remote} is not authentic: changed, repeated or out of its order`
+    this.#fail(transportError('PROTOCOL_ERROR', message))
+  }
+
+  #fail(error: ZooKeeperError): void {
+    this.#error ??= error
     this.#link.destroy()
+    if (!this.#settled) this.#settle(error)
   }
 
   /** Sends the reason to the other side, and closes. */
@@ -165,12 +241,15 @@ export class SealedConnection implements Connection {
   }
 
   #onClosed(error: Error | undefined): void {
+    this.#unfollow?.()
     this.#closedWith = { error: this.#ended ? undefined : (this.#error ?? error) }
     if (this.#settled) this.#reportClosed()
     else {
       const why = error?.message ?? 'this side closed the connection'
       const code = error instanceof ZooKeeperError ? error.code : 'TRANSPORT_FAILED'
-      const health = healthCodeOf(error) === 'member-silent' ? 'member-silent' : 'wrong-secret'
+      // Once both sides have named the same secret, a lost connection is no sign of a wrong one.
+      const found = healthCodeOf(error)
+      const health = found === 'member-silent' || this.#secret !== undefined ? found : 'wrong-secret'
       this.#error = transportError(code, `before the shared secret was proven: ${why}`, { health, cause: error })
       this.#closedWith = { error: this.#error }
       this.#settle(this.#error)

@@ -1,0 +1,50 @@
+/**
+ * The nonces of the secret exchange. They also say which secrets a side has, and whether it can encrypt.
+ *
+ * - Release 0.2 takes any 32 bytes as a nonce, and its own are all random. So one dial serves both releases.
+ * - Every proof and key depends on both nonces. A change on the path, such as a cleared flag, fails the exchange.
+ * Layout: random (16), three hints (3 each; unused ones are random), marker (6), flags (1).
+ */
+import { randomBytes } from 'node:crypto'
+import { HINT_BYTES, NONCE_BYTES, type Role, type SharedSecret } from './shared-secret.js'
+
+const RANDOM_BYTES = 16
+const HINTS_AT = [16, 19, 22] as const
+const MARKER_AT = 25
+const MARKER = Buffer.from('viva/2')
+const FLAGS_AT = 31
+const CAN_ENCRYPT = 1
+
+/** What the sender of a nonce can do. */
+export interface Offer {
+  readonly canEncrypt: boolean
+  /** Whether it seems to have this secret. That is no proof: a nonce can be replayed. */
+  has(secret: SharedSecret): boolean
+}
+
+/** A nonce that offers nothing, as in release 0.2. */
+export function plainNonce(): Uint8Array {
+  return randomBytes(NONCE_BYTES)
+}
+
+/** @param secrets at most three */
+export function offeringNonce(sender: Role, secrets: readonly SharedSecret[], canEncrypt: boolean): Uint8Array {
+  const nonce = plainNonce()
+  const random = nonce.subarray(0, RANDOM_BYTES)
+  for (const [index, secret] of secrets.entries()) nonce.set(secret.hint(sender, random), HINTS_AT[index])
+  nonce.set(MARKER, MARKER_AT)
+  nonce[FLAGS_AT] = canEncrypt ? CAN_ENCRYPT : 0
+  return nonce
+}
+
+/** Undefined for a plain nonce. */
+export function offerIn(nonce: Uint8Array, sender: Role): Offer | undefined {
+  if (!MARKER.equals(nonce.subarray(MARKER_AT, FLAGS_AT))) return undefined
+  return {
+    canEncrypt: (nonce[FLAGS_AT]! & CAN_ENCRYPT) !== 0,
+    has(secret) {
+      const hint = secret.hint(sender, nonce.subarray(0, RANDOM_BYTES))
+      return HINTS_AT.some(at => hint.equals(nonce.subarray(at, at + HINT_BYTES)))
+    },
+  }
+}
