@@ -9,6 +9,7 @@ import { LocalPeer } from './host/running-peer.js'
 import { healthLog } from './host/status/health-log.js'
 import { serverFacts, serverLists, serverMode } from './host/status/server-facts.js'
 import type { HealthCause } from './model/health-causes.js'
+import { guardLogger } from './platform/logger.js'
 import type { DataLocation, Storage } from './storage/storage.js'
 import type { ClientPort, ClientPortDependencies } from './zookeeper/server/client-port.js'
 import type { AdminServerDependencies } from './zookeeper/words/admin-server.js'
@@ -31,6 +32,8 @@ export async function openLocalPeer(
   opener: string,
   waiting?: Waiting,
 ): Promise<LocalPeer> {
+  // The host reports a logger that throws.
+  resolved.transport?.logTo?.(guardLogger(resolved.logger, {}, () => undefined))
   if (!resolved.protocol.reconfigEnabled) return openMember(resolved, opener)
   const { openJoining } = await import('./host/join/open-joining.js')
   return openJoining(resolved, {

@@ -183,7 +183,8 @@ describe('the tables of docs/options.md: clients and transports', () => {
     const rows = optionsUnder('## `tcp(options)`')
     const unknown = (name: string) =>
       errorOf(() => resolveTcpOptions({ [name]: 1 } as unknown as TcpOptions))?.includes('is not an option') ?? false
-    expect(rows.map(({ name }) => name)).to.deep.equal(['port', 'host', 'advertise', 'tls', 'secret', 'insecure'])
+    const security = ['tls', 'secret', 'secretFile', 'requireEncryption', 'insecure']
+    expect(rows.map(({ name }) => name)).to.deep.equal(['port', 'host', 'advertise', ...security])
     expect(rows.filter(({ name }) => unknown(name))).to.deep.equal([])
     expect(unknown('prot')).to.equal(true)
   })

@@ -68,6 +68,10 @@ export class Link {
     return this.#connection.remote
   }
 
+  get encrypted(): boolean | undefined {
+    return this.#connection.encrypted
+  }
+
   get identity(): readonly string[] | undefined {
     return this.#connection.identity
   }

@@ -22,6 +22,8 @@ export interface LinkState {
   readonly address: string | undefined
   /** The highest version of the peer protocol that it speaks. Undefined until it has had a link in this run. */
   readonly protocolHighest: number | undefined
+  /** Absent without a link, or if the transport is not meant to encrypt. */
+  readonly encrypted?: boolean
 }
 
 interface NeighboursDependencies {
@@ -42,6 +44,8 @@ class Neighbour {
   /** When its live link was last replaced. One more than the limit is kept, so that only the fifth warns. */
   replacedAt: readonly number[] = []
   link: Link | undefined
+  /** Of its last link. */
+  encrypted: boolean | undefined
   protocolHighest: number | undefined
   /** The errors since the last link, newest last. */
   errors: readonly LastError[] = []
@@ -68,6 +72,7 @@ export class Neighbours {
       lastError: link === undefined ? errors.at(-1)?.text : undefined,
       address: link?.address ?? this.#known.listedAddress(peer),
       protocolHighest,
+      ...(link?.encrypted !== undefined && { encrypted: link.encrypted }),
     }))
   }
 
@@ -98,6 +103,11 @@ export class Neighbours {
     const neighbour = this.#of(link.peer)
     neighbour.link = link
     neighbour.protocolHighest = link.protocolHighest
+    if (link.encrypted === false && neighbour.encrypted !== false) {
+      const why = 'one side runs release 0.2, or not on Node.js'
+      this.#dependencies.logger.info('a link is not encrypted', { to: link.peer, why })
+    }
+    neighbour.encrypted = link.encrypted
     neighbour.errors = []
   }
 

@@ -32,6 +32,8 @@ export interface MemberReport {
   readonly linkNeeded: boolean
   /** The last error of the link, while it is down. */
   readonly trouble: string | undefined
+  /** Whether the link is encrypted. Absent without a link, or if the transport has neither `tls` nor a secret. */
+  readonly encrypted?: boolean
 }
 
 /** The status of autopilot: `status.autopilot`, and its lines in `srvr` and `vivarium status`. */
