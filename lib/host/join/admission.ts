@@ -1,84 +1,166 @@
 /**
- * Answers join requests on a member. It adds the joining peer by a reconfiguration that is conditional on the version
- * of the list, so two members never assign the same id. The joining peer retries a refused request.
+ * Answers join requests on a member. It adds joining peers by a reconfiguration that is conditional on the version of
+ * the list, so two members never assign the same id. The joining peer retries a refused request.
+ * - One change is in flight. The requests that arrive meanwhile, or in the pause after it, share the next one.
+ * - An invalid request is refused alone.
  */
 
 import { hasCode } from '../../model/errors.js'
 import { MAX_PEER_ID } from '../../model/ids.js'
+import { changedMembers } from '../../model/members/changed-members.js'
+import { type Member, memberErrors } from '../../model/members/ensemble-config.js'
+import { type DynamicConfig, isMember } from '../../model/members/member-list.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
+import { pause } from '../../platform/waits.js'
 import { type MemberHost, submitChange } from '../members/member-changes.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { entryFor, entryOf, isCurrent, isForeign } from './entries.js'
 import { answerOn, EXCHANGE_MS, type ExchangeDependencies } from './exchange.js'
 import { type JoinRequest, type JoinResponse, type MemberState, type PeerDescription, refused } from './messages.js'
 
-type AdmissionOptions = ExchangeDependencies & Pick<ResolvedPeerOptions, 'id' | 'random'>
+interface AdmissionDependencies {
+  readonly host: MemberHost
+  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'id' | 'random'>
+  readonly initialVoters?: MemberState['founders']
+  /** Aborts when the peer closes or fails. */
+  readonly signal: AbortSignal
+}
+
+interface Applicant {
+  readonly peer: PeerDescription
+  /** Asked before each attempt, because the request may have waited. */
+  readonly isWanted: (list: DynamicConfig) => boolean
+  readonly answer: (response: JoinResponse) => void
+  conflicts: number
+}
+
+/** Each member handles the whole list at each change. A pause that grows with the list bounds that work per second. */
+const PAUSE_MS_PER_MEMBER = 4
+const CONFLICT_PAUSE_MS = 50
+const CONFLICTS_MAX = 3
 
 export class Admission {
-  readonly #host: MemberHost
-  readonly #options: AdmissionOptions
-  readonly #initialVoters: MemberState['founders']
+  readonly #dependencies: AdmissionDependencies
+  readonly #waiting: Applicant[] = []
   #isBusy = false
 
-  constructor(host: MemberHost, options: AdmissionOptions, initialVoters?: MemberState['founders']) {
-    this.#host = host
-    this.#options = options
-    this.#initialVoters = initialVoters
+  constructor(dependencies: AdmissionDependencies) {
+    this.#dependencies = dependencies
   }
 
   open(): void {
+    const { host, options } = this.#dependencies
     const respond = (request: JoinRequest) => this.#answer(request)
-    this.#host.links.answerJoinRequests(connection => answerOn(connection, this.#options, respond))
+    host.links.answerJoinRequests(connection => answerOn(connection, options, respond))
   }
 
   /** Never rejects. */
-  async admit(peer: PeerDescription): Promise<JoinResponse> {
-    if (!this.#host.isServing()) return refused('it has no quorum')
-    if (this.#isBusy) return refused('it is admitting another peer')
-    this.#isBusy = true
-    const answer = await this.#join(peer).catch(error =>
-      refused(hasCode(error, 'BAD_VERSION') ? 'another change of the members came first' : error),
-    )
-    this.#isBusy = false
-    return answer
+  admit(peer: PeerDescription, isWanted: Applicant['isWanted'] = () => true): Promise<JoinResponse> {
+    return new Promise(answer => {
+      if (this.#waiting.length >= MAX_PEER_ID) return answer(refused(`${MAX_PEER_ID} peers are waiting already`))
+      this.#waiting.push({ peer, isWanted, answer, conflicts: 0 })
+      if (!this.#isBusy) void this.#admitAll()
+    })
   }
 
   async #answer(request: JoinRequest): Promise<JoinResponse> {
     if (request.kind !== 'admit') return this.#state()
-    if (!isForeign(this.#host.core.status.appliedList, request.founding)) return this.admit(request.from)
-    return refused('it belongs to another ensemble of the same name')
+    const { from, founding, update } = request
+    if (isForeign(this.#dependencies.host.core.status.appliedList, founding))
+      return refused('it belongs to another ensemble of the same name')
+    // A late update must not undo a graceful leave.
+    return this.admit(from, list => !update || isStaying(entryOf(list, from)))
   }
 
   #state(): MemberState {
-    const { appliedList, epoch } = this.#host.core.status
-    const { committed } = this.#host.links.known
+    const { host, options, initialVoters } = this.#dependencies
+    const { appliedList, epoch } = host.core.status
+    const { committed } = host.links.known
     return {
       kind: 'member',
-      id: this.#options.id,
+      id: options.id,
       list: committed ?? appliedList,
-      serving: this.#host.isServing(),
-      founders: committed === undefined && epoch === 0 ? this.#initialVoters : undefined,
+      serving: host.isServing(),
+      founders: committed === undefined && epoch === 0 ? initialVoters : undefined,
     }
   }
 
-  async #join(peer: PeerDescription): Promise<JoinResponse> {
-    let list = this.#host.core.status.appliedList
-    const { version } = list
-    const entry = entryFor(list, peer)
-    const limit = { timeout: EXCHANGE_MS }
-    if (entry === 'full') return refused(`all ${MAX_PEER_ID} ids are taken: remove members that are gone`)
-    if (entry === 'displaced') {
-      // The joining peer sets its data aside on this response. So an empty change first proves the list current.
-      await submitChange(this.#host, this.#options, { version }, limit)
-      return { kind: 'displaced' }
+  async #admitAll(): Promise<void> {
+    const { options, signal } = this.#dependencies
+    this.#isBusy = true
+    while (this.#waiting.length > 0) {
+      const pauseMs = await this.#admitTogether(this.#waiting.splice(0))
+      if (pauseMs > 0) await pause(options.clock, pauseMs, signal)
     }
-    const { id, address } = entry
-    if (!this.#options.transport!.understands(address)) return refused(`${address} is no address of its transport`)
-    const present = entryOf(list, peer)
-    if (sameZxid(version, ZERO) || !isCurrent(present, peer)) {
-      list = await submitChange(this.#host, this.#options, { join: [entry], version }, limit)
-      if (present === undefined) this.#host.logger.info('admitted a member', { member: id, address })
-    }
-    return { kind: 'admitted', seat: { id, list } }
+    this.#isBusy = false
   }
+
+  /** Answers each applicant, or queues it again. Resolves with the pause before the next change. */
+  async #admitTogether(applicants: readonly Applicant[]): Promise<number> {
+    const { host, options, signal } = this.#dependencies
+    const before = host.core.status.appliedList
+    const { batch, join } = this.#draft(before, applicants)
+    if (batch.size === 0) return 0
+    const pauseMs = PAUSE_MS_PER_MEMBER * before.members.length
+    try {
+      // A displaced peer sets its data aside on the response. So even an empty change first proves the list current.
+      const list = await submitChange(host, options, { join, version: before.version }, { timeout: EXCHANGE_MS })
+      // The last voter may have begun to close meanwhile. Its new members would never get the data.
+      if (signal.aborted) throw new Error('it is stopping')
+      for (const [{ peer, answer }, entry] of batch) {
+        if (entry !== 'displaced' && entryOf(before, peer) === undefined)
+          host.logger.info('admitted a member', { member: entry.id, address: entry.address })
+        answer(entry === 'displaced' ? { kind: entry } : { kind: 'admitted', seat: { id: entry.id, list } })
+      }
+      return pauseMs
+    } catch (error) {
+      const isConflict = hasCode(error, 'BAD_VERSION') || hasCode(error, 'RECONFIG_IN_PROGRESS')
+      for (const applicant of batch.keys()) {
+        if (isConflict && ++applicant.conflicts < CONFLICTS_MAX) this.#waiting.push(applicant)
+        else applicant.answer(refused(isConflict ? 'another change of the members came first' : error))
+      }
+      return Math.max(pauseMs, CONFLICT_PAUSE_MS)
+    }
+  }
+
+  /** Makes the entries of one change, and answers the applicants that need none. */
+  #draft(list: DynamicConfig, applicants: readonly Applicant[]) {
+    const batch = new Map<Applicant, Member | 'displaced'>()
+    const join = new Map<number, Member>()
+    let draft = list
+    // Returning members come first, so that no new member takes one of their ids.
+    const isNew = ({ peer }: Applicant) => Number(peer.id === undefined)
+    for (const applicant of applicants.toSorted((one, other) => isNew(one) - isNew(other))) {
+      const { peer, answer } = applicant
+      const entry = entryFor(draft, peer)
+      const obstacle = this.#obstacle(list, applicant, entry)
+      if (obstacle !== undefined) answer(refused(obstacle))
+      else if (typeof entry === 'string') batch.set(applicant, 'displaced')
+      else if (!sameZxid(list.version, ZERO) && isCurrent(entryOf(list, peer), peer))
+        answer({ kind: 'admitted', seat: { id: entry.id, list } })
+      else {
+        batch.set(applicant, entry)
+        join.set(entry.id, entry)
+        draft = { ...draft, members: changedMembers(draft.members, { join: [entry] }) }
+      }
+    }
+    return { batch, join: [...join.values()] }
+  }
+
+  #obstacle(list: DynamicConfig, { isWanted }: Applicant, entry: ReturnType<typeof entryFor>): string | undefined {
+    const { host, options, signal } = this.#dependencies
+    if (signal.aborted) return 'it is stopping'
+    if (!host.isServing()) return 'it has no quorum'
+    if (!isWanted(list)) return 'the peer is leaving'
+    if (entry === 'full') return ALL_IDS_TAKEN
+    if (entry === 'displaced') return undefined
+    if (!options.transport!.understands(entry.address)) return `${entry.address} is no address of its transport`
+    return isMember(entry) ? memberErrors(entry)[0] : 'its entry is too long'
+  }
+}
+
+export const ALL_IDS_TAKEN = `all ${MAX_PEER_ID} ids are taken: remove members that are gone`
+
+export function isStaying(entry: Member | undefined): boolean {
+  return entry !== undefined && !entry.leaving
 }

@@ -15,12 +15,12 @@ import type { Addresses, PortAddress } from '../running-peer.js'
 import type { Membership, PeerDescription } from './messages.js'
 import type { ProbeResult } from './probe.js'
 
-const STATED = ['incarnation', 'zone', 'clientAddress', 'secureClientAddress'] as const
+const STATED = ['incarnation', 'zone', 'clientAddress', 'secureClientAddress', 'volatile'] as const
 
 /** Describes this peer: its data directory, its zone, and its addresses. Client ports are known once they listen. */
 export function describePeer(
   { transport, join }: Pick<ResolvedPeerOptions, 'transport' | 'join'>,
-  { id, incarnation }: Pick<PeerDescription, 'id' | 'incarnation'>,
+  { id, incarnation, volatile }: Pick<PeerDescription, 'id' | 'incarnation' | 'volatile'>,
   { clientPort, secureClientPort }: Addresses = {},
 ): PeerDescription {
   const { address } = transport!
@@ -33,6 +33,7 @@ export function describePeer(
     id,
     incarnation,
     address,
+    ...(volatile && { volatile }),
     ...(join?.zone !== undefined && { zone: join.zone }),
     ...(clientPort && { clientAddress: dialled(clientPort) }),
     ...(secureClientPort && { secureClientAddress: dialled(secureClientPort) }),
@@ -70,6 +71,16 @@ export function isForeign(list: DynamicConfig, bootstrapId: string | undefined):
   return bootstrapId !== undefined && list.founding !== undefined && bootstrapId !== list.founding
 }
 
+/** A list from before the first logged one has no bootstrap id. It is recognised by a member that both lists have. */
+export function isSameEnsemble(one: DynamicConfig, other: DynamicConfig): boolean {
+  if (one.founding !== undefined && other.founding !== undefined) return one.founding === other.founding
+  return one.members.some(({ id, incarnation, address }) => {
+    const entry = other.members.find(each => each.id === id)
+    const haveIncarnations = incarnation !== undefined && entry?.incarnation !== undefined
+    return haveIncarnations ? entry.incarnation === incarnation : entry?.address === address
+  })
+}
+
 function nextId({ members, former = [], lastId }: DynamicConfig): PeerId | undefined {
   const taken = new Set<number>([...members, ...former].map(({ id }) => id))
   const last = lastId ?? Math.max(...taken)
@@ -87,6 +98,10 @@ export interface EarlierData {
   readonly epochs: Epochs
 }
 
+export function mayList(list: DynamicConfig, data: EarlierData): boolean {
+  return entryOf(list, data) !== undefined
+}
+
 /**
  * Returns the list of a running member, or else a list built from all former voters, which each of them builds alike.
  * A string is the reason to wait. Undefined means that there are members, and none of them lists this directory.
@@ -95,13 +110,13 @@ export function membershipInFixedList(
   data: EarlierData,
   { members, joiningPeers }: ProbeResult,
 ): Membership | string | undefined {
-  const { id, incarnation, epochs } = data
+  const { id, epochs } = data
   const voters = epochs.electorates?.at(-1) ?? []
   // If this peer was the only voter, the voter set cannot have changed without it.
   const isLone = voters.length === 1 && voters[0]!.id === id
   const running = members
     .filter(member => member.id !== id && (!isLone || sameVoterSet(voterSetOf(member.list), voters)))
-    .find(({ list }) => entryOf(list, { id, incarnation }) !== undefined)
+    .find(({ list }) => mayList(list, data))
   if (running !== undefined) return { id, list: running.list }
   if (members.length > 0) return undefined
   const waits = 'this directory had a fixed list, and waits for a member with reconfigEnabled'

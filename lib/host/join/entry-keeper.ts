@@ -3,23 +3,30 @@
  * - After a start it updates its entry: client addresses, zone, and the `leaving` flag of an earlier run.
  * - A peer that was removed while it was away joins again, with the same id.
  * - A peer that has seen its own removal, or is leaving, stays out until its next start.
+ * - A peer in memory that has no data yet fails when all voters have ended, so that its next process can bootstrap.
  */
 
+import type { HealthCause } from '../../model/health-causes.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { pause } from '../../platform/waits.js'
 import { Redial } from '../links/dialer.js'
 import type { MemberHost } from '../members/member-changes.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { Admission } from './admission.js'
+import { type Admission, isStaying } from './admission.js'
 import type { Discover } from './discovery.js'
-import { entryOf, isCurrent } from './entries.js'
+import { entryOf, isCurrent, isSameEnsemble } from './entries.js'
 import { type ExchangeDependencies, requester } from './exchange.js'
-import { waitLog } from './joining-peer.js'
-import { type JoinResponse, type PeerDescription, refused } from './messages.js'
-import { Probe } from './probe.js'
+import { areInMemory, hasNoMember } from './former-members.js'
+import { type JoinResponse, type MemberState, type PeerDescription, refused, type SendRequest } from './messages.js'
+import { missingQuorum } from './missing-quorum.js'
+import { Probe, type ProbeResult, voterAddresses } from './probe.js'
+import { waitLog } from './wait-log.js'
 
 interface EntryKeeperDependencies {
-  readonly host: MemberHost & { fail(code: 'DUPLICATE_PEER', message: string): void }
+  readonly host: MemberHost & {
+    missingQuorum: HealthCause | undefined
+    fail(code: 'DUPLICATE_PEER' | 'CONNECTION_LOSS', message: string): void
+  }
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'id' | 'random' | 'autopilot'>
   readonly admission: Admission
   readonly discover: Discover
@@ -32,9 +39,12 @@ interface EntryKeeperDependencies {
 const CHECK_EVERY_MS = 5000
 /** Autopilot may remove an absent peer just as it returns. A removal within this time does not count as seen. */
 const RETURNED_MS = 5000
+/** A check asks the voters, and so many other addresses. */
+const ASKED_MAX = 8
 
 export class EntryKeeper {
   readonly #dependencies: EntryKeeperDependencies
+  readonly #sendRequest: SendRequest
   /** Since when the peer has continuously been serving and listed. */
   #presentSince: number | undefined
   #wasPresent = false
@@ -44,6 +54,7 @@ export class EntryKeeper {
 
   constructor(dependencies: EntryKeeperDependencies) {
     this.#dependencies = dependencies
+    this.#sendRequest = requester(dependencies.options, () => dependencies.self)
   }
 
   start(): void {
@@ -76,7 +87,7 @@ export class EntryKeeper {
   }
 
   async #join(): Promise<void> {
-    const { host, options, admission, self, signal } = this.#dependencies
+    const { host, options, signal } = this.#dependencies
     const { clock, random, id } = options
     const [pauses, log] = [new Redial(random), waitLog(clock, host.logger, 'waiting to renew its membership')]
     let requestedAt = clock.now()
@@ -86,7 +97,7 @@ export class EntryKeeper {
       if (!this.#mustJoin) break
       const { serving } = host.core.status
       if (!serving && clock.now() - requestedAt < CHECK_EVERY_MS) continue
-      const answer = await (serving ? admission.admit(self) : this.#requestFromOthers())
+      const answer = await (serving ? this.#renew() : this.#requestFromOthers())
       requestedAt = clock.now()
       if (!this.#mustJoin) break
       if (answer.kind === 'refused') log(answer.reason)
@@ -97,13 +108,55 @@ export class EntryKeeper {
     this.#isJoining = false
   }
 
+  /** The leader collects the updates of members that start together. A leader of release 0.2 drops newer fields. */
+  async #renew(): Promise<JoinResponse> {
+    const { host, options, admission, self, signal } = this.#dependencies
+    const { appliedList, leader } = host.core.status
+    const at = appliedList.members.find(({ id }) => id === leader && id !== options.id)?.address
+    if (at !== undefined && isStaying(entryOf(appliedList, self))) {
+      const answer = await this.#sendRequest(
+        at,
+        { kind: 'admit', founding: appliedList.founding, update: true },
+        signal,
+      )
+      if (answer.kind === 'admitted' && isCurrent(entryOf(answer.seat.list, self), self)) return answer
+    }
+    return admission.admit(self, () => this.#mustJoin)
+  }
+
   async #requestFromOthers(): Promise<JoinResponse> {
     const { host, options, discover, self, signal } = this.#dependencies
-    const sendRequest = requester(options, () => self)
-    const listed = host.core.status.list.members.map(({ address }) => address)
+    const list = host.links.known.committed ?? host.core.status.list
+    const isOwn = (member: MemberState) => isSameEnsemble(list, member.list)
     const { addresses } = await discover(signal)
-    const member = await new Probe(options.clock, sendRequest).servingMember([...addresses, ...listed], signal)
+    // Each check begins elsewhere, so that a large fleet is searched over time.
+    const others = [...new Set([...addresses, ...list.members.map(({ address }) => address)])]
+    others.push(...others.splice(0, options.random.uint32() % others.length))
+    const plan = {
+      seeks: (member: MemberState) => member.serving && isOwn(member),
+      atOnce: [self.address, ...voterAddresses(list)],
+      limit: ASKED_MAX,
+    }
+    // Behind NAT a peer may not reach its own address.
+    const sendRequest: SendRequest = async (at, ...rest) =>
+      at === self.address ? { kind: 'member', id: options.id, list, serving: false } : this.#sendRequest(at, ...rest)
+    const view = await new Probe(options.clock, sendRequest, plan).of(others, signal)
+    const members = view.members.filter(isOwn)
+    const member = members.find(({ serving }) => serving)
+    const hasQuorum = member !== undefined || members.length === 0 || host.core.status.serving
+    host.missingQuorum = hasQuorum ? undefined : missingQuorum({ ...view, members }, addresses)
+    if (member === undefined) this.#failIfStranded({ ...view, members })
     if (member === undefined || !this.#mustJoin) return refused('no reachable member has a quorum')
-    return sendRequest(member.at, { kind: 'admit', founding: host.links.known.committed?.founding }, signal)
+    return this.#sendRequest(member.at, { kind: 'admit', founding: member.list.founding }, signal)
+  }
+
+  #failIfStranded({ members, answers }: ProbeResult): void {
+    const { host, signal } = this.#dependencies
+    if (signal.aborted || members.length === 0 || !sameZxid(host.core.status.logged, ZERO)) return
+    const hasEnded = ({ list }: MemberState) =>
+      areInMemory(list.members) && voterAddresses(list).every(at => hasNoMember(answers.get(at)))
+    if (!members.every(hasEnded)) return
+    const why = 'the ensemble was in memory, and all its voters have ended before this peer got the data'
+    host.fail('CONNECTION_LOSS', `${why}. Open it again to begin a new ensemble`)
   }
 }

@@ -13,6 +13,7 @@ import {
   writeHandshakeHead,
 } from '../../platform/transport/handshake.js'
 import type { Connection, ConnectionHandlers, Transport } from '../../platform/transport/transport.js'
+import { isConnectionRefused } from '../../platform/transport/transport-errors.js'
 import { onAbort, within } from '../../platform/waits.js'
 import { provesHost } from '../links/link-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -37,7 +38,8 @@ export function requester(
         send(connection, { ...body, ensemble, from: self() })
         return decodeJoinResponse(await answer)
       } catch (error) {
-        return refused(signal.aborted ? `no answer within ${EXCHANGE_MS} ms` : error)
+        if (signal.aborted) return refused(`no answer within ${EXCHANGE_MS} ms`)
+        return { ...refused(error), isVacant: connection === undefined && isConnectionRefused(error) }
       } finally {
         connection?.destroy()
       }

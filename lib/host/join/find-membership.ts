@@ -5,6 +5,7 @@
  */
 
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { HealthCause } from '../../model/health-causes.js'
 import type { Logger } from '../../platform/logger.js'
 import { pause, within } from '../../platform/waits.js'
 import type { DataLocation, StorageIdentity } from '../../storage/storage.js'
@@ -13,12 +14,13 @@ import { readMemberMetadata } from '../links/member-metadata.js'
 import { requireEnsemble } from '../log/recovery.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Discover } from './discovery.js'
-import { describePeer, type EarlierData, isForeign } from './entries.js'
-import { type ExchangeDependencies, type JoinListener, requester } from './exchange.js'
+import type { EarlierData } from './entries.js'
+import type { ExchangeDependencies, JoinListener } from './exchange.js'
 import { JoinState, type StoredJoinState } from './join-state.js'
-import { foreignData, JoiningPeer, waitLog } from './joining-peer.js'
-import { refused, type SendRequest } from './messages.js'
-import { Probe } from './probe.js'
+import { JoiningPeer } from './joining-peer.js'
+import { refused } from './messages.js'
+import { ReturningMember } from './returning-member.js'
+import { waitLog } from './wait-log.js'
 
 interface MembershipSearchDependencies {
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random'>
@@ -26,12 +28,10 @@ interface MembershipSearchDependencies {
   readonly listener: JoinListener
   readonly discover: Discover
   readonly logger: Logger
+  readonly waiting?: ((cause: HealthCause) => void) | undefined
 }
 
 type StoredMembership = Required<StoredJoinState>
-
-/** How long a restarting peer tries to verify that its id is still its own. */
-const RETURN_MS = 2000
 
 export class MembershipSearch {
   readonly #dependencies: MembershipSearchDependencies
@@ -61,7 +61,8 @@ export class MembershipSearch {
     const known = metadata?.incarnation === stored.incarnation ? metadata.list : undefined
     const membership = identity && known ? { id: identity.peer, list: known } : stored.seat
     const member = membership && { ...stored, seat: membership }
-    if (member !== undefined) return (await this.#isDisplaced(member)) ? undefined : member
+    if (member !== undefined)
+      return (await new ReturningMember(this.#dependencies, member).isDisplaced()) ? undefined : member
     if (identity === undefined) return this.#wait(stored, undefined)
     const data = await this.#examine(identity)
     return data && this.#wait(stored, data)
@@ -94,31 +95,14 @@ export class MembershipSearch {
     return isEmpty ? undefined : { id: identity.peer, incarnation: identity.incarnation, epochs }
   }
 
-  #isDisplaced({ seat: { id, list }, incarnation }: StoredMembership): Promise<boolean> {
-    const { options, discover } = this.#dependencies
-    const sendRequest = requester(options, () => describePeer(options, { id, incarnation }))
-    return within(options.clock, RETURN_MS, options.join!.signal, async signal => {
-      const { addresses } = await discover(signal)
-      // Probe only discovered addresses. If all members have moved, their listed ones would delay each start.
-      const requestDiscovered: SendRequest = async (at, ...rest) =>
-        addresses.includes(at) ? sendRequest(at, ...rest) : refused('not asked')
-      const member = await new Probe(options.clock, requestDiscovered).servingMember(addresses, signal)
-      if (member === undefined) return false
-      if (isForeign(member.list, list.founding)) throw foreignData(member.at)
-      const holder = member.list.members.find(each => each.id === id)?.incarnation ?? incarnation
-      return holder !== incarnation && (await sendRequest(member.at, { kind: 'admit' }, signal)).kind === 'displaced'
-    })
-  }
-
   async #wait(stored: StoredJoinState, data: EarlierData | undefined): Promise<StoredMembership | undefined> {
-    const { options, location, listener, discover, logger } = this.#dependencies
+    const { options, location, listener, discover, logger, waiting } = this.#dependencies
     const { clock, random } = options
     const { timeoutMs, signal: outer } = options.join!
     const state = new JoinState(location, stored)
     if (data !== undefined && !data.epochs.origin) await state.learn({ witness: true })
-    const joiningPeer = new JoiningPeer({ options, discover, state, data, volatile: location.volatile })
+    const joiningPeer = new JoiningPeer({ options, discover, state, data, logger, volatile: location.volatile })
     const [pauses, log] = [new Redial(random), waitLog(clock, logger, 'waiting to join')]
-    let why = 'no peer has answered yet'
     const isOver = await within(clock, timeoutMs, outer, async signal => {
       await listener.answerWith(async request =>
         signal.aborted ? refused('it is starting or stopping') : joiningPeer.answer(request, request.from),
@@ -126,14 +110,15 @@ export class MembershipSearch {
       while (!signal.aborted) {
         const wait = await joiningPeer.attempt(signal)
         if (wait === undefined || signal.aborted) return wait === undefined
-        why = wait
-        log(why)
+        log(wait)
+        waiting?.(wait)
         await pause(clock, pauses.next(), signal)
         await state.saved()
       }
       return false
     }).finally(() => state.saved())
     if (isOver) return state.value.seat && { ...state.value, seat: state.value.seat }
+    const why = `${joiningPeer.waits.message}. ${joiningPeer.waits.next}`
     if (outer?.aborted)
       throw new ZooKeeperError('ABORTED', `aborted while waiting to join: ${why}`, { cause: outer.reason })
     throw new ZooKeeperError('OPERATION_TIMEOUT', `the peer has not joined within ${timeoutMs} ms: ${why}`)

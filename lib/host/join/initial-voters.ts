@@ -1,4 +1,5 @@
 /** Decides whether a probe's result allows a bootstrap, chooses the initial voters, and agrees on them. */
+import { blockingCause, type HealthCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { ZERO } from '../../model/zxid.js'
 import { compareBallots } from './join-state.js'
@@ -11,33 +12,42 @@ import type {
   Membership,
   SendRequest,
 } from './messages.js'
-import type { ProbeResult } from './probe.js'
+import { compareAddresses, type ProbeResult } from './probe.js'
 
 const NAMED_MAX = 5
 
 /** A reason to suspect an existing ensemble, although none of its running members has answered. */
-export function reasonToSuspectEnsemble({ joiningPeers, silent }: ProbeResult): string | undefined {
+export function reasonToSuspectEnsemble({ joiningPeers, silent }: ProbeResult): HealthCause | undefined {
   const witness = joiningPeers.find(each => each.pledges.witness)
   const unheard = silent.length === 0 ? undefined : `no answer from ${named(silent)}`
-  if (witness === undefined) return unheard
-  return `the ensemble exists, as ${witness.self.address} has seen, but ${unheard ?? 'join finds no member'}`
+  if (witness === undefined) return unheard === undefined ? undefined : blockingCause('seed-silent', unheard)
+  const why = `the ensemble exists, as ${witness.self.address} has seen, but ${unheard ?? 'join finds no member'}`
+  return blockingCause('ensemble-gone', why)
 }
 
 /** The reason why these peers cannot bootstrap an ensemble of `expect` voters, if there is one. */
-export function bootstrapBlocker(joiningPeers: readonly JoiningPeerState[], expect: number): string | undefined {
+export function bootstrapBlocker(joiningPeers: readonly JoiningPeerState[], expect: number): HealthCause | undefined {
+  const conflict = (why: string, next: string) => blockingCause('bootstrap-conflict', why, next)
   const candidates = candidatesAmong(joiningPeers)
   const other = candidates.find(each => each.expect !== expect)
-  if (other !== undefined) return `bootstrap expects ${expect} here, but ${other.expect} at ${other.self.address}`
+  if (other !== undefined) {
+    const why = `bootstrap expects ${expect} here, but ${other.expect} at ${other.self.address}`
+    return conflict(why, 'Give all peers the same bootstrap.')
+  }
   const restored = candidates.filter(isRestored).map(({ self }) => self.address)
-  if (restored.length > 1) return `${named(restored)} have restored data: keep one, and start the others empty`
-  const addresses = candidates.map(({ self }) => self.address).sort()
+  if (restored.length > 1)
+    return conflict(`${named(restored)} have restored data`, 'Keep one, and start the others empty.')
+  const addresses = candidates.map(({ self }) => self.address)
   const shared = addresses.find((address, index) => address === addresses[index + 1])
-  if (shared !== undefined) return `two peers advertise ${shared}: give each its own address`
-  if (candidates.length < expect) return `bootstrap expects ${expect} peers, and has found ${named(addresses)}`
-  return undefined
+  if (shared !== undefined) return conflict(`two peers advertise ${shared}`, 'Give each its own address.')
+  if (candidates.length >= expect) return undefined
+  return blockingCause('too-few-peers', `bootstrap expects ${expect} peers, and has found ${named(addresses)}`)
 }
 
-/** Takes a restored directory first, with its id. Each further voter comes from the zone with the fewest so far. */
+/**
+ * Takes a restored directory first, with its id. Each further voter comes from the zone with the fewest so far, and has
+ * the earliest address there.
+ */
 export function chooseInitialVoters(
   joiningPeers: readonly JoiningPeerState[],
   expect: number,
@@ -48,7 +58,8 @@ export function chooseInitialVoters(
     isRestored(each) ? -1 : voters.filter(({ zone }) => zone === each.self.zone).length
   let free = 1
   while (voters.length < expect) {
-    const { self, volatile } = left.sort((one, other) => rank(one) - rank(other)).shift()!
+    const best = left.reduce((one, other) => (rank(other) < rank(one) ? other : one))
+    const [{ self, volatile }] = left.splice(left.indexOf(best), 1) as [JoiningPeerState]
     while (voters.some(({ id }) => id === free)) free++
     voters.push({ ...self, id: self.id ?? (free as PeerId), volatile })
   }
@@ -56,7 +67,11 @@ export function chooseInitialVoters(
 }
 
 export function initialMembership(voters: readonly InitialVoter[], id: PeerId): Membership {
-  const members = voters.map(({ volatile: _, ...entry }) => ({ ...entry, role: 'participant' as const }))
+  const members = voters.map(({ volatile, ...entry }) => ({
+    ...entry,
+    ...(volatile && { volatile }),
+    role: 'participant' as const,
+  }))
   members.sort((one, other) => one.id - other.id)
   return { id, list: { version: ZERO, members } }
 }
@@ -67,7 +82,8 @@ export function named(texts: readonly string[]): string {
 }
 
 function candidatesAmong(joiningPeers: readonly JoiningPeerState[]): JoiningPeerState[] {
-  return joiningPeers.filter(({ expect }) => expect !== undefined)
+  const candidates = joiningPeers.filter(({ expect }) => expect !== undefined)
+  return candidates.sort((one, other) => compareAddresses(one.self.address, other.self.address))
 }
 
 function isRestored({ self }: JoiningPeerState): boolean {
@@ -80,14 +96,22 @@ function isRestored({ self }: JoiningPeerState): boolean {
  * - Peers that will not be initial voters are acceptors too. So six peers that expect three cannot form two ensembles.
  * - If two quorums share a data directory, both ballots choose the same voters, or one of them fails.
  * - A crashed proposer blocks nothing: a higher ballot takes over its proposal.
+ * - A proposal whose voters have all ended counts as none. It can never start an ensemble.
  */
 export class BootstrapBallot {
   readonly #sendRequest: SendRequest
   readonly #acceptors: ProbeResult['joiningPeers']
   readonly #ballot: Ballot
+  readonly #haveEnded: (voters: readonly InitialVoter[]) => boolean
 
   /** @param acceptors includes the proposer, whose incarnation is `by` */
-  constructor(sendRequest: SendRequest, acceptors: ProbeResult['joiningPeers'], by: string) {
+  constructor(
+    sendRequest: SendRequest,
+    acceptors: ProbeResult['joiningPeers'],
+    by: string,
+    haveEnded: (voters: readonly InitialVoter[]) => boolean = () => false,
+  ) {
+    this.#haveEnded = haveEnded
     this.#sendRequest = sendRequest
     this.#acceptors = acceptors
     this.#ballot = { round: 1 + Math.max(...acceptors.map(each => each.pledges.promised?.round ?? 0)), by }
@@ -100,6 +124,7 @@ export class BootstrapBallot {
     if (!promises.every(({ promised }) => this.#isOwn(promised))) return undefined
     const earlier = promises
       .flatMap(({ accepted }) => accepted ?? [])
+      .filter(({ founders }) => !this.#haveEnded(founders))
       .sort((a, b) => compareBallots(a.ballot, b.ballot))
     const voters = earlier.at(-1)?.founders ?? wanted
     const votes = await this.#requestAll({ kind: 'accept', plan: { ballot, founders: voters } }, signal)

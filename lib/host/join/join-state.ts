@@ -41,6 +41,11 @@ export class JoinState {
     return this.#change(state => ({ pledges: { ...state, ...fact } }))
   }
 
+  /** Drops such a fact, once all members that it speaks of have ended. */
+  forget(fact: 'chosen' | 'witness'): Promise<void> {
+    return this.#change(({ [fact]: _, ...pledges }) => ({ pledges }))
+  }
+
   saveMembership(membership: Membership, incarnation = this.#value.incarnation): Promise<void> {
     return this.#change(() => ({ seat: membership, incarnation }))
   }

@@ -1,17 +1,19 @@
 /**
  * A peer that is not a member yet. In each attempt it probes the peers it can find, and joins, bootstraps or waits.
  * - A directory that has seen the ensemble never bootstraps one, and prevents the peers that probe it from doing so.
+ *   That ends only with the proof that all members were in memory and have ended (former-members.ts).
  * - It bootstraps only with the option `bootstrap`, when discovery works and every probed address has answered.
+ * - It defers to a joining peer with an earlier address, and reports that peer's reason to wait. So one peer probes all
+ *   addresses and proposes, and each of the others asks a few.
  */
-import { ZooKeeperError } from '../../model/errors.js'
-import { RateLimit } from '../../model/rate-limit.js'
-import type { Clock } from '../../platform/clock.js'
+import { blockingCause, type HealthCause, healthCodes } from '../../model/health-causes.js'
 import type { Logger } from '../../platform/logger.js'
-import { SEEDS_MAX } from '../options/join-options.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { ALL_IDS_TAKEN } from './admission.js'
 import type { Discover } from './discovery.js'
-import { describePeer, type EarlierData, membershipInFixedList } from './entries.js'
+import { describePeer, type EarlierData, mayList, membershipInFixedList } from './entries.js'
 import { type ExchangeDependencies, requester } from './exchange.js'
+import { areInMemory, FormerMembers } from './former-members.js'
 import {
   BootstrapBallot,
   bootstrapBlocker,
@@ -21,50 +23,75 @@ import {
   reasonToSuspectEnsemble,
 } from './initial-voters.js'
 import type { JoinState } from './join-state.js'
+import { KnownAddresses } from './known-addresses.js'
 import {
   type InitialVoter,
+  type JoiningPeerState,
   type JoinRequestBody,
   type JoinResponse,
+  type MemberState,
   type Membership,
   type PeerDescription,
+  reasonOf,
+  type SendRequest,
   whyNot,
 } from './messages.js'
-import { Probe, type ProbeResult } from './probe.js'
+import { missingQuorum } from './missing-quorum.js'
+import { chooseEnsemble } from './namesakes.js'
+import { compareAddresses, type Found, Probe, type ProbeResult } from './probe.js'
+import { foreignData } from './returning-member.js'
 
 interface JoiningPeerDependencies {
-  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join'>
+  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random'>
   readonly discover: Discover
   readonly state: JoinState
   readonly volatile: boolean
   readonly data: EarlierData | undefined
+  readonly logger: Logger
 }
 
 /** The reason to wait. Undefined when the peer has its membership, or when its data can never get one. */
-type Wait = string | undefined
+type Wait = HealthCause | undefined
 
 /** How long the set of peers must be stable before a ballot, so that peers which start together find each other. */
 const SETTLE_MS = 1000
+/** A peer that has waited so long also asks one further address each time. Its contact may reach fewer than it does. */
+const PATIENCE_MS = 3000
+const IF_ENDED = 'If those processes have ended, restart the peers that wait. They then begin an empty ensemble.'
 
 export class JoiningPeer {
   readonly #dependencies: JoiningPeerDependencies
   readonly #known: KnownAddresses
-  readonly #probe: Probe
+  readonly #former: FormerMembers
+  readonly #sendRequest: SendRequest
+  readonly #startedAt: number
+  /** The members that have not admitted this peer. It tries the others first. */
+  readonly #refusing = new Set<string>()
   #settling = { peers: '', since: 0 }
+  #contact: string | undefined
+  #waits = blockingCause('joining', 'no peer has answered yet')
+  #furtherAsked = 0
 
   constructor(dependencies: JoiningPeerDependencies) {
-    const { options } = dependencies
+    const { options, state } = dependencies
     const sendRequest = requester(options, () => this.#self)
     this.#dependencies = dependencies
     this.#known = new KnownAddresses(options.clock)
+    this.#former = new FormerMembers(state.value.pledges.witness === true)
+    this.#startedAt = options.clock.now()
     // Behind NAT a peer may not reach its own address.
-    this.#probe = new Probe(options.clock, (address, body, signal) =>
-      address === this.#self.address ? this.answer(body, this.#self) : sendRequest(address, body, signal),
-    )
+    this.#sendRequest = (address, body, signal) =>
+      address === this.#self.address ? this.answer(body, this.#self) : sendRequest(address, body, signal)
   }
 
   get #self(): PeerDescription {
-    const { options, state, data } = this.#dependencies
-    return describePeer(options, { id: data?.id, incarnation: state.value.incarnation })
+    const { options, state, data, volatile } = this.#dependencies
+    return describePeer(options, { id: data?.id, incarnation: state.value.incarnation, volatile })
+  }
+
+  /** The outcome of the last attempt. */
+  get waits(): HealthCause {
+    return this.#waits
   }
 
   async answer(body: JoinRequestBody, from: PeerDescription): Promise<JoinResponse> {
@@ -72,81 +99,186 @@ export class JoiningPeer {
     if (options.transport!.understands(from.address)) this.#known.add(from.address)
     if (body.kind === 'prepare') await state.promise(body.ballot)
     if (body.kind === 'accept') await state.accept(body.plan)
-    const [{ expect }, knows] = [options.join!, this.#known.addresses]
-    return { kind: 'newcomer', self: this.#self, volatile, expect, knows, pledges: state.value.pledges }
+    const { code, message, next } = this.#waits
+    return {
+      kind: 'newcomer',
+      self: this.#self,
+      volatile,
+      expect: options.join!.expect,
+      knows: this.#known.addresses,
+      pledges: state.value.pledges,
+      waits: { code, message: reasonOf(message), next: reasonOf(next) },
+      contact: this.#contact,
+    }
   }
 
   async attempt(signal: AbortSignal): Promise<Wait> {
+    const wait = await this.#attempt(signal)
+    if (wait !== undefined && !signal.aborted) this.#waits = wait
+    return wait
+  }
+
+  async #attempt(signal: AbortSignal): Promise<Wait> {
     const { discover, data, state } = this.#dependencies
     const { addresses, failure } = await discover(signal)
     if (failure === undefined) this.#known.forgetOld()
     for (const address of addresses) this.#known.add(address)
-    const view = await this.#probe.of([this.#self.address], signal)
-    if (data !== undefined && !data.epochs.origin) return this.#resume(data, view)
-    if (view.members.some(member => member.founders === undefined)) return this.#join(view, signal)
-    const suspicion = failure === undefined ? reasonToSuspectEnsemble(view) : `join has failed: ${failure}`
-    const reported = view.members[0]?.founders
-    if (reported !== undefined) await state.learn({ chosen: reported })
-    const chosen = reported ?? view.joiningPeers.find(each => each.pledges.chosen)?.pledges.chosen
-    if (chosen !== undefined) return this.#follow(chosen, suspicion)
+    if (data !== undefined && !data.epochs.origin) return this.#resume(data, signal)
+    const hasAskedChosen = state.value.pledges.chosen !== undefined
+    const view = await this.#probe(signal)
+    await this.#forgetEnded(view)
+    const earlier = view.joiningPeers.filter(peer => this.#defersTo(peer))
+    const ahead = earlier.sort((one, other) => compareAddresses(one.self.address, other.self.address))[0]
+    this.#contact = (view.members.find(({ serving }) => serving) ?? view.members[0] ?? ahead)?.at
+    const relayed = ahead && causeOf(ahead)
+    if (view.members.some(member => member.founders === undefined)) return this.#join(view, addresses, relayed, signal)
+    const suspicion =
+      failure === undefined ? this.#suspicion(view) : blockingCause('discovery-failed', `join has failed: ${failure}`)
+    const chosen =
+      view.members[0]?.founders ??
+      view.joiningPeers.map(({ pledges }) => pledges.chosen).find(each => each && !this.#former.haveEnded(each))
+    if (chosen !== undefined) return this.#follow(chosen, suspicion, hasAskedChosen && ahead === undefined)
+    if (relayed !== undefined && failure === undefined && !state.value.pledges.witness) return relayed
     return suspicion ?? this.#bootstrap(view, signal)
   }
 
-  async #resume(data: EarlierData, view: ProbeResult): Promise<Wait> {
-    const membership = membershipInFixedList(data, view)
-    if (membership !== undefined) return typeof membership === 'string' ? membership : this.#saveMembership(membership)
-    // The data of a single voter exist nowhere else, so they must not be set aside.
-    if ((data.epochs.electorates?.at(-1)?.length ?? 1) === 1) throw foreignData(view.members[0]!.at)
-    return view.members.some(({ serving }) => serving) ? undefined : 'the members do not list it, and have no quorum'
+  #probe(signal: AbortSignal): Promise<ProbeResult> {
+    const { clock } = this.#dependencies.options
+    const { addresses } = this.#known
+    const hasWaited = clock.now() - this.#startedAt >= PATIENCE_MS && addresses.length > 0
+    const next = addresses.indexOf(this.#self.address) + 1
+    const further = hasWaited ? [addresses[(next + this.#furtherAsked++) % addresses.length]!] : []
+    return new Probe(clock, this.#sendRequest, {
+      seeks: ({ serving, at }) => serving && !this.#refusing.has(at),
+      defersTo: peer => this.#defersTo(peer),
+      atOnce: [...this.#former.nextToAsk(), ...further],
+    }).of([this.#self.address], signal)
   }
 
-  async #join({ members }: ProbeResult, signal: AbortSignal): Promise<Wait> {
-    const { state, data } = this.#dependencies
-    const member = members.find(({ serving }) => serving) ?? members[0]!
-    if (data !== undefined) throw foreignData(member.at)
+  /** Peers of release 0.2 report no `waits`, and propose by another rule. Peers with data decide for themselves. */
+  #defersTo({ self, expect, waits }: JoiningPeerState): boolean {
+    const { options, data, state } = this.#dependencies
+    if (waits === undefined || waits.code === 'discovery-failed' || (self.id ?? data) !== undefined) return false
+    if ((options.join!.expect ?? expect) !== expect || this.#predecessorIn(state.value.pledges.chosen)) return false
+    return compareAddresses(self.address, options.transport!.address) < 0
+  }
+
+  async #forgetEnded(view: ProbeResult): Promise<void> {
+    const { state, logger } = this.#dependencies
+    const { witness, chosen } = state.value.pledges
+    this.#former.review(view)
+    for (const { list, founders } of view.members) if (founders === undefined) this.#former.met(list)
+    if (chosen !== undefined && this.#former.haveEnded(chosen)) await state.forget('chosen')
+    if (!witness || this.#former.unproven?.length !== 0) return
+    logger.warn('the ensemble was in memory, and all its members have ended; its data are lost')
+    await state.forget('witness')
+  }
+
+  #suspicion(view: ProbeResult): Wait {
+    const { unproven } = this.#former
+    if (unproven === undefined || unproven.length === 0) {
+      const other = view.joiningPeers.find(({ pledges, waits }) => pledges.witness && waits?.code === 'ensemble-gone')
+      return other && !this.#dependencies.state.value.pledges.witness ? causeOf(other) : reasonToSuspectEnsemble(view)
+    }
+    const why = `its members at ${named(unproven.toSorted())} do not answer: they may have ended, or be cut off`
+    return blockingCause(
+      'ensemble-gone',
+      `the ensemble exists in memory, as ${this.#self.address} has seen, and ${why}`,
+      IF_ENDED,
+    )
+  }
+
+  async #resume(data: EarlierData, signal: AbortSignal): Promise<Wait> {
+    const seeks = ({ serving, list }: MemberState) => serving && mayList(list, data)
+    const probe = new Probe(this.#dependencies.options.clock, this.#sendRequest, { seeks })
+    const view = await probe.of([this.#self.address], signal)
+    const membership = membershipInFixedList(data, view)
+    if (typeof membership === 'string')
+      return blockingCause('list-change', membership, 'Start a member with reconfigEnabled, or all former voters.')
+    if (membership !== undefined) return this.#saveMembership(membership)
+    // The data of a single voter exist nowhere else, so they must not be set aside.
+    if ((data.epochs.electorates?.at(-1)?.length ?? 1) === 1) throw foreignData(view.members[0]!.at)
+    const serving = view.members.find(each => each.serving)
+    if (serving === undefined) return blockingCause('no-quorum', 'the members do not list it, and have no quorum')
+    // Those members may be another ensemble of the same name, and its own may be at a silent address.
+    const listed = new Set(serving.list.members.map(({ address }) => address))
+    const silent = [...view.answers].filter(([at, { kind }]) => kind === 'refused' && !listed.has(at))
+    if (silent.length === 0) return undefined
+    const unheard = named(silent.map(([at]) => at).sort())
+    return blockingCause('seed-silent', `the ensemble at ${serving.at} does not list it, and no answer from ${unheard}`)
+  }
+
+  async #join(view: ProbeResult, discovered: readonly string[], relayed: Wait, signal: AbortSignal): Promise<Wait> {
+    const { options, state, data, logger } = this.#dependencies
+    const serving = view.members.filter(each => each.serving)
+    if (data !== undefined) throw foreignData((serving[0] ?? view.members[0]!).at)
     // This also saves the incarnation, by which the ensemble recognises a repeated request.
     await state.learn({ witness: true })
-    if (!member.serving) return `the ensemble exists, but has no quorum at ${named(members.map(({ at }) => at))}`
-    const answer = await this.#probe.sendRequest(member.at, { kind: 'admit' }, signal)
-    return answer.kind === 'admitted'
-      ? this.#saveMembership(answer.seat)
-      : `${member.at} has not admitted it: ${whyNot(answer)}`
+    if (serving.length === 0) {
+      const knowsMore = relayed?.code === 'no-quorum' || relayed?.code === 'majority-lost'
+      return knowsMore ? relayed : missingQuorum(view, discovered)
+    }
+    if (serving.every(({ at }) => this.#refusing.has(at))) this.#refusing.clear()
+    const found = serving.find(({ at }) => !this.#refusing.has(at))!
+    const dependencies = { ...options, sendRequest: this.#sendRequest, logger }
+    return this.#apply(await chooseEnsemble(dependencies, found, discovered, signal), signal)
+  }
+
+  async #apply({ at, list }: Found<MemberState>, signal: AbortSignal): Promise<Wait> {
+    this.#former.met(list)
+    const answer = await this.#sendRequest(at, { kind: 'admit', founding: list.founding }, signal)
+    if (answer.kind === 'admitted') return this.#saveMembership(answer.seat)
+    this.#refusing.add(at)
+    const why = whyNot(answer)
+    const next =
+      why === ALL_IDS_TAKEN ? 'Remove members that are gone, or use connect() in place of a peer.' : undefined
+    return blockingCause('joining', `${at} has not admitted it: ${why}`, next)
   }
 
   async #bootstrap({ joiningPeers }: ProbeResult, signal: AbortSignal): Promise<Wait> {
-    const { options, state } = this.#dependencies
+    const { options } = this.#dependencies
     const { expect, find } = options.join!
-    if (expect === undefined) return 'join finds no member, and without bootstrap this peer starts no ensemble'
+    if (expect === undefined)
+      return blockingCause('no-ensemble', 'join finds no member, and without bootstrap this peer starts no ensemble')
     const blocker = bootstrapBlocker(joiningPeers, expect)
     if (blocker !== undefined) return blocker
     const [peers, now] = [joiningPeers.map(({ self }) => self.incarnation).join(), options.clock.now()]
     if (peers !== this.#settling.peers) this.#settling = { peers, since: now }
     const wanted = chooseInitialVoters(joiningPeers, expect)
     // A single proposer avoids duelling ballots. Safety does not depend on it.
-    const { incarnation, address } = wanted[0]!
-    const waits = `waiting for ${address} to propose the initial voters`
+    const restored = joiningPeers.find(({ self, expect }) => self.id !== undefined && expect !== undefined)
+    const { incarnation, address } = restored?.self ?? this.#self
+    const waits = blockingCause('joining', `waiting for ${address} to propose the initial voters`)
     if (incarnation !== this.#self.incarnation) return waits
     if (find !== undefined && now - this.#settling.since < SETTLE_MS) return waits
-    const chosen = await new BootstrapBallot(this.#probe.sendRequest, joiningPeers, incarnation).decide(wanted, signal)
-    if (chosen === undefined) return 'not all peers have agreed on the initial voters'
-    await state.learn({ chosen })
-    return this.#follow(chosen, undefined)
+    const ballot = new BootstrapBallot(this.#sendRequest, joiningPeers, incarnation, each =>
+      this.#former.haveEnded(each),
+    )
+    const chosen = await ballot.decide(wanted, signal)
+    if (chosen === undefined) return blockingCause('joining', 'not all peers have agreed on the initial voters')
+    return this.#follow(chosen, undefined, false)
+  }
+
+  /** @param hasAskedAll the probe has asked every address, including those of these voters */
+  async #follow(chosen: readonly InitialVoter[], suspicion: Wait, hasAskedAll: boolean): Promise<Wait> {
+    await this.#dependencies.state.learn({ chosen })
+    this.#former.chosen(chosen)
+    const own =
+      chosen.find(voter => voter.incarnation === this.#self.incarnation) ??
+      (hasAskedAll && suspicion === undefined ? this.#predecessorIn(chosen) : undefined)
+    if (own !== undefined) return this.#saveMembership(initialMembership(chosen, own.id), own.incarnation)
+    const why = `the initial voters must all start: ${named(chosen.map(each => each.address))}`
+    if (!areInMemory(chosen) || suspicion?.code !== 'seed-silent') return suspicion ?? blockingCause('first-start', why)
+    return blockingCause('first-start', `${why}, but ${suspicion.message}`, `Start them. ${IF_ENDED}`)
   }
 
   /**
    * The first election needs every initial voter. One without a disk cannot move, so it has exited if this peer has its
    * address. This peer then takes over its id, like a voter with a wiped disk (Z29).
    */
-  async #follow(chosen: readonly InitialVoter[], suspicion: string | undefined): Promise<Wait> {
-    const { incarnation, address } = this.#self
-    const mayInherit = suspicion === undefined && this.#dependencies.volatile
-    const own =
-      chosen.find(voter => voter.incarnation === incarnation) ??
-      chosen.find(voter => mayInherit && voter.volatile && voter.address === address)
-    if (own === undefined)
-      return suspicion ?? `the initial voters must all start: ${named(chosen.map(each => each.address))}`
-    await this.#dependencies.state.learn({ chosen })
-    return this.#saveMembership(initialMembership(chosen, own.id), own.incarnation)
+  #predecessorIn(chosen: readonly InitialVoter[] | undefined): InitialVoter | undefined {
+    const { options, volatile } = this.#dependencies
+    return chosen?.find(voter => volatile && voter.volatile && voter.address === options.transport!.address)
   }
 
   async #saveMembership(membership: Membership, incarnation?: string): Promise<Wait> {
@@ -155,53 +287,7 @@ export class JoiningPeer {
   }
 }
 
-export function foreignData(member: string): ZooKeeperError {
-  return new ZooKeeperError(
-    'ENSEMBLE_MISMATCH',
-    `the data directory is not from the ensemble at ${member}, which has the same name. ` +
-      'Start with an empty directory to join it, or stop that ensemble to keep these data',
-  )
-}
-
-const KEPT_MS = 30_000
-
-/**
- * The addresses that a joining peer knows directly: from discovery, and from the peers that have contacted it.
- * - An address is kept for a while, so one partial answer of discovery hides no peer.
- * - Addresses that other peers report are not kept, so the address of a peer that is gone eventually expires.
- */
-class KnownAddresses {
-  readonly #clock: Clock
-  readonly #seenAt = new Map<string, number>()
-
-  constructor(clock: Clock) {
-    this.#clock = clock
-  }
-
-  get addresses(): readonly string[] {
-    return [...this.#seenAt.keys()]
-  }
-
-  /** Keeps one address more than the limit, so that a probe can detect that it is incomplete. */
-  add(address: string): void {
-    if (this.#seenAt.has(address) || this.#seenAt.size <= SEEDS_MAX) this.#seenAt.set(address, this.#clock.now())
-  }
-
-  forgetOld(): void {
-    for (const [address, at] of this.#seenAt) if (this.#clock.now() - at > KEPT_MS) this.#seenAt.delete(address)
-  }
-}
-
-const WARN_EVERY_MS = 30_000
-
-/** Logs why a peer waits: each new reason once, and a warning every 30 s. */
-export function waitLog(clock: Clock, logger: Logger, message: string): (why: string) => void {
-  let last: string | undefined
-  const warnings = new RateLimit(WARN_EVERY_MS)
-  warnings.admit(clock.now()) // the first warning comes after a whole interval
-  return why => {
-    if (warnings.admit(clock.now()) > 0) logger.warn(message, { why })
-    else if (why !== last) logger.info(message, { why })
-    last = why
-  }
+/** A later release may report a code that this one does not have. */
+function causeOf({ waits }: JoiningPeerState): Wait {
+  return waits && blockingCause(healthCodes.find(code => code === waits.code) ?? 'joining', waits.message, waits.next)
 }

@@ -56,6 +56,7 @@ const description = {
   zone: optional(text(255)),
   clientAddress: optional(address),
   secureClientAddress: optional(address),
+  volatile: optional(flag),
 }
 const voters = listOf(record({ ...description, id, volatile: flag }), 1, 7)
 const ballot = record({ round: count, by: incarnation })
@@ -69,7 +70,7 @@ const requests: Record<JoinRequest['kind'], Fields> = {
   supersede: { ...sender, list: membership.list, ifUnused: optional(flag) },
   prepare: { ...sender, ballot },
   accept: { ...sender, plan: proposal },
-  admit: { ...sender, founding: optional(text(255)) },
+  admit: { ...sender, founding: optional(text(255)), update: optional(flag) },
 }
 
 const responses: Record<JoinResponse['kind'], Fields> = {
@@ -84,6 +85,8 @@ const responses: Record<JoinResponse['kind'], Fields> = {
       chosen: optional(voters),
       witness: optional(flag),
     }),
+    waits: optional(record({ code: text(100), message: text(1000), next: text(1000) })),
+    contact: optional(address),
   },
   member: {
     ...membership,

@@ -14,11 +14,12 @@ export interface PeerDescription extends Pick<Member, 'address' | 'zone' | 'clie
   readonly incarnation: string
   /** The id that its data directory already has. */
   readonly id?: PeerId | undefined
+  /** True if its data are in memory only. */
+  readonly volatile?: boolean
 }
 
 export interface InitialVoter extends PeerDescription {
   readonly id: PeerId
-  /** True if its data are in memory only. */
   readonly volatile: boolean
 }
 
@@ -58,8 +59,8 @@ export type JoinRequestBody =
   | { readonly kind: 'supersede'; readonly list: DynamicConfig; readonly ifUnused?: boolean | undefined }
   | { readonly kind: 'prepare'; readonly ballot: Ballot }
   | { readonly kind: 'accept'; readonly plan: BootstrapProposal }
-  /** `founding` is the bootstrap id in the list of the sender's data. */
-  | { readonly kind: 'admit'; readonly founding?: string | undefined }
+  /** `founding` is the bootstrap id that the sender expects. An `update` changes only the entry of a staying member. */
+  | { readonly kind: 'admit'; readonly founding?: string | undefined; readonly update?: boolean }
 
 export type JoinRequest = JoinRequestBody & { readonly ensemble: string; readonly from: PeerDescription }
 
@@ -72,6 +73,10 @@ export interface JoiningPeerState {
   /** The addresses that it has discovered, and those of the peers that have contacted it. */
   readonly knows: readonly string[]
   readonly pledges: AcceptorState
+  /** Why it waits, as in `health().causes`. Release 0.2 does not say. */
+  readonly waits?: { readonly code: string; readonly message: string; readonly next: string }
+  /** The address of a member that it has met, or else of the joining peer to which it defers. */
+  readonly contact?: string | undefined
 }
 
 export interface MemberState extends Membership {
@@ -93,14 +98,14 @@ export type JoinResponse =
   | { readonly kind: 'recovered' }
   /** The sender's id belongs to another data directory. */
   | { readonly kind: 'displaced' }
-  /** Also used locally when no response has arrived. */
-  | { readonly kind: 'refused'; readonly reason: string }
+  /** Also used locally when no response has arrived. Only then `isVacant` is set: no process listens there. */
+  | { readonly kind: 'refused'; readonly reason: string; readonly isVacant?: boolean }
 
 /** Never rejects. */
 export type SendRequest = (address: string, body: JoinRequestBody, signal: AbortSignal) => Promise<JoinResponse>
 
 /** @param why a text or an error. */
-export function refused(why: unknown): JoinResponse {
+export function refused(why: unknown): Extract<JoinResponse, { kind: 'refused' }> {
   return { kind: 'refused', reason: reasonOf(why) }
 }
 

@@ -3,6 +3,7 @@
  * If that fails, directory and transport are released.
  */
 
+import type { HealthCause } from '../../model/health-causes.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { guardLogger } from '../../platform/logger.js'
 import { takeTransport } from '../../platform/transport/transport.js'
@@ -21,6 +22,8 @@ interface JoinDependencies {
   readonly lookUp: LookUp
   /** Opens a peer whose options have an id and a list. */
   readonly open: (options: ResolvedPeerOptions) => Promise<LocalPeer>
+  /** Called after each attempt that leaves the peer without an id. */
+  readonly waiting?: ((cause: HealthCause) => void) | undefined
 }
 
 /** Also opens a peer with `members` and `reconfigEnabled`, because that peer admits joining peers. */
@@ -41,7 +44,7 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
   }
   if (given.join === undefined || given.join.isListed) {
     const peer = await open(given)
-    new Admission(peer.host, given).open()
+    new Admission({ host: peer.host, options: given, signal }).open()
     return peer
   }
 
@@ -53,7 +56,8 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
   })
   try {
     const location = await dependencies.location()
-    const search = new MembershipSearch({ options: given, location, listener, discover, logger })
+    const { waiting } = dependencies
+    const search = new MembershipSearch({ options: given, location, listener, discover, logger, waiting })
     const { incarnation, pledges: acceptor, seat: membership } = await search.run()
     const { id, list } = membership
     const storage = location.storage(id, incarnation)
@@ -62,9 +66,9 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
     const { host } = peer
     host.loggerFailure ??= loggerFailure
     const initialVoters = sameZxid(list.version, ZERO) ? acceptor.chosen : undefined
-    const admission = new Admission(host, options, initialVoters)
+    const admission = new Admission({ host, options, initialVoters, signal })
     admission.open()
-    const self = describePeer(options, { id, incarnation }, peer.addresses())
+    const self = describePeer(options, { id, incarnation, volatile: location.volatile }, peer.addresses())
     new EntryKeeper({ host, options, admission, discover, self, signal }).start()
     return peer
   } catch (error) {

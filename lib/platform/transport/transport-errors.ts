@@ -61,6 +61,17 @@ export function dialAborted(address: string): ZooKeeperError {
   return transportError('ABORTED', `dialling ${address} was aborted`)
 }
 
+/** The failure of a dial in a network without sockets. Its cause is that of a refused TCP connection. */
+export function noListener(address: string): ZooKeeperError {
+  const cause = { code: 'ECONNREFUSED' }
+  return transportError('TRANSPORT_FAILED', `cannot reach ${address}: no peer listens there`, { cause })
+}
+
+/** Whether a dial has reached the host, and no process listens at the address. Silence and other failures differ. */
+export function isConnectionRefused(error: unknown): boolean {
+  return (error as { cause?: { code?: unknown } } | undefined)?.cause?.code === 'ECONNREFUSED'
+}
+
 /** The health code that the error carries. If it has none, the code that `text` matches. */
 export function healthCodeOf(
   error: unknown,

@@ -8,9 +8,11 @@
  *
  * Tests of the core alone use test/simulation/world/simulated-network.ts.
  */
+
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Transport } from '../../platform/transport/transport.js'
+import { noListener } from '../../platform/transport/transport-errors.js'
 import type { SeededRandom } from '../seeded-random.js'
 import type { Timeline } from './timeline.js'
 import type { VirtualProcess } from './virtual-process.js'
@@ -198,12 +200,7 @@ export class VirtualNetwork {
       }
       const listener = this.#listeners.get(to)
       if (listener === undefined || !listener.process.alive) {
-        const address = addressOf(to)
-        process.enter(
-          () =>
-            cancelled ||
-            failed(new ZooKeeperError('TRANSPORT_FAILED', `cannot reach ${address}: no peer listens there`)),
-        )
+        process.enter(() => cancelled || failed(noListener(addressOf(to))))
         return
       }
       const [own, other] = Wire.pair(

@@ -66,7 +66,9 @@ describe('the founders', () => {
   })
 
   it('have at most one restored directory, and each its own address', () => {
-    expect(bootstrapBlocker([...peers, restored(4), restored(5)], 3)).to.include('have restored data')
-    expect(bootstrapBlocker([...peers, joiningPeer(4, { address: 'memory://1' })], 3)).to.include('two peers advertise')
+    expect(bootstrapBlocker([...peers, restored(4), restored(5)], 3)?.message).to.include('have restored data')
+    expect(bootstrapBlocker([...peers, joiningPeer(4, { address: 'memory://1' })], 3)?.message).to.include(
+      'two peers advertise',
+    )
   })
 })

@@ -1,0 +1,99 @@
+/**
+ * The members and initial voters that a joining peer has heard of, until it has proof that all of them have ended.
+ * - Only a member in memory can end for good: its process keeps one address, and takes its data with it.
+ * - The proof is that its address refuses connections, or that a joining peer answers there. Silence proves nothing,
+ *   because a partition is silent too.
+ * - A proof counts only from a probe that began after the peer had heard of the member.
+ */
+import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
+import { entriesIn } from '../links/known-members.js'
+import { isSameEnsemble } from './entries.js'
+import type { InitialVoter, JoinResponse } from './messages.js'
+import type { ProbeResult } from './probe.js'
+
+interface Process {
+  readonly address: string
+  readonly incarnation?: string | undefined
+  readonly volatile?: boolean | undefined
+}
+
+/** So many addresses of one list are asked in an attempt. */
+const ASKED_MAX = 8
+
+export class FormerMembers {
+  /** The newest list of each ensemble that this peer has met, and those of its members that may be alive. */
+  #ensembles: { readonly list: DynamicConfig; left: readonly Process[] }[] = []
+  #initial: { readonly key: string; left: readonly Process[] } | undefined
+  readonly #endedVoters = new Set<string>()
+  /** The directory has met an ensemble with a disk, or one in an earlier process, whose list it has not saved. */
+  #hasMetLasting: boolean
+
+  constructor(isWitness: boolean) {
+    this.#hasMetLasting = isWitness
+  }
+
+  /** The addresses of the members that may be alive. Undefined if a member has a disk, or may have one. */
+  get unproven(): readonly string[] | undefined {
+    return this.#hasMetLasting ? undefined : this.#ensembles.flatMap(({ left }) => left.map(({ address }) => address))
+  }
+
+  /** The addresses that the next probe should ask. Each call takes the next ones of a long list. */
+  nextToAsk(): readonly string[] {
+    const lists = [...this.#ensembles, ...(this.#initial ? [this.#initial] : [])]
+    return lists.flatMap(each => {
+      const asked = each.left.slice(0, ASKED_MAX)
+      each.left = [...each.left.slice(ASKED_MAX), ...asked]
+      return asked.map(({ address }) => address)
+    })
+  }
+
+  /** Takes the proofs of a probe. Call it before `met` and `chosen` get the news of the same probe. */
+  review({ answers, members }: ProbeResult): void {
+    for (const each of this.#ensembles)
+      each.left = each.left.filter(({ address }) => !hasNoMember(answers.get(address)))
+    this.#ensembles = this.#ensembles.filter(({ left }) => left.length > 0)
+    const initial = this.#initial
+    if (initial === undefined || members.length > 0) return
+    initial.left = initial.left.filter(({ address, incarnation }) => {
+      const answer = answers.get(address)
+      // An initial voter answers as a joining peer until it has heard that it was chosen.
+      return answer?.kind === 'newcomer' ? answer.self.incarnation === incarnation : !hasNoMember(answer)
+    })
+    if (initial.left.length > 0) return
+    this.#endedVoters.add(initial.key)
+    this.#initial = undefined
+  }
+
+  met(list: DynamicConfig): void {
+    this.#hasMetLasting ||= !areInMemory(entriesIn(list))
+    if (this.#hasMetLasting) {
+      this.#ensembles = []
+      return
+    }
+    const known = this.#ensembles.find(each => isSameEnsemble(each.list, list))
+    if (known !== undefined && compareLists(known.list, list) >= 0) return
+    this.#ensembles = [...this.#ensembles.filter(each => each !== known), { list, left: entriesIn(list) }]
+  }
+
+  chosen(voters: readonly InitialVoter[]): void {
+    const key = keyOf(voters)
+    if (this.#initial?.key !== key) this.#initial = areInMemory(voters) ? { key, left: voters } : undefined
+  }
+
+  haveEnded(voters: readonly InitialVoter[]): boolean {
+    return this.#endedVoters.has(keyOf(voters))
+  }
+}
+
+/** Whether the outcome of a request proves that no member runs at that address. */
+export function hasNoMember(answer: JoinResponse | undefined): boolean {
+  return answer?.kind === 'newcomer' || (answer?.kind === 'refused' && answer.isVacant === true)
+}
+
+export function areInMemory(members: readonly Process[]): boolean {
+  return members.every(({ volatile }) => volatile)
+}
+
+function keyOf(voters: readonly InitialVoter[]): string {
+  return voters.map(({ incarnation }) => incarnation).join()
+}

@@ -1,0 +1,32 @@
+/**
+ * The addresses that a joining peer knows directly: from discovery, and from the peers that have contacted it.
+ * - An address is kept for a while, so one partial answer of discovery hides no peer.
+ * - Addresses that other peers report are not kept, so the address of a peer that is gone eventually expires.
+ */
+import type { Clock } from '../../platform/clock.js'
+import { SEEDS_MAX } from '../options/join-options.js'
+import { compareAddresses } from './probe.js'
+
+const KEPT_MS = 30_000
+
+export class KnownAddresses {
+  readonly #clock: Clock
+  readonly #seenAt = new Map<string, number>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  get addresses(): readonly string[] {
+    return [...this.#seenAt.keys()].sort(compareAddresses)
+  }
+
+  /** Keeps one address more than the limit, so that a probe can detect that it is incomplete. */
+  add(address: string): void {
+    if (this.#seenAt.has(address) || this.#seenAt.size <= SEEDS_MAX) this.#seenAt.set(address, this.#clock.now())
+  }
+
+  forgetOld(): void {
+    for (const [address, at] of this.#seenAt) if (this.#clock.now() - at > KEPT_MS) this.#seenAt.delete(address)
+  }
+}

@@ -1,0 +1,109 @@
+/**
+ * What a member asks the others before it opens its directory again: whether its id is still its own.
+ * - Only a serving member of its own ensemble decides that. Others of the same name may answer first.
+ * - The directory is refused only if discovery shows another ensemble, and no address at which its own may be.
+ * - It asks a few addresses, and the others only if these answers suggest such a refusal.
+ */
+import { ZooKeeperError } from '../../model/errors.js'
+import type { Logger } from '../../platform/logger.js'
+import { within } from '../../platform/waits.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { Discover, Discovered } from './discovery.js'
+import { describePeer, isForeign, isSameEnsemble } from './entries.js'
+import { type ExchangeDependencies, requester } from './exchange.js'
+import type { StoredJoinState } from './join-state.js'
+import type { MemberState, SendRequest } from './messages.js'
+import { compareAddresses, type Found, Probe, type ProbeResult, voterAddresses } from './probe.js'
+
+interface ReturningMemberDependencies {
+  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join'>
+  readonly discover: Discover
+  readonly logger: Logger
+}
+
+/** How long a restarting peer tries to verify that its id is still its own. */
+const RETURN_MS = 2000
+/** Enough for every voter. */
+const ASKED_MAX = 8
+
+export class ReturningMember {
+  readonly #dependencies: ReturningMemberDependencies
+  readonly #stored: Required<StoredJoinState>
+  readonly #sendRequest: SendRequest
+
+  constructor(dependencies: ReturningMemberDependencies, stored: Required<StoredJoinState>) {
+    const { options } = dependencies
+    this.#dependencies = dependencies
+    this.#stored = stored
+    this.#sendRequest = requester(options, () =>
+      describePeer(options, { id: stored.seat.id, incarnation: stored.incarnation }),
+    )
+  }
+
+  /** Whether another directory has its id. Rejects with ENSEMBLE_MISMATCH. */
+  isDisplaced(): Promise<boolean> {
+    const { options, discover, logger } = this.#dependencies
+    const { list } = this.#stored.seat
+    return within(options.clock, RETURN_MS, options.join!.signal, async signal => {
+      const discovered = await discover(signal)
+      const view = await this.#probe(discovered, signal)
+      const own = view.members.find(member => member.serving && this.#isOwn(member))
+      if (own !== undefined) return this.#isDisplacedAt(own, signal)
+      const other = view.members.find(member => member.serving)
+      if (other === undefined) return false
+      if (!signal.aborted && this.#showsOnlyOthers(view, discovered)) {
+        if (isForeign(other.list, list.founding)) throw foreignData(other.at)
+        // A list from before the first election has no bootstrap id, and all its members may have been replaced.
+        return this.#isDisplacedAt(other, signal)
+      }
+      logger.warn('join finds another ensemble of the same name; this member stays with its own', { at: other.at })
+      return false
+    })
+  }
+
+  async #probe(discovered: Discovered, signal: AbortSignal): Promise<ProbeResult> {
+    const { clock, transport } = this.#dependencies.options
+    const found = new Set(discovered.addresses)
+    const voters = voterAddresses(this.#stored.seat.list)
+    const addresses = [...voters, ...[...found].sort(compareAddresses)]
+    const seeks = (member: MemberState) => member.serving && this.#isOwn(member)
+    const probe = (mayAsk: (at: string) => boolean, limit: number) => {
+      const plan = { seeks, limit, mayAsk: (at: string) => at !== transport!.address && mayAsk(at) }
+      return new Probe(clock, this.#sendRequest, plan).of(addresses, signal)
+    }
+    // If all members have moved, their listed addresses would delay each start.
+    const view = await probe(at => found.has(at), ASKED_MAX)
+    const mayRefuse = view.members.some(({ serving }) => serving) && this.#showsOnlyOthers(view, discovered)
+    return mayRefuse && !signal.aborted ? probe(at => found.has(at) || voters.includes(at), Infinity) : view
+  }
+
+  #isOwn({ list }: MemberState): boolean {
+    return isSameEnsemble(this.#stored.seat.list, list)
+  }
+
+  /** False if its own ensemble has answered, or may be at a discovered address that has not. */
+  #showsOnlyOthers({ members, answers }: ProbeResult, { addresses, failure }: Discovered): boolean {
+    const { id, list } = this.#stored.seat
+    if (failure !== undefined || members.some(member => this.#isOwn(member))) return false
+    const isOnlyVoter = list.members.every(each => each.id === id || each.role === 'observer')
+    if (isOnlyVoter && addresses.includes(this.#dependencies.options.transport!.address)) return false
+    const theirs = new Set(members.flatMap(member => member.list.members.map(({ address }) => address)))
+    for (const { address } of list.members) theirs.delete(address)
+    return addresses.every(at => answers.get(at)?.kind !== 'refused' || theirs.has(at))
+  }
+
+  async #isDisplacedAt({ at, list }: Found<MemberState>, signal: AbortSignal): Promise<boolean> {
+    const { seat, incarnation } = this.#stored
+    const holder = list.members.find(each => each.id === seat.id)?.incarnation ?? incarnation
+    if (holder === incarnation) return false
+    return (await this.#sendRequest(at, { kind: 'admit', founding: list.founding }, signal)).kind === 'displaced'
+  }
+}
+
+export function foreignData(member: string): ZooKeeperError {
+  return new ZooKeeperError(
+    'ENSEMBLE_MISMATCH',
+    `the data directory is not from the ensemble at ${member}, which has the same name, and join finds no other. ` +
+      'Start with an empty directory to join it. To keep these data, let join find their ensemble, or stop that one',
+  )
+}

@@ -1,0 +1,20 @@
+/** Logs why a peer waits: each new reason once, and a warning every 30 s. */
+import type { HealthCause } from '../../model/health-causes.js'
+import { RateLimit } from '../../model/rate-limit.js'
+import type { Clock } from '../../platform/clock.js'
+import type { Logger } from '../../platform/logger.js'
+
+const WARN_EVERY_MS = 30_000
+
+export function waitLog(clock: Clock, logger: Logger, message: string): (why: string | HealthCause) => void {
+  let last: string | undefined
+  const warnings = new RateLimit(WARN_EVERY_MS)
+  warnings.admit(clock.now()) // the first warning comes after a whole interval
+  return cause => {
+    const fields =
+      typeof cause === 'string' ? { why: cause } : { why: cause.message, health: cause.code, next: cause.next }
+    if (warnings.admit(clock.now()) > 0) logger.warn(message, fields)
+    else if (fields.why !== last) logger.info(message, fields)
+    last = fields.why
+  }
+}
