@@ -8,7 +8,7 @@ export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'
 export const CONTESTANTS = [...SERVERS, ...LIBRARIES] as const
 export type Contestant = (typeof CONTESTANTS)[number]
 
-export type Unit = '/s' | 'µs' | 'ms' | 's' | 'MiB' | 'bytes' | '%' | 'handles'
+export type Unit = '/s' | 'µs' | 'ms' | 's' | 'MiB' | 'bytes' | '%' | 'handles' | 'dials'
 
 /** The result of one contestant. */
 export interface Figure {

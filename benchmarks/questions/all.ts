@@ -21,6 +21,7 @@ import { newcomer } from './ensemble/newcomer.js'
 import { restart } from './ensemble/restart.js'
 import { soak } from './ensemble/soak.js'
 import { failover } from './failover/failover.js'
+import { fleet } from './fleet/fleet.js'
 import { instruments } from './instruments.js'
 import { locks } from './locks.js'
 import { mixed } from './mixed.js'
@@ -58,6 +59,7 @@ export const questions: readonly Question[] = [
   growth,
   million,
   ensembleSize,
+  fleet,
   ceiling,
   history,
   counting,

@@ -2,16 +2,18 @@
  * Decides which addresses a peer dials, and how soon.
  *
  * - With a fixed list, the larger id of each pair dials the listed address. No other address is dialled.
- * - Otherwise a member without a link is dialled at all its known addresses in parallel. The smaller id waits a
- *   little, so that two dials seldom cross.
- * - A non-member is dialled only by a peer that is searching for its ensemble.
+ * - Otherwise a needed member without a link is dialled at all its known addresses in parallel. One side waits a
+ *   little, so that two dials seldom cross: the voter, or of two voters the smaller id.
+ * - Other addresses are dialled only in a search. A voter dials all of them, and any other peer a few in each round.
  */
 import type { PeerId } from '../../model/ids.js'
-import type { Logger } from '../../platform/logger.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { KnownMembers } from './known-members.js'
 import type { Link } from './link.js'
-import { canDial } from './own-address.js'
+import type { NeededLinks } from './needed-links.js'
+import type { Neighbours } from './neighbours.js'
+import { canDial, isListedInOptions } from './own-address.js'
+import type { Search } from './search.js'
 
 export interface DialTarget {
   /** The member that is expected there. Undefined if any peer may answer. */
@@ -22,18 +24,27 @@ export interface DialTarget {
   readonly waitMs: number
 }
 
+interface DiallingPeer {
+  readonly options: Pick<ResolvedPeerOptions, 'id' | 'config' | 'transport'>
+  readonly known: KnownMembers
+  readonly needed: NeededLinks
+  readonly neighbours: Pick<Neighbours, 'hasMet'>
+}
+
+type Round = Pick<Search, 'seeds' | 'round'>
+
 const SMALLER_WAITS_MS = 250
 /** Exceeds the maximum back-off of dialer.ts, because an older release refuses a dial from the smaller id. */
 const SMALLER_WAITS_UNLOGGED_MS = 1500
+/** An observer dials the voters as soon as it runs. A voter that serves dials it only in case those dials fail. */
+const SERVING_WAITS_MS = 1000
 const ADDRESSES_PER_MEMBER_MAX = 6
+/** How many seeds, and how many listed addresses, a peer without a vote tries in one round. */
+const SAMPLE_SIZE = 3
 
 /** The targets, keyed by address. */
-export function dialTargets(
-  options: Pick<ResolvedPeerOptions, 'id' | 'config' | 'transport'>,
-  known: KnownMembers,
-  links: readonly Link[],
-  seeds: readonly string[],
-): ReadonlyMap<string, DialTarget> {
+export function dialTargets(own: DiallingPeer, links: readonly Link[], search: Round): ReadonlyMap<string, DialTarget> {
+  const { options, known } = own
   const { id, config } = options
   const linked = new Set(links.map(({ peer }) => peer))
   if (known.isFixed) {
@@ -43,96 +54,62 @@ export function dialTargets(
   const targets = new Map<string, DialTarget>()
   const taken = new Set([known.own.address, ...links.map(({ address }) => address)])
   const reported = links.flatMap(({ view }) => view?.moved ?? [])
-  const smallerWaitMs = known.committed === undefined ? SMALLER_WAITS_UNLOGGED_MS : SMALLER_WAITS_MS
+  const given = new Map(config.members.map(member => [member.id, member]))
+  const elsewhere = givenElsewhere(own)
   for (const [peer, entries] of known.entries) {
-    if (peer === id) continue
-    const sources = [
-      known.lastSeen(peer),
-      ...entries,
-      config.members.find(member => member.id === peer),
-      ...reported.filter(each => each.peer === peer),
-    ]
-    const addresses = new Set(sources.flatMap(each => (each && canDial(options, each.address) ? [each.address] : [])))
-    const waitMs = peer > id && known.entries.has(id) ? smallerWaitMs : 0
-    for (const address of [...addresses].slice(0, ADDRESSES_PER_MEMBER_MAX)) {
+    if (peer === id || !(own.needed.has(peer) || elsewhere.has(peer))) continue
+    const sources = [known.lastSeen(peer), ...entries, given.get(peer), ...reported.filter(each => each.peer === peer)]
+    const addresses = [...new Set(sources.flatMap(each => each?.address ?? []))].filter(each => canDial(options, each))
+    const waitMs = waitMsFor(peer, own)
+    for (const address of addresses.slice(0, ADDRESSES_PER_MEMBER_MAX)) {
       const wanted = !linked.has(peer) && !taken.has(address)
       if (!targets.get(address)?.wanted) targets.set(address, { peer, wanted, waitMs })
     }
   }
-  const given = known.status.serving ? [] : config.members.filter(member => member.id !== id)
-  for (const address of [...given.map(member => member.address), ...seeds]) {
+  const isOpen = (address: string): boolean => {
     const target = targets.get(address)
+    if (target?.wanted || taken.has(address)) return false
     // A linked member that has not reported its address is assumed to be at its listed one.
-    const isCovered = target?.wanted || links.some(link => link.peer === target?.peer && link.address === undefined)
-    if (!isCovered && !taken.has(address) && canDial(options, address))
-      targets.set(address, { peer: undefined, wanted: true, waitMs: SMALLER_WAITS_MS })
+    return !links.some(link => link.peer === target?.peer && link.address === undefined) && canDial(options, address)
   }
+  const waitMs = known.status.serving ? SERVING_WAITS_MS : SMALLER_WAITS_MS
+  for (const address of searched(own, links, search))
+    if (isOpen(address)) targets.set(address, { peer: undefined, wanted: true, waitMs })
   return targets
 }
 
-interface SeedsDependencies extends Pick<ResolvedPeerOptions, 'seeds' | 'clock'> {
-  readonly logger: Logger
-  /** Called when `addresses` was updated. */
-  readonly found: () => void
+function waitMsFor(peer: PeerId, { options: { id }, known, needed }: DiallingPeer): number {
+  if (!known.entries.has(id)) return 0
+  if (known.committed === undefined) return peer > id ? SMALLER_WAITS_UNLOGGED_MS : 0
+  if (!needed.all) return 0
+  if (known.voters.has(peer)) return peer > id ? SMALLER_WAITS_MS : 0
+  return known.status.serving ? SERVING_WAITS_MS : SMALLER_WAITS_MS
 }
 
-/** After an election, most links are back within this time. */
-const FIRST_PAUSE_MS = 250
-const PAUSE_MS = 2000
-const ANSWER_MS_MAX = 30_000
-const ADDRESSES_MAX = 512
+/**
+ * The members that the option `members` has at another address than the list. No other peer may know that address, so
+ * this one links with them once, and tells them where the voters are.
+ */
+function givenElsewhere({ options, known, neighbours }: DiallingPeer): ReadonlySet<PeerId> {
+  const given = isListedInOptions(options) ? options.config.members : []
+  const moved = given.filter(({ id, address }) => address !== known.listedAddress(id) && !neighbours.hasMet(id))
+  return new Set(moved.map(({ id }) => id))
+}
 
 /**
- * Polls the option `join` for seed addresses while a peer searches for members.
- *
- * - If the source fails or hangs, its last answer is kept and the poll is retried.
- * - No timer is left once the search ends.
+ * The addresses at which any peer may answer. If each observer tried all of them, a fleet without a leader would link
+ * every pair. The voters search for the observers too, so a sample only has to help a peer that they cannot find.
  */
-export class Seeds {
-  readonly #dependencies: SeedsDependencies
-  #addresses: readonly string[] = []
-  #cancel: (() => void) | undefined
-  #isFailing = false
-
-  constructor(dependencies: SeedsDependencies) {
-    this.#dependencies = dependencies
-  }
-
-  /** Empty unless the peer searches. */
-  get addresses(): readonly string[] {
-    return this.#addresses
-  }
-
-  search(): void {
-    if (this.#dependencies.seeds !== undefined && this.#cancel === undefined) this.#pollAfter(FIRST_PAUSE_MS)
-  }
-
-  stop(): void {
-    this.#cancel?.()
-    this.#cancel = undefined
-    this.#addresses = []
-  }
-
-  #pollAfter(ms: number): void {
-    this.#cancel?.()
-    this.#cancel = this.#dependencies.clock.schedule(ms, () => void this.#poll())
-  }
-
-  async #poll(): Promise<void> {
-    this.#pollAfter(ANSWER_MS_MAX)
-    const poll = this.#cancel
-    let addresses = this.#addresses
-    try {
-      addresses = await this.#dependencies.seeds!()
-      this.#isFailing = false
-    } catch (error) {
-      if (poll !== this.#cancel) return
-      if (!this.#isFailing) this.#dependencies.logger.warn('the option join gave no addresses; asking again', { error })
-      this.#isFailing = true
-    }
-    if (poll !== this.#cancel) return
-    this.#addresses = addresses.slice(0, ADDRESSES_MAX)
-    this.#pollAfter(PAUSE_MS)
-    this.#dependencies.found()
-  }
+function searched({ options, known, needed }: DiallingPeer, links: readonly Link[], search: Round): readonly string[] {
+  const { id, config } = options
+  const { seeds, round } = search
+  const given = known.status.serving ? [] : config.members.filter(member => member.id !== id)
+  if (needed.all) return [...given.map(({ address }) => address), ...seeds]
+  // A peer with a link most likely waits for an ordinary election.
+  if (round < (links.length === 0 ? 1 : 2)) return []
+  const others = [...given, ...[...known.entries.values()].flat()].filter(member => member.id !== id)
+  return [seeds.toSorted(), others.map(({ address }) => address)].flatMap(addresses => {
+    const all = [...new Set(addresses)]
+    return all.slice(0, SAMPLE_SIZE).map((_, index) => all[((id + round) * SAMPLE_SIZE + index) % all.length]!)
+  })
 }

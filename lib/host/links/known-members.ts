@@ -6,7 +6,7 @@
  */
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { PeerId } from '../../model/ids.js'
-import type { Member } from '../../model/members/ensemble-config.js'
+import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
 import { formatZxid, isAfter, sameZxid, ZERO } from '../../model/zxid.js'
 import type { Logger } from '../../platform/logger.js'
@@ -46,7 +46,10 @@ export class KnownMembers {
   #committed: DynamicConfig | undefined
   #status: ListStatus
   #own: OwnAddress | undefined
-  #entries = new Map<PeerId, readonly Member[]>()
+  #entries: ReadonlyMap<PeerId, readonly Member[]> = new Map()
+  #voters: ReadonlySet<PeerId> = new Set()
+  /** The entries of the committed list and of a later one in the log. */
+  #current: ReadonlyMap<PeerId, readonly Member[]> = new Map()
   #hasServed = false
   #hasWarned = false
 
@@ -74,6 +77,11 @@ export class KnownMembers {
     return this.#entries
   }
 
+  /** The voters of the committed list and of a later one in the log, with the former ones of a joint configuration. */
+  get voters(): ReadonlySet<PeerId> {
+    return this.#voters
+  }
+
   /** Valid once the transport listens. */
   get own(): OwnAddress {
     this.#own ??= new OwnAddress(this.#dependencies.options, this.#dependencies.members.metadata?.own)
@@ -92,10 +100,7 @@ export class KnownMembers {
 
   /** False if the committed list, and any later one in the log, assign this id only to other data directories. */
   allows(peer: PeerId, incarnation: string): boolean {
-    const base = this.#committed ?? this.#dependencies.options.config
-    const lists = isAfter(this.#status.list.version, base.version) ? [base, this.#status.list] : [base]
-    const entries = lists.flatMap(entriesIn).filter(({ id }) => id === peer)
-    return entries.length === 0 || entries.some(entry => (entry.incarnation ?? incarnation) === incarnation)
+    return this.#current.get(peer)?.some(entry => (entry.incarnation ?? incarnation) === incarnation) ?? true
   }
 
   /** The address in the newest list that has this peer. */
@@ -146,11 +151,14 @@ export class KnownMembers {
   }
 
   #index(): void {
-    const logged = [this.#status.list, this.#status.appliedList].filter(({ version }) => !sameZxid(version, ZERO))
-    const lists = [this.#committed ?? this.#dependencies.options.config, ...logged]
-    this.#entries = new Map()
-    for (const entry of lists.sort((one, other) => compareLists(other, one)).flatMap(entriesIn))
-      this.#entries.set(entry.id, [...(this.#entries.get(entry.id) ?? []), entry])
+    const { list, appliedList } = this.#status
+    const base = this.#committed ?? this.#dependencies.options.config
+    const current = isAfter(list.version, base.version) ? [list, base] : [base]
+    const older = [list, appliedList].filter(each => !sameZxid(each.version, ZERO) && compareLists(each, base) < 0)
+    const members = current.flatMap(entriesIn)
+    this.#voters = votersOf({ members })
+    this.#current = byId(members)
+    this.#entries = older.length === 0 ? this.#current : byId([...members, ...older.flatMap(entriesIn)])
     if (this.#committed !== undefined && !this.#hasServed) this.#warnIfOptionsDiffer(this.#committed)
   }
 
@@ -169,6 +177,12 @@ export class KnownMembers {
       members: lines,
     })
   }
+}
+
+function byId(members: readonly Member[]): ReadonlyMap<PeerId, readonly Member[]> {
+  const entries = new Map<PeerId, Member[]>()
+  for (const member of members) if (entries.get(member.id)?.push(member) === undefined) entries.set(member.id, [member])
+  return entries
 }
 
 /** The newest list; the first one on a tie. Lists of version zero are not logged, and are ignored. */

@@ -14,7 +14,7 @@ import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 import type { Connection, ConnectionHandlers, Transport } from '../../platform/transport/transport.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { dialTargets, Seeds } from './dial-targets.js'
+import { dialTargets } from './dial-targets.js'
 import { Dialers, discard } from './dialer.js'
 import type { KnownMembers } from './known-members.js'
 import type { Link } from './link.js'
@@ -29,7 +29,9 @@ import {
 } from './link-errors.js'
 import { type Dialled, type HandshakeResult, type JoinRequestHandler, LinkHandshake } from './link-handshake.js'
 import type { MembershipViews } from './membership-views.js'
+import type { NeededLinks } from './needed-links.js'
 import type { Neighbours } from './neighbours.js'
+import { Search } from './search.js'
 
 export interface LinkMakerDependencies {
   readonly options: Pick<
@@ -39,10 +41,11 @@ export interface LinkMakerDependencies {
   readonly incarnation: string
   readonly logger: Logger
   readonly known: KnownMembers
+  readonly needed: NeededLinks
   readonly views: MembershipViews
   readonly neighbours: Neighbours
   readonly established: (connection: Connection, result: HandshakeResult) => ConnectionHandlers
-  /** Called after a failed handshake, or when there are new seeds. The owner then calls `follow`. */
+  /** Called after a failed handshake, or when a round of the search begins. The owner then calls `follow`. */
   readonly review: () => void
 }
 
@@ -56,7 +59,7 @@ export class LinkMaker {
   readonly #offers = new Map<PeerId, LinkHandshake>()
   readonly #unidentified: UnidentifiedPeers
   readonly #dialers: Dialers
-  readonly #seeds: Seeds
+  readonly #search: Search
   #closed = false
 
   constructor(dependencies: LinkMakerDependencies) {
@@ -71,7 +74,7 @@ export class LinkMaker {
           .map(({ peer, address }) => ({ peer, host: address && hostOf(address) })),
       recordError: (peer, error, level) => neighbours.recordError(peer, error, level),
     })
-    this.#seeds = new Seeds({ ...options, logger, found: dependencies.review })
+    this.#search = new Search({ ...options, logger, roundBegan: dependencies.review })
     this.#dialers = new Dialers({
       ...options,
       connected: (connection, expected, done) => this.#startHandshake(connection, { expected }, done),
@@ -94,14 +97,15 @@ export class LinkMaker {
     )
   }
 
-  /** Dials the peers that have none of these links, and stops all other dials. */
+  /** Dials the needed peers that have none of these links, and stops all other dials. */
   follow(links: readonly Link[]): void {
-    const { options, known, neighbours } = this.#dependencies
+    const { options, known, needed, neighbours } = this.#dependencies
     const { serving, role } = known.status
     // Followers do not search. Their leader does, and sends them the addresses that it finds.
-    if (!serving || (role === 'leading' && neighbours.state.some(({ connected }) => !connected))) this.#seeds.search()
-    else this.#seeds.stop()
-    this.#dialers.follow(dialTargets(options, known, links, this.#seeds.addresses))
+    const searches = !serving || (role === 'leading' && neighbours.state.some(({ connected }) => !connected))
+    if (searches && (options.seeds !== undefined || !needed.all)) this.#search.start()
+    else this.#search.stop()
+    this.#dialers.follow(dialTargets(this.#dependencies, links, this.#search))
   }
 
   linkEnded({ peer, openedAt }: Link): void {
@@ -110,7 +114,7 @@ export class LinkMaker {
 
   close(): void {
     this.#closed = true
-    this.#seeds.stop()
+    this.#search.stop()
     this.#dialers.follow(new Map())
     for (const handshake of [...this.#handshakes]) handshake.abandon()
   }

@@ -34,8 +34,10 @@ export class Link {
   readonly protocolHighest: number
   /** The last membership view of the other side. Undefined between peers with a fixed list. */
   view: MembershipView | undefined
-  /** Identifies the last membership view that this side has sent (see links.ts). */
-  sentViewKey: string | undefined
+  /** The last membership view that this side has sent. */
+  sentView: MembershipView | undefined
+  /** The last election notification of the other side. */
+  announced: Notification | undefined
   /** When this side last resent its election notification (peer-probe.ts). */
   repeatedAt = Number.NEGATIVE_INFINITY
   readonly #connection: Connection
@@ -80,6 +82,17 @@ export class Link {
   get address(): string | undefined {
     const address = this.view?.address
     return address !== undefined && provesHost(this, address) ? address : undefined
+  }
+
+  /** The voters that the other side's candidate or leader needs. */
+  get announcedVoters(): readonly PeerId[] {
+    return this.announced?.electorates?.flat().map(({ id }) => id) ?? []
+  }
+
+  /** Whether the other side follows a leader or leads, as it last announced. */
+  get hasLeader(): boolean {
+    const role = this.announced?.role
+    return role !== undefined && role !== 'looking' && role !== 'repairing'
   }
 
   get open(): boolean {

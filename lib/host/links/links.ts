@@ -1,14 +1,15 @@
 /**
- * Keeps one live link to each other member, and follows the list of members as it changes.
+ * Keeps one live link to each member that this peer needs (needed-links.ts), and follows the list as it changes.
  * - A peer has at most one live link, and link numbers are never reused.
  * - `linked` comes after both handshakes. `unlinked` comes exactly once, after the last message of the link.
- * - Unless the list is fixed, each linked peer gets this peer's membership view whenever it changes.
+ * - Unless the list is fixed, linked peers exchange membership views (view-updates.ts).
+ * - A link closes when neither side needs it. So a peer that still needs it never has to redial.
  * - Snapshot chunks go to the store, never to the core.
  */
 import { decodeMessage } from '../../model/codec/message-codec.js'
 import { type HealthCode, silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
-import type { PeerMessage } from '../../model/messages/messages.js'
+import type { Notification, PeerMessage } from '../../model/messages/messages.js'
 import { isRefusal, refusalIn } from '../../platform/transport/handshake.js'
 import {
   decodeMembershipView,
@@ -25,8 +26,10 @@ import { type LastError, type LinkError, lastErrorOf, refusalOf } from './link-e
 import type { HandshakeResult, JoinRequestHandler } from './link-handshake.js'
 import { LinkMaker, type LinkMakerDependencies } from './link-maker.js'
 import { MembershipViews } from './membership-views.js'
+import { NeededLinks } from './needed-links.js'
 import { type LinkState, Neighbours } from './neighbours.js'
 import type { Move } from './own-address.js'
+import { viewDue } from './view-updates.js'
 
 export interface LinksDependencies extends KnownMembersDependencies {
   readonly options: LinkMakerDependencies['options'] & Pick<ResolvedPeerOptions, 'linkQueueBytesMax'>
@@ -44,6 +47,11 @@ export interface LinksDependencies extends KnownMembersDependencies {
   readonly changed: () => void
 }
 
+/** Most elections are over within this time, so views that can wait do not slow them down. */
+const REVIEW_LATER_MS = 250
+/** A link that is not needed stays this long. The other side meanwhile dials the voters that it has learnt of. */
+const UNNEEDED_AFTER_MS = 2000
+
 const QUEUE_FULL: LastError = { text: 'its send queue is full', health: 'member-silent' }
 const down = (text: string): LastError => ({ text, health: 'member-down' })
 
@@ -51,9 +59,11 @@ export class Links {
   readonly known: KnownMembers
   readonly #dependencies: LinksDependencies
   readonly #links = new Map<LinkId, Link>()
+  readonly #needed: NeededLinks
   readonly #neighbours: Neighbours
   readonly #views: MembershipViews
   readonly #maker: LinkMaker
+  #cancelReview: (() => void) | undefined
   #lastLink = 0
   #paused = false
   #role: ListStatus['role'] | undefined
@@ -63,11 +73,13 @@ export class Links {
   constructor(dependencies: LinksDependencies) {
     this.#dependencies = dependencies
     this.known = new KnownMembers(dependencies)
-    this.#neighbours = new Neighbours(dependencies, this.known)
+    this.#needed = new NeededLinks(dependencies.options.id, this.known)
+    this.#neighbours = new Neighbours(dependencies, this.known, this.#needed)
     this.#views = new MembershipViews(dependencies, this.known, this.#links)
     this.#maker = new LinkMaker({
       ...dependencies,
       known: this.known,
+      needed: this.#needed,
       views: this.#views,
       neighbours: this.#neighbours,
       established: (connection, result) => this.#establish(connection, result),
@@ -163,26 +175,48 @@ export class Links {
 
   async close(): Promise<void> {
     this.#closed = true
+    this.#cancelReview?.()
     this.#maker.close()
     for (const link of [...this.#links.values()]) this.#end(link, down('this peer is closing'), 'close')
     await Promise.all([this.#dependencies.options.transport?.close(), this.known.saved()])
   }
 
   /** Updates the links, the dials, the metadata file and the other peers after a change of the known members. */
-  #review(): void {
+  #review(isLate = false): void {
     if (!this.#listening || this.#closed) return
+    this.#needed.follow(this.all)
     if (this.#views.required) {
       for (const link of [...this.#links.values()]) this.#refuse(link, this.#views.outdated(link))
-      const current = viewKey(this.#views.current)
-      for (const link of this.#links.values()) {
-        if (link.sentViewKey !== current) link.sendFrame(encodeMembershipView(this.#views.to(link.peer)))
-        link.sentViewKey = current
-        if (link.overfull) this.#end(link, QUEUE_FULL, 'destroy')
-      }
+      const { current } = this.#views
+      for (const link of this.#links.values()) this.#update(link, current, isLate)
     }
     this.#neighbours.follow()
     this.known.save(this.#views.addresses)
     this.#maker.follow([...this.#links.values()])
+  }
+
+  #reviewLater(): void {
+    if (this.#closed) return
+    this.#cancelReview ??= this.#dependencies.options.clock.schedule(REVIEW_LATER_MS, () => {
+      this.#cancelReview = undefined
+      this.#review(true)
+    })
+  }
+
+  /** Ends the link if neither side needs it. Otherwise sends this peer's membership view, if that is due. */
+  #update(link: Link, current: MembershipViews['current'], isLate: boolean): void {
+    const { id, clock } = this.#dependencies.options
+    const isNeeded = this.#needed.has(link.peer)
+    const unneeded = !isNeeded && clock.now() - link.openedAt >= UNNEEDED_AFTER_MS
+    if (unneeded && link.view?.unneeded) return this.#end(link, down('neither side needs the link'), 'close')
+    const view = unneeded ? { ...current, unneeded } : current
+    const due = viewDue(link, view, id, this.known.voters)
+    if (due === 'now' || (due === 'later' && isLate)) {
+      link.sentView = this.#views.to(link.peer, view)
+      link.sendFrame(encodeMembershipView(link.sentView))
+      if (link.overfull) this.#end(link, QUEUE_FULL, 'destroy')
+    } else if (due === 'later') this.#reviewLater()
+    if (!isNeeded && !unneeded) this.#reviewLater()
   }
 
   #establish(connection: Connection, { hello, protocol, view, sent }: HandshakeResult): ConnectionHandlers {
@@ -195,7 +229,7 @@ export class Links {
     const id = ++this.#lastLink as LinkId
     const link = new Link(connection, { ...hello, id, protocol, openedAt: clock.now(), queueBytesMax })
     link.view = view
-    link.sentViewKey = sent && viewKey(sent)
+    link.sentView = sent
     this.#neighbours.linked(link)
     this.#links.set(link.id, link)
     if (this.#paused) link.pause('congestion')
@@ -238,8 +272,20 @@ export class Links {
       case 'snapshotBegin':
         this.#dependencies.snapshots.begin(link.id)
         break
+      case 'notification':
+        this.#onNotification(link, message)
+        break
     }
     this.#dependencies.message(link.id, message)
+  }
+
+  #onNotification(link: Link, notification: Notification): void {
+    const [hadLeader, votersBefore] = [link.hasLeader, link.announcedVoters]
+    link.announced = notification
+    if (this.known.committed === undefined) return
+    const voters = link.announcedVoters
+    if (!voters.every(voter => this.#needed.has(voter))) this.#review()
+    else if (hadLeader !== link.hasLeader || `${voters}` !== `${votersBefore}`) this.#reviewLater()
   }
 
   #onView(link: Link, view: MembershipView): void {
@@ -271,9 +317,4 @@ export class Links {
     this.#dependencies.unlinked(link.peer, link.id)
     this.#maker.linkEnded(link)
   }
-}
-
-/** A key that is equal for two membership views of this peer with the same content. */
-function viewKey({ list, left, moved }: Pick<MembershipView, 'list' | 'left' | 'moved'>): string {
-  return JSON.stringify([list?.version, list?.former === undefined, left, moved])
 }

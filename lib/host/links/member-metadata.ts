@@ -61,7 +61,7 @@ export class MemberMetadataWriter {
   readonly #storage: Pick<Storage, 'saveNote'>
   readonly #logger: Logger
   #saved: string | undefined
-  #wanted: string | undefined
+  #wanted: MemberMetadata | undefined
   #writing: Promise<void> = Promise.resolve()
 
   constructor(storage: Pick<Storage, 'saveNote'>, logger: Logger, saved: MemberMetadata | undefined) {
@@ -72,7 +72,7 @@ export class MemberMetadataWriter {
 
   save(metadata: MemberMetadata): void {
     if (this.#wanted === undefined) this.#writing = this.#writing.then(() => this.#write())
-    this.#wanted = JSON.stringify(metadata)
+    this.#wanted = metadata
   }
 
   /** Resolves when the last `save` has succeeded or failed. */
@@ -81,7 +81,7 @@ export class MemberMetadataWriter {
   }
 
   async #write(): Promise<void> {
-    const text = this.#wanted!
+    const text = JSON.stringify(this.#wanted)
     this.#wanted = undefined
     if (text === this.#saved) return
     try {

@@ -76,10 +76,10 @@ export class MembershipViews {
     return { list: committed, left: own.left, moved }
   }
 
-  to(peer: PeerId): MembershipView {
+  to(peer: PeerId, current = this.current): MembershipView {
     const { incarnation } = this.#dependencies.members
     const { address } = this.#known.own
-    return { incarnation, membersHash: this.#hash(peer), address, yours: this.#givenAddress(peer), ...this.current }
+    return { incarnation, membersHash: this.#hash(peer), address, yours: this.#givenAddress(peer), ...current }
   }
 
   /** Adopts the list in the view if it is newer. Returns the reason to refuse the sender, if there is one. */

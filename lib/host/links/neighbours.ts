@@ -11,12 +11,15 @@ import type { Logger } from '../../platform/logger.js'
 import type { KnownMembers } from './known-members.js'
 import type { Link } from './link.js'
 import { isMisconfigured, type LastError } from './link-errors.js'
+import type { NeededLinks } from './needed-links.js'
 
 /** The link with one peer, as operators see it. */
 export interface LinkState {
   readonly peer: PeerId
   readonly connected: boolean
-  /** Why there is no link, or why the last attempt failed. */
+  /** False if neither this peer nor that one votes. The lack of a link then says nothing about that peer. */
+  readonly needed: boolean
+  /** Why a needed link is missing, or why the last attempt failed. */
   readonly lastError: string | undefined
   /** The address that the peer advertises. Without a link, its listed address. */
   readonly address: string | undefined
@@ -57,11 +60,13 @@ const ERRORS_KEPT = 16
 export class Neighbours {
   readonly #dependencies: NeighboursDependencies
   readonly #known: KnownMembers
+  readonly #needed: NeededLinks
   readonly #all = new Map<PeerId, Neighbour>()
 
-  constructor(dependencies: NeighboursDependencies, known: KnownMembers) {
+  constructor(dependencies: NeighboursDependencies, known: KnownMembers, needed: NeededLinks) {
     this.#dependencies = dependencies
     this.#known = known
+    this.#needed = needed
     this.follow()
   }
 
@@ -69,7 +74,8 @@ export class Neighbours {
     return [...this.#all].map(([peer, { link, errors, protocolHighest }]) => ({
       peer,
       connected: link !== undefined,
-      lastError: link === undefined ? errors.at(-1)?.text : undefined,
+      needed: this.#needed.has(peer),
+      lastError: link === undefined && this.#needed.has(peer) ? errors.at(-1)?.text : undefined,
       address: link?.address ?? this.#known.listedAddress(peer),
       protocolHighest,
       ...(link?.encrypted !== undefined && { encrypted: link.encrypted }),
@@ -86,6 +92,11 @@ export class Neighbours {
 
   has(peer: PeerId): boolean {
     return this.#all.has(peer)
+  }
+
+  /** Whether this peer has had a link with that one in this run. */
+  hasMet(peer: PeerId): boolean {
+    return this.#all.get(peer)?.protocolHighest !== undefined
   }
 
   linkTo(peer: PeerId): Link | undefined {

@@ -1,13 +1,13 @@
 /**
  * A membership view holds a peer's newest member list and its address. Peers whose list may change exchange views after
- * the hellos, and again over the link after each change (docs/format.md). The field names are part of the wire format.
+ * the hellos, and again over the link after changes (docs/format.md). The field names are part of the wire format.
  *
  * - Decoding validates every value. An invalid one is PROTOCOL_ERROR.
  * - Unknown fields are ignored, so a later release may add some.
  */
 
 import { isPeerId, type PeerId } from '../../model/ids.js'
-import { votersOf } from '../../model/members/ensemble-config.js'
+import { isSwitch, votersOf } from '../../model/members/ensemble-config.js'
 import {
   bytesOfList,
   type DynamicConfig,
@@ -36,6 +36,8 @@ export interface MembershipView {
   readonly left: readonly string[]
   /** The linked peers whose address differs from the one in `list`. */
   readonly moved: readonly PeerAddress[]
+  /** The sender does not need this link. Since protocol 6: an earlier release needs all its links. */
+  readonly unneeded?: boolean | undefined
 }
 
 export interface PeerAddress {
@@ -68,14 +70,14 @@ export function decodeMembershipView(frame: Uint8Array): MembershipView {
   const text = isMembershipView(frame) ? new TextDecoder().decode(frame.subarray(HANDSHAKE_HEAD_BYTES)) : ''
   const view = parseAs(hasViewShape, text)
   if (view === undefined) throw transportError('PROTOCOL_ERROR', 'malformed membership view')
-  const { incarnation, membersHash, list, address, yours, left, moved } = view
-  return { incarnation, membersHash, list, address, yours, left, moved }
+  const { incarnation, membersHash, list, address, yours, left, moved, unneeded } = view
+  return { incarnation, membersHash, list, address, yours, left, moved, ...(unneeded && { unneeded }) }
 }
 
 function hasViewShape(value: unknown): value is MembershipView {
   const moved = listOf(each => hasShape(each, { peer: isPeerId, incarnation: isShort, address: isShort }, {}))
   const required = { incarnation: isShort, membersHash: isShort, left: listOf(isShort), moved }
-  return hasShape(value, required, { list: isCommittedList, address: isShort, yours: isShort })
+  return hasShape(value, required, { list: isCommittedList, address: isShort, yours: isShort, unneeded: isSwitch })
 }
 
 function isShort(value: unknown): boolean {

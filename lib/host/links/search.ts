@@ -1,0 +1,76 @@
+/**
+ * The rounds in which a peer searches for members. Each round polls the option `join` for seed addresses.
+ *
+ * - If the source fails or hangs, its last answer is kept and the poll is retried.
+ * - No timer is left once the search ends.
+ */
+import type { Logger } from '../../platform/logger.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+
+interface SearchDependencies extends Pick<ResolvedPeerOptions, 'seeds' | 'clock'> {
+  readonly logger: Logger
+  readonly roundBegan: () => void
+}
+
+/** After an election, most links are back within this time. */
+const FIRST_PAUSE_MS = 250
+const PAUSE_MS = 2000
+const ANSWER_MS_MAX = 30_000
+const ADDRESSES_MAX = 512
+
+export class Search {
+  readonly #dependencies: SearchDependencies
+  #seeds: readonly string[] = []
+  #round = 0
+  #cancel: (() => void) | undefined
+  #isFailing = false
+
+  constructor(dependencies: SearchDependencies) {
+    this.#dependencies = dependencies
+  }
+
+  /** Empty unless the peer searches. */
+  get seeds(): readonly string[] {
+    return this.#seeds
+  }
+
+  /** Counts from 1. Zero until the first round begins. */
+  get round(): number {
+    return this.#round
+  }
+
+  start(): void {
+    if (this.#cancel === undefined) this.#pollAfter(FIRST_PAUSE_MS)
+  }
+
+  stop(): void {
+    this.#cancel?.()
+    this.#cancel = undefined
+    this.#seeds = []
+    this.#round = 0
+  }
+
+  #pollAfter(ms: number): void {
+    this.#cancel?.()
+    this.#cancel = this.#dependencies.clock.schedule(ms, () => void this.#poll())
+  }
+
+  async #poll(): Promise<void> {
+    this.#pollAfter(ANSWER_MS_MAX)
+    const poll = this.#cancel
+    let seeds = this.#seeds
+    try {
+      seeds = (await this.#dependencies.seeds?.()) ?? []
+      this.#isFailing = false
+    } catch (error) {
+      if (poll !== this.#cancel) return
+      if (!this.#isFailing) this.#dependencies.logger.warn('the option join gave no addresses; asking again', { error })
+      this.#isFailing = true
+    }
+    if (poll !== this.#cancel) return
+    this.#seeds = seeds.slice(0, ADDRESSES_MAX)
+    this.#round += 1
+    this.#pollAfter(PAUSE_MS)
+    this.#dependencies.roundBegan()
+  }
+}
