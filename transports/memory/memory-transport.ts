@@ -8,7 +8,7 @@ import { ZooKeeperError } from '../../lib/model/errors.js'
 import { type Checks, isObject, must, optionErrors, throwIfAny } from '../../lib/platform/option-checks.js'
 import { clearImmediate, setImmediate } from '../../lib/platform/timers.js'
 import type { Connection, Transport } from '../../lib/platform/transport/transport.js'
-import { dialAborted, transportClosed, transportError } from '../../lib/platform/transport/transport-errors.js'
+import { dialAborted, noListener, transportClosed } from '../../lib/platform/transport/transport-errors.js'
 import { MemoryLink } from './memory-link.js'
 
 const SCHEME = 'memory://'
@@ -115,7 +115,7 @@ class MemoryTransport implements Transport {
         settle()
         const listener = this.#listenerAt(address)
         if (listener === undefined) {
-          reject(transportError('TRANSPORT_FAILED', `cannot reach ${address}: no peer listens there`))
+          reject(noListener(address))
           return
         }
         resolve(this.#connect(address, listener))

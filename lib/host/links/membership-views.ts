@@ -133,7 +133,9 @@ export class MembershipViews {
   #mayBeOurs(list: DynamicConfig): boolean {
     const { options, members } = this.#dependencies
     const { epoch, list: logged } = this.#known.status
-    if (options.protocol.reconfigEnabled && !members.hasHistory && epoch === 0) return true
+    // An initial voter knows the directories of the others, and its discovery may list another ensemble too.
+    const isBlank = !members.hasHistory && epoch === 0 && isListedInOptions(options)
+    if (options.protocol.reconfigEnabled && isBlank) return true
     if (logged.founding !== undefined && logged.founding === list.founding) return true
     const sharing = (field: 'incarnation' | 'address') =>
       options.config.members.filter(
