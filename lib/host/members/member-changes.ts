@@ -9,19 +9,37 @@ import { Watches } from '../../client/streams/watches.js'
 import { badArguments, type CallOptions, resolveClientOptions } from '../../client/values/client-options.js'
 import type { Input } from '../../core/input.js'
 import type { LeadershipStatus, PeerStatus } from '../../core/peer-status.js'
+import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig, MemberChange } from '../../model/members/member-list.js'
+import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
+import { waitFor } from '../../platform/waits.js'
 import type { Lifecycle } from '../lifecycle.js'
 import type { Links } from '../links/links.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
+
+/** The part of autopilot by which this peer leaves or stops. */
+export interface Departure {
+  readonly isLeaving: boolean
+  /** Whether this peer's leader acts on its notices. One of release 0.2 does not. */
+  readonly isHeard: boolean
+  /** Whether a linked member has announced that it leaves. */
+  leaves(member: PeerId): boolean
+  /** @param limitMs how long this peer will wait for its release */
+  announce(intent: 'draining' | 'leaving', limitMs: number): void
+  /** Resolves when this peer has handed its vote over or cannot, at the latest after `limitMs`. Ends autopilot. */
+  stop(sessionsEnded: Promise<unknown>, limitMs: number): Promise<void>
+}
 
 /** What the code that changes the member list needs of the running peer. */
 export interface MemberHost {
   readonly core: { readonly status: PeerStatus; readonly leadership: LeadershipStatus | undefined }
   readonly lifecycle: Pick<Lifecycle, 'ended' | 'refusal'>
   readonly logger: Logger
-  readonly links: Pick<Links, 'known' | 'moves' | 'answerJoinRequests'>
+  readonly links: Pick<Links, 'all' | 'known' | 'moves' | 'answerJoinRequests'>
+  /** Undefined without the option `autopilot`. */
+  readonly departure?: Departure | undefined
   channel(): Channel
   endSessions(limitMs: number): Promise<unknown>
   isServing(): boolean
@@ -61,6 +79,22 @@ export async function submitOver(
   await session.open(new Watches(session), scope)
   // Closing needs a quorum, so the caller does not wait for it.
   return changeMembers(session, change, scope).finally(() => void session.close())
+}
+
+/** The newest list that this peer knows to be committed. A removed member may hear of it only from another's view. */
+export function committedList({ core, links }: Pick<MemberHost, 'core' | 'links'>): DynamicConfig {
+  return links.known.committed ?? core.status.appliedList
+}
+
+/** Resolves after the next change of the status, or after `limitMs`. */
+export function nextChange(host: MemberHost, clock: Clock, limitMs: number): Promise<void> {
+  if (host.lifecycle.ended) return Promise.resolve()
+  return waitFor<void>(
+    clock,
+    { ms: limitMs },
+    () => {},
+    resolve => host.onChange(resolve),
+  )
 }
 
 /**

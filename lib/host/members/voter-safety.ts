@@ -75,7 +75,7 @@ export interface Situation {
   readonly leader: PeerId
   /** One for each member of the list. */
   readonly health: ReadonlyMap<PeerId, MemberHealth>
-  readonly options: Omit<ResolvedAutopilot, 'leaveOnClose'>
+  readonly options: Omit<ResolvedAutopilot, 'leaveOnClose' | 'stay'>
 }
 
 export class EnsembleHealth {

@@ -1,4 +1,5 @@
 /** The option `autopilot` of Peer.open: its meaning, bounds and checks. */
+import { STAYS, type Stay } from '../../model/members/ensemble-config.js'
 import { checksFor, chosen, oneOf, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
 
 const DAY_MS = 86_400_000
@@ -16,7 +17,16 @@ type AutopilotNumbers = { readonly [Name in keyof typeof autopilotNumbers]: numb
 export interface AutopilotOptions extends Partial<AutopilotNumbers> {
   /** The target number of voters. @default 3, or the initial number in `members` or `bootstrap` */
   readonly voters?: 3 | 5 | 7
-  /** Whether `close()` leaves the ensemble, as `leave()` does. @default true for ':memory:' with `join`, else false */
+  /**
+   * Whether this member comes back after a stop. Autopilot keeps a majority of the votes with permanent members.
+   * @example { stay: ordinal < 3 ? 'permanent' : 'temporary' }
+   * @default 'temporary' with `leaveOnClose` or ':memory:', otherwise 'permanent'
+   */
+  readonly stay?: Stay
+  /**
+   * Whether `close()` leaves the ensemble, as `leave()` does.
+   * @default true if `stay` is given as 'temporary', and for ':memory:' with `join`; otherwise false
+   */
   readonly leaveOnClose?: boolean
 }
 
@@ -27,19 +37,22 @@ const VOTERS = [3, 5, 7] as const
 export const autopilotChecks = {
   ...checksFor(autopilotNumbers, wholeNumber),
   voters: oneOf(VOTERS),
+  stay: oneOf(STAYS),
   leaveOnClose: trueOrFalse,
 }
 
 /** @param peer `neverReturns`: after a restart, this process joins as a new member. */
 export function resolveAutopilot(
   given: boolean | AutopilotOptions | undefined,
-  peer: { readonly firstVoters: number; readonly neverReturns: boolean },
+  peer: { readonly firstVoters: number; readonly inMemory: boolean; readonly neverReturns: boolean },
 ): ResolvedAutopilot | undefined {
   if (!given) return undefined
   const options = given === true ? {} : given
+  const { leaveOnClose = options.stay === 'temporary' || peer.neverReturns } = options
   return {
     ...chosen(autopilotNumbers, options),
     voters: options.voters ?? VOTERS.findLast(count => count <= peer.firstVoters) ?? 3,
-    leaveOnClose: options.leaveOnClose ?? peer.neverReturns,
+    stay: options.stay ?? (leaveOnClose || peer.inMemory ? 'temporary' : 'permanent'),
+    leaveOnClose,
   }
 }

@@ -282,6 +282,7 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
     historyKept: options.historyKept,
     autopilot: resolveAutopilot(options.autopilot, {
       firstVoters: join?.expect ?? votersOf({ members }).size,
+      inMemory: options.dataDir === ':memory:',
       neverReturns: options.dataDir === ':memory:' && !given.has('id'),
     }),
     ...resolveAuthOptions(options),

@@ -10,8 +10,8 @@ import { isMember, type MemberChange } from './member-list.js'
 import { hostAndPortOf, isWildcard } from './server-lines.js'
 
 const keptFields: Readonly<Record<NonNullable<MemberChange['source']>, readonly string[]>> = {
-  options: ['incarnation', 'volatile', 'leaving'],
-  text: ['incarnation', 'volatile', 'leaving', 'zone', 'standby'],
+  options: ['incarnation', 'volatile', 'leaving', 'stay'],
+  text: ['incarnation', 'volatile', 'leaving', 'stay', 'zone', 'standby'],
 }
 
 /** In ascending order of id. */

@@ -4,6 +4,11 @@ import type { Zxid } from '../zxid.js'
 
 export type MemberRole = 'participant' | 'observer'
 
+export const STAYS = ['permanent', 'temporary'] as const
+
+/** Whether a member comes back after a stop. */
+export type Stay = (typeof STAYS)[number]
+
 export interface MemberOptions {
   /**
    * Where the other members dial this one, such as `tcp://10.0.0.1:2888`. A member's own entry may be a wildcard
@@ -24,6 +29,8 @@ export interface MemberOptions {
   readonly zone?: string
   /** Autopilot may promote this observer. @default false */
   readonly standby?: boolean
+  /** Autopilot writes the member's own option `autopilot.stay` here. @default none */
+  readonly stay?: Stay
   /**
    * Where clients find its client port, as `host:port`. The host `0.0.0.0` stands for that of `address`. The option
    * `clientPort` opens the port.
@@ -43,7 +50,7 @@ export interface Member extends MemberOptions {
   readonly incarnation?: string
   /** The member's data are in memory only, so it never returns after its process has ended. */
   readonly volatile?: boolean
-  /** The member has announced a graceful leave. */
+  /** The member leaves gracefully, and its leader could not be told by a notice. */
   readonly leaving?: boolean
 }
 
@@ -103,6 +110,7 @@ const optionalFields: readonly Rule[] = [
   ['group', isShare, `a whole number from 0 to ${SHARE_MAX}`],
   ['zone', value => isLine(value, 255), 'a line of 1 to 255 characters'],
   ['standby', isSwitch, 'true or false'],
+  ['stay', value => STAYS.includes(value as Stay), "'permanent' or 'temporary'"],
   ['clientAddress', isHostAndPort, "a host and a port, such as '10.0.0.1:2181'"],
   ['secureClientAddress', isHostAndPort, "a host and a port, such as '10.0.0.1:2281'"],
   ['electionPort', isPort, `a whole number from 1 to ${PORT_MAX}`],

@@ -30,6 +30,7 @@ const names: ReadonlySet<string> = new Set<keyof MemberOptions>([
   'group',
   'zone',
   'standby',
+  'stay',
   'clientAddress',
   'secureClientAddress',
   'electionPort',

@@ -86,6 +86,7 @@ export function isMember(value: unknown): value is Member {
     standby: isSwitch,
     volatile: isSwitch,
     leaving: isSwitch,
+    stay: isText,
   }
   const fits = hasShape(value, { id: isPeerId, address: isText, role }, optional)
   return fits && JSON.stringify(value).length <= MEMBER_CHARACTERS_MAX
@@ -97,7 +98,7 @@ const isMembers = listOf(isMember)
 export const isText: Check = value => typeof value === 'string' && /^\P{Cc}+$/u.test(value)
 const isCount: Check = value => typeof value === 'number' && value >>> 0 === value
 
-function oneOf(...words: readonly unknown[]): Check {
+export function oneOf(...words: readonly unknown[]): Check {
   return value => words.includes(value)
 }
 
