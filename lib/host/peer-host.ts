@@ -18,6 +18,7 @@ import type { Loss } from './join/recovery/loss.js'
 import { Lifecycle } from './lifecycle.js'
 import type { RecoveredPeer } from './log/recovery.js'
 import { WholeState } from './log/whole-state.js'
+import type { Departure } from './members/member-changes.js'
 import type { ResolvedPeerOptions } from './options/peer-options.js'
 import { PeerParts } from './peer-parts.js'
 import { inspect } from './status/inspector.js'
@@ -37,6 +38,8 @@ export interface Endpoint {
 const LINGER_SHARE = 0.8
 /** The share of that time in which embedded clients may close their sessions. */
 const END_SESSIONS_SHARE = 0.25
+/** The share of that time in which a voter may hand its vote to a standby. */
+const HAND_OVER_SHARE = 0.75
 
 export class PeerHost implements StatusSource {
   readonly options: ResolvedPeerOptions
@@ -49,6 +52,8 @@ export class PeerHost implements StatusSource {
   loggerFailure: unknown
   /** Set by autopilot, which then calls `publish`. */
   autopilot: AutopilotReport | undefined
+  /** Set by autopilot, which is also an endpoint. It outlasts the others while the peer closes. */
+  departure: (Departure & Endpoint) | undefined
   /** Set by join/recovery/ while the members that answer can form no quorum. It then calls `publish`. */
   loss: Loss | undefined
   /** Set by a peer with `join` that has no leader: what its last probe of the others has shown. */
@@ -217,7 +222,7 @@ export class PeerHost implements StatusSource {
       this.#lifecycle.enter('closing')
       this.parts.audit.stopped('OK')
       // The clients of the endpoints move to another peer while this one drains.
-      for (const endpoint of this.#endpoints) endpoint.close().catch(() => {})
+      for (const endpoint of this.#endpoints) if (endpoint !== this.departure) endpoint.close().catch(() => {})
       this.publish()
       const cancel = this.options.clock.schedule(this.options.closeTimeoutMs, () => {
         const { closeTimeoutMs } = this.options
@@ -226,8 +231,10 @@ export class PeerHost implements StatusSource {
         this.#stop()
       })
       const stayMs = this.options.closeTimeoutMs * LINGER_SHARE
-      const waitedMs = await this.endSessions(stayMs * END_SESSIONS_SHARE)
-      this.push({ kind: 'close', stayMs: stayMs - waitedMs })
+      const began = this.options.clock.now()
+      const sessionsEnded = this.endSessions(stayMs * END_SESSIONS_SHARE)
+      await (this.departure?.stop(sessionsEnded, stayMs * HAND_OVER_SHARE) ?? sessionsEnded)
+      this.push({ kind: 'close', stayMs: Math.max(0, stayMs - (this.options.clock.now() - began)) })
       await stopped
       cancel()
     }

@@ -140,6 +140,7 @@ export const cfgKeys = {
   'vivarium.autopilot.voters': 'vivarium',
   'vivarium.autopilot.replaceAfterMs': 'vivarium',
   'vivarium.autopilot.promoteAfterMs': 'vivarium',
+  'vivarium.autopilot.stay': 'vivarium',
   'vivarium.autopilot.leaveOnClose': 'vivarium',
 } as const satisfies Record<string, CfgSource>
 

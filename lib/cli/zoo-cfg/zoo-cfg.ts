@@ -228,6 +228,7 @@ function readAutopilot(values: CfgValues): Pick<PeerOptions, 'autopilot'> {
   const autopilot = given<AutopilotOptions>({
     ...values.declared(autopilotNumbers),
     voters: values.number('vivarium.autopilot.voters') as AutopilotOptions['voters'],
+    stay: values.text('vivarium.autopilot.stay') as AutopilotOptions['stay'],
     leaveOnClose: values.strictFlag('vivarium.autopilot.leaveOnClose'),
   })
   if (values.strictFlag('vivarium.autopilot')) return { autopilot }

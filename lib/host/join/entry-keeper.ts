@@ -82,7 +82,8 @@ export class EntryKeeper {
   }
 
   get #mustJoin(): boolean {
-    if (this.#dependencies.signal.aborted || this.#staysOut) return false
+    const { signal, host } = this.#dependencies
+    if (signal.aborted || host.departure?.isLeaving || this.#staysOut) return false
     return this.#presentSince === undefined || !this.#wasCurrent
   }
 

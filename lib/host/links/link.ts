@@ -9,6 +9,7 @@
 import { encodeMessage } from '../../model/codec/message-codec.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
 import type { Notification, PeerMessage } from '../../model/messages/messages.js'
+import type { AutopilotNotice } from '../../platform/transport/autopilot-notice.js'
 import type { MembershipView } from '../../platform/transport/membership-view.js'
 import type { Connection } from '../../platform/transport/transport.js'
 import { provesHost } from './link-errors.js'
@@ -34,6 +35,8 @@ export class Link {
   readonly protocolHighest: number
   /** The last membership view of the other side. Undefined between peers with a fixed list. */
   view: MembershipView | undefined
+  /** The last notice of the other side's autopilot (members/goodbyes.ts). */
+  notice: AutopilotNotice | undefined
   /** The last membership view that this side has sent. */
   sentView: MembershipView | undefined
   /** The last election notification of the other side. */

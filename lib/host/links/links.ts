@@ -10,6 +10,7 @@ import { decodeMessage } from '../../model/codec/message-codec.js'
 import { type HealthCode, silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
 import type { Notification, PeerMessage } from '../../model/messages/messages.js'
+import { type AutopilotNotice, decodeNotice, isNotice } from '../../platform/transport/autopilot-notice.js'
 import { isRefusal, refusalIn } from '../../platform/transport/handshake.js'
 import {
   decodeMembershipView,
@@ -250,9 +251,10 @@ export class Links {
   #frame(link: Link, bytes: Uint8Array): void {
     if (!link.open) return
     link.heard()
-    let message: PeerMessage | MembershipView
+    let message: PeerMessage | MembershipView | AutopilotNotice
     try {
-      message = isMembershipView(bytes) ? decodeMembershipView(bytes) : decodeMessage(bytes)
+      if (isMembershipView(bytes)) message = decodeMembershipView(bytes)
+      else message = isNotice(bytes) ? decodeNotice(bytes) : decodeMessage(bytes)
     } catch (error) {
       // The other side may still send a refusal after this side has accepted the link.
       const text = isRefusal(bytes) ? refusalIn(bytes) : error instanceof Error ? error.message : String(error)
@@ -261,6 +263,9 @@ export class Links {
     }
     if (!('kind' in message)) return this.#onView(link, message)
     switch (message.kind) {
+      case 'notice':
+        link.notice = message
+        return this.#dependencies.changed()
       case 'snapshotChunk':
         if (!this.#dependencies.snapshots.chunk(link.id, message.bytes))
           this.#drop(link, down('unexpected snapshot chunk'), 'destroy')
