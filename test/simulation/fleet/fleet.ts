@@ -3,7 +3,6 @@
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { hasCode } from '../../../lib/model/errors.js'
 import type { PeerId } from '../../../lib/model/ids.js'
-import { type Logger, logLevels } from '../../../lib/platform/logger.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
@@ -11,6 +10,7 @@ import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
 import { Verdict } from '../host/checkers/verdict.js'
 import { type FleetScenario, REPLACE_AFTER_MS, TICK_MS } from './fleet-scenario.js'
 import { ListHistory } from './list-history.js'
+import { machineLogger } from './machine-logger.js'
 
 const MACHINES = 60
 
@@ -51,7 +51,7 @@ export class Fleet {
       own: id => this.#optionsOf(id),
       pace: (_, random) => ({ offsetMs: random.below(1_000_000), timerLateMs: () => random.between(0, 2) }),
       observer: this.history,
-      logger: id => this.#loggerOf(id, trace),
+      logger: id => machineLogger(id, this, trace),
       trace,
     })
     const first = Array.from({ length: scenario.size }, (_, index) => (index + 1) as PeerId)
@@ -102,18 +102,4 @@ export class Fleet {
       ...(kind === 'memory' && { dataDir: ':memory:' }),
     }
   }
-
-  #loggerOf(id: PeerId, trace: ((line: string) => void) | undefined): Logger {
-    const write = (level: string) => (message: string, fields?: object) => {
-      const line = () => `machine ${id} ${level}: ${message} ${JSON.stringify(fields, asText)}`
-      trace?.(`${this.time.now().toFixed(3).padStart(11)}  ${line()}`)
-      if (message.includes('has failed, and stops') && this.ensemble.peer(id).process) this.verdict.report('R1', line())
-    }
-    return Object.fromEntries(logLevels.map(level => [level, write(level)])) as Record<keyof Logger, Logger['info']>
-  }
-}
-
-function asText(_: string, value: unknown): unknown {
-  if (value instanceof Error) return value.stack
-  return typeof value === 'bigint' ? `${value}` : value
 }

@@ -3,28 +3,35 @@ import { parseArgs } from 'node:util'
 import { fleetMutants } from './fleet-mutants.js'
 import { fleetRun } from './fleet-run.js'
 import { fleetScenarioOf } from './fleet-scenario.js'
+import { rolloutMutants } from './rollouts/rollout-mutants.js'
+import { rolloutRun } from './rollouts/rollout-run.js'
+import { rolloutScenarioOf } from './rollouts/rollout-scenario.js'
 
 const { values } = parseArgs({
   options: {
     seed: { type: 'string' },
     seeds: { type: 'string' },
     mutant: { type: 'string' },
+    rollouts: { type: 'boolean' },
     trace: { type: 'boolean' },
   },
 })
+const [scenarioOf, run, mutants] = values.rollouts
+  ? [rolloutScenarioOf, rolloutRun, rolloutMutants]
+  : [fleetScenarioOf, fleetRun, fleetMutants]
 const first = Number(values.seed ?? 1)
 const count = Number(values.seeds ?? (values.seed === undefined ? 100 : 1))
 if (![first, count].every(number => Number.isInteger(number) && number > 0))
   throw new Error('--seed and --seeds must be whole numbers above 0')
-const mutant = fleetMutants.find(({ name }) => values.mutant !== undefined && name.includes(values.mutant))
+const mutant = mutants.find(({ name }) => values.mutant !== undefined && name.includes(values.mutant))
 if (values.mutant !== undefined && mutant === undefined) throw new Error(`no mutant is named "${values.mutant}"`)
 
 const totals = new Map([['failed', 0]])
 for (let seed = first; seed < first + count; seed++) {
-  const scenario = fleetScenarioOf(seed)
+  const scenario = scenarioOf(seed)
   const trace = values.trace ? console.log : undefined
   trace?.(JSON.stringify(scenario))
-  const { violation, counts } = await fleetRun(seed, { apply: mutant?.apply, trace })
+  const { violation, counts } = await run(seed, { apply: mutant?.apply, trace })
   for (const [name, times] of Object.entries({ ...counts, failed: violation ? 1 : 0 }))
     totals.set(name, (totals.get(name) ?? 0) + times)
   if (violation === undefined) continue

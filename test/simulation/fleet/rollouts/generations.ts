@@ -1,0 +1,69 @@
+/**
+ * The ensembles that the pods of one service have founded, one after the other.
+ * - A machine has a copy once it has served, until its data are gone.
+ * - No ensemble is founded while a copy of an earlier one exists, and no copy changes its ensemble (P8).
+ */
+import type { CoreInitial } from '../../../../lib/host/open-peer.js'
+import type { PeerId } from '../../../../lib/model/ids.js'
+import { sameZxid, ZERO } from '../../../../lib/model/zxid.js'
+import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.js'
+import { ListHistory } from '../list-history.js'
+import type { Cluster } from './cluster.js'
+
+export interface Generation {
+  /** The incarnations of the initial voters. */
+  readonly founders: string
+  readonly history: ListHistory
+  /** The paths of the acknowledged writes. */
+  acknowledged: string[]
+}
+
+export class Generations implements PeerObserver {
+  readonly all: Generation[] = []
+  readonly #cluster: Cluster
+  readonly #running = new Map<PeerId, Generation>()
+  readonly #copies = new Map<PeerId, Generation>()
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster
+  }
+
+  /** The ensemble of the machine's last core. */
+  of(machine: PeerId): Generation {
+    return this.#running.get(machine)!
+  }
+
+  forget(machine: PeerId): void {
+    this.#copies.delete(machine)
+  }
+
+  started(machine: PeerId, { config: { version, members, founding } }: CoreInitial): void {
+    const { verdict } = this.#cluster
+    const founders = members.map(({ incarnation }) => incarnation).join()
+    const generation = sameZxid(version, ZERO)
+      ? (this.all.find(each => each.founders === founders) ?? this.#found(machine, founders))
+      : this.all.find(({ history }) => history.possible.some(list => list.founding === founding))
+    if (generation === undefined) verdict.report('P8', `machine ${machine} has joined the ensemble of another service`)
+    else this.#running.set(machine, generation)
+  }
+
+  readonly stepped: NonNullable<PeerObserver['stepped']> = (machine, core, ...step) => {
+    const generation = this.#running.get(machine)
+    generation?.history.stepped(machine, core, ...step)
+    if (generation === undefined || !core.status.serving || this.#copies.get(machine) === generation) return
+    for (const [holder, other] of this.#copies)
+      if (other !== generation)
+        this.#cluster.verdict.report('P8', `machine ${machine} serves another ensemble than machine ${holder} has`)
+    this.#copies.set(machine, generation)
+  }
+
+  #found(machine: PeerId, founders: string): Generation {
+    const { verdict } = this.#cluster
+    this.#cluster.note(`machine ${machine} founds an ensemble`)
+    if (this.#copies.size > 0)
+      verdict.report('P8', `machine ${machine} founds an ensemble, while machines ${[...this.#copies.keys()]} have one`)
+    const generation = { founders, history: new ListHistory(verdict), acknowledged: [] }
+    this.all.push(generation)
+    return generation
+  }
+}

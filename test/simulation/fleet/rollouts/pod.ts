@@ -1,0 +1,102 @@
+/** One instance of a service, as its supervisor sees it. While it is wanted, it starts again after each exit. */
+import type { PeerOptions } from '../../../../lib/host/options/peer-options.js'
+import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
+import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
+import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
+import type { Cluster } from './cluster.js'
+import type { Service } from './service.js'
+
+/** How a process ends. Only `crash` is not graceful. */
+export type Stop = 'close' | 'leave' | 'crash'
+
+export class Pod {
+  readonly machine: VirtualPeer
+  isWanted = false
+  isStopping = false
+  /** Further options of its next starts. */
+  options: Partial<PeerOptions> = {}
+  readonly #cluster: Cluster
+  readonly #service: Service
+  readonly #isTemporary: boolean
+  #unpublish: (() => void) | undefined
+
+  constructor(cluster: Cluster, service: Service, isTemporary: boolean) {
+    this.#cluster = cluster
+    this.#service = service
+    this.#isTemporary = isTemporary
+    this.machine = cluster.newMachine(service.generations)
+  }
+
+  get isUp(): boolean {
+    return this.#unpublish !== undefined
+  }
+
+  /** The answer of its readiness probe, if that is 503. */
+  get whyNotReady(): string | undefined {
+    const health = this.machine.opened?.health()
+    if (health === undefined || this.isStopping) return `${this} ${this.isStopping ? 'stops' : 'does not open'}`
+    if (!health.ok) return `${this}: ${health.reasons.join('; ')}`
+    return this.#cluster.scenario.readyWhenSafeToStop && !this.isSafeToStop ? `${this} is not safe to stop` : undefined
+  }
+
+  get isSafeToStop(): boolean {
+    const health = this.machine.opened?.health() as { ok: boolean; safeToStop?: boolean } | undefined
+    return health?.safeToStop ?? health?.ok === true
+  }
+
+  toString(): string {
+    return `machine ${this.machine.id}`
+  }
+
+  start(afterMs = 0): void {
+    this.isWanted = true
+    this.#cluster.time.after(afterMs, () => this.isWanted && !this.isUp && this.#run())
+  }
+
+  /** Resolves when the process has exited. */
+  async stop(afterMs = 0, how: Stop = 'close'): Promise<void> {
+    const { machine } = this
+    const cluster = this.#cluster
+    this.isWanted = false
+    if (!this.isUp || this.isStopping) return this.#service.exited()
+    this.isStopping = true
+    await cluster.pass(afterMs)
+    cluster.note(`${this} stops by ${how}`)
+    this.#service.writers.write(machine)
+    if (how !== 'crash') {
+      await machine.opened?.[how]().catch(error => {
+        if (!(error instanceof ZooKeeperError)) cluster.verdict.report('R1', error.stack)
+        cluster.note(`${this}: ${error.message}`)
+      })
+    }
+    machine.crash(false)
+    cluster.note(`${this} has exited`)
+    this.#unpublish!()
+    this.#unpublish = undefined
+    this.isStopping = false
+    if (!this.#service.hasVolumes) this.wipe()
+    if (this.isWanted) this.start(cluster.random.waiting(500))
+  }
+
+  wipe(): void {
+    this.machine.disk.wipe()
+    this.#service.generations.forget(this.machine.id)
+  }
+
+  #run(): void {
+    const { machine } = this
+    const cluster = this.#cluster
+    const { kind, voters, replaceAfterMs } = cluster.scenario
+    this.#unpublish = cluster.publish(machine, this.#service)
+    cluster.note(`${this} starts at ${addressOf(machine.addressNumber)}${this.#isTemporary ? ', temporary' : ''}`)
+    const options = {
+      join: () => this.#service.discover(),
+      autopilot: { voters, replaceAfterMs, ...(this.#isTemporary && { leaveOnClose: true }) },
+      ...(kind === 'memory' && { dataDir: ':memory:' }),
+      ...this.options,
+    }
+    machine.start(options).catch(error => {
+      if (!hasCode(error, 'CLOSED')) cluster.verdict.report('P7', `${this} does not open: ${error.stack}`)
+    })
+  }
+}

@@ -1,0 +1,56 @@
+/** One run of rollouts from a seed. The peers have their default timeouts. */
+import { watchForUncaught } from '../../host/uncaught.js'
+import type { FleetResult, FleetRunOptions } from '../fleet-run.js'
+import { Cluster } from './cluster.js'
+import { rolloutScenarioOf } from './rollout-scenario.js'
+import { Rollouts } from './rollouts.js'
+import { Service } from './service.js'
+
+/** No run takes this long, unless a call hangs. */
+const RUN_MAX_MS = 3_600_000
+
+export async function rolloutRun(seed: number, { apply, trace }: FleetRunOptions = {}): Promise<FleetResult> {
+  const cluster = new Cluster(rolloutScenarioOf(seed), trace)
+  const { time, verdict, ensemble, scenario } = cluster
+  const services = Array.from({ length: scenario.kind === 'namesakes' ? 2 : 1 }, () => new Service(cluster))
+  const undo = [apply?.(), watchForUncaught(verdict, () => undefined)]
+  const begun: string[] = []
+  let isOver = false
+  try {
+    void play(cluster, services, begun).then(() => {
+      isOver = true
+    })
+    if (!(await time.run(RUN_MAX_MS, () => isOver || verdict.violation !== undefined)))
+      verdict.report('P7', 'a call hangs')
+  } catch (error) {
+    verdict.report('R1', `${(error as Error).stack}`)
+  } finally {
+    for (const each of undo) each?.()
+  }
+  const { violation } = verdict
+  return {
+    violation: violation && { ...violation, message: `after ${begun.join(', ')}: ${violation.message}` },
+    traceHash: ensemble.traceHash,
+    counts: {
+      writes: services.reduce((sum, { writers }) => sum + writers.acknowledged, 0),
+      foundings: services.flatMap(({ generations }) => generations.all).length,
+      ...Object.fromEntries(begun.map(name => [name, begun.filter(other => other === name).length])),
+    },
+  }
+}
+
+async function play(cluster: Cluster, services: readonly Service[], begun: string[]): Promise<void> {
+  const { random, scenario } = cluster
+  begun.push('begin')
+  for (const service of services) await new Rollouts(cluster, service).begin()
+  for (const service of services) service.sharesName = true
+  for (const step of scenario.steps) {
+    const service = random.pick(services)
+    begun.push(step)
+    cluster.note(`ROLLOUT ${step}`)
+    await new Rollouts(cluster, service)[step]()
+    if (random.chance(0.6)) await service.settle()
+    await cluster.pass(random.pick([0, 0, 300, 5000]))
+  }
+  for (const service of services) await service.settle()
+}

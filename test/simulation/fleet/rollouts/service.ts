@@ -1,0 +1,118 @@
+/** The pods of one service, and what must hold once those that are wanted have started. */
+import { votersOf } from '../../../../lib/model/members/ensemble-config.js'
+import type { Cluster } from './cluster.js'
+import { Generations } from './generations.js'
+import { Pod } from './pod.js'
+import { Writers } from './writers.js'
+
+const WRITE_EVERY_MS = 1500
+/** The pods of a StatefulSet that are always to come back. */
+export const PERMANENT = 3
+
+export class Service {
+  /** In a StatefulSet by ordinal. */
+  readonly pods: Pod[] = []
+  readonly generations: Generations
+  readonly writers: Writers
+  readonly hasVolumes: boolean
+  readonly hasOrdinals: boolean
+  /** Discovery also has the pods of the other service. */
+  sharesName = false
+  readonly #cluster: Cluster
+
+  constructor(cluster: Cluster) {
+    const { kind } = cluster.scenario
+    this.#cluster = cluster
+    this.hasOrdinals = kind === 'statefulset' || kind === 'namesakes'
+    this.hasVolumes = this.hasOrdinals || kind === 'hosts'
+    this.generations = new Generations(cluster)
+    this.writers = new Writers(cluster, this.generations)
+    this.#keepWriting()
+  }
+
+  get wanted(): Pod[] {
+    return this.pods.filter(({ isWanted }) => isWanted)
+  }
+
+  discover(): string[] {
+    return this.#cluster.discover(this.sharesName ? undefined : this)
+  }
+
+  /** Starts more pods. */
+  add(count: number, delayMs: () => number): Pod[] {
+    return Array.from({ length: count }, () => {
+      const pod = (this.hasOrdinals && this.pods.find(({ isWanted }) => !isWanted)) || this.#newPod()
+      pod.start(delayMs())
+      return pod
+    })
+  }
+
+  ready(pods: readonly Pod[], row = 'P7'): Promise<void> {
+    return this.#cluster.until(row, () => {
+      const waiting = pods.find(pod => pod.whyNotReady !== undefined)
+      return waiting && `${waiting.whyNotReady}; ${this.#describeList()}`
+    })
+  }
+
+  exited(): Promise<void> {
+    return this.#cluster.until('P7', () => this.pods.some(({ isStopping }) => isStopping) && 'a pod does not exit')
+  }
+
+  /** The wanted pods get ready, take a write, and have all acknowledged writes (P2). */
+  async settle(row = 'P7'): Promise<void> {
+    await this.exited()
+    await this.ready(this.wanted, row)
+    await this.takesWrites(row)
+  }
+
+  /** Like `settle`, but without the readiness probe, which may wait for more pods. */
+  async takesWrites(row: string): Promise<void> {
+    const cluster = this.#cluster
+    const { machine } = cluster.random.pick(this.wanted)
+    let last: string | undefined
+    let isWriting = false
+    const write = async () => {
+      isWriting = true
+      last = await this.writers.write(machine)
+      isWriting = false
+    }
+    await cluster.until(row, () => {
+      if (!isWriting && last === undefined) void write()
+      return last === undefined && `machine ${machine.id} takes no write; ${this.#describeList()}`
+    })
+    if (last === undefined) return
+    const { acknowledged } = this.generations.of(machine.id)
+    const required = acknowledged.slice(0, acknowledged.indexOf(last))
+    for (const pod of this.wanted) {
+      const has = (path: string) => pod.machine.opened?.view.exists(path)
+      await cluster.until(row, () => !has(last!) && `${pod} stays behind`)
+      const lost = required.find(path => !has(path))
+      if (lost !== undefined) cluster.verdict.report('P2', `${pod} lacks ${lost}, which was acknowledged`)
+    }
+  }
+
+  #describeList(): string {
+    const list = this.generations.all.at(-1)?.history.committed
+    if (list === undefined) return 'no list is committed'
+    const entries = list.members.map(
+      ({ id, address, leaving }) =>
+        `${id} at ${address}${votersOf(list).has(id) ? ' votes' : ''}${leaving ? ' leaving' : ''}`,
+    )
+    return `the last list: ${entries.join(', ')}${list.former ? `, formerly ${[...votersOf({ members: list.former })]}` : ''}`
+  }
+
+  #newPod(): Pod {
+    const isTemporary = this.hasOrdinals ? this.pods.length >= PERMANENT : this.#cluster.scenario.kind === 'scratch'
+    this.pods.push(new Pod(this.#cluster, this, isTemporary))
+    return this.pods.at(-1)!
+  }
+
+  #keepWriting(): void {
+    const { time, random } = this.#cluster
+    time.after(random.waiting(WRITE_EVERY_MS), () => {
+      const running = this.pods.filter(({ isUp }) => isUp)
+      if (running.length > 0) void this.writers.write(random.pick(running).machine)
+      this.#keepWriting()
+    })
+  }
+}
