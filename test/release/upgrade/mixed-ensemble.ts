@@ -1,12 +1,15 @@
-/** Three members over TCP and LevelDB, each of any release. The application of each member writes all the time. */
+/** Members over TCP and LevelDB, each of any release. The application of each member writes all the time. */
 import { EventEmitter, once } from 'node:events'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { expect } from 'chai'
 import type { Peer, PeerOptions } from '../../../lib/index.js'
 import { present, type Release } from './releases.js'
 
 export const IDS = [1, 2, 3]
 const WRITES_PER_STEP = 5
+/** Limits the rate of writes, so that a wait of the ensemble costs little processor time. */
+const WRITE_EVERY_MS = 20
 
 export class MixedEnsemble {
   readonly #peers = new Map<number, Peer>()
@@ -30,15 +33,30 @@ export class MixedEnsemble {
     return join(this.#folder, `${id}`)
   }
 
+  address(id: number): string {
+    return `tcp://127.0.0.1:${this.#ports[id - 1]}`
+  }
+
+  get running(): number[] {
+    return [...this.#peers.keys()]
+  }
+
+  /** A fixed list of three. */
+  protected optionsOf(id: number, release: Release, port: number): Partial<PeerOptions> {
+    return {
+      id,
+      members: Object.fromEntries(IDS.map(each => [each, this.address(each)])),
+      transport: release.tcp({ port }),
+      clientPort: { port: 0 },
+      ...(release === present && { reconfigEnabled: true }),
+    }
+  }
+
   async open(id: number, release: Release, options: Partial<PeerOptions> = {}): Promise<Peer> {
     const peer = await release.Peer.open({
-      id,
       dataDir: this.directory(id),
-      members: Object.fromEntries(IDS.map(each => [each, `tcp://127.0.0.1:${this.#ports[each - 1]}`])),
-      transport: release.tcp({ port: this.#ports[id - 1]! }),
-      clientPort: { port: 0 },
       checkpointLogBytes: 4096,
-      ...(release === present && { reconfigEnabled: true }),
+      ...this.optionsOf(id, release, this.#ports[id - 1]!),
       ...options,
     })
     this.#peers.set(id, peer)
@@ -51,10 +69,10 @@ export class MixedEnsemble {
     for (let n = 0; n < WRITES_PER_STEP; n++) await once(this.#events, `${id}`)
   }
 
-  async stop(id: number): Promise<void> {
+  async stop(id: number, how: 'close' | 'leave' = 'close'): Promise<void> {
     const peer = this.peer(id)
     this.#peers.delete(id)
-    await peer.close()
+    await peer[how]()
   }
 
   async roll(ids: readonly number[], release: Release): Promise<void> {
@@ -80,7 +98,7 @@ export class MixedEnsemble {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#peers.keys()].map(id => this.stop(id)))
+    await Promise.all(this.running.map(id => this.stop(id)))
     await Promise.all(this.#writers)
   }
 
@@ -96,6 +114,7 @@ export class MixedEnsemble {
       } catch (error) {
         expect((error as { code: string }).code).to.be.oneOf(['CLOSED', 'CONNECTION_LOSS', 'SESSION_EXPIRED'])
       }
+      await setTimeout(WRITE_EVERY_MS)
     }
   }
 }

@@ -5,6 +5,7 @@
  */
 import type { CoreInitial } from '../../../../lib/host/open-peer.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
+import type { DynamicConfig } from '../../../../lib/model/members/member-list.js'
 import { sameZxid, ZERO } from '../../../../lib/model/zxid.js'
 import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.js'
 import { ListHistory } from '../list-history.js'
@@ -37,7 +38,8 @@ export class Generations implements PeerObserver {
     this.#copies.delete(machine)
   }
 
-  started(machine: PeerId, { config: { version, members, founding } }: CoreInitial): void {
+  started(machine: PeerId, { config }: CoreInitial): void {
+    const { version, members, founding }: DynamicConfig = config
     const { verdict } = this.#cluster
     const founders = members.map(({ incarnation }) => incarnation).join()
     const generation = sameZxid(version, ZERO)
