@@ -77,7 +77,7 @@ describe('the first start without a list', function () {
     await machines.pass(15_000)
     machines.start(4)
     await machines.pass(3000)
-    expect(machines.waits.get(4)).to.equal('the ensemble exists, but has no quorum at memory://1')
+    expect(machines.waits.get(4)).to.include('the quorum lacks voters')
     machines.crash(1, 4)
     seeds = at(4, 5)
     machines.start(4, 5)
