@@ -11,6 +11,7 @@ module.exports = {
       kill_timeout: 30_000,
       restart_delay: 1000,
       env: {
+        ENSEMBLE: 'shop',
         ADDRESS: '127.0.0.1',
         JOIN: 'tcp://127.0.0.1:2888,tcp://127.0.0.1:2889,tcp://127.0.0.1:2890',
         DATA_DIR: '/var/lib/shop',

@@ -11,8 +11,9 @@ export class HttpApi {
   #peer: Peer | undefined
   #zk: Client | undefined
 
-  constructor(port: number, host: string) {
-    const probes = healthHandler(() => this.#peer, { ready: () => this.#zk !== undefined })
+  /** @param opening the promise of `Peer.open` itself, from which the probes learn what the peer waits for */
+  constructor(port: number, host: string, opening: Promise<Peer>) {
+    const probes = healthHandler(opening, { ready: () => this.#zk !== undefined, readyWhenSafeToStop: true })
     this.#server = createServer((request, response) => {
       response.once('finish', () => this.#server.listening || this.#server.closeIdleConnections())
       probes(request, response, async () => {

@@ -2,12 +2,13 @@
 import { readFile } from 'node:fs/promises'
 import { isIPv6 } from 'node:net'
 import { join } from 'node:path'
-import { consoleLogger, Peer } from 'vivarium'
+import { consoleLogger, Peer, type PeerOptions } from 'vivarium'
 import { tcp } from 'vivarium/transports/tcp'
 import { HttpApi } from './http-api.js'
 
 const VOTERS = 3
-const { ADDRESS = '127.0.0.1', LISTEN = ADDRESS, JOIN, DATA_DIR, SECRET_FILE, ZONE } = process.env
+const { ENSEMBLE = 'shop', ADDRESS = '127.0.0.1', LISTEN = ADDRESS, JOIN, DATA_DIR, ZONE } = process.env
+const { SECRET_FILE, VIVARIUM_SASL_FILE } = process.env
 const { NODE_APP_INSTANCE = '', INDEX = NODE_APP_INSTANCE, REPLACE_AFTER_MS = '60000' } = process.env
 if (!JOIN || !DATA_DIR || !SECRET_FILE) throw new Error('set JOIN, DATA_DIR and SECRET_FILE')
 // PM2 numbers the instances of one host. Each needs its own ports and directory.
@@ -15,37 +16,40 @@ const offset = Number(NODE_APP_INSTANCE)
 const port = 2888 + offset
 const inMemory = DATA_DIR === ':memory:'
 
-// Signals and probes come first: a new peer waits in Peer.open until it has found the others.
+// A new peer waits in Peer.open until it has found the others. Signals and probes must work meanwhile.
 const stopping = new AbortController()
 const { signal } = stopping
 const stopped = new Promise(resolve => signal.addEventListener('abort', resolve))
 for (const name of ['SIGTERM', 'SIGINT', 'SIGUSR2']) process.on(name, () => stopping.abort(name))
-const api = new HttpApi(8080 + offset, LISTEN)
+
+const opening = Peer.open({
+  ensemble: ENSEMBLE,
+  dataDir: inMemory ? DATA_DIR : join(DATA_DIR, NODE_APP_INSTANCE),
+  transport: tcp({
+    host: LISTEN,
+    port,
+    advertise: `tcp://${isIPv6(ADDRESS) ? `[${ADDRESS}]` : ADDRESS}:${port}`,
+    secret: (await readFile(SECRET_FILE, 'utf8')).trim(),
+  }),
+  join: JOIN.split(','),
+  bootstrap: { expect: VOTERS },
+  autopilot: {
+    voters: VOTERS,
+    replaceAfterMs: Number(REPLACE_AFTER_MS),
+    // A signal does not say whether the instance comes back. The first three with a disk always do.
+    leaveOnClose: inMemory || Number(INDEX) >= VOTERS,
+  },
+  ...(ZONE ? { zone: ZONE } : {}),
+  ...(VIVARIUM_SASL_FILE ? await operatorPort(VIVARIUM_SASL_FILE) : {}),
+  closeTimeoutMs: 10_000,
+  logger: consoleLogger(),
+  signal,
+})
+const api = new HttpApi(8080 + offset, LISTEN, opening)
 
 let peer: Peer | undefined
 try {
-  peer = await Peer.open({
-    ensemble: 'shop',
-    dataDir: inMemory ? DATA_DIR : join(DATA_DIR, NODE_APP_INSTANCE),
-    transport: tcp({
-      host: LISTEN,
-      port,
-      advertise: `tcp://${isIPv6(ADDRESS) ? `[${ADDRESS}]` : ADDRESS}:${port}`,
-      secret: (await readFile(SECRET_FILE, 'utf8')).trim(),
-    }),
-    join: JOIN.split(','),
-    bootstrap: { expect: VOTERS },
-    autopilot: {
-      voters: VOTERS,
-      replaceAfterMs: Number(REPLACE_AFTER_MS),
-      // A signal does not say whether the instance comes back. The first three with a disk always do.
-      leaveOnClose: inMemory || Number(INDEX) >= VOTERS,
-    },
-    ...(ZONE ? { zone: ZONE } : {}),
-    closeTimeoutMs: 10_000,
-    logger: consoleLogger(),
-    signal,
-  })
+  peer = await opening
   // A failed peer has stopped and logged the reason. The supervisor starts the process again.
   peer.status$.subscribe(({ state }) => state === 'failed' && process.exit(1))
   await api.serve(peer, signal)
@@ -58,3 +62,11 @@ try {
 await api.close()
 await (signal.reason === 'SIGUSR2' ? peer?.leave() : peer?.close())
 process.exit() // PM2's channel would keep the process alive
+
+/** A client port for `vivarium status` and `backup`, which read the same file. A client there may change all data. */
+async function operatorPort(file: string): Promise<Partial<PeerOptions>> {
+  const [, user, password] = /^([^:\n]+):(.+)$/.exec((await readFile(file, 'utf8')).trim()) ?? []
+  if (!user || !password) throw new Error(`${file} must have one line, USER:PASSWORD`)
+  const sasl = { users: { [user]: password }, superUsers: [user] } // a backup reads every znode, whatever its ACL
+  return { clientPort: { host: LISTEN, port: 2181 + offset, sasl }, enforceAuthSchemes: ['sasl'] }
+}

@@ -9,6 +9,7 @@ spec:
   selector: { app: shop }
   ports:
     - { name: peer, port: 2888 }
+    - { name: client, port: 2181 }
 ---
 apiVersion: v1
 kind: Service

@@ -30,8 +30,10 @@ spec:
       containers:
         - name: shop
           image: registry.example/shop:1
+          workingDir: /app
           command: [node, /app/service.js]
           env:
+            - { name: ENSEMBLE, value: shop }
             - name: ADDRESS
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
             - name: INDEX
@@ -39,8 +41,12 @@ spec:
             - { name: DATA_DIR, value: /var/lib/shop }
             - { name: JOIN, value: "dns://shop-peers:2888" }
             - { name: SECRET_FILE, value: /etc/shop/secret }
+            - { name: VIVARIUM_SASL_FILE, value: /etc/shop/operator } # opens the client port, for this user alone
+            - name: VIVARIUM_SERVER # for the command vivarium in this pod
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
           ports:
             - { name: peer, containerPort: 2888 }
+            - { name: client, containerPort: 2181 }
             - { name: http, containerPort: 8080 }
           readinessProbe:
             httpGet: { path: /readyz, port: http }

@@ -31,20 +31,10 @@ export class Instance {
   ending = false
 
   constructor(launch: Launch, logFile: string) {
-    const { name, machine, command, user, ipc } = launch
-    const { PATH } = process.env
-    const asUser =
-      user && hasUsers
-        ? ['setpriv', `--reuid=${user.uid}`, `--regid=${user.gid}`, `--groups=${[user.gid, ...user.groups]}`]
-        : []
-    const [program, ...args] = [...machine.prefix, ...asUser, ...command]
-    const env = Object.entries(launch.env ?? {}).map(([key, value]) => [key, localized(value, machine)])
+    const { name, machine, ipc } = launch
+    const { program, args, env } = processOf(launch)
     this.launch = launch
-    this.child = spawn(program!, args, {
-      cwd: '/',
-      env: { PATH, ...machine.env, ...Object.fromEntries(env) },
-      stdio: ['ignore', 'pipe', 'pipe', ipc ? 'ipc' : 'ignore'],
-    })
+    this.child = spawn(program, args, { cwd: '/', env, stdio: ['ignore', 'pipe', 'pipe', ipc ? 'ipc' : 'ignore'] })
     const log = (line: string) => logLine(logFile, `${name}: ${line}`)
     log(`started at ${machine.address}`)
     for (const input of [this.child.stdout!, this.child.stderr!]) createInterface({ input }).on('line', log)
@@ -86,6 +76,18 @@ export class Instance {
     this.child.kill(signal)
     return this.exited
   }
+}
+
+/** What runs the command on its machine, as its user. */
+export function processOf({ machine, command, user, env = {} }: Launch) {
+  const { PATH } = process.env
+  const asUser =
+    user && hasUsers
+      ? ['setpriv', `--reuid=${user.uid}`, `--regid=${user.gid}`, `--groups=${[user.gid, ...user.groups]}`]
+      : []
+  const [program, ...args] = [...machine.prefix, ...asUser, ...command]
+  const own = Object.entries(env).map(([key, value]) => [key, localized(value, machine)] as const)
+  return { program: program!, args, env: { PATH, ...machine.env, ...Object.fromEntries(own) } }
 }
 
 export function logLine(file: string, line: string): void {

@@ -1,7 +1,5 @@
-/** A steady load: one new znode every PERIOD_MS, through each instance in turn. An instance has one write at a time. */
+/** A steady load: one new znode each period, through each instance in turn. An instance has one write at a time. */
 import type { Instance } from './instance.js'
-
-export const PERIOD_MS = 20
 
 export interface LoadFigures {
   writes: number
@@ -23,11 +21,11 @@ export class Load {
   #lastAt: number | undefined
   #sent = 0
 
-  constructor(instances: ReadonlySet<Instance>) {
+  constructor(instances: ReadonlySet<Instance>, periodMs: number) {
     this.#timer = setInterval(() => {
       const free = [...instances].filter(each => each.inService && !this.#busy.has(each))
       if (free.length > 0) void this.#write(free[this.#sent % free.length]!)
-    }, PERIOD_MS)
+    }, periodMs)
   }
 
   /** The figures since the last call. */

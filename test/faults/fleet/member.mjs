@@ -6,8 +6,9 @@ import { HttpApi } from '../../../dist/examples/deploy/http-api.js'
 
 const { listen, httpPort, options } = JSON.parse(process.argv[2])
 process.on('disconnect', () => process.exit(1))
-const api = new HttpApi(httpPort, listen.host)
-const peer = await Peer.open({ ...options, transport: tcp(listen), logger: consoleLogger() })
+const opening = Peer.open({ ...options, transport: tcp(listen), logger: consoleLogger() })
+const api = new HttpApi(httpPort, listen.host, opening)
+const peer = await opening
 
 process.on('message', change =>
   peer.reconfigure(change).then(

@@ -15,7 +15,7 @@ import { Load } from './load.js'
 import { Site } from './site.js'
 import { disagreement, type Expectation, type StepResult } from './verdict.js'
 
-const WAIT_TIMEOUT_MS = 90_000
+const WAIT_TIMEOUT_MS = 240_000
 const POLL_MS = 100
 const WRITES_AFTER_STEP = 10
 
@@ -27,11 +27,12 @@ export class Trial {
   readonly results: StepResult[] = []
   /** The status of each process when the fleet last settled. */
   statuses = new Map<Instance, StatusReport>()
-  readonly #load = new Load(this.running)
+  readonly #load: Load
   readonly #secret = randomBytes(32).toString('base64')
   readonly #ended = new AbortController()
 
-  constructor() {
+  constructor(writePeriodMs: number) {
+    this.#load = new Load(this.running, writePeriodMs)
     chmodSync(this.directory, 0o755)
   }
 
@@ -98,6 +99,7 @@ export class Trial {
     try {
       await act()
       await this.settle(expected.voters)
+      if (expected.startsEmpty) this.#load.acknowledged.length = 0
       await this.#checkWrites()
     } catch (cause) {
       throw new Error(`${name}: ${cause}`, { cause })

@@ -18,6 +18,8 @@ export interface Expectation {
   readonly within?: Baseline
   /** A session may expire, or the majority is gone for a while. Otherwise no write to a staying member may fail. */
   readonly outage?: boolean
+  /** No copy of the data is left, so the earlier writes may be gone. */
+  readonly startsEmpty?: boolean
 }
 
 export interface StepResult extends Readonly<LoadFigures> {

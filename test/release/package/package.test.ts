@@ -4,7 +4,7 @@
  * own dependencies.
  */
 import { execFile } from 'node:child_process'
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, posix, relative } from 'node:path'
 import { promisify } from 'node:util'
@@ -126,10 +126,19 @@ describe('the packed package', function () {
       'dist/lib/testing/index.d.ts',
       'docs/testing.md',
     ])
-    const unexpected = files.filter(
-      file => (file.endsWith('.ts') && !file.endsWith('.d.ts')) || /^(test|examples|benchmarks)\//.test(file),
-    )
+    const unexpected = files
+      .filter(file => !/^(dist\/)?examples\/deploy\//.test(file))
+      .filter(file => /(?<!\.d)\.ts$/.test(file) || /^(dist\/)?(test|examples|benchmarks)\//.test(file))
     expect(unexpected).to.deep.equal([])
+  })
+
+  it('has the files to deploy, and an example service that loads from a copy', async () => {
+    expect(files).to.include.members(readdirSync(join(root, 'examples/deploy')).map(name => `examples/deploy/${name}`))
+    cpSync(join(folder, 'node_modules/vivarium/dist/examples/deploy'), join(folder, 'app'), { recursive: true })
+    write('app/package.json', JSON.stringify({ type: 'module' }))
+    const starting = run(process.execPath, ['app/service.js'], { cwd: folder, env: {} })
+    const error = await starting.catch((failed: { stderr: string }) => failed)
+    expect(error.stderr).to.include('Error: set JOIN, DATA_DIR and SECRET_FILE')
   })
 
   it('has every file that its modules and declarations import', () => {

@@ -1,118 +1,125 @@
 /**
- * Stands in for the controllers of a StatefulSet or a Deployment, the eviction API and the cluster's DNS.
- * - It acts only on probe results, never on a peer's status.
- * - Each pod has a new address. DNS learns of a pod, and forgets it, DNS_LAG_MS late.
+ * One namespace with one of the example workloads, as its operator sees it.
+ * The EndpointSlices of the real controller decide which pods get requests, and what DNS answers DNS_LAG_MS later.
  */
-import { equal, ok } from 'node:assert/strict'
+import { deepEqual } from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { exampleFile } from '../example.js'
+import { logLine } from '../instance.js'
 import type { Trial } from '../trial.js'
-import { readManifests, type Workload } from './manifests.js'
-import { Pod } from './pod.js'
+import { ApiError, type ControlPlane } from './control-plane.js'
+import { Kubelet } from './kubelet.js'
+import type { EndpointSlice, Workload } from './objects.js'
+import type { Pod } from './pod.js'
 
 const DNS_LAG_MS = 1000
 
-export class Cluster {
-  /** The oldest first. */
-  readonly pods = new Set<Pod>()
-  readonly #published = new Set<Pod>()
-  readonly #trial: Trial
-  readonly #workload: Workload
-  readonly #unavailableMax: number
-  #outdated = new Set<Pod>()
-  #created = 0
+export type Kind = 'statefulset' | 'deployment'
 
-  constructor(trial: Trial, file: string) {
-    const { workload, services, budget } = readManifests(file)
-    this.#trial = trial
-    this.#workload = workload
-    this.#unavailableMax = budget?.spec.maxUnavailable ?? Infinity
-    equal((workload.spec.strategy ?? workload.spec.updateStrategy)?.type, 'RollingUpdate')
-    trial.site.zone = name => {
-      const spec = services.find(({ metadata }) => metadata.name === name)?.spec
-      if (spec?.clusterIP !== 'None') return []
-      return [...this.#published]
-        .filter(pod => performance.now() - pod.createdAt > DNS_LAG_MS && (spec.publishNotReadyAddresses || pod.ready))
-        .map(pod => pod.launch.machine.address)
-    }
+export const randomSecret = (): string => randomBytes(32).toString('base64')
+
+export class Cluster {
+  readonly trial: Trial
+  readonly kubelet: Kubelet
+  /** The workload, as kubectl names it. */
+  readonly workload: string
+  readonly secret = randomSecret()
+  readonly #api: ControlPlane
+  /** Also the name of the namespace. */
+  readonly #kind: Kind
+  readonly #slices = new Map<string, EndpointSlice>()
+  #published: readonly string[] = []
+
+  constructor(trial: Trial, api: ControlPlane, kind: Kind) {
+    this.trial = trial
+    this.kubelet = new Kubelet(trial, api, kind)
+    this.workload = `${kind}/shop`
+    this.#api = api
+    this.#kind = kind
+    // A pod finds its own name in /etc/hosts.
+    const hosts = (name: string) => this.kubelet.pods.filter(pod => pod.name === name).map(pod => pod.machine.address)
+    trial.site.zone = name => (name === 'shop-peers' ? this.#published : hosts(name))
   }
 
-  /** Runs the controller until all replicas are current and available, and no other pod is left. */
-  converge(): Promise<void> {
-    return this.#trial.eventually(async () => {
-      await (this.#workload.kind === 'StatefulSet' ? this.#syncStatefulSet() : this.#syncDeployment())
-      const pending = [...this.pods].filter(pod => !this.#isAvailable(pod) || this.#outdated.has(pod))
-      ok(pending.length === 0, `the rollout waits for ${pending.map(pod => pod.launch.name)}`)
-      equal(this.pods.size, this.#workload.spec.replicas)
+  get leader(): Pod {
+    return this.kubelet.pods.find(pod => pod.instance === this.trial.leader)!
+  }
+
+  /** The commands of docs/deploy.md. */
+  async install(): Promise<void> {
+    const slices = `/apis/discovery.k8s.io/v1/namespaces/${this.#kind}/endpointslices`
+    await this.#api.send('POST', '/api/v1/namespaces', { metadata: { name: this.#kind } })
+    await this.kubelet.start()
+    this.trial.background(this.#api.mirror(slices, this.#slices, () => this.#route()))
+    const keys = [`--from-literal=secret=${this.secret}`, `--from-literal=operator=operator:${randomSecret()}`]
+    await this.kubectl('create secret generic shop-peers', ...keys)
+    await this.kubectl('apply -f', exampleFile('services.yaml'), '-f', exampleFile(`${this.#kind}.yaml`))
+    await this.rolledOut()
+  }
+
+  /** `command` is split at its spaces. */
+  kubectl(command: string, ...more: readonly string[]): Promise<string> {
+    logLine(this.trial.logFile, `kubectl ${command}`)
+    return this.#api.kubectl([`--namespace=${this.#kind}`, ...command.split(' '), ...more])
+  }
+
+  async scale(replicas: number): Promise<void> {
+    await this.kubectl(`scale ${this.workload} --replicas=${replicas}`)
+    await this.rolledOut()
+  }
+
+  /** Resolves when all replicas are updated and available, and no other pod is left. */
+  rolledOut(): Promise<void> {
+    const path = `/apis/apps/v1/namespaces/${this.#kind}/${this.#kind}s/shop`
+    return this.trial.eventually(async () => {
+      const { pods, objects } = this.kubelet
+      const waiting = pods.filter(pod => !pod.ready || pod.terminating)
+      if (waiting.length > 0) throw new Error(`the rollout waits for ${waiting.map(pod => pod.name)}`)
+      const { metadata, spec, status } = await this.#api.send<Workload>('GET', path)
+      const { observedGeneration, replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status
+      const counts = [replicas, updatedReplicas, availableReplicas, pods.length, objects.size]
+      deepEqual([observedGeneration, ...counts], [metadata.generation, ...counts.map(() => spec.replicas)])
     })
   }
 
-  scale(replicas: number): Promise<void> {
-    this.#workload.spec.replicas = replicas
-    return this.converge()
+  /** Resolves when these pods have stopped, and their successors are available. */
+  async replaced(pods: readonly Pod[]): Promise<void> {
+    await this.gone(pods)
+    await this.rolledOut()
   }
 
-  rollOut(): Promise<void> {
-    this.#outdated = new Set(this.pods)
-    return this.converge()
+  gone(pods: readonly Pod[]): Promise<void> {
+    return this.trial.eventually(() => {
+      const left = pods.filter(pod => this.kubelet.pods.includes(pod))
+      if (left.length > 0) throw new Error(`${left.map(pod => pod.name)} still run`)
+    })
   }
 
-  /** False if the disruption budget refuses. */
-  evict(pod: Pod): boolean {
-    const staying = [...this.pods].filter(each => each.ready && each !== pod)
-    const allowed = staying.length >= this.#workload.spec.replicas - this.#unavailableMax
-    if (allowed) this.delete(pod)
-    return allowed
+  /** Asks as `kubectl drain` does. False if the disruption budget refuses. */
+  async evict({ name }: Pod): Promise<boolean> {
+    const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } }
+    try {
+      await this.#api.send('POST', `/api/v1/namespaces/${this.#kind}/pods/${name}/eviction`, eviction)
+      return true
+    } catch (error) {
+      if (error instanceof ApiError && error.status === 429) return false
+      throw error
+    }
   }
 
-  delete(pod: Pod): void {
-    if (!pod.terminating) this.#trial.background(pod.terminate().then(() => this.#forget(pod)))
+  #route(): void {
+    const [serving, peers] = [this.#addressesOf('shop'), this.#addressesOf('shop-peers')]
+    for (const { instance, machine } of this.kubelet.pods)
+      instance.inService = !instance.ending && serving.includes(machine.address)
+    setTimeout(() => {
+      this.#published = peers
+    }, DNS_LAG_MS)
   }
 
-  /** The pod's node loses its power, and the pod is deleted by force. */
-  async lose(pod: Pod): Promise<void> {
-    await pod.launch.machine.unplug()
-    await pod.instance.kill()
-    this.#forget(pod)
-  }
-
-  /** A pod is recreated only when its predecessor has ended. Updates go from the highest index down, one at a time. */
-  async #syncStatefulSet(): Promise<void> {
-    const { replicas, podManagementPolicy } = this.#workload.spec
-    const isCalm = () => [...this.pods].every(pod => this.#isAvailable(pod))
-    const mayScale = () => podManagementPolicy === 'Parallel' || isCalm()
-    const descending = [...this.pods].sort((a, b) => b.index - a.index)
-    for (let index = 0; index < replicas; index++)
-      if (!descending.some(pod => pod.index === index) && mayScale()) await this.#create(index)
-    for (const pod of descending) if (pod.index >= replicas && mayScale()) this.delete(pod)
-    const next = descending.find(pod => this.#outdated.has(pod))
-    if (next !== undefined && isCalm()) this.delete(next)
-  }
-
-  /** Terminating pods do not count. Scaling down takes the oldest pods, the worst choice: they are the voters. */
-  async #syncDeployment(): Promise<void> {
-    const { replicas, strategy } = this.#workload.spec
-    const { maxSurge, maxUnavailable } = strategy!.rollingUpdate
-    const active = [...this.pods].filter(pod => !pod.terminating)
-    const old = active.filter(pod => this.#outdated.has(pod))
-    const current = active.filter(pod => !this.#outdated.has(pod))
-    const spare = active.filter(pod => this.#isAvailable(pod)).length - (replicas - maxUnavailable)
-    for (const pod of old.slice(0, Math.max(0, spare))) this.delete(pod)
-    for (const pod of current.slice(0, Math.max(0, current.length - replicas))) this.delete(pod)
-    const missing = Math.min(replicas - current.length, replicas + maxSurge - active.length)
-    for (let count = 0; count < missing; count++) await this.#create(this.#created++)
-  }
-
-  #isAvailable({ ready, readySince }: Pod): boolean {
-    return ready && performance.now() - readySince! >= (this.#workload.spec.minReadySeconds ?? 0) * 1000
-  }
-
-  async #create(index: number): Promise<void> {
-    const pod = new Pod(this.#trial, this.#workload, index, await this.#trial.site.machine())
-    this.pods.add(pod)
-    this.#published.add(pod)
-  }
-
-  #forget(pod: Pod): void {
-    this.pods.delete(pod)
-    setTimeout(() => this.#published.delete(pod), DNS_LAG_MS)
+  #addressesOf(service: string): string[] {
+    return [...this.#slices.values()]
+      .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === service)
+      .flatMap(({ endpoints }) => endpoints ?? [])
+      .flatMap(({ addresses, conditions }) => (conditions.ready ? addresses : []))
   }
 }

@@ -1,95 +1,132 @@
 /**
- * Stands in for the kubelet: runs the container of one pod, probes it and stops it. The defaults are Kubernetes'.
- * A failed liveness probe or an exceeded grace period fails the trial.
+ * The container of one pod, as a process in a network namespace: started, probed, restarted and stopped.
+ * The trial fails at a failed liveness probe, an exceeded grace period, or an exit that the test has not caused.
  */
 import { ok } from 'node:assert/strict'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { installed } from '../example.js'
-import type { Instance, Launch } from '../instance.js'
-import type { Machine } from '../site.js'
+import { type Instance, type Launch, processOf } from '../instance.js'
+import { checkout, type Machine, node, run } from '../site.js'
 import type { Trial } from '../trial.js'
-import type { PodSpec, Probe, Workload } from './manifests.js'
-import { mountVolumes } from './volumes.js'
+import type { Container, PodObject, Probe, Variable } from './objects.js'
+import type { Volumes } from './volumes.js'
+
+/** Its application fails at the worst moment: the peer has joined, and the pod is not ready yet. */
+export const BROKEN_IMAGE = 'registry.example/shop:broken'
+const BREAK = ['--import', 'data:text/javascript,process.send = () => process.exit(1)']
+/** The first wait before a restart, which then doubles. A kubelet begins with 10 s by default. */
+const BACK_OFF_MS = 1000
 
 export class Pod {
-  readonly index: number
-  readonly createdAt = performance.now()
-  readonly launch: Launch
+  readonly name: string
+  readonly machine: Machine
+  readonly volumes: Volumes
   instance: Instance
-  readySince: number | undefined
+  ready = false
+  restarts = 0
   terminating = false
   readonly #trial: Trial
-  readonly #spec: PodSpec
+  readonly #object: PodObject
+  readonly #container: Container
+  readonly #changed: () => void
 
-  constructor(trial: Trial, workload: Workload, index: number, machine: Machine) {
+  /** @param changed called when `ready` or `restarts` has changed */
+  constructor(trial: Trial, object: PodObject, machine: Machine, volumes: Volumes, changed: () => void) {
+    this.name = object.metadata.name
+    this.machine = machine
+    this.volumes = volumes
     this.#trial = trial
-    this.#spec = workload.spec.template.spec
-    this.index = index
-    const name = `${workload.metadata.name}-${index}`
-    const root = mountVolumes(trial, workload, name)
-    const fields = new Map([['status.podIP', machine.address]])
-    if (workload.kind === 'StatefulSet') fields.set("metadata.labels['apps.kubernetes.io/pod-index']", String(index))
-    const [container] = this.#spec.containers
-    const env = container.env.map(({ name, valueFrom, value = fields.get(valueFrom!.fieldRef.fieldPath) }) => {
-      ok(typeof value === 'string', `${name} has no text`)
-      return [name, value.startsWith('/') ? join(root, value) : value]
-    })
-    const { runAsUser: uid, runAsGroup: gid, fsGroup = gid } = this.#spec.securityContext
-    const user = { uid, gid, groups: [fsGroup] }
-    this.launch = { name, machine, command: installed(container.command), env: Object.fromEntries(env), user }
+    this.#object = object
+    this.#container = object.spec.containers[0]
+    this.#changed = changed
     this.instance = this.#start()
   }
 
-  get ready(): boolean {
-    return this.readySince !== undefined && !this.terminating
+  /** Runs the command in the container, as `kubectl exec POD -- npx vivarium` does. Resolves with its output. */
+  async vivarium(words: readonly string[], variables: Readonly<Record<string, string>> = {}): Promise<Buffer> {
+    const { program, args, env } = processOf(this.#launch([node, join(checkout, 'dist/lib/cli/main.js'), ...words]))
+    const options = { cwd: '/', env: { ...env, ...variables }, encoding: 'buffer', maxBuffer: Infinity } as const
+    return (await run(program, args, options)).stdout
   }
 
-  /** The container is killed and starts again in the same pod, at the same address. */
-  async crash(): Promise<void> {
-    this.readySince = undefined
-    await this.instance.kill()
-    this.instance = this.#start()
-  }
-
-  /** Requests keep arriving during the preStop hook, which counts against the grace period. */
+  /** The preStop hook counts against the grace period. */
   async terminate(): Promise<void> {
-    const { terminationGracePeriodSeconds = 30, containers } = this.#spec
-    const { preStop, stopSignal = 'SIGTERM' } = containers[0].lifecycle ?? {}
-    const hookSeconds = preStop?.sleep.seconds ?? 0
+    const hookSeconds = this.#container.lifecycle.preStop.sleep.seconds
     this.terminating = true
-    // Few pods of a trial live long enough for the probe's threshold, so a wrong path would go unnoticed.
-    await this.#ask(this.instance, containers[0].livenessProbe)
-    await pause(hookSeconds * 1000)
-    await this.instance.stop(stopSignal, (terminationGracePeriodSeconds - hookSeconds) * 1000)
-    await this.launch.machine.unplug()
+    if (!this.instance.ending) {
+      await pause(hookSeconds * 1000)
+      // Few pods of a trial live long enough for the probe's threshold, so a wrong path would go unnoticed.
+      await this.#trial.eventually(() => this.#ask(this.instance, this.#container.livenessProbe))
+      await this.instance.stop('SIGTERM', (this.#object.spec.terminationGracePeriodSeconds - hookSeconds) * 1000)
+    }
+    await this.powerOff()
+  }
+
+  /** No connection closes. */
+  async powerOff(): Promise<void> {
+    this.terminating = true
+    await this.machine.unplug()
+    await this.instance.kill()
   }
 
   #start(): Instance {
-    const instance = this.#trial.start(this.launch)
-    const [{ readinessProbe, livenessProbe }] = this.#spec.containers
-    const setReady = (ready: boolean) => {
-      this.readySince = ready ? (this.readySince ?? performance.now()) : undefined
-      instance.inService = ready
-    }
-    const demandAlive = (alive: boolean) => ok(alive, `the liveness probe of ${this.launch.name} failed`)
-    this.#trial.background(this.#probe(instance, readinessProbe, setReady))
+    const { image, command, readinessProbe, livenessProbe } = this.#container
+    const isBroken = image === BROKEN_IMAGE
+    const instance = this.#trial.start(this.#launch(installed(command).toSpliced(1, 0, ...(isBroken ? BREAK : []))))
+    instance.ending = isBroken
+    const demandAlive = (alive: boolean) => ok(alive, `the liveness probe of ${this.name} failed`)
+    this.#trial.background(this.#probe(instance, readinessProbe, ready => this.#setReady(ready)))
     this.#trial.background(this.#probe(instance, livenessProbe, demandAlive))
+    this.#trial.background(instance.exited.then(() => this.#restart()))
     return instance
   }
 
+  async #restart(): Promise<void> {
+    this.#setReady(false)
+    await pause(BACK_OFF_MS * 2 ** this.restarts)
+    if (this.terminating) return
+    this.instance = this.#start()
+    this.restarts++
+    this.#changed()
+  }
+
+  #setReady(ready: boolean): void {
+    if (ready === this.ready) return
+    this.ready = ready
+    this.#changed()
+  }
+
+  #launch(command: readonly string[]): Launch {
+    const { runAsUser: uid, runAsGroup: gid, fsGroup = gid } = this.#object.spec.securityContext
+    const env = Object.fromEntries(this.#container.env.map(variable => [variable.name, this.#valueOf(variable)]))
+    return { name: this.name, machine: this.machine, command, env, user: { uid, gid, groups: [fsGroup] } }
+  }
+
+  #valueOf({ value = '', valueFrom }: Variable): string {
+    if (valueFrom === undefined) return value.startsWith('/') ? join(this.volumes.root, value) : value
+    const { name, labels = {} } = this.#object.metadata
+    const fields = new Map([
+      ['metadata.name', name],
+      ['status.podIP', this.machine.address],
+      ...Object.entries(labels).map(([key, label]) => [`metadata.labels['${key}']`, label] as const),
+    ])
+    const found = fields.get(valueFrom.fieldRef.fieldPath)
+    ok(found !== undefined, `${name} has no ${valueFrom.fieldRef.fieldPath}`)
+    return found
+  }
+
   async #probe(instance: Instance, probe: Probe, report: (passed: boolean) => void): Promise<void> {
-    const { periodSeconds = 10, failureThreshold = 3 } = probe
-    for (let failures = 0; this.#trial.running.has(instance); await pause(periodSeconds * 1000)) {
+    for (let failures = 0; ; await pause(probe.periodSeconds * 1000)) {
       const [{ status }] = await Promise.allSettled([this.#ask(instance, probe)])
       if (instance.ending) return
       failures = status === 'fulfilled' ? 0 : failures + 1
-      if (failures === 0 || failures >= failureThreshold) report(failures === 0)
+      if (failures === 0 || failures >= probe.failureThreshold) report(failures === 0)
     }
   }
 
-  #ask(instance: Instance, { httpGet: { path, port }, timeoutSeconds = 1 }: Probe): Promise<unknown> {
-    const named = this.#spec.containers[0].ports.find(({ name }) => name === port)
+  #ask(instance: Instance, { httpGet: { path, port }, timeoutSeconds }: Probe): Promise<unknown> {
+    const named = this.#container.ports.find(({ name }) => name === port)
     return instance.ask('GET', path, timeoutSeconds * 1000, named?.containerPort ?? Number(port))
   }
 }

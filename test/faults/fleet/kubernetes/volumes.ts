@@ -1,44 +1,93 @@
 /** Prepares the volumes of a pod as the kubelet does: owned by root, and opened to the group `fsGroup`. */
-import { ok } from 'node:assert/strict'
-import { chmodSync, chownSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join } from 'node:path'
 import { hasUsers } from '../site.js'
-import type { Trial } from '../trial.js'
-import type { Workload } from './manifests.js'
+import type { ApiObject, PodObject, Secret } from './objects.js'
 
-/** Returns the directory that stands for the pod's `/`. A pod of the same name finds its claims again. */
-export function mountVolumes(trial: Trial, { spec }: Workload, pod: string): string {
-  const { containers, volumes, securityContext } = spec.template.spec
-  const { fsGroup, fsGroupChangePolicy } = securityContext
-  const root = join(trial.directory, pod)
-  for (const { name, mountPath } of containers[0].volumeMounts) {
-    const directory = join(root, mountPath)
-    const secret = volumes.find(each => each.name === name)?.secret
-    if (secret === undefined) {
-      ok(
-        spec.volumeClaimTemplates?.some(({ metadata }) => metadata.name === name),
-        `there is no volume ${name}`,
-      )
-      mkdirSync(join(directory, 'lost+found'), { recursive: true })
-      const isDone = fsGroupChangePolicy === 'OnRootMismatch' && statSync(directory).gid === fsGroup
-      if (!isDone) share(directory, fsGroup, 0o660)
-    } else {
-      const file = join(directory, 'secret')
-      rmSync(file, { force: true })
-      trial.writeSecret(file)
-      chmodSync(file, secret.defaultMode ?? 0o644)
-      share(directory, fsGroup, 0o440)
-    }
-  }
-  return root
+/** The claims and secrets of a namespace, by name. */
+export interface VolumeSources {
+  readonly claims: ReadonlyMap<string, ApiObject>
+  readonly secrets: ReadonlyMap<string, Secret>
 }
 
-function share(directory: string, group: number | undefined, bits: number): void {
-  if (group === undefined || !hasUsers) return
-  for (const name of ['', ...readdirSync(directory, { recursive: true, encoding: 'utf8' })]) {
-    const path = join(directory, name)
-    const stat = statSync(path)
-    chownSync(path, stat.uid, group)
-    chmodSync(path, stat.mode | bits | (stat.isDirectory() ? 0o2110 : 0))
+export function canMount({ spec }: PodObject, { claims, secrets }: VolumeSources): boolean {
+  return spec.volumes.every(({ secret, persistentVolumeClaim }) => {
+    const source = secret ? secrets.get(secret.secretName) : claims.get(persistentVolumeClaim!.claimName)
+    return source !== undefined && source.metadata.deletionTimestamp === undefined
+  })
+}
+
+export class Volumes {
+  /** Stands for the pod's `/`. */
+  readonly root: string
+  readonly #directory: string
+  readonly #spec: PodObject['spec']
+  readonly #sources: VolumeSources
+
+  constructor(directory: string, { metadata, spec }: PodObject, sources: VolumeSources) {
+    this.root = join(directory, 'pods', metadata.uid)
+    this.#directory = directory
+    this.#spec = spec
+    this.#sources = sources
+    for (const { path, persistentVolumeClaim } of this.#mounts())
+      if (persistentVolumeClaim) this.#mountClaim(path, sources.claims.get(persistentVolumeClaim.claimName)!)
+    this.updateSecrets()
+  }
+
+  /** The files of a secret are links by way of `..data`, and that link changes in one step. */
+  updateSecrets(): void {
+    for (const { path, secret } of this.#mounts()) {
+      if (secret === undefined) continue
+      const { metadata, data } = this.#sources.secrets.get(secret.secretName)!
+      const version = `..${metadata.resourceVersion}`
+      if (existsSync(join(path, version))) continue
+      mkdirSync(join(path, version), { recursive: true })
+      for (const [key, value] of Object.entries(data))
+        writeFileSync(join(path, version, key), value, { encoding: 'base64', mode: secret.defaultMode })
+      this.#share(join(path, version), 0o440)
+      symlinkSync(version, join(path, '..data_tmp'))
+      renameSync(join(path, '..data_tmp'), join(path, '..data'))
+      for (const key of Object.keys(data))
+        if (!existsSync(join(path, key))) symlinkSync(join('..data', key), join(path, key))
+    }
+  }
+
+  /** A claim that is made again has another uid, and so an empty volume. */
+  #mountClaim(path: string, { metadata }: ApiObject): void {
+    const { fsGroup, fsGroupChangePolicy } = this.#spec.securityContext
+    const volume = join(this.#directory, 'volumes', `${metadata.name}-${metadata.uid}`)
+    mkdirSync(join(volume, 'lost+found'), { recursive: true })
+    if (fsGroupChangePolicy !== 'OnRootMismatch' || statSync(volume).gid !== fsGroup) this.#share(volume, 0o660)
+    mkdirSync(dirname(path), { recursive: true })
+    symlinkSync(volume, path)
+  }
+
+  #mounts() {
+    const { containers, volumes } = this.#spec
+    return containers[0].volumeMounts.map(({ name, mountPath }) => ({
+      path: join(this.root, mountPath),
+      ...volumes.find(each => each.name === name)!,
+    }))
+  }
+
+  #share(directory: string, bits: number): void {
+    const { fsGroup } = this.#spec.securityContext
+    if (fsGroup === undefined || !hasUsers) return
+    for (const name of ['', ...readdirSync(directory, { recursive: true, encoding: 'utf8' })]) {
+      const path = join(directory, name)
+      const stat = statSync(path)
+      chownSync(path, stat.uid, fsGroup)
+      chmodSync(path, stat.mode | bits | (stat.isDirectory() ? 0o2110 : 0))
+    }
   }
 }

@@ -1,53 +1,157 @@
-/** What Kubernetes does to the two example workloads. */
-import { deepEqual, equal, ok } from 'node:assert/strict'
-import type { Trial } from '../trial.js'
-import { Cluster } from './cluster.js'
-import type { Pod } from './pod.js'
+/** What operators and failures do to the two example workloads. Each step begins and ends with three replicas. */
+import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { builtFile } from '../../../support/built.js'
+import { run } from '../site.js'
+import type { Expectation } from '../verdict.js'
+import type { Cluster, Kind } from './cluster.js'
+import { BROKEN_IMAGE } from './pod.js'
 
-export async function statefulset(trial: Trial): Promise<void> {
-  const cluster = new Cluster(trial, 'statefulset.yaml')
+export type Step = readonly [name: string, expected: Expectation, act: (cluster: Cluster) => Promise<unknown>]
+
+const routine: Step[] = [
+  ['status and backup in a pod', {}, useCommands],
+  ['rollout restart', {}, restart],
+  ['an update crash-loops and is undone', {}, undoBrokenUpdate],
+  ['scale to 10 and to 3', {}, scaleUpAndDown],
+  ['evictions against the budget', {}, evictAll],
+  ["the leader's container crashes", {}, crashLeader],
+]
+
+export const steps: Readonly<Record<Kind, readonly Step[]>> = {
+  statefulset: [
+    ...routine,
+    ['an update while one pod is down', { outage: true }, updateWithoutFirstPod],
+    ['scale to 0 and to 3', { outage: true }, cluster => keepingIds(cluster, () => scaleToZeroAndBack(cluster, 3))],
+    ['scale to 5, to 0 and to 3', { outage: true }, cluster => scaleToZeroAndBack(cluster, 5)],
+    ["the leader's volume is deleted", {}, deleteVolume],
+  ],
+  deployment: [
+    ...routine,
+    ['an update while one pod is down', { outage: true }, updateAfterPowerCut],
+    ['scale to 0 and to 3', { outage: true, startsEmpty: true }, cluster => scaleToZeroAndBack(cluster, 3)],
+    ['all pods are deleted at once', { outage: true, startsEmpty: true }, deleteAll],
+    ['all containers crash at once', { outage: true, startsEmpty: true }, crashAll],
+  ],
+}
+
+async function useCommands({ trial, kubelet }: Cluster): Promise<void> {
+  const pod = kubelet.pods[0]!
+  const everyPod = kubelet.pods.map(({ machine }) => machine.address).sort()
+  for (const flags of [[], ['--server', 'shop-peers']]) {
+    const output = String(await pod.vivarium(['status', '--json', ...flags]))
+    const rows: { server: string; role: string }[] = output
+      .trim()
+      .split('\n')
+      .map(line => JSON.parse(line))
+    deepEqual(rows.map(({ server }) => /\d+(\.\d+){3}/.exec(server)?.[0]).sort(), everyPod)
+    deepEqual(rows.map(({ role }) => role).sort(), ['follower', 'follower', 'leader'])
+  }
+  const file = join(trial.directory, 'shop.backup')
+  writeFileSync(file, await pod.vivarium(['backup', '-']))
+  match((await run(process.execPath, [builtFile('lib/cli/main.js'), 'verify', file])).stdout, /shop/)
+  await rejects(pod.vivarium(['backup', '-'], { VIVARIUM_SASL_FILE: '' }), /SESSION_CLOSED_REQUIRE_SASL_AUTH/)
+}
+
+async function restart(cluster: Cluster): Promise<void> {
+  const { pods } = cluster.kubelet
+  await cluster.kubectl(`rollout restart ${cluster.workload}`)
+  await cluster.replaced(pods)
+}
+
+async function undoBrokenUpdate(cluster: Cluster): Promise<void> {
+  const { trial, kubelet, workload } = cluster
+  await cluster.kubectl(`set image ${workload} shop=${BROKEN_IMAGE}`)
+  await trial.eventually(() =>
+    ok(
+      kubelet.pods.some(({ restarts }) => restarts >= 2),
+      'no pod crash-loops',
+    ),
+  )
+  await cluster.kubectl(`rollout undo ${workload}`)
+  await cluster.rolledOut()
+}
+
+async function scaleUpAndDown(cluster: Cluster): Promise<void> {
+  await cluster.scale(10)
+  await cluster.trial.settle()
+  await cluster.scale(3)
+  const { instance } = cluster.kubelet.pods[0]!
+  await instance.ask('GET', '/orders') // a fresh read brings its list up to date
+  equal((await instance.status()).members.length, 3, 'pods have stopped without a graceful leave')
+}
+
+/** Evicts each pod as soon as the budget allows it, the leader first. */
+async function evictAll(cluster: Cluster): Promise<void> {
+  const { trial, kubelet, leader } = cluster
+  const pods = [leader, ...kubelet.pods.filter(pod => pod !== leader)]
+  for (const pod of pods) {
+    await trial.eventually(async () => ok(await cluster.evict(pod), `the budget allows no eviction of ${pod.name}`))
+    const staying = kubelet.pods.filter(each => each !== pod && each.ready && !each.terminating)
+    ok(staying.length >= 2, 'the budget allows two evictions at once')
+  }
+  await cluster.replaced(pods)
+}
+
+async function crashLeader(cluster: Cluster): Promise<void> {
+  await cluster.leader.instance.kill()
+  await cluster.rolledOut()
+}
+
+/** The controller does not wait for the pod that is down: it takes a second voter away. */
+async function updateWithoutFirstPod(cluster: Cluster): Promise<void> {
+  const { trial, kubelet, workload } = cluster
+  const { pods } = kubelet
+  kubelet.unschedulable.add('shop-0')
+  await cluster.kubectl('delete pod shop-0')
+  await cluster.kubectl(`rollout restart ${workload}`)
+  await cluster.gone(pods)
+  await trial.eventually(() => equal(kubelet.pods.filter(pod => pod.ready).length, 2))
+  kubelet.unschedulable.clear()
+  kubelet.sync()
+  await cluster.rolledOut()
+}
+
+/** The leader's node loses its power. Its pod still counts as available when the update begins. */
+async function updateAfterPowerCut(cluster: Cluster): Promise<void> {
+  const { kubelet, leader, workload } = cluster
+  const { pods } = kubelet
+  await leader.powerOff()
+  await cluster.kubectl(`rollout restart ${workload}`)
+  await cluster.gone(pods.filter(pod => pod !== leader))
+  await kubelet.remove(leader)
+  await cluster.rolledOut()
+}
+
+async function scaleToZeroAndBack(cluster: Cluster, from: number): Promise<void> {
+  await cluster.scale(from)
+  if (from > 3) await restart(cluster)
+  await cluster.scale(0)
+  await cluster.scale(3)
+}
+
+async function keepingIds({ trial }: Cluster, act: () => Promise<void>): Promise<void> {
   const ids = () => new Map([...trial.statuses].map(([{ launch }, { id }]) => [launch.name, id]))
-  await trial.step('first start', {}, () => cluster.converge())
-  const first = ids()
-  await routine(trial, cluster)
-  await trial.step('all pods return with other addresses', { outage: true }, () => {
-    for (const pod of cluster.pods) cluster.delete(pod)
-    return cluster.converge()
-  })
-  deepEqual(ids(), first, 'a volume has changed its id')
-  await trial.step('scale to 5, on the old volumes', {}, () => cluster.scale(5))
+  const before = ids()
+  await act()
+  await trial.settle()
+  deepEqual(ids(), before, 'a volume has changed its id')
 }
 
-export async function deployment(trial: Trial): Promise<void> {
-  const cluster = new Cluster(trial, 'deployment.yaml')
-  await trial.step('first start', {}, () => cluster.converge())
-  await routine(trial, cluster)
-  await trial.step("the leader's node loses its power", { outage: true }, async () => {
-    await cluster.lose(leaderOf(trial, cluster))
-    await cluster.converge()
-  })
+async function deleteVolume(cluster: Cluster): Promise<void> {
+  const { leader } = cluster
+  await cluster.kubectl(`delete --wait=false pvc/data-${leader.name} pod/${leader.name}`)
+  await cluster.replaced([leader])
 }
 
-async function routine(trial: Trial, cluster: Cluster): Promise<void> {
-  await trial.step('rolling update', {}, () => cluster.rollOut())
-  await trial.step('scale to 6', {}, () => cluster.scale(6))
-  await trial.step('scale to 3', {}, async () => {
-    await cluster.scale(3)
-    const [{ instance }] = [...cluster.pods] as [Pod]
-    await instance.ask('GET', '/orders') // a fresh read brings its list up to date
-    equal((await instance.status()).members.length, 3, 'pods have stopped without a graceful leave')
-  })
-  await trial.step('eviction of the leader; a second is refused', {}, () => {
-    ok(cluster.evict(leaderOf(trial, cluster)), 'the budget allows no eviction')
-    ok(!cluster.evict([...cluster.pods].find(pod => pod.ready)!), 'the budget allows two evictions at once')
-    return cluster.converge()
-  })
-  await trial.step("the leader's container crashes", {}, async () => {
-    await leaderOf(trial, cluster).crash()
-    await cluster.converge()
-  })
+async function deleteAll(cluster: Cluster): Promise<void> {
+  const { pods } = cluster.kubelet
+  await cluster.kubectl('delete pod -l app=shop --wait=false')
+  await cluster.replaced(pods)
 }
 
-function leaderOf(trial: Trial, cluster: Cluster): Pod {
-  return [...cluster.pods].find(pod => pod.instance === trial.leader)!
+async function crashAll(cluster: Cluster): Promise<void> {
+  await Promise.all(cluster.kubelet.pods.map(pod => pod.instance.kill()))
+  await cluster.rolledOut()
 }

@@ -1,0 +1,52 @@
+/** Runs trials and prints their steps. A trial that fails keeps its directory, with the log of all processes. */
+import { rmSync } from 'node:fs'
+import { Trial } from './trial.js'
+import { table, violations } from './verdict.js'
+
+export type Scenario = (trial: Trial) => Promise<void>
+
+export interface RunOptions {
+  readonly writePeriodMs: number
+  /** Whether write pauses are compared with their baselines. */
+  readonly timing: boolean
+  /** Whether a trial that passes keeps its directory too. */
+  readonly keep: boolean
+}
+
+export class TrialRunner {
+  readonly #options: RunOptions
+  #writes = 0
+  #failed = false
+
+  constructor(options: RunOptions) {
+    this.#options = options
+    for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
+    process.umask(0o022)
+  }
+
+  async run(name: string, scenario: Scenario): Promise<void> {
+    const { writePeriodMs, timing, keep } = this.#options
+    const trial = new Trial(writePeriodMs)
+    const killAll = () => void trial.close()
+    const problems: string[] = []
+    process.once('exit', killAll)
+    await trial.site.open()
+    await scenario(trial).catch(error => problems.push(error.message))
+    process.off('exit', killAll)
+    await trial.close()
+    for (const step of trial.results) this.#writes += step.writes
+    problems.push(...trial.results.flatMap(step => violations(step, trial.results, timing)))
+    console.log(table(name, trial.results))
+    for (const problem of problems) console.log(`VIOLATION: ${problem}`)
+    this.#failed ||= problems.length > 0
+    if (problems.length > 0 || keep) console.log(`the log is ${trial.logFile}`)
+    else rmSync(trial.directory, { recursive: true })
+  }
+
+  /** Prints the verdict, and returns the exit code. */
+  finish(): number {
+    const verdict = this.#failed ? 'FAILED' : `passed: none of ${this.#writes} acknowledged writes is lost`
+    console.log(`${verdict}; took ${Math.round(performance.now() / 1000)} s`)
+    return this.#failed ? 1 : 0
+  }
+}
