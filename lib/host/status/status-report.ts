@@ -198,7 +198,8 @@ function reportMembers({ options, core, links: { state } }: StatusSource): Membe
       self || link?.connected === true,
       (link as { needed?: boolean } | undefined)?.needed ?? true,
     ]
-    return { id, address, role, self, connected, linkNeeded, trouble: link?.lastError }
+    const security = link?.encrypted !== undefined && { encrypted: link.encrypted }
+    return { id, address, role, self, connected, linkNeeded, trouble: link?.lastError, ...security }
   })
 }
 
