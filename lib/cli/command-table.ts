@@ -9,6 +9,7 @@ import { dev } from './commands/ops/dev.js'
 import { exportTree } from './commands/ops/export.js'
 import { importTree } from './commands/ops/import.js'
 import { members, reconfig } from './commands/ops/members.js'
+import { recoverRunning } from './commands/ops/recover.js'
 import { serve } from './commands/ops/serve.js'
 import { status } from './commands/ops/status.js'
 import { upgrade } from './commands/ops/upgrade.js'
@@ -30,7 +31,7 @@ export const commandTable: CommandTable = new Map([
   ['Coordinate programs', [lock, elect, leader]],
   ['Move data', [exportTree, importTree, syncFolder]],
   ['Backups', [backup, verify, restore]],
-  ['Ensembles', [status, admin, members, reconfig, upgrade, dev, serve]],
+  ['Ensembles', [status, admin, members, reconfig, upgrade, recoverRunning, dev, serve]],
   ['The data directory of a stopped peer', [inspect, fsck, recover]],
   ['At the keyboard', [shell, completion, help]],
 ])

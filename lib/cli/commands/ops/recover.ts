@@ -1,0 +1,78 @@
+/** `vivarium recover --peer`: recovers a running ensemble that has lost a majority. data-directory.ts has the other form. */
+import { readFile } from 'node:fs/promises'
+import type { JoinResponse, SendRequest } from '../../../host/join/messages.js'
+import { reasonIn } from '../../../model/errors.js'
+import { isRecoveryId } from '../../../model/members/lineage.js'
+import { command, refuse } from '../../command.js'
+import { UNAVAILABLE } from '../../exit-codes.js'
+
+export const recoverRunning = command({
+  name: 'recover',
+  summary: 'recovers a running ensemble with join, after the permanent loss of a majority',
+  details: `Without --consent it prints the best copy, what may be lost and the token, and changes nothing.
+It uses the port of the peers. If that has TLS, give the token to the option recover of a peer instead.`,
+  operands: [],
+  flags: {
+    peer: { value: 'ADDRESS', required: true, help: 'the address of any peer that runs, like tcp://10.0.0.1:2888' },
+    ensemble: { value: 'NAME', help: "the ensemble's name, by default vivarium" },
+    'secret-file': { value: 'FILE', kind: 'file', help: 'has the secret of the peers' },
+    consent: { value: 'TOKEN', help: 'accepts the loss that has this token' },
+  },
+  examples: [
+    'vivarium recover --peer tcp://10.0.0.1:2888 --ensemble shop --secret-file /etc/shop/secret',
+    'vivarium recover --peer tcp://10.0.0.1:2888 --secret-file secret --consent 0x20000000c-1a2b3c4d5e6f',
+  ],
+  exitCodes: { 1: 'refused', [UNAVAILABLE]: 'no member answers' },
+  async run({ flags, out, signal }) {
+    const { peer, ensemble = 'vivarium', consent } = flags
+    if (consent !== undefined && !isRecoveryId(consent))
+      refuse(`--consent ${JSON.stringify(consent)} is no token. Run the command without it to get one`)
+    const transport = await transportFor(peer!, flags['secret-file'])
+    try {
+      const { systemClock } = await import('../../../platform/clock.js')
+      const { requester } = await import('../../../host/join/exchange.js')
+      const { requestRecovery } = await import('../../../host/join/recovery/requests.js')
+      // A joining peer remembers the sender's address, so the command gives one that exists.
+      const self = { incarnation: '0'.repeat(32), address: peer! }
+      const sendRequest = requester({ ensemble, clock: systemClock(), transport }, () => self)
+      const member = await memberAt(peer!, sendRequest, signal)
+      const answer = typeof member === 'string' ? await requestRecovery(sendRequest, member, consent, signal) : member
+      signal.throwIfAborted()
+      for (const line of describe(answer, consent)) out.line(line)
+      if (typeof member !== 'string') return UNAVAILABLE
+      return answer.kind === (consent === undefined ? 'loss' : 'recovered') ? 0 : 1
+    } finally {
+      await transport.close()
+    }
+  },
+})
+
+/** It only dials. */
+async function transportFor(address: string, secretFile: string | undefined) {
+  const { tcp } = await import('../../../../transports/tcp/index.js')
+  const read = (file: string) => readFile(file, 'utf8').catch(error => refuse(`--secret-file: ${reasonIn(error)}`))
+  const transport = tcp({ port: 0, ...(secretFile !== undefined && { secret: (await read(secretFile)).trim() }) })
+  if (!transport.understands(address)) refuse(`--peer ${JSON.stringify(address)} is no address like tcp://HOST:PORT`)
+  return transport
+}
+
+/** A peer that waits to join leads to the members that it has found. */
+async function memberAt(peer: string, sendRequest: SendRequest, signal: AbortSignal): Promise<string | JoinResponse> {
+  const answer = await sendRequest(peer, { kind: 'survey' }, signal)
+  if (answer.kind === 'member') return peer
+  if (answer.kind !== 'newcomer') return answer
+  const answers = await Promise.all(answer.knows.map(at => sendRequest(at, { kind: 'survey' }, signal)))
+  const reason = `${peer} has no data, and has found no member. If no copy is left, restore a backup`
+  return answer.knows[answers.findIndex(({ kind }) => kind === 'member')] ?? { kind: 'refused', reason }
+}
+
+function describe(answer: JoinResponse, consent: string | undefined): readonly string[] {
+  if (answer.kind === 'recovered') return ['recovered: the best copy leads, and empty peers can join']
+  if (answer.kind !== 'loss') return [`not recovered: ${answer.kind === 'refused' ? answer.reason : answer.kind}`]
+  const { message, token } = answer.loss
+  return [
+    ...(consent === undefined ? [] : [`not recovered: ${consent} does not name the present loss`]),
+    message,
+    `nothing has been changed. If the data of those voters are lost for good, add: --consent ${token}`,
+  ]
+}

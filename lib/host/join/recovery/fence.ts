@@ -1,0 +1,110 @@
+/**
+ * Ends an ensemble that a recovery has replaced. Links between the two are refused, because their bootstrap ids differ.
+ * - An old member moves to the new ensemble only if that lists it, and has kept everything in its log.
+ * - Any other old member fails. Its next start sets its data aside.
+ */
+import { votersOf } from '../../../model/members/ensemble-config.js'
+import { recoveriesOf, succeeds, zxidIn } from '../../../model/members/lineage.js'
+import type { DynamicConfig } from '../../../model/members/member-list.js'
+import { RateLimit } from '../../../model/rate-limit.js'
+import { isAtMost, sameZxid } from '../../../model/zxid.js'
+import type { PeerHost } from '../../peer-host.js'
+import { entryOf } from '../entries.js'
+import { type JoinResponse, type MemberState, type PeerDescription, refused, type SendRequest } from '../messages.js'
+import type { Found } from '../probe.js'
+import { isUnused } from './own-copy.js'
+
+export interface FenceDependencies {
+  readonly host: PeerHost
+  readonly self: PeerDescription
+  readonly sendRequest: SendRequest
+  /** Aborts when the peer closes or fails. */
+  readonly signal: AbortSignal
+}
+
+const WARN_EVERY_MS = 60_000
+
+export class Fence {
+  readonly #dependencies: FenceDependencies
+  readonly #warnings = new RateLimit(WARN_EVERY_MS)
+
+  constructor(dependencies: FenceDependencies) {
+    this.#dependencies = dependencies
+  }
+
+  /** The list that names this member's ensemble. */
+  get list(): DynamicConfig {
+    const { links, core } = this.#dependencies.host
+    return links.known.committed ?? core.status.list
+  }
+
+  /** Acts on the members that a survey has found: follows a successor, and tells the ensembles that are replaced. */
+  async review(members: readonly Found<MemberState>[]): Promise<void> {
+    for (const { list } of members) if (succeeds(list, this.list)) await this.supersede(list)
+    await Promise.all(members.filter(({ list }) => succeeds(this.list, list)).map(({ at }) => this.tell(at)))
+  }
+
+  async tell(at: string): Promise<void> {
+    const { host, sendRequest, signal } = this.#dependencies
+    const answer = await sendRequest(at, { kind: 'supersede', list: this.list }, signal)
+    if (answer.kind === 'recovered' || signal.aborted || this.#warnings.admit(host.options.clock.now()) === 0) return
+    host.logger.warn('a member from before the recovery runs. Stop it, unless it stops by itself', { at })
+  }
+
+  /** Answers the request `supersede`. */
+  async supersede(list: DynamicConfig, ifUnused = false): Promise<JoinResponse> {
+    const { host, self, signal } = this.#dependencies
+    if (signal.aborted) return refused('it is stopping')
+    if (list.founding === this.list.founding) return { kind: 'recovered' }
+    if (!succeeds(list, this.list)) return refused('it belongs to another ensemble of the same name')
+    const { role, logged, applied, repairing } = host.core.status
+    const unused = isUnused(host.core.replica) && !repairing
+    // Only the leader's log has every write, and only its tree shows whether an entry is one.
+    if (ifUnused && !(unused && role === 'leading' && host.isServing() && sameZxid(logged, applied)))
+      return refused('it does not lead, or has taken a write')
+    const isKept =
+      unused ||
+      (!repairing &&
+        recoveriesOf(list)
+          .slice(0, 1)
+          .some(id => isAtMost(logged, zxidIn(id))))
+    if (!isKept || entryOf(list, self) === undefined) return this.#fail()
+    host.logger.warn('a recovery or a restored backup has replaced the ensemble; this member follows the new one')
+    host.links.known.adoptFromPeer(list)
+    // At once, so that the old ensemble commits nothing more with this member.
+    host.push({ kind: 'recovered', list })
+    await this.#save()
+    return { kind: 'recovered' }
+  }
+
+  /** Makes this member the voter of `list`. The metadata file decides that, and `complete` follows it after a crash. */
+  async found(list: DynamicConfig): Promise<void> {
+    this.#dependencies.host.links.known.adoptFromPeer(list)
+    await this.#save()
+    this.complete()
+  }
+
+  /** Logs the first list of a recovered ensemble, if this member is its voter and has not led it yet. */
+  complete(): void {
+    const { host, self } = this.#dependencies
+    const [list, { logged, epoch }] = [this.list, host.core.status]
+    const voters = votersOf(list)
+    const isOpen = isAtMost(logged, list.version) && epoch < list.version.epoch
+    if (isOpen && recoveriesOf(list).length > 0 && voters.size === 1 && voters.has(self.id!))
+      host.push({ kind: 'recovered', list })
+  }
+
+  #save(): Promise<void> {
+    const { known } = this.#dependencies.host.links
+    known.save([])
+    return known.saved()
+  }
+
+  #fail(): JoinResponse {
+    const message =
+      'the ensemble was recovered without this member, whose data may have writes that the recovery has lost. ' +
+      'Start it again: it moves its data to before-recovery-member/, and joins with a new id'
+    this.#dependencies.host.fail('ENSEMBLE_MISMATCH', message)
+    return refused(message)
+  }
+}

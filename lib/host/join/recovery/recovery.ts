@@ -1,0 +1,208 @@
+/**
+ * Recovers a running ensemble from the loss of a majority, in place and under its name.
+ * - A member without a leader surveys the others, and reports the loss with its token.
+ * - The member with the best copy recovers when it gets that token, and after a survey of its own has confirmed it.
+ * - A leader looks for the other side of a recovery if it misses a voter, or if its ensemble is a recovered one.
+ */
+import { votersOf } from '../../../model/members/ensemble-config.js'
+import { recoveriesOf, zxidIn } from '../../../model/members/lineage.js'
+import { RateLimit } from '../../../model/rate-limit.js'
+import { formatZxid, later, sameZxid, zxid } from '../../../model/zxid.js'
+import { aborted, pause } from '../../../platform/waits.js'
+import { submitChange } from '../../members/member-changes.js'
+import type { ResolvedPeerOptions } from '../../options/peer-options.js'
+import type { Discover } from '../discovery.js'
+import { entryOf } from '../entries.js'
+import { requester } from '../exchange.js'
+import { type JoinRequest, type JoinResponse, type MemberState, refused, type SendRequest } from '../messages.js'
+import type { Found } from '../probe.js'
+import { type Assessment, assess, type Survivor } from './assessment.js'
+import { Fence, type FenceDependencies } from './fence.js'
+import { isToken, type Loss } from './loss.js'
+import { copyOf } from './own-copy.js'
+import { epochAfter, recoveredList } from './recovered-list.js'
+import { requestRecovery, SURVEY_MS, surveyMembers, whyNotRecovered } from './requests.js'
+
+interface RecoveryDependencies extends Omit<FenceDependencies, 'sendRequest'> {
+  readonly options: ResolvedPeerOptions
+  readonly discover: Discover
+}
+
+/** Longer than an election, and than members take that start together. */
+const PAUSE_MS = 2000
+/** Every member asks every other, so a large fleet pauses longer. Its few voters report the loss first. */
+const PAUSE_MS_PER_MEMBER = { voter: 100, observer: 500 }
+const LEADER_PAUSE_MS = 5000
+const WARN_EVERY_MS = 30_000
+
+export class Recovery {
+  readonly #dependencies: RecoveryDependencies
+  readonly #sendRequest: SendRequest
+  readonly #fence: Fence
+  /** From the option `recover`, until this member has served. */
+  #token: string | undefined
+  #isWatching = false
+  #lastRefusal: string | undefined
+  #warnings = new RateLimit(WARN_EVERY_MS)
+
+  constructor(dependencies: RecoveryDependencies) {
+    const { options, self } = dependencies
+    this.#dependencies = dependencies
+    this.#sendRequest = requester(options, () => self)
+    this.#fence = new Fence({ ...dependencies, sendRequest: this.#sendRequest })
+    this.#token = [options.join?.recover].find(isToken)
+  }
+
+  start(): void {
+    this.#fence.complete()
+    this.#dependencies.host.onChange(() => this.#check())
+    this.#check()
+  }
+
+  /** This member's part of the answer to a survey. */
+  get report(): Pick<MemberState, 'loss'> & Pick<Survivor, 'copy'> {
+    const { host, self } = this.#dependencies
+    return { copy: copyOf(host.core, self, this.#fence.list), loss: host.loss }
+  }
+
+  /** Undefined for a request that is not about a recovery. */
+  answer(request: JoinRequest): Promise<JoinResponse> | undefined {
+    if (request.kind === 'supersede') return this.#fence.supersede(request.list, request.ifUnused)
+    return request.kind === 'recover' ? this.#consider(request.token) : undefined
+  }
+
+  #check(): void {
+    const { host } = this.#dependencies
+    if (host.core.status.role !== 'looking') this.#report(undefined)
+    if (host.core.status.serving) this.#dropToken()
+    if (!this.#isWatching && this.#mustWatch) void this.#watch()
+  }
+
+  get #mustWatch(): boolean {
+    const { host, self, signal } = this.#dependencies
+    const { role, list } = host.core.status
+    if (signal.aborted || role !== 'leading') return !signal.aborted && role === 'looking'
+    const isMissing = (id: number) => id !== self.id && !host.links.all.some(({ peer }) => peer === id)
+    return recoveriesOf(list).length > 0 || [...votersOf(list)].some(isMissing)
+  }
+
+  async #watch(): Promise<void> {
+    const { host, options, self, signal } = this.#dependencies
+    this.#isWatching = true
+    for (let hasLed = false; ; ) {
+      const { list } = this.#fence
+      const perMemberMs = PAUSE_MS_PER_MEMBER[votersOf(list).has(self.id!) ? 'voter' : 'observer']
+      const ms = hasLed ? LEADER_PAUSE_MS : Math.max(PAUSE_MS, perMemberMs * list.members.length)
+      await pause(options.clock, ms, signal)
+      if (!this.#mustWatch) break
+      hasLed = host.core.status.role === 'leading'
+      if (hasLed) await this.#survey(host.links.all.flatMap(({ address }) => address ?? []))
+      else await this.#tryToken()
+    }
+    this.#isWatching = false
+  }
+
+  async #tryToken(): Promise<void> {
+    const { host, signal } = this.#dependencies
+    const token = this.#token
+    this.#fence.complete()
+    let answer = await this.#consider(token)
+    if (token === undefined) return
+    if (answer.kind === 'loss' && answer.loss.token === token)
+      answer = await requestRecovery(this.#sendRequest, answer.loss.address, token, signal)
+    const why = whyNotRecovered(answer, token)
+    if (why === undefined || signal.aborted) return
+    if (why !== this.#lastRefusal) host.logger.warn('the option recover has no effect', { why })
+    this.#lastRefusal = why
+  }
+
+  /** Without a new leader or a write since, the token would name the next loss too. So this member makes a write. */
+  #dropToken(): void {
+    const { host, options } = this.#dependencies
+    const token = this.#token
+    this.#token = undefined
+    if (token === undefined || !sameZxid(zxidIn(token), host.core.status.logged)) return
+    submitChange(host, options, {}).catch(error => host.logger.warn('remove the option recover', { error }))
+  }
+
+  async #consider(token: string | undefined): Promise<JoinResponse> {
+    const { host, self, signal } = this.#dependencies
+    const hasRecovered = () => token !== undefined && recoveriesOf(this.#fence.list).includes(token)
+    const others = host.core.status.serving || hasRecovered() ? [] : await this.#survey([])
+    if (hasRecovered()) return { kind: 'recovered' }
+    if (signal.aborted) return refused('it is stopping')
+    // Nothing is awaited from here to the decision, so this member's own copy cannot change.
+    const assessment = this.#assess(others)
+    if (typeof assessment === 'string') {
+      this.#report(undefined)
+      return refused(assessment)
+    }
+    const { loss, survivors } = assessment
+    if (loss.token === token && survivors[0]!.copy.incarnation === self.incarnation) return this.#recover(assessment)
+    this.#report(loss)
+    return { kind: 'loss', loss }
+  }
+
+  async #survey(skipped: readonly string[]): Promise<readonly Found<MemberState>[]> {
+    const { host, options, self, discover, signal } = this.#dependencies
+    const { known, all } = host.links
+    const entries = [...known.entries].flatMap(([id, entries]) => [...entries, known.lastSeen(id)])
+    const listed = [...entries, ...all].flatMap(each => each?.address ?? [])
+    const discovered = (limit: AbortSignal) =>
+      Promise.race([discover(limit).then(({ addresses }) => addresses), aborted(limit).then(() => [])])
+    const survey = { clock: options.clock, sendRequest: this.#sendRequest, skipped: [self.address, ...skipped] }
+    const members = await surveyMembers({ ...survey, addresses: limit => [listed, discovered(limit)] }, signal)
+    await this.#fence.review(members)
+    return members
+  }
+
+  #assess(found: readonly MemberState[]): Assessment | string {
+    const { host, options, self } = this.#dependencies
+    const { list } = this.#fence
+    const own: MemberState = { kind: 'member', id: self.id!, list, serving: host.core.status.serving, ...this.report }
+    const ours = [...found.filter(each => each.list.founding === list.founding), own]
+    const members = [...new Map(ours.map(each => [each.copy?.incarnation ?? each.id, each])).values()]
+    const assessment = assess(members, options.ensemble)
+    if (typeof assessment === 'string') return assessment
+    const now = options.clock.now()
+    const slow = host.links.all.find(link => link.silentMs(now) < SURVEY_MS && !ours.some(({ id }) => id === link.peer))
+    return slow === undefined ? assessment : `member ${slow.peer} runs, but has not reported its copy. Try again`
+  }
+
+  async #recover({ loss, survivors }: Assessment): Promise<JoinResponse> {
+    const { host, options } = this.#dependencies
+    const { list: replaced } = this.#fence
+    const { copy } = survivors[0]!
+    const newest = copy.logged ?? replaced
+    const entries = survivors.map(({ id, copy: { incarnation, address } }) => {
+      const entry = entryOf(newest, { id, incarnation }) ?? { id, role: 'observer' as const, standby: true }
+      return { ...entry, incarnation, address }
+    })
+    const [voter, ...standbys] = entries.filter(({ id }, index) => entries.findIndex(each => each.id === id) === index)
+    const epoch = epochAfter([copy.zxid, zxid(copy.epoch, 0), replaced.version].reduce(later), options)
+    const ids = { ...replaced, lastId: newest.lastId ?? voter!.id }
+    const list = recoveredList(ids, { recoveryId: loss.token, epoch, voter: voter!, standbys })
+    const fields = { kept: formatZxid(copy.zxid), without: loss.missing.join(), token: loss.token }
+    host.logger.warn('recovering from the copy of this member; later writes are lost', fields)
+    this.#report(undefined)
+    await this.#fence.found(list)
+    for (const { address } of standbys) void this.#fence.tell(address)
+    return { kind: 'recovered' }
+  }
+
+  /** Logs each new loss once, and as a warning while it lasts. Voters that restart cause one for a short time. */
+  #report(loss: Loss | undefined): void {
+    const { host, options } = this.#dependencies
+    const [before, now] = [host.loss, options.clock.now()]
+    const isNew = loss?.message !== before?.message || loss?.token !== before?.token
+    host.loss = loss
+    if (isNew) host.publish()
+    if (loss === undefined) return
+    if (before === undefined) {
+      this.#warnings = new RateLimit(WARN_EVERY_MS)
+      this.#warnings.admit(now)
+    }
+    const level = this.#warnings.admit(now) > 0 ? 'warn' : isNew ? 'info' : undefined
+    if (level !== undefined) host.logger[level]('the ensemble has no quorum', { why: loss.message, next: loss.next })
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * Lets restored data replace an ensemble that empty peers have bootstrapped before them, while that has taken no write.
+ * - Its leader decides: it checks its log and leaves its ensemble in one step. Its members get a snapshot, and stay.
+ * - The list that the leader has adopted records the decision. After a crash the restored peer finds it there.
+ */
+import { applyTxn } from '../../../core/operations/apply-txn.js'
+import { Replica } from '../../../core/replica.js'
+import { ZooKeeperError } from '../../../model/errors.js'
+import { successorEpoch } from '../../../model/fence.js'
+import { isAfter, later, type Zxid, zxid } from '../../../model/zxid.js'
+import type { DataLocation, Storage } from '../../../storage/storage.js'
+import { type EarlierData, entryFor } from '../entries.js'
+import { type MemberState, type Membership, type PeerDescription, type SendRequest, whyNot } from '../messages.js'
+import type { Found } from '../probe.js'
+import { recoveredList } from './recovered-list.js'
+
+interface TakeoverDependencies {
+  readonly location: DataLocation
+  readonly data: EarlierData
+  readonly self: PeerDescription
+  readonly sendRequest: SendRequest
+  readonly signal: AbortSignal
+}
+
+/**
+ * Resolves with the membership of the restored peer, or with the reason to wait.
+ * Rejects with ENSEMBLE_MISMATCH if the ensemble has taken a write.
+ * @param found at least one
+ */
+export async function takeOver(
+  found: readonly Found<MemberState>[],
+  dependencies: TakeoverDependencies,
+): Promise<Membership | string> {
+  const { location, data, sendRequest, signal } = dependencies
+  const seat = found.flatMap(({ list }) => seatIn(list, data) ?? [])[0] ?? (await persuade(found, dependencies))
+  if (typeof seat === 'string') return seat
+  const { id, list } = seat
+  const others = list.members.filter(each => each.id !== id)
+  await Promise.all(others.map(({ address }) => sendRequest(address, { kind: 'supersede', list }, signal)))
+  await location.release()
+  await advance(location.storage(data.id), zxid(list.version.epoch - 1, 1))
+  await location.take()
+  await location.renumber(id)
+  return seat
+}
+
+function seatIn(list: Membership['list'], { incarnation }: EarlierData): Membership | undefined {
+  const entry = list.members.find(each => each.incarnation === incarnation)
+  return entry !== undefined && list.founding?.startsWith(recoveryIdOf(incarnation))
+    ? { id: entry.id, list }
+    : undefined
+}
+
+/** It keeps no zxid of the ensemble that it replaces. */
+function recoveryIdOf(incarnation: string): string {
+  return `0x0-${incarnation.slice(0, 12)}`
+}
+
+async function persuade(
+  found: readonly Found<MemberState>[],
+  { data, self, sendRequest, signal }: TakeoverDependencies,
+): Promise<Membership | string> {
+  const known = found[0]!.list
+  const voters = known.members.filter(({ role, address }) => role === 'participant' && address !== self.address)
+  const ask = async ({ address: at }: { address: string }) => {
+    const answer = found.some(each => each.at === at) ? undefined : await sendRequest(at, { kind: 'survey' }, signal)
+    return answer?.kind === 'member' && answer.list.founding === known.founding ? [{ ...answer, at }] : []
+  }
+  const members = [...found, ...(await Promise.all(voters.map(ask))).flat()]
+  const used = members.find(({ copy }) => !copy?.unused)
+  if (used !== undefined) throw inUse(used.at)
+  const leader = members.find(({ serving, copy }) => serving && copy!.role === 'leading')
+  if (leader?.list.founding === undefined)
+    return `empty peers have begun an ensemble, which needs a quorum to give way to these restored data`
+  const { list: replaced, copy, at } = leader
+  const entry = entryFor(replaced, { ...self, id: undefined })
+  if (typeof entry === 'string') return `${at} has no id left for these restored data`
+  const epoch = successorEpoch(later(copy!.zxid, zxid(data.epochs.accepted, 0)))
+  const standbys = replaced.members.filter(({ address }) => address !== self.address)
+  const ids = { ...replaced, lastId: entry.id }
+  const list = recoveredList(ids, { recoveryId: recoveryIdOf(data.incarnation), epoch, voter: entry, standbys })
+  const answer = await sendRequest(at, { kind: 'supersede', list, ifUnused: true }, signal)
+  return answer.kind === 'recovered' ? { id: entry.id, list } : `${at} has not given way: ${whyNot(answer)}`
+}
+
+/** Moves the data to a zxid after every log of the empty ensemble, so that its members get a snapshot. Idempotent. */
+async function advance(storage: Storage, to: Zxid): Promise<void> {
+  try {
+    const { image, suffix, epochs } = await storage.open()
+    if (!isAfter(to, image.zxid)) return
+    const replica = Replica.from(image)
+    for (const proposal of suffix) applyTxn(replica, proposal)
+    await storage.checkpoint(replica.captureChanges())
+    await storage.saveEpochs({ ...epochs, accepted: Math.max(epochs.accepted, to.epoch) })
+    const { chunks, time, digest, close } = await storage.readSnapshot()
+    try {
+      const installer = await storage.installSnapshot({ zxid: to, time, digest })
+      for await (const chunk of chunks) await installer.write(chunk)
+      await installer.finish()
+    } finally {
+      await close()
+    }
+  } finally {
+    await storage.close()
+  }
+}
+
+function inUse(member: string): ZooKeeperError {
+  return new ZooKeeperError(
+    'ENSEMBLE_MISMATCH',
+    `these restored data cannot replace the ensemble at ${member}, which has the same name and may have taken writes. ` +
+      'Nothing was changed. To give up its data: stop its members, move their directories away, and start all with ' +
+      "VIVARIUM_RECOVER=backup (recover: 'backup'). To keep them: start this peer with an empty directory",
+  )
+}
