@@ -14,8 +14,8 @@ const nextSteps = {
   'thread-silent': "Look for CPU limits and swapping. Restart the process if the peer's thread stays silent",
   'no-quorum': 'Start or reconnect members until a majority of the voters is linked',
   'majority-lost':
-    'Start those voters with their former directories. If these are gone, run "vivarium recover", ' +
-    'or start the survivors with VIVARIUM_RECOVER',
+    'Start those voters with their former data. If these are gone, run "vivarium recover" on the best copy: ' +
+    'see docs/backup-and-recovery.md#a-lost-majority',
   'catching-up': 'Wait. The peer serves when it has the history of its leader',
   'first-start': 'Start every voter once',
   'list-change': 'Start the former voters that the message names',

@@ -1,36 +1,58 @@
 /**
  * Explains a probe that has found members, but none that serves. A voter that does not answer may be slow to return.
- * It counts as lost only if an empty peer has taken its place, which shows in one of two ways:
- * - The empty peer answers at the voter's address.
+ * It counts as lost only on evidence:
+ * - An empty peer answers at its address.
+ * - It was in memory, and its address refuses connections.
  * - Discovery lists an empty peer for each missing voter, and no address at which such a voter could be starting.
  */
 import type { HealthCause } from '../../model/health-causes.js'
-import { votersOf } from '../../model/members/ensemble-config.js'
-import { isAfter } from '../../model/zxid.js'
+import type { PeerId } from '../../model/ids.js'
+import { type Member, votersOf } from '../../model/members/ensemble-config.js'
+import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
 import { quorumCause } from '../status/quorum-causes.js'
+import { hasNoMember } from './former-members.js'
 import type { ProbeResult } from './probe.js'
 
 /** @param view has at least one member. */
-export function missingQuorum(
-  { members, joiningPeers }: Pick<ProbeResult, 'members' | 'joiningPeers'>,
-  discovered: readonly string[],
-): HealthCause {
-  const list = members
-    .map(each => each.list)
-    .reduce((one, other) => (isAfter(other.version, one.version) ? other : one))
-  const present = members.map(({ id }) => id)
-  const missing = [list.members, list.former ?? []]
-    .flatMap(entries => entries.filter(({ id }) => votersOf({ members: entries }).has(id)))
-    .filter(({ id }, index, all) => !present.includes(id) && all.findIndex(each => each.id === id) === index)
+export function missingQuorum(view: ProbeResult, discovered: readonly string[]): HealthCause {
+  return quorumCause({
+    list: newestList(view),
+    present: view.members.map(({ id }) => id),
+    lost: lostVoters(view, discovered),
+    loss: view.members.find(member => member.loss !== undefined)?.loss,
+  })
+}
+
+/** @param view has at least one member. */
+export function lostVoters(view: ProbeResult, discovered: readonly string[]): PeerId[] {
+  const { members, joiningPeers, answers } = view
+  const missing = voterEntries(newestList(view)).filter(voter => !members.some(({ id }) => id === voter.id))
   // An initial voter answers as a joining peer until it has learned its id.
   const empty = joiningPeers.filter(
     ({ self }) => self.id === undefined && !missing.some(({ incarnation }) => incarnation === self.incarnation),
   )
-  const isAt = (address: string, { at, self }: (typeof empty)[number]) => address === at || address === self.address
-  const answers = (address: string) =>
-    members.some(({ at }) => at === address) || joiningPeers.some(peer => isAt(address, peer))
-  const successors = empty.filter(peer => discovered.some(address => isAt(address, peer)))
-  const areAllReplaced = discovered.every(answers) && successors.length >= missing.length
-  const emptied = missing.filter(({ address }) => areAllReplaced || empty.some(peer => isAt(address, peer)))
-  return quorumCause({ list, present, emptied: emptied.map(({ id }) => id) })
+  const addressesOf = ({ at, self }: (typeof empty)[number]) => [at, self.address]
+  const answered = new Set([...members.map(({ at }) => at), ...joiningPeers.flatMap(addressesOf)])
+  const successors = empty.filter(peer => addressesOf(peer).some(address => discovered.includes(address)))
+  const areAllReplaced = discovered.every(address => answered.has(address)) && successors.length >= missing.length
+  const taken = new Set(empty.flatMap(addressesOf))
+  return missing
+    .filter(
+      ({ address, volatile }) =>
+        areAllReplaced || taken.has(address) || (volatile && hasNoMember(answers.get(address))),
+    )
+    .map(({ id }) => id)
+}
+
+function newestList({ members }: ProbeResult): DynamicConfig {
+  return members.map(({ list }) => list).reduce((one, other) => (compareLists(one, other) < 0 ? other : one))
+}
+
+/** The present voters, and during a change the former ones. */
+function voterEntries({ members, former = [] }: DynamicConfig): Member[] {
+  const voters = [former, members].flatMap(entries => {
+    const ids = votersOf({ members: entries })
+    return entries.filter(({ id }) => ids.has(id))
+  })
+  return [...new Map(voters.map(voter => [voter.id, voter])).values()]
 }

@@ -27,7 +27,7 @@ export function quorumShortfall(host: StatusSource, linkCauses: readonly HealthC
   // Empty voters are normal at a first start, also at one from restored data.
   const hasData = firstStartWait ? firstStartWait.holding.length > 0 : !sameZxid(logged, ZERO)
   const isLoss = hasData && listChangeWait === undefined && !firstStartWait?.origins.length
-  const seen = quorumCause({ list, present, emptied: [...damagedVoters, ...(isLoss ? freshVoters : [])] })
+  const seen = quorumCause({ list, present, lost: [...damagedVoters, ...(isLoss ? freshVoters : [])] })
   // An empty peer that joins has no link, so only a probe finds it.
   const isProbedLoss = host.missingQuorum?.code === 'majority-lost' && !isQuorumInEach(voterSetsOf(list), present)
   return isProbedLoss ? host.missingQuorum : seen

@@ -14,21 +14,24 @@ export interface QuorumFacts {
   readonly list: DynamicConfig
   /** The members that answer. */
   readonly present: readonly PeerId[]
-  /** The voters that run without their data, or in whose place an empty peer runs. */
-  readonly emptied: readonly PeerId[]
+  /** The voters that run without their data, have an empty peer in their place, or have ended in memory. */
+  readonly lost: readonly PeerId[]
+  /** What a recovery would lose, if a member with `join` has worked that out. */
+  readonly loss?: Pick<HealthCause, 'message' | 'next'> | undefined
 }
 
 const ELECTING =
   'Wait for the election. If this lasts, read the health of each voter, and check the network between them'
 
 /** 'majority-lost' if the voters that may still have their data are no quorum, and else 'no-quorum'. */
-export function quorumCause({ list, present, emptied }: QuorumFacts): HealthCause {
+export function quorumCause({ list, present, lost, loss }: QuorumFacts): HealthCause {
   const quorum = quorumInEach(voterSetsOf(list))
   const voters = [...quorum.voters].sort((a, b) => a - b)
-  const sound = voters.filter(id => !emptied.includes(id))
+  const sound = voters.filter(id => !lost.includes(id))
   if (!quorum.isQuorum(sound)) {
-    const lost = namedVoters(voters.filter(id => emptied.includes(id)))
-    return blockingCause('majority-lost', `the majority is lost: empty or damaged directories have replaced ${lost}`)
+    const named = namedVoters(voters.filter(id => lost.includes(id)))
+    const message = `the majority is lost: the data of ${named} are empty, damaged or gone`
+    return blockingCause('majority-lost', loss === undefined ? message : `${message}; ${loss.message}`, loss?.next)
   }
   if (quorum.isQuorum(sound.filter(id => present.includes(id))))
     return blockingCause('no-quorum', 'enough voters answer, and have elected no leader yet', ELECTING)

@@ -47,7 +47,8 @@ function whyUnsettled(host: StatusSource, quorum: Quorum, inStep: readonly PeerI
   const { list } = host.core.status
   const isStandby = list.members.some(member => member.id === id && member.standby) && !quorum.voters.has(id)
   const mayGetVote = autopilot !== undefined && isStandby && !sameZxid(list.version, ZERO)
-  const promotionMs = mayGetVote ? autopilot.replaceAfterMs + autopilot.promoteAfterMs : 0
+  const isPromoting = mayGetVote || (autopilot !== undefined && list.former !== undefined)
+  const promotionMs = isPromoting ? autopilot.replaceAfterMs + autopilot.promoteAfterMs : 0
   const limitMs = protocol.syncLimitTicks * protocol.tickMs + promotionMs
   if (host.firstServedAt === undefined || clock.now() - host.firstServedAt >= limitMs) return undefined
   const voters = [...quorum.voters]
