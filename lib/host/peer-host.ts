@@ -8,7 +8,8 @@
 import type { Channel } from '../client/channel/channel.js'
 import type { Input } from '../core/input.js'
 import type { ErrorCode } from '../model/errors.js'
-import { causeFields, failure, type HealthCause } from '../model/health-causes.js'
+import { causeFields, failure } from '../model/health-causes.js'
+import type { PeerId } from '../model/ids.js'
 import { sameZxid, ZERO } from '../model/zxid.js'
 import { guardLogger, type Logger } from '../platform/logger.js'
 import { queueMicrotask } from '../platform/timers.js'
@@ -56,8 +57,8 @@ export class PeerHost implements StatusSource {
   departure: (Departure & Endpoint) | undefined
   /** Set by join/recovery/ while the members that answer can form no quorum. It then calls `publish`. */
   loss: Loss | undefined
-  /** Set by a peer with `join` that has no leader: what its last probe of the others has shown. */
-  missingQuorum: HealthCause | undefined
+  /** Set by a peer with `join` that has no leader: the voters whose data its last probe has shown to be gone. */
+  lostVoters: readonly PeerId[] = []
   firstServedAt: number | undefined
   readonly #storage: Storage
   readonly #lifecycle = new Lifecycle()
@@ -256,7 +257,7 @@ export class PeerHost implements StatusSource {
     this.#changed = false
     if (this.core.status.serving) {
       this.firstServedAt ??= this.options.clock.now()
-      this.missingQuorum = undefined
+      this.lostVoters = []
     }
     for (const listener of this.#changeListeners) queueMicrotask(listener)
   }

@@ -6,7 +6,7 @@
  * - A peer in memory that has no data yet fails when all voters have ended, so that its next process can bootstrap.
  */
 
-import type { HealthCause } from '../../model/health-causes.js'
+import type { PeerId } from '../../model/ids.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { pause } from '../../platform/waits.js'
 import { Redial } from '../links/dialer.js'
@@ -18,13 +18,13 @@ import { entryOf, isCurrent, isSameEnsemble } from './entries.js'
 import { type ExchangeDependencies, requester } from './exchange.js'
 import { areInMemory, hasNoMember } from './former-members.js'
 import { type JoinResponse, type MemberState, type PeerDescription, refused, type SendRequest } from './messages.js'
-import { missingQuorum } from './missing-quorum.js'
+import { lostVoters } from './missing-quorum.js'
 import { Probe, type ProbeResult, voterAddresses } from './probe.js'
 import { waitLog } from './wait-log.js'
 
 interface EntryKeeperDependencies {
   readonly host: MemberHost & {
-    missingQuorum: HealthCause | undefined
+    lostVoters: readonly PeerId[]
     fail(code: 'DUPLICATE_PEER' | 'CONNECTION_LOSS', message: string): void
   }
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'id' | 'random' | 'autopilot'>
@@ -145,7 +145,7 @@ export class EntryKeeper {
     const members = view.members.filter(isOwn)
     const member = members.find(({ serving }) => serving)
     const hasQuorum = member !== undefined || members.length === 0 || host.core.status.serving
-    host.missingQuorum = hasQuorum ? undefined : missingQuorum({ ...view, members }, addresses)
+    host.lostVoters = hasQuorum ? [] : lostVoters({ ...view, members }, addresses)
     if (member === undefined) this.#failIfStranded({ ...view, members })
     if (member === undefined || !this.#mustJoin) return refused('no reachable member has a quorum')
     return this.#sendRequest(member.at, { kind: 'admit', founding: member.list.founding }, signal)

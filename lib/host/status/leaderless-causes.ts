@@ -1,8 +1,6 @@
 /** The causes of a member that has no leader: what the quorum or the first start lacks, and the step that helps. */
 import { describeWait } from '../../core/election/first-start.js'
 import type { FirstStartWait } from '../../core/peer-status.js'
-import { isQuorumInEach } from '../../core/quorum/list-change.js'
-import { voterSetsOf } from '../../core/quorum/member-lists.js'
 import { blockingCause, type HealthCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
@@ -27,10 +25,10 @@ export function quorumShortfall(host: StatusSource, linkCauses: readonly HealthC
   // Empty voters are normal at a first start, also at one from restored data.
   const hasData = firstStartWait ? firstStartWait.holding.length > 0 : !sameZxid(logged, ZERO)
   const isLoss = hasData && listChangeWait === undefined && !firstStartWait?.origins.length
-  const seen = quorumCause({ list, present, lost: [...damagedVoters, ...(isLoss ? freshVoters : [])] })
-  // An empty peer that joins has no link, so only a probe finds it.
-  const isProbedLoss = host.missingQuorum?.code === 'majority-lost' && !isQuorumInEach(voterSetsOf(list), present)
-  return isProbedLoss ? host.missingQuorum : seen
+  // An empty peer that joins has no link, so only a probe finds it. A link is newer than the last probe.
+  const probed = host.lostVoters.filter(id => !present.includes(id))
+  const lost = [...damagedVoters, ...(isLoss ? freshVoters : []), ...probed]
+  return quorumCause({ list, present, lost, loss: host.loss })
 }
 
 /** The cause of a voter without a history. */

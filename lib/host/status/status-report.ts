@@ -138,7 +138,9 @@ export interface StatusSource {
   /** The error that the application's logger threw. */
   readonly loggerFailure: unknown
   readonly autopilot: AutopilotReport | undefined
-  readonly missingQuorum: HealthCause | undefined
+  readonly lostVoters: readonly PeerId[]
+  /** What a recovery would lose, and how to consent to it. */
+  readonly loss: Pick<HealthCause, 'message' | 'next'> | undefined
   /** The monotonic time at which this peer began to serve for the first time since it was opened. */
   readonly firstServedAt: number | undefined
   /** Whether reads are current. Also false right after a stall, before the core has processed it. */
