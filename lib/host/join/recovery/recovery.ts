@@ -6,7 +6,6 @@
  */
 import { votersOf } from '../../../model/members/ensemble-config.js'
 import { recoveriesOf, zxidIn } from '../../../model/members/lineage.js'
-import { RateLimit } from '../../../model/rate-limit.js'
 import { formatZxid, later, sameZxid, zxid } from '../../../model/zxid.js'
 import { aborted, pause } from '../../../platform/waits.js'
 import { submitChange } from '../../members/member-changes.js'
@@ -43,7 +42,7 @@ export class Recovery {
   #token: string | undefined
   #isWatching = false
   #lastRefusal: string | undefined
-  #warnings = new RateLimit(WARN_EVERY_MS)
+  #warnedAt = 0
 
   constructor(dependencies: RecoveryDependencies) {
     const { options, self } = dependencies
@@ -190,19 +189,15 @@ export class Recovery {
     return { kind: 'recovered' }
   }
 
-  /** Logs each new loss once, and as a warning while it lasts. Voters that restart cause one for a short time. */
+  /** Warns only of a loss that lasts, because voters that restart cause one for a short time. */
   #report(loss: Loss | undefined): void {
     const { host, options } = this.#dependencies
     const [before, now] = [host.loss, options.clock.now()]
-    const isNew = loss?.message !== before?.message || loss?.token !== before?.token
     host.loss = loss
-    if (isNew) host.publish()
-    if (loss === undefined) return
-    if (before === undefined) {
-      this.#warnings = new RateLimit(WARN_EVERY_MS)
-      this.#warnings.admit(now)
-    }
-    const level = this.#warnings.admit(now) > 0 ? 'warn' : isNew ? 'info' : undefined
-    if (level !== undefined) host.logger[level]('the ensemble has no quorum', { why: loss.message, next: loss.next })
+    if (loss?.message !== before?.message || loss?.token !== before?.token) host.publish()
+    if (before === undefined) this.#warnedAt = now
+    if (loss === undefined || now - this.#warnedAt < WARN_EVERY_MS) return
+    this.#warnedAt = now
+    host.logger.warn('the ensemble has no quorum', { why: loss.message, next: loss.next })
   }
 }

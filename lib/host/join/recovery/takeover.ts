@@ -7,6 +7,7 @@ import { applyTxn } from '../../../core/operations/apply-txn.js'
 import { Replica } from '../../../core/replica.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { successorEpoch } from '../../../model/fence.js'
+import { blockingCause, type HealthCause } from '../../../model/health-causes.js'
 import { isAfter, later, type Zxid, zxid } from '../../../model/zxid.js'
 import type { DataLocation, Storage } from '../../../storage/storage.js'
 import { type EarlierData, entryFor } from '../entries.js'
@@ -30,10 +31,10 @@ interface TakeoverDependencies {
 export async function takeOver(
   found: readonly Found<MemberState>[],
   dependencies: TakeoverDependencies,
-): Promise<Membership | string> {
+): Promise<Membership | HealthCause> {
   const { location, data, sendRequest, signal } = dependencies
   const seat = found.flatMap(({ list }) => seatIn(list, data) ?? [])[0] ?? (await persuade(found, dependencies))
-  if (typeof seat === 'string') return seat
+  if (!('list' in seat)) return seat
   const { id, list } = seat
   const others = list.members.filter(each => each.id !== id)
   await Promise.all(others.map(({ address }) => sendRequest(address, { kind: 'supersede', list }, signal)))
@@ -59,7 +60,7 @@ function recoveryIdOf(incarnation: string): string {
 async function persuade(
   found: readonly Found<MemberState>[],
   { data, self, sendRequest, signal }: TakeoverDependencies,
-): Promise<Membership | string> {
+): Promise<Membership | HealthCause> {
   const known = found[0]!.list
   const voters = known.members.filter(({ role, address }) => role === 'participant' && address !== self.address)
   const ask = async ({ address: at }: { address: string }) => {
@@ -71,16 +72,20 @@ async function persuade(
   if (used !== undefined) throw inUse(used.at)
   const leader = members.find(({ serving, copy }) => serving && copy!.role === 'leading')
   if (leader?.list.founding === undefined)
-    return `empty peers have begun an ensemble, which needs a quorum to give way to these restored data`
+    return waits('it has no leader', 'Start its voters, or stop its members and move their directories away')
   const { list: replaced, copy, at } = leader
   const entry = entryFor(replaced, { ...self, id: undefined })
-  if (typeof entry === 'string') return `${at} has no id left for these restored data`
+  if (typeof entry === 'string') return waits('it has no id left', 'Remove one of its members')
   const epoch = successorEpoch(later(copy!.zxid, zxid(data.epochs.accepted, 0)))
   const standbys = replaced.members.filter(({ address }) => address !== self.address)
   const ids = { ...replaced, lastId: entry.id }
   const list = recoveredList(ids, { recoveryId: recoveryIdOf(data.incarnation), epoch, voter: entry, standbys })
   const answer = await sendRequest(at, { kind: 'supersede', list, ifUnused: true }, signal)
-  return answer.kind === 'recovered' ? { id: entry.id, list } : `${at} has not given way: ${whyNot(answer)}`
+  return answer.kind === 'recovered' ? { id: entry.id, list } : waits(`${at} has refused: ${whyNot(answer)}`, 'Wait')
+}
+
+function waits(why: string, next: string): HealthCause {
+  return blockingCause('recovering', `restored data wait to replace an ensemble that empty peers began: ${why}`, next)
 }
 
 /** Moves the data to a zxid after every log of the empty ensemble, so that its members get a snapshot. Idempotent. */
