@@ -17,11 +17,14 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { entryFor, entryOf, isCurrent, isForeign } from './entries.js'
 import { answerOn, EXCHANGE_MS, type ExchangeDependencies } from './exchange.js'
 import { type JoinRequest, type JoinResponse, type MemberState, type PeerDescription, refused } from './messages.js'
+import type { Recovery } from './recovery/recovery.js'
 
 interface AdmissionDependencies {
   readonly host: MemberHost
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'id' | 'random'>
   readonly initialVoters?: MemberState['founders']
+  /** Absent with a fixed list. */
+  readonly recovery?: Pick<Recovery, 'answer' | 'report'>
   /** Aborts when the peer closes or fails. */
   readonly signal: AbortSignal
 }
@@ -64,7 +67,7 @@ export class Admission {
   }
 
   async #answer(request: JoinRequest): Promise<JoinResponse> {
-    if (request.kind !== 'admit') return this.#state()
+    if (request.kind !== 'admit') return this.#dependencies.recovery?.answer(request) ?? this.#state()
     const { from, founding, update } = request
     if (isForeign(this.#dependencies.host.core.status.appliedList, founding))
       return refused('it belongs to another ensemble of the same name')
@@ -81,6 +84,7 @@ export class Admission {
       id: options.id,
       list: committed ?? appliedList,
       serving: host.isServing(),
+      ...this.#dependencies.recovery?.report,
       founders: committed === undefined && epoch === 0 ? initialVoters : undefined,
     }
   }

@@ -1,6 +1,7 @@
 /**
  * Finds a data directory's member id and list: stored in the directory, or else by joining.
- * - A stored membership needs no other peer. It is given up only if a quorum confirms that another peer has the id.
+ * - A stored membership needs no other peer. It is given up only if a quorum confirms that another peer has the id,
+ *   or if a recovery has replaced its ensemble.
  * - The directory is locked while the search reads or writes it.
  */
 
@@ -19,7 +20,7 @@ import type { ExchangeDependencies, JoinListener } from './exchange.js'
 import { JoinState, type StoredJoinState } from './join-state.js'
 import { JoiningPeer } from './joining-peer.js'
 import { refused } from './messages.js'
-import { ReturningMember } from './returning-member.js'
+import { ReturningMember, type Stale } from './returning-member.js'
 import { waitLog } from './wait-log.js'
 
 interface MembershipSearchDependencies {
@@ -33,6 +34,13 @@ interface MembershipSearchDependencies {
 
 type StoredMembership = Required<StoredJoinState>
 
+const SETTING_ASIDE: Record<Stale, string> = {
+  displaced: 'these data belong to no member; moving them to before-rejoin/ and joining with a new id',
+  superseded:
+    'the ensemble was recovered without these data, which may have writes that it has lost; ' +
+    'moving them to before-recovery-member/ and joining with a new id',
+}
+
 export class MembershipSearch {
   readonly #dependencies: MembershipSearchDependencies
 
@@ -45,24 +53,23 @@ export class MembershipSearch {
     try {
       for (let identity = await location.take(); ; identity = undefined) {
         const membership = await this.#find(identity)
-        if (membership !== undefined) return membership
-        logger.warn('these data belong to no member; moving them to before-rejoin/ and joining with a new id')
-        await location.setAside()
+        if (typeof membership === 'object') return membership
+        logger.warn(SETTING_ASIDE[membership ?? 'displaced'])
+        await location.setAside(membership === 'superseded')
       }
     } finally {
       await location.release()
     }
   }
 
-  /** Undefined if the directory's data must be set aside first. */
-  async #find(identity: StorageIdentity | undefined): Promise<StoredMembership | undefined> {
+  /** Without a membership, the directory's data must be set aside first. */
+  async #find(identity: StorageIdentity | undefined): Promise<StoredMembership | Stale | undefined> {
     const stored = await this.#read(identity)
     const metadata = identity && (await readMemberMetadata(this.#dependencies.location.storage(identity.peer)))
     const known = metadata?.incarnation === stored.incarnation ? metadata.list : undefined
     const membership = identity && known ? { id: identity.peer, list: known } : stored.seat
     const member = membership && { ...stored, seat: membership }
-    if (member !== undefined)
-      return (await new ReturningMember(this.#dependencies, member).isDisplaced()) ? undefined : member
+    if (member !== undefined) return (await new ReturningMember(this.#dependencies, member).check()) ?? member
     if (identity === undefined) return this.#wait(stored, undefined)
     const data = await this.#examine(identity)
     return data && this.#wait(stored, data)
@@ -101,7 +108,15 @@ export class MembershipSearch {
     const { timeoutMs, signal: outer } = options.join!
     const state = new JoinState(location, stored)
     if (data !== undefined && !data.epochs.origin) await state.learn({ witness: true })
-    const joiningPeer = new JoiningPeer({ options, discover, state, data, logger, volatile: location.volatile })
+    const joiningPeer = new JoiningPeer({
+      options,
+      discover,
+      state,
+      data,
+      logger,
+      location,
+      volatile: location.volatile,
+    })
     const [pauses, log] = [new Redial(random), waitLog(clock, logger, 'waiting to join')]
     const isOver = await within(clock, timeoutMs, outer, async signal => {
       await listener.answerWith(async request =>

@@ -8,6 +8,7 @@
  */
 import { blockingCause, type HealthCause, healthCodes } from '../../model/health-causes.js'
 import type { Logger } from '../../platform/logger.js'
+import type { DataLocation } from '../../storage/storage.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { ALL_IDS_TAKEN } from './admission.js'
 import type { Discover } from './discovery.js'
@@ -39,12 +40,15 @@ import {
 import { missingQuorum } from './missing-quorum.js'
 import { chooseEnsemble } from './namesakes.js'
 import { compareAddresses, type Found, Probe, type ProbeResult } from './probe.js'
+import { passConsent } from './recovery/requests.js'
+import { takeOver } from './recovery/takeover.js'
 import { foreignData } from './returning-member.js'
 
 interface JoiningPeerDependencies {
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random'>
   readonly discover: Discover
   readonly state: JoinState
+  readonly location: DataLocation
   readonly volatile: boolean
   readonly data: EarlierData | undefined
   readonly logger: Logger
@@ -58,6 +62,12 @@ const SETTLE_MS = 1000
 /** A peer that has waited so long also asks one further address each time. Its contact may reach fewer than it does. */
 const PATIENCE_MS = 3000
 const IF_ENDED = 'If those processes have ended, restart the peers that wait. They then begin an empty ensemble.'
+
+const WAITS_FOR_BACKUP = blockingCause(
+  'recovering',
+  "recover is 'backup', and no peer has a restored directory",
+  'Run "vivarium restore" for one peer and start it, or remove the option recover',
+)
 
 export class JoiningPeer {
   readonly #dependencies: JoiningPeerDependencies
@@ -209,12 +219,26 @@ export class JoiningPeer {
   }
 
   async #join(view: ProbeResult, discovered: readonly string[], relayed: Wait, signal: AbortSignal): Promise<Wait> {
-    const { options, state, data, logger } = this.#dependencies
+    const { options, state, data, logger, location } = this.#dependencies
     const serving = view.members.filter(each => each.serving)
-    if (data !== undefined) throw foreignData((serving[0] ?? view.members[0]!).at)
+    if (data !== undefined) {
+      const seat = await takeOver(view.members, {
+        location,
+        data,
+        self: this.#self,
+        sendRequest: this.#sendRequest,
+        signal,
+      })
+      return 'list' in seat ? this.#saveMembership(seat) : seat
+    }
     // This also saves the incarnation, by which the ensemble recognises a repeated request.
     await state.learn({ witness: true })
     if (serving.length === 0) {
+      const refusal = await passConsent(this.#sendRequest, view.members, options.join!.recover, signal)
+      if (refusal !== undefined) {
+        const cause = missingQuorum(view, discovered)
+        return { ...cause, message: `${cause.message}; the option recover has no effect: ${refusal}` }
+      }
       const knowsMore = relayed?.code === 'no-quorum' || relayed?.code === 'majority-lost'
       return knowsMore ? relayed : missingQuorum(view, discovered)
     }
@@ -247,6 +271,7 @@ export class JoiningPeer {
     const wanted = chooseInitialVoters(joiningPeers, expect)
     // A single proposer avoids duelling ballots. Safety does not depend on it.
     const restored = joiningPeers.find(({ self, expect }) => self.id !== undefined && expect !== undefined)
+    if (restored === undefined && options.join!.recover === 'backup') return WAITS_FOR_BACKUP
     const { incarnation, address } = restored?.self ?? this.#self
     const waits = blockingCause('joining', `waiting for ${address} to propose the initial voters`)
     if (incarnation !== this.#self.incarnation) return waits

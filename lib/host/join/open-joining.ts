@@ -16,6 +16,7 @@ import { describePeer } from './entries.js'
 import { EntryKeeper } from './entry-keeper.js'
 import { JoinListener } from './exchange.js'
 import { MembershipSearch } from './find-membership.js'
+import { Recovery } from './recovery/recovery.js'
 
 interface JoinDependencies {
   readonly location: () => Promise<DataLocation>
@@ -66,9 +67,11 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
     const { host } = peer
     host.loggerFailure ??= loggerFailure
     const initialVoters = sameZxid(list.version, ZERO) ? acceptor.chosen : undefined
-    const admission = new Admission({ host, options, initialVoters, signal })
-    admission.open()
     const self = describePeer(options, { id, incarnation, volatile: location.volatile }, peer.addresses())
+    const recovery = new Recovery({ host, options, discover, self, signal })
+    const admission = new Admission({ host, options, initialVoters, recovery, signal })
+    recovery.start()
+    admission.open()
     new EntryKeeper({ host, options, admission, discover, self, signal }).start()
     return peer
   } catch (error) {

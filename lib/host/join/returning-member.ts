@@ -5,6 +5,7 @@
  * - It asks a few addresses, and the others only if these answers suggest such a refusal.
  */
 import { ZooKeeperError } from '../../model/errors.js'
+import { succeeds } from '../../model/members/lineage.js'
 import type { Logger } from '../../platform/logger.js'
 import { within } from '../../platform/waits.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -20,6 +21,9 @@ interface ReturningMemberDependencies {
   readonly discover: Discover
   readonly logger: Logger
 }
+
+/** Another directory has the member's id, or a recovery has replaced its ensemble. */
+export type Stale = 'displaced' | 'superseded'
 
 /** How long a restarting peer tries to verify that its id is still its own. */
 const RETURN_MS = 2000
@@ -40,24 +44,25 @@ export class ReturningMember {
     )
   }
 
-  /** Whether another directory has its id. Rejects with ENSEMBLE_MISMATCH. */
-  isDisplaced(): Promise<boolean> {
+  /** Undefined if the member may open its directory. Rejects with ENSEMBLE_MISMATCH. */
+  check(): Promise<Stale | undefined> {
     const { options, discover, logger } = this.#dependencies
     const { list } = this.#stored.seat
     return within(options.clock, RETURN_MS, options.join!.signal, async signal => {
       const discovered = await discover(signal)
       const view = await this.#probe(discovered, signal)
+      if (view.members.some(member => succeeds(member.list, list))) return 'superseded'
       const own = view.members.find(member => member.serving && this.#isOwn(member))
-      if (own !== undefined) return this.#isDisplacedAt(own, signal)
-      const other = view.members.find(member => member.serving)
-      if (other === undefined) return false
+      if (own !== undefined) return this.#checkAt(own, signal)
+      const other = view.members.find(member => member.serving && !succeeds(list, member.list))
+      if (other === undefined) return undefined
       if (!signal.aborted && this.#showsOnlyOthers(view, discovered)) {
         if (isForeign(other.list, list.founding)) throw foreignData(other.at)
         // A list from before the first election has no bootstrap id, and all its members may have been replaced.
-        return this.#isDisplacedAt(other, signal)
+        return this.#checkAt(other, signal)
       }
       logger.warn('join finds another ensemble of the same name; this member stays with its own', { at: other.at })
-      return false
+      return undefined
     })
   }
 
@@ -66,7 +71,8 @@ export class ReturningMember {
     const found = new Set(discovered.addresses)
     const voters = voterAddresses(this.#stored.seat.list)
     const addresses = [...voters, ...[...found].sort(compareAddresses)]
-    const seeks = (member: MemberState) => member.serving && this.#isOwn(member)
+    const seeks = (member: MemberState) =>
+      (member.serving && this.#isOwn(member)) || succeeds(member.list, this.#stored.seat.list)
     const probe = (mayAsk: (at: string) => boolean, limit: number) => {
       const plan = { seeks, limit, mayAsk: (at: string) => at !== transport!.address && mayAsk(at) }
       return new Probe(clock, this.#sendRequest, plan).of(addresses, signal)
@@ -92,11 +98,12 @@ export class ReturningMember {
     return addresses.every(at => answers.get(at)?.kind !== 'refused' || theirs.has(at))
   }
 
-  async #isDisplacedAt({ at, list }: Found<MemberState>, signal: AbortSignal): Promise<boolean> {
+  async #checkAt({ at, list }: Found<MemberState>, signal: AbortSignal): Promise<Stale | undefined> {
     const { seat, incarnation } = this.#stored
     const holder = list.members.find(each => each.id === seat.id)?.incarnation ?? incarnation
-    if (holder === incarnation) return false
-    return (await this.#sendRequest(at, { kind: 'admit', founding: list.founding }, signal)).kind === 'displaced'
+    if (holder === incarnation) return undefined
+    const { kind } = await this.#sendRequest(at, { kind: 'admit', founding: list.founding }, signal)
+    return kind === 'displaced' ? kind : undefined
   }
 }
 
