@@ -3,28 +3,45 @@
  *
  * - One change is in flight at a time. It is a compare-and-set, so it never undoes an operator's concurrent change.
  * - A change that this peer has not sent yet is abandoned when its leadership ends.
+ * - A member that was told to go gets no vote, and counts for no quorum.
  * - Each change is logged. Each reason to wait is logged when it first applies.
  */
 
+import type { LeadershipStatus } from '../../core/peer-status.js'
 import { hasCode } from '../../model/errors.js'
+import type { PeerId } from '../../model/ids.js'
+import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
+import type { Intent } from '../../platform/transport/autopilot-notice.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { AutopilotReport } from '../status/status-report.js'
-import { decide, type Step } from './decide.js'
-import { type ChangeOptions, type MemberHost, submitChange } from './member-changes.js'
-import { MemberHealthTracker } from './voter-safety.js'
+import { decide, mayNeed, type Step } from './decide.js'
+import { type Answer, Goodbyes } from './goodbyes.js'
+import { patienceMs } from './graceful-stop.js'
+import {
+  type ChangeOptions,
+  committedList,
+  type Departure,
+  type MemberHost,
+  nextChange,
+  submitChange,
+} from './member-changes.js'
+import { EnsembleHealth, MemberHealthTracker, named, type Situation } from './voter-safety.js'
 
 type PeerOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'protocol' | 'autopilot'>
 
 interface AutopilotHost extends MemberHost {
   /** Autopilot sets it, and then calls `publish`. */
   autopilot: AutopilotReport | undefined
+  departure: (Departure & Pick<Autopilot, 'open' | 'close'>) | undefined
   publish(): void
   openEndpoint(endpoint: Pick<Autopilot, 'open' | 'close'>): Promise<void>
 }
 
 const CHECK_EVERY_MS_MAX = 250
+/** The share of its time limit in which a departing leader waits for the goodbyes of others. */
+const PATIENCE_SHARE = 0.7
 const DECISIONS_KEPT = 10
 const UNCONFIRMED = 'the member list is not in the log yet; peer.confirmUpgrade() puts it there'
 
@@ -33,22 +50,28 @@ interface Term {
   readonly epoch: number
   readonly health: MemberHealthTracker
   readonly ended: AbortController
+  /** An intent outlasts its link, until the member links again or is removed. */
+  intents: Map<PeerId, Intent>
+  readonly answers: Map<PeerId, Answer>
   /** Why the last change failed, and when the next may be tried. */
   refusal?: { readonly reason: string; readonly until: number } | undefined
 }
 
-/** Does nothing without the option `autopilot`. It ends when the host begins to close. */
+/** Does nothing without the option `autopilot`. It ends when the peer has handed its vote over. */
 export function startAutopilot(host: AutopilotHost, options: PeerOptions): Promise<void> | undefined {
   return options.autopilot && host.openEndpoint(new Autopilot(host, options, options.autopilot))
 }
 
-class Autopilot {
+class Autopilot implements Departure {
   readonly #host: AutopilotHost
   readonly #peer: PeerOptions
   readonly #options: ResolvedAutopilot
+  readonly #goodbyes: Goodbyes
   #report: AutopilotReport
   #term: Term | undefined
   #isChanging = false
+  /** A leader that stops keeps its vote meanwhile, because an election would delay the end of its sessions. */
+  #isEndingSessions = false
   #cancelCheck: (() => void) | undefined
   #unlisten: (() => void) | undefined
 
@@ -56,12 +79,14 @@ class Autopilot {
     this.#host = host
     this.#peer = peer
     this.#options = options
+    this.#goodbyes = new Goodbyes(host, peer.clock, peer.id, options.stay)
     this.#report = { voters: options.voters, failuresSurvived: undefined, waiting: [], decisions: [] }
   }
 
   async open(): Promise<void> {
     this.#unlisten = this.#host.onChange(() => this.#check())
     this.#host.autopilot = this.#report
+    this.#host.departure = this
     this.#check()
   }
 
@@ -71,24 +96,106 @@ class Autopilot {
     this.#check()
   }
 
+  get isLeaving(): boolean {
+    return this.leaves(this.#peer.id)
+  }
+
+  get isHeard(): boolean {
+    const { leader } = this.#host.core.status
+    return leader !== undefined && this.#goodbyes.notices.has(leader)
+  }
+
+  departs(member: PeerId): boolean {
+    return this.#goodbyes.notices.get(member)?.intent !== undefined
+  }
+
+  leaves(member: PeerId): boolean {
+    const intent = this.#goodbyes.notices.get(member)?.intent
+    return intent === 'draining' || intent === 'leaving'
+  }
+
+  announce(intent: Intent, limitMs: number): void {
+    this.#isEndingSessions = intent === 'draining' || intent === 'stopping'
+    this.#goodbyes.announce(intent, limitMs * PATIENCE_SHARE)
+    this.#check()
+  }
+
+  async stop(sessionsEnded: Promise<unknown>, limitMs: number): Promise<void> {
+    if (this.isLeaving) return this.close()
+    const { clock } = this.#peer
+    const deadline = clock.now() + limitMs
+    this.announce('stopping', limitMs)
+    await sessionsEnded
+    this.#isEndingSessions = false
+    this.#check()
+    for (let [patience, since] = [0, 0]; this.#unlisten !== undefined; ) {
+      const [before, now] = [patience, clock.now()]
+      patience = this.#patienceMs()
+      if (patience !== before) since = now
+      const leftMs = Math.min(since + patience, deadline) - now
+      if (leftMs <= 0) break
+      await nextChange(this.#host, clock, Math.ceil(leftMs))
+    }
+    this.announce('closing', 0)
+    await this.close()
+  }
+
+  #patienceMs(): number {
+    const { id } = this.#peer
+    const { core, links } = this.#host
+    const { list, serving, confirming, leader } = core.status
+    const notices = new Map(this.#goodbyes.notices)
+    notices.set(id, { ...notices.get(id)!, answer: this.#term?.answers.get(id) })
+    return patienceMs({
+      self: id,
+      lists: [committedList(this.#host), list],
+      notices,
+      linked: [id, ...links.all.map(({ peer }) => peer)],
+      leader: serving || confirming ? leader : undefined,
+    })
+  }
+
   #check(): void {
     this.#cancelCheck?.()
     const { id, clock, protocol } = this.#peer
     const { status, leadership } = this.#host.core
-    const leads = this.#unlisten !== undefined && leadership !== undefined
+    const isOpen = this.#unlisten !== undefined
+    const leads = isOpen && leadership !== undefined
     if (!leads || this.#term?.epoch !== status.epoch) this.#endTerm()
-    if (!leads) return
-    this.#term ??= {
-      epoch: status.epoch,
-      health: new MemberHealthTracker(id, protocol.tickMs),
-      ended: new AbortController(),
+    if (!isOpen) return
+    this.#goodbyes.read()
+    if (leads) {
+      this.#term ??= {
+        epoch: status.epoch,
+        health: new MemberHealthTracker(id, protocol.tickMs),
+        ended: new AbortController(),
+        intents: new Map(),
+        answers: new Map(),
+      }
+      const { gathersUntil, leadsUntil } = this.#goodbyes
+      const waits = [gathersUntil, leadsUntil].map(at => Math.ceil(at - clock.now())).filter(ms => ms > 0)
+      const nextMs = Math.min(protocol.tickMs / 2, CHECK_EVERY_MS_MAX, ...waits)
+      this.#cancelCheck = clock.schedule(nextMs, () => this.#check())
+      this.#lead(this.#term, leadership)
     }
-    this.#cancelCheck = clock.schedule(Math.min(protocol.tickMs / 2, CHECK_EVERY_MS_MAX), () => this.#check())
-    const { list, appliedList, committed, serving } = status
-    const [term, now] = [this.#term, clock.now()]
-    const health = term.health.take({ now, members: list.members, learners: leadership.learners, committed })
-    if (!serving || this.#isChanging || !sameZxid(list.version, appliedList.version)) return
-    const { step, waiting, failuresSurvived } = decide({ list, leader: id, health, options: this.#options })
+    this.#goodbyes.send(this.#term?.answers)
+  }
+
+  #lead(term: Term, { learners }: LeadershipStatus): void {
+    const { list, appliedList, serving } = this.#host.core.status
+    const now = this.#peer.clock.now()
+    const [situation, isDelayed] = this.#delayingOwnGoodbye(this.#situation(term, learners))
+    const isGathering = now < this.#goodbyes.gathersUntil
+    // A leader without a vote is about to hand over.
+    const mayDecide =
+      serving && votersOf(list).has(this.#peer.id) && !this.#isChanging && sameZxid(list.version, appliedList.version)
+    const decision = mayDecide ? decide(situation) : undefined
+    const movesVotes = decision?.step?.movesVotes === true && term.refusal === undefined
+    const isBusy = decision === undefined || list.former !== undefined || movesVotes
+    const isNeeded = isBusy ? () => true : mayNeed(situation, isGathering || isDelayed)
+    this.#answer(term, situation, member => (isDelayed && member.id === this.#peer.id) || isNeeded(member))
+    if (decision === undefined) return
+    const { step = this.#stayCorrection(situation), waiting, failuresSurvived } = decision
     // Logging the first list rules out a downgrade, so autopilot leaves that step to the operator.
     if (sameZxid(list.version, ZERO)) {
       this.#publish({ failuresSurvived, waiting: [UNCONFIRMED] })
@@ -96,7 +203,57 @@ class Autopilot {
     }
     if (step === undefined) term.refusal = undefined
     this.#publish({ failuresSurvived, waiting: term.refusal === undefined ? waiting : [term.refusal.reason] })
-    if (step !== undefined && now >= (term.refusal?.until ?? now)) void this.#submit(step, term)
+    if (step !== undefined && !isGathering && now >= (term.refusal?.until ?? now)) void this.#submit(step, term)
+  }
+
+  /** The list has each member's stay as its notice states it. */
+  #situation(term: Term, learners: LeadershipStatus['learners']): Situation {
+    const { id: leader, clock } = this.#peer
+    const { list, committed } = this.#host.core.status
+    const { notices } = this.#goodbyes
+    const earlier = term.intents
+    term.intents = new Map()
+    const members = list.members.map(member => {
+      const { id } = member
+      const notice = notices.get(id)
+      const stated = notice === undefined ? earlier.get(id) : notice.intent
+      if (stated !== 'stopping') term.answers.delete(id)
+      const hasGone = stated === 'stopping' && (notice === undefined || term.answers.get(id) === 'go')
+      if (stated !== undefined) term.intents.set(id, hasGone ? 'closing' : stated)
+      return notice === undefined || notice.stay === member.stay ? member : { ...member, stay: notice.stay }
+    })
+    const staying = learners.filter(({ peer }) => term.intents.get(peer) !== 'closing')
+    const health = term.health.take({ now: clock.now(), members, learners: staying, committed })
+    return { list: { ...list, members }, leader, health, intents: term.intents, options: this.#options }
+  }
+
+  /** Hides this leader's own intent while it should keep its vote. The flag is true if it does. */
+  #delayingOwnGoodbye(situation: Situation): readonly [Situation, boolean] {
+    const { intent, leadsUntil } = this.#goodbyes
+    if (intent !== 'leaving' && intent !== 'stopping') return [situation, false]
+    const { standbys, isUp } = new EnsembleHealth(situation)
+    if (!this.#isEndingSessions && !(this.#peer.clock.now() < leadsUntil && standbys.some(isUp)))
+      return [situation, false]
+    const intents = new Map(situation.intents)
+    intents.delete(situation.leader)
+    return [{ ...situation, intents }, true]
+  }
+
+  #answer(term: Term, { list }: Situation, mustWait: (member: Member) => boolean): void {
+    const own = term.answers.get(this.#peer.id)
+    for (const member of list.members)
+      if (term.intents.get(member.id) === 'stopping') term.answers.set(member.id, mustWait(member) ? 'wait' : 'go')
+    if (term.answers.get(this.#peer.id) !== own) this.#host.publish()
+  }
+
+  /** Writes the stay of members that did not state it when they joined, or have changed it since. */
+  #stayCorrection({ list, health, options }: Situation): Step | undefined {
+    const logged = this.#host.core.status.list.members
+    const join = list.members.filter((member, index) => member !== logged[index])
+    const isDue = join.some(({ id }) => health.get(id)!.caughtUp && health.get(id)!.forMs >= options.promoteAfterMs)
+    if (!isDue || list.former !== undefined) return undefined
+    const change = { join, leave: [], version: list.version }
+    return { change, reason: `records the stay of ${named('member', join)}`, movesVotes: false, isSilent: true }
   }
 
   #endTerm(): void {
@@ -105,19 +262,22 @@ class Autopilot {
     this.#publish({ failuresSurvived: undefined, waiting: [] })
   }
 
-  async #submit({ change, reason }: Step, term: Term): Promise<void> {
+  async #submit(step: Step, term: Term): Promise<void> {
+    const { change, reason } = step
     const { clock, protocol } = this.#peer
     this.#isChanging = true
     // Log the reason first, because a leader that removes itself may never get the response.
-    if (!term.refusal?.reason.endsWith(reason)) this.#host.logger.info(`autopilot ${reason}`)
+    if (!term.refusal?.reason.endsWith(reason))
+      this.#host.logger[step.isSilent ? 'debug' : 'info'](`autopilot ${reason}`)
     try {
       await submitChange(this.#host, this.#peer, change, { signal: term.ended.signal })
       term.refusal = undefined
-      this.#publish({ decisions: [...this.#report.decisions, { at: clock.wall(), reason }].slice(-DECISIONS_KEPT) })
+      const decisions = [...this.#report.decisions, { at: clock.wall(), reason }].slice(-DECISIONS_KEPT)
+      if (!step.isSilent) this.#publish({ decisions })
     } catch (error) {
       if (hasCode(error, 'BAD_VERSION') || hasCode(error, 'RECONFIG_IN_PROGRESS')) {
         this.#host.logger.info('autopilot decides again: another change of the members came first')
-      } else {
+      } else if (!hasCode(error, 'CLOSED') || !this.#isEndingSessions) {
         const failure = `a change failed (${(error as Error).message}); it ${reason}`
         term.refusal = { reason: failure, until: clock.now() + protocol.tickMs }
       }

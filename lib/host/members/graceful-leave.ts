@@ -1,7 +1,8 @@
 /**
  * Graceful leave: a member requests its removal, and waits until the ensemble no longer needs it.
  *
- * - With autopilot it marks itself as `leaving`, and the leader picks a successor. Otherwise it removes itself.
+ * - With autopilot it tells the leader, which picks a successor. Otherwise it removes itself.
+ * - If the leader does not act on notices, or the list is not logged yet, it sets `leaving` in its entry.
  * - It votes until the change is complete, because that change needs a quorum of the former voters.
  * - The last voter stays in the list.
  */
@@ -10,9 +11,9 @@ import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
-import { waitFor } from '../../platform/waits.js'
+import { sameZxid, ZERO } from '../../model/zxid.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { type ChangeOptions, type MemberHost, submitChange } from './member-changes.js'
+import { type ChangeOptions, committedList, type MemberHost, nextChange, submitChange } from './member-changes.js'
 
 type LeaveOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'autopilot'>
 
@@ -54,18 +55,21 @@ export async function leaveGracefully(host: MemberHost, options: LeaveOptions, t
   const deadline = clock.now() + timeoutMs
   const leftMs = () => Math.ceil(deadline - clock.now())
   let cause: unknown
+  host.departure?.announce('draining', timeoutMs)
   // Close the sessions first: after its removal this peer may have no leader.
   await host.endSessions(timeoutMs * END_SESSIONS_SHARE)
-  for (let hasServed = false; ; await nextChange(host, options, Math.min(RETRY_MS, leftMs()))) {
+  host.departure?.announce('leaving', leftMs())
+  for (let hasServed = false; ; await nextChange(host, clock, Math.min(RETRY_MS, leftMs()))) {
     const { appliedList: list, serving } = host.core.status
     // Until this peer serves, its list may predate its own admission.
     hasServed ||= serving
-    if (hasServed && mayStop(id, list)) return
+    if (hasServed && mayStop(id, committedList(host), host)) return
     const refusal = host.lifecycle.refusal()
     if (refusal !== undefined) throw refusal
     if (leftMs() <= 0) throw timedOut(host, timeoutMs, cause)
     const own = list.members.find(member => member.id === id)
     if (!serving || own === undefined || list.former !== undefined || (own.leaving && autopilot)) continue
+    if (host.departure?.isHeard && !sameZxid(list.version, ZERO)) continue
     const change = autopilot === undefined ? { leave: [id] } : { join: [{ ...own, leaving: true }] }
     try {
       await submitChange(host, options, { ...change, version: list.version }, { timeout: leftMs() })
@@ -76,22 +80,14 @@ export async function leaveGracefully(host: MemberHost, options: LeaveOptions, t
   }
 }
 
-function mayStop(id: PeerId, list: DynamicConfig): boolean {
+function mayStop(id: PeerId, list: DynamicConfig, { departure }: MemberHost): boolean {
   if (list.former !== undefined) return false
   const voters = votersOf(list)
   const others = list.members.filter(member => member.id !== id)
-  const isLast = !others.some(other => voters.has(other.id) || other.standby || other.leaving)
-  return isLast || others.length === list.members.length
-}
-
-function nextChange(host: MemberHost, { clock }: LeaveOptions, limitMs: number): Promise<void> {
-  if (host.lifecycle.ended) return Promise.resolve()
-  return waitFor<void>(
-    clock,
-    { ms: limitMs },
-    () => {},
-    resolve => host.onChange(resolve),
+  const isLast = !others.some(
+    ({ id, standby, leaving }) => voters.has(id) || standby || leaving || departure?.leaves(id),
   )
+  return isLast || others.length === list.members.length
 }
 
 function timedOut(host: MemberHost, timeoutMs: number, cause: unknown): ZooKeeperError {

@@ -24,7 +24,9 @@ export interface Departure {
   readonly isLeaving: boolean
   /** Whether this peer's leader acts on its notices. One of release 0.2 does not. */
   readonly isHeard: boolean
-  /** Whether a linked member has announced that it leaves. */
+  /** Whether a linked member has announced that it leaves or stops. */
+  departs(member: PeerId): boolean
+  /** Whether it has announced that it leaves. */
   leaves(member: PeerId): boolean
   /** @param limitMs how long this peer will wait for its release */
   announce(intent: 'draining' | 'leaving', limitMs: number): void

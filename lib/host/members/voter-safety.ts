@@ -1,7 +1,7 @@
 /**
  * The members' health as the leader sees it, and the fault tolerance of a voter set chosen among them.
  *
- * A leaving member counts as failed, because its process is about to exit.
+ * A member that leaves or stops counts as failed, because its process is about to exit.
  */
 
 import type { LeadershipStatus } from '../../core/peer-status.js'
@@ -10,6 +10,7 @@ import type { PeerId } from '../../model/ids.js'
 import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { isAfter, ZERO, type Zxid } from '../../model/zxid.js'
+import type { Intent } from '../../platform/transport/autopilot-notice.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
 
 export interface MemberHealth {
@@ -75,6 +76,8 @@ export interface Situation {
   readonly leader: PeerId
   /** One for each member of the list. */
   readonly health: ReadonlyMap<PeerId, MemberHealth>
+  /** Of the members that have announced one. The flag `leaving` in an entry counts as that intent. */
+  readonly intents?: ReadonlyMap<PeerId, Intent>
   readonly options: Omit<ResolvedAutopilot, 'leaveOnClose' | 'stay'>
 }
 
@@ -83,25 +86,41 @@ export class EnsembleHealth {
   readonly leader: PeerId
   readonly voters: readonly Member[]
   readonly nonVoters: readonly Member[]
+  /** Without those that leave or stop. */
   readonly standbys: readonly Member[]
   /** True without weights and groups. With them, the operator chooses the number of voters and their zones. */
   readonly isPlain: boolean
+  /** Whether the list has enough permanent members to hold a majority of the wanted votes. */
+  readonly hasEnoughPermanent: boolean
   readonly #health: Situation['health']
+  readonly #intents: Situation['intents']
 
-  constructor({ list, leader, health, options }: Situation) {
+  constructor({ list, leader, health, intents, options }: Situation) {
     const voting = votersOf(list)
+    this.#health = health
+    this.#intents = intents
     this.options = options
     this.leader = leader
     this.voters = list.members.filter(({ id }) => voting.has(id))
     this.nonVoters = list.members.filter(({ id }) => !voting.has(id))
-    this.standbys = list.members.filter(({ role, standby, leaving }) => role === 'observer' && standby && !leaving)
+    this.standbys = list.members.filter(member => isStandby(member) && this.intentOf(member) === undefined)
     this.isPlain = this.voters.every(({ weight = 1, group }) => weight === 1 && group === undefined)
-    this.#health = health
+    const able = [...this.voters, ...list.members.filter(isStandby)]
+    this.hasEnoughPermanent = able.filter(this.isPermanent).length > options.voters / 2
   }
 
   readonly seen = ({ id }: Pick<Member, 'id'>): MemberHealth => this.#health.get(id)!
 
-  readonly isUp = (member: Member): boolean => this.seen(member).caughtUp && !member.leaving
+  readonly intentOf = ({ id, leaving }: Member): Intent | undefined => (leaving ? 'leaving' : this.#intents?.get(id))
+
+  readonly isLeaving = (member: Member): boolean => this.intentOf(member) === 'leaving'
+
+  /** It waits for the leader's answer, and still acknowledges. */
+  readonly isStopping = (member: Member): boolean => this.intentOf(member) === 'stopping' && this.seen(member).caughtUp
+
+  readonly isPermanent = (member: Member): boolean => member.stay === 'permanent' && !this.isLeaving(member)
+
+  readonly isUp = (member: Member): boolean => this.seen(member).caughtUp && this.intentOf(member) === undefined
 
   /** Whether it has been caught up, or lagging, for long enough to act on that. */
   readonly isSteady = (member: Pick<Member, 'id'>): boolean => this.seen(member).forMs >= this.options.promoteAfterMs
@@ -128,12 +147,32 @@ export class EnsembleHealth {
     return up.length - 1 - Math.max(...subsets.filter(ids => !quorum.isQuorum(ids)).map(ids => ids.length))
   }
 
+  /** Whether the permanent members among these voters are a quorum, so that they serve again after any stops. */
+  hasPermanentQuorum(voters: readonly Member[], except: readonly Member[] = []): boolean {
+    return quorumAmong(voters).isQuorum(idsOf(without(voters, except).filter(this.isPermanent)))
+  }
+
+  /** False if these voters would depend on temporary members more than the present ones do, without need. */
+  keepsPermanentQuorum(voters: readonly Member[]): boolean {
+    if (!this.hasEnoughPermanent || this.hasPermanentQuorum(voters)) return true
+    const count = (among: readonly Member[]) => among.filter(this.isPermanent).length
+    return !this.hasPermanentQuorum(this.voters) && count(voters) >= count(this.voters)
+  }
+
   /** Whether a quorum of these voters is left after the loss of any one zone. */
   survivesZone(voters: readonly Member[]): boolean {
     const quorum = quorumAmong(voters)
     const up = voters.filter(this.isUp)
     return voters.every(({ zone }) => quorum.isQuorum(idsOf(up.filter(voter => voter.zone !== zone))))
   }
+}
+
+export function isStandby({ role, standby }: Member): boolean {
+  return role === 'observer' && standby === true
+}
+
+export function isTemporary({ stay }: Member): boolean {
+  return stay === 'temporary'
 }
 
 export function idsOf(members: readonly Member[]): PeerId[] {

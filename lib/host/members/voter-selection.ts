@@ -1,35 +1,61 @@
 /**
  * Chooses which standby gets a vote, and which voter gives one up.
  *
- * - Votes go to the zones with the fewest votes. Members without a zone count as one zone.
- * - The leader keeps its vote, so no choice causes an election.
+ * - Votes go to permanent members until those are a quorum.
+ * - Then they go to the zones with the fewest votes. Members without a zone count as one zone.
+ * - Where zones do not decide, permanent members come first and temporary ones last.
+ * - Where another voter will do, the leader keeps its vote, which saves an election.
  */
 import type { Member } from '../../model/members/ensemble-config.js'
-import { type EnsembleHealth, without } from './voter-safety.js'
+import { type EnsembleHealth, isTemporary, without } from './voter-safety.js'
 
 export function votesInZone(voters: readonly Member[], { zone }: Member): number {
   return voters.filter(voter => voter.zone === zone).length
 }
 
 /** `voters` and up to `count` of the standbys. */
-export function withMore(voters: readonly Member[], standbys: readonly Member[], count: number): readonly Member[] {
-  const next = least(without(standbys, voters), standby => votesInZone(voters, standby))
-  return count === 0 || next === undefined ? voters : withMore([...voters, asVoter(next)], standbys, count - 1)
+export function withMore(
+  ensemble: EnsembleHealth,
+  voters: readonly Member[],
+  standbys: readonly Member[],
+  count: number,
+): readonly Member[] {
+  const isShort = voters.filter(ensemble.isPermanent).length <= (voters.length + count) / 2
+  const next = least(without(standbys, voters), standby => [
+    isShort ? stayCost(standby) : 0,
+    votesInZone(voters, standby),
+    stayCost(standby),
+  ])
+  if (count === 0 || next === undefined) return voters
+  return withMore(ensemble, [...voters, asVoter(next)], standbys, count - 1)
 }
 
-/** Replaces `departing` by standbys, while there are any. A successor inherits weight and group. */
+/**
+ * Replaces each of `departing` for which a standby fits. The others stay. A successor inherits weight and group.
+ * @param fits a further condition for a successor
+ */
 export function withSuccessors(
   ensemble: EnsembleHealth,
   departing: readonly Member[],
   standbys: readonly Member[],
-): Member[] {
-  const voters = without(ensemble.voters, departing)
+  fits: (standby: Member, former: Member) => boolean = () => true,
+): readonly Member[] {
+  let voters = ensemble.voters
   for (const former of departing) {
-    // A group usually represents a location, so prefer a successor in the same zone.
-    const cost = (standby: Member) =>
-      !ensemble.isPlain && standby.zone === former.zone ? -1 : votesInZone(voters, standby)
-    const next = least(without(standbys, voters), cost)
-    if (next !== undefined) voters.push(asVoter(next, former))
+    const [others, staying] = [without(voters, [former]), without(voters, departing)]
+    const withVote = (standby: Member) => [...others, asVoter(standby, former)]
+    const isShort = !ensemble.hasPermanentQuorum(voters, departing)
+    const able = without(standbys, voters).filter(
+      standby => fits(standby, former) && ensemble.keepsPermanentQuorum(withVote(standby)),
+    )
+    const next = least(able, standby => [
+      isShort ? stayCost(standby) : 0,
+      Number(!ensemble.isSteady(standby)),
+      // A group usually represents a location, so prefer a successor in the same zone.
+      !ensemble.isPlain && standby.zone === former.zone ? -1 : votesInZone(staying, standby),
+      stayCost(standby),
+    ])
+    if (next !== undefined) voters = withVote(next)
   }
   return voters
 }
@@ -38,7 +64,16 @@ export function withSuccessors(
 export function mostDispensable(ensemble: EnsembleHealth, voters: readonly Member[]): Member | undefined {
   const others = voters.filter(({ id }) => id !== ensemble.leader).reverse()
   const down = others.filter(voter => !ensemble.isUp(voter))
-  return least(down, voter => -ensemble.seen(voter).forMs) ?? least(others, voter => -votesInZone(voters, voter))
+  return (
+    least(down, voter => [Number(ensemble.seen(voter).caughtUp), -ensemble.seen(voter).forMs]) ??
+    least(others, voter => [-votesInZone(voters, voter), -stayCost(voter)])
+  )
+}
+
+/** The temporary voters in the order in which they give up their votes: those that are down first, the leader last. */
+export function temporaryAmong(ensemble: EnsembleHealth, voters: readonly Member[]): Member[] {
+  const cost = (voter: Member) => Number(ensemble.isUp(voter)) + Number(voter.id === ensemble.leader)
+  return voters.filter(isTemporary).sort((a, b) => cost(a) - cost(b))
 }
 
 /** 3 voters survive as many failures as 4. Two voters are kept, so that each write is on two disks. */
@@ -60,7 +95,13 @@ function asVoter({ standby: _, ...member }: Member, { weight, group }: Partial<M
   }
 }
 
-/** The first of the members with the least cost. */
-function least(members: readonly Member[], cost: (member: Member) => number): Member | undefined {
-  return members.toSorted((a, b) => cost(a) - cost(b))[0]
+/** A member that states no stay is between the two. */
+function stayCost({ stay }: Member): number {
+  return Number(stay === 'temporary') - Number(stay === 'permanent')
+}
+
+/** The first of the members with the least costs. A later cost only decides between equals. */
+function least(members: readonly Member[], costs: (member: Member) => readonly number[]): Member | undefined {
+  const compare = (a: readonly number[], b: readonly number[]) => a.map((cost, at) => cost - b[at]!).find(Boolean) ?? 0
+  return members.map(member => ({ member, costs: costs(member) })).sort((a, b) => compare(a.costs, b.costs))[0]?.member
 }

@@ -1,0 +1,208 @@
+/**
+ * The rules of autopilot. Each proposes the next voters, gives a reason to wait, or is skipped.
+ *
+ * - If the permanent voters are a quorum and the list has enough permanent members, they stay a quorum.
+ * - A member that leaves or stops gets no vote, unless the data would otherwise be left with one that does not return.
+ */
+import type { Member } from '../../model/members/ensemble-config.js'
+import { type EnsembleHealth, isStandby, named, without } from './voter-safety.js'
+import { madeOdd, mostDispensable, temporaryAmong, votesInZone, withMore, withSuccessors } from './voter-selection.js'
+
+export interface Plan {
+  readonly voters: readonly Member[]
+  /** The non-voters to remove from the list. */
+  readonly cleared?: readonly Member[]
+  readonly why: string
+}
+
+/** A string is the reason why the rule waits. */
+type Rule = (ensemble: EnsembleHealth) => Plan | string | undefined
+
+/** How long a lagging member is expected to catch up. Most members lag briefly after an election. */
+const EXPECTED_MS = 1000
+const ONLY_TEMPORARY = 'but with the ready standbys the quorum would depend on temporary members'
+
+/** Most urgent first. */
+export const rules: readonly Rule[] = [
+  releaseVoters,
+  handOver,
+  releaseOthers,
+  succeedAtAddress,
+  preferPermanent,
+  replace,
+  grow,
+  makeOdd,
+  spread,
+  clearStandbys,
+]
+
+/** Whether a member that lags may be about to catch up. */
+export function isExpected({ seen, intentOf }: EnsembleHealth, member: Member): boolean {
+  return !seen(member).caughtUp && seen(member).forMs < EXPECTED_MS && intentOf(member) === undefined
+}
+
+/** The followers of a new leader connect one after the other. */
+export function isNewLeader({ seen, leader }: EnsembleHealth): boolean {
+  return seen({ id: leader }).forMs < EXPECTED_MS
+}
+
+/** A leaving process exits soon, so any caught-up standby may replace it. Without one, the list shrinks. */
+function releaseVoters(ensemble: EnsembleHealth): ReturnType<Rule> {
+  const { isLeaving, isStopping, isUp } = ensemble
+  const leaving = ensemble.voters.filter(isLeaving)
+  if (leaving.length === 0) return undefined
+  const standbys = ensemble.standbys.filter(isUp)
+  const mayWait = standbys.length < leaving.length && ![...ensemble.voters, ...ensemble.nonVoters].some(isStopping)
+  if (mayWait && ensemble.standbys.some(standby => isExpected(ensemble, standby)))
+    return `${named('voter', leaving)} asked to leave, and a standby may be about to catch up`
+  let voters: readonly Member[] = without(withSuccessors(ensemble, leaving, standbys), leaving)
+  const holdsData = (member: Member) => isUp(member) || (isStopping(member) && member.stay !== 'temporary')
+  if (!voters.some(holdsData)) {
+    const returning = ensemble.nonVoters.filter(member => isStandby(member) && holdsData(member))
+    voters = without(withSuccessors(ensemble, leaving, returning), leaving)
+  }
+  if (!voters.some(holdsData)) voters = [...voters, ...leaving.filter(({ id }) => id === ensemble.leader)]
+  const released = without(leaving, voters)
+  if (released.length === 0) return `voter ${ensemble.leader} asked to leave, but no other member can take over`
+  // Drop voters that are down until the rest is a quorum.
+  while (ensemble.isPlain && !ensemble.hasQuorum(voters)) {
+    const down = mostDispensable(ensemble, voters)
+    if (down === undefined || isExpected(ensemble, down)) break
+    voters = without(voters, [down])
+  }
+  const cleared = ensemble.nonVoters.filter(isLeaving)
+  return {
+    voters: withoutDependence(ensemble, madeOdd(ensemble, voters)),
+    cleared,
+    why: `${named(cleared.length > 0 ? 'member' : 'voter', [...released, ...cleared])} asked to leave`,
+  }
+}
+
+/** Drops temporary voters that a shrunken list would need for its quorum, if that costs no fault tolerance. */
+function withoutDependence(ensemble: EnsembleHealth, voters: readonly Member[]): readonly Member[] {
+  const hadMajority = ensemble.voters.filter(({ stay }) => stay === 'permanent').length > ensemble.voters.length / 2
+  if (!ensemble.isPlain || !(voters.length === 2 || (hadMajority && ensemble.hasEnoughPermanent))) return voters
+  let fewer = voters
+  for (const voter of temporaryAmong(ensemble, voters))
+    if (!ensemble.hasPermanentQuorum(fewer)) fewer = without(fewer, [voter])
+  const isSafe = () =>
+    ensemble.hasQuorum(fewer) && ensemble.failuresSurvived(fewer) >= ensemble.failuresSurvived(ensemble.voters)
+  return fewer.some(ensemble.isPermanent) && isSafe() ? fewer : voters
+}
+
+/** A voter that stops becomes a standby. The votes stay where they are if the ensemble pauses anyway. */
+function handOver(ensemble: EnsembleHealth): ReturnType<Rule> {
+  const stopping = ensemble.voters.filter(ensemble.isStopping)
+  // A restart must not move a weight or a group to another location.
+  const fits = (standby: Member, former: Member) => ensemble.isPlain || standby.zone === former.zone
+  const voters = withSuccessors(ensemble, stopping, ensemble.standbys.filter(ensemble.isUp), fits)
+  const relieved = without(stopping, voters)
+  if (relieved.length === 0 || ensemble.failuresSurvived(voters) < 0) return undefined
+  return { voters, why: `${named('voter', relieved)} asked to stop` }
+}
+
+function releaseOthers({ voters, nonVoters, isLeaving }: EnsembleHealth): ReturnType<Rule> {
+  const cleared = nonVoters.filter(isLeaving)
+  return cleared.length === 0 ? undefined : { voters, cleared, why: `${named('member', cleared)} asked to leave` }
+}
+
+/**
+ * Another data directory runs at the address of an absent voter, so that voter's process has ended. The voter becomes a
+ * standby, because it may return at another address.
+ */
+function succeedAtAddress(ensemble: EnsembleHealth): ReturnType<Rule> {
+  if (isNewLeader(ensemble)) return undefined
+  const absent = ensemble.voters.filter(voter => ensemble.seen(voter).awayMs !== undefined)
+  const fits = (standby: Member, former: Member) =>
+    standby.address === former.address && standby.incarnation !== undefined
+  const voters = withSuccessors(ensemble, absent, ensemble.standbys.filter(ensemble.isUp), fits)
+  const replaced = without(absent, voters)
+  if (replaced.length === 0) return undefined
+  return { voters, why: `another member runs at the address of ${named('voter', replaced)}` }
+}
+
+/** While the permanent voters are no quorum, this waits for nothing and ignores zones. */
+function preferPermanent(ensemble: EnsembleHealth): ReturnType<Rule> {
+  if (!ensemble.isPlain) return undefined
+  const permanent = ensemble.standbys.filter(standby => ensemble.isUp(standby) && ensemble.isPermanent(standby))
+  let { voters } = ensemble
+  for (const former of temporaryAmong(ensemble, voters)) {
+    const others = without(voters, [former])
+    const keepsSpread = (standby: Member) => votesInZone(others, standby) <= votesInZone(others, former)
+    const free = without(permanent, voters)
+    const able = ensemble.hasPermanentQuorum(voters) ? free.filter(ensemble.isSteady).filter(keepsSpread) : free
+    if (able.length > 0) voters = withMore(ensemble, others, able, 1)
+  }
+  const relieved = without(ensemble.voters, voters)
+  if (relieved.length === 0) return undefined
+  return { voters, why: `${named('voter', relieved)} may not come back after a stop (stay)` }
+}
+
+function replace(ensemble: EnsembleHealth): ReturnType<Rule> {
+  const { voters, ready, options } = ensemble
+  const down = voters.filter(voter => !ensemble.seen(voter).caughtUp)
+  if (down.length === 0 || isNewLeader(ensemble)) return undefined
+  const lost = down.filter(ensemble.isLost)
+  const limit = `${options.replaceAfterMs} ms (replaceAfterMs)`
+  if (lost.length === 0) return `${named('voter', down)} may still return within ${limit}`
+  const why = (gone: readonly Member[]) => `${named('voter', gone)} did not follow the leader for ${limit}`
+  const next = withSuccessors(ensemble, lost, ready)
+  const replaced = without(lost, next)
+  if (replaced.length > 0) return { voters: next, why: why(replaced) }
+  const surplus = ensemble.isPlain ? lost.slice(0, Math.max(0, voters.length - options.voters)) : []
+  if (surplus.length === 0) return `${why(lost)}, ${ready.length === 0 ? 'and no standby is ready' : ONLY_TEMPORARY}`
+  return {
+    voters: madeOdd(ensemble, without(voters, surplus)),
+    why: `${why(surplus)}, and only ${options.voters} voters are wanted`,
+  }
+}
+
+function grow(ensemble: EnsembleHealth): ReturnType<Rule> {
+  const { voters, ready, options } = ensemble
+  if (!ensemble.isPlain || voters.length === options.voters) return undefined
+  const why = `${options.voters} voters are wanted, and the list has ${voters.length}`
+  if (voters.length > options.voters) return `${why}, but fewer would survive fewer failures`
+  const choices = [7, 5, 3]
+    .filter(count => count > voters.length && count <= Math.min(options.voters, voters.length + ready.length))
+    .map(count => withMore(ensemble, voters, ready, count - voters.length))
+  if (choices.length === 0) return `${why}, but too few standbys are ready for the next odd number`
+  const lasting = choices.filter(choice => ensemble.keepsPermanentQuorum(choice))
+  if (lasting.length === 0) return `${why}, ${ONLY_TEMPORARY}`
+  const more = lasting.find(choice => ensemble.survivesZone(choice) || !ensemble.survivesZone(voters))
+  return more === undefined
+    ? `${why}, but with the ready standbys the quorum would depend on one zone`
+    : { voters: more, why }
+}
+
+function makeOdd(ensemble: EnsembleHealth): ReturnType<Rule> {
+  const voters = madeOdd(ensemble, ensemble.voters)
+  // A member that has just arrived or left may change the choice. For a new leader, that is every member.
+  if (voters === ensemble.voters || ![...ensemble.voters, ...ensemble.standbys].every(ensemble.isSteady))
+    return undefined
+  return { voters, why: `${ensemble.voters.length} voters survive no more failures than ${voters.length}` }
+}
+
+function spread(ensemble: EnsembleHealth): ReturnType<Rule> {
+  const { voters, ready } = ensemble
+  const crowded = mostDispensable(ensemble, voters)
+  if (!ensemble.isPlain || crowded === undefined || !voters.every(ensemble.isUp)) return undefined
+  const votes = votesInZone(voters, crowded)
+  const elsewhere = ready.filter(standby => standby.zone !== undefined && votesInZone(voters, standby) < votes - 1)
+  // Otherwise `preferPermanent` would move the vote back.
+  const hasSpare = ensemble.hasPermanentQuorum(voters, [crowded])
+  const fits = (standby: Member) => hasSpare || !ensemble.isPermanent(crowded) || ensemble.isPermanent(standby)
+  const next = withSuccessors(ensemble, [crowded], elsewhere, fits)
+  if (next === voters) return undefined
+  const where = crowded.zone === undefined ? 'name no zone' : `are in zone ${JSON.stringify(crowded.zone)}`
+  return { voters: next, why: `${votes} of ${voters.length} voters ${where}` }
+}
+
+function clearStandbys({ voters, nonVoters, seen, options }: EnsembleHealth): ReturnType<Rule> {
+  const cleared = nonVoters.filter(isStandby).filter(standby => (seen(standby).awayMs ?? 0) >= options.replaceAfterMs)
+  if (cleared.length === 0) return undefined
+  return {
+    voters,
+    cleared,
+    why: `${named('standby', cleared)} stayed away for ${options.replaceAfterMs} ms (replaceAfterMs)`,
+  }
+}
