@@ -18,6 +18,8 @@ const CONTEXT = {
   maxVersion: 'TLSv1.3',
   // OpenSSL ties the key of `pskCallback` to SHA-256.
   ciphers: 'TLS_AES_128_GCM_SHA256',
+  // The default groups double the CPU time of a dial. Every implementation of TLS 1.3 has this one.
+  ecdhCurve: 'P-256',
   // Trusts no certificate, and does not load the system's.
   ca: [] as string[],
   secureOptions: constants.SSL_OP_NO_TICKET,

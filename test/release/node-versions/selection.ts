@@ -20,6 +20,8 @@ export const parts: readonly Part[] = [
       'release/golden/golden.test.ts',
       'integration/storage/directory-lock.test.ts',
       'integration/transports/tcp.test.ts',
+      'integration/transports/tcp-encryption.test.ts',
+      'integration/transports/secret-file.test.ts',
       'integration/transports/ipc.test.ts',
       'integration/client-port/key-store.test.ts',
       'unit/model/codec/checksum.test.ts',

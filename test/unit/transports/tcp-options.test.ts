@@ -56,6 +56,16 @@ describe('tcp options', () => {
     expect(errorFor({ port: 1, host: '::', insecure: true })).to.match(/advertise is needed/)
   })
 
+  it('take one way to authenticate, and require encryption only with one', () => {
+    const [port, secret] = [0, 'x'.repeat(16)]
+    expect(errorFor({ port, secret: [secret, Buffer.alloc(16)], requireEncryption: true })).to.equal('')
+    expect(errorFor({ port, secret, secretFile: 'secret' })).to.match(/secret or secretFile, not both/)
+    expect(errorFor({ port, secretFile: 'secret', tls: {} })).to.match(/tls or secret, not both/)
+    expect(errorFor({ port, secretFile: '' })).to.match(/secretFile must be/)
+    expect(errorFor({ port, requireEncryption: true, insecure: true })).to.match(/requireEncryption needs/)
+    expect(errorFor({ port, secret, requireEncryption: 'yes' })).to.match(/requireEncryption must be/)
+  })
+
   it('give the address: the advertised one, or host and port', () => {
     expect(tcp({ port: 2888 }).address).to.equal('tcp://127.0.0.1:2888')
     expect(tcp({ port: 2888, host: '::1' }).address).to.equal('tcp://[::1]:2888')

@@ -597,6 +597,12 @@ describe('zoo.cfg', () => {
     expect(read(...peer, ...sasl, 'vivarium.secretFile=secret').secretFile).to.equal('secret')
   })
 
+  it('requires encryption only with a secret', () => {
+    const peer = [...three, 'vivarium.myid=1', 'vivarium.requireEncryption=true']
+    expect(errorOf(...peer)).to.include('vivarium.requireEncryption needs vivarium.secretFile')
+    expect(read(...peer, 'vivarium.secretFile=secret')).to.include({ requireEncryption: true })
+  })
+
   it('reports all validation errors at once', () => {
     const all = errorOf('tickTime=soon', 'server.1=a:1:2', 'server.2=b:1', 'server.300=c:1:2', 'server.4=d:1:2')
     for (const part of ['dataDir is missing', 'tickTime=soon', 'server.2=b:1', 'server.300', 'initLimit', 'syncLimit'])
