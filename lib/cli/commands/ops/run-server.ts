@@ -23,16 +23,21 @@ import { foldersOfZooKeeper, warnOfMissingImport } from './missing-import.js'
 interface ServeOptions {
   readonly say: (line: string) => void
   readonly logger?: Logger
+  /** The option `recover` of the peer. */
+  readonly recover?: string | undefined
   /** Closes the peer. */
   readonly signal: AbortSignal
 }
 
 /** Resolves when the peer has closed. Rejects if it cannot start, or has failed. */
-export async function serve(file: string, { say, logger = consoleLogger(), signal }: ServeOptions): Promise<void> {
+export async function serve(
+  file: string,
+  { say, logger = consoleLogger(), recover, signal }: ServeOptions,
+): Promise<void> {
   const cfg = inFile(file, () => readZooCfg(textIn(file), myidIn, textIn))
   for (const warning of cfg.warnings) logger.warn(`${file}: ${warning}`)
   const audited = cfg.audit ? { audit: auditTo(logger), auditWrites: true } : {}
-  const options = await withUsableTls({ ...optionsOf(cfg), ...audited, logger, signal }, logger)
+  const options = await withUsableTls({ ...optionsOf(cfg), ...audited, logger, recover, signal }, logger)
   const folders = await foldersOfZooKeeper(cfg)
   const peer = await Peer.open(options).catch(error => {
     // The signal aborted while the peer was waiting to join.
