@@ -13,6 +13,7 @@ import { memory, memoryNetwork } from '../transports/memory/index.js'
 import { tcp } from '../transports/tcp/index.js'
 
 const IN_FLIGHT = 512
+const DIALS = 300
 const SECRET = 'not a secret: a benchmark'
 const seconds = Number(process.argv[2] ?? 2)
 const directory = mkdtempSync(join(tmpdir(), 'viv-'))
@@ -28,7 +29,26 @@ const kinds: readonly [string, () => [Transport, Transport]][] = [
 for (const [name, make] of kinds) {
   for (const size of [32, 256, 1024]) await measure(name, make, size)
 }
+for (const [name, make] of kinds) await measureDials(name, make)
 rmSync(directory, { recursive: true })
+
+/** Each dial carries one frame there and back, and closes. */
+async function measureDials(name: string, make: () => [Transport, Transport]): Promise<void> {
+  const [one, two] = make()
+  await one.listen(echo)
+  let cpu = process.cpuUsage()
+  for (let i = -DIALS; i < DIALS; i++) {
+    if (i === 0) cpu = process.cpuUsage() // warm
+    const connection = await two.dial(one.address, { signal: new AbortController().signal })
+    await new Promise(closed => {
+      connection.start({ frame: () => connection.close(), closed, drained: () => undefined })
+      connection.send([new Uint8Array(32)])
+    })
+  }
+  const { user, system } = process.cpuUsage(cpu)
+  console.log(`${name.padEnd(6)} ${((user + system) / DIALS / 1000).toFixed(2)} ms CPU per dial`)
+  await Promise.all([one.close(), two.close()])
+}
 
 async function measure(name: string, make: () => [Transport, Transport], size: number): Promise<void> {
   const [one, two] = make()
