@@ -29,8 +29,7 @@ const nextSteps = {
   'bootstrap-conflict': 'Give all peers the same option bootstrap, and each its own address',
   'no-ensemble': 'Start the members. For the first start of an ensemble, give its peers the option bootstrap',
   'ensemble-gone': 'Start the members with their data directories, and check that join finds them',
-  'other-ensemble': "Start the members of this directory's ensemble, or give the two ensembles different names",
-  recovering: 'Follow the steps of the recovery that the message names',
+  recovering: 'Wait, or take the step that the log names',
 
   'member-down': 'Start that member. If it runs, check its address and the network',
   'member-silent': 'Check whether that process is suspended or blocked, then the network',

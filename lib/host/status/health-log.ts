@@ -10,7 +10,7 @@ import type { PeerStatus } from '../../core/peer-status.js'
 import type { Health, HealthCause, HealthCode } from '../../model/health-causes.js'
 import type { Logger } from '../../platform/logger.js'
 import type { Link } from '../links/link.js'
-import { reportHealth, silentAfterMs } from './health-report.js'
+import { healthCauses, silentAfterMs } from './health-report.js'
 import { type BriefStatus, briefStatus, type StatusSource } from './status-report.js'
 
 const CHECK_MS = 500
@@ -128,7 +128,7 @@ export function healthLog(host: Host, options: Pick<StatusSource['options'], 'cl
     const now = options.clock.now()
     probePeers(host.core.status, host.links.all, now, silentAfterMs(options) / 2)
     const status = briefStatus(host)
-    log.check(now, { causes: reportHealth(host, status).causes, status, logged: host.monitors.commits.warned })
+    log.check(now, { causes: healthCauses(host, status), status, logged: host.monitors.commits.warned })
   }
   return {
     open: async () => {

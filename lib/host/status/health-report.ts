@@ -34,20 +34,28 @@ export function silentAfterMs({ protocol }: Pick<StatusSource['options'], 'proto
   return Math.max(SILENT_TICKS * protocol.tickMs, SILENT_MS_MIN)
 }
 
-/** The warnings whose usual step, to start a member or to wait for it, does not end a lost majority. */
+/** The warnings whose usual step, to start a member or to wait for it, does not help once its data are gone. */
 const OUTDONE_BY_LOSS: readonly HealthCode[] = ['member-down', 'voter-empty', 'voter-damaged']
 
-export function reportHealth(host: StatusSource, status = briefStatus(host)): Health {
+export function reportHealth(host: StatusSource): Health {
+  const causes = healthCauses(host, briefStatus(host))
+  return healthOf(causes, stopSafety(host, causes))
+}
+
+export function healthCauses(host: StatusSource, status: BriefStatus): HealthCause[] {
   const ofLinks = linkWarnings(status, host)
   const shortfall = quorumShortfall(host, ofLinks)
   const blocking = whyNotServing(status, host, shortfall)
-  let warnings = [...voterWarnings(status, host), ...ofLinks, ...peerWarnings(status, host)]
-  if (shortfall?.code === 'majority-lost') {
-    const { next } = shortfall
-    const others = warnings.map(each => (OUTDONE_BY_LOSS.includes(each.code) ? { ...each, next } : each))
-    warnings = [{ ...shortfall, blocking: false }, ...others]
-  }
-  return healthOf(blocking === undefined ? warnings : [blocking, ...warnings], stopSafety(host, ofLinks))
+  const isLost = shortfall?.code === 'majority-lost'
+  const isOutdone = ({ code, member }: HealthCause) =>
+    OUTDONE_BY_LOSS.includes(code) && (isLost || (member !== undefined && host.lostVoters.includes(member)))
+  const warnings = [
+    ...(isLost ? [{ ...shortfall, blocking: false }] : []),
+    ...voterWarnings(status, host, isLost),
+    ...ofLinks,
+    ...peerWarnings(status, host),
+  ].map(cause => (shortfall !== undefined && isOutdone(cause) ? { ...cause, next: shortfall.next } : cause))
+  return blocking === undefined ? warnings : [blocking, ...warnings]
 }
 
 /** Why the peer does not serve. The first cause that applies wins. */
@@ -78,7 +86,7 @@ function whyNotServing(
   return notServing('no-quorum', `${role}, no established leader${detail}`, shortfall.next)
 }
 
-function* voterWarnings(status: BriefStatus, host: StatusSource): Generator<HealthCause> {
+function* voterWarnings(status: BriefStatus, host: StatusSource, isLost: boolean): Generator<HealthCause> {
   const { serving, firstStart, members, reconfiguring } = status
   const { damagedVoters, freshVoters } = host.core.status
   const quorum = quorumOf(host.core.status.list)
@@ -91,8 +99,9 @@ function* voterWarnings(status: BriefStatus, host: StatusSource): Generator<Heal
   }
   const others = freshVoters.filter(id => id !== status.id)
   if (others.length > 0 && firstStart === undefined) {
-    const lost = !serving && isLostWithout(freshVoters)
-    const why = lost ? 'no quorum is left without them' : 'they do not count until they have synchronized with a leader'
+    const why = isLost
+      ? 'no quorum is left without them'
+      : 'they do not count until they have synchronized with a leader'
     yield warningCause('voter-empty', `voters without a history: ${others.join(', ')}; ${why}`)
   }
   if (reconfiguring)
@@ -126,7 +135,20 @@ function linkWarnings({ role, phase, leader, members }: BriefStatus, host: Statu
     return sendsPings && phase === 'broadcast' ? pingTimeoutMs : Number.POSITIVE_INFINITY
   }
   const needed = members.filter(({ linkNeeded }) => linkNeeded)
-  return linkCauses({ members: needed, silenceLimitMs, silentMs, causeOf: member => links.causeOf(member) })
+  const causes = linkCauses({ members: needed, silenceLimitMs, silentMs, causeOf: member => links.causeOf(member) })
+  return causes.map(cause => withSuccessor(cause, members, options.autopilot !== undefined))
+}
+
+/** A member cannot be started or reached at an address that a new member has taken. */
+function withSuccessor(cause: HealthCause, members: BriefStatus['members'], hasAutopilot: boolean): HealthCause {
+  const former = members.find(({ id, connected }) => id === cause.member && !connected)
+  const successor = former && members.find(({ address, connected }) => connected && address === former.address)
+  if (former === undefined || successor === undefined) return cause
+  const message = `no link with peer ${former.id}: member ${successor.id} has taken its address`
+  const next = hasAutopilot
+    ? 'Wait. Autopilot removes the former member'
+    : 'Remove the former member with reconfigure()'
+  return { ...warningCause('member-down', message, former.id), next }
 }
 
 const handoverReasons = {

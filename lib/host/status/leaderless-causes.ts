@@ -28,7 +28,9 @@ export function quorumShortfall(host: StatusSource, linkCauses: readonly HealthC
   // An empty peer that joins has no link, so only a probe finds it. A link is newer than the last probe.
   const probed = host.lostVoters.filter(id => !present.includes(id))
   const lost = [...damagedVoters, ...(isLoss ? freshVoters : []), ...probed]
-  return quorumCause({ list, present, lost, loss: host.loss })
+  // Without any data, the first election needs every voter.
+  const needsAll = !hasData && freshVoters.length > 0
+  return quorumCause({ list, present, lost, needsAll, loss: host.loss })
 }
 
 /** The cause of a voter without a history. */

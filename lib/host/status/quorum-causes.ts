@@ -16,6 +16,8 @@ export interface QuorumFacts {
   readonly present: readonly PeerId[]
   /** The voters that run without their data, have an empty peer in their place, or have ended in memory. */
   readonly lost: readonly PeerId[]
+  /** The ensemble waits for its first start, for which a quorum is not enough. */
+  readonly needsAll?: boolean
   /** What a recovery would lose, if a member with `join` has worked that out. */
   readonly loss?: Pick<HealthCause, 'message' | 'next'> | undefined
 }
@@ -24,7 +26,7 @@ const ELECTING =
   'Wait for the election. If this lasts, read the health of each voter, and check the network between them'
 
 /** 'majority-lost' if the voters that may still have their data are no quorum, and else 'no-quorum'. */
-export function quorumCause({ list, present, lost, loss }: QuorumFacts): HealthCause {
+export function quorumCause({ list, present, lost, needsAll, loss }: QuorumFacts): HealthCause {
   const quorum = quorumInEach(voterSetsOf(list))
   const voters = [...quorum.voters].sort((a, b) => a - b)
   const sound = voters.filter(id => !lost.includes(id))
@@ -33,9 +35,9 @@ export function quorumCause({ list, present, lost, loss }: QuorumFacts): HealthC
     const message = `the majority is lost: the data of ${named} are empty, damaged or gone`
     return blockingCause('majority-lost', loss === undefined ? message : `${message}; ${loss.message}`, loss?.next)
   }
-  if (quorum.isQuorum(sound.filter(id => present.includes(id))))
-    return blockingCause('no-quorum', 'enough voters answer, and have elected no leader yet', ELECTING)
   const missing = sound.filter(id => !present.includes(id))
+  if (needsAll ? missing.length === 0 : quorum.isQuorum(sound.filter(id => present.includes(id))))
+    return blockingCause('no-quorum', 'enough voters answer, and have elected no leader yet', ELECTING)
   const entries = [...list.members, ...(list.former ?? [])]
   const addresses = missing.map(id => entries.find(each => each.id === id)!.address)
   const start = `Start or reconnect ${namedVoters(missing)}, with the same data as before`

@@ -2,14 +2,15 @@
  * Whether this member can stop without costing the quorum, and whether a rolling update may go on to the next one.
  *
  * - Every member answers by itself, from the notifications of the others and the pings of its leader.
- * - A voter that is leaving counts as stopped already. During a change, the former and the new voters need a quorum.
+ * - A voter that is stopping counts as stopped already. During a change, the former and the new voters need a quorum.
  * - The answer reserves nothing: two members that ask at the same time may both get a yes.
  */
 import { voterSetsOf } from '../../core/quorum/member-lists.js'
-import { type Quorum, quorumInEach } from '../../core/quorum/quorum.js'
+import { type Quorum, quorumInEach, quorumOf } from '../../core/quorum/quorum.js'
 import type { HealthCause, StopSafety } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
+import { votersAfterStop } from '../members/decide.js'
 import { namedVoters } from './quorum-causes.js'
 import type { StatusSource } from './status-report.js'
 
@@ -21,10 +22,11 @@ export function stopSafety(host: StatusSource, causes: readonly HealthCause[]): 
   const { list, leader } = core.status
   const quorum = quorumInEach(voterSetsOf(list))
   const gone = new Set([...causes.map(({ member }) => member), ...list.members.map(each => each.leaving && each.id)])
-  const inStep = (core.inStep?.() ?? []).filter(id => !gone.has(id))
+  const inStep = (core.inStep?.() ?? []).filter(id => !gone.has(id) && !host.departure?.departs(id))
   const settling = whyUnsettled(host, quorum, inStep)
   const rest = settling === undefined ? {} : { settling }
   if (!quorum.voters.has(options.id) || survives(quorum, inStep, options.id)) return rest
+  if (keepsQuorumByHandover(host, inStep)) return rest
   const lagging = [...quorum.voters].filter(id => id !== options.id && !inStep.includes(id))
   const whyNotSafeToStop = !survives(quorum, quorum.voters, options.id)
     ? 'the other voters are no quorum without this one'
@@ -32,6 +34,14 @@ export function stopSafety(host: StatusSource, causes: readonly HealthCause[]): 
       ? 'this voter has no leader, and the next election may need it'
       : `the quorum needs this voter while it lacks ${namedVoters(lagging)}`
   return { whyNotSafeToStop, ...rest }
+}
+
+/** Whether `close()` would hand the vote over or leave, so that the new voters have a quorum. */
+function keepsQuorumByHandover({ core, options, departure }: StatusSource, inStep: readonly PeerId[]): boolean {
+  const { list } = core.status
+  if (options.autopilot === undefined || !departure?.isHeard || sameZxid(list.version, ZERO)) return false
+  const members = votersAfterStop(list, options.id, new Set(inStep), options.autopilot)
+  return members !== undefined && quorumOf({ members }).isQuorum(inStep)
 }
 
 function survives(quorum: Quorum, present: Iterable<PeerId>, stopped: PeerId): boolean {

@@ -66,6 +66,7 @@ export function serverLists(peer: StatusSource) {
     sizes: () => peer.storageSizes(),
     checkpoint: () => peer.lastCheckpoint(),
     whyNotSafeToStop: () => reportHealth(peer).whyNotSafeToStop,
+    stay: () => peer.options.autopilot?.stay,
     descriptors: openDescriptors,
     environment: () => [['zookeeper.version', VERSION] as const, ...processEnvironment()],
     configuration: (ports: Listening, sizes: StorageSizes) => configuration(peer, ports, sizes),

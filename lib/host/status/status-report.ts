@@ -11,6 +11,7 @@ import type { StorageSizes } from '../../storage/storage.js'
 import type { Lifecycle, LifecycleState } from '../lifecycle.js'
 import type { Links } from '../links/links.js'
 import type { DiskSpace } from '../log/disk-space.js'
+import type { Departure } from '../members/member-changes.js'
 import type { Meters } from '../metrics/meters.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { SteppedCore } from '../stepped-core.js'
@@ -138,6 +139,7 @@ export interface StatusSource {
   /** The error that the application's logger threw. */
   readonly loggerFailure: unknown
   readonly autopilot: AutopilotReport | undefined
+  readonly departure: Pick<Departure, 'isHeard' | 'departs'> | undefined
   readonly lostVoters: readonly PeerId[]
   /** What a recovery would lose, and how to consent to it. */
   readonly loss: Pick<HealthCause, 'message' | 'next'> | undefined
@@ -196,10 +198,7 @@ function reportMembers({ options, core, links: { state } }: StatusSource): Membe
   return core.status.appliedList.members.map(({ id, address, role }) => {
     const self = id === options.id
     const link = links.get(id)
-    const [connected, linkNeeded] = [
-      self || link?.connected === true,
-      (link as { needed?: boolean } | undefined)?.needed ?? true,
-    ]
+    const [connected, linkNeeded] = [self || link?.connected === true, link?.needed ?? true]
     const security = link?.encrypted !== undefined && { encrypted: link.encrypted }
     return { id, address, role, self, connected, linkNeeded, trouble: link?.lastError, ...security }
   })

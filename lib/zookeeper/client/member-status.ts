@@ -25,6 +25,8 @@ export interface MemberStatus {
   /** Only with `asksStop`. Absent for Apache ZooKeeper and earlier releases. */
   readonly safeToStop?: boolean
   readonly whyNotSafeToStop?: string
+  /** The member's option `autopilot.stay`. */
+  readonly stay?: string
 }
 
 export interface QueryOptions {
@@ -112,6 +114,7 @@ function statusIn(answer: string): Omit<MemberStatus, 'server'> {
     return { role: 'unknown', problem: `it answers ${JSON.stringify(answer.trim().slice(0, 80))}` }
   const autopilot = answer.match(/(?<=^Autopilot: )\P{Cc}+/gmu)
   const [, verdict, whyNotSafeToStop] = /^Safe to stop: (yes|no)(?:, (\P{Cc}+))?/mu.exec(answer) ?? []
+  const stay = field(/^Stay: (\w+)/m)
   return {
     role,
     epoch: Number(BigInt(zxid) >> 32n),
@@ -121,6 +124,7 @@ function statusIn(answer: string): Omit<MemberStatus, 'server'> {
     version: field(/^Zookeeper version: ([^,\n]+)/m),
     ...(autopilot && { autopilot }),
     ...(verdict && { safeToStop: verdict === 'yes' }),
+    ...(stay && { stay }),
     ...(whyNotSafeToStop && { whyNotSafeToStop }),
   }
 }

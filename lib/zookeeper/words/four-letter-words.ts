@@ -67,7 +67,7 @@ type Answer = (view: ServerView, report: ServerFacts, argument: Buffer) => strin
 
 const words: ReadonlyMap<string, Answer> = new Map<string, Answer>([
   ['ruok', () => 'imok'],
-  ['srvr', (view, report, argument) => version(report) + statistics(view, report) + stopLine(view, argument)],
+  ['srvr', (view, report, argument) => version(report) + statistics(view, report) + stopLines(view, argument)],
   [
     'stat',
     (view, report) => `${version(report)}Clients:\n${clients(view, briefConnection)}\n${statistics(view, report)}`,
@@ -114,11 +114,11 @@ function version({ version, mode }: ServerFacts): string {
   return `Zookeeper version: ${version}\n${mode === 'read-only' ? 'READ-ONLY mode; serving only read-only clients\n' : ''}`
 }
 
-/** Only `srvr stop` has this line, so that `srvr` has the same lines as in ZooKeeper. */
-function stopLine({ lists }: ServerView, argument: Buffer): string {
+/** Only `srvr stop` has these lines, so that `srvr` has the same lines as in ZooKeeper. */
+function stopLines({ lists }: ServerView, argument: Buffer): string {
   if (argument.toString('latin1').trim() !== 'stop') return ''
-  const why = lists.whyNotSafeToStop()
-  return lines([`Safe to stop: ${why === undefined ? 'yes' : `no, ${why}`}`])
+  const [why, stay] = [lists.whyNotSafeToStop(), lists.stay()]
+  return lines([`Safe to stop: ${why === undefined ? 'yes' : `no, ${why}`}`, ...(stay ? [`Stay: ${stay}`] : [])])
 }
 
 function statistics(view: ServerView, { mode, zxid, gauges, leadership, autopilot }: ServerFacts): string {

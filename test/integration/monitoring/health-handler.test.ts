@@ -1,4 +1,4 @@
-import { once } from 'node:events'
+import { EventEmitter, once } from 'node:events'
 import { createServer, type RequestListener, type Server, type ServerResponse } from 'node:http'
 import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
@@ -8,6 +8,7 @@ import { ZooKeeperError } from '../../../lib/model/errors.js'
 import { blockingCause, failure, type Health, healthOf, warningCause } from '../../../lib/model/health-causes.js'
 import { type HealthHandler, type HealthSource, healthHandler, healthPaths } from '../../../lib/monitoring/index.js'
 import { Peer } from '../../../lib/peer.js'
+import { tcp } from '../../../transports/tcp/index.js'
 
 describe('healthHandler', function () {
   this.timeout(60_000)
@@ -68,6 +69,50 @@ describe('healthHandler', function () {
     isWarm = true
     expect(await statuses()).to.deep.equal([200, 200, 200])
   })
+
+  it('answers /stopz by safeToStop, and 503 while that is unknown', async () => {
+    const needed = { health: () => healthOf([], { whyNotSafeToStop: 'the quorum needs it' }) }
+    const answers = [having(), needed, () => undefined].map(async source =>
+      (await listening(healthHandler(source))).statuses(['/stopz', '/livez']),
+    )
+    expect((await Promise.all(answers)).flat()).to.deep.equal([200, 200, 503, 200, 503, 200])
+  })
+
+  it('lets /readyz wait once for a settled quorum, with readyWhenSafeToStop', async () => {
+    const unsettled = healthOf([], { whyNotSafeToStop: 'needed', settling: 'it lacks voter 3' })
+    let health = lonely.health()
+    const source = { health: () => health }
+    const waiting = await listening(healthHandler(source, { readyWhenSafeToStop: true }))
+    const plain = await listening(healthHandler(source))
+    const seen: number[][] = []
+    for (health of [lonely.health(), unsettled, healthOf([]), unsettled, lonely.health()])
+      seen.push([...(await waiting.statuses(['/readyz'])), ...(await plain.statuses(['/readyz']))])
+    expect(seen.map(String)).to.deep.equal(['503,503', '503,200', '200,200', '200,200', '503,503'])
+  })
+
+  for (const thread of [false, true])
+    it(`says why Peer.open waits, with thread: ${thread}`, async () => {
+      const ending = new AbortController()
+      const asked = new EventEmitter()
+      const join = () => {
+        asked.emit('call')
+        throw new Error('no such name')
+      }
+      const options = { dataDir: ':memory:', transport: tcp({ port: 0 }), join, thread, signal: ending.signal }
+      const opening = Peer.open(options)
+      const probes = healthHandler(opening)
+      // The second attempt begins after the first has been reported.
+      for (const _ of [1, 2]) await once(asked, 'call')
+      const { ask, statuses } = await listening(probes)
+      const [body, all] = [await (await ask('/readyz')).json(), await statuses(healthPaths)]
+      ending.abort()
+      await opening.catch(() => {})
+      expect(body).to.nested.include({
+        'causes[0].code': 'discovery-failed',
+        'reasons[0]': 'join has failed: no such name',
+      })
+      expect(all).to.deep.equal([200, 503, 503, 200])
+    })
 
   it('takes HEAD, and refuses other methods and paths', async () => {
     const { ask } = await listening(healthHandler(lonely))

@@ -1,5 +1,6 @@
 /** `health().safeToStop` and `settling` on every member, on virtual time. */
 import { expect } from 'chai'
+import { healthOf } from '../../../lib/model/health-causes.js'
 import { at, listOf } from '../members/movable-peers.js'
 import { fixed, joining, Pods } from './pods.js'
 
@@ -81,6 +82,27 @@ describe('safeToStop', function () {
       expect(safe(...numbers.slice(0, expected.length))).to.deep.equal(expected)
     })
 
+  for (const [what, autopilot, expected] of [
+    ['true with autopilot, which hands the vote over', { promoteAfterMs: 600_000 }, true],
+    ['false without autopilot', false, false],
+  ] as const)
+    it(`is ${what}, while a voter is down and a standby keeps up`, async () => {
+      await pods.run([1, 2, 3], joining({ autopilot }))
+      await pods.run([4], joining({ autopilot }))
+      pods.kill(3)
+      await pods.pass(5000)
+      expect(safe(1, 2, 4)).to.deep.equal([expected, expected, true])
+      await pods.of(pods.pod(1).close())
+      await pods.pass(5000)
+      expect(pods.health(2).ok).to.equal(expected)
+    })
+
+  it('is true at each of many members, and none misses a link that it does not need', async () => {
+    await pods.run([1, 2, 3], joining())
+    await pods.run([4, 5], joining())
+    for (const number of [1, 4, 5]) expect(pods.health(number)).to.deep.equal(healthOf([]))
+  })
+
   describe('settling', () => {
     const settling = (number: number) => pods.health(number).settling
 
@@ -112,6 +134,7 @@ describe('safeToStop', function () {
       await pods.run([4], options)
       await pods.until('it has settled', () => settling(4) === undefined)
       expect(pods.pod(4).opened!.status.role).to.equal('following')
+      await pods.pass(100)
       expect(safe(1, 2, 4)).to.deep.equal([true, true, true])
     })
   })

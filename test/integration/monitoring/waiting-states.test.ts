@@ -177,6 +177,25 @@ const withJoin: readonly State[] = [
     reports: [lost(1), lost(4)],
   },
   {
+    name: 'two voters that have ended in memory',
+    async reach(pods) {
+      await pods.run([1, 2, 3], joining({ dataDir: ':memory:' }))
+      pods.kill(2, 3)
+    },
+    reports: [lost(1)],
+  },
+  {
+    name: 'a last voter that has left after the others',
+    async reach(pods) {
+      await pods.run([1, 2, 3], joining({ join: pods.dns }))
+      for (const number of [1, 2, 3]) await pods.of(pods.pod(number).opened!.leave())
+      pods.kill(1, 2, 3)
+      pods.start(2)
+    },
+    reports: [[2, 'no-quorum', /lacks voter \d \(last at memory:\/\/3\)/, /^Start or reconnect voter \d,/]],
+    cure: pods => pods.start(3),
+  },
+  {
     name: 'a scale to zero, after which only standbys return',
     async reach(pods) {
       await pods.run([1, 2, 3], joining({ join: pods.dns }))
@@ -226,6 +245,18 @@ const withJoin: readonly State[] = [
   },
 ]
 
+describe('a member without a quorum', () => {
+  it('fails the write of a client with wait: false, and names the quorum', async () => {
+    const pods = new Pods()
+    pods.add([1], fixed())
+    await pods.pass(100)
+    const zk = await pods.of(pods.pod(1).opened!.client({ wait: false }))
+    const error = await pods.of(zk.create('/a', undefined, { timeout: 500 }).catch(error => error))
+    pods.end()
+    expect(error.message).to.match(/not sent within its timeout: .* quorum/)
+  })
+})
+
 for (const [title, states] of Object.entries({ 'a fixed list': withList, join: withJoin }))
   describe(`the states of waiting with ${title}`, function () {
     this.timeout(120_000)
@@ -234,7 +265,7 @@ for (const [title, states] of Object.entries({ 'a fixed list': withList, join: w
         const pods = new Pods()
         try {
           await reach(pods)
-          await pods.pass(40_000)
+          await pods.pass(20_000)
           const numbers = reports.map(([pod]) => pod)
           for (const [pod, code, message, next] of reports) {
             const { ok, causes } = pods.health(pod)

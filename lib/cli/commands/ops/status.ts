@@ -16,7 +16,7 @@ import { UNAVAILABLE } from '../../exit-codes.js'
 import { aligned, hex } from '../../output.js'
 import { serverFlags } from '../../server-flags.js'
 
-const HEADINGS = ['SERVER', 'ROLE', 'EPOCH', 'ZXID', 'LAG', 'ZNODES', 'CONNECTIONS', 'STOP', '']
+const HEADINGS = ['SERVER', 'ROLE', 'EPOCH', 'ZXID', 'LAG', 'ZNODES', 'CONNECTIONS', 'STOP']
 
 const leads = ({ role }: MemberStatus): boolean => role === 'leader' || role === 'standalone'
 const serves = (member: MemberStatus): boolean => leads(member) || ['follower', 'observer'].includes(member.role)
@@ -37,13 +37,8 @@ A last line on standard error names the members that may run an older release.`,
     call.signal.throwIfAborted()
     const [leader] = members.filter(leads).sort((a, b) => b.epoch! - a.epoch!)
     const rows = members.map(member => ({ ...member, lag: lagOf(member, leader) }))
-    const cells = rows.map(({ server, role, epoch, zxid, lag, znodes, connections, ...rest }) =>
-      [server, role, epoch, zxid, lag, znodes, connections, ...stopCells(rest)].map(cell =>
-        typeof cell === 'bigint' ? hex(cell) : `${cell ?? '-'}`,
-      ),
-    )
     if (call.out.isJson) for (const row of rows) call.out.result(row)
-    else for (const line of aligned([HEADINGS, ...cells])) call.out.line(line)
+    else for (const line of aligned(table(rows))) call.out.line(line)
     await showUpgrade(call, members)
     if (!call.out.isJson) for (const line of leader?.autopilot ?? []) call.out.line(`autopilot: ${line}`)
     if (members.every(serves)) return 0
@@ -51,9 +46,16 @@ A last line on standard error names the members that may run an older release.`,
   },
 })
 
-function stopCells({ safeToStop, whyNotSafeToStop, problem }: Partial<MemberStatus>): [string | undefined, string] {
-  const verdict = safeToStop ? 'safe' : 'unsafe'
-  return [safeToStop === undefined ? undefined : verdict, problem ?? whyNotSafeToStop ?? '']
+function table(rows: readonly (MemberStatus & { readonly lag: number | undefined })[]): string[][] {
+  const hasStay = rows.some(({ stay }) => stay !== undefined)
+  const cells = rows.map(({ server, role, epoch, zxid, lag, znodes, connections, safeToStop, stay, ...notes }) => [
+    ...[server, role, epoch, zxid, lag, znodes, connections],
+    safeToStop === undefined ? undefined : safeToStop ? 'safe' : 'unsafe',
+    ...(hasStay ? [stay] : []),
+    notes.problem ?? notes.whyNotSafeToStop ?? '',
+  ])
+  const texts = cells.map(row => row.map(cell => (typeof cell === 'bigint' ? hex(cell) : `${cell ?? '-'}`)))
+  return [[...HEADINGS, ...(hasStay ? ['STAY'] : []), ''], ...texts]
 }
 
 async function queryMembers({ connection, out, signal }: Call<typeof serverFlags>): Promise<MemberStatus[]> {
