@@ -6,15 +6,20 @@ import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { OWN_GROUP, owned } from '../../processes.js'
 import type { Figure, Question } from '../../question.js'
-import type { FleetCosts } from './fleet-run.js'
+import type { FleetCosts } from './rollouts.js'
 
 const extension = extname(import.meta.url)
 const SIZES = [10, 30, 100]
 
+const networks = [
+  ['virtual', 'on virtual time'],
+  ['tcp', 'over TCP'],
+] as const
+
 const phases = [
   ['start', 'start at once'],
   ['restart', 'restart one by one'],
-  ['replace', 'are replaced in memory'],
+  ['replace', 'in memory are replaced'],
 ] as const
 
 const costs = [
@@ -28,32 +33,30 @@ export const fleet: Question = {
   title: 'What does it cost to start a fleet, and to roll it?',
   onlyFull: true,
   async ask(contest) {
-    const bySize = new Map<number, FleetCosts[]>()
-    for (const size of SIZES) {
-      const results = await contest.takeTurns(`a fleet of ${size}`, new Map([['vivarium', () => run(size)]]))
-      bySize.set(size, results.get('vivarium')!)
-    }
-    return phases.flatMap(([phase, verb]) =>
-      costs.flatMap(([cost, name, unit]) =>
-        [...bySize].map(
-          ([size, rounds]): Figure => ({
-            id: `fleet-${phase}-${cost}-${size}`,
-            what: `${size} members ${verb}: ${name}`,
-            who: 'vivarium',
-            unit,
-            better: 'lower',
-            rounds: rounds.map(round => round[phase][cost]),
-            at: { curve: `members ${verb}: ${name}`, axis: 'members', x: size },
-          }),
-        ),
-      ),
-    )
+    const figures: Figure[] = []
+    for (const [network, where] of networks)
+      for (const size of SIZES) {
+        const turns = new Map([['vivarium', () => run(network, size)] as const])
+        const rounds = (await contest.takeTurns(`a fleet of ${size} ${where}`, turns)).get('vivarium')!
+        for (const [phase, verb] of phases)
+          for (const [cost, name, unit] of costs)
+            figures.push({
+              id: `fleet-${network}-${size}-${phase}-${cost}`,
+              what: `${size} members ${verb} ${where}: ${name}`,
+              who: 'vivarium',
+              unit,
+              better: 'lower',
+              rounds: rounds.map(round => round[phase][cost]),
+              at: { curve: `members ${verb} ${where}: ${name}`, axis: 'members', x: size },
+            })
+      }
+    return figures
   },
 }
 
-async function run(size: number): Promise<FleetCosts> {
+async function run(network: string, size: number): Promise<FleetCosts> {
   const child = owned(
-    fork(fileURLToPath(new URL(`./fleet-run${extension}`, import.meta.url)), [String(size)], {
+    fork(fileURLToPath(new URL(`./fleet-run${extension}`, import.meta.url)), [network, String(size)], {
       ...OWN_GROUP,
       execArgv: extension === '.ts' ? ['--import', 'tsx'] : [],
       stdio: ['ignore', 'pipe', 'inherit', 'ipc'],

@@ -71,6 +71,7 @@ const UNANSWERED_GROWTH = 1.1
 export class Dialer {
   readonly #dependencies: DialerDependencies
   readonly #redial: Redial
+  #hadLink = false
   /** Cancels the pending timer or the attempt in flight. */
   #cancel: (() => void) | undefined
 
@@ -85,8 +86,10 @@ export class Dialer {
     this.#cancel = this.#dependencies.clock.schedule(pause, () => this.#dial())
   }
 
-  linkEnded(livedMs: number): void {
-    this.#redial.ended(livedMs)
+  /** @param forgivesFirst the first link resets the back-off, however short its life was */
+  linkEnded(livedMs: number, forgivesFirst: boolean): void {
+    this.#redial.ended(forgivesFirst && !this.#hadLink ? LIVED_MS : livedMs)
+    this.#hadLink = true
   }
 
   stop(): void {
@@ -163,9 +166,9 @@ export class Dialers {
     }
   }
 
-  linkEnded(peer: PeerId, livedMs: number): void {
+  linkEnded(peer: PeerId, livedMs: number, forgivesFirst: boolean): void {
     for (const [address, dialer] of this.#dialers)
-      if (this.#targets.get(address)?.peer === peer) dialer.linkEnded(livedMs)
+      if (this.#targets.get(address)?.peer === peer) dialer.linkEnded(livedMs, forgivesFirst)
   }
 
   #makeDialer(address: string): Dialer {

@@ -163,7 +163,11 @@ export class LinkHandshake {
     const own = this.#helloTo(peer, withViews)
     if (withViews && own.peer === peer && own.incarnation === hello.incarnation) return this.#refuse(peer, REDUNDANT)
     const check = checkHello(own, hello, withViews ? undefined : dialled?.expected, { sameMembers: !withViews })
-    if (!check.accepted) return this.#disagree(peer, { code: check.code, message: check.reason })
+    if (!check.accepted) {
+      // Only the views would tell two such ensembles apart.
+      const doubt = withViews && check.code === 'DUPLICATE_PEER' ? ', or belong to two ensembles of one name' : ''
+      return this.#disagree(peer, { code: check.code, message: check.reason + doubt })
+    }
     const result = { hello, protocol: check.protocol }
     if (!withViews) {
       const address = this.#dependencies.options.config.members.find(member => member.id === peer)?.address

@@ -109,7 +109,9 @@ export class LinkMaker {
   }
 
   linkEnded({ peer, openedAt }: Link): void {
-    this.#dialers.linkEnded(peer, this.#dependencies.options.clock.now() - openedAt)
+    const { options, known } = this.#dependencies
+    // New voters link just before their election, and a candidate that loses it closes its links.
+    this.#dialers.linkEnded(peer, options.clock.now() - openedAt, !known.isFixed)
   }
 
   close(): void {
@@ -157,9 +159,12 @@ export class LinkMaker {
   }
 
   #report(connection: Connection, dialled: Dialled | undefined, peer: PeerId | undefined, failure: LinkError): void {
-    const { neighbours } = this.#dependencies
+    const { known, neighbours } = this.#dependencies
     const { remote, identity = [] } = connection
-    if (peer === undefined || !neighbours.has(peer)) return this.#unidentified.refused(remote, identity, failure)
+    // The id of a peer of another ensemble says nothing about the member that has it here.
+    const isForeign = failure.code === 'ENSEMBLE_MISMATCH' && known.committed && dialled?.expected === undefined
+    if (peer === undefined || isForeign || !neighbours.has(peer))
+      return this.#unidentified.refused(remote, identity, failure)
     // Each incoming connection has another port. Omitting it keeps the text the same, so it is logged once.
     const where = dialled === undefined ? '' : ` (${remote})`
     neighbours.recordError(peer, lastErrorOf(failure, where), 'warn', remote)
@@ -203,12 +208,12 @@ const QUIET_MS = 60_000
  *
  * - If a refused certificate names a member's host, the reason becomes that member's last error. The names are
  *   unverified, so nothing else depends on them.
- * - Warnings are rate limited: one a minute for each member, and one for each change of error code otherwise.
+ * - Warnings are rate limited: one a minute for each member, and otherwise for each error code, if that changes.
  */
 export class UnidentifiedPeers {
   readonly #dependencies: UnidentifiedPeersDependencies
   #lastRefused: ErrorCode | undefined
-  readonly #warnings = new RateLimit<PeerId>(QUIET_MS)
+  readonly #warnings = new RateLimit<PeerId | ErrorCode>(QUIET_MS)
 
   constructor(dependencies: UnidentifiedPeersDependencies) {
     this.#dependencies = dependencies
@@ -222,7 +227,7 @@ export class UnidentifiedPeers {
     const suspects = [...awaited()].filter(({ host }) => host !== undefined && names.includes(host))
     for (const { peer } of suspects) recordError(peer, error, this.#warnings.admit(now, peer) > 0 ? 'warn' : 'debug')
     if (suspects.length > 0) return
-    const level = failure.code === this.#lastRefused ? 'debug' : 'warn'
+    const level = failure.code !== this.#lastRefused && this.#warnings.admit(now, failure.code) > 0 ? 'warn' : 'debug'
     this.#lastRefused = failure.code
     // A connection that only closes or stays silent, such as a port scan, says nothing about a member.
     const fields = isMisconfigured(error.health) ? causeFields(error.health) : {}

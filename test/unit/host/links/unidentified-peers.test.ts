@@ -38,4 +38,11 @@ describe('refused strangers', () => {
     expect(refused([], 'one')).to.equal('warn a connection was refused HANDSHAKE_REFUSED: one')
     expect(refused(['four'], 'two')).to.equal('debug a connection was refused HANDSHAKE_REFUSED: two')
   })
+
+  it('with alternating codes are warned of once for each', () => {
+    reported.length = 0
+    for (const code of ['ENSEMBLE_MISMATCH', 'DUPLICATE_PEER', 'ENSEMBLE_MISMATCH', 'DUPLICATE_PEER'] as const)
+      unidentified.refused('10.0.0.9', [], { code, message: 'no' })
+    expect(reported.map(line => line.split(' ')[0])).to.deep.equal(['warn', 'warn', 'debug', 'debug'])
+  })
 })
