@@ -19,7 +19,7 @@ const STATED = ['incarnation', 'zone', 'clientAddress', 'secureClientAddress', '
 
 /** Describes this peer: its data directory, its zone, and its addresses. Client ports are known once they listen. */
 export function describePeer(
-  { transport, join }: Pick<ResolvedPeerOptions, 'transport' | 'join'>,
+  { transport, join, autopilot }: Pick<ResolvedPeerOptions, 'transport' | 'join' | 'autopilot'>,
   { id, incarnation, volatile }: Pick<PeerDescription, 'id' | 'incarnation' | 'volatile'>,
   { clientPort, secureClientPort }: Addresses = {},
 ): PeerDescription {
@@ -33,6 +33,7 @@ export function describePeer(
     id,
     incarnation,
     address,
+    ...(autopilot && { stay: autopilot.stay }),
     ...(volatile && { volatile }),
     ...(join?.zone !== undefined && { zone: join.zone }),
     ...(clientPort && { clientAddress: dialled(clientPort) }),
@@ -71,14 +72,18 @@ export function isForeign(list: DynamicConfig, bootstrapId: string | undefined):
   return bootstrapId !== undefined && list.founding !== undefined && bootstrapId !== list.founding
 }
 
-/** A list from before the first logged one has no bootstrap id. It is recognised by a member that both lists have. */
+/**
+ * A list from before the first logged one has no bootstrap id. It is recognised by a member that both lists have.
+ * If they have no id in common, all those members may have been replaced.
+ */
 export function isSameEnsemble(one: DynamicConfig, other: DynamicConfig): boolean {
   if (one.founding !== undefined && other.founding !== undefined) return one.founding === other.founding
-  return one.members.some(({ id, incarnation, address }) => {
+  const matches = one.members.flatMap(({ id, incarnation, address }) => {
     const entry = other.members.find(each => each.id === id)
-    const haveIncarnations = incarnation !== undefined && entry?.incarnation !== undefined
-    return haveIncarnations ? entry.incarnation === incarnation : entry?.address === address
+    if (entry === undefined) return []
+    return incarnation && entry.incarnation ? entry.incarnation === incarnation : entry.address === address
   })
+  return matches.length === 0 || matches.includes(true)
 }
 
 function nextId({ members, former = [], lastId }: DynamicConfig): PeerId | undefined {

@@ -10,6 +10,7 @@ import type {
   JoiningPeerState,
   JoinRequestBody,
   Membership,
+  PeerDescription,
   SendRequest,
 } from './messages.js'
 import { compareAddresses, type ProbeResult } from './probe.js'
@@ -45,8 +46,8 @@ export function bootstrapBlocker(joiningPeers: readonly JoiningPeerState[], expe
 }
 
 /**
- * Takes a restored directory first, with its id. Each further voter comes from the zone with the fewest so far, and has
- * the earliest address there.
+ * Takes a restored directory first, with its id, and permanent members until they are a majority. Each voter comes from
+ * the zone with the fewest so far. There a permanent member is preferred, and then the earliest address.
  */
 export function chooseInitialVoters(
   joiningPeers: readonly JoiningPeerState[],
@@ -54,8 +55,14 @@ export function chooseInitialVoters(
 ): readonly InitialVoter[] {
   const left = candidatesAmong(joiningPeers)
   const voters: InitialVoter[] = []
-  const rank = (each: JoiningPeerState) =>
-    isRestored(each) ? -1 : voters.filter(({ zone }) => zone === each.self.zone).length
+  const isTemporary = ({ stay }: PeerDescription) => stay === 'temporary'
+  const rank = (each: JoiningPeerState): number => {
+    if (isRestored(each)) return -1
+    const inZone = voters.filter(({ zone }) => zone === each.self.zone).length
+    if (!isTemporary(each.self)) return inZone
+    const hasPermanentMajority = 2 * voters.filter(voter => !isTemporary(voter)).length > expect
+    return inZone + (hasPermanentMajority ? 0.5 : expect)
+  }
   let free = 1
   while (voters.length < expect) {
     const best = left.reduce((one, other) => (rank(other) < rank(one) ? other : one))

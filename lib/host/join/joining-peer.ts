@@ -45,7 +45,7 @@ import { takeOver } from './recovery/takeover.js'
 import { foreignData } from './returning-member.js'
 
 interface JoiningPeerDependencies {
-  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random'>
+  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random' | 'autopilot'>
   readonly discover: Discover
   readonly state: JoinState
   readonly location: DataLocation
@@ -141,6 +141,9 @@ export class JoiningPeer {
     const ahead = earlier.sort((one, other) => compareAddresses(one.self.address, other.self.address))[0]
     this.#contact = (view.members.find(({ serving }) => serving) ?? view.members[0] ?? ahead)?.at
     const relayed = ahead && causeOf(ahead)
+    // The other members may be another ensemble of the same name.
+    const awaiting = view.members.find(({ founders }) => this.#isAmong(founders))?.founders
+    if (awaiting !== undefined) return this.#follow(awaiting, undefined, false)
     if (view.members.some(member => member.founders === undefined)) return this.#join(view, addresses, relayed, signal)
     const suspicion =
       failure === undefined ? this.#suspicion(view) : blockingCause('discovery-failed', `join has failed: ${failure}`)
@@ -155,11 +158,12 @@ export class JoiningPeer {
   #probe(signal: AbortSignal): Promise<ProbeResult> {
     const { clock } = this.#dependencies.options
     const { addresses } = this.#known
+    const mayBeChosen = this.#isAmong(this.#dependencies.state.value.pledges.accepted?.founders)
     const hasWaited = clock.now() - this.#startedAt >= PATIENCE_MS && addresses.length > 0
     const next = addresses.indexOf(this.#self.address) + 1
     const further = hasWaited ? [addresses[(next + this.#furtherAsked++) % addresses.length]!] : []
     return new Probe(clock, this.#sendRequest, {
-      seeks: ({ serving, at }) => serving && !this.#refusing.has(at),
+      seeks: ({ serving, at }) => serving && !mayBeChosen && !this.#refusing.has(at),
       defersTo: peer => this.#defersTo(peer),
       atOnce: [...this.#former.nextToAsk(), ...further],
     }).of([this.#self.address], signal)
@@ -304,6 +308,10 @@ export class JoiningPeer {
   #predecessorIn(chosen: readonly InitialVoter[] | undefined): InitialVoter | undefined {
     const { options, volatile } = this.#dependencies
     return chosen?.find(voter => volatile && voter.volatile && voter.address === options.transport!.address)
+  }
+
+  #isAmong(voters: readonly InitialVoter[] = []): boolean {
+    return voters.some(({ incarnation }) => incarnation === this.#dependencies.state.value.incarnation)
   }
 
   async #saveMembership(membership: Membership, incarnation?: string): Promise<Wait> {

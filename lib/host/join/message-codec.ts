@@ -57,6 +57,7 @@ const description = {
   clientAddress: optional(address),
   secureClientAddress: optional(address),
   volatile: optional(flag),
+  stay: optional(when(value => value === 'permanent' || value === 'temporary')),
 }
 const voters = listOf(record({ ...description, id, volatile: flag }), 1, 7)
 const ballot = record({ round: count, by: incarnation })

@@ -10,14 +10,14 @@ import type { Logger } from '../../platform/logger.js'
 import { within } from '../../platform/waits.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Discover, Discovered } from './discovery.js'
-import { describePeer, isForeign, isSameEnsemble } from './entries.js'
+import { describePeer, isSameEnsemble } from './entries.js'
 import { type ExchangeDependencies, requester } from './exchange.js'
 import type { StoredJoinState } from './join-state.js'
 import type { MemberState, SendRequest } from './messages.js'
 import { compareAddresses, type Found, Probe, type ProbeResult, voterAddresses } from './probe.js'
 
 interface ReturningMemberDependencies {
-  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join'>
+  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'autopilot'>
   readonly discover: Discover
   readonly logger: Logger
 }
@@ -56,11 +56,7 @@ export class ReturningMember {
       if (own !== undefined) return this.#checkAt(own, signal)
       const other = view.members.find(member => member.serving && !succeeds(list, member.list))
       if (other === undefined) return undefined
-      if (!signal.aborted && this.#showsOnlyOthers(view, discovered)) {
-        if (isForeign(other.list, list.founding)) throw foreignData(other.at)
-        // A list from before the first election has no bootstrap id, and all its members may have been replaced.
-        return this.#checkAt(other, signal)
-      }
+      if (!signal.aborted && this.#showsOnlyOthers(view, discovered)) throw foreignData(other.at)
       logger.warn('join finds another ensemble of the same name; this member stays with its own', { at: other.at })
       return undefined
     })

@@ -65,6 +65,17 @@ describe('the founders', () => {
     expect(founders).to.deep.equal(['2 memory://4', '1 memory://1', '3 memory://2'])
   })
 
+  it('are permanent members, unless a temporary one adds a zone beside a permanent majority', () => {
+    const chosen = (zones: string) => {
+      const candidates = [...zones].map((zone, index) =>
+        joiningPeer(index + 1, { zone, stay: index < 2 ? 'temporary' : 'permanent' }),
+      )
+      return chooseInitialVoters(candidates, 3).map(({ address }) => address.at(-1))
+    }
+    expect(chosen('aaaaa')).to.deep.equal(['3', '4', '5'])
+    expect(chosen('bcaaa')).to.deep.equal(['3', '4', '1'])
+  })
+
   it('have at most one restored directory, and each its own address', () => {
     expect(bootstrapBlocker([...peers, restored(4), restored(5)], 3)?.message).to.include('have restored data')
     expect(bootstrapBlocker([...peers, joiningPeer(4, { address: 'memory://1' })], 3)?.message).to.include(
