@@ -12,9 +12,9 @@ async function costOf(size: number) {
   const machines = new Machines(size, () => ({ join: at(...all), bootstrap: { expect: 3 } }))
   let dials = 0
   const restore = replaceMethod(VirtualTransport.prototype, 'dial', dial => {
-    return function (this: VirtualTransport, ...target) {
+    return function (this: VirtualTransport, address, options) {
       dials++
-      return dial.apply(this, target)
+      return dial.call(this, address, options)
     }
   })
   const count = async (step: () => Promise<unknown>) => {
