@@ -137,8 +137,7 @@ export class JoiningPeer {
     const hasAskedChosen = state.value.pledges.chosen !== undefined
     const view = await this.#probe(signal)
     await this.#forgetEnded(view)
-    const earlier = view.joiningPeers.filter(peer => this.#defersTo(peer))
-    const ahead = earlier.sort((one, other) => compareAddresses(one.self.address, other.self.address))[0]
+    const ahead = view.deferredTo
     this.#contact = (view.members.find(({ serving }) => serving) ?? view.members[0] ?? ahead)?.at
     const relayed = ahead && causeOf(ahead)
     // The other members may be another ensemble of the same name.
@@ -152,7 +151,8 @@ export class JoiningPeer {
       view.joiningPeers.map(({ pledges }) => pledges.chosen).find(each => each && !this.#former.haveEnded(each))
     if (chosen !== undefined) return this.#follow(chosen, suspicion, hasAskedChosen && ahead === undefined)
     if (relayed !== undefined && failure === undefined && !state.value.pledges.witness) return relayed
-    return suspicion ?? this.#bootstrap(view, signal)
+    // A peer that has deferred lacks the whole view, and must not propose.
+    return suspicion ?? relayed ?? this.#bootstrap(view, signal)
   }
 
   #probe(signal: AbortSignal): Promise<ProbeResult> {

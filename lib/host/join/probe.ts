@@ -21,6 +21,8 @@ export interface ProbeResult {
   readonly silent: readonly string[]
   /** The outcome at each address. */
   readonly answers: ReadonlyMap<string, JoinResponse>
+  /** The earliest peer that satisfied `defersTo`. If there is one, the probe has left addresses out. */
+  readonly deferredTo: Found<JoiningPeerState> | undefined
 }
 
 export interface ProbePlan {
@@ -51,77 +53,120 @@ export class Probe {
   }
 
   /** Asks the addresses in their order. */
-  async of(addresses: readonly string[], outer: AbortSignal): Promise<ProbeResult> {
-    const {
-      seeks = ({ serving }) => serving,
-      defersTo,
-      atOnce = [],
-      mayAsk = () => true,
-      limit = Infinity,
-    } = this.#plan
-    const [answers, queue] = [new Map<string, JoinResponse>(), new Set(addresses)]
-    const [inFlight, awaited] = [new Set<string>(), new Set<string>()]
-    let [taken, answered, doubled] = [0, 0, 1]
-    let [isDeferred, isOver, isCut] = [false, false, false]
-    let cancelStep: (() => void) | undefined
-    const run = (signal: AbortSignal, end: () => void, fail: (error: unknown) => void): void => {
-      const ask = (at: string): boolean => {
-        if (answers.has(at) || inFlight.has(at) || !mayAsk(at)) return false
-        isCut ||= answers.size + inFlight.size >= SEEDS_MAX
-        if (isCut) return false
-        inFlight.add(at)
-        this.#sendRequest(at, { kind: 'survey' }, signal)
-          .then(answer => isOver || receive(at, answer))
-          .catch(fail)
-        return true
-      }
-      const askAtOnce = (at: string): void => {
-        if (ask(at) || inFlight.has(at)) awaited.add(at)
-      }
-      const receive = (at: string, answer: JoinResponse): void => {
-        inFlight.delete(at)
-        answers.set(at, answer)
-        if (!awaited.delete(at)) answered++
-        if (answer.kind === 'member') {
-          isOver = seeks({ ...answer, at })
-          if (isOver) return end()
-          for (const address of voterAddresses(answer.list)) askAtOnce(address)
-          for (const { address } of answer.list.members) queue.add(address)
-        } else if (answer.kind === 'newcomer') {
-          isDeferred ||= defersTo?.(answer) === true
-          if (answer.contact !== undefined) askAtOnce(answer.contact)
-          if (!isDeferred) for (const address of [...answer.knows, answer.self.address]) queue.add(address)
-        }
-        advance()
-      }
-      const advance = (): void => {
-        for (const at of queue) {
-          if (isDeferred || taken >= limit || inFlight.size >= Math.max(answered, doubled)) break
-          queue.delete(at)
-          if (ask(at)) taken++
-        }
-        isOver = (isDeferred ? awaited : inFlight).size === 0
-        if (isOver) end()
-      }
-      const step = (): void => {
-        cancelStep = this.#clock.schedule(STEP_MS, () => {
-          doubled = 2 * Math.max(doubled, inFlight.size)
-          step()
-          if (!isOver) advance()
-        })
-      }
-      step()
-      if (addresses[0] !== undefined && ask(addresses[0])) taken++
-      for (const at of atOnce) askAtOnce(at)
-      advance()
+  of(addresses: readonly string[], outer: AbortSignal): Promise<ProbeResult> {
+    return within(this.#clock, undefined, outer, signal =>
+      new ProbeRun(at => this.#sendRequest(at, { kind: 'survey' }, signal), this.#plan, addresses).run(this.#clock),
+    )
+  }
+}
+
+class ProbeRun {
+  readonly #survey: (at: string) => Promise<JoinResponse>
+  readonly #plan: ProbePlan
+  readonly #queue: Set<string>
+  readonly #answers = new Map<string, JoinResponse>()
+  readonly #inFlight = new Set<string>()
+  /** The requests in flight that have skipped the queue. */
+  readonly #urgent = new Set<string>()
+  /** The requests that came from the queue, and their answers. */
+  #taken = 0
+  #answered = 0
+  #width = 1
+  #deferredTo: Found<JoiningPeerState> | undefined
+  #isCut = false
+  #ending: { resolve(): void; reject(error: unknown): void } | undefined
+
+  constructor(survey: (at: string) => Promise<JoinResponse>, plan: ProbePlan, addresses: readonly string[]) {
+    this.#survey = survey
+    this.#plan = plan
+    this.#queue = new Set(addresses)
+  }
+
+  async run(clock: Clock): Promise<ProbeResult> {
+    const widen = (): void => {
+      cancel = clock.schedule(STEP_MS, widen)
+      this.#width = 2 * Math.max(this.#width, this.#inFlight.size)
+      this.#advance()
     }
-    await within(
-      this.#clock,
-      undefined,
-      outer,
-      signal => new Promise<void>((end, fail) => run(signal, end, fail)),
-    ).finally(() => cancelStep?.())
-    return resultOf(answers, isCut)
+    let cancel = clock.schedule(STEP_MS, widen)
+    await new Promise<void>((resolve, reject) => {
+      this.#ending = { resolve, reject }
+      this.#askQueued()
+      for (const at of this.#plan.atOnce ?? []) this.#askAtOnce(at)
+      this.#advance()
+    }).finally(() => cancel())
+    return this.#result()
+  }
+
+  #ask(at: string): boolean {
+    if (this.#answers.has(at) || this.#inFlight.has(at) || this.#plan.mayAsk?.(at) === false) return false
+    this.#isCut ||= this.#answers.size + this.#inFlight.size >= SEEDS_MAX
+    if (this.#isCut) return false
+    this.#inFlight.add(at)
+    this.#survey(at)
+      .then(answer => this.#ending && this.#receive(at, answer))
+      .catch(error => this.#ending?.reject(error))
+    return true
+  }
+
+  #askAtOnce(at: string): void {
+    if (this.#ask(at) || this.#inFlight.has(at)) this.#urgent.add(at)
+  }
+
+  #askQueued(): void {
+    const { limit = Infinity } = this.#plan
+    for (const at of this.#queue) {
+      if (this.#taken >= limit || this.#inFlight.size >= Math.max(this.#answered, this.#width)) return
+      this.#queue.delete(at)
+      if (this.#ask(at)) this.#taken++
+    }
+  }
+
+  #receive(at: string, answer: JoinResponse): void {
+    const { seeks = ({ serving }) => serving, defersTo } = this.#plan
+    this.#inFlight.delete(at)
+    this.#answers.set(at, answer)
+    if (!this.#urgent.delete(at)) this.#answered++
+    if (answer.kind === 'member') {
+      if (seeks({ ...answer, at })) return this.#end()
+      for (const address of voterAddresses(answer.list)) this.#askAtOnce(address)
+      for (const { address } of answer.list.members) this.#queue.add(address)
+    } else if (answer.kind === 'newcomer') {
+      const isEarlier = !this.#deferredTo || compareAddresses(answer.self.address, this.#deferredTo.self.address) < 0
+      if (isEarlier && defersTo?.(answer)) this.#deferredTo = { ...answer, at }
+      if (answer.contact !== undefined) this.#askAtOnce(answer.contact)
+      for (const address of [...answer.knows, answer.self.address]) this.#queue.add(address)
+    }
+    this.#advance()
+  }
+
+  #advance(): void {
+    if (this.#ending === undefined) return
+    if (this.#deferredTo === undefined) this.#askQueued()
+    if ((this.#deferredTo === undefined ? this.#inFlight : this.#urgent).size === 0) this.#end()
+  }
+
+  #end(): void {
+    this.#ending?.resolve()
+    this.#ending = undefined
+  }
+
+  #result(): ProbeResult {
+    const joiningPeers = new Map<string, Found<JoiningPeerState>>()
+    const members: Found<MemberState>[] = []
+    const silent = this.#isCut ? [`the addresses beyond the limit of ${SEEDS_MAX}`] : []
+    for (const [at, answer] of this.#answers) {
+      if (answer.kind === 'newcomer') joiningPeers.set(answer.self.incarnation, { ...answer, at })
+      else if (answer.kind === 'member') members.push({ ...answer, at })
+      else silent.push(`${at} (${whyNot(answer)})`)
+    }
+    return {
+      joiningPeers: [...joiningPeers.keys()].sort().map(incarnation => joiningPeers.get(incarnation)!),
+      members: members.sort((one, other) => one.id - other.id),
+      silent: silent.sort(),
+      answers: this.#answers,
+      deferredTo: this.#deferredTo,
+    }
   }
 }
 
@@ -133,21 +178,4 @@ export function voterAddresses(list: DynamicConfig): readonly string[] {
 /** The order in which all peers ask addresses. A shorter one comes first, so `shop-2` precedes `shop-10`. */
 export function compareAddresses(one: string, other: string): number {
   return one.length - other.length || Number(one > other) - Number(one < other)
-}
-
-function resultOf(answers: ReadonlyMap<string, JoinResponse>, isCut: boolean): ProbeResult {
-  const joiningPeers = new Map<string, Found<JoiningPeerState>>()
-  const members: Found<MemberState>[] = []
-  const silent = isCut ? [`the addresses beyond the limit of ${SEEDS_MAX}`] : []
-  for (const [at, answer] of answers) {
-    if (answer.kind === 'newcomer') joiningPeers.set(answer.self.incarnation, { ...answer, at })
-    else if (answer.kind === 'member') members.push({ ...answer, at })
-    else silent.push(`${at} (${whyNot(answer)})`)
-  }
-  return {
-    joiningPeers: [...joiningPeers.keys()].sort().map(incarnation => joiningPeers.get(incarnation)!),
-    members: members.sort((one, other) => one.id - other.id),
-    silent: silent.sort(),
-    answers,
-  }
 }
