@@ -35,7 +35,7 @@ export const lanes = {
     'docs/client-tls-page',
     'docs/feature-flags',
     'docs/monitoring',
-    'docs/secret-rotation',
+    'integration/ensemble/secret-rotation',
   ],
   /** `npm test` runs these and `unit`. They use disks, ports, processes and the build, and need only Node.js. */
   integration: [
