@@ -28,7 +28,7 @@ describe('the links of observers', () => {
     await world.pass(3000)
   }
 
-  it('lead to the voters only, and the others are neither dialled nor missed', async () => {
+  it('T3: lead to the voters only, and the others are neither dialled nor missed', async () => {
     await start(5)
     expect([1, 4, 5].map(linksOf)).to.deep.equal([
       [2, 3, 4, 5],
@@ -120,7 +120,8 @@ describe('the links of observers', () => {
     const observers = all.slice(3).map(({ id }) => at(id))
     const dialledBy = ({ dialled }: Machine) => new Set(dialled.filter(address => observers.includes(address))).size
     for (const each of all) each.dialled.length = 0
-    for (const id of [1, 2, 3]) machine(id).crash()
+    const { leader } = machine(1).peer.status
+    for (const id of [leader!, (leader! % 3) + 1]) machine(id).crash()
     await world.pass(4000)
     expect(Math.max(...all.slice(3).map(dialledBy))).to.equal(3)
   })
