@@ -64,5 +64,11 @@ export function withOptionsOnly(member: Member): Member {
 }
 
 function optionsIn(fields: object): Partial<MemberOptions> {
-  return Object.fromEntries(Object.entries(fields).filter(([name, value]) => names.has(name) && value !== undefined))
+  // A loop, because each change of the status calls this for each member.
+  const options: Record<string, unknown> = {}
+  for (const name of Object.keys(fields)) {
+    const value = (fields as Record<string, unknown>)[name]
+    if (value !== undefined && names.has(name)) options[name] = value
+  }
+  return options
 }

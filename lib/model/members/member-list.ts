@@ -109,8 +109,8 @@ export function listOf(fits: Check): Check {
 export function hasShape(value: unknown, required: Record<string, Check>, optional: Record<string, Check>): boolean {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
   const fields = value as Record<string, unknown>
-  return (
-    Object.entries(required).every(([name, fits]) => fits(fields[name])) &&
-    Object.entries(optional).every(([name, fits]) => fields[name] === undefined || fits(fields[name]))
-  )
+  for (const name of Object.keys(required)) if (!required[name]!(fields[name])) return false
+  for (const name of Object.keys(optional))
+    if (fields[name] !== undefined && !optional[name]!(fields[name])) return false
+  return true
 }
