@@ -3,31 +3,24 @@
  *
  * - One change is in flight at a time. It is a compare-and-set, so it never undoes an operator's concurrent change.
  * - A change that this peer has not sent yet is abandoned when its leadership ends.
- * - A member that was told to go gets no vote, and counts for no quorum.
  * - Each change is logged. Each reason to wait is logged when it first applies.
  */
 
 import type { LeadershipStatus } from '../../core/peer-status.js'
 import { hasCode } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
-import { type Member, votersOf } from '../../model/members/ensemble-config.js'
+import { votersOf } from '../../model/members/ensemble-config.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import type { Intent } from '../../platform/transport/autopilot-notice.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { AutopilotReport } from '../status/status-report.js'
-import { decide, mayNeed, type Step } from './decide.js'
-import { type Answer, Goodbyes } from './goodbyes.js'
-import { patienceMs } from './graceful-stop.js'
-import {
-  type ChangeOptions,
-  committedList,
-  type Departure,
-  type MemberHost,
-  nextChange,
-  submitChange,
-} from './member-changes.js'
-import { EnsembleHealth, MemberHealthTracker, named, type Situation } from './voter-safety.js'
+import { decide, mayNeed, type Step, stayCorrection } from './decide.js'
+import { Goodbyes } from './goodbyes.js'
+import { released, type Stop } from './graceful-stop.js'
+import { type ChangeOptions, committedList, type Departure, type MemberHost, submitChange } from './member-changes.js'
+import { Term } from './term.js'
+import { EnsembleHealth, type Situation } from './voter-safety.js'
 
 type PeerOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'protocol' | 'autopilot'>
 
@@ -44,18 +37,6 @@ const CHECK_EVERY_MS_MAX = 250
 const PATIENCE_SHARE = 0.7
 const DECISIONS_KEPT = 10
 const UNCONFIRMED = 'the member list is not in the log yet; peer.confirmUpgrade() puts it there'
-
-/** The state of one leadership of this peer. */
-interface Term {
-  readonly epoch: number
-  readonly health: MemberHealthTracker
-  readonly ended: AbortController
-  /** An intent outlasts its link, until the member links again or is removed. */
-  intents: Map<PeerId, Intent>
-  readonly answers: Map<PeerId, Answer>
-  /** Why the last change failed, and when the next may be tried. */
-  refusal?: { readonly reason: string; readonly until: number } | undefined
-}
 
 /** Does nothing without the option `autopilot`. It ends when the peer has handed its vote over. */
 export function startAutopilot(host: AutopilotHost, options: PeerOptions): Promise<void> | undefined {
@@ -128,36 +109,30 @@ class Autopilot implements Departure {
     await sessionsEnded
     this.#isEndingSessions = false
     this.#check()
-    for (let [patience, since] = [0, 0]; this.#unlisten !== undefined; ) {
-      const [before, now] = [patience, clock.now()]
-      patience = this.#patienceMs()
-      if (patience !== before) since = now
-      const leftMs = Math.min(since + patience, deadline) - now
-      if (leftMs <= 0) break
-      await nextChange(this.#host, clock, Math.ceil(leftMs))
-    }
+    await released(this.#host, clock, deadline, () => this.#stop())
     this.announce('closing', 0)
     await this.close()
   }
 
-  #patienceMs(): number {
+  /** Undefined once autopilot has ended. */
+  #stop(): Stop | undefined {
+    if (this.#unlisten === undefined) return undefined
     const { id } = this.#peer
-    const { core, links } = this.#host
-    const { list, serving, confirming, leader } = core.status
-    const notices = new Map(this.#goodbyes.notices)
-    notices.set(id, { ...notices.get(id)!, answer: this.#term?.answers.get(id) })
-    return patienceMs({
+    const { notices, linked } = this.#goodbyes
+    const { list, serving, confirming, leader } = this.#host.core.status
+    return {
       self: id,
       lists: [committedList(this.#host), list],
       notices,
-      linked: [id, ...links.all.map(({ peer }) => peer)],
+      linked,
       leader: serving || confirming ? leader : undefined,
-    })
+      answer: leader === id ? this.#term?.answers.get(id) : leader && notices.get(leader)?.answer,
+    }
   }
 
   #check(): void {
     this.#cancelCheck?.()
-    const { id, clock, protocol } = this.#peer
+    const { clock, protocol } = this.#peer
     const { status, leadership } = this.#host.core
     const isOpen = this.#unlisten !== undefined
     const leads = isOpen && leadership !== undefined
@@ -165,13 +140,7 @@ class Autopilot implements Departure {
     if (!isOpen) return
     this.#goodbyes.read()
     if (leads) {
-      this.#term ??= {
-        epoch: status.epoch,
-        health: new MemberHealthTracker(id, protocol.tickMs),
-        ended: new AbortController(),
-        intents: new Map(),
-        answers: new Map(),
-      }
+      this.#term ??= new Term(status, protocol.tickMs, this.#goodbyes)
       const { gathersUntil, leadsUntil } = this.#goodbyes
       const waits = [gathersUntil, leadsUntil].map(at => Math.ceil(at - clock.now())).filter(ms => ms > 0)
       const nextMs = Math.min(protocol.tickMs / 2, CHECK_EVERY_MS_MAX, ...waits)
@@ -181,21 +150,27 @@ class Autopilot implements Departure {
     this.#goodbyes.send(this.#term?.answers)
   }
 
-  #lead(term: Term, { learners }: LeadershipStatus): void {
-    const { list, appliedList, serving } = this.#host.core.status
-    const now = this.#peer.clock.now()
-    const [situation, isDelayed] = this.#delayingOwnGoodbye(this.#situation(term, learners))
+  #lead(term: Term, leadership: LeadershipStatus): void {
+    const { id, clock } = this.#peer
+    const [{ status }, now] = [this.#host.core, clock.now()]
+    const { list, appliedList, serving } = status
+    const observed = { ...term.observe(status, leadership, now), options: this.#options }
+    const isDelayed = this.#delaysOwnGoodbye(observed, now)
+    const intents = new Map([...(observed.intents ?? [])].filter(([member]) => member !== id || !isDelayed))
+    const situation = { ...observed, intents }
     const isGathering = now < this.#goodbyes.gathersUntil
     // A leader without a vote is about to hand over.
     const mayDecide =
-      serving && votersOf(list).has(this.#peer.id) && !this.#isChanging && sameZxid(list.version, appliedList.version)
+      serving && votersOf(list).has(id) && !this.#isChanging && sameZxid(list.version, appliedList.version)
     const decision = mayDecide ? decide(situation) : undefined
     const movesVotes = decision?.step?.movesVotes === true && term.refusal === undefined
     const isBusy = decision === undefined || list.former !== undefined || movesVotes
     const isNeeded = isBusy ? () => true : mayNeed(situation, isGathering || isDelayed)
-    this.#answer(term, situation, member => (isDelayed && member.id === this.#peer.id) || isNeeded(member))
+    const own = term.answers.get(id)
+    term.answer(situation.list.members, member => (isDelayed && member.id === id) || isNeeded(member))
+    if (term.answers.get(id) !== own) this.#host.publish()
     if (decision === undefined) return
-    const { step = this.#stayCorrection(situation), waiting, failuresSurvived } = decision
+    const { step = stayCorrection(list, situation), waiting, failuresSurvived } = decision
     // Logging the first list rules out a downgrade, so autopilot leaves that step to the operator.
     if (sameZxid(list.version, ZERO)) {
       this.#publish({ failuresSurvived, waiting: [UNCONFIRMED] })
@@ -206,54 +181,12 @@ class Autopilot implements Departure {
     if (step !== undefined && !isGathering && now >= (term.refusal?.until ?? now)) void this.#submit(step, term)
   }
 
-  /** The list has each member's stay as its notice states it. */
-  #situation(term: Term, learners: LeadershipStatus['learners']): Situation {
-    const { id: leader, clock } = this.#peer
-    const { list, committed } = this.#host.core.status
-    const { notices } = this.#goodbyes
-    const earlier = term.intents
-    term.intents = new Map()
-    const members = list.members.map(member => {
-      const { id } = member
-      const notice = notices.get(id)
-      const stated = notice === undefined ? earlier.get(id) : notice.intent
-      if (stated !== 'stopping') term.answers.delete(id)
-      const hasGone = stated === 'stopping' && (notice === undefined || term.answers.get(id) === 'go')
-      if (stated !== undefined) term.intents.set(id, hasGone ? 'closing' : stated)
-      return notice === undefined || notice.stay === member.stay ? member : { ...member, stay: notice.stay }
-    })
-    const staying = learners.filter(({ peer }) => term.intents.get(peer) !== 'closing')
-    const health = term.health.take({ now: clock.now(), members, learners: staying, committed })
-    return { list: { ...list, members }, leader, health, intents: term.intents, options: this.#options }
-  }
-
-  /** Hides this leader's own intent while it should keep its vote. The flag is true if it does. */
-  #delayingOwnGoodbye(situation: Situation): readonly [Situation, boolean] {
+  /** Whether this leader keeps its vote for now, although it leaves or stops. */
+  #delaysOwnGoodbye(situation: Situation, now: number): boolean {
     const { intent, leadsUntil } = this.#goodbyes
-    if (intent !== 'leaving' && intent !== 'stopping') return [situation, false]
+    if (intent !== 'leaving' && intent !== 'stopping') return false
     const { standbys, isUp } = new EnsembleHealth(situation)
-    if (!this.#isEndingSessions && !(this.#peer.clock.now() < leadsUntil && standbys.some(isUp)))
-      return [situation, false]
-    const intents = new Map(situation.intents)
-    intents.delete(situation.leader)
-    return [{ ...situation, intents }, true]
-  }
-
-  #answer(term: Term, { list }: Situation, mustWait: (member: Member) => boolean): void {
-    const own = term.answers.get(this.#peer.id)
-    for (const member of list.members)
-      if (term.intents.get(member.id) === 'stopping') term.answers.set(member.id, mustWait(member) ? 'wait' : 'go')
-    if (term.answers.get(this.#peer.id) !== own) this.#host.publish()
-  }
-
-  /** Writes the stay of members that did not state it when they joined, or have changed it since. */
-  #stayCorrection({ list, health, options }: Situation): Step | undefined {
-    const logged = this.#host.core.status.list.members
-    const join = list.members.filter((member, index) => member !== logged[index])
-    const isDue = join.some(({ id }) => health.get(id)!.caughtUp && health.get(id)!.forMs >= options.promoteAfterMs)
-    if (!isDue || list.former !== undefined) return undefined
-    const change = { join, leave: [], version: list.version }
-    return { change, reason: `records the stay of ${named('member', join)}`, movesVotes: false, isSilent: true }
+    return this.#isEndingSessions || (now < leadsUntil && standbys.some(isUp))
   }
 
   #endTerm(): void {

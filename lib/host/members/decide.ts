@@ -89,6 +89,15 @@ export function votersAfterStop(
   return voters.has(member) || !votersOf(list).has(member) ? undefined : members.filter(({ id }) => voters.has(id))
 }
 
+/** Writes the stay of members that did not state it when they joined, or have changed it since. */
+export function stayCorrection(logged: DynamicConfig, { list, health, options }: Situation): Step | undefined {
+  const join = list.members.filter((member, index) => member.stay !== logged.members[index]!.stay)
+  const isDue = join.some(({ id }) => health.get(id)!.caughtUp && health.get(id)!.forMs >= options.promoteAfterMs)
+  if (!isDue || list.former !== undefined) return undefined
+  const change = { join, leave: [], version: list.version }
+  return { change, reason: `records the stay of ${named('member', join)}`, movesVotes: false, isSilent: true }
+}
+
 function stepOf(ensemble: EnsembleHealth, { voters, cleared = [], why }: Plan, version: Zxid): Step {
   const promoted = without(voters, ensemble.voters)
   const formerVoters = without(ensemble.voters, voters)

@@ -19,9 +19,11 @@ export type Answer = NonNullable<AutopilotNotice['answer']>
 /** The leader makes no change until no goodbye has come for QUIET_MS, or for at most GATHER_MS_MAX. */
 const QUIET_MS = 50
 const GATHER_MS_MAX = 250
-/** A departing leader goes last, because its successor may be about to depart too. It waits this long for a first… */
+/**
+ * A departing leader goes last, because its successor may be about to depart too. It waits LEADER_WAITS_MS after its
+ * own goodbye, and LEADER_QUIET_MS after that of another member.
+ */
 const LEADER_WAITS_MS = 250
-/** …and this long for each further goodbye. */
 const LEADER_QUIET_MS = 1000
 
 export class Goodbyes {
@@ -31,6 +33,7 @@ export class Goodbyes {
   readonly #sent = new WeakMap<Link, string>()
   #own: AutopilotNotice
   #notices = new Map<PeerId, AutopilotNotice>()
+  #linked = new Set<PeerId>()
   #departing = new Set<PeerId>()
   #gathering = { since: Number.NEGATIVE_INFINITY, until: Number.NEGATIVE_INFINITY }
   #leadsUntil = Number.NEGATIVE_INFINITY
@@ -52,6 +55,11 @@ export class Goodbyes {
     return this.#notices
   }
 
+  /** This peer and the linked ones. A member of release 0.2 has a link and no notice. */
+  get linked(): ReadonlySet<PeerId> {
+    return this.#linked
+  }
+
   /** Until this time, more goodbyes are expected. */
   get gathersUntil(): number {
     return this.#gathering.until
@@ -71,7 +79,11 @@ export class Goodbyes {
   read(): void {
     const { links, core } = this.#host
     this.#notices = new Map([[this.#self, this.#own]])
-    for (const { peer, notice } of links.all) if (notice !== undefined) this.#notices.set(peer, notice)
+    this.#linked = new Set([this.#self])
+    for (const { peer, notice } of links.all) {
+      this.#linked.add(peer)
+      if (notice !== undefined) this.#notices.set(peer, notice)
+    }
     const earlier = this.#departing
     const departing = core.status.list.members.filter(({ id, leaving }) => leaving || this.#notices.get(id)?.intent)
     this.#departing = new Set(departing.map(({ id }) => id))

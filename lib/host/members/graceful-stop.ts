@@ -10,18 +10,19 @@ import type { PeerId } from '../../model/ids.js'
 import { voterSetOf, votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
-import type { AutopilotNotice } from '../../platform/transport/autopilot-notice.js'
+import type { Clock } from '../../platform/clock.js'
+import type { Answer, Goodbyes } from './goodbyes.js'
+import { type MemberHost, nextChange } from './member-changes.js'
 
 export interface Stop {
   readonly self: PeerId
   /** The newest committed list, and the last one in the log. */
   readonly lists: readonly [committed: DynamicConfig, logged: DynamicConfig]
-  /** Of this peer and of the linked ones. The leader's has its answer to this peer. */
-  readonly notices: ReadonlyMap<PeerId, AutopilotNotice>
-  /** This peer and the linked ones. A member of an earlier release has a link and no notice. */
-  readonly linked: readonly PeerId[]
+  readonly notices: Goodbyes['notices']
+  readonly linked: Goodbyes['linked']
   /** Undefined while this peer does not serve. */
   readonly leader: PeerId | undefined
+  readonly answer: Answer | undefined
 }
 
 /** How long a standby waits for the first answer of a leader that may be frozen. */
@@ -29,9 +30,27 @@ const ANSWER_MS = 250
 /** How long a voter waits for an election. */
 const ELECTION_MS = 1000
 
+/** Resolves when this member may close, when `current` returns undefined, or at `deadline`. */
+export async function released(
+  host: MemberHost,
+  clock: Clock,
+  deadline: number,
+  current: () => Stop | undefined,
+): Promise<void> {
+  let [patience, since] = [0, 0]
+  for (let stop = current(); stop !== undefined; stop = current()) {
+    const [before, now] = [patience, clock.now()]
+    patience = patienceMs(stop)
+    if (patience !== before) since = now
+    const leftMs = Math.min(since + patience, deadline) - now
+    if (leftMs <= 0) return
+    await nextChange(host, clock, Math.ceil(leftMs))
+  }
+}
+
 /** For how long a stopping member waits while its state stays the same. Zero means that it closes. */
-export function patienceMs(stop: Stop): number {
-  const { self, lists, notices, leader } = stop
+function patienceMs(stop: Stop): number {
+  const { self, lists, notices, leader, answer } = stop
   const [, list] = lists
   const own = list.members.find(({ id }) => id === self)
   const isChanging = lists.some(({ former }) => former !== undefined)
@@ -39,9 +58,8 @@ export function patienceMs(stop: Stop): number {
   if (own === undefined || sameZxid(list.version, ZERO) || !(votes || own.standby)) return 0
   if (votes && !isChanging && !mayBeNeeded(list, stop)) return 0
   if (leader === undefined) return votes && mayElect(list, stop) ? ELECTION_MS : 0
-  const notice = notices.get(leader)
-  if (notice === undefined || notice.answer === 'go') return 0
-  return votes || notice.answer === 'wait' ? Number.POSITIVE_INFINITY : ANSWER_MS
+  if (!notices.has(leader) || answer === 'go') return 0
+  return votes || answer === 'wait' ? Number.POSITIVE_INFINITY : ANSWER_MS
 }
 
 function hasVote({ members, former = [] }: DynamicConfig, member: PeerId): boolean {
@@ -54,10 +72,10 @@ function mayBeNeeded(list: DynamicConfig, { self, notices, linked }: Stop): bool
   return list.members.some(({ id, standby, leaving }) => {
     const { intent, stay } = notices.get(id) ?? {}
     if (leaving || intent === 'draining' || intent === 'leaving') return true
-    return voters.has(id) ? isPermanent && stay === 'temporary' : standby && linked.includes(id) && !intent
+    return voters.has(id) ? isPermanent && stay === 'temporary' : standby && linked.has(id) && !intent
   })
 }
 
 function mayElect({ members }: DynamicConfig, { notices, linked }: Stop): boolean {
-  return quorumAmong(voterSetOf({ members })).isQuorum(linked.filter(id => notices.get(id)?.intent !== 'closing'))
+  return quorumAmong(voterSetOf({ members })).isQuorum([...linked].filter(id => notices.get(id)?.intent !== 'closing'))
 }

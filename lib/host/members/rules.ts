@@ -81,7 +81,7 @@ function releaseVoters(ensemble: EnsembleHealth): ReturnType<Rule> {
 /** Drops temporary voters that a shrunken list would need for its quorum, if that costs no fault tolerance. */
 function withoutDependence(ensemble: EnsembleHealth, voters: readonly Member[]): readonly Member[] {
   const hadMajority = ensemble.voters.filter(({ stay }) => stay === 'permanent').length > ensemble.voters.length / 2
-  if (!ensemble.isPlain || !(voters.length === 2 || (hadMajority && ensemble.hasEnoughPermanent))) return voters
+  if (!ensemble.isPlain || !(voters.length === 2 || (hadMajority && ensemble.sparePermanent >= 0))) return voters
   let fewer = voters
   for (const voter of temporaryAmong(ensemble, voters))
     if (!ensemble.hasPermanentQuorum(fewer)) fewer = without(fewer, [voter])
@@ -98,6 +98,7 @@ function handOver(ensemble: EnsembleHealth): ReturnType<Rule> {
   const voters = withSuccessors(ensemble, stopping, ensemble.standbys.filter(ensemble.isUp), fits)
   const relieved = without(stopping, voters)
   if (relieved.length === 0 || ensemble.failuresSurvived(voters) < 0) return undefined
+  if (ensemble.hasPermanentQuorum(ensemble.voters) && !ensemble.hasPermanentQuorum(voters)) return undefined
   return { voters, why: `${named('voter', relieved)} asked to stop` }
 }
 
@@ -197,8 +198,11 @@ function spread(ensemble: EnsembleHealth): ReturnType<Rule> {
   return { voters: next, why: `${votes} of ${voters.length} voters ${where}` }
 }
 
-function clearStandbys({ voters, nonVoters, seen, options }: EnsembleHealth): ReturnType<Rule> {
-  const cleared = nonVoters.filter(isStandby).filter(standby => (seen(standby).awayMs ?? 0) >= options.replaceAfterMs)
+/** The list keeps enough permanent members for a majority, or temporary ones would get it while those are away. */
+function clearStandbys(ensemble: EnsembleHealth): ReturnType<Rule> {
+  const { voters, nonVoters, seen, options, sparePermanent } = ensemble
+  const away = nonVoters.filter(member => isStandby(member) && (seen(member).awayMs ?? 0) >= options.replaceAfterMs)
+  const cleared = without(away, sparePermanent < 0 ? [] : away.filter(ensemble.isPermanent).slice(sparePermanent))
   if (cleared.length === 0) return undefined
   return {
     voters,

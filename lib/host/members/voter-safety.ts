@@ -53,10 +53,11 @@ export class MemberHealthTracker {
     const watchedMs = Math.min(now - this.#checkedAt, this.#tickMs)
     this.#checkedAt = now
     if (now - this.#deadline.at >= this.#tickMs) this.#deadline = { due: this.#deadline.next, next: committed, at: now }
+    const learnerOf = new Map(learners.map(learner => [learner.peer, learner]))
     const earlier = this.#seen
     this.#seen = new Map()
     for (const { id, incarnation } of members) {
-      const learner = learners.find(({ peer }) => peer === id)
+      const learner = learnerOf.get(id)
       const isHeard = learner !== undefined && now - learner.heardAt <= this.#tickMs
       const caughtUp =
         id === this.#leader || (isHeard && learner.caughtUp && !isAfter(this.#deadline.due, learner.acked))
@@ -90,8 +91,8 @@ export class EnsembleHealth {
   readonly standbys: readonly Member[]
   /** True without weights and groups. With them, the operator chooses the number of voters and their zones. */
   readonly isPlain: boolean
-  /** Whether the list has enough permanent members to hold a majority of the wanted votes. */
-  readonly hasEnoughPermanent: boolean
+  /** How many more permanent members the list has than a majority of the wanted voters. Negative if it has fewer. */
+  readonly sparePermanent: number
   readonly #health: Situation['health']
   readonly #intents: Situation['intents']
 
@@ -106,7 +107,7 @@ export class EnsembleHealth {
     this.standbys = list.members.filter(member => isStandby(member) && this.intentOf(member) === undefined)
     this.isPlain = this.voters.every(({ weight = 1, group }) => weight === 1 && group === undefined)
     const able = [...this.voters, ...list.members.filter(isStandby)]
-    this.hasEnoughPermanent = able.filter(this.isPermanent).length > options.voters / 2
+    this.sparePermanent = able.filter(this.isPermanent).length - (options.voters + 1) / 2
   }
 
   readonly seen = ({ id }: Pick<Member, 'id'>): MemberHealth => this.#health.get(id)!
@@ -154,7 +155,7 @@ export class EnsembleHealth {
 
   /** False if these voters would depend on temporary members more than the present ones do, without need. */
   keepsPermanentQuorum(voters: readonly Member[]): boolean {
-    if (!this.hasEnoughPermanent || this.hasPermanentQuorum(voters)) return true
+    if (this.sparePermanent < 0 || this.hasPermanentQuorum(voters)) return true
     const count = (among: readonly Member[]) => among.filter(this.isPermanent).length
     return !this.hasPermanentQuorum(this.voters) && count(voters) >= count(this.voters)
   }

@@ -1,0 +1,61 @@
+/**
+ * What autopilot knows during one leadership of this peer, and its answers to members that stop.
+ *
+ * - A member that was told to go gets no vote, and counts for no quorum.
+ * - An intent outlasts its link, until the member links again or is removed.
+ */
+import type { LeadershipStatus, PeerStatus } from '../../core/peer-status.js'
+import type { PeerId } from '../../model/ids.js'
+import type { Member } from '../../model/members/ensemble-config.js'
+import type { Intent } from '../../platform/transport/autopilot-notice.js'
+import type { Answer, Goodbyes } from './goodbyes.js'
+import { MemberHealthTracker, type Situation } from './voter-safety.js'
+
+const WITHOUT_LINK = { draining: 'leaving', leaving: 'leaving', stopping: 'closing', closing: 'closing' } as const
+
+export class Term {
+  readonly epoch: number
+  readonly ended = new AbortController()
+  readonly answers = new Map<PeerId, Answer>()
+  /** Why the last change failed, and when the next may be tried. */
+  refusal: { readonly reason: string; readonly until: number } | undefined
+  readonly #goodbyes: Goodbyes
+  readonly #health: MemberHealthTracker
+  #intents = new Map<PeerId, Intent>()
+
+  constructor({ peer, epoch }: PeerStatus, tickMs: number, goodbyes: Goodbyes) {
+    this.epoch = epoch
+    this.#goodbyes = goodbyes
+    this.#health = new MemberHealthTracker(peer, tickMs)
+  }
+
+  /** Call this at least twice a tick. The list has each member's stay as its notice states it. */
+  observe(status: PeerStatus, { learners }: LeadershipStatus, now: number): Omit<Situation, 'options'> {
+    const { peer: leader, list, committed } = status
+    const intents = new Map<PeerId, Intent>()
+    const members = list.members.map(member => {
+      const intent = this.#intentOf(member.id)
+      if (intent !== undefined) intents.set(member.id, intent)
+      const { stay = member.stay } = this.#goodbyes.notices.get(member.id) ?? {}
+      return stay === undefined || stay === member.stay ? member : { ...member, stay }
+    })
+    this.#intents = intents
+    const staying = learners.filter(({ peer }) => intents.get(peer) !== 'closing')
+    const health = this.#health.take({ now, members, learners: staying, committed })
+    return { list: { ...list, members }, leader, health, intents }
+  }
+
+  /** Answers each of these members that is stopping. */
+  answer(members: readonly Member[], mustWait: (member: Member) => boolean): void {
+    for (const member of members)
+      if (this.#intents.get(member.id) === 'stopping') this.answers.set(member.id, mustWait(member) ? 'wait' : 'go')
+  }
+
+  #intentOf(member: PeerId): Intent | undefined {
+    const stated = this.#goodbyes.notices.get(member)?.intent
+    if (stated === 'stopping') return this.answers.get(member) === 'go' ? 'closing' : stated
+    this.answers.delete(member)
+    const earlier = this.#intents.get(member)
+    return this.#goodbyes.linked.has(member) ? stated : earlier && WITHOUT_LINK[earlier]
+  }
+}
