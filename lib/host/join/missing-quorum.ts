@@ -13,12 +13,13 @@ import { quorumCause } from '../status/quorum-causes.js'
 import { hasNoMember } from './former-members.js'
 import type { ProbeResult } from './probe.js'
 
-/** @param view has at least one member. */
+/** The cause of a joining peer. `view` has at least one member. */
 export function missingQuorum(view: ProbeResult, discovered: readonly string[]): HealthCause {
   return quorumCause({
     list: newestList(view),
     present: view.members.map(({ id }) => id),
     lost: lostVoters(view, discovered),
+    isJoining: true,
     loss: view.members.find(member => member.loss !== undefined)?.loss,
   })
 }

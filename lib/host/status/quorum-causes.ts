@@ -1,8 +1,10 @@
 /**
  * Says what a quorum lacks, and the step that brings it back. Members and joining peers use the same words.
  *
- * A recovery may lose writes. So it is advised only on evidence that the missing voters have lost their data, and
- * never because time has passed.
+ * A recovery may lose writes, so the words follow the evidence, and never the time that has passed:
+ * - Voters are only missing, as in a restart or a partition: start them. No recovery is mentioned.
+ * - There are empty peers too: start the voters, and recover only if their data are lost for good.
+ * - The voters that may have their data are no quorum: the majority is lost.
  */
 import { voterSetsOf } from '../../core/quorum/member-lists.js'
 import { quorumInEach } from '../../core/quorum/quorum.js'
@@ -18,15 +20,19 @@ export interface QuorumFacts {
   readonly lost: readonly PeerId[]
   /** The ensemble waits for its first start, for which a quorum is not enough. */
   readonly needsAll?: boolean
+  /** The peer that asks is empty and waits to join. It may be meant to replace a voter. */
+  readonly isJoining?: boolean
   /** What a recovery would lose, if a member with `join` has worked that out. */
   readonly loss?: Pick<HealthCause, 'message' | 'next'> | undefined
 }
 
+const SEE_MANUAL = 'If that is impossible, see docs/troubleshooting.md#no-quorum'
+const IF_GONE = 'If those data are lost for good, run "vivarium recover": see docs/troubleshooting.md#no-quorum'
 const ELECTING =
   'Wait for the election. If this lasts, read the health of each voter, and check the network between them'
 
 /** 'majority-lost' if the voters that may still have their data are no quorum, and else 'no-quorum'. */
-export function quorumCause({ list, present, lost, needsAll, loss }: QuorumFacts): HealthCause {
+export function quorumCause({ list, present, lost, needsAll, isJoining, loss }: QuorumFacts): HealthCause {
   const quorum = quorumInEach(voterSetsOf(list))
   const voters = [...quorum.voters].sort((a, b) => a - b)
   const sound = voters.filter(id => !lost.includes(id))
@@ -40,12 +46,11 @@ export function quorumCause({ list, present, lost, needsAll, loss }: QuorumFacts
     return blockingCause('no-quorum', 'enough voters answer, and have elected no leader yet', ELECTING)
   const entries = [...list.members, ...(list.former ?? [])]
   const addresses = missing.map(id => entries.find(each => each.id === id)!.address)
+  const lacks = `the quorum lacks ${namedVoters(missing)} (last at ${addresses.join(', ')})`
   const start = `Start or reconnect ${namedVoters(missing)}, with the same data as before`
-  return blockingCause(
-    'no-quorum',
-    `the quorum lacks ${namedVoters(missing)} (last at ${addresses.join(', ')})`,
-    `${start}. If that is impossible, see docs/troubleshooting.md#no-quorum`,
-  )
+  if (!isJoining && lost.length === 0) return blockingCause('no-quorum', lacks, `${start}. ${SEE_MANUAL}`)
+  if (loss === undefined) return blockingCause('no-quorum', lacks, `${start}. ${IF_GONE}`)
+  return blockingCause('no-quorum', `${lacks}; ${loss.message}`, loss.next)
 }
 
 /** @example namedVoters([2, 3]) // 'voters 2, 3' */

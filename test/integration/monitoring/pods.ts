@@ -77,7 +77,7 @@ export class Pods extends World {
   }
 
   serving(...numbers: number[]): Promise<void> {
-    return this.until(`pods ${numbers} serve`, () => numbers.every(each => this.pod(each).opened?.status.serving))
+    return this.until(`pods ${numbers} serve`, () => numbers.every(each => this.pod(each).host?.core.status.serving))
   }
 
   /** What the probes of this pod report, also before it has opened. */

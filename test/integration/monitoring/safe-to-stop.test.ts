@@ -128,11 +128,11 @@ describe('safeToStop', function () {
     })
 
     it('lasts at a standby until it has the vote of a dead voter', async () => {
-      const options = joining({ autopilot: { replaceAfterMs: 30_000 } })
+      const options = joining({ autopilot: { replaceAfterMs: 15_000 } })
       await pods.run([1, 2, 3], options)
       pods.kill(3)
       await pods.run([4], options)
-      await pods.until('it has settled', () => settling(4) === undefined)
+      for (let count = 0; count < 200 && settling(4) !== undefined; count++) await pods.pass(100)
       expect(pods.pod(4).opened!.status.role).to.equal('following')
       await pods.pass(100)
       expect(safe(1, 2, 4)).to.deep.equal([true, true, true])

@@ -11,6 +11,8 @@ interface State {
   readonly name: string
   reach(pods: Pods): Promise<void> | void
   readonly reports: readonly Report[]
+  /** An empty peer runs, so a report may name the recovery under a condition. */
+  readonly hasEmpty?: true
   /** The step that the reports name. The pods of `reports` then serve. */
   cure?(pods: Pods): Promise<void> | void
 }
@@ -21,6 +23,12 @@ const lacks = (pod: number, voters = /\d, \d/): Report => [
   'no-quorum',
   new RegExp(`lacks voters ${voters.source} \\(last at memory`),
   new RegExp(`^Start or reconnect voters ${voters.source}`),
+]
+const mayLack = (pod: number, voters: RegExp): Report => [
+  pod,
+  'no-quorum',
+  voters,
+  /If .* lost for good, .*vivarium recover/,
 ]
 const lost = (pod: number): Report => [pod, 'majority-lost', /majority is lost.* voters \d, \d/, RECOVER]
 const withObserver = fixed({ ...listOf(1, 2, 3), 4: { address: at(4), role: 'observer' } })
@@ -56,6 +64,7 @@ const withList: readonly State[] = [
       [1, 'no-quorum', /lacks voter 3 /, /^Start or reconnect voter 3,/],
       [2, 'first-start', /no history on this disk/, /^Start or reconnect voter 3,/],
     ],
+    hasEmpty: true,
     cure: pods => pods.start(3),
   },
   {
@@ -77,6 +86,7 @@ const withList: readonly State[] = [
     async reach(pods) {
       await pods.run([1, 2, 3], fixed())
       pods.cut([1], [2, 3])
+      await pods.pass(10_000)
     },
     reports: [lacks(1, /2, 3/), [1, 'cut-off', /cut off/, /network/]],
     cure: pods => pods.network.heal(),
@@ -87,6 +97,7 @@ const withList: readonly State[] = [
       await pods.run([1, 2, 3, 4], withObserver)
       pods.cut([1], [2, 3])
       pods.cut([2], [3])
+      await pods.pass(10_000)
     },
     reports: [[4, 'no-quorum', /enough voters answer/, /network between them/]],
     cure: pods => pods.network.heal(),
@@ -141,7 +152,8 @@ const withJoin: readonly State[] = [
       pods.kill(2, 3)
       pods.add([4, 5], joining())
     },
-    reports: [lacks(1), lacks(4)],
+    reports: [lacks(1), mayLack(4, /lacks voters/)],
+    hasEmpty: true,
     cure: pods => pods.start(2),
   },
   {
@@ -151,12 +163,8 @@ const withJoin: readonly State[] = [
       pods.kill(3)
       pods.wipe(2)
     },
-    reports: [1, 2].map(pod => [
-      pod,
-      'no-quorum',
-      /lacks voter \d \(last at memory:\/\/3\)/,
-      /^Start or reconnect voter \d,/,
-    ]),
+    reports: [1, 2].map(pod => mayLack(pod, /lacks voter \d \(last at memory:\/\/3\)/)),
+    hasEmpty: true,
     cure: pods => pods.start(3),
   },
   {
@@ -213,8 +221,10 @@ const withJoin: readonly State[] = [
       pods.cut([1, 4, 5], [2, 3])
       await pods.pass(15_000)
       pods.add([4, 5], joining({ join: pods.dns }))
+      await pods.pass(10_000)
     },
-    reports: [lacks(1), lacks(4)],
+    reports: [lacks(1), mayLack(4, /lacks voters/)],
+    hasEmpty: true,
     cure: pods => pods.network.heal(),
   },
   {
@@ -233,7 +243,7 @@ const withJoin: readonly State[] = [
     name: 'blue without its majority, beside green behind the same name',
     async reach(pods) {
       let isShared = false
-      const seeds = (...own: number[]) => joining({ join: () => (isShared ? pods.dns() : own.map(at)) })
+      const seeds = (...own: number[]) => joining({ join: () => (isShared ? [1, 2, 3, 4, 5, 6] : own).map(at) })
       await pods.run([1, 2, 3], seeds(1, 2, 3))
       await pods.run([4, 5, 6], seeds(4, 5, 6))
       isShared = true
@@ -260,12 +270,12 @@ describe('a member without a quorum', () => {
 for (const [title, states] of Object.entries({ 'a fixed list': withList, join: withJoin }))
   describe(`the states of waiting with ${title}`, function () {
     this.timeout(120_000)
-    for (const { name, reach, reports, cure } of states)
+    for (const { name, reach, reports, hasEmpty, cure } of states)
       it(name, async () => {
         const pods = new Pods()
         try {
           await reach(pods)
-          await pods.pass(20_000)
+          await pods.pass(8000)
           const numbers = reports.map(([pod]) => pod)
           for (const [pod, code, message, next] of reports) {
             const { ok, causes } = pods.health(pod)
@@ -274,7 +284,8 @@ for (const [title, states] of Object.entries({ 'a fixed list': withList, join: w
             expect([ok, found?.code], all).to.deep.equal([false, code])
             expect(found!.message, all).to.match(message)
             expect(found!.next, all).to.match(next)
-            if (cure !== undefined) expect(JSON.stringify(causes), all).not.to.match(/recover|lost/i)
+            if (cure === undefined) continue
+            expect(JSON.stringify(causes), all).not.to.match(hasEmpty ? /majority-lost/ : /recover|lost/i)
           }
           if (cure === undefined) return
           await cure(pods)
