@@ -126,15 +126,14 @@ export class Recovery {
 
   async #consider(token: string | undefined): Promise<JoinResponse> {
     const { host, self, signal } = this.#dependencies
-    const hasRecovered = () => token !== undefined && recoveriesOf(this.#fence.list).includes(token)
-    const others = host.core.status.serving || hasRecovered() ? [] : await this.#survey([])
-    if (hasRecovered()) return { kind: 'recovered' }
+    const others = host.core.status.serving ? [] : await this.#survey([])
     if (signal.aborted) return refused('it is stopping')
     // Nothing is awaited from here to the decision, so this member's own copy cannot change.
     const assessment = this.#assess(others)
     if (typeof assessment === 'string') {
       this.#report(undefined)
-      return refused(assessment)
+      const isDone = token !== undefined && recoveriesOf(this.#fence.list)[0] === token
+      return isDone ? { kind: 'recovered' } : refused(assessment)
     }
     const { loss, survivors } = assessment
     if (loss.token === token && survivors[0]!.copy.incarnation === self.incarnation) return this.#recover(assessment)
