@@ -166,7 +166,7 @@ describe('a secret file', () => {
     }
 
     for (const order of ['0101', '0110', '1001', '1010'])
-      it(`an encrypted one outlives two rotations in the order ${order}`, async () => {
+      it(`T2: an encrypted one outlives two rotations in the order ${order}`, async () => {
         const members = [await member('one'), await member('two')]
         const link = await bench.link(members[0]!.transport, members[1]!.transport)
         for (const rotation of [[NEW, OLD] as const, [OTHER, NEW] as const])

@@ -75,7 +75,7 @@ describe('encryption with a secret', () => {
   })
 
   for (const directions of [['out'], ['back'], ['out', 'back']])
-    it(`is not turned off by a changed flag on the way ${directions.join(' and ')}`, async () => {
+    it(`T1: is not turned off by a changed flag on the way ${directions.join(' and ')}`, async () => {
       const acceptor = await bench.listen(make())
       // The flag is the last bit of the first frame.
       const forward: Forward = (chunk, direction, index) =>

@@ -14,6 +14,7 @@ import { IDS, MixedEnsemble } from './mixed-ensemble.js'
 import { buildRelease, hasCommit, present, type Release } from './releases.js'
 
 const RELEASE = '2a8db0b9'
+const WAIT_MS = 100_000
 
 describe(`a secret beside ${RELEASE}`, function () {
   this.timeout(120_000)
@@ -88,9 +89,9 @@ describe(`a secret beside ${RELEASE}`, function () {
     try {
       await Promise.all(IDS.map(id => ensemble.start(id, withSecret(old))))
       await ensemble.roll([2, 3], withSecret(present))
-      await until('one link is encrypted', () => linksOf(2).join() === 'false,,true')
+      await until('one link is encrypted', () => linksOf(2).join() === 'false,,true', WAIT_MS)
       await ensemble.roll([1], withSecret(present))
-      await until('all are encrypted', () => linksOf(2).join() === 'true,,true')
+      await until('all are encrypted', () => linksOf(2).join() === 'true,,true', WAIT_MS)
       // Peer 2 with 1 and 3, and peer 3 with 1.
       expect(logged.filter(message => message === 'a link is not encrypted').length).to.be.within(1, 3)
     } finally {

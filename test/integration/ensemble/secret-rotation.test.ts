@@ -4,12 +4,12 @@ import { copyFileSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer } from '../../lib/index.js'
-import { type LogFields, silentLogger } from '../../lib/platform/logger.js'
-import { until } from '../../lib/testing/compliance/until.js'
-import { tcp } from '../../transports/tcp/index.js'
-import { freePorts } from '../support/free-ports.js'
-import { textOf } from './page-list.js'
+import { Peer } from '../../../lib/index.js'
+import { type LogFields, silentLogger } from '../../../lib/platform/logger.js'
+import { until } from '../../../lib/testing/compliance/until.js'
+import { tcp } from '../../../transports/tcp/index.js'
+import { textOf } from '../../docs/page-list.js'
+import { freePorts } from '../../support/free-ports.js'
 
 const WAIT_MS = 100_000
 
