@@ -301,6 +301,7 @@ export class OpenedPeer extends PeerClass {
 
   /**
    * Stops gracefully. Closes this peer's clients, which deletes their ephemeral znodes. Then a leader hands over.
+   * With `autopilot`, a voter first gives its vote to a standby that has caught up.
    * Idempotent. With `autopilot.leaveOnClose` the peer first leaves the ensemble, as with `leave()`.
    * Settles when all timers, sockets and files are released: at the latest after `closeTimeoutMs` plus the time that
    * the disk still needs. Rejects if a resource could not be closed cleanly.
