@@ -1,15 +1,12 @@
 /** Members over TCP and LevelDB, each of any release. The application of each member writes all the time. */
 import { EventEmitter, once } from 'node:events'
 import { join } from 'node:path'
-import { setTimeout } from 'node:timers/promises'
 import { expect } from 'chai'
 import type { Peer, PeerOptions } from '../../../lib/index.js'
 import { present, type Release } from './releases.js'
 
 export const IDS = [1, 2, 3]
 const WRITES_PER_STEP = 5
-/** Limits the rate of writes, so that a wait of the ensemble costs little processor time. */
-const WRITE_EVERY_MS = 20
 
 export class MixedEnsemble {
   readonly #peers = new Map<number, Peer>()
@@ -51,6 +48,9 @@ export class MixedEnsemble {
       ...(release === present && { reconfigEnabled: true }),
     }
   }
+
+  /** Between two writes of one member. */
+  protected async rest(_lastWriteMs: number): Promise<void> {}
 
   async open(id: number, release: Release, options: Partial<PeerOptions> = {}): Promise<Peer> {
     const peer = await release.Peer.open({
@@ -104,8 +104,8 @@ export class MixedEnsemble {
 
   /** Each write has a session with an ephemeral: releases log the end of a session differently. */
   async #write(peer: Peer): Promise<void> {
-    while (peer.status.state === 'running') {
-      const path = `/n${this.#sent++}`
+    for (let n = 0; peer.status.state === 'running'; n++) {
+      const [path, began] = [`/n${this.#sent++}`, performance.now()]
       try {
         await using zk = await peer.client()
         await Promise.all([zk.create(path), zk.create(`${path}-alive`, undefined, { ephemeral: true })])
@@ -114,7 +114,7 @@ export class MixedEnsemble {
       } catch (error) {
         expect((error as { code: string }).code).to.be.oneOf(['CLOSED', 'CONNECTION_LOSS', 'SESSION_EXPIRED'])
       }
-      await setTimeout(WRITE_EVERY_MS)
+      if (n >= WRITES_PER_STEP) await this.rest(performance.now() - began)
     }
   }
 }

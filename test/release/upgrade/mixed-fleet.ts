@@ -1,4 +1,5 @@
 /** A mixed ensemble with `join`, `autopilot` and a secret. Its numbers are those of machines, and no member ids. */
+import { setTimeout } from 'node:timers/promises'
 import { filter, firstValueFrom } from 'rxjs'
 import type { PeerOptions } from '../../../lib/index.js'
 import { MixedEnsemble } from './mixed-ensemble.js'
@@ -7,6 +8,7 @@ import type { Release } from './releases.js'
 const SECRET = 'the secret of both releases, long enough'
 /** A machine that pauses must not end a graceful leave. */
 const CLOSE_TIMEOUT_MS = 60_000
+const REST_MS_MAX = 3000
 
 export class MixedFleet extends MixedEnsemble {
   static readonly MACHINES = 9
@@ -40,6 +42,11 @@ export class MixedFleet extends MixedEnsemble {
     await this.start(++this.#lastMachine, release)
     await this.stop(machine, how)
     await this.check()
+  }
+
+  /** All members share one thread. Without a limit, their writers would starve the rollout on a slow machine. */
+  protected override rest(lastWriteMs: number): Promise<void> {
+    return setTimeout(Math.min(REST_MS_MAX, 5 * lastWriteMs))
   }
 
   protected override optionsOf(machine: number, release: Release, port: number): Partial<PeerOptions> {

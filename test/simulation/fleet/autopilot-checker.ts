@@ -37,25 +37,32 @@ export class AutopilotChecker {
       if (host === undefined) continue
       const { peer, serving, epoch } = host.core.status
       this.#ranAt.set(peer, now)
+      if (host.lifecycle.state !== 'running') continue
       if (!serving || epoch !== leader?.host?.core.status.epoch || process!.paused || leader.process!.paused) continue
       if (!ensemble.network.joins(addressNumber, leader.addressNumber)) continue
       const since = earlier.get(peer) ?? now
       this.#wellSince.set(peer, since)
+      if (now - since >= LATELY_MS && !host.departure?.isLeaving) this.#fleet.goodbyes.delete(peer)
       if (now - since >= LATELY_MS) this.#steadyAt.set(peer, now)
     }
+  }
+
+  #isStopping(id: PeerId): boolean {
+    return [...this.#fleet.machines].some(({ host }) => host?.core.status.peer === id && host.departure?.departs(id))
   }
 
   #verify(before: DynamicConfig, next: DynamicConfig): void {
     const { verdict, time } = this.#fleet
     const ago = (times: Map<PeerId, number>, id: PeerId) => time.now() - (times.get(id) ?? NEVER)
-    const staying = before.members.filter(({ leaving }) => !leaving).map(({ id }) => id)
+    const hasAskedToLeave = (id: PeerId) => this.#fleet.goodbyes.has(id)
+    const staying = before.members.filter(({ id, leaving }) => !leaving && !hasAskedToLeave(id)).map(({ id }) => id)
     for (const id of staying) {
       if (next.members.some(member => member.id === id) || ago(this.#steadyAt, id) > REPLACE_AFTER_MS - TICK_MS)
         continue
       verdict.report('P4', `member ${id} is removed ${Math.round(ago(this.#steadyAt, id))} ms after it was well`)
     }
     if (next.former === undefined) return
-    const up = staying.filter(id => this.#steadyAt.get(id) === this.#lookedAt)
+    const up = staying.filter(id => this.#steadyAt.get(id) === this.#lookedAt && !this.#isStopping(id))
     const unsure = staying.filter(id => !up.includes(id) && ago(this.#ranAt, id) < LATELY_MS)
     const [former, voters] = [[...votersOf(before)], [...votersOf(next)]]
     const alive = [...up, ...unsure.filter(id => voters.includes(id))]

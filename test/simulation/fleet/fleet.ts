@@ -23,6 +23,8 @@ export class Fleet {
   /** The machines that should run, whether they do or not. */
   readonly machines = new Set<VirtualPeer>()
   readonly leaving = new Set<VirtualPeer>()
+  /** The members that have called `leave()`, until they serve in a later process. */
+  readonly goodbyes = new Set<PeerId>()
   onOpened: (machine: VirtualPeer) => void = () => undefined
   readonly #downUntil = new Map<VirtualPeer, number>()
   #lastMachine = 0
@@ -51,7 +53,8 @@ export class Fleet {
       own: id => this.#optionsOf(id),
       pace: (_, random) => ({ offsetMs: random.below(1_000_000), timerLateMs: () => random.between(0, 2) }),
       observer: this.history,
-      logger: id => machineLogger(id, this, trace),
+      logger: id =>
+        machineLogger(id, this.time, trace, line => this.ensemble.peer(id).process && this.verdict.report('R1', line)),
       trace,
     })
     const first = Array.from({ length: scenario.size }, (_, index) => (index + 1) as PeerId)

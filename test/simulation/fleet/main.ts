@@ -1,9 +1,9 @@
 /** `npm run simulate:fleet`: runs seeds of whole fleets, and prints those that fail. README.md has the options. */
 import { parseArgs } from 'node:util'
-import { fleetMutants } from './fleet-mutants.js'
+import { type FleetMutant, fleetMutants } from './fleet-mutants.js'
 import { fleetRun } from './fleet-run.js'
 import { fleetScenarioOf } from './fleet-scenario.js'
-import { rolloutMutants } from './rollouts/rollout-mutants.js'
+import { type RolloutMutant, rolloutMutants } from './rollouts/rollout-mutants.js'
 import { rolloutRun } from './rollouts/rollout-run.js'
 import { rolloutScenarioOf } from './rollouts/rollout-scenario.js'
 
@@ -16,22 +16,20 @@ const { values } = parseArgs({
     trace: { type: 'boolean' },
   },
 })
-const [scenarioOf, run, mutants] = values.rollouts
-  ? [rolloutScenarioOf, rolloutRun, rolloutMutants]
-  : [fleetScenarioOf, fleetRun, fleetMutants]
 const first = Number(values.seed ?? 1)
 const count = Number(values.seeds ?? (values.seed === undefined ? 100 : 1))
 if (![first, count].every(number => Number.isInteger(number) && number > 0))
   throw new Error('--seed and --seeds must be whole numbers above 0')
+const mutants: readonly (FleetMutant & Partial<RolloutMutant>)[] = values.rollouts ? rolloutMutants : fleetMutants
 const mutant = mutants.find(({ name }) => values.mutant !== undefined && name.includes(values.mutant))
 if (values.mutant !== undefined && mutant === undefined) throw new Error(`no mutant is named "${values.mutant}"`)
 
 const totals = new Map([['failed', 0]])
 for (let seed = first; seed < first + count; seed++) {
-  const scenario = scenarioOf(seed)
+  const scenario = values.rollouts ? { ...rolloutScenarioOf(seed), ...mutant?.aim } : fleetScenarioOf(seed)
   const trace = values.trace ? console.log : undefined
   trace?.(JSON.stringify(scenario))
-  const { violation, counts } = await run(seed, { apply: mutant?.apply, trace })
+  const { violation, counts } = await (values.rollouts ? rolloutRun : fleetRun)(seed, { ...mutant, trace })
   for (const [name, times] of Object.entries({ ...counts, failed: violation ? 1 : 0 }))
     totals.set(name, (totals.get(name) ?? 0) + times)
   if (violation === undefined) continue

@@ -11,8 +11,6 @@ import type { RolloutScenario } from './rollout-scenario.js'
 
 const MACHINES = 100
 const LOOK_MS = 100
-/** Longer than every timeout of a peer, and than `replaceAfterMs` and the lag of discovery together. */
-const STUCK_MS = 120_000
 
 /** A condition that does not hold yet, in words. */
 export type Problem = () => string | false | undefined
@@ -31,6 +29,8 @@ export class Cluster {
   readonly scenario: RolloutScenario
   readonly ensemble: VirtualEnsemble
   readonly random: SeededRandom
+  /** How often each thing has happened. */
+  readonly counts = new Map<string, number>()
   readonly #trace: ((line: string) => void) | undefined
   readonly #observers = new Map<PeerId, PeerObserver>()
   readonly #endpoints: Endpoint[] = []
@@ -49,7 +49,7 @@ export class Cluster {
         started: (id, initial) => this.#observers.get(id)!.started?.(id, initial),
         stepped: (id, ...step) => this.#observers.get(id)!.stepped?.(id, ...step),
       },
-      logger: id => machineLogger(id, this, trace),
+      logger: id => machineLogger(id, this.time, trace),
     })
     const { network } = this.ensemble
     const joins = network.joins.bind(network)
@@ -100,6 +100,10 @@ export class Cluster {
     this.#trace?.(`${this.time.now().toFixed(3).padStart(11)}  ${text}`)
   }
 
+  count(what: string): void {
+    this.counts.set(what, (this.counts.get(what) ?? 0) + 1)
+  }
+
   pass(ms: number): Promise<void> {
     return new Promise(resolve => this.time.after(ms, resolve))
   }
@@ -113,7 +117,7 @@ export class Cluster {
 
   /** A problem that stays is a violation of the row. */
   async until(row: string, problem: Problem): Promise<void> {
-    if (!(await this.ends(problem, STUCK_MS))) this.verdict.report(row, `${problem()}`)
+    if (!(await this.ends(problem, this.scenario.stuckMs))) this.verdict.report(row, `${problem()}`)
   }
 
   #isOnOneSide(one: PeerId, other: PeerId): boolean {

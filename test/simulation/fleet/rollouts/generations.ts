@@ -34,17 +34,25 @@ export class Generations implements PeerObserver {
     return this.#running.get(machine)!
   }
 
+  get hasCopy(): boolean {
+    return this.#copies.size > 0
+  }
+
+  hasCopyAt(machine: PeerId): boolean {
+    return this.#copies.has(machine)
+  }
+
   forget(machine: PeerId): void {
     this.#copies.delete(machine)
   }
 
   started(machine: PeerId, { config }: CoreInitial): void {
-    const { version, members, founding }: DynamicConfig = config
+    const { version, members } = config
     const { verdict } = this.#cluster
     const founders = members.map(({ incarnation }) => incarnation).join()
     const generation = sameZxid(version, ZERO)
       ? (this.all.find(each => each.founders === founders) ?? this.#found(machine, founders))
-      : this.all.find(({ history }) => history.possible.some(list => list.founding === founding))
+      : this.all.find(({ history }) => history.possible.some(list => firstId(list) === firstId(config)))
     if (generation === undefined) verdict.report('P8', `machine ${machine} has joined the ensemble of another service`)
     else this.#running.set(machine, generation)
   }
@@ -62,10 +70,16 @@ export class Generations implements PeerObserver {
   #found(machine: PeerId, founders: string): Generation {
     const { verdict } = this.#cluster
     this.#cluster.note(`machine ${machine} founds an ensemble`)
-    if (this.#copies.size > 0)
+    this.#cluster.count('foundings')
+    if (this.hasCopy)
       verdict.report('P8', `machine ${machine} founds an ensemble, while machines ${[...this.#copies.keys()]} have one`)
     const generation = { founders, history: new ListHistory(verdict), acknowledged: [] }
     this.all.push(generation)
     return generation
   }
+}
+
+/** The bootstrap id from before all recoveries. */
+function firstId({ founding }: DynamicConfig): string | undefined {
+  return founding?.split('<').at(-1)
 }

@@ -1,6 +1,7 @@
 /** One instance of a service, as its supervisor sees it. While it is wanted, it starts again after each exit. */
 import type { PeerOptions } from '../../../../lib/host/options/peer-options.js'
 import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
+import type { HealthCause } from '../../../../lib/model/health-causes.js'
 import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
 import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
 import type { Cluster } from './cluster.js'
@@ -31,17 +32,22 @@ export class Pod {
     return this.#unpublish !== undefined
   }
 
+  /** What its probes report. */
+  get causes(): readonly HealthCause[] {
+    const { opened, waitsFor } = this.machine
+    return opened?.health().causes ?? (this.isUp && waitsFor ? [waitsFor] : [])
+  }
+
   /** The answer of its readiness probe, if that is 503. */
   get whyNotReady(): string | undefined {
     const health = this.machine.opened?.health()
-    if (health === undefined || this.isStopping) return `${this} ${this.isStopping ? 'stops' : 'does not open'}`
-    if (!health.ok) return `${this}: ${health.reasons.join('; ')}`
-    return this.#cluster.scenario.readyWhenSafeToStop && !this.isSafeToStop ? `${this} is not safe to stop` : undefined
+    if (this.isStopping) return `${this} stops`
+    if (!health?.ok) return `${this} is not ready: ${this.causes.map(({ message }) => message).join('; ')}`
+    return this.#cluster.scenario.readyWhenSafeToStop && health.settling ? `${this}: ${health.settling}` : undefined
   }
 
   get isSafeToStop(): boolean {
-    const health = this.machine.opened?.health() as { ok: boolean; safeToStop?: boolean } | undefined
-    return health?.safeToStop ?? health?.ok === true
+    return this.machine.opened?.health().safeToStop === true
   }
 
   toString(): string {
@@ -91,12 +97,24 @@ export class Pod {
     cluster.note(`${this} starts at ${addressOf(machine.addressNumber)}${this.#isTemporary ? ', temporary' : ''}`)
     const options = {
       join: () => this.#service.discover(),
-      autopilot: { voters, replaceAfterMs, ...(this.#isTemporary && { leaveOnClose: true }) },
+      autopilot: { voters, replaceAfterMs, ...(this.#isTemporary && { stay: 'temporary' as const }) },
       ...(kind === 'memory' && { dataDir: ':memory:' }),
       ...this.options,
     }
-    machine.start(options).catch(error => {
-      if (!hasCode(error, 'CLOSED')) cluster.verdict.report('P7', `${this} does not open: ${error.stack}`)
-    })
+    machine.start(options).then(
+      peer => peer.status$.subscribe({ complete: () => peer.status.error && this.#failed(peer.status.error) }),
+      error => hasCode(error, 'CLOSED') || cluster.verdict.report('P7', `${this} does not open: ${error.stack}`),
+    )
+  }
+
+  /** A peer may ask for a restart if it has nothing to lose, or if a recovery has left it out. */
+  #failed(error: Error): void {
+    const { generations } = this.#service
+    if (this.isStopping || this.machine.process === undefined) return
+    const isEmpty = hasCode(error, 'CONNECTION_LOSS') && !generations.hasCopyAt(this.machine.id)
+    const isFenced = hasCode(error, 'ENSEMBLE_MISMATCH') && generations.of(this.machine.id).history.recoveries > 0
+    if (!isEmpty && !isFenced) this.#cluster.verdict.report('R1', `${this} has failed: ${error.stack}`)
+    void this.stop(0, 'crash')
+    this.start()
   }
 }

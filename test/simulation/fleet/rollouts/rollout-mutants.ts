@@ -1,4 +1,137 @@
-/** Mutants of the rules that rollouts rely on, each with the row that it breaks and a seed that kills it. */
+/** Mutants of the rules that rollouts rely on. Each has the row that it breaks, and the rollouts that show it. */
+import { Roles } from '../../../../lib/core/roles.js'
+import { Probe, type ProbeResult } from '../../../../lib/host/join/probe.js'
+import { Fence } from '../../../../lib/host/join/recovery/fence.js'
+import { Recovery } from '../../../../lib/host/join/recovery/recovery.js'
+import { Goodbyes } from '../../../../lib/host/members/goodbyes.js'
+import { rules } from '../../../../lib/host/members/rules.js'
+import { EnsembleHealth, isStandby } from '../../../../lib/host/members/voter-safety.js'
+import type { Member } from '../../../../lib/model/members/ensemble-config.js'
+import { replaceGetter, replaceMethod } from '../../mutants/mutant.js'
 import type { FleetMutant } from '../fleet-mutants.js'
+import type { RolloutScenario } from './rollout-scenario.js'
 
-export const rolloutMutants: readonly FleetMutant[] = []
+export interface RolloutMutant extends FleetMutant {
+  readonly aim: Partial<RolloutScenario>
+}
+
+type Rule = (typeof rules)[number]
+type Undo = () => void
+
+const SMALL = {
+  size: 3,
+  voters: 3,
+  discoveryLagMs: 0,
+  freeAddressesAreSilent: false,
+  readyWhenSafeToStop: false,
+  replaceAfterMs: 60_000,
+  stuckMs: 15_000,
+} as const
+
+function changeRule(name: string, change: (rule: Rule) => Rule): Undo {
+  const index = rules.findIndex(rule => rule.name === name)
+  return replaceMethod(rules as Rule[], index, change)
+}
+
+const skipRule = (name: string) => changeRule(name, () => () => undefined)
+
+function changeViews(change: (view: ProbeResult) => Partial<ProbeResult>): Undo {
+  return replaceMethod(Probe.prototype, 'of', of => {
+    return async function (this: Probe, ...given) {
+      const view = await of.apply(this, given)
+      return { ...view, ...change(view) }
+    }
+  })
+}
+
+function together(...undos: Undo[]): Undo {
+  return () => {
+    for (const undo of undos) undo()
+  }
+}
+
+export const rolloutMutants: readonly RolloutMutant[] = [
+  {
+    name: 'a voter that stops keeps its vote',
+    row: 'P7',
+    seed: 1,
+    aim: { ...SMALL, kind: 'hosts', addresses: 'new', steps: ['surge'] },
+    apply: () => skipRule('handOver'),
+  },
+  {
+    name: 'votes go to temporary members like to any other',
+    row: 'P7',
+    seed: 1,
+    aim: { ...SMALL, kind: 'statefulset', size: 5, steps: ['rollingRestart', 'toZero'] },
+    apply: () =>
+      together(
+        skipRule('preferPermanent'),
+        replaceMethod(EnsembleHealth.prototype, 'hasPermanentQuorum', () => () => true),
+      ),
+  },
+  {
+    name: 'votes go to members that stop too',
+    row: 'P9',
+    seed: 1,
+    aim: { ...SMALL, kind: 'memory', sizeMax: 10, steps: ['scaleDownAtOnce'] },
+    apply: () =>
+      changeRule('releaseVoters', rule => ensemble => {
+        const standbys = ensemble.nonVoters.filter(isStandby)
+        const isUp = (member: Member) => ensemble.seen(member).caughtUp
+        const plan = rule(Object.assign(ensemble, { standbys, isUp }))
+        return typeof plan === 'object' ? { ...plan, cleared: [] } : plan
+      }),
+  },
+  {
+    name: 'a silent address counts as one without a member',
+    row: 'P8',
+    seed: 1,
+    aim: { ...SMALL, kind: 'memory', steps: ['cutOff'] },
+    apply: () => changeViews(() => ({ silent: [] })),
+  },
+  {
+    name: 'the leader takes each goodbye as it comes, also its own',
+    row: 'P9',
+    seed: 1,
+    aim: { ...SMALL, kind: 'memory', sizeMax: 8, networkMs: 10, steps: ['scaleDownAtOnce'] },
+    apply: () =>
+      together(
+        replaceGetter(Goodbyes.prototype, 'gathersUntil', () => () => 0),
+        replaceGetter(Goodbyes.prototype, 'leadsUntil', () => () => 0),
+      ),
+  },
+  {
+    name: 'a newcomer at the address of a voter waits for replaceAfterMs',
+    row: 'P10',
+    seed: 1,
+    aim: { ...SMALL, kind: 'hosts', addresses: 'own', steps: ['newDisks'] },
+    apply: () => skipRule('succeedAtAddress'),
+  },
+  {
+    name: 'every voter counts as in step',
+    row: 'P11',
+    seed: 1,
+    aim: { ...SMALL, kind: 'hosts', steps: ['drain'] },
+    apply: () => replaceGetter(Roles.prototype, 'inStep', () => () => [1, 2, 3]),
+  },
+  {
+    name: 'a recovery takes the oldest copy',
+    row: 'P2',
+    seed: 1,
+    aim: { ...SMALL, kind: 'hosts', steps: ['lostMajority'] },
+    apply: () =>
+      replaceGetter(Recovery.prototype, 'report', report => {
+        return function (this: Recovery) {
+          const { copy, ...rest } = report.call(this) as Recovery['report']
+          return { ...rest, copy: { ...copy, epoch: 900 - copy.zxid.counter } }
+        }
+      }),
+  },
+  {
+    name: 'the other survivors stay in the ensemble that a recovery has replaced',
+    row: 'P12',
+    seed: 1,
+    aim: { ...SMALL, kind: 'memory', steps: ['lostMajority'] },
+    apply: () => replaceMethod(Fence.prototype, 'supersede', () => async () => ({ kind: 'recovered' }) as const),
+  },
+]

@@ -2,15 +2,20 @@
 import { watchForUncaught } from '../../host/uncaught.js'
 import type { FleetResult, FleetRunOptions } from '../fleet-run.js'
 import { Cluster } from './cluster.js'
-import { rolloutScenarioOf } from './rollout-scenario.js'
+import { type RolloutScenario, rolloutScenarioOf } from './rollout-scenario.js'
 import { Rollouts } from './rollouts.js'
 import { Service } from './service.js'
 
 /** No run takes this long, unless a call hangs. */
 const RUN_MAX_MS = 3_600_000
 
-export async function rolloutRun(seed: number, { apply, trace }: FleetRunOptions = {}): Promise<FleetResult> {
-  const cluster = new Cluster(rolloutScenarioOf(seed), trace)
+interface RolloutRunOptions extends FleetRunOptions {
+  /** Replaces parts of the seed's scenario. */
+  readonly aim?: Partial<RolloutScenario> | undefined
+}
+
+export async function rolloutRun(seed: number, { apply, trace, aim }: RolloutRunOptions = {}): Promise<FleetResult> {
+  const cluster = new Cluster({ ...rolloutScenarioOf(seed), ...aim }, trace)
   const { time, verdict, ensemble, scenario } = cluster
   const services = Array.from({ length: scenario.kind === 'namesakes' ? 2 : 1 }, () => new Service(cluster))
   const undo = [apply?.(), watchForUncaught(verdict, () => undefined)]
@@ -31,11 +36,7 @@ export async function rolloutRun(seed: number, { apply, trace }: FleetRunOptions
   return {
     violation: violation && { ...violation, message: `after ${begun.join(', ')}: ${violation.message}` },
     traceHash: ensemble.traceHash,
-    counts: {
-      writes: services.reduce((sum, { writers }) => sum + writers.acknowledged, 0),
-      foundings: services.flatMap(({ generations }) => generations.all).length,
-      ...Object.fromEntries(begun.map(name => [name, begun.filter(other => other === name).length])),
-    },
+    counts: Object.fromEntries(cluster.counts),
   }
 }
 
@@ -47,6 +48,7 @@ async function play(cluster: Cluster, services: readonly Service[], begun: strin
   for (const step of scenario.steps) {
     const service = random.pick(services)
     begun.push(step)
+    cluster.count(step)
     cluster.note(`ROLLOUT ${step}`)
     await new Rollouts(cluster, service)[step]()
     if (random.chance(0.6)) await service.settle()

@@ -10,22 +10,13 @@ import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
  */
 export type Kind = keyof typeof stepsByKind
 
-const withoutVolumes = [
-  'rollingRestart',
-  'surge',
-  'scale',
-  'scale',
-  'allAtOnce',
-  'allAtOnce',
-  'cutOff',
-  'drain',
-] as const
+const common = ['rollingRestart', 'scale', 'scaleDownAtOnce', 'allAtOnce', 'drain'] as const
 
 const stepsByKind = {
-  statefulset: ['rollingRestart', 'newDisks', 'scale', 'scale', 'toZero', 'toZero', 'allAtOnce', 'drain'],
-  hosts: ['rollingRestart', 'newDisks', 'surge', 'surge', 'scale', 'allAtOnce', 'drain'],
-  memory: [...withoutVolumes, 'toZero'],
-  scratch: withoutVolumes,
+  statefulset: [...common, 'newDisks', 'toZero', 'toZero', 'lostMajority'],
+  hosts: [...common, 'newDisks', 'surge', 'surge', 'lostMajority'],
+  memory: [...common, 'surge', 'allAtOnce', 'cutOff', 'toZero', 'lostMajority'],
+  scratch: [...common, 'surge', 'cutOff'],
   namesakes: ['rollingRestart', 'allAtOnce'],
 } as const
 
@@ -48,6 +39,8 @@ export interface RolloutScenario {
   /** The readiness probe has `readyWhenSafeToStop`. */
   readonly readyWhenSafeToStop: boolean
   readonly replaceAfterMs: number
+  /** A wait of this length counts as one for ever. */
+  readonly stuckMs: number
   readonly networkMs: number
   readonly diskMs: number
   readonly steps: readonly StepName[]
@@ -67,6 +60,8 @@ export function rolloutScenarioOf(seed: number): RolloutScenario {
     discoveryLagMs: random.pick([0, 1000, 1000, 5000, 5000, 30_000]),
     readyWhenSafeToStop: random.chance(0.3),
     replaceAfterMs: random.pick([15_000, 60_000]),
+    // Longer than `replaceAfterMs` and the lag of discovery together.
+    stuckMs: 120_000,
     networkMs: random.pick([0.3, 2, 10]),
     diskMs: random.pick([0.3, 2, 10]),
     steps: Array.from({ length: kind === 'namesakes' ? 2 : 4 }, () => random.pick<StepName>(stepsByKind[kind])),

@@ -3,16 +3,24 @@
  * - A rollout may begin before the last one has settled, unless it gives up the data of permanent members.
  * - When it ends, at least three pods are wanted.
  */
+import { votersOf } from '../../../../lib/model/members/ensemble-config.js'
+import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
 import type { Cluster } from './cluster.js'
+import type { Generation } from './generations.js'
 import type { Pod } from './pod.js'
 import type { StepName } from './rollout-scenario.js'
 import { PERMANENT, type Service } from './service.js'
 
 /** How far the signals of one step lie apart: from one instant to more than `closeTimeoutMs`. */
 const SKEWS_MS = [0, 5, 50, 500, 3000, 15_000]
+const AT_ONCE_MS = 200
 const ELECTIONS_MAX = 2
-/** After this time, every member has noticed that a link has closed. */
-const NOTICED_MS = 1500
+/** Less than any `replaceAfterMs` of a scenario. */
+const SUCCESSOR_MS = 10_000
+/** The time until an operator reads the probes. */
+const OPERATOR_MS = 15_000
+/** No message takes longer. */
+const DELAY_MAX_MS = 150
 
 export class Rollouts implements Record<StepName, () => Promise<void>> {
   readonly #cluster: Cluster
@@ -29,12 +37,12 @@ export class Rollouts implements Record<StepName, () => Promise<void>> {
   }
 
   rollingRestart(): Promise<void> {
-    return this.#oneByOne(() => undefined)
+    return this.#oneByOne('same disks')
   }
 
   async newDisks(): Promise<void> {
     await this.#service.settle()
-    await this.#oneByOne(pod => pod.wipe())
+    await this.#oneByOne('new disks')
   }
 
   /** New pods get ready before as many old ones stop. Those never come back, and do not know it. */
@@ -54,23 +62,25 @@ export class Rollouts implements Record<StepName, () => Promise<void>> {
 
   async scale(): Promise<void> {
     const [service, { random, scenario }] = [this.#service, this.#cluster]
-    service.add(Math.max(0, scenario.sizeMax - random.below(2) - service.wanted.length), this.#skew())
-    if (random.chance(0.3) && scenario.kind !== 'hosts') await this.#dwell()
-    else await service.settle()
-    const isSettled = service.wanted.every(pod => pod.whyNotReady === undefined)
+    this.#scaleUp()
+    const settles = random.chance(0.7) || scenario.kind === 'hosts'
+    await (settles ? service.settle() : this.#dwell())
     const size = random.pick([1, 2, 3, 3, 3, 4])
-    const leaving = (service.hasOrdinals ? service.wanted : this.#shuffled(service.wanted)).slice(size)
-    const [skewMs, epoch] = [random.pick([0, ...SKEWS_MS]), this.#epoch()]
-    const how = scenario.kind === 'hosts' ? 'leave' : 'close'
-    await Promise.all(leaving.map(pod => pod.stop(random.between(0, skewMs), how)))
+    await this.#scaleDown(size, this.#skew())
     // Permanent members that are away may pause the ensemble.
-    if (isSettled && (size >= PERMANENT || !service.hasOrdinals)) {
-      await service.takesWrites('P7')
-      const elections = this.#epoch() - epoch
-      if (skewMs === 0 && elections > ELECTIONS_MAX)
-        this.#cluster.verdict.report('P9', `${leaving.length} members leave at once, in ${elections} elections`)
-    }
+    if (settles && (size >= PERMANENT || !service.hasOrdinals)) await service.takesWrites('P7')
     service.add(Math.max(0, PERMANENT - size), this.#skew())
+  }
+
+  async scaleDownAtOnce(): Promise<void> {
+    this.#scaleUp()
+    await this.#service.settle()
+    const epoch = this.#epoch()
+    await this.#scaleDown(PERMANENT, () => this.#cluster.random.between(0, AT_ONCE_MS))
+    await this.#service.takesWrites('P7')
+    const elections = this.#epoch() - epoch
+    if (elections > ELECTIONS_MAX)
+      this.#cluster.verdict.report('P9', `members leave at once, in ${elections} elections`)
   }
 
   async toZero(): Promise<void> {
@@ -105,35 +115,115 @@ export class Rollouts implements Record<StepName, () => Promise<void>> {
     await Promise.all(exits)
   }
 
-  /** Stops pods for as long as one says that it is safe to stop. The rest must take writes without them (P10). */
+  /** Stops pods for as long as one says that it is safe to stop. The rest must take writes without them (P11). */
   async drain(): Promise<void> {
     const [service, cluster] = [this.#service, this.#cluster]
     const { random } = cluster
     await service.settle()
     const before = service.wanted
     const isSafe = (pod: Pod) => pod.isSafeToStop
-    await cluster.until('P10', () => !before.some(isSafe) && 'no pod is ever safe to stop')
-    if (random.chance(0.5)) {
-      await random.pick(before.filter(isSafe)).stop()
-      await cluster.pass(NOTICED_MS)
-    }
+    await cluster.until('P11', () => !before.some(isSafe) && 'no pod is ever safe to stop')
     while (service.wanted.length > 1 && (await cluster.ends(() => !service.wanted.some(isSafe) && 'none', 3000))) {
       await random.pick(service.wanted.filter(isSafe)).stop()
-      await cluster.pass(random.pick([0, 100, NOTICED_MS]))
+      await cluster.pass(random.pick([DELAY_MAX_MS, 1500]))
     }
-    await service.takesWrites('P10')
+    await service.takesWrites('P11')
     for (const pod of before) pod.start(random.waiting(500))
   }
 
-  async #oneByOne(between: (pod: Pod) => void): Promise<void> {
-    const [service, { random }] = [this.#service, this.#cluster]
+  /**
+   * Most voters crash and lose their data, and the operator follows the advice of the survivors (P12).
+   * One survivor may have an older copy. One lost voter may come back with its data after the recovery.
+   */
+  async lostMajority(): Promise<void> {
+    const [service, cluster] = [this.#service, this.#cluster]
+    const { random } = cluster
+    service.add(Math.max(0, 4 - service.wanted.length), () => 0)
+    await service.settle()
+    const pods = this.#shuffled(service.wanted)
+    const generation = service.generations.of(pods[0]!.machine.id)
+    const voters = () => votersOf(generation.history.committed!)
+    const votes = ({ machine }: Pod) => machine.opened !== undefined && voters().has(machine.opened.id)
+    const outdated = service.hasVolumes ? pods.find(pod => !votes(pod)) : undefined
+    await outdated?.stop(0, 'crash')
+    await service.takesWrites('P7')
+    const lost = pods.filter(votes).slice(0, Math.floor(voters().size / 2) + 1)
+    const survivors = pods.filter(pod => !lost.includes(pod))
+    service.mayLackMajority = true
+    await Promise.all(lost.map(pod => pod.stop(0, 'crash')))
+    const emptied = lost.slice(service.hasVolumes && lost.length > 1 && random.chance(0.5) ? 1 : 0)
+    for (const pod of emptied) pod.wipe()
+    for (const pod of [...emptied, ...survivors]) pod.start()
+    await this.#recover(generation, survivors, random.pick(emptied), emptied.length === lost.length)
+    await service.settle('P12')
+    for (const pod of lost) pod.start()
+    await service.settle('P12')
+    service.mayLackMajority = false
+  }
+
+  /** Starts one pod with the consent. Only the writes that no survivor has may be lost. */
+  async #recover(generation: Generation, survivors: readonly Pod[], told: Pod, areAllBack: boolean): Promise<void> {
+    const cluster = this.#cluster
+    await cluster.pass(OPERATOR_MS + cluster.scenario.discoveryLagMs)
+    const tokens = () => [...new Set(survivors.map(tokenAt))]
+    // A change of the voters that was in flight may have saved the quorum.
+    const serves = () => survivors.some(({ machine }) => machine.host?.isServing())
+    const isNamed = () => tokens().length === 1 && tokens()[0] !== undefined
+    await cluster.until('P12', () => !serves() && !isNamed() && `the survivors name the tokens ${tokens()}`)
+    if (serves()) return
+    // While a voter with its data may be starting, the probes cannot tell.
+    if (areAllBack) {
+      const isSilent = ({ causes }: Pod) => !causes.some(({ next }) => next.includes(tokens()[0]!))
+      await cluster.until('O6', () => {
+        const silent = this.#service.wanted.find(isSilent)
+        return silent && `${silent} names no recovery: ${JSON.stringify(silent.causes)}`
+      })
+    }
+    const survives = (path: string) => survivors.some(({ machine }) => machine.opened!.view.exists(path))
+    generation.acknowledged = generation.acknowledged.filter(survives)
+    generation.history.recoveries += 1
+    cluster.count('recoveries')
+    told.options = { recover: tokens()[0]! }
+    await told.stop()
+    told.start()
+  }
+
+  async #oneByOne(disks: 'same disks' | 'new disks'): Promise<void> {
+    const [service, { random, scenario }] = [this.#service, this.#cluster]
+    // The check waits, so some runs go without it.
+    const checksSuccessors = disks === 'new disks' && scenario.addresses === 'own' && random.chance(0.7)
     const downMs = random.pick([100, 2000, 8000])
     for (const pod of (service.hasOrdinals ? service.wanted.reverse() : this.#shuffled(service.wanted)).slice(-5)) {
       await pod.stop()
-      between(pod)
+      if (disks === 'new disks') pod.wipe()
       pod.start(random.between(0, downMs))
       await service.ready([pod])
+      if (checksSuccessors) await this.#checkSuccessor(pod)
     }
+  }
+
+  #scaleUp(): void {
+    const { random, scenario } = this.#cluster
+    this.#service.add(Math.max(0, scenario.sizeMax - random.below(2) - this.#service.wanted.length), this.#skew())
+  }
+
+  async #scaleDown(size: number, delayMs: () => number): Promise<void> {
+    const { wanted, hasOrdinals } = this.#service
+    const how = this.#cluster.scenario.kind === 'hosts' ? 'leave' : 'close'
+    await Promise.all((hasOrdinals ? wanted : this.#shuffled(wanted)).slice(size).map(pod => pod.stop(delayMs(), how)))
+  }
+
+  /** The directory that a pod had before keeps no vote at its address (P10). */
+  async #checkSuccessor({ machine }: Pod): Promise<void> {
+    const { history } = this.#service.generations.of(machine.id)
+    const problem = () => {
+      const [list, address] = [history.committed!, addressOf(machine.addressNumber)]
+      const dead = list.members.find(
+        each => each.address === address && each.id !== machine.opened?.id && votersOf(list).has(each.id),
+      )
+      return dead && `voter ${dead.id} keeps its vote, while machine ${machine.id} serves at its address`
+    }
+    if (!(await this.#cluster.ends(problem, SUCCESSOR_MS))) this.#cluster.verdict.report('P10', `${problem()}`)
   }
 
   #epoch(): number {
@@ -155,4 +245,9 @@ export class Rollouts implements Record<StepName, () => Promise<void>> {
     const left = [...pods]
     return pods.flatMap(() => left.splice(this.#cluster.random.below(left.length), 1))
   }
+}
+
+/** The consent to a recovery, as the log of a pod and `vivarium recover` name it. */
+function tokenAt({ machine }: Pod): string | undefined {
+  return machine.host?.loss?.token
 }

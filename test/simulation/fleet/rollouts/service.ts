@@ -6,6 +6,8 @@ import { Pod } from './pod.js'
 import { Writers } from './writers.js'
 
 const WRITE_EVERY_MS = 1500
+/** A joining peer remembers an address for 30 s. */
+const UNDECIDED_MS = 55_000
 /** The pods of a StatefulSet that are always to come back. */
 export const PERMANENT = 3
 
@@ -18,6 +20,7 @@ export class Service {
   readonly hasOrdinals: boolean
   /** Discovery also has the pods of the other service. */
   sharesName = false
+  mayLackMajority = false
   readonly #cluster: Cluster
 
   constructor(cluster: Cluster) {
@@ -47,11 +50,19 @@ export class Service {
     })
   }
 
-  ready(pods: readonly Pod[], row = 'P7'): Promise<void> {
-    return this.#cluster.until(row, () => {
+  async ready(pods: readonly Pod[], row = 'P7'): Promise<void> {
+    const cluster = this.#cluster
+    const problem = () => {
       const waiting = pods.find(pod => pod.whyNotReady !== undefined)
+      if (waiting !== undefined) this.#checkCauses(waiting)
       return waiting && `${waiting.whyNotReady}; ${this.#describeList()}`
-    })
+    }
+    const { freeAddressesAreSilent, kind, discoveryLagMs } = cluster.scenario
+    // A silent address may be a member behind a partition. A member with a directory may come back.
+    const mayBeUndecidable = kind === 'scratch' || (kind === 'memory' && freeAddressesAreSilent)
+    if (mayBeUndecidable && !(await cluster.ends(problem, UNDECIDED_MS + discoveryLagMs)) && !this.generations.hasCopy)
+      await this.#beginEmpty()
+    await cluster.until(row, problem)
   }
 
   exited(): Promise<void> {
@@ -89,6 +100,21 @@ export class Service {
       const lost = required.find(path => !has(path))
       if (lost !== undefined) cluster.verdict.report('P2', `${pod} lacks ${lost}, which was acknowledged`)
     }
+  }
+
+  /** No copy is left, and the pods cannot tell. They must name the one step that ends their wait. */
+  async #beginEmpty(): Promise<void> {
+    const [cluster, pods] = [this.#cluster, this.wanted]
+    const vague = pods.find(pod => !pod.causes.some(({ next }) => /empty ensemble/.test(next)))
+    if (vague !== undefined) cluster.verdict.report('P7', `${vague} names no way out: ${JSON.stringify(vague.causes)}`)
+    cluster.count('undecidable')
+    await Promise.all(pods.map(pod => pod.stop()))
+    for (const pod of pods) pod.start()
+  }
+
+  #checkCauses(pod: Pod): void {
+    const lost = this.hasVolumes && !this.mayLackMajority && pod.causes.find(({ code }) => code === 'majority-lost')
+    if (lost) this.#cluster.verdict.report('O6', `${pod} says: ${lost.message}; ${this.#describeList()}`)
   }
 
   #describeList(): string {

@@ -6,7 +6,6 @@ import type { Cluster } from './cluster.js'
 import type { Generations } from './generations.js'
 
 export class Writers {
-  acknowledged = 0
   readonly #cluster: Cluster
   readonly #generations: Generations
   readonly #clients = new WeakMap<object, Promise<Client>>()
@@ -33,7 +32,7 @@ export class Writers {
       return undefined
     }
     generation.acknowledged.push(path)
-    this.acknowledged += 1
+    this.#cluster.count('writes')
     return path
   }
 }

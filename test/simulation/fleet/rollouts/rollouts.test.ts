@@ -1,0 +1,29 @@
+/** A mutant for each rule of rollouts. `npm run simulate:fleet -- --rollouts` runs random seeds. */
+import { expect } from 'chai'
+import { rolloutMutants } from './rollout-mutants.js'
+import { rolloutRun } from './rollout-run.js'
+
+/** Any change of the code changes what a seed does, so the seeds after a mutant's own count too. */
+const SEEDS_TRIED = 60
+
+describe('simulated rollouts', function () {
+  this.timeout(600_000)
+
+  it('run the same again from the same seed', async () => {
+    const run = () => rolloutRun(7, { aim: { size: 3, discoveryLagMs: 1000 } })
+    const first = await run()
+    expect(first.violation).to.equal(undefined)
+    expect(await run()).to.deep.equal(first)
+  })
+
+  for (const { name, row, seed: first, aim, apply } of rolloutMutants) {
+    it(`keep ${row}, and break it if ${name}`, async () => {
+      for (let seed = first; seed < first + SEEDS_TRIED; seed++) {
+        if ((await rolloutRun(seed, { aim, apply })).violation?.row !== row) continue
+        expect((await rolloutRun(seed, { aim })).violation, `seed ${seed} without the mutant`).to.equal(undefined)
+        return
+      }
+      expect.fail(`none of ${SEEDS_TRIED} seeds shows it`)
+    })
+  }
+})
