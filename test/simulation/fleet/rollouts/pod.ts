@@ -7,8 +7,8 @@ import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
 import type { Cluster } from './cluster.js'
 import type { Service } from './service.js'
 
-/** How a process ends. Only `crash` is not graceful. */
-export type Stop = 'close' | 'leave' | 'crash'
+/** How a process ends. After a loss of power, its connections stay open. */
+export type Stop = 'close' | 'leave' | 'crash' | 'loss of power'
 
 export class Pod {
   readonly machine: VirtualPeer
@@ -69,13 +69,13 @@ export class Pod {
     await cluster.pass(afterMs)
     cluster.note(`${this} stops by ${how}`)
     this.#service.writers.write(machine)
-    if (how !== 'crash') {
+    if (how === 'close' || how === 'leave') {
       await machine.opened?.[how]().catch(error => {
         if (!(error instanceof ZooKeeperError)) cluster.verdict.report('R1', error.stack)
         cluster.note(`${this}: ${error.message}`)
       })
     }
-    machine.crash(false)
+    machine.crash(how === 'loss of power')
     cluster.note(`${this} has exited`)
     this.#unpublish!()
     this.#unpublish = undefined

@@ -37,8 +37,8 @@ const skipRule = (name: string) => changeRule(name, () => () => undefined)
 
 function changeViews(change: (view: ProbeResult) => Partial<ProbeResult>): Undo {
   return replaceMethod(Probe.prototype, 'of', of => {
-    return async function (this: Probe, ...given) {
-      const view = await of.apply(this, given)
+    return async function (this: Probe, addresses, signal) {
+      const view = await of.call(this, addresses, signal)
       return { ...view, ...change(view) }
     }
   })
@@ -73,7 +73,7 @@ export const rolloutMutants: readonly RolloutMutant[] = [
     name: 'votes go to members that stop too',
     row: 'P9',
     seed: 1,
-    aim: { ...SMALL, kind: 'memory', sizeMax: 10, steps: ['scaleDownAtOnce'] },
+    aim: { ...SMALL, kind: 'memory', sizeMax: 12, networkMs: 0.3, diskMs: 0.3, steps: ['scaleDownAtOnce'] },
     apply: () =>
       changeRule('releaseVoters', rule => ensemble => {
         const standbys = ensemble.nonVoters.filter(isStandby)
@@ -93,7 +93,7 @@ export const rolloutMutants: readonly RolloutMutant[] = [
     name: 'the leader takes each goodbye as it comes, also its own',
     row: 'P9',
     seed: 1,
-    aim: { ...SMALL, kind: 'memory', sizeMax: 8, networkMs: 10, steps: ['scaleDownAtOnce'] },
+    aim: { ...SMALL, kind: 'memory', sizeMax: 12, networkMs: 0.3, diskMs: 0.3, steps: ['scaleDownAtOnce'] },
     apply: () =>
       together(
         replaceGetter(Goodbyes.prototype, 'gathersUntil', () => () => 0),

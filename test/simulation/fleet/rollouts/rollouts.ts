@@ -13,6 +13,8 @@ import { PERMANENT, type Service } from './service.js'
 
 /** How far the signals of one step lie apart: from one instant to more than `closeTimeoutMs`. */
 const SKEWS_MS = [0, 5, 50, 500, 3000, 15_000]
+/** Two ticks, and the time for the news. */
+const NOTICED_MS = 4500
 const AT_ONCE_MS = 200
 const ELECTIONS_MAX = 2
 /** Less than any `replaceAfterMs` of a scenario. */
@@ -123,6 +125,10 @@ export class Rollouts implements Record<StepName, () => Promise<void>> {
     const before = service.wanted
     const isSafe = (pod: Pod) => pod.isSafeToStop
     await cluster.until('P11', () => !before.some(isSafe) && 'no pod is ever safe to stop')
+    if (service.hasVolumes && service.hasAllVoters && random.chance(0.5)) {
+      await random.pick(before).stop(0, 'loss of power')
+      await cluster.pass(NOTICED_MS)
+    }
     while (service.wanted.length > 1 && (await cluster.ends(() => !service.wanted.some(isSafe) && 'none', 3000))) {
       await random.pick(service.wanted.filter(isSafe)).stop()
       await cluster.pass(random.pick([DELAY_MAX_MS, 1500]))

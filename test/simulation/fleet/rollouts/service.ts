@@ -37,6 +37,12 @@ export class Service {
     return this.pods.filter(({ isWanted }) => isWanted)
   }
 
+  /** At least three vote, and all of them run. */
+  get hasAllVoters(): boolean {
+    const voters = [...votersOf(this.generations.all.at(-1)!.history.committed!)]
+    return voters.length >= 3 && voters.every(id => this.wanted.some(({ machine }) => machine.opened?.id === id))
+  }
+
   discover(): string[] {
     return this.#cluster.discover(this.sharesName ? undefined : this)
   }
