@@ -59,7 +59,9 @@ export function dialTargets(own: DiallingPeer, links: readonly Link[], search: R
   for (const [peer, entries] of known.entries) {
     if (peer === id || !(own.needed.has(peer) || elsewhere.has(peer))) continue
     const sources = [known.lastSeen(peer), ...entries, given.get(peer), ...reported.filter(each => each.peer === peer)]
-    const addresses = [...new Set(sources.flatMap(each => each?.address ?? []))].filter(each => canDial(options, each))
+    const addresses = [...new Set(sources.map(each => each?.address))].filter(
+      (each): each is string => each !== undefined && (taken.has(each) || canDial(options, each)),
+    )
     const waitMs = waitMsFor(peer, own)
     for (const address of addresses.slice(0, ADDRESSES_PER_MEMBER_MAX)) {
       const wanted = !linked.has(peer) && !taken.has(address)

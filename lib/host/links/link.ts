@@ -39,8 +39,10 @@ export class Link {
   notice: AutopilotNotice | undefined
   /** The last membership view that this side has sent. */
   sentView: MembershipView | undefined
-  /** The last election notification of the other side. */
-  announced: Notification | undefined
+  /** Whether the other side follows a leader or leads, as it last announced. */
+  hasLeader = false
+  /** The voters that the other side's candidate or leader needs, as it last announced. */
+  announcedVoters: readonly PeerId[] = []
   /** When this side last resent its election notification (peer-probe.ts). */
   repeatedAt = Number.NEGATIVE_INFINITY
   readonly #connection: Connection
@@ -87,17 +89,6 @@ export class Link {
     return address !== undefined && provesHost(this, address) ? address : undefined
   }
 
-  /** The voters that the other side's candidate or leader needs. */
-  get announcedVoters(): readonly PeerId[] {
-    return this.announced?.electorates?.flat().map(({ id }) => id) ?? []
-  }
-
-  /** Whether the other side follows a leader or leads, as it last announced. */
-  get hasLeader(): boolean {
-    const role = this.announced?.role
-    return role !== undefined && role !== 'looking' && role !== 'repairing'
-  }
-
   get open(): boolean {
     return this.#open
   }
@@ -121,6 +112,11 @@ export class Link {
   heard(): void {
     this.#isHeard = true
     this.#hasAnswered = true
+  }
+
+  heardNotification({ role, electorates = [] }: Notification): void {
+    this.hasLeader = role !== 'looking' && role !== 'repairing'
+    this.announcedVoters = electorates.flatMap(voters => voters.map(({ id }) => id))
   }
 
   /** Forgets silence from an earlier role, in which it may have been normal. An unanswered probe still counts. */

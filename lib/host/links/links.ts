@@ -286,7 +286,7 @@ export class Links {
 
   #onNotification(link: Link, notification: Notification): void {
     const [hadLeader, votersBefore] = [link.hasLeader, link.announcedVoters]
-    link.announced = notification
+    link.heardNotification(notification)
     if (this.known.committed === undefined) return
     const voters = link.announcedVoters
     if (!voters.every(voter => this.#needed.has(voter))) this.#review()

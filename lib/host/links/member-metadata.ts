@@ -30,7 +30,14 @@ export function updateLastSeen(
 ): LastSeenAddress {
   const isOther = before !== undefined && before.incarnation !== now.incarnation
   const hasLeft = listed !== now.address && (listed === before?.left || (isOther && listed === before.address))
-  return { ...now, replaced: isOther ? before.incarnation : before?.replaced, left: hasLeft ? listed : undefined }
+  const { peer, incarnation, address } = now
+  return {
+    peer,
+    incarnation,
+    address,
+    replaced: isOther ? before.incarnation : before?.replaced,
+    left: hasLeft ? listed : undefined,
+  }
 }
 
 export interface MemberMetadata {

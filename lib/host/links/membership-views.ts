@@ -31,6 +31,8 @@ export class MembershipViews {
   readonly #dependencies: MembershipViewsDependencies
   readonly #known: KnownMembers
   readonly #links: ReadonlyMap<unknown, Link>
+  /** A list that comes from joining has the same hash for every other peer. */
+  #hashForAll: string | undefined
 
   constructor(dependencies: MembershipViewsDependencies, known: KnownMembers, links: ReadonlyMap<unknown, Link>) {
     this.#dependencies = dependencies
@@ -63,7 +65,7 @@ export class MembershipViews {
       const { peer, view } = link
       moves.set(peer, {
         address: view?.address === undefined ? this.#givenAddress(peer) : link.address,
-        left: [view?.left ?? [], this.#known.lastSeen(peer)?.left ?? []].flat(),
+        left: (view?.left ?? []).concat(this.#known.lastSeen(peer)?.left ?? []),
       })
     }
     return moves
@@ -112,7 +114,9 @@ export class MembershipViews {
 
   #hash(peer: PeerId): string {
     const { config, id } = this.#dependencies.options
-    return membersHash(compared(config, id, peer))
+    if (isListedInOptions({ config })) return membersHash(compared(config, id, peer))
+    this.#hashForAll ??= membersHash(compared(config, id, peer))
+    return this.#hashForAll
   }
 
   #foreign(peer: PeerId, list: DynamicConfig, hasSameOptions: boolean): LinkError | undefined {

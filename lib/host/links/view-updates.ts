@@ -22,12 +22,20 @@ export function viewDue(
 ): 'now' | 'later' | undefined {
   const sent = link.sentView
   if (sent === undefined) return 'now'
-  const urgent = ({ list, left, moved, unneeded = false }: Changing) =>
-    JSON.stringify([list === undefined, left, moved.filter(({ peer }) => voters.has(peer)), unneeded])
-  if (urgent(sent) !== urgent(view)) return 'now'
+  const movedVoters = ({ moved }: Changing) => moved.filter(({ peer }) => voters.has(peer))
+  const isUrgent =
+    (sent.list === undefined) !== (view.list === undefined) ||
+    sent.unneeded !== view.unneeded ||
+    differ(sent.left, view.left) ||
+    differ(movedVoters(sent), movedVoters(view))
+  if (isUrgent) return 'now'
   const isAmongVoters = voters.has(self) && voters.has(link.peer)
   if (link.hasLeader && !isAmongVoters) return undefined
   const hasSameList = sent.list === undefined || compareLists(sent.list, view.list!) === 0
-  if (hasSameList && JSON.stringify(sent.moved) === JSON.stringify(view.moved)) return undefined
+  if (hasSameList && !differ(sent.moved, view.moved)) return undefined
   return isAmongVoters ? 'now' : 'later'
+}
+
+function differ(one: readonly unknown[], other: readonly unknown[]): boolean {
+  return one.length !== other.length || (one.length > 0 && JSON.stringify(one) !== JSON.stringify(other))
 }
