@@ -12,7 +12,7 @@ const FLEET = { join: at(1, 2, 3), bootstrap: { expect: 3 }, autopilot: true }
 
 class Fleet extends Machines {
   constructor(options: Partial<PeerOptions> = {}, seed = 1) {
-    super(7, () => ({ ...FLEET, ...options }), seed)
+    super(5, () => ({ ...FLEET, ...options }), seed)
   }
 
   /** Three voters and any observers, with the znode `/old`. */

@@ -1,7 +1,5 @@
 /** `vivarium recover --peer`: recovers a running ensemble that has lost a majority. data-directory.ts has the other form. */
-import { readFile } from 'node:fs/promises'
 import type { JoinResponse, SendRequest } from '../../../host/join/messages.js'
-import { reasonIn } from '../../../model/errors.js'
 import { isRecoveryId } from '../../../model/members/lineage.js'
 import { command, refuse } from '../../command.js'
 import { UNAVAILABLE } from '../../exit-codes.js'
@@ -50,8 +48,7 @@ It uses the port of the peers. If that has TLS, give the token to the option rec
 /** It only dials. */
 async function transportFor(address: string, secretFile: string | undefined) {
   const { tcp } = await import('../../../../transports/tcp/index.js')
-  const read = (file: string) => readFile(file, 'utf8').catch(error => refuse(`--secret-file: ${reasonIn(error)}`))
-  const transport = tcp({ port: 0, ...(secretFile !== undefined && { secret: (await read(secretFile)).trim() }) })
+  const transport = tcp({ port: 0, ...(secretFile !== undefined && { secretFile }) })
   if (!transport.understands(address)) refuse(`--peer ${JSON.stringify(address)} is no address like tcp://HOST:PORT`)
   return transport
 }
