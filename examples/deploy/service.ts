@@ -8,7 +8,7 @@ import { HttpApi } from './http-api.js'
 
 const VOTERS = 3
 const { ENSEMBLE = 'shop', ADDRESS = '127.0.0.1', LISTEN = ADDRESS, JOIN, DATA_DIR, ZONE } = process.env
-const { SECRET_FILE, VIVARIUM_SASL_FILE } = process.env
+const { SECRET_FILE, VIVARIUM_SASL_FILE, VIVARIUM_RECOVER } = process.env
 const { NODE_APP_INSTANCE = '', INDEX = NODE_APP_INSTANCE, REPLACE_AFTER_MS = '60000' } = process.env
 if (!JOIN || !DATA_DIR || !SECRET_FILE) throw new Error('set JOIN, DATA_DIR and SECRET_FILE')
 // PM2 numbers the instances of one host. Each needs its own ports and directory.
@@ -29,7 +29,7 @@ const opening = Peer.open({
     host: LISTEN,
     port,
     advertise: `tcp://${isIPv6(ADDRESS) ? `[${ADDRESS}]` : ADDRESS}:${port}`,
-    secret: (await readFile(SECRET_FILE, 'utf8')).trim(),
+    secretFile: SECRET_FILE,
   }),
   join: JOIN.split(','),
   bootstrap: { expect: VOTERS },
@@ -37,8 +37,9 @@ const opening = Peer.open({
     voters: VOTERS,
     replaceAfterMs: Number(REPLACE_AFTER_MS),
     // A signal does not say whether the instance comes back. The first three with a disk always do.
-    leaveOnClose: inMemory || Number(INDEX) >= VOTERS,
+    stay: inMemory || Number(INDEX) >= VOTERS ? 'temporary' : 'permanent',
   },
+  recover: VIVARIUM_RECOVER,
   ...(ZONE ? { zone: ZONE } : {}),
   ...(VIVARIUM_SASL_FILE ? await operatorPort(VIVARIUM_SASL_FILE) : {}),
   closeTimeoutMs: 10_000,

@@ -25,9 +25,11 @@ export class Instance {
   readonly child: ChildProcess
   /** The exit code, or the signal that ended the process. */
   readonly exited: Promise<number | string>
+  /** Its output. */
+  readonly lines: string[] = []
   /** Whether the load is sent here. */
   inService = false
-  /** Whether the test is stopping it. */
+  /** Whether the test is stopping it, or it has ended. */
   ending = false
 
   constructor(launch: Launch, logFile: string) {
@@ -35,7 +37,10 @@ export class Instance {
     const { program, args, env } = processOf(launch)
     this.launch = launch
     this.child = spawn(program, args, { cwd: '/', env, stdio: ['ignore', 'pipe', 'pipe', ipc ? 'ipc' : 'ignore'] })
-    const log = (line: string) => logLine(logFile, `${name}: ${line}`)
+    const log = (line: string) => {
+      this.lines.push(line)
+      logLine(logFile, `${name}: ${line}`)
+    }
     log(`started at ${machine.address}`)
     for (const input of [this.child.stdout!, this.child.stderr!]) createInterface({ input }).on('line', log)
     this.exited = once(this.child, 'close').then(([code, signal]) => {
@@ -49,7 +54,14 @@ export class Instance {
   async ask(method: string, path: string, timeoutMs = 20_000, port = this.launch.httpPort ?? HTTP_PORT) {
     const options = { host: this.launch.machine.address, port, method, path, signal: AbortSignal.timeout(timeoutMs) }
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request(options, resolve).on('error', reject).end()
+      // After a pause of either process, the server may close an idle connection just as it is used again.
+      const send = () => {
+        const sent = request(options, resolve).end()
+        sent.on('error', (error: NodeJS.ErrnoException) =>
+          sent.reusedSocket && error.code === 'ECONNRESET' ? send() : reject(error),
+        )
+      }
+      send()
     })
     const body = await json(response)
     if (response.statusCode !== 200) throw new Error(`${this.launch.name}: ${JSON.stringify(body)}`)

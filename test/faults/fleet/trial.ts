@@ -30,6 +30,7 @@ export class Trial {
   readonly #load: Load
   readonly #secret = randomBytes(32).toString('base64')
   readonly #ended = new AbortController()
+  #expected: Expectation = {}
 
   constructor(writePeriodMs: number) {
     this.#load = new Load(this.running, writePeriodMs)
@@ -56,7 +57,9 @@ export class Trial {
     this.running.add(instance)
     void instance.exited.then(outcome => {
       this.running.delete(instance)
-      if (!instance.ending) this.#ended.abort(new Error(`${launch.name} ended by itself, with ${outcome}`))
+      const isExpected = instance.ending || this.#expected.startsEmpty
+      instance.ending = true
+      if (!isExpected) this.#ended.abort(new Error(`${launch.name} ended by itself, with ${outcome}`))
     })
     return instance
   }
@@ -95,6 +98,7 @@ export class Trial {
 
   async step(name: string, expected: Expectation, act: () => Promise<unknown>): Promise<void> {
     const [began, epoch] = [performance.now(), this.#epoch]
+    this.#expected = expected
     logLine(this.logFile, `=== ${name}`)
     try {
       await act()

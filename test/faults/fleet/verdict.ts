@@ -18,7 +18,7 @@ export interface Expectation {
   readonly within?: Baseline
   /** A session may expire, or the majority is gone for a while. Otherwise no write to a staying member may fail. */
   readonly outage?: boolean
-  /** No copy of the data is left, so the earlier writes may be gone. */
+  /** Every copy of the data may end. A process that has just joined those members then fails. */
   readonly startsEmpty?: boolean
 }
 

@@ -7,7 +7,7 @@ import { spawn } from 'node:child_process'
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
-import { Agent, request } from 'node:https'
+import { request } from 'node:https'
 import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -24,6 +24,7 @@ const START_TIMEOUT_MS = 240_000
 /** In memory, so that etcd does not compete with the members for the disk. */
 const HOME = '/run/kubernetes'
 const KUBECONFIG = join(HOME, 'kubeconfig')
+/** The API server makes it at its start. */
 const CERTIFICATE = join(HOME, 'apiserver.crt')
 
 const { XDG_CACHE_HOME, PATH = '' } = process.env
@@ -47,7 +48,6 @@ export class ApiError extends Error {
 
 export class ControlPlane {
   readonly #token = randomUUID()
-  #agent: Agent | undefined
 
   /** Resolves when the API server is ready. The controllers catch up with what is created meanwhile. */
   async start(): Promise<void> {
@@ -112,8 +112,6 @@ export class ControlPlane {
   async #ready(): Promise<void> {
     for (const began = performance.now(); ; await pause(500)) {
       try {
-        // The server makes its certificate at its start.
-        this.#agent = new Agent({ ca: readFileSync(CERTIFICATE), keepAlive: true })
         return void (await text(await this.#request('GET', '/readyz')))
       } catch (error) {
         if (performance.now() - began > START_TIMEOUT_MS) throw error
@@ -130,7 +128,7 @@ export class ControlPlane {
       'content-length': Buffer.byteLength(content),
     }
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request(SERVER + path, { method, headers, agent: this.#agent }, resolve)
+      request(SERVER + path, { method, headers, ca: readFileSync(CERTIFICATE), agent: false }, resolve)
         .on('error', reject)
         .end(content)
     })

@@ -20,9 +20,10 @@ export class Kubelet {
   /** Pods of these names stay pending. */
   readonly unschedulable = new Set<string>()
   readonly #sources = { claims: new Map<string, ApiObject>(), secrets: new Map<string, Secret>() }
-  /** By uid. A StatefulSet uses a name again. */
-  readonly #running = new Map<string, Pod>()
-  readonly #scheduled = new Set<string>()
+  /** With their uids. A StatefulSet uses a name again. */
+  readonly #running = new Map<Pod, string>()
+  /** The names of the pods that start or run. A pod waits until its namesake has stopped. */
+  readonly #taken = new Set<string>()
   readonly #trial: Trial
   readonly #api: ControlPlane
   readonly #namespace: string
@@ -37,7 +38,7 @@ export class Kubelet {
   }
 
   get pods(): Pod[] {
-    return [...this.#running.values()]
+    return [...this.#running.keys()]
   }
 
   async start(): Promise<void> {
@@ -51,12 +52,13 @@ export class Kubelet {
   /** Starts and stops what the API asks for. */
   sync(): void {
     for (const object of this.objects.values()) {
-      const { name, uid } = object.metadata
-      if (this.#scheduled.has(uid) || this.unschedulable.has(name) || !canMount(object, this.#sources)) continue
-      this.#scheduled.add(uid)
+      const { name } = object.metadata
+      if (object.spec.nodeName || this.#taken.has(name) || this.unschedulable.has(name)) continue
+      if (!canMount(object, this.#sources)) continue
+      this.#taken.add(name)
       this.#trial.background(this.#run(object, new Volumes(this.#trial.directory, object, this.#sources)))
     }
-    for (const [uid, pod] of this.#running) {
+    for (const [pod, uid] of this.#running) {
       const metadata = this.objects.get(pod.name)?.metadata
       const isWanted = metadata?.uid === uid && metadata.deletionTimestamp === undefined
       if (!isWanted && !pod.terminating) this.#trial.background(pod.terminate().then(() => this.remove(pod)))
@@ -65,15 +67,21 @@ export class Kubelet {
 
   /** Deletes the object of a pod that has stopped. */
   async remove(pod: Pod): Promise<void> {
-    const [uid] = [...this.#running].find(([, each]) => each === pod)!
-    this.#running.delete(uid)
+    const uid = this.#running.get(pod)
+    this.#running.delete(pod)
     await this.#send('DELETE', pod.name, { gracePeriodSeconds: 0, preconditions: { uid } })
+    this.#release(pod.name)
+  }
+
+  #release(name: string): void {
+    this.#taken.delete(name)
+    this.sync()
   }
 
   async #run(object: PodObject, volumes: Volumes): Promise<void> {
     const { name, uid } = object.metadata
-    if (!(await this.#send('POST', `${name}/binding`, { metadata: { name, uid }, target: { name: this.#namespace } })))
-      return
+    const binding = { metadata: { name, uid }, target: { name: this.#namespace } }
+    if (!(await this.#send('POST', `${name}/binding`, binding))) return this.#release(name)
     const machine = await this.#trial.site.machine()
     let reported: Promise<unknown> = Promise.resolve()
     const report = () => {
@@ -83,7 +91,7 @@ export class Kubelet {
     }
     volumes.updateSecrets()
     const pod = new Pod(this.#trial, object, machine, volumes, report)
-    this.#running.set(uid, pod)
+    this.#running.set(pod, uid)
     report()
     this.sync()
   }

@@ -24,6 +24,7 @@ export class Pod {
   readonly volumes: Volumes
   instance: Instance
   ready = false
+  hasBeenReady = false
   restarts = 0
   terminating = false
   readonly #trial: Trial
@@ -94,6 +95,7 @@ export class Pod {
   #setReady(ready: boolean): void {
     if (ready === this.ready) return
     this.ready = ready
+    this.hasBeenReady ||= ready
     this.#changed()
   }
 

@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import { builtFile } from '../../../support/built.js'
 import { run } from '../site.js'
 import type { Expectation } from '../verdict.js'
-import type { Cluster, Kind } from './cluster.js'
+import { type Cluster, type Kind, randomSecret } from './cluster.js'
+import { crashTwo, deleteTwoVolumes, recoverByCommand, recoverByVariable } from './lost-majority.js'
 import { BROKEN_IMAGE } from './pod.js'
 
 export type Step = readonly [name: string, expected: Expectation, act: (cluster: Cluster) => Promise<unknown>]
@@ -17,6 +18,7 @@ const routine: Step[] = [
   ['scale to 10 and to 3', {}, scaleUpAndDown],
   ['evictions against the budget', {}, evictAll],
   ["the leader's container crashes", {}, crashLeader],
+  ['the secret is changed', {}, changeSecret],
 ]
 
 export const steps: Readonly<Record<Kind, readonly Step[]>> = {
@@ -26,10 +28,14 @@ export const steps: Readonly<Record<Kind, readonly Step[]>> = {
     ['scale to 0 and to 3', { outage: true }, cluster => keepingIds(cluster, () => scaleToZeroAndBack(cluster, 3))],
     ['scale to 5, to 0 and to 3', { outage: true }, cluster => scaleToZeroAndBack(cluster, 5)],
     ["the leader's volume is deleted", {}, deleteVolume],
+    ['two volumes are lost; recovery by command', { outage: true }, recoverByCommand(deleteTwoVolumes)],
+    ['two volumes are lost; recovery by variable', { outage: true }, recoverByVariable(deleteTwoVolumes)],
   ],
   deployment: [
     ...routine,
     ['an update while one pod is down', { outage: true }, updateAfterPowerCut],
+    ['two containers crash; recovery by command', { outage: true }, recoverByCommand(crashTwo)],
+    ['two containers crash; recovery by variable', { outage: true }, recoverByVariable(crashTwo)],
     ['scale to 0 and to 3', { outage: true, startsEmpty: true }, cluster => scaleToZeroAndBack(cluster, 3)],
     ['all pods are deleted at once', { outage: true, startsEmpty: true }, deleteAll],
     ['all containers crash at once', { outage: true, startsEmpty: true }, crashAll],
@@ -86,9 +92,10 @@ async function scaleUpAndDown(cluster: Cluster): Promise<void> {
 async function evictAll(cluster: Cluster): Promise<void> {
   const { trial, kubelet, leader } = cluster
   const pods = [leader, ...kubelet.pods.filter(pod => pod !== leader)]
-  for (const pod of pods) {
+  for (const [index, pod] of pods.entries()) {
     await trial.eventually(async () => ok(await cluster.evict(pod), `the budget allows no eviction of ${pod.name}`))
-    const staying = kubelet.pods.filter(each => each !== pod && each.ready && !each.terminating)
+    const evicted = pods.slice(0, index + 1)
+    const staying = kubelet.pods.filter(each => each.hasBeenReady && !evicted.includes(each))
     ok(staying.length >= 2, 'the budget allows two evictions at once')
   }
   await cluster.replaced(pods)
@@ -97,6 +104,24 @@ async function evictAll(cluster: Cluster): Promise<void> {
 async function crashLeader(cluster: Cluster): Promise<void> {
   await cluster.leader.instance.kill()
   await cluster.rolledOut()
+}
+
+async function changeSecret(cluster: Cluster): Promise<void> {
+  const { trial, kubelet } = cluster
+  const next = randomSecret()
+  for (const secrets of [[next, cluster.secret], [next]]) {
+    await cluster.kubectl('patch secret shop-peers -p', JSON.stringify({ stringData: { secret: secrets.join('\n') } }))
+    await trial.eventually(() => {
+      for (const { instance } of kubelet.pods) {
+        const latest = instance.lines.findLast(line => line.includes('read the secret file'))
+        match(latest ?? '', new RegExp(`secrets=${secrets.length}`))
+      }
+    })
+  }
+  // The successor has never had the old secret.
+  const [pod] = kubelet.pods
+  await cluster.kubectl(`delete pod ${pod!.name} --wait=false`)
+  await cluster.replaced([pod!])
 }
 
 /** The controller does not wait for the pod that is down: it takes a second voter away. */
@@ -145,10 +170,19 @@ async function deleteVolume(cluster: Cluster): Promise<void> {
   await cluster.replaced([leader])
 }
 
+/** New pods that have met the old ones may not know whether those have ended. Then they ask for the same step again. */
 async function deleteAll(cluster: Cluster): Promise<void> {
-  const { pods } = cluster.kubelet
+  const { trial, kubelet } = cluster
+  const { pods } = kubelet
   await cluster.kubectl('delete pod -l app=shop --wait=false')
-  await cluster.replaced(pods)
+  await cluster.gone(pods)
+  const asksForRestart = await trial.eventually(() => {
+    if (kubelet.pods.some(pod => pod.ready)) return false
+    const latest = kubelet.pods.map(({ instance }) => instance.lines.at(-1))
+    match(latest.join('\n'), /vivarium warn: waiting to join .*they may have ended, or be cut off/)
+    return true
+  })
+  await (asksForRestart ? deleteAll(cluster) : cluster.rolledOut())
 }
 
 async function crashAll(cluster: Cluster): Promise<void> {
