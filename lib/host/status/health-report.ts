@@ -136,16 +136,21 @@ function linkWarnings({ role, phase, leader, members }: BriefStatus, host: Statu
   }
   const needed = members.filter(({ linkNeeded }) => linkNeeded)
   const causes = linkCauses({ members: needed, silenceLimitMs, silentMs, causeOf: member => links.causeOf(member) })
-  return causes.map(cause => withSuccessor(cause, members, options.autopilot !== undefined))
+  return causes.map(cause => withSuccessor(cause, members, host))
 }
 
-/** A member cannot be started or reached at an address that a new member has taken. */
-function withSuccessor(cause: HealthCause, members: BriefStatus['members'], hasAutopilot: boolean): HealthCause {
+/** The last error of a link misleads once another peer has taken the member's place. */
+function withSuccessor(cause: HealthCause, members: BriefStatus['members'], host: StatusSource): HealthCause {
   const former = members.find(({ id, connected }) => id === cause.member && !connected)
-  const successor = former && members.find(({ address, connected }) => connected && address === former.address)
-  if (former === undefined || successor === undefined) return cause
+  if (former === undefined) return cause
+  if (host.lostVoters.includes(former.id)) {
+    const why = 'an empty peer runs in its place, or it has ended in memory'
+    return warningCause('member-down', `no link with peer ${former.id}: ${why}`, former.id)
+  }
+  const successor = members.find(({ address, connected }) => connected && address === former.address)
+  if (successor === undefined) return cause
   const message = `no link with peer ${former.id}: member ${successor.id} has taken its address`
-  const next = hasAutopilot
+  const next = host.options.autopilot
     ? 'Wait. Autopilot removes the former member'
     : 'Remove the former member with reconfigure()'
   return { ...warningCause('member-down', message, former.id), next }

@@ -173,7 +173,12 @@ const withJoin: readonly State[] = [
       await pods.run([1, 2, 3], joining())
       pods.wipe(2, 3)
     },
-    reports: [lost(1), lost(2), [1, 'no-quorum', /no established/, RECOVER], [1, 'member-down', /no link/, RECOVER]],
+    reports: [
+      lost(1),
+      lost(2),
+      [1, 'no-quorum', /no established/, RECOVER],
+      [1, 'member-down', /empty peer runs in its place/, RECOVER],
+    ],
   },
   {
     name: 'two voters empty at new addresses',
@@ -254,6 +259,21 @@ const withJoin: readonly State[] = [
     cure: pods => pods.start(2),
   },
 ]
+
+describe('a member whose address a new one has taken', () => {
+  it('is to be removed, and not to be started', async () => {
+    const pods = new Pods()
+    await pods.run([1, 2, 3], joining({ autopilot: false }))
+    pods.wipe(3)
+    await pods.serving(1, 2, 3)
+    await pods.pass(2000)
+    const { causes } = pods.health(1)
+    pods.end()
+    expect(causes.map(({ message, next }) => `${message}. ${next}`).join()).to.match(
+      /member 4 has taken its address. Remove/,
+    )
+  })
+})
 
 describe('a member without a quorum', () => {
   it('fails the write of a client with wait: false, and names the quorum', async () => {
