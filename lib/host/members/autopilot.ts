@@ -165,7 +165,7 @@ class Autopilot implements Departure {
     const decision = mayDecide ? decide(situation) : undefined
     const movesVotes = decision?.step?.movesVotes === true && term.refusal === undefined
     const isBusy = decision === undefined || list.former !== undefined || movesVotes
-    const isNeeded = isBusy ? () => true : mayNeed(situation, isGathering || isDelayed)
+    const isNeeded = isBusy ? () => true : mayNeed(situation, this.#goodbyes.linked, isGathering || isDelayed)
     const own = term.answers.get(id)
     term.answer(situation.list.members, member => (isDelayed && member.id === id) || isNeeded(member))
     if (term.answers.get(id) !== own) this.#host.publish()

@@ -54,14 +54,19 @@ export function decide(situation: Situation): Decision {
  * Whether a stopping member must wait, although `decide` has no change of the voters: one may be about to need it.
  * @param expectsMore more goodbyes may be on their way
  */
-export function mayNeed(situation: Situation, expectsMore: boolean): (member: Member) => boolean {
+export function mayNeed(
+  situation: Situation,
+  linked: ReadonlySet<PeerId>,
+  expectsMore: boolean,
+): (member: Member) => boolean {
   const ensemble = new EnsembleHealth(situation)
   const { voters, nonVoters, standbys, intentOf, leader } = ensemble
   // A leader that is still leaving without a step is the last voter.
   const awaitsRelease = (member: Member) =>
     intentOf(member) === 'draining' || (ensemble.isLeaving(member) && member.id !== leader)
   const mayInherit = expectsMore && voters.some(isTemporary) && !ensemble.hasPermanentQuorum(voters)
-  const mayHandOver = isNewLeader(ensemble) && standbys.some(standby => isExpected(ensemble, standby))
+  const mayHandOver =
+    isNewLeader(ensemble) && standbys.some(standby => linked.has(standby.id) && isExpected(ensemble, standby))
   const [needsAll, needsVoters] = [voters.some(awaitsRelease), mayHandOver || nonVoters.some(awaitsRelease)]
   return member => needsAll || (needsVoters && voters.includes(member)) || (mayInherit && ensemble.isPermanent(member))
 }

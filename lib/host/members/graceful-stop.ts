@@ -1,7 +1,7 @@
 /**
  * Graceful stop: before a member closes, the leader may give its vote to a standby, or need it for a change of voters.
  *
- * - A voter that has no link to a standby, and is needed for no other change, does not wait at all.
+ * - A voter does not wait at all if the list has no standby, and no other change needs it.
  * - A standby waits for the leader's answer, so no change that is in flight can give it a vote after it has closed.
  * - A leader of an earlier release, or one without autopilot, sends no notices. No member waits for it.
  */
@@ -13,6 +13,7 @@ import { sameZxid, ZERO } from '../../model/zxid.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Answer, Goodbyes } from './goodbyes.js'
 import { type MemberHost, nextChange } from './member-changes.js'
+import { isStandby } from './voter-safety.js'
 
 export interface Stop {
   readonly self: PeerId
@@ -25,7 +26,7 @@ export interface Stop {
   readonly answer: Answer | undefined
 }
 
-/** How long a standby waits for the first answer of a leader that may be frozen. */
+/** How long a member that is probably not needed waits for the first answer of a leader, which may be frozen. */
 const ANSWER_MS = 250
 /** How long a voter waits for an election. */
 const ELECTION_MS = 1000
@@ -56,10 +57,12 @@ function patienceMs(stop: Stop): number {
   const isChanging = lists.some(({ former }) => former !== undefined)
   const votes = isChanging ? lists.some(each => hasVote(each, self)) : votersOf(list).has(self)
   if (own === undefined || sameZxid(list.version, ZERO) || !(votes || own.standby)) return 0
-  if (votes && !isChanging && !mayBeNeeded(list, stop)) return 0
-  if (leader === undefined) return votes && mayElect(list, stop) ? ELECTION_MS : 0
+  const isNeeded = votes && (isChanging || mayBeNeeded(list, stop))
+  // A standby may follow the leader before it has a link to this voter.
+  if (!isNeeded && !list.members.some(isStandby)) return 0
+  if (leader === undefined) return isNeeded && mayElect(list, stop) ? ELECTION_MS : 0
   if (!notices.has(leader) || answer === 'go') return 0
-  return votes || answer === 'wait' ? Number.POSITIVE_INFINITY : ANSWER_MS
+  return isNeeded || answer === 'wait' ? Number.POSITIVE_INFINITY : ANSWER_MS
 }
 
 function hasVote({ members, former = [] }: DynamicConfig, member: PeerId): boolean {

@@ -75,6 +75,17 @@ describe('peers with autopilot', function () {
     expect(stdout).to.match(/^autopilot: \S+ removes member 2: member 2 asked to leave\nautopilot: waits: 3 voters/m)
   })
 
+  it('hand over the vote of a member that runs in a thread and closes', async () => {
+    // With such times, no pause of the machine makes the standby look absent.
+    const options = { tickMs: 60_000, closeTimeoutMs: 120_000, autopilot: { leaveOnClose: false } }
+    const transport = tcp({ port: 0 })
+    const first = await open({ ...options, transport, bootstrap: 'single', thread: true })
+    const second = await open({ ...options, transport: tcp({ port: 0 }), join: transport.address })
+    await first.close()
+    await (await second.client()).create('/after')
+    expect(second.memberList.members[1]).to.include({ role: 'observer', standby: true, stay: 'temporary' })
+  })
+
   it('change nothing in an ensemble with a fixed list until the upgrade is confirmed', async () => {
     const options = { id: 1, dataDir: join(place.folder, 'fixed'), members: { 1: 'memory://1' } }
     const earlier = await open({ ...options, transport: lonely() })

@@ -75,6 +75,18 @@ describe('a fleet whose members stop', function () {
     expect(fleet.voters).to.deep.equal([4, 5, 6])
   })
 
+  it('hands a vote to a standby that only the leader reaches', async () => {
+    const fleet = await Stopping.of([1, 2, 3])
+    const [follower, standby] = [fleet.machine(fleet.follower).id, fleet.machine(4).id]
+    await fleet.join(standby)
+    await fleet.end('close', [standby])
+    fleet.world.network.block(follower, standby)
+    fleet.world.network.block(standby, follower)
+    await fleet.join(standby)
+    await fleet.end('close', [follower])
+    expect(fleet.voters).to.include(standby)
+  })
+
   it('deletes the ephemeral znodes of a leader before that leader hands its vote over', async () => {
     const fleet = await Stopping.of([1, 2, 3, 4])
     const { leader } = fleet
