@@ -16,6 +16,9 @@ import type {
 import { compareAddresses, type ProbeResult } from './probe.js'
 
 const NAMED_MAX = 5
+const IF_LOST =
+  'Start the members with their data directories, and check that join finds them. If those are lost for good, stop ' +
+  'all peers, empty their directories and start them: they then begin an empty ensemble'
 
 /** A reason to suspect an existing ensemble, although none of its running members has answered. */
 export function reasonToSuspectEnsemble({ joiningPeers, silent }: ProbeResult): HealthCause | undefined {
@@ -23,7 +26,7 @@ export function reasonToSuspectEnsemble({ joiningPeers, silent }: ProbeResult): 
   const unheard = silent.length === 0 ? undefined : `no answer from ${named(silent)}`
   if (witness === undefined) return unheard === undefined ? undefined : blockingCause('seed-silent', unheard)
   const why = `the ensemble exists, as ${witness.self.address} has seen, but ${unheard ?? 'join finds no member'}`
-  return blockingCause('ensemble-gone', why)
+  return blockingCause('ensemble-gone', why, IF_LOST)
 }
 
 /** The reason why these peers cannot bootstrap an ensemble of `expect` voters, if there is one. */
@@ -33,14 +36,14 @@ export function bootstrapBlocker(joiningPeers: readonly JoiningPeerState[], expe
   const other = candidates.find(each => each.expect !== expect)
   if (other !== undefined) {
     const why = `bootstrap expects ${expect} here, but ${other.expect} at ${other.self.address}`
-    return conflict(why, 'Give all peers the same bootstrap.')
+    return conflict(why, 'Give all peers the same bootstrap')
   }
   const restored = candidates.filter(isRestored).map(({ self }) => self.address)
   if (restored.length > 1)
-    return conflict(`${named(restored)} have restored data`, 'Keep one, and start the others empty.')
+    return conflict(`${named(restored)} have restored data`, 'Keep one, and start the others empty')
   const addresses = candidates.map(({ self }) => self.address)
   const shared = addresses.find((address, index) => address === addresses[index + 1])
-  if (shared !== undefined) return conflict(`two peers advertise ${shared}`, 'Give each its own address.')
+  if (shared !== undefined) return conflict(`two peers advertise ${shared}`, 'Give each its own address')
   if (candidates.length >= expect) return undefined
   return blockingCause('too-few-peers', `bootstrap expects ${expect} peers, and has found ${named(addresses)}`)
 }

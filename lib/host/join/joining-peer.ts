@@ -61,7 +61,7 @@ type Wait = HealthCause | undefined
 const SETTLE_MS = 1000
 /** A peer that has waited so long also asks one further address each time. Its contact may reach fewer than it does. */
 const PATIENCE_MS = 3000
-const IF_ENDED = 'If those processes have ended, restart the peers that wait. They then begin an empty ensemble.'
+const IF_ENDED = 'If those processes have ended, restart the peers that wait. They then begin an empty ensemble'
 
 const WAITS_FOR_BACKUP = blockingCause(
   'recovering',
@@ -208,7 +208,7 @@ export class JoiningPeer {
     const view = await probe.of([this.#self.address], signal)
     const membership = membershipInFixedList(data, view)
     if (typeof membership === 'string')
-      return blockingCause('list-change', membership, 'Start a member with reconfigEnabled, or all former voters.')
+      return blockingCause('list-change', membership, 'Start a member with reconfigEnabled, or all former voters')
     if (membership !== undefined) return this.#saveMembership(membership)
     // The data of a single voter exist nowhere else, so they must not be set aside.
     if ((data.epochs.electorates?.at(-1)?.length ?? 1) === 1) throw foreignData(view.members[0]!.at)
@@ -258,8 +258,7 @@ export class JoiningPeer {
     if (answer.kind === 'admitted') return this.#saveMembership(answer.seat)
     this.#refusing.add(at)
     const why = whyNot(answer)
-    const next =
-      why === ALL_IDS_TAKEN ? 'Remove members that are gone, or use connect() in place of a peer.' : undefined
+    const next = why === ALL_IDS_TAKEN ? 'Remove members that are gone, or use connect() in place of a peer' : undefined
     return blockingCause('joining', `${at} has not admitted it: ${why}`, next)
   }
 
