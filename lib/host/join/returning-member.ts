@@ -107,6 +107,7 @@ export function foreignData(member: string): ZooKeeperError {
   return new ZooKeeperError(
     'ENSEMBLE_MISMATCH',
     `the data directory is not from the ensemble at ${member}, which has the same name, and join finds no other. ` +
-      'Start with an empty directory to join it. To keep these data, let join find their ensemble, or stop that one',
+      'If its own members are restarting too, start it again. Otherwise let join find them, or stop that ensemble. ' +
+      'To give up these data and join it, start with an empty directory',
   )
 }
