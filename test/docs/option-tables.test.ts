@@ -77,7 +77,7 @@ describe('the tables of docs/options.md: Peer.open', () => {
     expect([digestEvery, applyAtOnce, readOnlyAfterMs, inFlightBytesMax]).to.deep.equal([128, 1000, 2000, 2 ** 23])
     const derived = { thread, epochFromClock: firstEpoch > 1 }
     const known = [...Object.keys(resolved), ...Object.keys({ ...chosen, ...derived }), 'dataDir', 'members']
-    const partsOfJoin = ['bootstrap', 'zone', 'joinTimeoutMs', 'signal']
+    const partsOfJoin = ['bootstrap', 'zone', 'recover', 'joinTimeoutMs', 'signal']
     expect(named.sort()).to.deep.equal([...known, ...partsOfJoin].sort())
   })
 
