@@ -1,7 +1,7 @@
 /**
  * Requests the state of the peers at some addresses, then of the addresses that those peers know, and so on.
  * - It ends when all have answered or failed, or as soon as it has found what its plan seeks.
- * - It asks one address at first, and more at a time with each answer and each STEP_MS. So an early end saves the dials.
+ * - It asks one address at first, and more at a time with each answer and each STEP_MS. An early end saves dials.
  * - The voters of a member and the contact of a joining peer are asked at once, because they know most.
  */
 import { votersOf } from '../../model/members/ensemble-config.js'
