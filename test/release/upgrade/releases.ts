@@ -9,6 +9,7 @@ import { tcp } from '../../../transports/tcp/index.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
+export const LAST_RELEASE = '2a8db0b9'
 export const present = { Peer, text, tcp }
 export type Release = typeof present
 

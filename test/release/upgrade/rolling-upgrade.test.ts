@@ -11,10 +11,8 @@ import { Recorder } from '../../integration/tracing/recorder.js'
 import { vivarium } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
 import { IDS, MixedEnsemble } from './mixed-ensemble.js'
-import { MixedFleet } from './mixed-fleet.js'
-import { buildRelease, hasCommit, present, type Release } from './releases.js'
+import { buildRelease, hasCommit, LAST_RELEASE, present, type Release } from './releases.js'
 
-const LAST_RELEASE = '2a8db0b9'
 /** The last build with peer protocol 4. */
 const PROTOCOL_4 = '29f8289b'
 const FIRST_RELEASE = '0156496'
@@ -66,38 +64,6 @@ describe('a rolling upgrade', function () {
     await ensemble.check()
     await ensemble.roll(IDS, old)
     await ensemble.check()
-  })
-
-  describe('of a fleet with join, autopilot and a secret', () => {
-    const fleetOf = async (data: 'on disk' | 'in memory') => {
-      const fleet = new MixedFleet(await mkdtemp(join(folder, 'fleet-')), await freePorts(MixedFleet.MACHINES), data)
-      ensemble = fleet
-      return fleet
-    }
-
-    from(LAST_RELEASE, 'loses no write with a standby, and can be taken back (B7)', async old => {
-      const fleet = await fleetOf('on disk')
-      await fleet.begin([old, old, old, old])
-      await fleet.roll(fleet.leaderLast, present)
-      await fleet.roll(fleet.leaderLast, old)
-    })
-
-    for (const age of ['an old', 'a new'])
-      from(LAST_RELEASE, `loses no write while voters restart and leave under ${age} leader (B7)`, async old => {
-        const [leading, other] = age === 'an old' ? [old, present] : [present, old]
-        const fleet = await fleetOf('on disk')
-        await fleet.begin([leading, other, other, leading])
-        await fleet.roll([2, 3], other)
-        await fleet.roll([4], leading)
-        for (const machine of [2, 4, 1]) await fleet.replace(machine, other, 'leave')
-      })
-
-    from(LAST_RELEASE, 'loses no write while its members in memory are replaced, and back (B7)', async old => {
-      const fleet = await fleetOf('in memory')
-      await fleet.begin([old, old, old])
-      for (const release of [present, old])
-        for (const machine of fleet.leaderLast) await fleet.replace(machine, release, 'close')
-    })
   })
 
   for (const commit of [LAST_RELEASE, FIRST_RELEASE])

@@ -23,7 +23,7 @@ export class Fleet {
   /** The machines that should run, whether they do or not. */
   readonly machines = new Set<VirtualPeer>()
   readonly leaving = new Set<VirtualPeer>()
-  /** The members that have called `leave()`, until they serve in a later process. */
+  /** The members that have begun to leave, until they serve in a later process. */
   readonly goodbyes = new Set<PeerId>()
   onOpened: (machine: VirtualPeer) => void = () => undefined
   readonly #downUntil = new Map<VirtualPeer, number>()

@@ -2,14 +2,19 @@
  * The ensembles that the pods of one service have founded, one after the other.
  * - A machine has a copy once it has served, until its data are gone.
  * - No ensemble is founded while a copy of an earlier one exists, and no copy changes its ensemble (P8).
+ * - A member that stops gets no vote (P13).
  */
 import type { CoreInitial } from '../../../../lib/host/open-peer.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
+import { votersOf } from '../../../../lib/model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../../../lib/model/members/member-list.js'
 import { sameZxid, ZERO } from '../../../../lib/model/zxid.js'
 import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.js'
 import { ListHistory } from '../list-history.js'
 import type { Cluster } from './cluster.js'
+
+/** The leader hears of a stop, and proposes what it has decided before, within so many mean delays. */
+const NOTICE_DELAYS = 40
 
 export interface Generation {
   /** The incarnations of the initial voters. */
@@ -21,6 +26,8 @@ export interface Generation {
 
 export class Generations implements PeerObserver {
   readonly all: Generation[] = []
+  /** The machines whose peer is closing. */
+  readonly stopsSince = new Map<PeerId, number>()
   readonly #cluster: Cluster
   readonly #running = new Map<PeerId, Generation>()
   readonly #copies = new Map<PeerId, Generation>()
@@ -67,6 +74,21 @@ export class Generations implements PeerObserver {
     this.#copies.set(machine, generation)
   }
 
+  #checkPromotions(generation: Generation, before: DynamicConfig, next: DynamicConfig): void {
+    const { ensemble, time, verdict, scenario } = this.#cluster
+    const [former, voters] = [votersOf(before), votersOf(next)]
+    // The successor of voters that leave may be the only member that comes back.
+    const mayInherit = [...former].some(id => !next.members.some(member => member.id === id))
+    for (const [machine, since] of this.stopsSince) {
+      const member = next.members.find(({ id }) => id === ensemble.peer(machine).opened?.id)
+      if (member === undefined || this.of(machine) !== generation || !voters.has(member.id) || former.has(member.id))
+        continue
+      const ms = time.now() - since
+      if (ms > NOTICE_DELAYS * (scenario.networkMs + scenario.diskMs) && !(mayInherit && member.stay === 'permanent'))
+        verdict.report('P13', `member ${member.id} gets a vote ${Math.round(ms)} ms after it has begun to stop`)
+    }
+  }
+
   #found(machine: PeerId, founders: string): Generation {
     const { verdict } = this.#cluster
     this.#cluster.note(`machine ${machine} founds an ensemble`)
@@ -74,6 +96,7 @@ export class Generations implements PeerObserver {
     if (this.hasCopy)
       verdict.report('P8', `machine ${machine} founds an ensemble, while machines ${[...this.#copies.keys()]} have one`)
     const generation = { founders, history: new ListHistory(verdict), acknowledged: [] }
+    generation.history.onProposed = (before, next) => this.#checkPromotions(generation, before, next)
     this.all.push(generation)
     return generation
   }

@@ -10,6 +10,8 @@ import type { Service } from './service.js'
 /** How a process ends. After a loss of power, its connections stay open. */
 export type Stop = 'close' | 'leave' | 'crash' | 'loss of power'
 
+const BACK_OFF_MS = 5000
+
 export class Pod {
   readonly machine: VirtualPeer
   isWanted = false
@@ -26,6 +28,10 @@ export class Pod {
     this.#service = service
     this.#isTemporary = isTemporary
     this.machine = cluster.newMachine(service.generations)
+  }
+
+  get address(): string {
+    return addressOf(this.machine.addressNumber)
   }
 
   get isUp(): boolean {
@@ -68,7 +74,8 @@ export class Pod {
     this.isStopping = true
     await cluster.pass(afterMs)
     cluster.note(`${this} stops by ${how}`)
-    this.#service.writers.write(machine)
+    void this.#service.writers.write(machine)
+    this.#service.generations.stopsSince.set(machine.id, cluster.time.now())
     if (how === 'close' || how === 'leave') {
       await machine.opened?.[how]().catch(error => {
         if (!(error instanceof ZooKeeperError)) cluster.verdict.report('R1', error.stack)
@@ -76,6 +83,7 @@ export class Pod {
       })
     }
     machine.crash(how === 'loss of power')
+    this.#service.generations.stopsSince.delete(machine.id)
     cluster.note(`${this} has exited`)
     this.#unpublish!()
     this.#unpublish = undefined
@@ -90,21 +98,42 @@ export class Pod {
   }
 
   #run(): void {
-    const { machine } = this
-    const cluster = this.#cluster
-    const { kind, voters, replaceAfterMs } = cluster.scenario
-    this.#unpublish = cluster.publish(machine, this.#service)
-    cluster.note(`${this} starts at ${addressOf(machine.addressNumber)}${this.#isTemporary ? ', temporary' : ''}`)
+    this.#unpublish = this.#cluster.publish(this.machine, this.#service)
+    this.#cluster.note(`${this} starts at ${this.address}${this.#isTemporary ? ', temporary' : ''}`)
+    this.#open()
+  }
+
+  #open(): void {
+    const { kind, voters, replaceAfterMs } = this.#cluster.scenario
+    let discovered: readonly string[] = []
     const options = {
-      join: () => this.#service.discover(),
+      join: () => {
+        discovered = this.#service.discover()
+        return discovered
+      },
       autopilot: { voters, replaceAfterMs, ...(this.#isTemporary && { stay: 'temporary' as const }) },
       ...(kind === 'memory' && { dataDir: ':memory:' }),
       ...this.options,
     }
-    machine.start(options).then(
+    const running = this.#service.pods.filter(pod => pod !== this && pod.isUp).map(({ address }) => address)
+    this.machine.start(options).then(
       peer => peer.status$.subscribe({ complete: () => peer.status.error && this.#failed(peer.status.error) }),
-      error => hasCode(error, 'CLOSED') || cluster.verdict.report('P7', `${this} does not open: ${error.stack}`),
+      error =>
+        hasCode(error, 'CLOSED') ||
+        this.#refused(
+          error,
+          running.some(address => discovered.includes(address)),
+        ),
     )
+  }
+
+  /** A peer may refuse to open if discovery shows only another ensemble. Its pod keeps the address, and tries again. */
+  #refused(error: Error, hasFoundOwn: boolean): void {
+    const [cluster, published] = [this.#cluster, this.#unpublish]
+    if (hasFoundOwn || !this.#service.sharesName || !hasCode(error, 'ENSEMBLE_MISMATCH'))
+      cluster.verdict.report('P7', `${this} does not open: ${error.stack}`)
+    cluster.count('refusals')
+    cluster.time.after(BACK_OFF_MS, () => this.#unpublish === published && !this.isStopping && this.#open())
   }
 
   /** A peer may ask for a restart if it has nothing to lose, or if a recovery has left it out. */

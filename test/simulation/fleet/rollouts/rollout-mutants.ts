@@ -1,11 +1,12 @@
 /** Mutants of the rules that rollouts rely on. Each has the row that it breaks, and the rollouts that show it. */
-import { Roles } from '../../../../lib/core/roles.js'
 import { Probe, type ProbeResult } from '../../../../lib/host/join/probe.js'
 import { Fence } from '../../../../lib/host/join/recovery/fence.js'
 import { Recovery } from '../../../../lib/host/join/recovery/recovery.js'
 import { Goodbyes } from '../../../../lib/host/members/goodbyes.js'
 import { rules } from '../../../../lib/host/members/rules.js'
 import { EnsembleHealth, isStandby } from '../../../../lib/host/members/voter-safety.js'
+import { LocalPeer } from '../../../../lib/host/running-peer.js'
+import type { Health } from '../../../../lib/model/health-causes.js'
 import type { Member } from '../../../../lib/model/members/ensemble-config.js'
 import { replaceGetter, replaceMethod } from '../../mutants/mutant.js'
 import type { FleetMutant } from '../fleet-mutants.js'
@@ -44,6 +45,14 @@ function changeViews(change: (view: ProbeResult) => Partial<ProbeResult>): Undo 
   })
 }
 
+function changeHealth(change: (health: Health) => Health): Undo {
+  return replaceMethod(LocalPeer.prototype, 'health', health => {
+    return function (this: LocalPeer) {
+      return change(health.call(this))
+    }
+  })
+}
+
 function together(...undos: Undo[]): Undo {
   return () => {
     for (const undo of undos) undo()
@@ -70,15 +79,14 @@ export const rolloutMutants: readonly RolloutMutant[] = [
       ),
   },
   {
-    name: 'votes go to members that stop too',
-    row: 'P9',
-    seed: 1,
-    aim: { ...SMALL, kind: 'memory', sizeMax: 12, networkMs: 0.3, diskMs: 0.3, steps: ['scaleDownAtOnce'] },
+    name: 'a vote goes to a member that stops too',
+    row: 'P13',
+    seed: 3,
+    aim: { ...SMALL, kind: 'memory', sizeMax: 7, networkMs: 0.3, diskMs: 0.3, steps: ['scaleDownAtOnce'] },
     apply: () =>
       changeRule('releaseVoters', rule => ensemble => {
-        const standbys = ensemble.nonVoters.filter(isStandby)
         const isUp = (member: Member) => ensemble.seen(member).caughtUp
-        const plan = rule(Object.assign(ensemble, { standbys, isUp }))
+        const plan = rule(Object.assign(ensemble, { standbys: ensemble.nonVoters.filter(isStandby), isUp }))
         return typeof plan === 'object' ? { ...plan, cleared: [] } : plan
       }),
   },
@@ -92,7 +100,7 @@ export const rolloutMutants: readonly RolloutMutant[] = [
   {
     name: 'the leader takes each goodbye as it comes, also its own',
     row: 'P9',
-    seed: 1,
+    seed: 4,
     aim: { ...SMALL, kind: 'memory', sizeMax: 12, networkMs: 0.3, diskMs: 0.3, steps: ['scaleDownAtOnce'] },
     apply: () =>
       together(
@@ -108,11 +116,24 @@ export const rolloutMutants: readonly RolloutMutant[] = [
     apply: () => skipRule('succeedAtAddress'),
   },
   {
-    name: 'every voter counts as in step',
+    name: 'a member that serves is safe to stop',
     row: 'P11',
     seed: 1,
     aim: { ...SMALL, kind: 'hosts', steps: ['drain'] },
-    apply: () => replaceGetter(Roles.prototype, 'inStep', () => () => [1, 2, 3]),
+    apply: () => changeHealth(health => ({ ...health, safeToStop: health.ok })),
+  },
+  {
+    name: 'a majority that restarts counts as lost',
+    row: 'O6',
+    seed: 2,
+    aim: { ...SMALL, kind: 'hosts', steps: ['allAtOnce'] },
+    apply: () =>
+      changeHealth(health => {
+        const causes = health.causes.map(each =>
+          each.code === 'no-quorum' ? { ...each, code: 'majority-lost' as const } : each,
+        )
+        return { ...health, causes }
+      }),
   },
   {
     name: 'a recovery takes the oldest copy',

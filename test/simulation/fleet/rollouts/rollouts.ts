@@ -4,7 +4,6 @@
  * - When it ends, at least three pods are wanted.
  */
 import { votersOf } from '../../../../lib/model/members/ensemble-config.js'
-import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
 import type { Cluster } from './cluster.js'
 import type { Generation } from './generations.js'
 import type { Pod } from './pod.js'
@@ -220,10 +219,10 @@ export class Rollouts implements Record<StepName, () => Promise<void>> {
   }
 
   /** The directory that a pod had before keeps no vote at its address (P10). */
-  async #checkSuccessor({ machine }: Pod): Promise<void> {
+  async #checkSuccessor({ machine, address }: Pod): Promise<void> {
     const { history } = this.#service.generations.of(machine.id)
     const problem = () => {
-      const [list, address] = [history.committed!, addressOf(machine.addressNumber)]
+      const list = history.committed!
       const dead = list.members.find(
         each => each.address === address && each.id !== machine.opened?.id && votersOf(list).has(each.id),
       )
