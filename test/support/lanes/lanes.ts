@@ -12,6 +12,7 @@ export const lanes = {
   long: [
     'integration/channels/real-time',
     'simulation/outages/full-size',
+    'release/upgrade/fleet-upgrade',
     'integration/process/many-cycles',
     'integration/storage/leveldb/crash-',
   ],
