@@ -33,7 +33,7 @@ interface AutopilotHost extends MemberHost {
 }
 
 const CHECK_EVERY_MS_MAX = 250
-/** The share of its time limit in which a departing leader waits for the goodbyes of others. */
+/** The share of its time limit in which a departing leader waits for the departures of others. */
 const PATIENCE_SHARE = 0.7
 const DECISIONS_KEPT = 10
 const UNCONFIRMED = 'the member list is not in the log yet; peer.confirmUpgrade() puts it there'

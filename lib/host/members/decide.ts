@@ -52,7 +52,7 @@ export function decide(situation: Situation): Decision {
 
 /**
  * Whether a stopping member must wait, although `decide` has no change of the voters: one may be about to need it.
- * @param expectsMore more goodbyes may be on their way
+ * @param expectsMore more departures may be on their way
  */
 export function mayNeed(
   situation: Situation,

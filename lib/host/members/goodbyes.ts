@@ -1,6 +1,6 @@
 /**
  * Exchanges notices with the linked peers: this peer's stay and intent, theirs, and a leader's answers.
- * A goodbye therefore costs no write, and the leader can release any number of members in one change.
+ * A departure therefore costs no write, and the leader can release any number of members in one change.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { Stay } from '../../model/members/ensemble-config.js'
@@ -16,12 +16,12 @@ import type { MemberHost } from './member-changes.js'
 
 export type Answer = NonNullable<AutopilotNotice['answer']>
 
-/** The leader makes no change until no goodbye has come for QUIET_MS, or for at most GATHER_MS_MAX. */
+/** The leader makes no change until no departure has come for QUIET_MS, or for at most GATHER_MS_MAX. */
 const QUIET_MS = 50
 const GATHER_MS_MAX = 250
 /**
  * A departing leader goes last, because its successor may be about to depart too. It waits LEADER_WAITS_MS after its
- * own goodbye, and LEADER_QUIET_MS after that of another member.
+ * own departure, and LEADER_QUIET_MS after that of another member.
  */
 const LEADER_WAITS_MS = 250
 const LEADER_QUIET_MS = 1000
@@ -60,7 +60,7 @@ export class Goodbyes {
     return this.#linked
   }
 
-  /** Until this time, more goodbyes are expected. */
+  /** Until this time, more departures are expected. */
   get gathersUntil(): number {
     return this.#gathering.until
   }
@@ -70,7 +70,7 @@ export class Goodbyes {
     return Math.min(this.#leadsUntil, this.#leadsAtMostUntil)
   }
 
-  /** @param patienceMs how long this peer can afford to wait for the goodbyes of others, if it leads */
+  /** @param patienceMs how long this peer can afford to wait for the departures of others, if it leads */
   announce(intent: Intent, patienceMs: number): void {
     this.#own = { ...this.#own, intent }
     this.#leadsAtMostUntil = this.#clock.now() + patienceMs
