@@ -61,6 +61,9 @@ type Wait = HealthCause | undefined
 const SETTLE_MS = 1000
 /** A peer that has waited so long also asks one further address each time. Its contact may reach fewer than it does. */
 const PATIENCE_MS = 3000
+const START_VOTERS =
+  'Start every voter once. If one is lost for good, stop all peers, empty their directories and start them: ' +
+  'they then begin an empty ensemble'
 const IF_ENDED = 'If those processes have ended, restart the peers that wait. They then begin an empty ensemble'
 
 const WAITS_FOR_BACKUP = blockingCause(
@@ -296,7 +299,8 @@ export class JoiningPeer {
       (hasAskedAll && suspicion === undefined ? this.#predecessorIn(chosen) : undefined)
     if (own !== undefined) return this.#saveMembership(initialMembership(chosen, own.id), own.incarnation)
     const why = `the initial voters must all start: ${named(chosen.map(each => each.address))}`
-    if (!areInMemory(chosen) || suspicion?.code !== 'seed-silent') return suspicion ?? blockingCause('first-start', why)
+    if (suspicion === undefined) return blockingCause('first-start', why, START_VOTERS)
+    if (!areInMemory(chosen) || suspicion.code !== 'seed-silent') return suspicion
     return blockingCause('first-start', `${why}, but ${suspicion.message}`, `Start them. ${IF_ENDED}`)
   }
 
