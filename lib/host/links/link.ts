@@ -35,7 +35,7 @@ export class Link {
   readonly protocolHighest: number
   /** The last membership view of the other side. Undefined between peers with a fixed list. */
   view: MembershipView | undefined
-  /** The last notice of the other side's autopilot (members/goodbyes.ts). */
+  /** The last notice of the other side's autopilot. */
   notice: AutopilotNotice | undefined
   /** The last membership view that this side has sent. */
   sentView: MembershipView | undefined
