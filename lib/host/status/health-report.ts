@@ -35,7 +35,7 @@ export function silentAfterMs({ protocol }: Pick<StatusSource['options'], 'proto
 }
 
 /** The warnings whose usual step, to start a member or to wait for it, does not help once its data are gone. */
-const OUTDONE_BY_LOSS: readonly HealthCode[] = ['member-down', 'voter-empty', 'voter-damaged']
+const NEEDS_DATA: readonly HealthCode[] = ['member-down', 'voter-empty', 'voter-damaged']
 
 export function reportHealth(host: StatusSource): Health {
   const causes = healthCauses(host, briefStatus(host))
@@ -47,14 +47,14 @@ export function healthCauses(host: StatusSource, status: BriefStatus): HealthCau
   const shortfall = quorumShortfall(host, ofLinks)
   const blocking = whyNotServing(status, host, shortfall)
   const isLost = shortfall?.code === 'majority-lost'
-  const isOutdone = ({ code, member }: HealthCause) =>
-    OUTDONE_BY_LOSS.includes(code) && (isLost || (member !== undefined && host.lostVoters.includes(member)))
+  const needsOtherStep = ({ code, member }: HealthCause) =>
+    NEEDS_DATA.includes(code) && (isLost || (member !== undefined && host.lostVoters.includes(member)))
   const warnings = [
     ...(isLost ? [{ ...shortfall, blocking: false }] : []),
     ...voterWarnings(status, host, isLost),
     ...ofLinks,
     ...peerWarnings(status, host),
-  ].map(cause => (shortfall !== undefined && isOutdone(cause) ? { ...cause, next: shortfall.next } : cause))
+  ].map(cause => (shortfall !== undefined && needsOtherStep(cause) ? { ...cause, next: shortfall.next } : cause))
   return blocking === undefined ? warnings : [blocking, ...warnings]
 }
 
@@ -150,9 +150,8 @@ function withSuccessor(cause: HealthCause, members: BriefStatus['members'], host
   const successor = members.find(({ address, connected }) => connected && address === former.address)
   if (successor === undefined) return cause
   const message = `no link with peer ${former.id}: member ${successor.id} has taken its address`
-  const next = host.options.autopilot
-    ? 'Wait. Autopilot removes the former member'
-    : 'Remove the former member with reconfigure()'
+  const removal = host.options.autopilot ? 'autopilot removes it' : 'remove it with reconfigure()'
+  const next = `Start member ${former.id} at another address if it still has its data. Otherwise ${removal}`
   return { ...warningCause('member-down', message, former.id), next }
 }
 

@@ -261,7 +261,7 @@ const withJoin: readonly State[] = [
 ]
 
 describe('a member whose address a new one has taken', () => {
-  it('is to be removed, and not to be started', async () => {
+  it('is reported as such, with the way to remove it', async () => {
     const pods = new Pods()
     await pods.run([1, 2, 3], joining({ autopilot: false }))
     pods.wipe(3)
@@ -270,7 +270,7 @@ describe('a member whose address a new one has taken', () => {
     const { causes } = pods.health(1)
     pods.end()
     expect(causes.map(({ message, next }) => `${message}. ${next}`).join()).to.match(
-      /member 4 has taken its address. Remove/,
+      /member 4 has taken its address.* remove it with reconfigure/,
     )
   })
 })
