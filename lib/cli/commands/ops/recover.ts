@@ -1,4 +1,4 @@
-/** `vivarium recover --peer`: recovers a running ensemble that has lost a majority. data-directory.ts has the other form. */
+/** `vivarium recover --peer`, for a running ensemble. data-directory.ts has the form for a stopped peer. */
 import type { JoinResponse, SendRequest } from '../../../host/join/messages.js'
 import { isRecoveryId } from '../../../model/members/lineage.js'
 import { command, refuse } from '../../command.js'

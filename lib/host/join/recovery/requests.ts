@@ -47,7 +47,7 @@ export async function requestRecovery(
   return sendRequest(answer.loss.address, { kind: 'recover', token }, signal)
 }
 
-/** For a joining peer with the option `recover`. Resolves with the reason why its token has no effect, if it has none. */
+/** For a joining peer with the option `recover`. Resolves with the reason if its token is refused. */
 export async function passConsent(
   sendRequest: SendRequest,
   members: readonly MemberState[],

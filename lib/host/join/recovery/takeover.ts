@@ -113,7 +113,7 @@ async function advance(storage: Storage, to: Zxid): Promise<void> {
 function inUse(member: string): ZooKeeperError {
   return new ZooKeeperError(
     'ENSEMBLE_MISMATCH',
-    `these restored data cannot replace the ensemble at ${member}, which has the same name and may have taken writes. ` +
+    `these restored data cannot replace the ensemble at ${member}, which has the same name and may have writes. ` +
       'Nothing was changed. To give up its data: stop its members, move their directories away, and start all with ' +
       "VIVARIUM_RECOVER=backup (recover: 'backup'). To keep them: start this peer with an empty directory",
   )
