@@ -1,5 +1,5 @@
 /**
- * The seal after every frame of an unencrypted connection with a secret: a MAC over the frame's number, length and bytes.
+ * The seal after every frame of an unencrypted connection with a secret: a MAC over its number, length and bytes.
  *
  * - Frames count from 0 in each direction. Each direction of each connection has its own key.
  * - So a frame that is replayed, omitted, reordered, changed, reflected or taken from another connection is rejected.
