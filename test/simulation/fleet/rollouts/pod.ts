@@ -116,14 +116,10 @@ export class Pod {
       ...this.options,
     }
     const running = this.#service.pods.filter(pod => pod !== this && pod.isUp).map(({ address }) => address)
+    const hasFoundOwn = () => running.some(address => discovered.includes(address))
     this.machine.start(options).then(
       peer => peer.status$.subscribe({ complete: () => peer.status.error && this.#failed(peer.status.error) }),
-      error =>
-        hasCode(error, 'CLOSED') ||
-        this.#refused(
-          error,
-          running.some(address => discovered.includes(address)),
-        ),
+      error => hasCode(error, 'CLOSED') || this.#refused(error, hasFoundOwn()),
     )
   }
 
