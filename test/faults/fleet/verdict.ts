@@ -67,7 +67,7 @@ export function violations(step: StepResult, all: readonly StepResult[], timing:
 }
 
 export function table(title: string, steps: readonly StepResult[]): string {
-  const head = [title, 'took', 'writes', 'failed', 'elections', 'slowest', 'stop', 'baseline']
+  const head = [title, 'took', 'writes', 'failed', 'epochs', 'slowest', 'stop', 'baseline']
   const rows = steps.map(step => {
     const { name, tookMs, writes, failures, elections, slowestMs, stopMs } = step
     const times = [slowestMs, stopMs, baselineMs(step, steps)].map(each => (each === undefined ? '' : ms(each)))

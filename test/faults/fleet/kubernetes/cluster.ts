@@ -88,11 +88,14 @@ export class Cluster {
     await this.rolledOut()
   }
 
-  gone(pods: readonly Pod[]): Promise<void> {
-    return this.trial.eventually(() => {
-      const left = pods.filter(pod => this.kubelet.pods.includes(pod))
-      if (left.length > 0) throw new Error(`${left.map(pod => pod.name)} still run`)
-    })
+  /** Each pod that stops renews the deadline. */
+  async gone(pods: readonly Pod[]): Promise<void> {
+    for (let count = pods.length; count > 0; count--) {
+      await this.trial.eventually(() => {
+        const left = pods.filter(pod => this.kubelet.pods.includes(pod))
+        if (left.length >= count) throw new Error(`${left.map(pod => pod.name)} still run`)
+      })
+    }
   }
 
   /** Asks as `kubectl drain` does. False if the disruption budget refuses. */
