@@ -39,6 +39,8 @@ interface Applicant {
 
 /** Each member handles the whole list at each change. A pause that grows with the list bounds that work per second. */
 const PAUSE_MS_PER_MEMBER = 4
+/** The first request waits this long for those of peers that have started with it. */
+const GATHER_MS_PER_MEMBER = 1
 const CONFLICT_PAUSE_MS = 50
 const CONFLICTS_MAX = 3
 
@@ -77,21 +79,23 @@ export class Admission {
 
   #state(): MemberState {
     const { host, options, initialVoters } = this.#dependencies
-    const { appliedList, epoch } = host.core.status
+    const { appliedList, epoch, leader } = host.core.status
     const { committed } = host.links.known
     return {
       kind: 'member',
       id: options.id,
       list: committed ?? appliedList,
       serving: host.isServing(),
+      leader: host.isServing() ? leader : undefined,
       ...this.#dependencies.recovery?.report,
       founders: committed === undefined && epoch === 0 ? initialVoters : undefined,
     }
   }
 
   async #admitAll(): Promise<void> {
-    const { options, signal } = this.#dependencies
+    const { host, options, signal } = this.#dependencies
     this.#isBusy = true
+    await pause(options.clock, GATHER_MS_PER_MEMBER * host.core.status.appliedList.members.length, signal)
     while (this.#waiting.length > 0) {
       const pauseMs = await this.#admitTogether(this.#waiting.splice(0))
       if (pauseMs > 0) await pause(options.clock, pauseMs, signal)

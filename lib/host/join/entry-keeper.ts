@@ -25,6 +25,7 @@ import { waitLog } from './wait-log.js'
 interface EntryKeeperDependencies {
   readonly host: MemberHost & {
     lostVoters: readonly PeerId[]
+    publish(): void
     fail(code: 'DUPLICATE_PEER' | 'CONNECTION_LOSS', message: string): void
   }
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'id' | 'random' | 'autopilot'>
@@ -145,7 +146,9 @@ export class EntryKeeper {
     const members = view.members.filter(isOwn)
     const member = members.find(({ serving }) => serving)
     const hasQuorum = member !== undefined || members.length === 0 || host.core.status.serving
+    const before = host.lostVoters
     host.lostVoters = hasQuorum ? [] : lostVoters({ ...view, members }, addresses)
+    if (host.lostVoters.join() !== before.join()) host.publish()
     if (member === undefined) this.#failIfStranded({ ...view, members })
     if (member === undefined || !this.#mustJoin) return refused('no reachable member has a quorum')
     return this.#sendRequest(member.at, { kind: 'admit', founding: member.list.founding }, signal)

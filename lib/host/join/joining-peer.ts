@@ -255,7 +255,10 @@ export class JoiningPeer {
     return this.#apply(await chooseEnsemble(dependencies, found, discovered, signal), signal)
   }
 
-  async #apply({ at, list }: Found<MemberState>, signal: AbortSignal): Promise<Wait> {
+  /** Peers apply to the leader first, so that those which start together share one change of the list. */
+  async #apply({ at: found, id, leader, list }: Found<MemberState>, signal: AbortSignal): Promise<Wait> {
+    const atLeader = list.members.find(member => member.id === leader && leader !== id)?.address
+    const at = atLeader === undefined || this.#refusing.has(atLeader) ? found : atLeader
     this.#former.met(list)
     const answer = await this.#sendRequest(at, { kind: 'admit', founding: list.founding }, signal)
     if (answer.kind === 'admitted') return this.#saveMembership(answer.seat)

@@ -92,6 +92,7 @@ const responses: Record<JoinResponse['kind'], Fields> = {
   member: {
     ...membership,
     serving: flag,
+    leader: optional(id),
     copy: optional(when(isCopy)),
     loss: optional(when(isLoss)),
     founders: optional(voters),

@@ -83,6 +83,8 @@ export interface JoiningPeerState {
 export interface MemberState extends Membership {
   readonly kind: 'member'
   readonly serving: boolean
+  /** The leader of a serving member. Absent from an earlier release. */
+  readonly leader?: PeerId | undefined
   /** Absent from a member with a fixed list, or of an earlier release. */
   readonly copy?: Copy | undefined
   readonly loss?: Loss | undefined
