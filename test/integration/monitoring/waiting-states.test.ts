@@ -242,6 +242,7 @@ const withJoin: readonly State[] = [
       pods.kill(1)
     },
     reports: [[4, 'ensemble-gone', /ensemble exists/, /^Start/]],
+    hasEmpty: true,
     cure: pods => pods.start(1, 2),
   },
   {
