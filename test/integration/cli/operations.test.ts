@@ -142,8 +142,8 @@ function operations(place: Workplace): void {
   it('shows each member, and says when --server does not name all', async () => {
     const members = await json('status')
     expect(members.map(({ role }) => role)).to.have.members(['leader', 'follower', 'follower'])
-    for (const { epoch, zxid, lag, safeToStop } of members) {
-      expect(safeToStop).to.be.a('boolean')
+    for (const { epoch, zxid, lag, version, safeToStop } of members) {
+      expect(safeToStop).to.be.a(version.includes('vivarium') ? 'boolean' : 'undefined')
       expect(epoch)
         .to.equal(Number(BigInt(zxid) >> 32n))
         .and.be.above(0)

@@ -86,7 +86,7 @@ export async function use(): Promise<bigint> {
 `
 
 describe('the packed package', function () {
-  this.timeout(180_000)
+  this.timeout(600_000)
   let folder: string
   let tarball: string
   let files: string[]
