@@ -128,6 +128,7 @@ export class MembershipSearch {
         log(wait)
         waiting?.(wait)
         await pause(clock, pauses.next(), signal)
+        await joiningPeer.waitForTurn(signal)
         await state.saved()
       }
       return false

@@ -8,7 +8,9 @@
  */
 import { blockingCause, type HealthCause, healthCodes } from '../../model/health-causes.js'
 import type { Logger } from '../../platform/logger.js'
+import { jitter, pause } from '../../platform/waits.js'
 import type { DataLocation } from '../../storage/storage.js'
+import { spacingMs } from '../links/dialer.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { ALL_IDS_TAKEN } from './admission.js'
 import type { Discover } from './discovery.js'
@@ -61,6 +63,7 @@ type Wait = HealthCause | undefined
 const SETTLE_MS = 1000
 /** A peer that has waited so long also asks one further address each time. Its contact may reach fewer than it does. */
 const PATIENCE_MS = 3000
+const TURN_CHECK_MS = 250
 const START_VOTERS =
   'Start every voter once. If one is lost for good, stop all peers, empty their directories and start them: ' +
   'they then begin an empty ensemble'
@@ -105,6 +108,20 @@ export class JoiningPeer {
   /** The outcome of the last attempt. */
   get waits(): HealthCause {
     return this.#waits
+  }
+
+  /** In a large fleet, attempts are further apart. The proposer and the initial voters go first. */
+  async waitForTurn(signal: AbortSignal): Promise<void> {
+    const { clock, random } = this.#dependencies.options
+    const spacing = spacingMs(this.#known.addresses.length)
+    if (spacing === 0 || this.#contact === undefined) return
+    const until = clock.now() + spacing / 2 + jitter(spacing, random)
+    while (clock.now() < until && !this.#mayBeChosen && !signal.aborted)
+      await pause(clock, Math.min(TURN_CHECK_MS, Math.ceil(until - clock.now())), signal)
+  }
+
+  get #mayBeChosen(): boolean {
+    return this.#isAmong(this.#dependencies.state.value.pledges.accepted?.founders)
   }
 
   async answer(body: JoinRequestBody, from: PeerDescription): Promise<JoinResponse> {
@@ -161,14 +178,17 @@ export class JoiningPeer {
   #probe(signal: AbortSignal): Promise<ProbeResult> {
     const { clock } = this.#dependencies.options
     const { addresses } = this.#known
-    const mayBeChosen = this.#isAmong(this.#dependencies.state.value.pledges.accepted?.founders)
+    const mayBeChosen = this.#mayBeChosen
+    // Otherwise it could defer before it has heard them, and join another ensemble of the same name.
+    const proposed = mayBeChosen ? this.#dependencies.state.value.pledges.accepted!.founders : []
     const hasWaited = clock.now() - this.#startedAt >= PATIENCE_MS && addresses.length > 0
     const next = addresses.indexOf(this.#self.address) + 1
     const further = hasWaited ? [addresses[(next + this.#furtherAsked++) % addresses.length]!] : []
     return new Probe(clock, this.#sendRequest, {
-      seeks: ({ serving, at }) => serving && !mayBeChosen && !this.#refusing.has(at),
+      seeks: ({ serving, founders, at }) =>
+        mayBeChosen ? this.#isAmong(founders) : serving && !this.#refusing.has(at),
       defersTo: peer => this.#defersTo(peer),
-      atOnce: [...this.#former.nextToAsk(), ...further],
+      atOnce: [...this.#former.nextToAsk(), ...proposed.map(({ address }) => address), ...further],
     }).of([this.#self.address], signal)
   }
 

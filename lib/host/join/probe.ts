@@ -8,6 +8,7 @@ import { votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import type { Clock } from '../../platform/clock.js'
 import { within } from '../../platform/waits.js'
+import { spacingMs } from '../links/dialer.js'
 import { SEEDS_MAX } from '../options/join-options.js'
 import { type JoiningPeerState, type JoinResponse, type MemberState, type SendRequest, whyNot } from './messages.js'
 
@@ -83,8 +84,11 @@ class ProbeRun {
   }
 
   async run(clock: Clock): Promise<ProbeResult> {
+    let widenedAt = clock.now()
     const widen = (): void => {
       cancel = clock.schedule(STEP_MS, widen)
+      if (clock.now() - widenedAt < spacingMs(this.#queue.size)) return
+      widenedAt = clock.now()
       this.#width = 2 * Math.max(this.#width, this.#inFlight.size)
       this.#advance()
     }

@@ -8,6 +8,7 @@
  */
 import type { PeerId } from '../../model/ids.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { spacingMs } from './dialer.js'
 import type { KnownMembers } from './known-members.js'
 import type { Link } from './link.js'
 import type { NeededLinks } from './needed-links.js'
@@ -85,7 +86,7 @@ function waitMsFor(peer: PeerId, { options: { id }, known, needed }: DiallingPee
   if (known.committed === undefined) return peer > id ? SMALLER_WAITS_UNLOGGED_MS : 0
   if (!needed.all) return 0
   if (known.voters.has(peer)) return peer > id ? SMALLER_WAITS_MS : 0
-  return known.status.serving ? SERVING_WAITS_MS : SMALLER_WAITS_MS
+  return known.status.serving ? SERVING_WAITS_MS + spacingMs(known.entries.size) : SMALLER_WAITS_MS
 }
 
 /**

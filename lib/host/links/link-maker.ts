@@ -15,7 +15,7 @@ import type { Logger } from '../../platform/logger.js'
 import type { Connection, ConnectionHandlers, Transport } from '../../platform/transport/transport.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { dialTargets } from './dial-targets.js'
-import { Dialers, discard } from './dialer.js'
+import { Dialers, discard, spacingMs } from './dialer.js'
 import type { KnownMembers } from './known-members.js'
 import type { Link } from './link.js'
 import {
@@ -74,7 +74,8 @@ export class LinkMaker {
           .map(({ peer, address }) => ({ peer, host: address && hostOf(address) })),
       recordError: (peer, error, level) => neighbours.recordError(peer, error, level),
     })
-    this.#search = new Search({ ...options, logger, roundBegan: dependencies.review })
+    const delayMs = () => (dependencies.needed.all ? 0 : spacingMs(dependencies.known.entries.size))
+    this.#search = new Search({ ...options, logger, delayMs, roundBegan: dependencies.review })
     this.#dialers = new Dialers({
       ...options,
       connected: (connection, expected, done) => this.#startHandshake(connection, { expected }, done),

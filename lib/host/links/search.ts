@@ -9,6 +9,8 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 
 interface SearchDependencies extends Pick<ResolvedPeerOptions, 'seeds' | 'clock'> {
   readonly logger: Logger
+  /** Added to the pause before each round. */
+  readonly delayMs: () => number
   readonly roundBegan: () => void
 }
 
@@ -40,7 +42,7 @@ export class Search {
   }
 
   start(): void {
-    if (this.#cancel === undefined) this.#pollAfter(FIRST_PAUSE_MS)
+    if (this.#cancel === undefined) this.#pollAfter(FIRST_PAUSE_MS + this.#dependencies.delayMs())
   }
 
   stop(): void {
@@ -70,7 +72,7 @@ export class Search {
     if (poll !== this.#cancel) return
     this.#seeds = seeds.slice(0, ADDRESSES_MAX)
     this.#round += 1
-    this.#pollAfter(PAUSE_MS)
+    this.#pollAfter(PAUSE_MS + this.#dependencies.delayMs())
     this.#dependencies.roundBegan()
   }
 }

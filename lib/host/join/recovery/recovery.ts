@@ -80,7 +80,9 @@ export class Recovery {
   get #mustWatch(): boolean {
     const { host, self, signal } = this.#dependencies
     const { role, list } = host.core.status
-    if (signal.aborted || role !== 'leading') return !signal.aborted && role === 'looking'
+    // An ensemble without a bootstrap id has not begun to serve, and can neither be recovered nor replaced.
+    if (signal.aborted || this.#fence.list.founding === undefined) return false
+    if (role !== 'leading') return role === 'looking'
     const isMissing = (id: number) => id !== self.id && !host.links.all.some(({ peer }) => peer === id)
     return recoveriesOf(list).length > 0 || [...votersOf(list)].some(isMissing)
   }
