@@ -10,7 +10,7 @@ import { blockingCause, type HealthCause, healthCodes } from '../../model/health
 import type { Logger } from '../../platform/logger.js'
 import { jitter, pause } from '../../platform/waits.js'
 import type { DataLocation } from '../../storage/storage.js'
-import { spacingMs } from '../links/dialer.js'
+import { spacingMs } from '../links/dial-targets.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { ALL_IDS_TAKEN } from './admission.js'
 import type { Discover } from './discovery.js'

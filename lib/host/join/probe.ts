@@ -8,7 +8,7 @@ import { votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import type { Clock } from '../../platform/clock.js'
 import { within } from '../../platform/waits.js'
-import { spacingMs } from '../links/dialer.js'
+import { spacingMs } from '../links/dial-targets.js'
 import { SEEDS_MAX } from '../options/join-options.js'
 import { type JoiningPeerState, type JoinResponse, type MemberState, type SendRequest, whyNot } from './messages.js'
 

@@ -8,7 +8,6 @@
  */
 import type { PeerId } from '../../model/ids.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { spacingMs } from './dialer.js'
 import type { KnownMembers } from './known-members.js'
 import type { Link } from './link.js'
 import type { NeededLinks } from './needed-links.js'
@@ -42,6 +41,16 @@ const SERVING_WAITS_MS = 1000
 const ADDRESSES_PER_MEMBER_MAX = 6
 /** How many seeds, and how many listed addresses, a peer without a vote tries in one round. */
 const SAMPLE_SIZE = 3
+const SMALL_FLEET = 10
+const SPACING_MS_PER_PEER = 60
+
+/**
+ * How much longer a fleet of this size waits before dials that are seldom needed. Without that, slow answers would
+ * cause more dials, and those slower answers. Zero for a small fleet.
+ */
+export function spacingMs(peers: number): number {
+  return SPACING_MS_PER_PEER * Math.max(0, peers - SMALL_FLEET)
+}
 
 /** The targets, keyed by address. */
 export function dialTargets(own: DiallingPeer, links: readonly Link[], search: Round): ReadonlyMap<string, DialTarget> {

@@ -19,16 +19,6 @@ const FIRST_PAUSE_MS = 50
 /** The longest that a returning peer waits for a dial. With seven members, one dial a second is cheap. */
 const PAUSE_MS_MAX = 1000
 const LIVED_MS = 1000
-const SMALL_FLEET = 10
-const SPACING_MS_PER_PEER = 60
-
-/**
- * How much longer a fleet of this size waits before dials that are seldom needed. Without that, slow answers would
- * cause more dials, and those slower answers. Zero for a small fleet.
- */
-export function spacingMs(peers: number): number {
-  return SPACING_MS_PER_PEER * Math.max(0, peers - SMALL_FLEET)
-}
 
 /**
  * The back-off for redialling a peer: no delay the first time, then exponential. Jitter keeps the members of a
