@@ -1,4 +1,4 @@
-/** Measures one fleet, and prints its costs as JSON. The arguments are `tcp` or `virtual`, and the number of members. */
+/** Measures one fleet, and prints its costs as JSON. The arguments are `tcp` or `virtual`, and its size. */
 import { endAllAtExit } from '../../processes.js'
 import { type FleetOptions, measureFleet } from './rollouts.js'
 import { TcpFleet } from './tcp-fleet.js'

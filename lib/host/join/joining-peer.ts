@@ -62,7 +62,7 @@ type Wait = HealthCause | undefined
 /** How long the set of peers must be stable before a ballot, so that peers which start together find each other. */
 const SETTLE_MS = 1000
 /** A peer that has waited so long also asks one further address each time. Its contact may reach fewer than it does. */
-const PATIENCE_MS = 3000
+const ASK_FURTHER_AFTER_MS = 3000
 const TURN_CHECK_MS = 250
 const START_VOTERS =
   'Start every voter once. If one is lost for good, stop all peers, empty their directories and start them: ' +
@@ -181,7 +181,7 @@ export class JoiningPeer {
     const mayBeChosen = this.#mayBeChosen
     // Otherwise it could defer before it has heard them, and join another ensemble of the same name.
     const proposed = mayBeChosen ? this.#dependencies.state.value.pledges.accepted!.founders : []
-    const hasWaited = clock.now() - this.#startedAt >= PATIENCE_MS && addresses.length > 0
+    const hasWaited = clock.now() - this.#startedAt >= ASK_FURTHER_AFTER_MS && addresses.length > 0
     const next = addresses.indexOf(this.#self.address) + 1
     const further = hasWaited ? [addresses[(next + this.#furtherAsked++) % addresses.length]!] : []
     return new Probe(clock, this.#sendRequest, {

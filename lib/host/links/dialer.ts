@@ -86,9 +86,9 @@ export class Dialer {
     this.#cancel = this.#dependencies.clock.schedule(pause, () => this.#dial())
   }
 
-  /** @param forgivesFirst the first link resets the back-off, however short its life was */
-  linkEnded(livedMs: number, forgivesFirst: boolean): void {
-    this.#redial.ended(forgivesFirst && !this.#hadLink ? LIVED_MS : livedMs)
+  /** @param firstResets the first link resets the back-off, however short its life was */
+  linkEnded(livedMs: number, firstResets: boolean): void {
+    this.#redial.ended(firstResets && !this.#hadLink ? LIVED_MS : livedMs)
     this.#hadLink = true
   }
 
@@ -166,9 +166,9 @@ export class Dialers {
     }
   }
 
-  linkEnded(peer: PeerId, livedMs: number, forgivesFirst: boolean): void {
+  linkEnded(peer: PeerId, livedMs: number, firstResets: boolean): void {
     for (const [address, dialer] of this.#dialers)
-      if (this.#targets.get(address)?.peer === peer) dialer.linkEnded(livedMs, forgivesFirst)
+      if (this.#targets.get(address)?.peer === peer) dialer.linkEnded(livedMs, firstResets)
   }
 
   #makeDialer(address: string): Dialer {

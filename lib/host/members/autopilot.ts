@@ -34,7 +34,7 @@ interface AutopilotHost extends MemberHost {
 
 const CHECK_EVERY_MS_MAX = 250
 /** The share of its time limit in which a departing leader waits for the departures of others. */
-const PATIENCE_SHARE = 0.7
+const LEADER_WAIT_SHARE = 0.7
 const DECISIONS_KEPT = 10
 const UNCONFIRMED = 'the member list is not in the log yet; peer.confirmUpgrade() puts it there'
 
@@ -97,7 +97,7 @@ class Autopilot implements Departure {
 
   announce(intent: Intent, limitMs: number): void {
     this.#isEndingSessions = intent === 'draining' || intent === 'stopping'
-    this.#goodbyes.announce(intent, limitMs * PATIENCE_SHARE)
+    this.#goodbyes.announce(intent, limitMs * LEADER_WAIT_SHARE)
     this.#check()
   }
 

@@ -70,10 +70,10 @@ export class Goodbyes {
     return Math.min(this.#leadsUntil, this.#leadsAtMostUntil)
   }
 
-  /** @param patienceMs how long this peer can afford to wait for the departures of others, if it leads */
-  announce(intent: Intent, patienceMs: number): void {
+  /** @param waitMsMax how long this peer can afford to wait for the departures of others, if it leads */
+  announce(intent: Intent, waitMsMax: number): void {
     this.#own = { ...this.#own, intent }
-    this.#leadsAtMostUntil = this.#clock.now() + patienceMs
+    this.#leadsAtMostUntil = this.#clock.now() + waitMsMax
   }
 
   read(): void {

@@ -38,19 +38,19 @@ export async function released(
   deadline: number,
   current: () => Stop | undefined,
 ): Promise<void> {
-  let [patience, since] = [0, 0]
+  let [waitMs, since] = [0, 0]
   for (let stop = current(); stop !== undefined; stop = current()) {
-    const [before, now] = [patience, clock.now()]
-    patience = patienceMs(stop)
-    if (patience !== before) since = now
-    const leftMs = Math.min(since + patience, deadline) - now
+    const [before, now] = [waitMs, clock.now()]
+    waitMs = waitMsIn(stop)
+    if (waitMs !== before) since = now
+    const leftMs = Math.min(since + waitMs, deadline) - now
     if (leftMs <= 0) return
     await nextChange(host, clock, Math.ceil(leftMs))
   }
 }
 
 /** For how long a stopping member waits while its state stays the same. Zero means that it closes. */
-function patienceMs(stop: Stop): number {
+function waitMsIn(stop: Stop): number {
   const { self, lists, notices, leader, answer } = stop
   const [, list] = lists
   const own = list.members.find(({ id }) => id === self)

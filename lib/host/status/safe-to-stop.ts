@@ -64,5 +64,6 @@ function whyUnsettled(host: StatusSource, quorum: Quorum, inStep: readonly PeerI
   const voters = [...quorum.voters]
   if (mayGetVote && voters.length === 2) return 'two voters survive no stop, and this standby has no vote yet'
   if (voters.every(voter => survives(quorum, inStep, voter) || !survives(quorum, voters, voter))) return undefined
-  return `the quorum survives no further stop while it lacks ${namedVoters(voters.filter(each => !inStep.includes(each)))}`
+  const lagging = voters.filter(voter => !inStep.includes(voter))
+  return `the quorum survives no further stop while it lacks ${namedVoters(lagging)}`
 }

@@ -29,7 +29,7 @@ function says(situation: Situation): string {
 }
 
 describe('autopilot, when a voter stops', () => {
-  it('gives its vote to a standby that is in step, and does not stop itself', () => {
+  it('gives its vote to a caught-up standby, and does not stop itself', () => {
     expect(says(of(P, P, stops(P), stops(p), permanent(standby('missed')), permanent(standby('arrived'))))).to.equal(
       'promotes member 6 and demotes member 3: voter 3 asked to stop',
     )
