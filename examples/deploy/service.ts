@@ -1,4 +1,4 @@
-// A service with a peer inside. Every instance runs this file; docs/deploy.md lists its environment.
+// A service with a peer inside. Every instance runs this file; docs/operating/deploy.md lists its environment.
 import { readFile } from 'node:fs/promises'
 import { isIPv6 } from 'node:net'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 /**
  * The exit codes, which show a script why a command failed. From 64 on, most are those of sysexits.h.
- * docs/command-line.md has the same table.
+ * docs/reference/command-line.md has the same table.
  */
 import { constants } from 'node:os'
 import { type ErrorCode, ZooKeeperError } from '../model/errors.js'

@@ -7,7 +7,7 @@
  * 3. **Pre-vote.** It leaves only when a quorum of voters has given up on the leader. So one bad link is harmless.
  * 4. **Local health.** Only time in which this peer ran and read its links counts as silence.
  *
- * Safety does not depend on any of this: a peer may leave its leader at any moment (docs/design.md).
+ * Safety does not depend on any of this: a peer may leave its leader at any moment (docs/internals/design.md).
  */
 import { silenceReasons } from '../model/health-causes.js'
 import type { PeerId } from '../model/ids.js'

@@ -15,7 +15,7 @@ const nextSteps = {
   'no-quorum': 'Start or reconnect members until a majority of the voters is linked',
   'majority-lost':
     'Start those voters with their former data. If these are gone, run "vivarium recover" on the best copy: ' +
-    'see docs/backup-and-recovery.md#a-lost-majority',
+    'see docs/operating/backup.md#a-lost-majority',
   'catching-up': 'Wait. The peer serves when it has the history of its leader',
   'first-start': 'Start every voter once',
   'list-change': 'Start the former voters that the message names',

@@ -166,7 +166,7 @@ export interface SnapshotHeader {
 }
 
 export interface SnapshotReader extends SnapshotHeader {
-  /** Chunks of at most 256 KiB (docs/format.md). Every implementation and every read gives the same ones. */
+  /** Chunks of at most 256 KiB (docs/internals/format.md). Every implementation and every read gives the same ones. */
   readonly chunks: AsyncIterable<Uint8Array>
   close(): Promise<void>
 }

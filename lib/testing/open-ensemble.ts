@@ -2,7 +2,7 @@
  * For tests of applications: a whole ensemble in the test's process. Its members can be killed, paused and cut off.
  * Peers, clients and codecs are those of production.
  *
- * - On virtual time, a test with the same seed always runs the same way. docs/testing.md lists what breaks that.
+ * - On virtual time, a test with the same seed always runs the same way. docs/guide/testing.md lists what breaks that.
  * - After `close()` no peer runs, and no timer of the ensemble is left.
  * Errors: BAD_OPTIONS, BAD_ARGUMENTS, OPERATION_TIMEOUT, CLOSED.
  */

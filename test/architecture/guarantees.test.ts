@@ -1,5 +1,5 @@
 /**
- * Checks docs/guarantees.md against the tests:
+ * Checks docs/internals/guarantees.md against the tests:
  * - Each row names the tests that hold its promise. These files exist and name the row in a title or a violation.
  * - Each checker of the simulation fires, on a mutant or on a hand-written history.
  */
@@ -11,7 +11,7 @@ import { readKills } from '../simulation/mutants/run/kills.js'
 import { root } from './source-files.js'
 
 const tests = join(root, 'test')
-const page = readFileSync(join(root, 'docs', 'guarantees.md'), 'utf8')
+const page = readFileSync(join(root, 'docs/internals/guarantees.md'), 'utf8')
 
 const promises = [...page.matchAll(/^\| ([A-Z]\d+) \|.*\| (.*) \|$/gm)].map(([, row, held]) => ({
   row: row!,
@@ -36,7 +36,7 @@ function rowsNamedIn(source: string): string[] {
   return [...source.matchAll(COMMENT_OR_STRING)].flatMap(([, text]) => text?.match(/\b[A-Z]\d+\b/g) ?? [])
 }
 
-describe('docs/guarantees.md', () => {
+describe('docs/internals/guarantees.md', () => {
   it('has every row once', () => {
     const rows = promises.map(each => each.row)
     expect(rows.length).to.be.above(70)

@@ -30,6 +30,7 @@ export const folders: readonly string[] = [
   'zookeeper',
   'monitoring',
   'testing',
+  'integrations',
   'cli',
 ]
 

@@ -1,4 +1,7 @@
-/** The commands of docs/security.md make certificates with which peers accept each other. Needs sh and openssl. */
+/**
+ * The commands of docs/operating/security.md make certificates with which peers accept each other. Needs sh and
+ * openssl.
+ */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,7 +11,7 @@ import type { Transport } from '../../lib/platform/transport/transport.js'
 import { tcp } from '../../transports/tcp/index.js'
 import { root } from '../support/built.js'
 
-describe('the certificates of docs/security.md', function () {
+describe('the certificates of docs/operating/security.md', function () {
   this.timeout(60_000)
   const folder = mkdtempSync(join(tmpdir(), 'vivarium-certificates-'))
   const transports: Transport[] = []
@@ -22,7 +25,7 @@ describe('the certificates of docs/security.md', function () {
       console.log('      skipped: there is no openssl')
       return this.skip()
     }
-    const page = readFileSync(join(root, 'docs', 'security.md'), 'utf8')
+    const page = readFileSync(join(root, 'docs/operating/security.md'), 'utf8')
     const commands = /```sh\n([^`]*openssl req[^`]*)```/.exec(page)![1]!
     expect(commands).to.include('shop-%s')
     execFileSync('sh', ['-ec', commands.replace('shop-%s', 'localhost')], { cwd: folder, stdio: 'pipe' })

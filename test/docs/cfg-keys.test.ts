@@ -1,4 +1,7 @@
-/** The tables of docs/zoo-cfg.md have every key, and say whether ZooKeeper reads it from the file or a property. */
+/**
+ * The tables of docs/zookeeper/zoo-cfg.md have every key, and say whether ZooKeeper reads it from the file or a
+ * property.
+ */
 import { expect } from 'chai'
 import { type CfgSource, cfgKeys } from '../../lib/cli/zoo-cfg/cfg-keys.js'
 import { rowsUnder } from './tables.js'
@@ -11,11 +14,11 @@ const sources: Readonly<Record<CfgSource, string>> = {
 }
 const bare = (cell: string): string => cell.replaceAll('`', '')
 
-describe('the tables of docs/zoo-cfg.md', () => {
+describe('the tables of docs/zookeeper/zoo-cfg.md', () => {
   const rows = ['### Peer', '### Members', '### Clients', '### Access'].flatMap(heading =>
-    rowsUnder('docs/zoo-cfg.md', heading).map(([key = '', source = '']) => [bare(key), source] as const),
+    rowsUnder('docs/zookeeper/zoo-cfg.md', heading).map(([key = '', source = '']) => [bare(key), source] as const),
   )
-  const inOptions = rowsUnder('docs/options.md', '## `clientPort`').map(cells => bare(cells.at(-1)!))
+  const inOptions = rowsUnder('docs/reference/options.md', '## `clientPort`').map(cells => bare(cells.at(-1)!))
 
   it('have every key that is not in the tables of clientPort, once', () => {
     const missing = Object.keys(cfgKeys).filter(key => !inOptions.includes(key))

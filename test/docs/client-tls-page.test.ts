@@ -1,4 +1,4 @@
-/** docs/client-tls.md: its commands make certificates that its program and its zoo.cfg work with. */
+/** docs/operating/security.md: its commands make certificates that its program and its zoo.cfg work with. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,14 +9,14 @@ import { builtFile, root } from '../support/built.js'
 import { RunningProgram } from '../support/running-program.js'
 import { rowsUnder } from './tables.js'
 
-const page = readFileSync(join(root, 'docs/client-tls.md'), 'utf8')
+const page = readFileSync(join(root, 'docs/operating/security.md'), 'utf8')
 const blocks = (language: string) =>
   page
     .split(`\`\`\`${language}\n`)
     .slice(1)
     .map(rest => rest.split('```')[0]!)
 
-describe('docs/client-tls.md, with its certificates', function () {
+describe('docs/operating/security.md, with its certificates', function () {
   this.timeout(120_000)
   let cwd = ''
   before(function () {
@@ -62,10 +62,10 @@ describe('docs/client-tls.md, with its certificates', function () {
   })
 })
 
-describe('the tables of docs/options.md: TLS and SASL', () => {
+describe('the tables of docs/reference/options.md: TLS and SASL', () => {
   for (const [name, shapes] of Object.entries({ tls: tlsChecks, sasl: saslChecks }))
     it(`have every option of clientPort.${name}`, () => {
-      const rows = rowsUnder('docs/options.md', `## \`clientPort.${name}\``)
+      const rows = rowsUnder('docs/reference/options.md', `## \`clientPort.${name}\``)
       expect(rows.map(([option]) => option!.replaceAll('`', ''))).to.deep.equal(Object.keys(shapes))
     })
 })

@@ -1,4 +1,4 @@
-/** The tables of docs/errors.md: complete, and with ZooKeeper's numbers. */
+/** The tables of docs/reference/errors.md: complete, and with ZooKeeper's numbers. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
@@ -24,8 +24,8 @@ function codesMade(): Set<string> {
   return made
 }
 
-describe('the tables of docs/errors.md', () => {
-  const rows = rowsUnder('docs/errors.md', '# Errors').flatMap(([name = '', number = '', outcome = '']) => {
+describe('the tables of docs/reference/errors.md', () => {
+  const rows = rowsUnder('docs/reference/errors.md', '# Errors').flatMap(([name = '', number = '', outcome = '']) => {
     const code = /^`([A-Z_]+)`$/.exec(name)?.[1]
     return code === undefined ? [] : [{ code, number: number.replace('−', '-'), outcome }]
   })

@@ -88,8 +88,8 @@ describe('examples', function () {
     ])
   })
 
-  it('http-upgrade-transport is the one that transports/README.md shows', () => {
+  it('http-upgrade-transport is the one that docs/internals/extending.md shows', () => {
     const textOf = (file: string) => readFileSync(join(root, file), 'utf8')
-    expect(textOf('transports/README.md')).to.include(textOf('examples/http-upgrade-transport.ts'))
+    expect(textOf('docs/internals/extending.md')).to.include(textOf('examples/http-upgrade-transport.ts'))
   })
 })

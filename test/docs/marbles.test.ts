@@ -1,4 +1,4 @@
-/** The marble diagrams of docs/observables.md are those that marbles.ts draws, and each is shown. */
+/** The marble diagrams of docs/guide/observables.md are those that marbles.ts draws, and each is shown. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
@@ -12,7 +12,7 @@ describe('the marble diagrams', () => {
     })
 
   it('are all shown on the page', () => {
-    const page = readFileSync(join(root, 'docs', 'observables.md'), 'utf8')
+    const page = readFileSync(join(root, 'docs/guide/observables.md'), 'utf8')
     const shown = [...page.matchAll(/!\[[^\]]{20,}\]\(marbles\/([\w-]+\.svg)\)/g)].map(([, name]) => name)
     expect(shown.sort()).to.deep.equal(readdirSync(folder).sort())
   })

@@ -1,6 +1,6 @@
 /**
- * Draws the marble diagrams of docs/observables.md: time from left to right, what happens above, what a subscriber gets
- * below. `node --import tsx test/docs/marbles.ts` writes them to docs/marbles/.
+ * Draws the marble diagrams of docs/guide/observables.md: time from left to right, what happens above, what a
+ * subscriber gets below. `node --import tsx test/docs/marbles.ts` writes them to docs/marbles/.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

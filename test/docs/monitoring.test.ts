@@ -1,4 +1,4 @@
-/** The dashboard, the alert rules and the tables of docs/metrics.md fit the metrics of the code. */
+/** The dashboard, the alert rules and the tables of docs/operating/monitoring.md fit the metrics of the code. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -64,8 +64,8 @@ describe('the dashboard and the alert rules', () => {
       ).to.have.length(1)
   })
 
-  it('are described in docs/metrics.md, with every metric', () => {
-    const page = textOf('metrics.md')
+  it('are described in docs/operating/monitoring.md, with every metric', () => {
+    const page = textOf('operating/monitoring.md')
     expect(Object.keys(catalog).filter(name => !page.includes(`\`${name}\``))).to.deep.equal([])
     expect([...series, ...Object.keys(catalog)]).to.include.members(namesIn(page))
     expect([...new Set(page.match(/Vivarium[A-Z]\w+/g))]).to.have.members(rules.map(({ alert }) => alert))

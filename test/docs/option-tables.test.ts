@@ -1,4 +1,4 @@
-/** The tables of docs/options.md have the names, defaults and bounds of the code. */
+/** The tables of docs/reference/options.md have the names, defaults and bounds of the code. */
 import { expect } from 'chai'
 import { readZooCfg } from '../../lib/cli/zoo-cfg/zoo-cfg.js'
 import { resolveClientOptions } from '../../lib/client/values/client-options.js'
@@ -9,7 +9,7 @@ import { resolveEnsembleOptions } from '../../lib/testing/ensemble-options.js'
 import { resolveTcpOptions, type TcpOptions } from '../../transports/tcp/tcp-options.js'
 import { numberIn, rowsUnder } from './tables.js'
 
-const PAGE = 'docs/options.md'
+const PAGE = 'docs/reference/options.md'
 
 interface Row {
   readonly name: string
@@ -47,7 +47,7 @@ function errorOf(make: () => unknown): string | undefined {
 const errorOfPeer = (options: object) =>
   errorOf(() => resolvePeerOptions({ id: 1, dataDir: ':memory:', ...options } as PeerOptions))
 
-describe('the tables of docs/options.md: Peer.open', () => {
+describe('the tables of docs/reference/options.md: Peer.open', () => {
   const rows = optionsUnder('## `Peer.open(options)`')
 
   it('have every option, and no other', () => {
@@ -112,7 +112,7 @@ describe('the tables of docs/options.md: Peer.open', () => {
   })
 })
 
-describe('the tables of docs/options.md: clientPort', () => {
+describe('the tables of docs/reference/options.md: clientPort', () => {
   const rows = optionsUnder('## `clientPort`')
   const admin = optionsUnder('### `adminServer`')
   const port = rows.filter(row => !admin.some(({ name, last }) => name === row.name && last === row.last))
@@ -165,7 +165,7 @@ describe('the tables of docs/options.md: clientPort', () => {
   })
 })
 
-describe('the tables of docs/options.md: clients and transports', () => {
+describe('the tables of docs/reference/options.md: clients and transports', () => {
   it('have the options of peer.client, and their defaults', () => {
     const { timeoutMs, codec, ...rest } = resolveClientOptions({})
     const actual = new Map<string, unknown>(
@@ -192,7 +192,7 @@ describe('the tables of docs/options.md: clients and transports', () => {
   it('have the options of openEnsemble, and their defaults', () => {
     const { size, ...resolved } = resolveEnsembleOptions(3, {})
     expect(size).to.equal(3)
-    const rows = rowsUnder('docs/testing.md', '## Options').map(([name = '', byDefault = '']) => [
+    const rows = rowsUnder('docs/guide/testing.md', '## Options').map(([name = '', byDefault = '']) => [
       bare(name),
       byDefault,
     ])

@@ -1,14 +1,14 @@
 /** The pages that the tests read, by their paths from the root of the repository. */
 import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import { root } from '../support/built.js'
 
-export const docs = readdirSync(join(root, 'docs'))
+export const docs = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
   .filter(name => name.endsWith('.md'))
-  .map(name => `docs/${name}`)
+  .map(name => `docs/${name.replaceAll(sep, '/')}`)
 
 /** The pages for users. */
-export const pages = ['README.md', 'CHANGELOG.md', ...docs, 'transports/README.md']
+export const pages = ['README.md', 'CHANGELOG.md', ...docs]
 
 export const contributorPages = [
   'CONTRIBUTING.md',

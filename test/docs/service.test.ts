@@ -1,6 +1,6 @@
 /**
- * The service of docs/getting-started.md works as the page says. A change at one process reaches all, and two of three
- * continue without the third.
+ * The service of docs/guide/getting-started.md works as the page says. A change at one process reaches all, and two of
+ * three continue without the third.
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ import { builtFile, root } from '../support/built.js'
 import { programsOf } from './markdown.js'
 import { exactly, type PageMembers, startMembers } from './page-members.js'
 
-describe('the service of docs/getting-started.md', function () {
+describe('the service of docs/guide/getting-started.md', function () {
   this.timeout(60_000)
   const folder = join(root, 'dist', 'service')
   let service: PageMembers
@@ -22,7 +22,7 @@ describe('the service of docs/getting-started.md', function () {
   before(async () => {
     builtFile('lib', 'index.js')
     mkdirSync(folder, { recursive: true })
-    const page = readFileSync(join(root, 'docs', 'getting-started.md'), 'utf8')
+    const page = readFileSync(join(root, 'docs/guide/getting-started.md'), 'utf8')
     const program = programsOf(page).find(({ marks }) => marks.get('name') === 'service')
     service = await startMembers(folder, program!.text, 3)
   })

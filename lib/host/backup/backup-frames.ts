@@ -1,5 +1,5 @@
 /**
- * Seals the records of one backup file in frames, or opens them, in order. docs/format.md "Backup".
+ * Seals the records of one backup file in frames, or opens them, in order. docs/internals/format.md "Backup".
  * - A tag covers the record, its number and the file's header. So frames cannot be changed, moved or left out.
  * - A length is written twice, so a damaged one is not taken for a truncated file.
  */

@@ -1,5 +1,5 @@
 /**
- * The first bytes of a backup file: its format, and how its key is derived. docs/format.md "Backup".
+ * The first bytes of a backup file: its format, and how its key is derived. docs/internals/format.md "Backup".
  * - The checksum is verified before the key, so damage is never reported as a wrong key.
  * - A key is refused for a plain backup. Otherwise a forged plain file could stand in for an encrypted one.
  */

@@ -1,5 +1,5 @@
 /**
- * The records of a backup as bytes: a head, the znodes in chunks, an end. docs/format.md "Backup".
+ * The records of a backup as bytes: a head, the znodes in chunks, an end. docs/internals/format.md "Backup".
  * A peer may send a failure instead of a record. A file never contains one.
  */
 import { asBuffer, CborReader } from '../../model/codec/cbor-reader.js'

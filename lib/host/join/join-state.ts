@@ -1,5 +1,6 @@
 /**
- * The metadata file `join`: a directory's incarnation, its acceptor state, and finally its membership (docs/format.md).
+ * The metadata file `join`: a directory's incarnation, its acceptor state, and finally its membership
+ * (docs/internals/format.md).
  * - `value` shows a change only once it is durable, so no other peer sees a promise that a crash could undo.
  * - Changes are written one at a time. After one has failed, all later ones fail.
  */

@@ -1,5 +1,5 @@
 /**
- * Join requests and responses as JSON (docs/format.md).
+ * Join requests and responses as JSON (docs/internals/format.md).
  * - Each field is checked. Unknown fields are dropped, so a later release can add some.
  * - No text has control characters, because texts are logged.
  */

@@ -1,5 +1,5 @@
 /**
- * The requests that peers send each other outside a link, and their responses (docs/format.md).
+ * The requests that peers send each other outside a link, and their responses (docs/internals/format.md).
  * The field names and the values of `kind` are part of the wire format and of the metadata file `join`.
  * There `survey` is a probe, `newcomer` a joining peer, and `founders` are the initial voters.
  */

@@ -1,5 +1,6 @@
 /**
- * The metadata file `members`, in which a peer caches the member list and addresses beside its log (docs/format.md).
+ * The metadata file `members`, in which a peer caches the member list and addresses beside its log
+ * (docs/internals/format.md).
  *
  * - No guarantee depends on it. A peer that loses it behaves as if it had never received that information.
  * - One write is in flight at a time, and the newest state is written last.

@@ -3,7 +3,7 @@
  *
  * - `zk_` names are ZooKeeper's, with its units: times are milliseconds.
  * - `vivarium_` names follow the conventions of Prometheus: times are seconds.
- * Tests compare it with docs/metrics.md, the dashboard and the alert rules.
+ * Tests compare it with docs/operating/monitoring.md, the dashboard and the alert rules.
  */
 
 export const catalog = {

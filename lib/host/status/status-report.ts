@@ -49,7 +49,10 @@ export interface AutopilotReport {
   readonly decisions: readonly { readonly at: number; readonly reason: string }[]
 }
 
-/** The progress of a rolling upgrade, as this peer sees it (docs/upgrades.md). The leader applies the same rule. */
+/**
+ * The progress of a rolling upgrade, as this peer sees it (docs/operating/upgrades.md). The leader applies the same
+ * rule.
+ */
 export interface UpgradeReport {
   /** The highest version of the peer protocol that this peer speaks. */
   readonly protocol: number

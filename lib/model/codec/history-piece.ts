@@ -1,5 +1,5 @@
 /**
- * Encodes the replaced states of znodes into pieces, and looks them up. docs/format.md "Znode history".
+ * Encodes the replaced states of znodes into pieces, and looks them up. docs/internals/format.md "Znode history".
  * A txn is never split between two pieces.
  */
 

@@ -1,5 +1,6 @@
 /**
- * Encodes peer messages as frames: one array `[type, ...items]` each. docs/format.md "Messages" has the table.
+ * Encodes peer messages as frames: one array `[type, ...items]` each. docs/internals/format.md "Messages" has the
+ * table.
  *
  * - A proposal's record and a snapshot's chunk are the last item. They are sent as a separate part, without a copy.
  * - A decoded message contains only copies, so the frame may be reused at once.

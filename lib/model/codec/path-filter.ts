@@ -2,7 +2,7 @@
  * A Bloom filter of paths, so that a query for one znode or subtree reads few pieces of the znode history.
  * - An added path is always found, and so is each of its prefixes that ends with a slash.
  * - With 500 siblings in the filter, the false-positive rate is 1 in 200.
- * docs/format.md "Znode history".
+ * docs/internals/format.md "Znode history".
  */
 export const FILTER_BYTES = 1024
 const PROBES = 3

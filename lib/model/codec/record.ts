@@ -1,5 +1,5 @@
 /**
- * Encodes a proposal as a record, and the records of one group commit as a group. docs/format.md "Record".
+ * Encodes a proposal as a record, and the records of one group commit as a group. docs/internals/format.md "Record".
  *
  * - The leader encodes a record once. Every follower and every log gets the same bytes, also when DIFF resends them.
  * - `proposal.record` is exactly what `recordOf` would encode. The decoder refuses every other form.

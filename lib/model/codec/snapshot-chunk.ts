@@ -1,5 +1,6 @@
 /**
- * Encodes a snapshot for transfer between two stores, in chunks of whole entries. docs/format.md "Snapshot chunk".
+ * Encodes a snapshot for transfer between two stores, in chunks of whole entries. docs/internals/format.md "Snapshot
+ * chunk".
  *
  * - An entry is the key and the stored value of a znode or session, as on disk.
  * - A chunk has at most 256 KiB. A larger entry gets its own: a znode's data may have 1 MiB, a frame 4 MiB.

@@ -1,5 +1,5 @@
 /**
- * The columnar layout of the states in a piece of znode history. docs/format.md "Znode history".
+ * The columnar layout of the states in a piece of znode history. docs/internals/format.md "Znode history".
  * - A write only stores numbers and concatenates strings, which V8 flattens later, once per piece. Encoding each state
  *   separately took twice as long in profiles.
  * - The columns reference no znode, so replaced znodes can be garbage-collected early.

@@ -1,5 +1,5 @@
 /**
- * Encodes znodes and sessions for the disk. docs/format.md "Znodes and sessions" has the layouts.
+ * Encodes znodes and sessions for the disk. docs/internals/format.md "Znodes and sessions" has the layouts.
  *
  * - A value is one znode or session in the envelope of checksum.ts, so a flipped bit is always detected (D9, store-4).
  * - The store has the key: the path or the session id. A znode's value does not repeat it, a session's does.

@@ -1,5 +1,5 @@
 /**
- * Encodes txns as the body of a record. docs/format.md "Record" has the table.
+ * Encodes txns as the body of a record. docs/internals/format.md "Record" has the table.
  * Data in a decoded txn is a copy of exactly its size, because it stays in the tree.
  */
 

@@ -1,7 +1,7 @@
 /**
  * Virtual paths at which `getData` queries the connected peer about itself. They are not znodes.
  * A read needs no new opcode, so it works over every channel, and other servers answer it with NO_NODE.
- * Answered by host/clients/peer-reads.ts. docs/format.md "Reads that a peer answers itself".
+ * Answered by host/clients/peer-reads.ts. docs/internals/format.md "Reads that a peer answers itself".
  */
 export const PEER_PATHS = '/zookeeper/vivarium-peer/'
 /** The number of a record follows. */

@@ -2,7 +2,7 @@
  * The version of the peer protocol that introduced each request, transaction and message.
  * - A link speaks the highest version that both of its ends know. A peer sends nothing newer on it.
  * - A leader proposes no transaction that a linked peer cannot read, or that a member could not on its last link.
- * docs/format.md has the encodings.
+ * docs/internals/format.md has the encodings.
  */
 import { isSentinel } from '../tree/znode.js'
 import type { ForwardableRequest } from './request.js'

@@ -42,7 +42,8 @@ export function randomToken(): string {
 
 /**
  * Serves the admin page under any path prefix: members, tree, sessions, watches, locks and elections.
- * It accepts only connections from this machine, and returns data only with the token. See docs/admin.md.
+ * It accepts only connections from this machine, and returns data only with the token. See
+ * docs/operating/monitoring.md.
  *
  * @example
  * const admin = adminHandler(peer)

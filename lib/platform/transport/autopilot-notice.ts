@@ -1,6 +1,6 @@
 /**
- * What the autopilots of two linked peers tell each other, outside the log (docs/format.md). Each notice replaces the
- * one before it on its link. The field names and their values are part of the wire format.
+ * What the autopilots of two linked peers tell each other, outside the log (docs/internals/format.md). Each notice
+ * replaces the one before it on its link. The field names and their values are part of the wire format.
  *
  * - Decoding validates every value. An invalid one is PROTOCOL_ERROR.
  * - Unknown fields are ignored, so a later release may add some.

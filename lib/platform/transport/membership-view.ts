@@ -1,6 +1,7 @@
 /**
  * A membership view holds a peer's newest member list and its address. Peers whose list may change exchange views after
- * the hellos, and again over the link after changes (docs/format.md). The field names are part of the wire format.
+ * the hellos, and again over the link after changes (docs/internals/format.md). The field names are part of the wire
+ * format.
  *
  * - Decoding validates every value. An invalid one is PROTOCOL_ERROR.
  * - Unknown fields are ignored, so a later release may add some.

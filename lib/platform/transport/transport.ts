@@ -1,6 +1,6 @@
 /**
  * The network interface of a peer: ordered frames between two addresses.
- * Implementations are in transports/. transports/README.md explains how to write one.
+ * Implementations are in transports/. docs/internals/extending.md explains how to write one.
  * `transportChecks` of `vivarium/testing/compliance` checks that an implementation follows this contract.
  *
  * - A connection delivers frames in order and without gaps until it closes. Only the last ones may be lost.

@@ -1,5 +1,6 @@
 /**
- * Storage on disk: the directory, the log, the tree and the durable watermark. docs/format.md describes every byte.
+ * Storage on disk: the directory, the log, the tree and the durable watermark. docs/internals/format.md describes every
+ * byte.
  * - No write is atomic across log/ and tree/.
  * - The tree is never ahead of the log (Z30), unless it begins a new generation.
  * - Calls on the tree run one at a time. The first failure anywhere stops everything (fail-stop.ts).

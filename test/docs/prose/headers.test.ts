@@ -22,7 +22,10 @@ function bareNamesIn(source: string): string[] {
   return named.filter(([name, folder]) => folders.has(folder!) && !isFolder(name)).map(found => found[0])
 }
 
-/** References to documents outside this repository. A comment states the fact, or names a row of docs/guarantees.md. */
+/**
+ * References to documents outside this repository. A comment states the fact, or names a row of
+ * docs/internals/guarantees.md.
+ */
 const ELSEWHERE = /\b(?:semantics|invariants?|architecture),? §/i
 
 /**

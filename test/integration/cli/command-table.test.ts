@@ -1,4 +1,4 @@
-/** Checks the command table against its help, its usage errors and docs/command-line.md. */
+/** Checks the command table against its help, its usage errors and docs/reference/command-line.md. */
 import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
 import fc from 'fast-check'
@@ -77,7 +77,7 @@ describe('the table of commands', () => {
 })
 
 describe('the manual of the command line', () => {
-  const page = readFileSync(new URL('../../../docs/command-line.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../../docs/reference/command-line.md', import.meta.url), 'utf8')
   const { run } = new Workplace()
 
   it('has every command, flag of the connection and exit code', () => {

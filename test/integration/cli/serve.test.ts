@@ -121,10 +121,10 @@ describe('vivarium serve', function () {
     expect(Buffer.from(bodyOf(answer, records.dataResponse).data!).toString()).to.equal('x')
   })
 
-  it('serves from the lines that docs/zoo-cfg.md shows', async () => {
+  it('serves from the lines that docs/zookeeper/zoo-cfg.md shows', async () => {
     const [port] = await freePorts(1)
     const shown =
-      /```sh\n(echo [^`]*serve[^`]*)```/.exec(readFileSync(join(ROOT, 'docs', 'zoo-cfg.md'), 'utf8'))?.[1] ?? ''
+      /```sh\n(echo [^`]*serve[^`]*)```/.exec(readFileSync(join(ROOT, 'docs/zookeeper/zoo-cfg.md'), 'utf8'))?.[1] ?? ''
     expect(shown.split('\n').filter(line => line !== '')).to.have.length(5)
     const lines = [...shown.matchAll(/echo '([^']*)'/g)].map(([, line]) => line!)
     const here = lines.map(line => line.replace('./data', join(folder, 'data')).replace('2181', String(port)))

@@ -1,4 +1,4 @@
-/** The commands of docs/security.md change the secret of a running ensemble. Needs sh and openssl. */
+/** The commands of docs/operating/security.md change the secret of a running ensemble. Needs sh and openssl. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { copyFileSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,7 +13,7 @@ import { freePorts } from '../../support/free-ports.js'
 
 const WAIT_MS = 100_000
 
-describe('the change of a secret in docs/security.md', function () {
+describe('the change of a secret in docs/operating/security.md', function () {
   this.timeout(120_000)
   const cwd = mkdtempSync(join(tmpdir(), 'vivarium-rotation-'))
   const peers: Peer[] = []
@@ -27,7 +27,7 @@ describe('the change of a secret in docs/security.md', function () {
       console.log('      skipped: there is no openssl')
       return this.skip()
     }
-    const blocks = textOf('docs/security.md').matchAll(/```sh\n([^`]*> secret[^`]*)```/g)
+    const blocks = textOf('docs/operating/security.md').matchAll(/```sh\n([^`]*> secret[^`]*)```/g)
     const [create, add, withdraw] = [...blocks].map(block => () => execFileSync('sh', ['-ec', block[1]!], { cwd }))
     const ports = await freePorts(3)
     /** The number of secrets that each peer has last logged. */

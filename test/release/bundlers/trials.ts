@@ -1,6 +1,6 @@
 /**
- * Each trial builds the application with a real tool, as docs/bundlers.md says, and runs the result in another place.
- * The project is gone by then, so a path of the build leads nowhere.
+ * Each trial builds the application with a real tool, as docs/reference/systems.md says, and runs the result in another
+ * place. The project is gone by then, so a path of the build leads nowhere.
  */
 import { deepStrictEqual, ok } from 'node:assert/strict'
 import { spawn } from 'node:child_process'

@@ -119,12 +119,12 @@ describe('the packed package', function () {
       'NOTICE',
       'CHANGELOG.md',
       'lib/README.md',
-      'transports/README.md',
-      'docs/format.md',
+      'docs/internals/extending.md',
+      'docs/internals/format.md',
       'dist/lib/index.js',
       'dist/lib/index.d.ts',
       'dist/lib/testing/index.d.ts',
-      'docs/testing.md',
+      'docs/guide/testing.md',
     ])
     const unexpected = files
       .filter(file => !/^(dist\/)?examples\/deploy\//.test(file))

@@ -1,4 +1,4 @@
-/** This release beside the real code of earlier ones. docs/upgrades.md. */
+/** This release beside the real code of earlier ones. docs/operating/upgrades.md. */
 import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** A shared secret between this release and the real code of 0.2, which cannot encrypt. docs/security.md. */
+/** A shared secret between this release and the real code of 0.2, which cannot encrypt. docs/operating/security.md. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

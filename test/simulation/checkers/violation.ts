@@ -1,4 +1,4 @@
-/** A broken invariant: its row in docs/guarantees.md, and what was seen. */
+/** A broken invariant: its row in docs/internals/guarantees.md, and what was seen. */
 export class Violation extends Error {
   override readonly name = 'Violation'
   readonly row: string

@@ -1,7 +1,7 @@
 /**
  * The invariants of the small world: of every state, of a disk operation before it runs, and of what a peer has just
  * applied.
- * The rows are those of docs/guarantees.md.
+ * The rows are those of docs/internals/guarantees.md.
  */
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { DynamicConfig } from '../../../lib/model/members/member-list.js'

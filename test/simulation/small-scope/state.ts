@@ -80,7 +80,7 @@ export interface Event {
   readonly apply: () => State
 }
 
-/** An invariant is broken. `row` is its row in docs/guarantees.md. */
+/** An invariant is broken. `row` is its row in docs/internals/guarantees.md. */
 export class Violation extends Error {
   readonly row: string
   constructor(row: string, message: string) {

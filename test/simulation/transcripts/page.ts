@@ -13,7 +13,7 @@ const HEAD = `# Transcripts
 
 The messages between peers and the writes to their disks, as the [simulation](../README.md) prints it.
 [How vivarium is built](../../../lib/README.md) has the files behind each step, and
-[Formats](../../../docs/format.md#messages) the fields of each message.
+[Formats](../../../docs/internals/format.md#messages) the fields of each message.
 
 \`npm run transcripts\` writes this page again, and a test compares it: a change of the protocol shows here.
 

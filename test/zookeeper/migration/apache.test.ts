@@ -1,4 +1,4 @@
-/** The migration and the rollback of docs/zookeeper.md, with real servers of Apache ZooKeeper. */
+/** The migration and the rollback of docs/zookeeper/migrating.md, with real servers of Apache ZooKeeper. */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'

@@ -75,8 +75,8 @@ describe('vivarium export and import', function () {
     }
   })
 
-  it('take the example of docs/zookeeper.md', async () => {
-    const page = readFileSync(new URL('../../../docs/zookeeper.md', import.meta.url), 'utf8')
+  it('take the example of docs/zookeeper/migrating.md', async () => {
+    const page = readFileSync(new URL('../../../docs/zookeeper/migrating.md', import.meta.url), 'utf8')
     await load(0, /```jsonl([^`]*)/.exec(page)![1]!, '--auth', OWNER, '--yes')
     expect((await target.zk.get('/app/key')).value).to.deep.equal(Uint8Array.of(0, 255))
   })

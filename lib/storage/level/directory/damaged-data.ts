@@ -5,7 +5,7 @@
  * - `damaged/ready` records that a new log and tree have replaced them.
  * - A crash can interrupt the move at any point. The next start repeats it.
  * - One rename ends the repair, so no crash makes the member look repaired too early.
- * docs/format.md "Damaged data".
+ * docs/internals/format.md "Damaged data".
  */
 
 import { mkdir, readdir, readFile } from 'node:fs/promises'

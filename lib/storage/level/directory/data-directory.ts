@@ -1,5 +1,6 @@
 /**
- * A peer's data directory: identity, watermark, owner, and the databases log/ and tree/. docs/format.md "Directory".
+ * A peer's data directory: identity, watermark, owner, and the databases log/ and tree/. docs/internals/format.md
+ * "Directory".
  * - Once the identity file exists, everything else has been created and synced. Anything missing then is damage (D8).
  * - Only an empty directory begins a first start. Writing the identity is its last step; until then it can restart.
  * - Only one process has the directory open (directory-lock.ts).

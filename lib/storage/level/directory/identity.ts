@@ -3,7 +3,7 @@
  * - It is text, so that a person can read it.
  * - Its last line is the CRC32 of all lines before, in this and every later format.
  * - It is written as the last step of the first start. If it exists, everything else must exist.
- * docs/format.md "Directory".
+ * docs/internals/format.md "Directory".
  */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,5 +1,5 @@
 /**
- * Metadata files: small texts beside the databases. docs/format.md "Metadata files".
+ * Metadata files: small texts beside the databases. docs/internals/format.md "Metadata files".
  * - A file is replaced atomically. Its last line is the CRC32 of its text.
  * - It needs no open store, so a peer can have one before it has an id. A repair leaves it in place.
  */

@@ -1,6 +1,6 @@
 /**
  * The records of the database history/: where the history begins and ends, and where each piece is.
- * docs/format.md "Znode history".
+ * docs/internals/format.md "Znode history".
  */
 
 import { asBuffer, CborReader } from '../../../model/codec/cbor-reader.js'

@@ -1,5 +1,5 @@
 /**
- * The keys of both databases: a letter, then for most a generation (big-endian uint32). docs/format.md.
+ * The keys of both databases: a letter, then for most a generation (big-endian uint32). docs/internals/format.md.
  * Only keys of the current generation count, so one number switches tree and log to a snapshot.
  *
  * | log/ | `I` label, `B` chain base, `E` epochs, `V` the voter sets of the current epoch |

@@ -4,7 +4,7 @@
  * - So each start reads all tables before LevelDB does, also after a clean stop: disks rot at rest.
  * - One thread verifies 2 GB a second; a million znodes of 100 B are 150 MB. LevelDB then finds them in the cache.
  * - LevelDB does verify write-ahead files. The log and the tree detect the records that it drops (D1, D9).
- * docs/format.md "LevelDB's own files".
+ * docs/internals/format.md "LevelDB's own files".
  */
 
 import { readdir, readFile } from 'node:fs/promises'

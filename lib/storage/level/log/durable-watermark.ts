@@ -1,6 +1,6 @@
 /**
- * The durable watermark: a position that this peer's log is known to have reached. docs/format.md "Durable watermark".
- * It is a file outside LevelDB, which can silently lose acknowledged entries to a flipped bit (D1, D3).
+ * The durable watermark: a position that this peer's log is known to have reached. docs/internals/format.md "Durable
+ * watermark". It is a file outside LevelDB, which can silently lose acknowledged entries to a flipped bit (D1, D3).
  * - A log that ends below the watermark is damaged. A break above it is treated as a torn tail.
  * - The watermark is never ahead of the synced log and epochs of its generation.
  * - It follows them within WATERMARK_DELAY_MS, even on an idle peer.

@@ -4,7 +4,7 @@
  * - Opening the log would keep the first run.
  * - The run that contains the tree's checkpoint can be saved beside the tree.
  * - It only reads. The caller gives it a copy, since LevelDB writes when it opens.
- * docs/format.md "Log".
+ * docs/internals/format.md "Log".
  */
 
 import { decodeGroup } from '../../../model/codec/record.js'

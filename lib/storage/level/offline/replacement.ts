@@ -4,7 +4,7 @@
  * - From then on no peer starts or repairs, because there is no `identity`. The new one is moved in last.
  * - Each move is synced before the next. An interrupted replacement resumes from its plan and skips finished moves.
  * - The caller holds the directory's lock (offline-directory.ts), which is not moved.
- * docs/format.md "Recovery".
+ * docs/internals/format.md "Recovery".
  */
 
 import { mkdir, readdir, readFile } from 'node:fs/promises'

@@ -3,7 +3,7 @@
  * - It only reads. The caller gives it a copy, since LevelDB writes when it opens.
  * - The state is that of the checkpoint record: packs and entries of its generation, then the journal that it names.
  * - The caller computes the digest of `image` to find out whether the state is complete.
- * docs/format.md "Tree store".
+ * docs/internals/format.md "Tree store".
  */
 
 import { decodeSnapshotChunk, type SnapshotEntryKind } from '../../../model/codec/snapshot-chunk.js'

@@ -1,5 +1,5 @@
 /**
- * Encodes the changes of a checkpoint as snapshot chunks, and applies them. docs/format.md "Checkpoints".
+ * Encodes the changes of a checkpoint as snapshot chunks, and applies them. docs/internals/format.md "Checkpoints".
  * Znodes come in the order of their paths, then sessions. An empty value means "deleted".
  */
 import {

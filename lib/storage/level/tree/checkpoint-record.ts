@@ -1,6 +1,6 @@
 /**
  * The checkpoint record says which tree is valid. One synced batch replaces it, so a checkpoint or a received snapshot
- * becomes visible all at once. docs/format.md "Tree store", "Snapshot switch".
+ * becomes visible all at once. docs/internals/format.md "Tree store", "Snapshot switch".
  */
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { Zxid } from '../../../model/zxid.js'

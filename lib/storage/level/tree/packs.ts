@@ -1,7 +1,7 @@
 /**
  * Packs: many znodes under one key. A pack of 64 KiB is read in a fraction of the time of its 400 znodes one by one.
  * A pack is rewritten when a quarter of it has changed. So packing costs a few times the change.
- * docs/format.md "Packs".
+ * docs/internals/format.md "Packs".
  */
 import { asBuffer } from '../../../model/codec/cbor-reader.js'
 import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'

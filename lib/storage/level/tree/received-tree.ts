@@ -3,7 +3,7 @@
  * - A chunk is stored unchanged, as a pack, and decoded once. Reading back compares checksums.
  * - Every chunk's checksum is verified before anything of it is written.
  * - Chunks out of order are accepted. Their znodes are stored one by one and read back like a tree at a start.
- * docs/format.md "Snapshot switch".
+ * docs/internals/format.md "Snapshot switch".
  */
 import { asBuffer } from '../../../model/codec/cbor-reader.js'
 import { crc32 } from '../../../model/codec/checksum.js'

@@ -3,7 +3,7 @@
  * The entry repeats its key for two reasons:
  * - A load need not read LevelDB's keys.
  * - A flipped bit in a key is found like any other (D9).
- * docs/format.md "Tree store".
+ * docs/internals/format.md "Tree store".
  */
 import { isUtf8In } from '../../../model/codec/cbor-reader.js'
 import { crc32, openEnvelope, uint32At } from '../../../model/codec/checksum.js'

@@ -3,7 +3,7 @@
  * `loadTree` reads it whole for the replica. `snapshotChunks` sends it as chunks, and reuses packs without changes.
  * - Every byte's checksum has been verified before it is handed out (D9).
  * - Paths in chunks ascend, and none occurs twice.
- * docs/format.md "Tree store".
+ * docs/internals/format.md "Tree store".
  */
 import { IndexedZnodes } from '../../../core/tree/tree-contents.js'
 import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'

@@ -45,7 +45,7 @@ export class Cluster {
     return this.kubelet.pods.find(pod => pod.instance === this.trial.leader)!
   }
 
-  /** The commands of docs/deploy.md. */
+  /** The commands of docs/operating/deploy.md. */
   async install(): Promise<void> {
     const slices = `/apis/discovery.k8s.io/v1/namespaces/${this.#kind}/endpointslices`
     await this.#api.send('POST', '/api/v1/namespaces', { metadata: { name: this.#kind } })

@@ -2,7 +2,7 @@
  * Tests the table in level-components.ts with every combination that crashes, lost writes and mixed-up backups can leave.
  * - The directory of a running store is copied before each of its writes.
  * - Every state of log/ is combined with every state of tree/. The states of the watermark are used in rotation.
- * - The rows of the table predict what opening does, from the records as docs/format.md defines them.
+ * - The rows of the table predict what opening does, from the records as docs/internals/format.md defines them.
  * - Each row must occur.
  */
 import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises'

@@ -1,7 +1,7 @@
 /**
- * Pins the formats of docs/format.md to the byte. Later versions must be able to read what this version writes to disk
- * or sends to a peer. If a test here fails, the format has changed. Add a new version of the format, and leave the
- * expectation as it is.
+ * Pins the formats of docs/internals/format.md to the byte. Later versions must be able to read what this version
+ * writes to disk or sends to a peer. If a test here fails, the format has changed. Add a new version of the format, and
+ * leave the expectation as it is.
  */
 import { expect } from 'chai'
 import { decodeMessage, encodeMessage } from '../../../../lib/model/codec/message-codec.js'

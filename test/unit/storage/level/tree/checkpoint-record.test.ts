@@ -18,7 +18,8 @@ const record: CheckpointRecord = {
   packed: true,
 }
 /**
- * In the order of docs/format.md. `packed` is the twelfth word, and the digest of the system znodes is the last two.
+ * In the order of docs/internals/format.md. `packed` is the twelfth word, and the digest of the system znodes is the
+ * last two.
  */
 const words = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 1, 13, 14]
 
