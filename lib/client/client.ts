@@ -21,7 +21,14 @@ import type { ClientMembers } from './api/members.js'
 import type { ClientReads, Data, WalkedZnode } from './api/reads.js'
 import type { ClientSession } from './api/session.js'
 import type { ClientStreams } from './api/streams.js'
-import type { ClientWrites, CreateOptions, DeleteOptions, SetOptions, VersionOptions } from './api/writes.js'
+import type {
+  ClientWrites,
+  CreateOptions,
+  DeleteOptions,
+  SetOptions,
+  UpsertOptions,
+  VersionOptions,
+} from './api/writes.js'
 import { create, remove, set, walkSubtree } from './calls/composite-calls.js'
 import { type ReadOptions, readFreshly } from './calls/freshness.js'
 import {
@@ -38,7 +45,7 @@ import { changeMembers, type ReconfigureOptions, readChange } from './calls/reco
 import { type Bytes, encodeFor, Requests } from './calls/requests.js'
 import { type Transaction, type TransactOptions, transact } from './calls/transact.js'
 import type { MultiOp, MultiReadResults, MultiResults, ReadOp } from './calls/transaction.js'
-import { Updates } from './calls/updates.js'
+import { type Change, Updates } from './calls/updates.js'
 import type { Channel } from './channel/channel.js'
 import type { ClientRandom } from './channel/retry.js'
 import { SharedMirrors } from './channel/shared-mirrors.js'
@@ -79,7 +86,8 @@ type Act<R> = (scope: CallScope) => Promise<R>
 const AUTH_BYTES_MAX = 64 * 1024
 const versionNames = new Set([...callNames, 'version'])
 const createNames = new Set([...callNames, ...createStepNames, 'parents', 'ifMissing'])
-const setNames = new Set([...versionNames, 'upsert'])
+const setNames = new Set([...versionNames, 'upsert', 'parents'])
+const updateNames = new Set([...callNames, 'upsert', 'parents'])
 const deleteNames = new Set([...versionNames, 'recursive', 'ifExists'])
 const transactNames = new Set([...callNames, 'attemptsMax'])
 const eventNames = new Set(['recursive'])
@@ -187,11 +195,21 @@ export class Client<T = Uint8Array>
 
   update(
     path: string,
+    change: (value: T | undefined, stat: Stat | undefined) => T | undefined | Promise<T | undefined>,
+    options: UpsertOptions,
+  ): Promise<{ readonly value: T | undefined; readonly stat: Stat }>
+  update(
+    path: string,
+    change: (value: T | undefined, stat: Stat) => T | undefined | Promise<T | undefined>,
+    options?: CallOptions,
+  ): Promise<{ readonly value: T | undefined; readonly stat: Stat }>
+  update(
+    path: string,
     change: (value: T | undefined, stat: Stat) => T | undefined | Promise<T | undefined>,
     options: CallOptions = {},
   ): Promise<{ readonly value: T | undefined; readonly stat: Stat }> {
-    return this.#call('update', path, options, callNames, scope =>
-      this.#shared.updates.update(this.#requests, this.#codec, path, change, scope),
+    return this.#call('update', path, options, updateNames, scope =>
+      this.#shared.updates.update(this.#requests, this.#codec, path, change as Change<T>, options, scope),
     )
   }
 

@@ -2,7 +2,7 @@
 import type { Observable } from 'rxjs'
 import type { ClientReads, Data } from './api/reads.js'
 import type { ClientStreams } from './api/streams.js'
-import type { ClientWrites, CreateOptions, DeleteOptions, SetOptions } from './api/writes.js'
+import type { ClientWrites, CreateOptions, DeleteOptions, SetOptions, UpsertOptions } from './api/writes.js'
 import type { ReadOptions } from './calls/freshness.js'
 import type { ChildrenState, DataState, ExistsState } from './streams/streams.js'
 import type { CallOptions } from './values/client-options.js'
@@ -48,7 +48,16 @@ export class ZnodeHandle<T> {
     return this.#client.set(this.path, value, options)
   }
 
+  /** See `Client.update`. @example await limit.update(value => (value ?? 0) + 1, { upsert: true }) */
+  update(
+    change: (value: T | undefined, stat: Stat | undefined) => T | undefined | Promise<T | undefined>,
+    options: UpsertOptions,
+  ): Promise<{ readonly value: T | undefined; readonly stat: Stat }>
   /** See `Client.update`. @example await limit.update(value => (value ?? 0) + 1) */
+  update(
+    change: (value: T | undefined, stat: Stat) => T | undefined | Promise<T | undefined>,
+    options?: CallOptions,
+  ): Promise<{ readonly value: T | undefined; readonly stat: Stat }>
   update(
     change: (value: T | undefined, stat: Stat) => T | undefined | Promise<T | undefined>,
     options?: CallOptions,

@@ -15,6 +15,15 @@ export interface VersionOptions extends CallOptions, VersionOption {}
 export interface SetOptions extends VersionOptions {
   /** Creates a missing znode. Excludes `version`. @default false */
   readonly upsert?: boolean | undefined
+  /** With `upsert`, also creates missing ancestors, without data. @default false */
+  readonly parents?: boolean | undefined
+}
+/** Options of an `update` that may create its znode. */
+export interface UpsertOptions extends CallOptions {
+  /** Creates a missing znode. `change` then gets undefined as value and as Stat. */
+  readonly upsert: boolean | undefined
+  /** With `upsert`, also creates missing ancestors, without data. @default false */
+  readonly parents?: boolean | undefined
 }
 export interface DeleteOptions extends VersionOptions {
   /** Deletes the descendants first. Not atomic. @default false */
@@ -43,8 +52,21 @@ export interface ClientWrites<T> {
    *
    * @example await zk.set('/config', { dark: false }, { version: stat.version })
    * @example await zk.set('/config', { dark: false }, { upsert: true })
+   * @example await zk.set('/apps/shop/config', { dark: false }, { upsert: true, parents: true })
    */
   set(path: string, value: T | undefined, options?: SetOptions): Promise<Stat>
+
+  /**
+   * An `update` that creates the znode if it is missing. If another client creates it first, `change` runs again with
+   * that value. Rejects with NO_NODE only for a missing parent, and never with `parents`.
+   *
+   * @example await zk.update('/visits/today', count => (count ?? 0) + 1, { upsert: true, parents: true })
+   */
+  update(
+    path: string,
+    change: (value: T | undefined, stat: Stat | undefined) => T | undefined | Promise<T | undefined>,
+    options: UpsertOptions,
+  ): Promise<{ readonly value: T | undefined; readonly stat: Stat }>
 
   /**
    * Reads a value, calls `change`, and writes the result if the version is still the same. Otherwise it tries again,

@@ -26,7 +26,7 @@ export function create(
 ): Promise<string> {
   const fallback = options.ifMissing === true ? ({ code: 'NODE_EXISTS', result: path } as const) : undefined
   if (options.parents !== true) return requests.create(path, data, options, scope, finalPath, fallback)
-  return withFallback(fallback, createWithParents(requests, path, data, ownOptions(options), scope))
+  return withFallback(fallback, createWithParents(requests, path, data, ownOptions(options), scope, finalPath))
 }
 
 export function set(
@@ -36,9 +36,29 @@ export function set(
   options: SetOptions,
   scope: CallScope,
 ): Promise<Stat> {
-  if (options.upsert !== true) return requests.set(path, data, options.version, scope)
+  if (!upserts('set', path, options)) return requests.set(path, data, options.version, scope)
   if (options.version !== undefined) throw badArguments('set: upsert and version exclude each other', path)
-  return upsert(requests, path, data, scope)
+  return upsert(requests, path, data, options.parents, scope)
+}
+
+/** Whether the call creates a missing znode. Throws BAD_ARGUMENTS for `parents` alone. */
+export function upserts(call: string, path: string, { upsert, parents }: SetOptions): boolean {
+  if (parents === true && upsert !== true) throw badArguments(`${call}: parents needs upsert: true`, path)
+  return upsert === true
+}
+
+/** The create of an upsert. Resolves with undefined if the znode exists. */
+export function createMissing(
+  requests: Requests,
+  path: string,
+  data: Uint8Array | null,
+  parents: boolean | undefined,
+  scope: CallScope,
+): Promise<Stat | undefined> {
+  const created = parents
+    ? createWithParents(requests, path, data, {}, scope, firstStat)
+    : requests.create(path, data, {}, scope, firstStat)
+  return except('NODE_EXISTS', created)
 }
 
 export function remove(requests: Requests, path: string, options: DeleteOptions, scope: CallScope): Promise<void> {
@@ -50,31 +70,35 @@ export function remove(requests: Requests, path: string, options: DeleteOptions,
 }
 
 /** Creates a znode and every missing ancestor. The ancestors are persistent, without data, and have the same ACL. */
-async function createWithParents(
+async function createWithParents<R>(
   requests: Requests,
   path: string,
   data: Uint8Array | null,
   options: CreateStepOptions,
   scope: CallScope,
-): Promise<string> {
+  read: (created: Created) => R,
+): Promise<R> {
   for (;;) {
-    const created = await except('NO_NODE', requests.create(path, data, options, scope, finalPath))
+    const created = await except('NO_NODE', requests.create(path, data, options, scope, read))
     if (created !== undefined) return created
     // Go bottom-up: the client may lack the CREATE permission on ancestors that already exist.
     const parent = parentOf(requests.chroot.toServer(path))
-    await except('NODE_EXISTS', createWithParents(requests.whole, parent, null, { acl: options.acl }, scope))
+    await except('NODE_EXISTS', createWithParents(requests.whole, parent, null, { acl: options.acl }, scope, finalPath))
   }
 }
 
 /** Sets a znode's data, or creates the znode if it is missing. */
-async function upsert(requests: Requests, path: string, data: Uint8Array | null, scope: CallScope): Promise<Stat> {
+async function upsert(
+  requests: Requests,
+  path: string,
+  data: Uint8Array | null,
+  parents: boolean | undefined,
+  scope: CallScope,
+): Promise<Stat> {
   for (;;) {
     const stat = await except('NO_NODE', requests.set(path, data, undefined, scope))
     if (stat !== undefined) return stat
-    const created = await except(
-      'NODE_EXISTS',
-      requests.create(path, data, {}, scope, made => made.stat),
-    )
+    const created = await createMissing(requests, path, data, parents, scope)
     if (created !== undefined) return created
   }
 }
@@ -155,4 +179,5 @@ function withFallback<R>(fallback: Fallback<R> | undefined, call: Promise<R>): P
 }
 
 const finalPath = (created: Created): string => created.path
+const firstStat = (created: Created): Stat => created.stat
 const same = (bytes: Bytes): Bytes => bytes

@@ -12,6 +12,7 @@ import { ANY_VERSION } from '../../model/messages/request.js'
 import { withCurrentStack } from '../../platform/caller.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { backOff, jitter } from '../../platform/waits.js'
+import type { SetOptions } from '../api/writes.js'
 import type { Channel } from '../channel/channel.js'
 import type { ClientRandom } from '../channel/retry.js'
 import { type UpdateLock, UpdateLocks } from '../channel/update-locks.js'
@@ -21,6 +22,7 @@ import type { CallScope } from '../session/session-types.js'
 import { badArguments } from '../values/client-options.js'
 import { type Codec, decodeValue, isThenable } from '../values/codec.js'
 import type { Stat } from '../values/stat.js'
+import { createMissing, upserts } from './composite-calls.js'
 import { encodeFor, type Requests } from './requests.js'
 
 /** How long an asynchronous change may hold the lock. It doubles after each conflict, so a slow change succeeds too. */
@@ -36,7 +38,8 @@ export type Attempt<R> = { readonly result: R } | { readonly conflictAt: string 
 
 const NO_LOCK: UpdateLock = { acquired: undefined, release: () => undefined }
 
-type Change<T> = (value: T | undefined, stat: Stat) => T | undefined | Promise<T | undefined>
+/** `stat` is undefined only with `upsert`. */
+export type Change<T> = (value: T | undefined, stat: Stat | undefined) => T | undefined | Promise<T | undefined>
 
 export class Updates {
   readonly #session: Session
@@ -57,9 +60,12 @@ export class Updates {
     codec: Codec<T>,
     path: string,
     change: Change<T>,
+    options: SetOptions,
     scope: CallScope,
   ): Promise<{ readonly value: T | undefined; readonly stat: Stat }> {
     if (typeof change !== 'function') throw badArguments('update: the change must be a function', path)
+    const upsert = upserts('update', path, options)
+    const { parents } = options
     let value: T | undefined
     const encoded = (made: T | undefined): Uint8Array | null => {
       value = made
@@ -67,14 +73,17 @@ export class Updates {
     }
     const lockPath = requests.path(path)
     const stat = await this.retryConflicts(lockPath, path, scope, async awaitChange => {
-      const current = await requests.get(path, scope, bytes => bytes)
-      const { version, mzxid } = current.stat
-      const changed = change(decodeValue(codec, current.data, path), current.stat)
+      const read = requests.get(path, scope, bytes => bytes)
+      const current = await (upsert ? except('NO_NODE', read) : read)
+      const changed = change(current && decodeValue(codec, current.data, path), current?.stat)
       const made = isThenable(changed) ? changed.then(encoded) : encoded(changed)
       const data = isThenable(made) ? await awaitChange(made) : made
-      const result = await (version === ANY_VERSION
-        ? setUnlessChanged(requests, path, data, mzxid, scope)
-        : except('BAD_VERSION', requests.set(path, data, version, scope)))
+      const written =
+        current === undefined
+          ? createMissing(requests, path, data, parents, scope)
+          : setIfSame(requests, path, data, current.stat, scope)
+      // For an upsert, a delete since the read is a conflict too.
+      const result = await (upsert && current !== undefined ? except('NO_NODE', written) : written)
       return result === undefined ? { conflictAt: lockPath } : { result }
     })
     return { value, stat }
@@ -137,6 +146,18 @@ export class Updates {
       cancel()
     }
   }
+}
+
+/** Writes if the znode is as it was read. Resolves with undefined after a conflict. */
+function setIfSame(
+  requests: Requests,
+  path: string,
+  data: Uint8Array | null,
+  { version, mzxid }: Stat,
+  scope: CallScope,
+): Promise<Stat | undefined> {
+  if (version === ANY_VERSION) return setUnlessChanged(requests, path, data, mzxid, scope)
+  return except('BAD_VERSION', requests.set(path, data, version, scope))
 }
 
 /**

@@ -66,6 +66,17 @@ export const writesSuite = suite('Client, writes', ({ bench, it, beforeEach }) =
     expect((await zk.set('/a', undefined, { upsert: true })).version).to.equal(2)
   })
 
+  it('set: creates the missing ancestors of an upsert, if asked', async () => {
+    await refused(zk.set('/a/b/c', '0', { upsert: true }), 'NO_NODE', 'not-applied')
+    await refused(zk.set('/a/b/c', '0', { parents: true }), 'BAD_ARGUMENTS')
+    expect(await zk.exists('/a')).to.equal(undefined)
+    const stats = await Promise.all([zk, other].map(each => each.set('/a/b/c', '1', { upsert: true, parents: true })))
+    expect(stats.map(({ version }) => version)).to.have.members([0, 1])
+    expect([(await zk.get('/a/b')).value, (await zk.get('/a/b/c')).value]).to.deep.equal([undefined, '1'])
+    await zk.chroot('/new').at('/d/e').set('2', { upsert: true, parents: true })
+    expect((await zk.get('/new/d/e')).value).to.equal('2')
+  })
+
   it('set: takes a million bytes, and refuses more than the limit without losing the connection', async () => {
     const states = record(zk.state$)
     const large = '0123456789'.repeat(100_000)
@@ -83,6 +94,31 @@ export const writesSuite = suite('Client, writes', ({ bench, it, beforeEach }) =
     const failure = new Error('no')
     expect(await zk.update('/n', () => Promise.reject(failure)).catch(error => error)).to.equal(failure)
     await refused(zk.update('/missing', String), 'NO_NODE')
+  })
+
+  it('update: with upsert loses no first write of several clients', async () => {
+    const count = (value = '0') => `${Number(value) + 1}`
+    await refused(zk.update('/a/n', count, { upsert: true }), 'NO_NODE', 'not-applied')
+    await refused(zk.update('/a/n', count, { upsert: false, parents: true }), 'BAD_ARGUMENTS')
+    const updates = upTo(10).map(n => (n % 2 ? zk : other).at('/a/n').update(count, { upsert: true, parents: true }))
+    expect((await Promise.all(updates)).map(({ value }) => Number(value))).to.have.members(upTo(10))
+  })
+
+  it('update: with upsert runs again if the znode is created or deleted meanwhile', async () => {
+    const meanwhile = [() => other.create('/n', 'theirs'), () => other.delete('/n')]
+    const seen: unknown[] = []
+    const { stat } = await zk.update(
+      '/n',
+      async (value, stat) => {
+        seen.push([value, stat?.version])
+        await meanwhile.shift()?.()
+        return 'ours'
+      },
+      { upsert: true },
+    )
+    const missing = [undefined, undefined]
+    expect(seen).to.deep.equal([missing, ['theirs', 0], missing])
+    expect(await zk.get('/n')).to.deep.include({ value: 'ours', stat })
   })
 
   it('delete: takes a znode or a subtree, and refuses invalid deletes', async () => {
