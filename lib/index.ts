@@ -1,7 +1,7 @@
 /** The public API of `vivarium`. Each name is documented where it is declared. */
 
 export type { Data, WalkedZnode } from './client/api/reads.js'
-export type { CreateOptions, DeleteOptions, SetOptions, VersionOptions } from './client/api/writes.js'
+export type { CreateOptions, DeleteOptions, SetOptions, UpsertOptions, VersionOptions } from './client/api/writes.js'
 export type { ReadOptions } from './client/calls/freshness.js'
 export type {
   HistoryOptions,
