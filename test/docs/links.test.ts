@@ -1,26 +1,55 @@
 import { existsSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { join, posix } from 'node:path'
 import { expect } from 'chai'
+import { sourcesIn } from '../architecture/source-files.js'
 import { root } from '../support/built.js'
 import { anchorsOf, linksOf } from './markdown.js'
-import { contributorPages, docs, pages, textOf } from './page-list.js'
+import { contributorPages, docs, isShipped, pages, textOf } from './page-list.js'
 
-function isBroken(page: string, link: string): boolean {
-  if (link.includes('://')) return false
-  const [path = '', anchor] = link.split('#')
-  const target = path === '' ? page : join(dirname(page), path)
-  if (!existsSync(join(root, target))) return true
-  return anchor !== undefined && !anchorsOf(textOf(target)).has(anchor)
+/** The alert rules of release 0.2 name these sections, and the codes of `health()`. Users have copied those rules. */
+const NAMED_BY_RELEASED_ALERTS = ['the-peer-does-not-serve', 'by-symptom']
+
+/** The links of a page to files, as `PATH` or `PATH#ANCHOR` from the root of the repository. */
+function targetsOf(page: string): string[] {
+  return linksOf(textOf(page))
+    .filter(link => !link.includes('://'))
+    .map(link => (link.startsWith('#') ? page + link : posix.join(posix.dirname(page), link)))
+}
+
+const fileOf = (target: string): string => target.split('#')[0]!
+
+function isBroken(target: string): boolean {
+  const [file = '', anchor] = target.split('#')
+  return !existsSync(join(root, file)) || (anchor !== undefined && !anchorsOf(textOf(file)).has(anchor))
 }
 
 describe('links', () => {
-  for (const page of [...pages, ...contributorPages])
+  for (const page of [...pages, ...contributorPages]) {
     it(`of ${page} lead to files and headings that exist`, () => {
-      expect(linksOf(textOf(page)).filter(link => isBroken(page, link))).to.deep.equal([])
+      expect(targetsOf(page).filter(isBroken)).to.deep.equal([])
     })
 
-  it('of README.md lead to every page of docs/', () => {
-    const linked = new Set(linksOf(textOf('README.md')).map(link => link.split('#')[0]))
+    if (isShipped(page))
+      it(`of ${page} stay inside the package`, () => {
+        expect(targetsOf(page).filter(target => !isShipped(fileOf(target)))).to.deep.equal([])
+      })
+  }
+
+  it('of docs/README.md lead to every page of docs/', () => {
+    const linked = new Set(['docs/README.md', ...targetsOf('docs/README.md').map(fileOf)])
     expect(docs.filter(page => !linked.has(page))).to.deep.equal([])
+  })
+
+  it('in messages, comments, alert rules and the dashboard lead to pages and headings that exist', () => {
+    const monitoring = ['alerts.yml', 'dashboard.json'].map(name => textOf(`docs/monitoring/${name}`))
+    const named = [...sourcesIn('lib', 'transports', 'examples').values(), ...monitoring].flatMap(
+      text => text.match(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g) ?? [],
+    )
+    expect(named).to.include('docs/troubleshooting.md#no-quorum')
+    expect(named.filter(isBroken)).to.deep.equal([])
+  })
+
+  it('in the alert rules of earlier releases still lead to their headings', () => {
+    expect([...anchorsOf(textOf('docs/troubleshooting.md'))]).to.include.members(NAMED_BY_RELEASED_ALERTS)
   })
 })

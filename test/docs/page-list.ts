@@ -19,3 +19,8 @@ export const contributorPages = [
 ]
 
 export const textOf = (page: string): string => readFileSync(join(root, page), 'utf8')
+
+const shipped: string[] = JSON.parse(textOf('package.json')).files
+
+/** Whether `files` of package.json names this path, or a folder above it. */
+export const isShipped = (path: string): boolean => shipped.some(entry => `${path}/`.startsWith(`${entry}/`))

@@ -15,6 +15,8 @@ const LINES_OF_FIRST_PROGRAM_MAX = 15
 const VAGUE = /\b(nobody|somebody|whoever|everybody)\b/i
 /** A row of guarantees.md is one line, and lists every test that holds its promise. */
 const isListOfTests = (line: string) => /^\| [A-Z]+\d+ \|.*\.ts` \|$/.test(line)
+/** A row of a table cannot be wrapped, so the targets of its links do not count. */
+const widthOf = (line: string) => [...(line.startsWith('|') ? line.replaceAll(/\]\([^)]*\)/g, ']') : line)].length
 const isThere = (name: string) => ['', 'lib', 'test'].some(folder => existsSync(join(root, folder, name)))
 
 for (const page of [...pages, 'CONTRIBUTING.md', 'lib/README.md']) {
@@ -22,7 +24,7 @@ for (const page of [...pages, 'CONTRIBUTING.md', 'lib/README.md']) {
     const text = textOf(page)
 
     it(`has at most ${COLUMNS_MAX} columns`, () => {
-      const long = text.split('\n').filter(line => [...line].length > COLUMNS_MAX && !isListOfTests(line))
+      const long = text.split('\n').filter(line => widthOf(line) > COLUMNS_MAX && !isListOfTests(line))
       expect(long).to.deep.equal([])
     })
 

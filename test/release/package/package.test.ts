@@ -127,7 +127,7 @@ describe('the packed package', function () {
       'docs/guide/testing.md',
     ])
     const unexpected = files
-      .filter(file => !/^(dist\/)?examples\/deploy\//.test(file))
+      .filter(file => !/^(examples\/|dist\/examples\/deploy\/|benchmarks\/README\.md$)/.test(file))
       .filter(file => /(?<!\.d)\.ts$/.test(file) || /^(dist\/)?(test|examples|benchmarks)\//.test(file))
     expect(unexpected).to.deep.equal([])
   })
