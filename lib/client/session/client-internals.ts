@@ -44,6 +44,8 @@ export interface ClientInternals {
   readonly waits?: boolean
   /** Writes a warning to the peer's logger. */
   warn(message: string, fields: Readonly<Record<string, unknown>>): void
+  /** Why the client cannot attach, if its channel knows. */
+  blockingCause?(): string | undefined
   /** Counts a lost lease. Set by the peer that opened the client. */
   leaseLost?: (reason: LeaseLoss) => void
   /** The current session. Undefined while the client renews its session, and after the client has ended. */
