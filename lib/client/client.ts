@@ -489,6 +489,7 @@ export async function openResolved<T>(
     acl: resolved.acl,
     waits: resolved.wait,
     warn: (message, fields) => channel.warn?.(message, fields),
+    blockingCause: () => channel.blockingCause?.(),
     get session() {
       return session.held.present
     },

@@ -9,8 +9,9 @@
 import { BehaviorSubject, defer, distinctUntilChanged, map, type Observable, of } from 'rxjs'
 import { isSameList } from '../client/calls/member-reads.js'
 import { type ReconfigureOptions, readChange } from '../client/calls/reconfigure.js'
+import type { Channel } from '../client/channel/channel.js'
 import { type Client, openClient } from '../client/client.js'
-import { internalsOf } from '../client/session/client-internals.js'
+import { internalsOf, type LeaseLoss } from '../client/session/client-internals.js'
 import { type CallOptions, type ClientOptions, callNames, checkCallOptions } from '../client/values/client-options.js'
 import { ZooKeeperError } from '../model/errors.js'
 import type { Health } from '../model/health-causes.js'
@@ -38,6 +39,14 @@ import type { MemberReport, StatusReport } from './status/status-report.js'
 
 type Options = Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport' | 'protocol' | 'closeTimeoutMs'>
 
+/** What a client needs of its peer. `start()` opens its client before the peer, and so cannot call `peer.client()`. */
+export interface ClientAccess {
+  channel(): Channel
+  leaseLost(reason: LeaseLoss): void
+}
+
+export const clientAccess = new WeakMap<OpenedPeer, ClientAccess>()
+
 export class OpenedPeer extends PeerClass {
   /**
    * The replica of this peer, read synchronously. It may lag behind the leader; `view.zxid` is the last transaction
@@ -61,6 +70,7 @@ export class OpenedPeer extends PeerClass {
     offerInspection(this, question => peer.inspect(question))
     this.#status = new BehaviorSubject(peer.reported())
     this.#metrics = new MetricsReader(peer, options.clock)
+    clientAccess.set(this, { channel: () => peer.channel(undefined), leaseLost: this.#metrics.leaseLost })
     peer.onChange(status => {
       this.#status.next(status)
       if (peer.lifecycle.ended) this.#status.complete()
