@@ -63,7 +63,7 @@ function checkedProfile<T>({ address, health, data }: MemberProfile<T>, path: st
  * Reads a member's znode: the JSON `{ "address": …, "health": …, "data": … }`, in which each field is optional.
  * Data in any other format are shown as they are. Never throws, because any client can create a member.
  */
-function memberOf<T>(path: string, bytes: Uint8Array | undefined, stat: Stat): GroupMember<T> {
+export function memberOf<T>(path: string, bytes: Uint8Array | undefined, stat: Stat): GroupMember<T> {
   const value = readable(bytes)
   const profile = isProfile(value) ? value : { data: value }
   return {
