@@ -7,4 +7,17 @@ import type { Client as LoadedClient } from './client.js'
 import { ClientClass } from './client-base.js'
 
 export type Client<T = Uint8Array> = LoadedClient<T>
+/**
+ * A session on an ensemble.
+ *
+ * Every call takes `{ signal, timeout }` (ms). Besides its own codes it may reject with CONNECTION_LOSS (no answer),
+ * ABORTED, SESSION_EXPIRED, CLOSED, OVERLOADED, BAD_ARGUMENTS, NO_AUTH. `error.outcome` says whether a write took
+ * effect.
+ *
+ * @example
+ * await using zk = await peer.client({ codec: json })
+ * await zk.create('/config', { dark: true }, { ifMissing: true })
+ * zk.data$('/config').subscribe(({ value, stale }) => console.log(value, stale))
+ * @class
+ */
 export const Client = ClientClass as unknown as typeof LoadedClient
