@@ -37,7 +37,7 @@ export function importViolations(path: string, source: string): string[] {
         isAllowedModel(layer, target, typeOnly) ||
         matches(layer.may, target) ||
         (typeOnly && matches(layer.mayAsType ?? [], target))) &&
-      (target === layer.name || importedOnlyBy.get(target)?.includes(layer.name) !== false)
+      (target === layer.name || matches(importedOnlyBy.get(target) ?? [layer.name], layer.name))
     if (allowed) continue
     const asType = !typeOnly && target !== undefined && matches(layer.mayAsType ?? [], target)
     violations.push(

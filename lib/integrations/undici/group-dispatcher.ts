@@ -1,0 +1,144 @@
+/** `GroupDispatcher`: undici's interface over balancer.ts. It takes the requests for one origin, and passes on others. */
+import { Dispatcher, getGlobalDispatcher, Pool } from 'undici'
+import type { Client } from '../../client/client.js'
+import { internalsOf } from '../../client/session/client-internals.js'
+import { badArguments } from '../../client/values/client-options.js'
+import { reasonIn } from '../../model/errors.js'
+import { nameOf } from '../../model/tree/path.js'
+import { type Checks, checkOptions, defined, isRecord, must, wholeNumber } from '../../platform/option-checks.js'
+import { Group } from '../../recipes/groups/group.js'
+import { checkedPath } from '../../recipes/lease/recipe-options.js'
+import { Balancer } from './balancer.js'
+import { withKnownHandlers } from './handlers.js'
+import { MemberPools, parseOrigin } from './member-pools.js'
+
+/** The options of `new GroupDispatcher`. */
+export interface GroupDispatcherOptions {
+  /**
+   * The origin that stands for the group in URLs. It is never resolved. With `https:`, only members with TLS are used.
+   * @default `http://` and the last name of the path
+   */
+  readonly origin?: string | undefined
+  /** How long a request waits while the group has no healthy member, in ms. @default 5000 */
+  readonly waitForMemberMs?: number | undefined
+  /**
+   * The options of undici's `Pool` for each member, such as `connections` or the `ca` in `connect`.
+   * @default { connectTimeout: 2000, allowH2: false }
+   */
+  readonly pool?: Pool.Options | undefined
+}
+
+const checks: Checks<GroupDispatcherOptions> = {
+  origin: must(value => typeof value === 'string' && parseOrigin(value) !== undefined, 'a URL such as http://orders'),
+  waitForMemberMs: wholeNumber({ min: 0, max: 2 ** 31 - 1 }),
+  pool: must(isRecord, 'an object'),
+}
+
+/**
+ * Spreads HTTP requests over the healthy members of a `Group`, by round robin.
+ * - If a connection fails, the request goes to another member. A request that may have been sent is never repeated.
+ * - A request fails with NO_MEMBER if no member takes it, and with CLOSED or the client's error once the client has
+ *   ended. `fetch` has that error as the `cause` of its TypeError.
+ * - Requests for other origins, such as redirects, go to the dispatcher that was global at construction.
+ *
+ * @example
+ * const orders = new GroupDispatcher(zk, '/services/orders')
+ * await orders.fetch('/orders/7')
+ * await fetch('http://orders/orders/7', { dispatcher: orders })
+ */
+export class GroupDispatcher extends Dispatcher implements AsyncDisposable {
+  /** The path of the group. */
+  readonly path: string
+  /** The origin that stands for the group in URLs. */
+  readonly origin: string
+  // No #fields: `compose` calls the methods on a Proxy.
+  private readonly balancer: Balancer
+  private readonly router: Pick<Dispatcher, 'dispatch'>
+
+  /** @throws BAD_ARGUMENTS */
+  // biome-ignore lint/suspicious/noExplicitAny: any client, whatever its codec
+  constructor(zk: Client<any>, path: string, options: GroupDispatcherOptions = {}) {
+    super()
+    this.path = checkedPath('GroupDispatcher', path)
+    checkOptions('GroupDispatcher', options, checks, 'BAD_ARGUMENTS')
+    const url = parseOrigin(options.origin ?? `http://${nameOf(path)}`)
+    if (url === undefined) throw badArguments(`GroupDispatcher: ${path} does not end in a host name; set origin`, path)
+    this.origin = url.origin
+    const internals = internalsOf(zk)
+    const pools = new MemberPools(internals, url.protocol, poolOptions(url, options))
+    this.balancer = new Balancer(new Group(zk, path), pools, internals.clock, options.waitForMemberMs ?? 5000)
+
+    const others = getGlobalDispatcher()
+    // undici's WebSocket and EventSource read their size limits from the dispatcher.
+    for (const name of ['webSocketOptions', 'eventSourceOptions']) Reflect.set(this, name, Reflect.get(others, name))
+    this.router = withKnownHandlers({
+      dispatch: (request, handler) => {
+        if (!this.isForGroup(request)) return others.dispatch(request, handler)
+        this.balancer.send(request, handler)
+        return true
+      },
+    })
+  }
+
+  /**
+   * The global `fetch` with this dispatcher. A relative URL is resolved against `origin`.
+   *
+   * @example const response = await orders.fetch('/orders', { method: 'POST', body: JSON.stringify(order) })
+   */
+  async fetch(input: string | URL | Request, init: RequestInit = {}): Promise<Response> {
+    const target = typeof input === 'string' ? new URL(input, this.origin) : input
+    // The types of Node.js describe its own copy of undici.
+    return fetch(target, { ...init, dispatcher: this } as unknown as RequestInit)
+  }
+
+  /** The method that `fetch` and `request` call. A request without an origin is for the group. */
+  override dispatch(options: Dispatcher.DispatchOptions, handler: Dispatcher.DispatchHandler): boolean {
+    return this.router.dispatch(options, handler)
+  }
+
+  /**
+   * Stops following the group. Resolves when the requests in flight have ended. Waiting and later ones get CLOSED.
+   * Closing the client does the same.
+   *
+   * @example await orders.close()
+   */
+  override close(): Promise<void>
+  override close(callback: () => void): void
+  override close(callback?: () => void): Promise<void> {
+    return this.balancer.close().then(callback)
+  }
+
+  /**
+   * Like `close`, but fails the requests in flight, with `error` or CLOSED.
+   *
+   * @example await orders.destroy()
+   */
+  override destroy(error?: Error | null): Promise<void>
+  override destroy(callback: () => void): void
+  override destroy(error: Error | null, callback: () => void): void
+  override destroy(first?: Error | null | (() => void), callback?: () => void): Promise<void> {
+    if (typeof first === 'function') return this.balancer.destroy().then(first)
+    return this.balancer.destroy(first ?? undefined).then(callback)
+  }
+
+  /** Calls `close`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  private isForGroup({ origin }: Dispatcher.DispatchOptions): boolean {
+    return origin === undefined || origin === this.origin || parseOrigin(String(origin))?.origin === this.origin
+  }
+}
+
+/** Tries the options at once. A pool that refused them later would throw in the stream of members. */
+function poolOptions(url: URL, { pool = {} }: GroupDispatcherOptions): Pool.Options {
+  // undici 8 alone allows HTTP/2 by default.
+  const options = { connectTimeout: 2000, allowH2: false, ...defined(pool) }
+  try {
+    void new Pool(url, options).close()
+  } catch (error) {
+    throw badArguments(`GroupDispatcher: pool: ${reasonIn(error)}`)
+  }
+  return options
+}
