@@ -62,6 +62,7 @@ export const ownCodes = [
   'INVALID_TOKEN',
   'LEASE_LOST',
   'QUEUE_FULL',
+  'NO_MEMBER',
   'FILE_INVALID',
   'FOLDER_UNREADABLE',
   'SOURCE_EMPTY',

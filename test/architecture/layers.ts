@@ -222,6 +222,8 @@ export const layers: readonly Layer[] = [
     reason: 'node:assert/strict: every test runner reports its errors',
   },
 
+  { name: 'integrations/undici', may: ['platform', 'client', 'recipes', 'undici'], mayAsType: ['rxjs'] },
+
   {
     name: 'entry',
     files: ['lib/index.ts', 'lib/peer.ts', 'lib/compose.ts', 'lib/worker-main.ts'],
@@ -251,11 +253,11 @@ export const layers: readonly Layer[] = [
 
 /** Layers that only these layers may import, whatever the table above says. */
 export const importedOnlyBy: ReadonlyMap<string, readonly string[]> = new Map([
-  ['entry', ['cli']],
+  ['entry', ['cli', 'integrations/*']],
   // The parts of the core do not import the files that put them together.
   ['core', ['host', 'testing', 'entry', 'cli']],
   // An application that imports no recipes loads none. The commands lock and elect need them.
-  ['recipes', ['cli']],
+  ['recipes', ['cli', 'integrations/*']],
   // Nothing else may load its optional package.
   ['monitoring/opentelemetry', []],
 ])
