@@ -101,18 +101,7 @@ interface Shared extends MirrorDependencies {
   readonly updates: Updates
 }
 
-/**
- * A session on an ensemble.
- *
- * Every call takes `{ signal, timeout }` (ms). Besides its own codes it may reject with CONNECTION_LOSS (no answer),
- * ABORTED, SESSION_EXPIRED, CLOSED, OVERLOADED, BAD_ARGUMENTS, NO_AUTH. `error.outcome` says whether a write took
- * effect.
- *
- * @example
- * await using zk = await peer.client({ codec: json })
- * await zk.create('/config', { dark: true }, { ifMissing: true })
- * zk.data$('/config').subscribe(({ value, stale }) => console.log(value, stale))
- */
+/** client-class.ts exports and documents it. */
 export class Client<T = Uint8Array>
   extends ClientClass
   implements
