@@ -17,7 +17,13 @@ export interface PageMembers {
   port(shown: number): number
 }
 
-export async function startMembers(folder: string, text: string, count: number): Promise<PageMembers> {
+/** @param runtime the command that runs a file */
+export async function startMembers(
+  folder: string,
+  text: string,
+  count: number,
+  [runtime, ...flags]: readonly string[] = [process.execPath],
+): Promise<PageMembers> {
   const base = await freeBasePort(PORTS)
   const port = (shown: number): number => base + shown - 2880
   const file = join(folder, `members-${base}.mjs`)
@@ -25,7 +31,7 @@ export async function startMembers(folder: string, text: string, count: number):
     file,
     text.replaceAll(/\b28[89]\d\b/g, shown => String(port(Number(shown)))),
   )
-  const start = (id: number) => new RunningProgram(process.execPath, [file, String(id)], { cwd: folder })
+  const start = (id: number) => new RunningProgram(runtime!, [...flags, file, String(id)], { cwd: folder })
   return { members: Array.from({ length: count }, (_, index) => start(index + 1)), start, port }
 }
 

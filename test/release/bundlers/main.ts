@@ -8,8 +8,7 @@ import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { root } from '../../support/built.js'
-import { lowestRxjs, npmInstall, run, writeApplication } from './project.js'
+import { lowestRxjs, npmInstall, pack, writeApplication } from './project.js'
 import { installTools } from './tools.js'
 import { trials } from './trials.js'
 
@@ -51,8 +50,7 @@ async function runTrial(name: string): Promise<void> {
 }
 
 async function installPackage(): Promise<string> {
-  const [{ filename }] = JSON.parse(await run(root, ['npm', 'pack', '--json', '--pack-destination', folder]))
-  const tarball = join(folder, filename)
+  const tarball = await pack(folder)
   await npmInstall(template, { vivarium: `file:${tarball}`, rxjs: lowestRxjs })
   writeApplication(template)
   return tarball

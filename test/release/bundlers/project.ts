@@ -44,7 +44,18 @@ export function writeApplication(folder: string): void {
   })
 }
 
-export async function npmInstall(folder: string, dependencies: Readonly<Record<string, string>>): Promise<void> {
-  write(folder, { 'package.json': JSON.stringify({ private: true, dependencies }) })
+/** Writes the packed package into `folder`, and returns its path. */
+export async function pack(folder: string): Promise<string> {
+  const [{ filename }] = JSON.parse(await run(root, ['npm', 'pack', '--json', '--pack-destination', folder]))
+  return join(folder, filename)
+}
+
+/** @param more other fields of package.json */
+export async function npmInstall(
+  folder: string,
+  dependencies: Readonly<Record<string, string>>,
+  more = {},
+): Promise<void> {
+  write(folder, { 'package.json': JSON.stringify({ ...more, private: true, dependencies }) })
   await run(folder, ['npm', 'install', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'])
 }
