@@ -44,7 +44,7 @@ export type Peer = OpenedPeer
 export const Peer = Object.assign(PeerClass, {
   open(options: PeerOptions): Promise<OpenedPeer> {
     let waitsFor: HealthCause | undefined
-    const opening = open(options, callerOf(new Error()), cause => {
+    const opening = openPeer(options, callerOf(new Error()), cause => {
       waitsFor = cause
     })
     return Object.defineProperty(opening, WAITS_FOR, { get: () => waitsFor })
@@ -52,11 +52,15 @@ export const Peer = Object.assign(PeerClass, {
 }) as unknown as typeof OpenedPeer & PeerOpening
 
 /** @param opener the application's call site. The first await takes its frames off the stack. */
-async function open(options: PeerOptions, opener: string, waiting: (cause: HealthCause) => void): Promise<OpenedPeer> {
+export async function openPeer(
+  options: PeerOptions,
+  opener: string,
+  waiting: (cause: HealthCause) => void,
+): Promise<OpenedPeer> {
   if (options?.thread === true) {
     const { openPeerInThread } = await import('./host/thread/node/open-thread.js')
     return openPeerInThread(options, opener, waiting).catch(rethrowWithCallers)
   }
-  const { openPeer } = await import('./compose.js')
-  return openPeer(options, opener, waiting).catch(rethrowWithCallers)
+  const composed = await import('./compose.js')
+  return composed.openPeer(options, opener, waiting).catch(rethrowWithCallers)
 }

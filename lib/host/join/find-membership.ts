@@ -122,6 +122,7 @@ export class MembershipSearch {
       await listener.answerWith(async request =>
         signal.aborted ? refused('it is starting or stopping') : joiningPeer.answer(request, request.from),
       )
+      waiting?.(joiningPeer.waits)
       while (!signal.aborted) {
         const wait = await joiningPeer.attempt(signal)
         if (wait === undefined || signal.aborted) return wait === undefined

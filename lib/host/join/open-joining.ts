@@ -23,7 +23,7 @@ interface JoinDependencies {
   readonly lookUp: LookUp
   /** Opens a peer whose options have an id and a list. */
   readonly open: (options: ResolvedPeerOptions) => Promise<LocalPeer>
-  /** Called after each attempt that leaves the peer without an id. */
+  /** Called when the peer begins to look for the others, and after each attempt that leaves it without an id. */
   readonly waiting?: ((cause: HealthCause) => void) | undefined
 }
 

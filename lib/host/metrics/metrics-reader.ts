@@ -16,6 +16,7 @@ import { RuntimeMeter } from './runtime-meter.js'
 
 type Source = Pick<RunningPeer, 'readings' | 'status' | 'reported' | 'health' | 'lifecycle' | 'onChange'>
 
+const OPTION_NAMES = ['format', 'labels', 'zookeeperPrefix']
 const ROLES = ['looking', 'following', 'leading', 'observing'] as const
 
 export class MetricsReader {
@@ -37,8 +38,7 @@ export class MetricsReader {
 
   /** Rejects only with BAD_OPTIONS. */
   async read(options: MetricsOptions): Promise<Metrics | string> {
-    checkMetricsOptions(options, ['format', 'labels', 'zookeeperPrefix'])
-    const { format, labels = {}, zookeeperPrefix } = options
+    checkMetricsOptions(options, OPTION_NAMES)
     const ofPeer = await this.#peer.readings()
     // Requesting the status from an unresponsive thread would block this thread.
     const ofStatus =
@@ -48,17 +48,31 @@ export class MetricsReader {
     const lost = Object.entries(this.#leasesLost).map(([reason, count]) =>
       value('vivarium_leases_lost_total', count, { reason }),
     )
-    const metrics = metricsOf([...ofStatus, ...lost, ...this.#runtime.read(), ...(ofPeer ?? [])], labels)
-    return format === 'prometheus' ? prometheusText(metrics, zookeeperPrefix) : metrics
+    return formatted([...ofStatus, ...lost, ...this.#runtime.read(), ...(ofPeer ?? [])], options)
   }
 }
 
-function* statusReadings(status: StatusReport, { ok, causes, safeToStop }: Health): Generator<Reading> {
-  yield value('vivarium_info', 1, { ensemble: status.ensemble, id: String(status.id) })
+/** The metrics of a started client that has no peer. Throws BAD_OPTIONS. */
+export function healthMetrics(health: Health, options: MetricsOptions): Metrics | string {
+  checkMetricsOptions(options, OPTION_NAMES)
+  return formatted(healthReadings(health), options)
+}
+
+function formatted(readings: Iterable<Reading>, options: MetricsOptions): Metrics | string {
+  const metrics = metricsOf(readings, options.labels ?? {})
+  return options.format === 'prometheus' ? prometheusText(metrics, options.zookeeperPrefix) : metrics
+}
+
+function* healthReadings({ ok, causes, safeToStop }: Health): Generator<Reading> {
   yield value('vivarium_healthy', ok)
   yield value('vivarium_safe_to_stop', safeToStop)
   const named = new Set(causes.map(({ code }) => code))
   for (const cause of healthCodes) yield value('vivarium_health_cause', named.has(cause), { cause })
+}
+
+function* statusReadings(status: StatusReport, health: Health): Generator<Reading> {
+  yield value('vivarium_info', 1, { ensemble: status.ensemble, id: String(status.id) })
+  yield* healthReadings(health)
   yield value('vivarium_serving', status.serving)
   for (const role of ROLES) yield value('vivarium_role', role === status.role, { role })
   yield value('vivarium_epoch', status.epoch)

@@ -1,0 +1,42 @@
+/** What lies behind a started client: a peer in this process (own-peer.ts), or a remote ensemble (remote-ensemble.ts). */
+import type { Client } from '../client/client.js'
+import { internalsOf } from '../client/session/client-internals.js'
+import type { ClientOptions } from '../client/values/client-options.js'
+import type { PeerOptions } from '../host/options/peer-options.js'
+import type { OpenedPeer } from '../host/peer.js'
+import type { ZooKeeperError } from '../model/errors.js'
+import type { Health, HealthCause } from '../model/health-causes.js'
+import type { Logger } from '../platform/logger.js'
+import type { StartOptions } from './start-options.js'
+import type { Remote } from './started-client.js'
+import type { Variables } from './variables.js'
+
+export interface Backend {
+  readonly client: Client<unknown>
+  readonly peer?: OpenedPeer | undefined
+  readonly remote?: Remote
+  health(): Health
+  /** Ends the session, and then the peer. Called once. */
+  close(leaves: boolean): Promise<void>
+}
+
+/** `Peer.open`. `waiting` gets each reason for which a new member has no id yet. */
+export type OpenPeer = (options: PeerOptions, waiting: (cause: HealthCause) => void) => Promise<OpenedPeer>
+
+export interface BackendDependencies {
+  readonly variables: Variables
+  readonly client: ClientOptions<unknown>
+  readonly peer: StartOptions['peer']
+  readonly logger: Logger
+  readonly openPeer: OpenPeer
+  /** Aborts when stopping begins. */
+  readonly signal: AbortSignal
+  /** The client or the peer has ended. Without a failure, the application has closed it. */
+  ended(failure?: ZooKeeperError): void
+}
+
+/** Calls back when the client has ended, with the error unless it was closed. */
+export function onEnd(client: Client<unknown>, ended: (failure?: ZooKeeperError) => void): void {
+  const report = (end: ZooKeeperError) => ended(end.code === 'CLOSED' ? undefined : end)
+  client.state$.subscribe({ complete: () => void internalsOf(client).nextSession({}).catch(report) })
+}

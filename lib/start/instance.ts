@@ -1,0 +1,233 @@
+/**
+ * The instances that `start` has made: one for each set of variables in a process, from its start to its end.
+ *
+ * - They are kept on `globalThis`, because a hot reload may evaluate this module again.
+ * - An instance stays known until it has released its directory and ports. The next one opens after that.
+ * - Every end, whatever its cause, goes through one `Shutdown`.
+ */
+import type { Client } from '../client/client.js'
+import { internalsOf } from '../client/session/client-internals.js'
+import type { Codec } from '../client/values/codec.js'
+import type { MetricsOptions } from '../host/metrics/metrics-options.js'
+import { healthMetrics } from '../host/metrics/metrics-reader.js'
+import { hasCode, ZooKeeperError } from '../model/errors.js'
+import { blockingCause, failure, type Health, healthOf, withCause } from '../model/health-causes.js'
+import { systemClock } from '../platform/clock.js'
+import { consoleLogger, guardLogger, type Logger, type LogLevel, logLevels } from '../platform/logger.js'
+import { oneOf, wholeNumber } from '../platform/option-checks.js'
+import { exitSoon, SHUTDOWN, Shutdown, STOP_SIGNALS } from '../platform/shutdown.js'
+import { waitFor } from '../platform/waits.js'
+import type { Backend, OpenPeer } from './backend.js'
+import { checkStartOptions, clientOptionsOf, type StartOptions } from './start-options.js'
+import { REMOTE, type StartedClient } from './started-client.js'
+import { Variables } from './variables.js'
+
+/** An ensemble that works answers within this time, so the application begins with its real settings. */
+const FIRST_SESSION_MS = 1000
+const WAIT_MS = 30_000
+
+const INSTANCES = Symbol.for('vivarium.instances')
+
+/** Implements `start`, which is documented in lib/start.ts. */
+export async function takeInstance<T>(options: StartOptions<T>, openPeer: OpenPeer): Promise<StartedClient<T>> {
+  checkStartOptions(options)
+  const variables = new Variables(options.env ?? process.env)
+  const { key } = variables
+  const global = globalThis as { [INSTANCES]?: Map<string, Instance> }
+  global[INSTANCES] ??= new Map()
+  const instances = global[INSTANCES]
+  for (let former = instances.get(key); former?.isMakingWay; former = instances.get(key)) await former.closed
+  if (options.signal?.aborted) throw aborted(options.signal)
+  const instance = instances.get(key) ?? new Instance(options, variables, openPeer, () => instances.delete(key))
+  instances.set(key, instance)
+  return instance.take(options)
+}
+
+class Instance {
+  readonly #variables: Variables
+  readonly #logger: Logger
+  readonly #codec: Codec<unknown> | undefined
+  readonly #shutdown: Shutdown
+  readonly #forget: () => void
+  readonly #opening: Promise<Backend>
+  #client: StartedClient | undefined
+  /** On the client's clock. */
+  #firstSessionBy: number | undefined
+  /** The calls of `start` that have resolved or are pending. */
+  #takers = 0
+  #stopsOnSignal = false
+  #failure: ZooKeeperError | undefined
+  #closing: Promise<void> | undefined
+
+  constructor(options: StartOptions, variables: Variables, openPeer: OpenPeer, forget: () => void) {
+    const { mode } = variables
+    const level = variables.text('VIVARIUM_LOG_LEVEL', oneOf(logLevels)) as LogLevel | undefined
+    const logger = options.logger ?? consoleLogger({ level: level ?? (mode === 'member' ? 'info' : 'warn') })
+    this.#variables = variables
+    this.#logger = guardLogger(logger, {}, () => undefined)
+    this.#codec = options.codec
+    this.#forget = forget
+    const close = async (): Promise<void> => {
+      await this.#close(this.#shutdown.received === 'SIGUSR2')
+      if (this.#failure !== undefined) throw this.#failure
+    }
+    this.#shutdown = new Shutdown(close, mode === 'member' ? [...STOP_SIGNALS, 'SIGUSR2'] : STOP_SIGNALS)
+    this.#opening = this.#open(options, logger, openPeer)
+  }
+
+  /** It is closing, and another instance may follow it. */
+  get isMakingWay(): boolean {
+    return this.#closing !== undefined && !this.#endsProcess
+  }
+
+  /** Never rejects. */
+  get closed(): Promise<unknown> {
+    return Promise.allSettled([this.#closing])
+  }
+
+  async take<T>({ codec, wait, stopOnSignal, signal, timeout = WAIT_MS }: StartOptions<T>): Promise<StartedClient<T>> {
+    this.#takers++
+    if (stopOnSignal) {
+      this.#stopsOnSignal = true
+      this.#shutdown.listen()
+    }
+    try {
+      const backend = await unlessAborted(this.#opening, signal)
+      // A lone peer is its own quorum.
+      await this.#session(backend, wait || this.#variables.mode === 'lone' ? timeout : undefined, signal)
+      this.#client ??= this.#started(backend.client, backend)
+      if (codec === undefined || codec === this.#codec) return this.#client
+      return this.#started(backend.client.withCodec(codec), backend)
+    } catch (error) {
+      // The caller gets the first error.
+      if (--this.#takers === 0) await Promise.allSettled([this.#stop(false)])
+      throw error
+    }
+  }
+
+  async #open(options: StartOptions, logger: Logger, openPeer: OpenPeer): Promise<Backend> {
+    const variables = this.#variables
+    for (const { name, meant } of variables.unknown)
+      this.#logger.warn(`the variable ${name} is unknown, and has no effect${meant ? `. Did you mean ${meant}?` : ''}`)
+    variables.checkMode()
+    const sessionTimeoutMs = variables.number('VIVARIUM_SESSION_TIMEOUT', wholeNumber({ min: 1, max: 3_600_000 }))
+    const open =
+      variables.mode === 'remote'
+        ? (await import('./remote-ensemble.js')).openRemote
+        : (await import('./own-peer.js')).openOwnPeer
+    const backend = await open({
+      variables,
+      client: clientOptionsOf(options, sessionTimeoutMs),
+      peer: options.peer,
+      logger,
+      openPeer,
+      signal: this.#shutdown.signal,
+      ended: error => this.#ended(error),
+    })
+    if (variables.mode === 'lone' && !variables.has('VIVARIUM_DATA_DIR') && variables.text('NODE_ENV') === 'production')
+      this.#logger.warn(ALONE_IN_PRODUCTION)
+    return backend
+  }
+
+  /** @param timeout undefined waits only briefly, and goes on without a session */
+  async #session(backend: Backend, timeout: number | undefined, signal: AbortSignal | undefined): Promise<void> {
+    const internals = internalsOf(backend.client)
+    const now = internals.clock.now()
+    this.#firstSessionBy ??= now + FIRST_SESSION_MS
+    try {
+      await internals.nextSession({ signal, deadline: timeout === undefined ? this.#firstSessionBy : now + timeout })
+    } catch (error) {
+      if (signal?.aborted) throw aborted(signal)
+      if (this.#failure !== undefined) throw this.#failure
+      if (!hasCode(error, 'CONNECTION_LOSS') && !hasCode(error, 'CLOSED')) throw error
+      if (timeout === undefined) return
+      if (this.#shutdown.signal.aborted) throw this.#shutdown.signal.reason
+      const reasons = [`start: no session within ${timeout} ms`, ...backend.health().reasons]
+      throw new ZooKeeperError('CONNECTION_LOSS', reasons.join('; '))
+    }
+  }
+
+  /** The members are the object's own, so views such as `chroot` stay plain clients. */
+  #started<T>(client: Client<T>, backend: Backend): StartedClient<T> {
+    const health = () => this.#health(backend)
+    const metrics = async (options: MetricsOptions = {}) =>
+      backend.peer?.metrics(options as never) ?? healthMetrics(health(), options)
+    const method = (value: unknown) => ({ value, writable: true, configurable: true })
+    return Object.defineProperties(client.chroot('/'), {
+      peer: { get: () => backend.peer },
+      signal: { value: this.#shutdown.signal },
+      health: method(health),
+      metrics: method(metrics),
+      close: method(() => this.#stop(false)),
+      leave: method(() => this.#stop(true)),
+      [SHUTDOWN]: { value: this.#shutdown },
+      [REMOTE]: { value: backend.remote },
+    }) as StartedClient<T>
+  }
+
+  #health(backend: Backend): Health {
+    if (this.#failure !== undefined) return healthOf([failure(this.#failure)])
+    const health = backend.health()
+    if (!this.#shutdown.signal.aborted) return health
+    const stopping = blockingCause('not-running', 'the client is stopping')
+    return health.ok ? withCause(health, stopping) : backend.peer ? health : healthOf([stopping])
+  }
+
+  #ended(error: ZooKeeperError | undefined): void {
+    if (this.#shutdown.signal.aborted) return
+    if (error === undefined) return void this.#stop(false).catch(() => undefined)
+    this.#failure = error
+    // Before that, `start` rejects with it.
+    if (this.#client !== undefined) this.#logger.error('the client of start() has ended', { error })
+    this.#shutdown.begin(error)
+  }
+
+  /** Does not wait for the work of `untilShutdown`, which may be the caller. */
+  #stop(leaves: boolean): Promise<void> {
+    this.#shutdown.begin(new ZooKeeperError('ABORTED', 'the client is closed'))
+    return this.#close(leaves || this.#shutdown.received === 'SIGUSR2')
+  }
+
+  #close(leaves: boolean): Promise<void> {
+    this.#closing ??= this.#release(leaves)
+    return this.#closing
+  }
+
+  async #release(leaves: boolean): Promise<void> {
+    // A backend that did not open holds nothing, and `start` has reported why.
+    const backend = await this.#opening.catch(() => undefined)
+    let hasFailed = this.#failure !== undefined
+    try {
+      await backend?.close(leaves)
+    } catch (error) {
+      hasFailed = true
+      this.#logger.error('the peer did not close cleanly', { error })
+      throw error
+    } finally {
+      if (this.#endsProcess) exitSoon(hasFailed)
+      else this.#forget()
+    }
+  }
+
+  /** Then it stays known, so that a late call of `start` does not open another peer. */
+  get #endsProcess(): boolean {
+    const hasFailedLater = this.#failure !== undefined && this.#client !== undefined
+    return this.#stopsOnSignal && (this.#shutdown.received !== undefined || hasFailedLater)
+  }
+}
+
+const ALONE_IN_PRODUCTION =
+  'NODE_ENV is production, and neither VIVARIUM_JOIN nor VIVARIUM_CONNECT is set. This process is alone: it shares ' +
+  'no locks and no data with other instances, and keeps nothing. If that is intended, set VIVARIUM_DATA_DIR'
+
+function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return work
+  const atLimit = (): never => {
+    throw aborted(signal)
+  }
+  return waitFor<T>(systemClock(), { signal }, atLimit, (resolve, reject) => void work.then(resolve, reject))
+}
+
+function aborted(signal: AbortSignal): ZooKeeperError {
+  return new ZooKeeperError('ABORTED', 'start: aborted by its signal', { cause: signal.reason })
+}

@@ -1,0 +1,104 @@
+/**
+ * A channel to a peer that may still be opening, because a new member has no id until it has found the others.
+ *
+ * - Until the peer opens, it is like a peer with an empty replica and no leader: attachments and feeds wait.
+ * - Afterwards it only forwards. If the peer never opens, all that waits ends with CLOSED.
+ */
+import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../client/channel/channel.js'
+import type { ChannelHistory } from '../client/channel/znode-history.js'
+import type { ClientClock } from '../platform/clock.js'
+import { queueMicrotask } from '../platform/timers.js'
+
+type Given = Pick<Channel, 'clock' | 'dataBytesMax' | 'warn'>
+
+export class OpeningChannel implements Channel {
+  readonly expiresWithLease = true
+  readonly clock: ClientClock
+  readonly dataBytesMax: number
+  readonly warn: Channel['warn']
+  readonly history: ChannelHistory | undefined
+  /** The peer has told the client to close its session. */
+  isPeerClosing = false
+  readonly #waiting = new Set<() => void>()
+  #opened: Channel | undefined
+  #isSettled = false
+
+  constructor({ clock, dataBytesMax, warn }: Given, keepsHistory: boolean) {
+    this.clock = clock
+    this.dataBytesMax = dataBytesMax
+    this.warn = warn
+    // A client reads the history only when it has a session, so the peer has opened.
+    const history = () => this.#opened!.history!
+    this.history = !keepsHistory
+      ? undefined
+      : {
+          at: (...given) => history().at(...given),
+          changes: (...given) => history().changes(...given),
+          differences: (...given) => history().differences(...given),
+        }
+  }
+
+  /** @param opened the channel of the peer. Undefined if the peer will not open. */
+  settle(opened: Channel | undefined): void {
+    this.#opened = opened
+    this.#isSettled = true
+    for (const resume of [...this.#waiting]) resume()
+  }
+
+  attach(options: AttachOptions, receiver: ChannelReceiver): ChannelAttachment {
+    const closing = (): void => {
+      this.isPeerClosing = true
+      receiver.closing?.()
+    }
+    let attachment: ChannelAttachment | undefined
+    const detach = this.#whenOpen(
+      opened => {
+        const made = opened.attach(options, { ...receiver, closing })
+        attachment = made
+        return () => made.detach()
+      },
+      () => receiver.detached('CLOSED'),
+    )
+    return {
+      // A client sends only after `attached`.
+      send: (cxid, request) => attachment!.send(cxid, request),
+      lookUp: request => attachment?.lookUp?.(request),
+      heldUntil: () => this.#onOwnClock(attachment?.heldUntil?.() ?? Number.NEGATIVE_INFINITY),
+      detach,
+    }
+  }
+
+  readonly followSubtree: Channel['followSubtree'] = (path, options, receiver) =>
+    this.#whenOpen(
+      opened => opened.followSubtree!(path, options, receiver),
+      () => receiver.ended(undefined),
+    )
+
+  readonly readReplica: Channel['readReplica'] = async request => this.#opened?.readReplica?.(request)
+
+  /** A client is between attachments only after it had one. */
+  readonly onStopped: Channel['onStopped'] = callback => this.#opened?.onStopped?.(callback) ?? (() => undefined)
+
+  /** A peer in a thread takes no clock as an option. The order of the readings errs towards an earlier time. */
+  #onOwnClock(time: number): number {
+    const { clock } = this.#opened ?? this
+    return clock === this.clock ? time : time + this.clock.now() - clock.now()
+  }
+
+  /** Returns a function that cancels the wait, or stops what has begun. */
+  #whenOpen(begin: (opened: Channel) => () => void, refuse: () => void): () => void {
+    if (this.#opened !== undefined) return begin(this.#opened)
+    let stop: (() => void) | undefined
+    const resume = (): void => {
+      if (!this.#waiting.delete(resume)) return
+      if (this.#opened === undefined) refuse()
+      else stop = begin(this.#opened)
+    }
+    this.#waiting.add(resume)
+    if (this.#isSettled) queueMicrotask(resume)
+    return () => {
+      this.#waiting.delete(resume)
+      stop?.()
+    }
+  }
+}

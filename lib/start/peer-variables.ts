@@ -1,0 +1,170 @@
+/** Turns the variables into the options of a lone peer or of a member. */
+import { isIPv6 } from 'node:net'
+import { networkInterfaces } from 'node:os'
+import { join } from 'node:path'
+import { SECRET_BYTES_MIN, SECRETS_MAX } from '../../transports/tcp/shared-secret.js'
+import {
+  formatTcpAddress,
+  isHostName,
+  isLoopback,
+  isWildcard,
+  parseTcpAddress,
+} from '../../transports/tcp/tcp-address.js'
+import type { TcpOptions } from '../../transports/tcp/tcp-options.js'
+import { autopilotChecks, autopilotNumbers } from '../host/options/autopilot-options.js'
+import { joinChecks, nameIn } from '../host/options/join-options.js'
+import type { PeerOptions } from '../host/options/peer-options.js'
+import { must, wholeNumber } from '../platform/option-checks.js'
+import type { Variables } from './variables.js'
+
+const MEMORY = ':memory:'
+const LOOPBACK = '127.0.0.1'
+const PEER_PORT = 2888
+const CLIENT_PORT = 2181
+/** Time for a handover or a leave. It fits twice into the 30 s that supervisors grant. */
+const CLOSE_TIMEOUT_MS = 10_000
+
+const isHost = (value: unknown) => isIPv6(value as string) || isHostName(value as string)
+const aHost = must(isHost, 'an IP address or a name, without a port')
+const anAddress = must(
+  value => isHost(value) && !isWildcard(value as string),
+  'the IP address or name at which the others reach this process, without a port',
+)
+const aPort = wholeNumber({ min: 1, max: 65_535 })
+const anIndex = wholeNumber({ min: 0, max: 65_535 })
+
+export async function loneOptions(variables: Variables): Promise<PeerOptions> {
+  const host = variables.text('VIVARIUM_LISTEN', aHost) ?? LOOPBACK
+  const port = variables.number('VIVARIUM_CLIENT_PORT', aPort)
+  return {
+    id: 1,
+    dataDir: variables.text('VIVARIUM_DATA_DIR') ?? MEMORY,
+    ...ensembleOf(variables),
+    ...(port !== undefined && (await clientPortOf(variables, host, port))),
+  }
+}
+
+/** @param ownAddresses the addresses of this machine that others can reach */
+export async function memberOptions(
+  variables: Variables,
+  ownAddresses: () => readonly string[] = systemAddresses,
+): Promise<{ readonly peer: PeerOptions; readonly tcp: TcpOptions }> {
+  const seeds = seedsOf(variables)
+  const address = variables.text('VIVARIUM_ADDRESS', anAddress) ?? defaultAddress(variables, seeds, ownAddresses)
+  const host = variables.text('VIVARIUM_LISTEN', aHost) ?? address
+  // The instances of PM2 share their variables. Each needs its own ports and directory.
+  const instance = variables.number('NODE_APP_INSTANCE', anIndex)
+  const port = (variables.number('VIVARIUM_PEER_PORT', aPort) ?? defaultPort(seeds)) + (instance ?? 0)
+  const clientPort = (variables.number('VIVARIUM_CLIENT_PORT', aPort) ?? CLIENT_PORT) + (instance ?? 0)
+  const hasClientPort = (['VIVARIUM_CLIENT_PORT', 'VIVARIUM_SASL', 'VIVARIUM_SASL_FILE'] as const).some(name =>
+    variables.has(name),
+  )
+  const dataDir = variables.text('VIVARIUM_DATA_DIR') ?? MEMORY
+  if (!variables.has('VIVARIUM_DATA_DIR'))
+    variables.refuse(`VIVARIUM_DATA_DIR is missing: a member needs a directory of its own, or ${MEMORY}`)
+  const voters = (variables.number('VIVARIUM_VOTERS', autopilotChecks.voters) ?? 3) as 3 | 5 | 7
+  const index = variables.number('VIVARIUM_INDEX', anIndex) ?? instance ?? 0
+  const replaceAfterMs = variables.number('VIVARIUM_REPLACE_AFTER_MS', wholeNumber(autopilotNumbers.replaceAfterMs))
+  const zone = variables.text('VIVARIUM_ZONE', joinChecks.zone)
+  return {
+    tcp: { host, port, advertise: formatTcpAddress(address, port), ...(await secretOf(variables)) },
+    peer: {
+      ...ensembleOf(variables),
+      dataDir: dataDir === MEMORY || instance === undefined ? dataDir : join(dataDir, String(instance)),
+      join: seeds.map(({ seed }) => seed),
+      bootstrap: { expect: voters },
+      autopilot: {
+        voters,
+        // A signal does not say whether the process comes back. The first voters with a disk always do.
+        stay: dataDir === MEMORY || index >= voters ? 'temporary' : 'permanent',
+        ...(replaceAfterMs !== undefined && { replaceAfterMs }),
+      },
+      ...(zone !== undefined && { zone }),
+      recover: variables.text('VIVARIUM_RECOVER', joinChecks.recover),
+      closeTimeoutMs: CLOSE_TIMEOUT_MS,
+      ...(hasClientPort && (await clientPortOf(variables, host, clientPort))),
+    },
+  }
+}
+
+function ensembleOf(variables: Variables): Pick<PeerOptions, 'ensemble'> {
+  const isShort = must(value => Buffer.byteLength(value as string) <= 255, 'at most 255 bytes long')
+  const ensemble = variables.text('VIVARIUM_ENSEMBLE', isShort)
+  return ensemble === undefined ? {} : { ensemble }
+}
+
+/** The operator may read and change every znode, whatever its ACL, as a backup needs. */
+async function clientPortOf(variables: Variables, host: string, port: number): Promise<Partial<PeerOptions>> {
+  const operator = await variables.login()
+  if (operator !== undefined) {
+    const sasl = { users: { [operator.username]: operator.password }, superUsers: [operator.username] }
+    return { clientPort: { host, port, sasl }, enforceAuthSchemes: ['sasl'] }
+  }
+  if (!isLoopback(host) && !variables.has('VIVARIUM_SASL') && !variables.has('VIVARIUM_SASL_FILE'))
+    variables.refuse(`VIVARIUM_CLIENT_PORT needs VIVARIUM_SASL_FILE: without a password, ${host} is open to all`)
+  return { clientPort: { host, port } }
+}
+
+/** The transport reads the file itself, again and again, so that the secret can change without a restart. */
+async function secretOf(variables: Variables): Promise<Pick<TcpOptions, 'secret' | 'secretFile'>> {
+  const secretFile = variables.text('VIVARIUM_SECRET_FILE')
+  if (secretFile !== undefined) {
+    variables.checkOneSource('VIVARIUM_SECRET')
+    return { secretFile }
+  }
+  const secret = (await variables.secrets('VIVARIUM_SECRET')).map(line => line.trim())
+  if (secret.length === 0)
+    variables.refuse('VIVARIUM_SECRET_FILE or VIVARIUM_SECRET is missing: make one with "openssl rand -base64 32"')
+  else if (secret.length > SECRETS_MAX || secret.some(each => Buffer.byteLength(each) < SECRET_BYTES_MIN))
+    variables.refuse(`VIVARIUM_SECRET must have one or two lines of at least ${SECRET_BYTES_MIN} bytes`)
+  return { secret }
+}
+
+interface Seed {
+  readonly seed: string
+  readonly host: string
+  /** Undefined for `srv://`. */
+  readonly port: number | undefined
+}
+
+function seedsOf(variables: Variables): Seed[] {
+  const entries = (variables.text('VIVARIUM_JOIN') ?? '').split(/[\s,]+/).filter(entry => entry !== '')
+  const seeds = entries.flatMap((entry): Seed[] => {
+    const seed = entry.includes('://') ? entry : `tcp://${entry}`
+    const named = nameIn(seed)
+    if (named !== undefined) return [{ seed, host: named.name, port: named.port }]
+    const address = parseTcpAddress(seed)
+    return address === undefined ? [] : [{ seed, ...address }]
+  })
+  if (seeds.length === 0 || seeds.length < entries.length)
+    variables.refuse('VIVARIUM_JOIN must be a list of HOST:PORT, dns://NAME:PORT or srv://NAME, separated by commas')
+  return seeds
+}
+
+/** The port of the seeds, if they agree. */
+function defaultPort(seeds: readonly Seed[]): number {
+  const [port = PEER_PORT, ...others] = new Set(seeds.map(({ port }) => port))
+  return others.length === 0 ? port : PEER_PORT
+}
+
+/** It never guesses: a member with a wrong address would take a place in the ensemble that no other can reach. */
+function defaultAddress(variables: Variables, seeds: readonly Seed[], ownAddresses: () => readonly string[]): string {
+  if (variables.has('VIVARIUM_ADDRESS')) return LOOPBACK
+  if (seeds.every(({ host }) => isLoopback(host))) return seeds[0]?.host === '::1' ? '::1' : LOOPBACK
+  const all = ownAddresses()
+  const inSeeds = all.filter(address => seeds.some(({ host }) => host === address))
+  const ofVersion4 = all.filter(address => !isIPv6(address))
+  const [address, ...others] = [inSeeds, ofVersion4, all].find(found => found.length > 0) ?? []
+  if (address === undefined || others.length > 0) {
+    const found = address === undefined ? 'no address' : `the addresses ${[address, ...others].join(', ')}`
+    variables.refuse(`VIVARIUM_ADDRESS is missing, and this machine has ${found}`)
+  }
+  return address ?? LOOPBACK
+}
+
+/** Without loopback and link-local addresses. */
+function systemAddresses(): string[] {
+  const all = Object.values(networkInterfaces()).flatMap(addresses => addresses ?? [])
+  const isLocal = (address: string) => address.startsWith('169.254.') || address.startsWith('fe80:')
+  return [...new Set(all.flatMap(({ address, internal }) => (internal || isLocal(address) ? [] : address)))]
+}

@@ -1,0 +1,98 @@
+/** The options of `start`. The variables say where the process runs, and these say what the program needs. */
+import { type ClientOptions, resolveClientOptions } from '../client/values/client-options.js'
+import { type Codec, json } from '../client/values/codec.js'
+import type { PeerOptions } from '../host/options/peer-options.js'
+import { type Logger, logLevels } from '../platform/logger.js'
+import {
+  anyValue,
+  type Checks,
+  isRecord,
+  methods,
+  must,
+  optionErrors,
+  throwIfAny,
+  trueOrFalse,
+} from '../platform/option-checks.js'
+
+/** The options of `Peer.open` that `start` sets by itself. */
+const DECIDED = [
+  'id',
+  'members',
+  'ensemble',
+  'dataDir',
+  'storage',
+  'transport',
+  'join',
+  'bootstrap',
+  'autopilot',
+  'zone',
+  'recover',
+  'logger',
+  'signal',
+] as const
+
+// biome-ignore lint/suspicious/noExplicitAny: the type of the codec json
+export interface StartOptions<T = any> extends Pick<ClientOptions, 'sessionTimeoutMs' | 'acl'> {
+  /** How values become bytes. @default json */
+  readonly codec?: Codec<T> | undefined
+  /** Waits for a session, and so for a quorum. After `timeout` the call rejects with CONNECTION_LOSS. @default false */
+  readonly wait?: boolean | undefined
+  /** The timeout of `wait`, and the default timeout of a call, in ms. @default 30_000 */
+  readonly timeout?: number | undefined
+  /** Aborts this call. It has no effect once the client is returned. */
+  readonly signal?: AbortSignal | undefined
+  /**
+   * Ends the process at SIGTERM and SIGINT, in order: the work of `untilShutdown`, the session, the peer. A process
+   * that still runs one second later exits. At SIGUSR2 a member leaves the ensemble for good. If the peer fails, the
+   * process ends in the same order with the exit code 1.
+   * @default false: the application calls `close()`
+   */
+  readonly stopOnSignal?: boolean | undefined
+  /** @default the console, from the level in `VIVARIUM_LOG_LEVEL`: `info` for a member, and otherwise `warn` */
+  readonly logger?: Logger | undefined
+  /** The environment variables. @default process.env */
+  readonly env?: Readonly<Record<string, string | undefined>> | undefined
+  /**
+   * Further options of `Peer.open`, except for those that the variables decide. No effect with `VIVARIUM_CONNECT`.
+   *
+   * @example { thread: true, historyKept: { changes: 10_000 } }
+   */
+  readonly peer?: Omit<PeerOptions, (typeof DECIDED)[number]> | undefined
+}
+
+const checks: Checks<StartOptions> = {
+  codec: anyValue,
+  wait: trueOrFalse,
+  timeout: anyValue,
+  signal: anyValue,
+  sessionTimeoutMs: anyValue,
+  acl: anyValue,
+  stopOnSignal: trueOrFalse,
+  logger: methods(...logLevels),
+  env: must(isRecord, 'an object with variables, such as process.env'),
+  peer: value => {
+    if (!isRecord(value)) return 'must be an object with options of Peer.open'
+    const decided = DECIDED.filter(name => value[name] !== undefined)
+    if (decided.length === 0) return undefined
+    return `cannot have ${decided.join(', ')}: set the VIVARIUM_ variables, or call Peer.open yourself`
+  },
+}
+
+/** @throws BAD_OPTIONS with all validation errors */
+export function checkStartOptions(options: StartOptions): void {
+  if (!isRecord(options as unknown)) throwIfAny('start', ['options must be an object'])
+  const { codec, timeout, signal, sessionTimeoutMs, acl } = options
+  resolveClientOptions({ codec, timeout, signal, sessionTimeoutMs, acl }, optionErrors(options, checks))
+}
+
+/** @param sessionTimeoutMs the value of the variable, which the option overrides */
+export function clientOptionsOf(options: StartOptions, sessionTimeoutMs: number | undefined): ClientOptions<unknown> {
+  return {
+    codec: options.codec ?? json,
+    timeout: options.timeout,
+    sessionTimeoutMs: options.sessionTimeoutMs ?? sessionTimeoutMs,
+    acl: options.acl,
+    onExpiry: 'renew',
+    wait: false,
+  }
+}

@@ -1,0 +1,72 @@
+/** The result of `start()`, and how the handlers of `vivarium/http` recognise it. */
+import type { Client } from '../client/client.js'
+import type { OpenedPeer } from '../host/peer.js'
+import type { Health } from '../model/health-causes.js'
+import { SHUTDOWN } from '../platform/shutdown.js'
+import type { ConnectOptions } from '../zookeeper/client/connect-options.js'
+
+/**
+ * A client that owns its peer. `healthHandler`, `metricsHandler`, `adminHandler` and `untilShutdown` take it.
+ *
+ * @example
+ * await using zk = await start()
+ * app.use(healthHandler(zk))
+ */
+// biome-ignore lint/suspicious/noExplicitAny: the type of the codec json
+export interface StartedClient<T = any> extends Client<T> {
+  /** The peer in this process. Undefined with `VIVARIUM_CONNECT`, and while a new member waits to join. */
+  readonly peer: OpenedPeer | undefined
+  /**
+   * Aborts when stopping begins: at `close()`, at a signal of the process, or because the peer has failed. The reason
+   * is an error with the code ABORTED, or the failure.
+   *
+   * @example server.listen({ port: 8080, signal: zk.signal })
+   */
+  readonly signal: AbortSignal
+  /**
+   * `peer.health()`, or what the peer waits for before it opens. With `VIVARIUM_CONNECT`, `ok` says whether a server
+   * is connected. It is false from the moment at which stopping begins. Never throws.
+   *
+   * @example if (!zk.health().ok) console.warn(zk.health().reasons.join('; '))
+   */
+  health(): Health
+  /**
+   * `peer.metrics()`. Without a peer, only the metrics of `health()` have samples.
+   *
+   * @example response.end(await zk.metrics({ format: 'prometheus' }))
+   * @throws BAD_OPTIONS
+   */
+  readonly metrics: OpenedPeer['metrics']
+  /**
+   * Aborts `signal`, ends the session, and then closes the peer. It ends the client for all callers of `start()`, and
+   * the next call makes a new one. Idempotent. Rejects if the peer could not be closed cleanly.
+   *
+   * @example await zk.close()
+   */
+  close(): Promise<void>
+  /**
+   * Like `close()`, but a member first leaves the ensemble for good.
+   *
+   * @example await zk.leave()
+   * @throws OPERATION_TIMEOUT: the peer is closed, but may still be a member
+   */
+  leave(): Promise<void>
+}
+
+/** The arguments of `connect` for a remote ensemble. */
+export interface Remote {
+  readonly servers: string
+  readonly options: ConnectOptions
+}
+
+/** A registered symbol, because the client may come from another copy of this package. */
+export const REMOTE = Symbol.for('vivarium.remote')
+
+export function isStarted(value: unknown): value is StartedClient {
+  return typeof value === 'object' && value !== null && SHUTDOWN in value
+}
+
+/** Undefined if the client has a peer of its own. */
+export function remoteOf(zk: StartedClient): Remote | undefined {
+  return (zk as { readonly [REMOTE]?: Remote })[REMOTE]
+}
