@@ -28,6 +28,7 @@ export const folders: readonly string[] = [
   'recipes',
   'host',
   'zookeeper',
+  'start',
   'monitoring',
   'testing',
   'integrations',
@@ -58,6 +59,12 @@ export const layers: readonly Layer[] = [
     files: ['lib/platform/installed-package.ts'],
     may: ['node:module', 'node:path', 'node:url'],
     reason: 'finds the files that a bundle cannot hold',
+  },
+  {
+    name: 'platform/secrets',
+    files: ['lib/platform/secret-files.ts'],
+    may: ['node:fs'],
+    reason: 'reads the files that `*_FILE` variables name',
   },
   { name: 'platform/transport', may: ['platform'] },
   {
@@ -120,7 +127,7 @@ export const layers: readonly Layer[] = [
     reason: 'Node.js takes a lock on a file by a command or a socket',
   },
 
-  { name: 'client', may: ['platform', 'platform/tracing', 'rxjs'], mayAsType: ['platform/system'] },
+  { name: 'client', may: ['platform', 'platform/secrets', 'platform/tracing', 'rxjs'], mayAsType: ['platform/system'] },
   {
     name: 'client/folder',
     may: ['platform', 'platform/package', 'client', 'client/parsers', 'node:buffer', ...FILES],
@@ -195,8 +202,25 @@ export const layers: readonly Layer[] = [
   },
 
   {
+    name: 'start',
+    may: [
+      'platform',
+      'platform/*',
+      'client',
+      'host',
+      'host/metrics',
+      'zookeeper/client',
+      'transports/tcp',
+      'node:net',
+      'node:os',
+      'node:path',
+    ],
+  },
+
+  {
     name: 'monitoring',
     may: [
+      'start',
       'platform',
       'platform/package',
       'platform/system',
@@ -226,7 +250,7 @@ export const layers: readonly Layer[] = [
 
   {
     name: 'entry',
-    files: ['lib/index.ts', 'lib/peer.ts', 'lib/compose.ts', 'lib/worker-main.ts'],
+    files: ['lib/index.ts', 'lib/peer.ts', 'lib/start.ts', 'lib/compose.ts', 'lib/worker-main.ts'],
     may: ['*'],
     reason: 'these files choose and load the implementations',
   },
@@ -278,7 +302,7 @@ export const mayUseClockAndRandom: ReadonlyMap<string, string> = new Map([
   ['lib/platform/clock.ts', 'the clock'],
   ['lib/platform/timers.ts', 'the timers of Node.js, which the clock uses'],
   ['lib/platform/random.ts', 'randomness'],
-  ['lib/recipes/shutdown.ts', 'a signal of the process comes on real time'],
+  ['lib/platform/shutdown.ts', 'a signal of the process comes on real time'],
   ['lib/cli/', 'the simulation does not run it'],
   ['lib/monitoring/admin/page/', 'it runs in a browser'],
   ['lib/storage/level/directory/durable-file.ts', 'waits for a file that is in use on Windows'],
