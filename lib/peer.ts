@@ -41,6 +41,11 @@ interface PeerOpening {
 
 /** A peer of a ZooKeeper ensemble, in this process. */
 export type Peer = OpenedPeer
+/**
+ * A peer of a ZooKeeper ensemble, in this process. `Peer.open` makes one.
+ *
+ * @class
+ */
 export const Peer = Object.assign(PeerClass, {
   open(options: PeerOptions): Promise<OpenedPeer> {
     let waitsFor: HealthCause | undefined
