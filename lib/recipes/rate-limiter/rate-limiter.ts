@@ -1,0 +1,250 @@
+/**
+ * A rate limit for all processes together, over a sliding window (K12).
+ * A token is counted in the tree before it is granted, and stays counted for a whole window after its last possible
+ * use. A fault can therefore waste tokens, but cannot add any.
+ */
+import { badArguments } from '../../client/values/client-options.js'
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import { RateLimit } from '../../model/rate-limit.js'
+import {
+  anyValue,
+  type Checks,
+  isObject,
+  isWhole,
+  oneOf,
+  optionErrors,
+  throwIfAny,
+  wholeNumber,
+} from '../../platform/option-checks.js'
+import { ConcurrencyLimit } from '../lease/concurrency-limit.js'
+import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
+import { beforeWaiting, checkWait, inDoubt, pause, untilDone, type WaitOptions, within } from '../lease/scope.js'
+import type { AnyClient } from '../lease/znodes.js'
+import { KeySweeper } from './key-sweeper.js'
+import { KeyTokens, type Purpose, type RateLimitDecision } from './key-tokens.js'
+import { TokenStore } from './token-store.js'
+
+/** The options of a `RateLimiter` other than its rate. The stores for frameworks take them too. */
+export interface RateLimitStoreOptions extends AclOptions {
+  /**
+   * The decision if the ensemble gives none within `timeout`, as without a quorum, or has no room for a new key.
+   * `'refuse'` keeps the limit. `'allow'` keeps the service open, without a limit. `'throw'` rejects with the error.
+   *
+   * @default 'refuse'
+   */
+  readonly whenUnavailable?: 'refuse' | 'allow' | 'throw' | undefined
+  /**
+   * How long a decision waits for the ensemble, in ms. Once the ensemble has been silent that long, calls do not wait.
+   *
+   * @default 2000
+   */
+  readonly timeout?: number | undefined
+}
+
+/** The options of a `RateLimiter`. Give all processes the same rate. */
+export interface RateLimiterOptions extends RateLimitStoreOptions {
+  /** The most tokens of one key in any window, from 1 to 10¹². */
+  readonly limit: number
+  /** The length of the window, from 10 ms to 366 days. */
+  readonly windowMs: number
+}
+
+/** The options of a call that takes or refunds tokens. */
+export interface TakeOptions extends WaitOptions {
+  /** How many tokens, from 1 to the limit. All or none are taken. @default 1 */
+  readonly cost?: number | undefined
+}
+
+export const LIMIT_MAX = 1e12
+export const storeChecks: Checks<RateLimitStoreOptions> = {
+  whenUnavailable: oneOf(['refuse', 'allow', 'throw']),
+  timeout: wholeNumber({ min: 1, max: 2 ** 31 - 1 }),
+  acl: anyValue,
+}
+const checks: Checks<RateLimiterOptions> = {
+  limit: wholeNumber({ min: 1, max: LIMIT_MAX }),
+  windowMs: wholeNumber({ min: 10, max: 366 * 86_400_000 }),
+  ...storeChecks,
+}
+
+const UNAVAILABLE: readonly ErrorCode[] = [
+  'OPERATION_TIMEOUT',
+  'NOT_READ_ONLY',
+  'QUOTA_EXCEEDED',
+  'TREE_FULL',
+  'STORAGE_LOW',
+]
+/** The longest wait before another attempt, if it is unknown when tokens will be free. */
+const RETRY_MS = 1000
+const WARNING_INTERVAL_MS = 60_000
+
+/**
+ * Allows each key at most `limit` tokens in any `windowMs`, in all processes together. A key is any text, such as a
+ * user or an address. About 600,000 keys can be in use at a time. Keep one limiter for the life of the client.
+ *
+ * @example
+ * const limiter = new RateLimiter(zk, '/limits/api', { limit: 100, windowMs: 60_000 })
+ * const { allowed, retryAfterMs } = await limiter.take(user)
+ */
+export class RateLimiter {
+  /** The path that it was given. */
+  readonly path: string
+  /** The most tokens of one key in any window. */
+  readonly limit: number
+  /** The length of the window. */
+  readonly windowMs: number
+  readonly #whenUnavailable: RateLimiterOptions['whenUnavailable']
+  readonly #timeout: number
+  readonly #store: TokenStore
+  readonly #sweeper: KeySweeper
+  readonly #keys = new Map<string, KeyTokens>()
+  /** The calls of `acquire` that wait, by key. */
+  readonly #acquiring = new Map<string, ConcurrencyLimit>()
+  readonly #warnings = new RateLimit<ErrorCode>(WARNING_INTERVAL_MS)
+
+  /** @param path of the limiter. It is created on demand. The znode of a key is deleted when it is out of use. */
+  constructor(zk: AnyClient, path: string, options: RateLimiterOptions) {
+    this.path = checkedPath('RateLimiter', path)
+    const errors = optionErrors(isObject(options) ? options : {}, checks, { required: ['limit', 'windowMs'] })
+    throwIfAny(`RateLimiter ${path}`, errors, 'BAD_ARGUMENTS')
+    const { limit, windowMs, whenUnavailable = 'refuse', timeout = 2000 } = options
+    this.limit = limit
+    this.windowMs = windowMs
+    this.#whenUnavailable = whenUnavailable
+    this.#timeout = timeout
+    this.#store = new TokenStore(zk, path, { limit, windowMs }, aclOption(`RateLimiter ${path}`, options))
+    this.#sweeper = new KeySweeper(this.#store)
+  }
+
+  /**
+   * Takes a token if one is free. A refusal takes none. After `timeout`, by default that of the limiter, the option
+   * `whenUnavailable` decides. Rejects with ABORTED by its signal, with NO_AUTH, and with SESSION_EXPIRED or CLOSED
+   * when the client has ended.
+   *
+   * @example if (!(await limiter.take(request.ip)).allowed) response.writeHead(429).end()
+   */
+  async take(key = '', options: TakeOptions = {}): Promise<RateLimitDecision> {
+    return this.#decide('take', key, this.#costOf('take', key, options), options)
+  }
+
+  /**
+   * Waits until a token is free, and takes it. The waiting calls of one process are served in order. Rejects as `take`
+   * does, and with OPERATION_TIMEOUT after `timeout` ms.
+   *
+   * @example await limiter.acquire('geocoder', { signal }); await fetch(url)
+   */
+  async acquire(key = '', options: TakeOptions = {}): Promise<RateLimitDecision> {
+    const cost = this.#costOf('acquire', key, options)
+    const { internals } = this.#store
+    const attempts = async (signal: AbortSignal): Promise<RateLimitDecision> => {
+      for (;;) {
+        const decision = await this.#decide('take', key, cost, { signal })
+        if (decision.allowed) return decision
+        await pause(internals, Math.min(RETRY_MS, decision.retryAfterMs), signal)
+        await internals.nextSession({ signal })
+      }
+    }
+    const wait = async (signal: AbortSignal): Promise<RateLimitDecision> => {
+      const first = this.#acquiring.has(key) ? undefined : await this.#decide('take', key, cost, { signal })
+      if (first?.allowed) return first
+      beforeWaiting(signal)
+      const queue = this.#acquiring.get(key) ?? new ConcurrencyLimit(1)
+      this.#acquiring.set(key, queue)
+      try {
+        return await queue.run(signal, () => attempts(signal))
+      } finally {
+        if (queue.calls === 0 && this.#acquiring.get(key) === queue) this.#acquiring.delete(key)
+      }
+    }
+    return within(internals, `waiting for a token of ${this.path}`, options, wait, ['cost'])
+  }
+
+  /**
+   * Reads whether a token is free, and takes none. Otherwise like `take`.
+   *
+   * @example const { remaining, resetMs } = await limiter.peek(user)
+   */
+  async peek(key = '', options: WaitOptions = {}): Promise<RateLimitDecision> {
+    checkNames('peek', options, ['signal', 'timeout'])
+    return this.#decide('peek', key, this.#costOf('peek', key, options), options)
+  }
+
+  /**
+   * Frees the newest token of a key, for an action that should not count. Call it only after an allowed `take`.
+   * It is applied once at most. Rejects as `take` does with `whenUnavailable: 'throw'`, and with CONNECTION_LOSS.
+   *
+   * @example if (await passwordIsRight(user)) await attempts.refund(user)
+   */
+  async refund(key = '', options: TakeOptions = {}): Promise<void> {
+    const cost = this.#costOf('refund', key, options)
+    await (this.#keys.get(key)?.decide('refund', cost) ?? this.#ask('refund', key, cost, options))
+  }
+
+  /**
+   * Frees all tokens of a key. Other processes may still spend their portions. Rejects with OPERATION_TIMEOUT after
+   * `timeout` ms, and otherwise as `take` does.
+   *
+   * @example await attempts.reset(user)
+   */
+  async reset(key = '', options: WaitOptions = {}): Promise<void> {
+    this.#checkKey('reset', key)
+    const store = this.#store
+    await within(store.internals, `resetting a key of ${this.path}`, options, signal =>
+      untilDone(store.internals, signal, () => store.delete(store.pathOf(key), signal)),
+    )
+    this.#keys.get(key)?.clear()
+  }
+
+  async #decide(purpose: Purpose, key: string, cost: number, limits: WaitOptions): Promise<RateLimitDecision> {
+    try {
+      const known = limits.signal?.aborted ? undefined : this.#keys.get(key)?.decide(purpose, cost)
+      return known ?? (await this.#ask(purpose, key, cost, limits))
+    } catch (error) {
+      const isUnavailable = error instanceof ZooKeeperError && UNAVAILABLE.includes(error.code)
+      if (!isUnavailable || this.#whenUnavailable === 'throw') throw error
+      const allowed = this.#whenUnavailable === 'allow'
+      const { internals } = this.#store
+      if (this.#warnings.admit(internals.clock.now(), error.code) > 0)
+        internals.warn(
+          `The rate limiter ${this.path} ${allowed ? 'allows' : 'refuses'} calls without counting: ${error.reason}`,
+          { path: this.path, code: error.code },
+        )
+      return { allowed, remaining: 0, retryAfterMs: allowed ? 0 : RETRY_MS, resetMs: RETRY_MS, degraded: true }
+    }
+  }
+
+  #ask(purpose: Purpose, key: string, cost: number, limits: WaitOptions): Promise<RateLimitDecision> {
+    const { signal, timeout = this.#timeout } = limits
+    const what = `asking the ensemble for the tokens of ${this.path}`
+    return within(this.#store.internals, what, { signal, timeout }, ended => {
+      const { stalledMs } = this.#store
+      if (stalledMs >= Math.max(timeout, this.#timeout))
+        throw new ZooKeeperError('OPERATION_TIMEOUT', `${what}: no answer for ${Math.round(stalledMs)} ms`)
+      return this.#tokensOf(key)
+        .ask(purpose, cost, ended)
+        .catch(error => {
+          throw purpose === 'refund' && ended.aborted ? inDoubt(error) : error
+        })
+    })
+  }
+
+  #tokensOf(key: string): KeyTokens {
+    const tokens = this.#keys.get(key) ?? new KeyTokens(this.#store, this.#sweeper, key, () => this.#keys.delete(key))
+    this.#keys.set(key, tokens)
+    return tokens
+  }
+
+  /** Validates the arguments of a call. */
+  #costOf(call: string, key: string, options: TakeOptions): number {
+    this.#checkKey(call, key)
+    checkNames(call, options, ['cost', 'signal', 'timeout'])
+    checkWait(call, options.signal, options.timeout)
+    const cost: unknown = options.cost ?? 1
+    if (isWhole(cost, 1, this.limit)) return cost
+    throw badArguments(`${call}: cost must be a whole number from 1 to the limit ${this.limit}, not ${cost}`, this.path)
+  }
+
+  #checkKey(call: string, key: string): void {
+    if (typeof key !== 'string') throw badArguments(`${call}: key must be a string, not ${typeof key}`, this.path)
+  }
+}

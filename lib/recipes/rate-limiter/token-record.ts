@@ -1,0 +1,117 @@
+/**
+ * The znodes of a rate limiter, and the arithmetic on them. All functions are pure.
+ * - `PATH/tokens` has the rate as JSON. `PATH/tokens/FOLDER/NAME` has the record of one key.
+ * - A writer cannot know the time of its write. So it stores what it asks for, and the write's `mtime` decides how much
+ *   it gets. Every reader computes the same result, and that never exceeds the limit.
+ */
+import { type Codec, json } from '../../client/values/codec.js'
+import type { Stat } from '../../client/values/stat.js'
+
+/** The child of a limiter's path that has its znodes. */
+export const TOKENS = 'tokens'
+
+export interface Rate {
+  readonly limit: number
+  readonly windowMs: number
+}
+
+/** Tokens that count against the limit. Times are those of the ensemble, in ms since 1970. */
+export interface Spent {
+  /** The last write that took any of them, and its time. */
+  readonly zxid: bigint
+  readonly at: number
+  readonly until: number
+  readonly tokens: number
+}
+
+export interface TokenRecord {
+  /** The beginning of the key, for operators. */
+  readonly key: string
+  /** In the order of their writes. */
+  readonly spent: readonly Spent[]
+  /** What the last write asks for. */
+  readonly asked?: { readonly tokens: number; readonly forMs: number; readonly limit: number } | undefined
+}
+
+export const tokenRecord: Codec<TokenRecord> = Object.freeze({
+  name: 'rate limiter',
+  encode: ({ key, spent, asked }: TokenRecord) =>
+    json.encode({ key, spent: spent.map(({ zxid, at, until, tokens }) => [`${zxid}`, at, until, tokens]), asked }),
+  decode(bytes: Uint8Array): TokenRecord {
+    const { key, spent, asked } = json.decode(bytes)
+    return {
+      key: String(key),
+      spent: (spent as unknown[][]).map(([zxid, at, until, tokens]) => ({
+        zxid: BigInt(String(zxid)),
+        at: whole(at),
+        until: whole(until),
+        tokens: whole(tokens),
+      })),
+      asked: asked && { tokens: whole(asked.tokens), forMs: whole(asked.forMs), limit: whole(asked.limit) },
+    }
+  },
+})
+
+function whole(value: unknown): number {
+  if (Number.isSafeInteger(value) && Number(value) >= 0) return Number(value)
+  throw new RangeError(`not a whole number: ${value}`)
+}
+
+/** The tokens that counted right after the record was written, with those that this write got. */
+export function spentIn(record: TokenRecord | undefined, { mtime, mzxid }: Pick<Stat, 'mtime' | 'mzxid'>): Spent[] {
+  const spent = record?.spent.filter(({ until }) => until > mtime) ?? []
+  if (record?.asked === undefined) return spent
+  const tokens = Math.min(record.asked.tokens, record.asked.limit - countAt(spent, mtime))
+  // Times are whole milliseconds, so the write may have been up to 1 ms later.
+  return tokens > 0 ? [...spent, { zxid: mzxid, at: mtime, until: mtime + 1 + record.asked.forMs, tokens }] : spent
+}
+
+/** How many tokens count at this time. */
+export function countAt(spent: readonly Spent[], time: number): number {
+  return spent.reduce((sum, { until, tokens }) => (until > time ? sum + tokens : sum), 0)
+}
+
+/** The earliest time at which at most `count` tokens count. 0 if there are no more than that. */
+export function timeOfCount(spent: readonly Spent[], count: number): number {
+  let later = 0
+  for (const { until, tokens } of spent.toSorted((a, b) => b.until - a.until)) {
+    later += tokens
+    if (later > count) return until
+  }
+  return 0
+}
+
+/** Without `count` tokens of the write `zxid`, which must still count. */
+export function withoutUnused(spent: readonly Spent[], zxid: bigint, count: number): Spent[] {
+  const own = spent.find(each => each.zxid >= zxid)
+  return spent.map(each => (each === own ? { ...each, tokens: Math.max(0, each.tokens - count) } : each))
+}
+
+/** Without the `count` newest tokens. */
+export function withoutNewest(spent: readonly Spent[], count: number): Spent[] {
+  let left = count
+  const without = (each: Spent): Spent => {
+    const tokens = Math.max(0, each.tokens - left)
+    left -= each.tokens - tokens
+    return { ...each, tokens }
+  }
+  return spent.toReversed().map(without).reverse()
+}
+
+/** The writes of a twentieth of a window share an entry. */
+export const SLOTS = 20
+
+/**
+ * Merges neighbours, so that a record has about 40 entries at most. Merged tokens count until the later time.
+ * Large entries stay apart. While the ensemble's clock stands still, all have one time, and must still expire in turn.
+ */
+export function merged(spent: readonly Spent[], { limit, windowMs }: Rate): Spent[] {
+  const slotOf = ({ at }: Spent): number => Math.floor((at * SLOTS) / windowMs)
+  const result: Spent[] = []
+  for (const next of spent) {
+    const last = result.at(-1)
+    if (last === undefined || slotOf(last) !== slotOf(next) || last.tokens + next.tokens > limit / 10) result.push(next)
+    else result.splice(-1, 1, { ...next, until: Math.max(last.until, next.until), tokens: last.tokens + next.tokens })
+  }
+  return result.filter(({ tokens }) => tokens > 0)
+}
