@@ -6,6 +6,7 @@ import { ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import type { ClientClock } from '../../platform/clock.js'
 import type { ClientRandom } from '../channel/retry.js'
+import type { Codec } from '../values/codec.js'
 
 /** One session of a client. Each new session has a new object. */
 export interface HeldSession {
@@ -60,11 +61,23 @@ export interface ClientInternals {
 /** A registered symbol, because the recipes and the client may come from two copies of this package. */
 const INTERNALS = Symbol.for('vivarium.Client.ports')
 const CHROOT = Symbol.for('vivarium.Client.chroot')
+const CODEC = Symbol.for('vivarium.Client.codec')
 
 /** Called for every client and every view of one. */
-export function attachInternals(client: object, internals: ClientInternals, chroot: string): void {
+export function attachInternals(
+  client: object,
+  internals: ClientInternals,
+  chroot: string,
+  codec: Codec<unknown>,
+): void {
   Object.defineProperty(client, INTERNALS, { value: internals })
   Object.defineProperty(client, CHROOT, { value: chroot })
+  Object.defineProperty(client, CODEC, { value: codec })
+}
+
+/** The codec of a client. Undefined for a client of vivarium 0.2 or earlier. */
+export function codecOf<T>(client: object): Codec<T> | undefined {
+  return (client as { readonly [CODEC]?: Codec<T> })[CODEC]
 }
 
 /** The prefix of a client's paths on the server, '' for none. Undefined for a client of vivarium 0.2 or earlier. */

@@ -1,0 +1,220 @@
+/**
+ * One subscription to a topic. It keeps the number of its next message, and reads the messages by their numbers.
+ * - Each message is emitted once and in order, or is counted in a gap.
+ * - The Stat of the folder tells how many messages are new. So the folder is listed only at the start and at a gap.
+ * - Nothing is buffered beyond one round of reads.
+ */
+import type { Subscriber } from 'rxjs'
+import { op } from '../../client/calls/transaction.js'
+import type { Client } from '../../client/client.js'
+import { internalsOf } from '../../client/session/client-internals.js'
+import type { ExistsState } from '../../client/streams/streams.js'
+import { type Codec, raw, tryDecode } from '../../client/values/codec.js'
+import type { Stat } from '../../client/values/stat.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { untilDone } from '../lease/scope.js'
+import { compareSequence } from '../lease/sequence.js'
+import { numbersIn, type TopicLayout } from './topic-layout.js'
+
+/** The first record of a subscription. Every message that is published after it follows, or a gap. */
+export interface TopicStart {
+  readonly type: 'start'
+  /** Pass it as `since` to resume after this record. */
+  readonly token: string
+}
+
+/** A message of a topic. */
+export interface TopicMessage<T> {
+  readonly type: 'message'
+  readonly value: T
+  /** When it was published: the leader's wall clock, in ms since 1970. */
+  readonly time: number
+  /** Pass it as `since` to resume after this record. */
+  readonly token: string
+}
+
+/** Messages are missing here: they have left the backlog, or one does not decode. Reload what they would update. */
+export interface TopicGap {
+  readonly type: 'gap'
+  /** How many. Undefined if the topic was deleted, or `since` is of another topic. */
+  readonly missed: number | undefined
+  /** Why the message does not decode. */
+  readonly invalid?: ZooKeeperError
+  /** Pass it as `since` to resume after this record. */
+  readonly token: string
+}
+
+/** What `messages$` emits. */
+export type TopicRecord<T> = TopicStart | TopicMessage<T> | TopicGap
+
+export interface Position {
+  /** Tells a folder from one that was deleted. */
+  readonly folder: string
+  readonly next: number
+}
+
+/** Before the first message of a topic. */
+const BEGINNING: Position = { folder: '0', next: 0 }
+const READS_AT_ONCE = 250
+
+/** Throws INVALID_TOKEN. */
+export function positionOf(token: string, path: string): Position {
+  const [, folder, next] = /^t([0-9a-z-]{1,40})\.(-?\d{1,10})$/.exec(token) ?? []
+  if (folder !== undefined) return { folder, next: Number(next) | 0 }
+  throw new ZooKeeperError('INVALID_TOKEN', 'messages$: since must be the token of a record of a topic', { path })
+}
+
+export class TopicReader<T> {
+  readonly #zk: Client
+  readonly #codec: Codec<T>
+  readonly #layout: TopicLayout
+  readonly #subscriber: Subscriber<TopicRecord<T>>
+  readonly #stop = new AbortController()
+  #position: Position | undefined
+  /** The newest known state of the folder, and the number after its last message. Undefined if a listing is needed. */
+  #known: { readonly stat: Stat; readonly end: number } | undefined
+  /** A state from the watch that is not yet in `#known`. */
+  #change: ExistsState | undefined
+  #isStarted = false
+  #isReading = false
+
+  constructor(zk: Client<T>, codec: Codec<T>, layout: TopicLayout, subscriber: Subscriber<TopicRecord<T>>) {
+    this.#zk = zk.withCodec(raw)
+    this.#codec = codec
+    this.#layout = layout
+    this.#subscriber = subscriber
+  }
+
+  /** The first read is sent at once, so it precedes a `publish` of this client that follows the subscription. */
+  start(since: Position | undefined): void {
+    const subscriber = this.#subscriber
+    this.#position = since
+    subscriber.add(() => this.#stop.abort('unsubscribed'))
+    void this.#read()
+    subscriber.add(
+      this.#zk.exists$(this.#layout.messages).subscribe({
+        next: state => {
+          this.#change = state
+          if (!this.#isReading) void this.#read()
+        },
+        error: error => subscriber.error(error),
+        complete: () => subscriber.complete(),
+      }),
+    )
+  }
+
+  async #read(): Promise<void> {
+    const { signal } = this.#stop
+    this.#isReading = true
+    try {
+      do await untilDone(internalsOf(this.#zk), signal, () => this.#catchUp(signal))
+      while (this.#change !== undefined)
+    } catch (error) {
+      if (hasCode(error, 'CLOSED')) this.#subscriber.complete()
+      else if (!signal.aborted) this.#subscriber.error(error)
+    }
+    this.#isReading = false
+  }
+
+  async #catchUp(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      this.#applyChange()
+      if (this.#known === undefined) await this.#list(signal)
+      if (this.#known === undefined) return
+      const { stat: folder, end } = this.#known
+      const { next } = this.#position!
+      const count = compareSequence(end, next)
+      if (count <= 0) return
+      const numbers = Array.from({ length: Math.min(count, READS_AT_ONCE) }, (_, index) => (next + index) | 0)
+      for (const read of await Promise.all(numbers.map(number => this.#message(number, signal)))) {
+        // A later znode of that name belongs to a folder that was created again.
+        if (read === undefined || read.stat.czxid > folder.pzxid) {
+          this.#known = undefined
+          break
+        }
+        this.#emit(read.value, read.stat)
+      }
+    }
+  }
+
+  #applyChange(): void {
+    const [known, change] = [this.#known, this.#change]
+    this.#change = undefined
+    if (known === undefined || change === undefined) return
+    const { stat } = change
+    if (stat?.czxid !== known.stat.czxid) this.#known = undefined
+    else if (stat.pzxid > known.stat.pzxid)
+      this.#known = { stat, end: (known.end + createdBetween(known.stat, stat)) | 0 }
+  }
+
+  #message(number: number, signal: AbortSignal) {
+    return this.#zk.get(this.#layout.message(number), { signal }).catch(error => {
+      if (!hasCode(error, 'NO_NODE')) throw error
+    })
+  }
+
+  #emit(data: Uint8Array | undefined, { ctime }: Stat): void {
+    const { folder, next } = this.#position!
+    const { value, invalid } = tryDecode(this.#codec, data ?? null, this.#layout.message(next))
+    const token = this.#moveTo({ folder, next: (next + 1) | 0 })
+    this.#subscriber.next(
+      invalid === undefined
+        ? { type: 'message', value: value as T, time: ctime, token }
+        : { type: 'gap', missed: 1, invalid, token },
+    )
+  }
+
+  /** Finds the position among the messages that exist, and reports what is missing before it. */
+  async #list(signal: AbortSignal): Promise<void> {
+    // A token may come from a replica that is ahead of this one.
+    const fresh = !this.#isStarted && this.#position !== undefined
+    const [found] = await this.#zk.multiRead([op.getChildren(this.#layout.messages)], { signal, fresh })
+    if (found instanceof ZooKeeperError && found.code !== 'NO_NODE') throw found
+    if (found instanceof ZooKeeperError || found.stat.pzxid === found.stat.czxid) {
+      this.#begin(BEGINNING)
+      if (this.#position?.folder !== BEGINNING.folder) this.#skipTo(BEGINNING, undefined)
+      return
+    }
+    const { stat } = found
+    const numbers = numbersIn(found.children)
+    const deleted = createdBetween({ cversion: 0, numChildren: 0 }, stat) - stat.numChildren
+    const end = numbers.length === 0 ? deleted : (numbers.at(-1)! + 1) | 0
+    const folder = `${stat.czxid.toString(36)}-${stat.ctime.toString(36)}`
+    this.#known = { stat, end }
+    this.#begin({ folder, next: end })
+
+    const { folder: former, next } = this.#position!
+    const oldest = { folder, next: numbers[0] ?? end }
+    if (former === BEGINNING.folder) this.#skipTo(oldest, deleted)
+    else if (former !== folder || compareSequence(next, end) > 0) this.#skipTo(oldest, undefined)
+    else {
+      const following = numbers.find(number => compareSequence(number, next) >= 0) ?? end
+      this.#skipTo({ folder, next: following }, compareSequence(following, next))
+    }
+  }
+
+  /** @param now the position of a subscription without `since` */
+  #begin(now: Position): void {
+    if (this.#isStarted) return
+    this.#isStarted = true
+    this.#subscriber.next({ type: 'start', token: this.#moveTo(this.#position ?? now) })
+  }
+
+  #skipTo(position: Position, missed: number | undefined): void {
+    const token = this.#moveTo(position)
+    if (missed !== 0) this.#subscriber.next({ type: 'gap', missed, token })
+  }
+
+  /** Returns the token of the position. */
+  #moveTo(position: Position): string {
+    this.#position = position
+    return `t${position.folder}.${position.next}`
+  }
+}
+
+type Counts = Pick<Stat, 'cversion' | 'numChildren'>
+
+/** How many children were created between two states. `cversion` counts creations and deletions, in 32 bits. */
+function createdBetween(earlier: Counts, later: Counts): number {
+  return (later.cversion - earlier.cversion + later.numChildren - earlier.numChildren) >>> 1
+}

@@ -1,0 +1,180 @@
+/**
+ * Publishes the messages of one `Topic` object, in the order of the calls, each once.
+ * - One write is in flight at a time. Messages that come meanwhile share the next one.
+ * - Publishers do not conflict, since the ensemble numbers the messages.
+ * - A publisher trims the backlog before its next write, so the backlog is bounded at any rate.
+ */
+import { op } from '../../client/calls/transaction.js'
+import type { Client } from '../../client/client.js'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
+import { raw } from '../../client/values/codec.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
+import { RateLimit } from '../../model/rate-limit.js'
+import type { Acl } from '../../model/tree/acl.js'
+import { onAbort } from '../../platform/waits.js'
+import { inOneSession, once } from '../lease/once.js'
+import { aclFor } from '../lease/protection.js'
+import { answered, inDoubt, isUnknown, Retry, untilDone } from '../lease/scope.js'
+import { type AnyClient, childrenOf, inContainers, uuid } from '../lease/znodes.js'
+import { numbersIn, type TopicLayout } from './topic-layout.js'
+
+const MESSAGE_BYTES_MAX = 65_536
+const WAITING_MAX = 10_000
+const BATCH_MAX = 100
+/** Half of a frame. */
+const BATCH_BYTES_MAX = 8 * MESSAGE_BYTES_MAX
+const DELETES_MAX = 500
+/** The backlog may grow by this part before it is trimmed. So a message costs ten names of a listing. */
+const SLACK = 0.1
+const WARNING_INTERVAL_MS = 3_600_000
+const NEVER = new AbortController().signal
+
+interface Message {
+  readonly data: Uint8Array | undefined
+  readonly resolve: () => void
+  readonly reject: (error: unknown) => void
+}
+
+export class TopicWriter {
+  readonly #zk: Client
+  readonly #internals: ClientInternals
+  readonly #layout: TopicLayout
+  readonly #backlog: number
+  readonly #aclOption: Acl | undefined
+  readonly #waiting = new Set<Message>()
+  readonly #warnings = new RateLimit(WARNING_INTERVAL_MS)
+  #acl: Acl | undefined
+  #isWriting = false
+
+  constructor(zk: AnyClient, layout: TopicLayout, backlog: number, acl: Acl | undefined) {
+    this.#zk = zk.withCodec(raw)
+    this.#internals = internalsOf(zk)
+    this.#layout = layout
+    this.#backlog = backlog
+    this.#aclOption = acl
+  }
+
+  /** When `signal` aborts, it rejects with the outcome `unknown` if the message is already part of a write. */
+  publish(data: Uint8Array | undefined, signal: AbortSignal): Promise<void> {
+    const path = this.#layout.root
+    if (data !== undefined && data.length > MESSAGE_BYTES_MAX) {
+      const message = `${path}: a message has ${data.length} bytes, and may have ${MESSAGE_BYTES_MAX}`
+      throw new ZooKeeperError('DATA_TOO_LARGE', message, { path })
+    }
+    if (this.#waiting.size >= WAITING_MAX) {
+      const message = `${path}: ${WAITING_MAX} messages wait to be published. Await them before you publish more.`
+      throw new ZooKeeperError('OVERLOADED', message, { path })
+    }
+    return new Promise((resolve, reject) => {
+      const message = { data, resolve, reject }
+      this.#waiting.add(message)
+      onAbort(signal, () => reject(this.#waiting.delete(message) ? signal.reason : inDoubt(signal.reason)))
+      if (!this.#isWriting) void this.#run()
+    })
+  }
+
+  async #run(): Promise<void> {
+    this.#isWriting = true
+    // Messages of the same event-loop turn join the first write.
+    await undefined
+    while (this.#waiting.size > 0) {
+      const batch = this.#nextBatch()
+      try {
+        const size = await this.#write(batch)
+        for (const { resolve } of batch) resolve()
+        if (size === undefined || size > this.#backlog * (1 + SLACK)) await this.#trim()
+      } catch (error) {
+        for (const { reject } of batch) reject(error)
+      }
+    }
+    this.#isWriting = false
+  }
+
+  #nextBatch(): Message[] {
+    const batch: Message[] = []
+    let bytes = 0
+    for (const message of this.#waiting) {
+      bytes += message.data?.length ?? 0
+      if (batch.length === BATCH_MAX || bytes > BATCH_BYTES_MAX) break
+      batch.push(message)
+      this.#waiting.delete(message)
+    }
+    return batch
+  }
+
+  /** Resolves with the number of messages in the topic, or with undefined if that answer was lost. */
+  async #write(batch: readonly Message[]): Promise<number | undefined> {
+    const internals = this.#internals
+    const { messages } = this.#layout
+    for (const retry = new Retry(internals, undefined); ; ) {
+      try {
+        this.#acl ??= await aclFor(this.#zk, messages, undefined, this.#aclOption)
+        return await this.#attempt(batch, this.#acl)
+      } catch (error) {
+        if (isUnknown(error)) throw error
+        if (hasCode(error, 'SESSION_EXPIRED')) await internals.nextSession({})
+        else if (hasCode(error, 'NO_NODE')) await retry.after(error).then(() => this.#createFolder())
+        else throw hasCode(error, 'NODE_EXISTS') ? this.#exhausted(error) : error
+      }
+    }
+  }
+
+  async #attempt(batch: readonly Message[], acl: Acl): Promise<number | undefined> {
+    const zk = this.#zk
+    const internals = this.#internals
+    const layout = this.#layout
+    const receipt = layout.receipt(uuid(internals.random))
+    let size: number | undefined
+    const write = inOneSession(internals, async () => {
+      const results = await zk.multi([
+        op.create<Uint8Array>(receipt, undefined, { ephemeral: true, acl }),
+        op.set<Uint8Array>(layout.messages),
+        ...batch.map(({ data }) => op.create(layout.prefix, data, { sequential: true, acl })),
+      ])
+      size = results[1].numChildren + batch.length
+    })
+    await once(internals, NEVER, 'NODE_EXISTS', write)
+    // If this fails, the receipt goes with the session.
+    answered(internals, undefined, () => zk.delete(receipt, { ifExists: true })).catch(() => undefined)
+    return size
+  }
+
+  #createFolder(): Promise<unknown> {
+    const { messages } = this.#layout
+    const acl = this.#acl!
+    const create = () => this.#zk.create(messages, undefined, { ifMissing: true, acl })
+    return untilDone(this.#internals, undefined, () => inContainers(this.#zk, messages, NEVER, create, acl))
+  }
+
+  /** Never rejects. */
+  async #trim(): Promise<void> {
+    const { messages, root } = this.#layout
+    const internals = this.#internals
+    const attempt = async (): Promise<void> => {
+      const old = numbersIn(await childrenOf(this.#zk, messages, NEVER)).slice(0, -this.#backlog)
+      while (old.length > 0)
+        await this.#zk.multi(old.splice(0, DELETES_MAX).map(n => op.delete(this.#layout.message(n))))
+    }
+    for (const retry = new Retry(internals, undefined); ; ) {
+      try {
+        return await untilDone(internals, undefined, attempt)
+      } catch (error) {
+        if (hasCode(error, 'CLOSED') || hasCode(error, 'SESSION_EXPIRED')) return
+        // Another publisher has trimmed meanwhile, perhaps by an earlier listing.
+        if (hasCode(error, 'NO_NODE')) await retry.after(error)
+        else {
+          if (this.#warnings.admit(internals.clock.now()) > 0)
+            internals.warn(`The backlog of the topic ${root} grows without a bound: ${reasonIn(error)}`, { path: root })
+          return
+        }
+      }
+    }
+  }
+
+  /** The numbers of Apache ZooKeeper do not wrap. */
+  #exhausted(cause: unknown): ZooKeeperError {
+    const { root, messages } = this.#layout
+    const message = `${root}: the server has no numbers beyond 2³¹ messages. Delete ${messages} to begin again.`
+    return new ZooKeeperError('QUOTA_EXCEEDED', message, { path: root, cause })
+  }
+}
