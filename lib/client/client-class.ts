@@ -14,10 +14,10 @@ export type Client<T = Uint8Array> = LoadedClient<T>
  * ABORTED, SESSION_EXPIRED, CLOSED, OVERLOADED, BAD_ARGUMENTS, NO_AUTH. `error.outcome` says whether a write took
  * effect.
  *
+ * @class
  * @example
  * await using zk = await peer.client({ codec: json })
  * await zk.create('/config', { dark: true }, { ifMissing: true })
  * zk.data$('/config').subscribe(({ value, stale }) => console.log(value, stale))
- * @class
  */
 export const Client = ClientClass as unknown as typeof LoadedClient

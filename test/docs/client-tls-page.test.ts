@@ -9,7 +9,7 @@ import { builtFile, root } from '../support/built.js'
 import { RunningProgram } from '../support/running-program.js'
 import { rowsUnder } from './tables.js'
 
-const page = readFileSync(join(root, 'docs/operating/security.md'), 'utf8')
+const page = readFileSync(join(root, 'docs/operating/security.md'), 'utf8').split('\n## TLS and SASL for clients\n')[1]!
 const blocks = (language: string) =>
   page
     .split(`\`\`\`${language}\n`)

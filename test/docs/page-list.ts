@@ -14,8 +14,11 @@ export const contributorPages = [
   'CONTRIBUTING.md',
   'lib/README.md',
   'benchmarks/README.md',
+  'benchmarks/spikes/README.md',
+  'test/release/golden/README.md',
   'test/simulation/README.md',
   'test/simulation/transcripts/README.md',
+  'test/zookeeper/interop/suites/README.md',
 ]
 
 export const textOf = (page: string): string => readFileSync(join(root, page), 'utf8')

@@ -3,7 +3,7 @@
  *
  * Runs the tests that kazoo and the npm clients ship against three peers of vivarium and against three servers of
  * Apache ZooKeeper, and prints the counts side by side. It exits with code 1 if they contradict
- * docs/zookeeper/client-port.md. `--only` selects the suites whose names begin so.
+ * README.md. `--only` selects the suites whose names begin so.
  */
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
@@ -33,7 +33,8 @@ const GROUPS: readonly { settings: Settings; suites: readonly Suite[] }[] = [
 const { only } = parseArgs({ options: { only: { type: 'string', default: '' } } }).values
 const names = GROUPS.flatMap(group => group.suites.map(suite => suite.name))
 if (!names.some(name => name.startsWith(only))) throw new Error(`--only ${only} fits none of: ${names.join('; ')}`)
-const page = readPage(readFileSync('docs/zookeeper/client-port.md', 'utf8'))
+const PAGE = 'test/zookeeper/interop/suites/README.md'
+const page = readPage(readFileSync(PAGE, 'utf8'))
 // Each server is killed by a listener for the exit, which the default action of a signal would not call.
 process.setMaxListeners(30)
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
@@ -46,7 +47,7 @@ printRow('passed / failed / skipped', 'vivarium', 'Apache ZooKeeper')
 for (const { name, vivarium, apache } of results) printRow(name, countsOf(vivarium), countsOf(apache))
 const found = results.flatMap(result => objections(page, result.name, result))
 for (const objection of found) console.log(`\n${objection}`)
-console.log(`\n${results.length} suites, ${found.length} contradictions to docs/zookeeper/client-port.md`)
+console.log(`\n${results.length} suites, ${found.length} contradictions to ${PAGE}`)
 process.exitCode = found.length === 0 ? 0 : 1
 
 function isToRun(suite: Suite): boolean {

@@ -13,7 +13,7 @@ export interface Outcome {
 export type Outcomes = Map<string, Outcome>
 
 export interface Suite {
-  /** Its row in docs/zookeeper/client-port.md. */
+  /** Its row in README.md. */
   readonly name: string
   /** The reason why it cannot run; undefined if it can. */
   absence(): string | undefined

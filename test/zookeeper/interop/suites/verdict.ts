@@ -1,5 +1,5 @@
 /**
- * Compares the outcomes of a suite with the tables of docs/zookeeper/client-port.md.
+ * Compares the outcomes of a suite with the tables of README.md.
  * - Every test that does not pass against vivarium has a row that quotes its error. A row without such a test is wrong.
  * - The counts are those of the page, so a test that silently stops running is noticed.
  * - A failure against Apache ZooKeeper alone says nothing about vivarium. It is printed, and counts as passed here.
