@@ -20,7 +20,16 @@ export { type PermitOptions, Semaphore, type SemaphoreOptions } from './locks/se
 export type { DeadLetter } from './queue/dead-letters.js'
 export { type PutOptions, Queue, type QueueOptions, type TakenItem, type WorkOptions } from './queue/queue.js'
 export type { QueueItem, RetryOptions } from './queue/queue-item.js'
+export type { RateLimitDecision } from './rate-limiter/key-tokens.js'
+export {
+  RateLimiter,
+  type RateLimiterOptions,
+  type RateLimitStoreOptions,
+  type TakeOptions,
+} from './rate-limiter/rate-limiter.js'
 export { Schedule, type ScheduleOptions } from './schedule/schedule.js'
 export type { DueRun, ScheduledJob } from './schedule/schedule-leader.js'
 export type { EndedRun, ScheduledRun, ScheduleState } from './schedule/schedule-state.js'
 export { type ShutdownOptions, untilShutdown } from './shutdown.js'
+export { type MessagesOptions, Topic, type TopicOptions } from './topic/topic.js'
+export type { TopicGap, TopicMessage, TopicRecord, TopicStart } from './topic/topic-reader.js'

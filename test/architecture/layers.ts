@@ -142,9 +142,9 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'recipes',
-    may: ['platform', 'client', 'recipes/cron', 'rxjs', 'node:os'],
+    may: ['platform', 'client', 'recipes/cron', 'rxjs', 'node:crypto', 'node:os'],
     mayAsType: ['platform/system'],
-    reason: 'node:os: a contender is named after its host',
+    reason: 'node:crypto: the znode of a key is named by a hash; node:os: a contender is named after its host',
   },
   {
     name: 'recipes/cron',
@@ -246,6 +246,12 @@ export const layers: readonly Layer[] = [
     reason: 'node:assert/strict: every test runner reports its errors',
   },
 
+  {
+    name: 'integrations/express-rate-limit',
+    may: ['client', 'recipes'],
+    mayAsType: ['platform/system', 'express-rate-limit'],
+  },
+  { name: 'integrations/nestjs/throttler', may: ['recipes'], mayAsType: ['@nestjs/throttler'] },
   { name: 'integrations/undici', may: ['platform', 'client', 'recipes', 'undici'], mayAsType: ['rxjs'] },
 
   {
