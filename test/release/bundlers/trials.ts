@@ -127,7 +127,8 @@ async function next({ project, deployed, remove }: Places, line: string, ...flag
   // Turbopack follows no link that leaves the project.
   cpSync(tools, join(project, 'node_modules'), { recursive: true, force: false, verbatimSymlinks: true })
   write(project, {
-    'next.config.mjs': `export default { output: 'standalone', ${line} }`,
+    // By default a build asks npmjs.org for security advisories.
+    'next.config.mjs': `export default { output: 'standalone', experimental: { agentUpgrade: false }, ${line} }`,
     'app/route.js': `import { tryFeatures } from '../application.mjs'
       export const dynamic = 'force-dynamic'
       export const GET = async () => Response.json(await tryFeatures())`,
