@@ -38,7 +38,7 @@ const OPENING: Health = unknownHealth('not-running', 'the peer is opening')
  * - Liveness fails only if a restart helps. A restart does not restore a majority, and it destroys data in memory.
  * - Start-up does not wait for a majority either, since an orchestrator restarts what starts too slowly.
  */
-function probe(path: HealthPath, { health, isOpen, whyNotReady }: Probed): Health {
+export function probe(path: HealthPath, { health, isOpen, whyNotReady }: Probed): Health {
   switch (path) {
     case '/livez':
       return { ...health, ok: !hasFailed(health) }
