@@ -1,0 +1,63 @@
+import { readFileSync } from 'node:fs'
+import { join, posix } from 'node:path'
+import { slug } from 'github-slugger'
+import { type DefaultTheme, defineConfig } from 'vitepress'
+import { entryPoints } from '../entry-points.js'
+import { output, pages, root } from '../folders.js'
+
+const { version, description } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+
+/** The sections of the index, docs/README.md, each with the pages that it is the first to link. */
+function sections(): DefaultTheme.SidebarItem[] {
+  const listed = new Set<string>()
+  const [, ...parts] = readFileSync(join(pages, 'docs/index.md'), 'utf8').split(/^## /m)
+  return parts.map(part => {
+    const linked = [...part.matchAll(/\]\(([^)#:]+\.md)\)/g)].map(([, link]) => posix.join('/docs', link!))
+    const items = linked
+      .filter(link => !listed.has(link) && listed.add(link))
+      .map(link => ({ text: titleOf(link), link }))
+    return { text: part.split('\n', 1)[0]!, collapsed: false, items }
+  })
+}
+
+function titleOf(page: string): string {
+  return /^# (.*)$/m.exec(readFileSync(join(pages, page), 'utf8'))![1]!.replaceAll('`', '')
+}
+
+// biome-ignore lint/style/noDefaultExport: VitePress reads the default export.
+export default defineConfig({
+  title: 'vivarium',
+  description,
+  head: [['link', { rel: 'icon', href: 'data:,' }]],
+  srcDir: pages,
+  outDir: output,
+  metaChunk: true,
+  markdown: {
+    // The pages are written for GitHub: its anchors, and no attributes in braces.
+    anchor: { slugify: heading => slug(heading) },
+    attrs: { disable: true },
+    languageAlias: { jsonl: 'json', dockerfile: 'docker' },
+    config(markdown) {
+      // Vue would evaluate {{ … }} in inline code.
+      markdown.renderer.rules['code_inline'] = (tokens, index) =>
+        `<code v-pre>${markdown.utils.escapeHtml(tokens[index]!.content)}</code>`
+    },
+  },
+  // The search index is one large file, which a browser loads only for a search.
+  vite: { build: { chunkSizeWarningLimit: 4000 } },
+  themeConfig: {
+    nav: [
+      { text: 'Manual', link: '/docs/', activeMatch: '^/docs/' },
+      { text: 'API', link: '/api/vivarium/', activeMatch: '^/api/' },
+      { text: version, link: '/CHANGELOG' },
+    ],
+    sidebar: {
+      '/api/': [
+        { text: 'Entry points', items: [...entryPoints.keys()].map(text => ({ text, link: `/api/${text}/` })) },
+      ],
+      '/': sections(),
+    },
+    outline: [2, 3],
+    search: { provider: 'local', options: { detailedView: true } },
+  },
+})
