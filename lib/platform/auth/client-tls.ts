@@ -22,6 +22,7 @@ export interface Certificates {
 }
 
 export const CERTIFICATE_OPTIONS = ['key', 'cert', 'pfx', 'passphrase', 'ca', 'caPassphrase', 'crl'] as const
+export const TLS_FILE_BYTES_MAX = 16 * 1024 * 1024
 export const TLS_VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const
 export const CLIENT_AUTH_MODES = ['need', 'want', 'none'] as const
 
@@ -61,4 +62,13 @@ export interface ClientSaslOptions {
 export interface ResolvedClientSasl {
   readonly users: ReadonlyMap<string, string>
   readonly superUsers: readonly string[]
+}
+
+export function fileOf(source: TlsSource | undefined): string | undefined {
+  return typeof source === 'object' && 'file' in source ? source.file : undefined
+}
+
+/** Editors add a byte order mark and a line break. */
+export function passwordInFile(content: Buffer): string {
+  return content.toString().replaceAll(/^\ufeff|[\r\n]+$/g, '')
 }

@@ -4,24 +4,31 @@ import { Chroot } from '../../client/values/chroot.js'
 import { type ClientOptions, type ResolvedOptions, resolveClientOptions } from '../../client/values/client-options.js'
 import type { AuthRequest } from '../../model/messages/request.js'
 import { isText } from '../../model/messages/request-check.js'
+import type { TlsSource } from '../../platform/auth/client-tls.js'
 import type { SaslCredentials } from '../../platform/auth/digest-md5.js'
 import { guardLogger, type Logger, logLevels, silentLogger } from '../../platform/logger.js'
 import { type Checks, isObject, must, optionErrors, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
 import { parseConnectString, type Server } from './connect-string.js'
 
-/** Keys and certificates are given as file contents. */
+/**
+ * Keys, certificates and passphrases are text, bytes or `{ file }`. A changed file is read again before the next
+ * connection, so renewed certificates need no restart.
+ *
+ * @example { ca: { file: 'ca.crt' }, cert: { file: 'client.crt' }, key: { file: 'client.key' } }
+ */
 export interface ConnectTlsOptions {
   /** The CAs that sign the server certificates, as PEM or PKCS#12. @default the CAs that Node.js trusts */
-  readonly ca?: string | Uint8Array | readonly (string | Uint8Array)[] | undefined
+  readonly ca?: TlsSource | readonly TlsSource[] | undefined
   /** The passphrase of a PKCS#12 `ca`. */
-  readonly caPassphrase?: string | undefined
+  readonly caPassphrase?: TlsSource | undefined
   /** The client's certificate as PEM. Its subject is the client's identity in the scheme `x509`. @default none */
-  readonly cert?: string | Uint8Array | undefined
-  readonly key?: string | Uint8Array | undefined
+  readonly cert?: TlsSource | undefined
+  /** The private key of `cert`, as PEM. */
+  readonly key?: TlsSource | undefined
   /** Key and certificate as PKCS#12, in place of `key` and `cert`. */
-  readonly pfx?: Uint8Array | undefined
+  readonly pfx?: Exclude<TlsSource, string> | undefined
   /** The passphrase of `key` or `pfx`. */
-  readonly passphrase?: string | undefined
+  readonly passphrase?: TlsSource | undefined
   /** The name that the servers' certificates must have. @default the host in the connect string */
   readonly servername?: string | undefined
 }
@@ -70,9 +77,12 @@ const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === 
 const fieldOf = (value: unknown, name: string): unknown => fieldsOf(value)[name]
 const isProof = (value: unknown): boolean => isText(fieldOf(value, 'scheme')) && isBytes(fieldOf(value, 'credentials'))
 const isLogin = (value: unknown): boolean => isText(fieldOf(value, 'username')) && isText(fieldOf(value, 'password'))
-const isTrust = (value: unknown): boolean => [value].flat().every(each => isPem(each) || each instanceof Uint8Array)
-const pem = must(isPem, 'the content of a PEM file, as from readFileSync')
-const aString = must(isText, 'a string')
+const isFile = (value: unknown): boolean =>
+  isText(fieldOf(value, 'file')) && fieldOf(value, 'file') !== '' && Object.keys(fieldsOf(value)).length === 1
+const isStore = (value: unknown): boolean => value instanceof Uint8Array || isFile(value)
+const isTrust = (value: unknown): boolean => [value].flat().every(each => isStore(each) || isPem(each))
+const pem = must(value => isPem(value) || isFile(value), 'the content of a PEM file, or { file: path }')
+const passphrase = must(value => isBytes(value) || isFile(value), 'text, bytes or { file: path }')
 
 const checks: Checks = {
   connectTimeoutMs: wholeNumber({ min: 1, max: 2 ** 31 - 1 }),
@@ -86,12 +96,12 @@ const checks: Checks = {
   identities: must(() => false, 'proved to a server: use auth, sasl or tls'),
 }
 const tlsChecks: Checks<ConnectTlsOptions> = {
-  ca: must(isTrust, 'the content of a file, as from readFileSync'),
-  caPassphrase: aString,
+  ca: must(isTrust, 'the content of a file, or { file: path }'),
+  caPassphrase: passphrase,
   cert: pem,
   key: pem,
-  pfx: must(value => value instanceof Uint8Array, 'the bytes of a PKCS#12 file, as from readFileSync'),
-  passphrase: aString,
+  pfx: must(isStore, 'the bytes of a PKCS#12 file, or { file: path }'),
+  passphrase,
   servername: must(value => isText(value) && value !== '', 'the name of a host'),
 }
 

@@ -21,7 +21,7 @@ export async function openConnection<T = Uint8Array>(
   given: Partial<WireDependencies> = {},
 ): Promise<Client<T>> {
   const { client, wire } = resolveConnectOptions(servers, options)
-  const deps = { ...systemDependencies(wire.tls), ...given }
+  const deps = { ...systemDependencies(wire.tls, wire.logger), ...given }
   const channel = new EnsembleChannel(wire, deps)
   const opening = openResolved(channel, { ...client, chroot: '/' }, deps.random, wire.connectTimeoutMs)
   const whole = await opening.catch((error: ZooKeeperError) => {

@@ -1,46 +1,25 @@
 /** The remote client's dependencies on Node.js: sockets, DNS, clock and randomness. */
 import { lookup } from 'node:dns/promises'
 import { connect, isIP, type Socket } from 'node:net'
-import {
-  checkServerIdentity,
-  connect as connectTls,
-  createSecureContext,
-  type SecureContext,
-  type SecureContextOptions,
-} from 'node:tls'
-import { reasonIn, ZooKeeperError } from '../../model/errors.js'
-import { readKeyStore, readTrustStore } from '../../platform/auth/key-store.js'
+import { checkServerIdentity, connect as connectTls, type SecureContext } from 'node:tls'
 import { systemClock } from '../../platform/clock.js'
+import { silentLogger } from '../../platform/logger.js'
 import { systemRandom } from '../../platform/random.js'
 import type { ConnectTlsOptions } from './connect-options.js'
+import { tlsContexts } from './tls-context.js'
 import type { Endpoint, SocketHandlers, WireDependencies, WireSocket } from './wire-dependencies.js'
 
 /** @throws BAD_OPTIONS for keys and certificates that cannot be read */
-export function systemDependencies(tls: ConnectTlsOptions | undefined): WireDependencies {
-  const context = tls && contextOf(tls)
+export function systemDependencies(tls: ConnectTlsOptions | undefined, logger = silentLogger): WireDependencies {
+  const context = tls && tlsContexts(tls, logger)
   return {
     dial: (endpoint, handlers) =>
       context === undefined
         ? wired(plainSocket(endpoint, handlers), 'connect', handlers)
-        : wired(secureSocket(endpoint, context, tls?.servername), 'secureConnect', handlers),
+        : wired(secureSocket(endpoint, context(), tls?.servername), 'secureConnect', handlers),
     resolve: async host => (await lookup(host, { all: true })).map(({ address }) => address),
     clock: systemClock(),
     random: systemRandom(),
-  }
-}
-
-/** Node.js cannot read a trust store from Java's keytool, and silently ignores a `ca` that is not a certificate. */
-function contextOf({ ca, caPassphrase, cert, key, pfx, passphrase }: ConnectTlsOptions): SecureContext {
-  const trusted = ca && read('tls.ca', () => [ca].flat().flatMap(store => readTrustStore(store, caPassphrase)))
-  const own = pfx ? read('tls.pfx', () => readKeyStore(pfx, passphrase)) : { cert, key, passphrase }
-  return read('tls', () => createSecureContext({ ...own, ca: trusted } as SecureContextOptions))
-}
-
-function read<R>(option: string, reading: () => R): R {
-  try {
-    return reading()
-  } catch (cause) {
-    throw new ZooKeeperError('BAD_OPTIONS', `${option}: ${reasonIn(cause)}`, { cause })
   }
 }
 

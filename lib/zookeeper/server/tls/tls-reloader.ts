@@ -8,10 +8,15 @@
  */
 import { X509Certificate } from 'node:crypto'
 import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
-import { CERTIFICATE_OPTIONS, type Certificates, type ResolvedClientTls } from '../../../platform/auth/client-tls.js'
+import {
+  CERTIFICATE_OPTIONS,
+  type Certificates,
+  fileOf,
+  type ResolvedClientTls,
+} from '../../../platform/auth/client-tls.js'
 import type { ClientClock } from '../../../platform/clock.js'
 import type { Warn } from '../listening.js'
-import { type Contents, contentsOf, fileOf, isValidAt, settingsOf, type TlsSettings } from './tls-settings.js'
+import { type Contents, contentsOf, isValidAt, settingsOf, type TlsSettings } from './tls-settings.js'
 
 interface ReloaderDependencies {
   readonly clock: ClientClock & { wall(): number }

@@ -11,7 +11,10 @@ import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import {
   CERTIFICATE_OPTIONS,
   type Certificates,
+  fileOf,
+  passwordInFile,
   type ResolvedClientTls,
+  TLS_FILE_BYTES_MAX,
   type TlsSource,
 } from '../../../platform/auth/client-tls.js'
 import { keyAndChain, pemBlocks, readKeyStore, readStore, readTrustStore } from '../../../platform/auth/key-store.js'
@@ -19,12 +22,6 @@ import { keyAndChain, pemBlocks, readKeyStore, readStore, readTrustStore } from 
 type Name = keyof Certificates
 export type Contents = ReadonlyMap<Name, Buffer>
 export type TlsSettings = SecureContextOptions & { readonly cert: string; readonly ca: string[] }
-
-const FILE_BYTES_MAX = 16 * 1024 * 1024
-
-export function fileOf(source: TlsSource | undefined): string | undefined {
-  return typeof source === 'object' && 'file' in source ? source.file : undefined
-}
 
 /** @throws BAD_OPTIONS if a file cannot be read */
 export async function contentsOf(options: Certificates): Promise<Contents> {
@@ -44,8 +41,8 @@ export async function contentsOf(options: Certificates): Promise<Contents> {
 async function contentOf(source: TlsSource): Promise<Buffer> {
   if (typeof source === 'string' || !('file' in source)) return Buffer.from(source)
   const found = await stat(source.file)
-  if (!found.isFile() || found.size > FILE_BYTES_MAX)
-    throw new Error(`it must be a file of at most ${FILE_BYTES_MAX} bytes`)
+  if (!found.isFile() || found.size > TLS_FILE_BYTES_MAX)
+    throw new Error(`it must be a file of at most ${TLS_FILE_BYTES_MAX} bytes`)
   return readFile(source.file)
 }
 
@@ -93,10 +90,6 @@ const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex')
 function asAnchor(pem: string): string {
   const marked = Buffer.concat([new X509Certificate(pem).raw, TRUSTED_FOR_CLIENTS]).toString('base64')
   return `-----BEGIN TRUSTED CERTIFICATE-----\n${marked.replaceAll(/.{1,64}/g, '$&\n')}-----END TRUSTED CERTIFICATE-----\n`
-}
-
-function passwordInFile(content: Buffer): string {
-  return content.toString().replaceAll(/^\ufeff|[\r\n]+$/g, '')
 }
 
 function some<T>(found: readonly T[], what: string): readonly T[] {

@@ -338,7 +338,7 @@ describe('connect', () => {
       expect(await failure(servers.connect('zk://a:1,b:2/app'))).to.include('write a:1,b:2/app')
       expect(await failure(servers.connect('a:1,'))).to.include('"a:1," has an empty entry')
       expect(await failure(servers.connect('a:1;b:2'))).to.include('with commas between')
-      expect(await failure(servers.connect('a', { tls: { ca: 'ca.pem' } }))).to.include('readFileSync')
+      expect(await failure(servers.connect('a', { tls: { ca: 'ca.pem' } }))).to.include('{ file: path }')
       expect(await failure(servers.connect('zk://alice:hush@a:1'))).to.not.include('hush')
     })
 
