@@ -6,6 +6,7 @@
  * - When the reader has closed the pipe, output is dropped. A command that only prints ends at its next `drained()`.
  */
 import type { Writable } from 'node:stream'
+import { stringifyWith } from '../model/json-form.js'
 
 export type OutStream = Writable & { readonly isTTY?: boolean }
 
@@ -92,7 +93,7 @@ export function aligned(cells: readonly (readonly string[])[]): string[] {
 
 /** Writes 64-bit numbers as strings, since most JSON parsers would round them. */
 function jsonOf(record: unknown): string {
-  return JSON.stringify(record, (_, value) => (typeof value === 'bigint' ? hex(value) : value))
+  return stringifyWith(record, value => (typeof value === 'bigint' ? hex(value) : value))
 }
 
 function printed(text: Lines): string {

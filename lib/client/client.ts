@@ -8,11 +8,13 @@
  */
 
 import type { Observable } from 'rxjs'
+import { withJsonForm } from '../model/json-form.js'
 import { type MemberList, toMemberList } from '../model/members/member-entries.js'
 import { isText } from '../model/messages/request-check.js'
 import type { ClientIdentity } from '../model/messages/response.js'
 import type { Acl } from '../model/tree/acl.js'
 import { withCallers } from '../platform/caller.js'
+import { limitsIn } from '../platform/ignored-options.js'
 import { fillKnownClass } from '../platform/known-class.js'
 import { TracedCall } from '../platform/tracing/call-spans.js'
 import { type CallOperation, callChannel } from '../platform/tracing/spans.js'
@@ -29,6 +31,7 @@ import type {
   UpsertOptions,
   VersionOptions,
 } from './api/writes.js'
+import { awaitClosing } from './calls/closing.js'
 import { create, remove, set, walkSubtree } from './calls/composite-calls.js'
 import { type ReadOptions, readFreshly } from './calls/freshness.js'
 import {
@@ -118,7 +121,7 @@ export class Client<T = Uint8Array>
   readonly #chroot: Chroot
   readonly #requests: Requests
 
-  /** Internal: clients come from `peer.client(…)` and `connect(…)`. */
+  /** @internal Clients come from `peer.client(…)` and `connect(…)`. */
   constructor(shared: Shared, codec: Codec<T>, chroot: Chroot) {
     super()
     this.#shared = shared
@@ -340,10 +343,15 @@ export class Client<T = Uint8Array>
     return this.#call('whoAmI', undefined, options, callNames, scope => this.#requests.whoAmI(scope))
   }
 
+  close(options: CallOptions | undefined): Promise<void>
   close(): Promise<void>
-  close(ignored?: unknown): Promise<void> {
-    this.#requests.warnOfIgnored('close', ignored)
-    return this.#shared.session.close()
+  close(options?: CallOptions): Promise<void> {
+    const { session } = this.#shared
+    const limits = limitsIn(session.channel, 'close', options)
+    const closing = session.close()
+    return limits
+      ? awaitClosing(session.channel.clock, 'closing the client', closing, limits, 'CONNECTION_LOSS')
+      : closing
   }
 
   /**
@@ -427,7 +435,7 @@ export class Client<T = Uint8Array>
     const { session } = this.#shared.session.scope(undefined, undefined)
     const scope = (): CallScope => ({ ...this.#shared.session.scope(options.signal, options.timeout, span), session })
     for await (const { path: found, bytes } of walkSubtree(this.#requests, path, scope))
-      yield { path: found, ...this.#decoded(found, bytes) }
+      yield withJsonForm({ path: found, ...this.#decoded(found, bytes) })
   }
 
   #withHistory<R>(path: string, scope: CallScope, read: (reader: ZnodeHistoryReader<T>) => Promise<R>): Promise<R> {
@@ -440,7 +448,7 @@ export class Client<T = Uint8Array>
 
   #decoded(path: string, { data, stat, zxid }: Bytes): Data<T> {
     const decode = this.#shared.session.channel.transfersData ? decodeOwnValue : decodeValue
-    return { value: decode(this.#codec, data, path), stat, zxid }
+    return withJsonForm({ value: decode(this.#codec, data, path), stat, zxid })
   }
 }
 

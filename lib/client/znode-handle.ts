@@ -23,6 +23,7 @@ export class ZnodeHandle<T> {
   readonly path: string
   readonly #client: ZnodeCalls<T>
 
+  /** @internal Handles come from `client.at(…)`. */
   constructor(client: ZnodeCalls<T>, path: string) {
     this.#client = client
     this.path = path

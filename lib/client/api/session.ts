@@ -47,6 +47,14 @@ export interface ClientSession {
   whoAmI(options?: CallOptions): Promise<ClientIdentity[]>
 
   /**
+   * Like `close()`, with limits for the wait. At a limit it rejects with ABORTED or CONNECTION_LOSS, and the client
+   * still closes.
+   *
+   * @example await zk.close({ timeout: 1_000 })
+   */
+  close(options: CallOptions | undefined): Promise<void>
+
+  /**
    * Closes the session after the earlier calls, which deletes its ephemeral znodes. Observables complete. Idempotent,
    * and never rejects. If the ensemble is unreachable, the session expires there. Before the first session of a client
    * with `wait: false` it ends at once, and the waiting calls reject with CLOSED.

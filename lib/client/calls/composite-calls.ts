@@ -6,14 +6,14 @@
  * - Other clients may change the tree between two steps. If a step fails for that reason, the call reads again.
  */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { joinPath, parentOf } from '../../model/tree/path.js'
+import { joinPath } from '../../model/tree/path.js'
 import type { CreateOptions, DeleteOptions, SetOptions } from '../api/writes.js'
 import { except } from '../session/reply-error.js'
 import type { CallScope } from '../session/session-types.js'
 import { badArguments } from '../values/client-options.js'
 import type { Stat } from '../values/stat.js'
+import { createMissing, createWithParents, finalPath, upserts } from './missing-znodes.js'
 import type { Bytes, Fallback, Requests } from './requests.js'
-import type { Created, CreateStepOptions } from './transaction.js'
 
 const DELETES_AT_ONCE = 100
 
@@ -41,50 +41,12 @@ export function set(
   return upsert(requests, path, data, options.parents, scope)
 }
 
-/** Whether the call creates a missing znode. Throws BAD_ARGUMENTS for `parents` alone. */
-export function upserts(call: string, path: string, { upsert, parents }: SetOptions): boolean {
-  if (parents === true && upsert !== true) throw badArguments(`${call}: parents needs upsert: true`, path)
-  return upsert === true
-}
-
-/** The create of an upsert. Resolves with undefined if the znode exists. */
-export function createMissing(
-  requests: Requests,
-  path: string,
-  data: Uint8Array | null,
-  parents: boolean | undefined,
-  scope: CallScope,
-): Promise<Stat | undefined> {
-  const created = parents
-    ? createWithParents(requests, path, data, {}, scope, firstStat)
-    : requests.create(path, data, {}, scope, firstStat)
-  return except('NODE_EXISTS', created)
-}
-
 export function remove(requests: Requests, path: string, options: DeleteOptions, scope: CallScope): Promise<void> {
   // Validates the path before a recursive delete removes anything.
   requests.deleteStep(path)
   const fallback = options.ifExists === true ? ({ code: 'NO_NODE', result: undefined } as const) : undefined
   if (options.recursive !== true) return requests.delete(path, options.version, scope, fallback)
   return withFallback(fallback, deleteSubtree(requests, path, options.version, scope))
-}
-
-/** Creates a znode and every missing ancestor. The ancestors are persistent, without data, and have the same ACL. */
-async function createWithParents<R>(
-  requests: Requests,
-  path: string,
-  data: Uint8Array | null,
-  options: CreateStepOptions,
-  scope: CallScope,
-  read: (created: Created) => R,
-): Promise<R> {
-  for (;;) {
-    const created = await except('NO_NODE', requests.create(path, data, options, scope, read))
-    if (created !== undefined) return created
-    // Go bottom-up: the client may lack the CREATE permission on ancestors that already exist.
-    const parent = parentOf(requests.chroot.toServer(path))
-    await except('NODE_EXISTS', createWithParents(requests.whole, parent, null, { acl: options.acl }, scope, finalPath))
-  }
 }
 
 /** Sets a znode's data, or creates the znode if it is missing. */
@@ -178,6 +140,4 @@ function withFallback<R>(fallback: Fallback<R> | undefined, call: Promise<R>): P
   })
 }
 
-const finalPath = (created: Created): string => created.path
-const firstStat = (created: Created): Stat => created.stat
 const same = (bytes: Bytes): Bytes => bytes

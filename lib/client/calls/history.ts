@@ -5,6 +5,7 @@
  */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { sessionIdToBigint } from '../../model/ids.js'
+import { withJsonForm } from '../../model/json-form.js'
 import type { MultiStep } from '../../model/messages/request.js'
 import { parentOf } from '../../model/tree/path.js'
 import { CONTAINER_SENTINEL, isSentinel, sessionOf, ttlOf } from '../../model/tree/znode.js'
@@ -80,12 +81,14 @@ export class ZnodeHistoryReader<T> {
     if (!Number.isInteger(limit) || limit < 1 || limit > LIMIT_MAX)
       throw badArguments(`history: limit must be a whole number from 1 to ${LIMIT_MAX}`, path)
     const found = await this.#history.changes(this.#requests.path(path), limit)
-    return found.map(({ zxid, time, session, ...states }) => ({
-      ...this.#diff(states),
-      zxid: zxidToBigint(zxid),
-      time,
-      session: session === undefined ? 0n : sessionIdToBigint(session),
-    }))
+    return found.map(({ zxid, time, session, ...states }) =>
+      withJsonForm({
+        ...this.#diff(states),
+        zxid: zxidToBigint(zxid),
+        time,
+        session: session === undefined ? 0n : sessionIdToBigint(session),
+      }),
+    )
   }
 
   async at(path: string, zxid: bigint): Promise<PastData<T> | undefined> {
@@ -167,11 +170,11 @@ export class ZnodeHistoryReader<T> {
   #data(path: string, past: PastZnode): PastData<T> {
     const { data, czxid, mzxid, ctime, mtime, version, aversion } = past
     const owner = sessionOf(past.owner)
-    const stat = {
+    const stat = withJsonForm({
       ...{ czxid: zxidToBigint(czxid), mzxid: zxidToBigint(mzxid), ctime, mtime, version, aversion },
       ephemeralOwner: owner === undefined ? 0n : sessionIdToBigint(owner),
       dataLength: data?.length ?? 0,
-    }
+    })
     return { ...tryDecode(this.#codec, data, path), stat }
   }
 }

@@ -23,11 +23,12 @@ import { validatePath, validatePathForCreate } from '../../model/tree/path.js'
 import { isTtl, TTL_MAX_MS } from '../../model/tree/znode.js'
 import { type Zxid, zxidFromBigint, zxidToBigint } from '../../model/zxid.js'
 import { withoutStack } from '../../platform/caller.js'
+import { type KnownOptions, warnOfIgnored } from '../../platform/ignored-options.js'
 import { failedStep, replyError, unexpectedReply } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
 import type { CallScope } from '../session/session-types.js'
 import { Chroot } from '../values/chroot.js'
-import { badArguments, copyAcl } from '../values/client-options.js'
+import { badArguments, copyAcl, readNames } from '../values/client-options.js'
 import { type Codec, encodeValue } from '../values/codec.js'
 import { type Stat, toStat } from '../values/stat.js'
 import type { Created, CreateStepOptions, ReadOp } from './transaction.js'
@@ -50,6 +51,7 @@ export interface Fallback<R> {
 
 type Reply<Kind> = Extract<Response, { readonly kind: Kind }>
 
+const UNLIKE_GET: KnownOptions = { related: { call: 'Client.get', names: [...readNames] } }
 const NO_STAT: Fallback<undefined> = { code: 'NO_NODE', result: undefined }
 const statOf = ({ stat }: Reply<'stat'>): Stat => toStat(stat)
 
@@ -218,9 +220,9 @@ export class Requests {
     return this.chroot.toServer(path)
   }
 
-  /** See `Session.warnOfIgnored`. */
-  warnOfIgnored(call: string, options: unknown, known?: ReadonlySet<string>): void {
-    this.#session.warnOfIgnored(call, options, known)
+  /** By default for a read that has no options, unlike `get`. */
+  warnOfIgnored(call: string, options: unknown, known: KnownOptions = UNLIKE_GET): void {
+    warnOfIgnored(this.#session.channel, call, options, known)
   }
 
   get mayLackZxidChecks(): boolean {

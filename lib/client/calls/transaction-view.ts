@@ -99,7 +99,7 @@ export class TransactionView<T> {
   readonly #recorded: ReadsAndWrites
   readonly #codec: Codec<T>
 
-  /** Internal: `transact` makes it. */
+  /** @internal `transact` makes it. */
   constructor(recorded: ReadsAndWrites, codec: Codec<T>) {
     this.#recorded = recorded
     this.#codec = codec
@@ -167,7 +167,7 @@ export class TransactionView<T> {
   }
 
   #versionIn(call: string, options: VersionOption | undefined): number | undefined {
-    this.#recorded.requests.warnOfIgnored(call, options, versionNames)
+    this.#recorded.requests.warnOfIgnored(call, options, { names: ['version'] })
     const version = options?.version
     checkCallOptions({ version }, versionNames)
     return version

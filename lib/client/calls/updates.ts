@@ -12,7 +12,6 @@ import { ANY_VERSION } from '../../model/messages/request.js'
 import { withCurrentStack } from '../../platform/caller.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { backOff, jitter } from '../../platform/waits.js'
-import type { SetOptions } from '../api/writes.js'
 import type { Channel } from '../channel/channel.js'
 import type { ClientRandom } from '../channel/retry.js'
 import { type UpdateLock, UpdateLocks } from '../channel/update-locks.js'
@@ -22,7 +21,7 @@ import type { CallScope } from '../session/session-types.js'
 import { badArguments } from '../values/client-options.js'
 import { type Codec, decodeValue, isThenable } from '../values/codec.js'
 import type { Stat } from '../values/stat.js'
-import { createMissing, upserts } from './composite-calls.js'
+import { createMissing, type UpsertChoices, upserts } from './missing-znodes.js'
 import { encodeFor, type Requests } from './requests.js'
 
 /** How long an asynchronous change may hold the lock. It doubles after each conflict, so a slow change succeeds too. */
@@ -60,7 +59,7 @@ export class Updates {
     codec: Codec<T>,
     path: string,
     change: Change<T>,
-    options: SetOptions,
+    options: UpsertChoices,
     scope: CallScope,
   ): Promise<{ readonly value: T | undefined; readonly stat: Stat }> {
     if (typeof change !== 'function') throw badArguments('update: the change must be a function', path)

@@ -37,6 +37,8 @@ export interface SyncFolderOptions {
   readonly acl?: Acl | undefined
   /** Ends the sync. */
   readonly signal?: AbortSignal | undefined
+  /** How long each request waits for the ensemble, in ms. Its pass then fails. @default the client's `timeout` */
+  readonly timeout?: number | undefined
   /** Gets the first pass, and then each pass that made changes or has other problems or warnings than the last. */
   readonly report?: ((pass: FolderPass) => void) | undefined
 }
@@ -49,6 +51,7 @@ const checks: Checks<SyncFolderOptions> = {
   settleMs: wholeNumber({ min: 1, max: 60_000 }),
   acl: must(value => isAcl(value) && value.length > 0, 'a list of { perms, scheme, id }, not empty'),
   signal: abortSignal,
+  timeout: wholeNumber({ min: 1, max: 2 ** 31 - 1 }),
   report: aFunction(),
 }
 
@@ -63,7 +66,12 @@ export async function runSync(
   const report = options.report ?? (() => undefined)
   const { clock } = internalsOf(client)
   const files = new FolderSide(folder, (ms = settleMs) => waitFor<void>(clock, { ms, signal }, () => undefined))
-  const sync = new FolderSync(files, new TreeSide(client, path, acl), { direction, dryRun, allowEmpty, signal })
+  const sync = new FolderSync(files, new TreeSide(client, path, acl, options.timeout), {
+    direction,
+    dryRun,
+    allowEmpty,
+    signal,
+  })
   if (options.once !== true && !dryRun) {
     const watched = direction === 'toFolder' ? path : undefined
     return new FolderFollower(sync, folder, clock, report).run(client, watched, signal)

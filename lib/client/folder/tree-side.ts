@@ -36,12 +36,15 @@ export class TreeSide {
   readonly root: string
   readonly #client: Client<Uint8Array>
   readonly #acl: Acl | undefined
+  /** Of each request, in ms. */
+  readonly #timeout: number | undefined
 
   // biome-ignore lint/suspicious/noExplicitAny: the codec of the client does not matter here
-  constructor(client: Client<any>, root: string, acl: Acl | undefined) {
+  constructor(client: Client<any>, root: string, acl: Acl | undefined, timeout?: number) {
     this.#client = client.withCodec(raw)
     this.root = root
     this.#acl = acl
+    this.#timeout = timeout
   }
 
   pathOf(name: string): string {
@@ -59,7 +62,7 @@ export class TreeSide {
     const faults = new Map<string, Error>()
     const warnings = new Map<string, FileFault | string>()
     try {
-      for await (const { path, value, stat } of this.#client.walk(this.root, { signal })) {
+      for await (const { path, value, stat } of this.#client.walk(this.root, { signal, timeout: this.#timeout })) {
         znodes.set(path, { bytes: value, stat })
         const name = this.nameOf(path)
         if (value === undefined || stat.ephemeralOwner !== 0n || !isInConfigurationFolder(name)) continue
@@ -91,13 +94,19 @@ export class TreeSide {
   async write(changes: readonly PlannedChange[], found: TreeContent, signal: AbortSignal | undefined): Promise<void> {
     if (changes.length === 0) return
     if (!found.znodes.has(this.root))
-      await this.#client.create(this.root, undefined, { parents: true, ifMissing: true, acl: this.#acl, signal })
+      await this.#client.create(this.root, undefined, {
+        parents: true,
+        ifMissing: true,
+        acl: this.#acl,
+        signal,
+        timeout: this.#timeout,
+      })
     await this.#send(this.#stepsOf(changes, found.znodes), signal)
   }
 
   async #send(steps: readonly MultiOp<Uint8Array>[], signal: AbortSignal | undefined): Promise<void> {
     try {
-      await this.#client.multi(steps, { signal })
+      await this.#client.multi(steps, { signal, timeout: this.#timeout })
     } catch (error) {
       const isTogether = hasCode(error, 'DATA_TOO_LARGE') && (error as { path?: string }).path === undefined
       if (!isTogether || steps.length < 2) throw error

@@ -15,7 +15,7 @@ export class MirrorSnapshot<T> implements ReadonlyMap<string, T | undefined> {
   readonly #znodes: MapSnapshot<MirroredZnode<T>>
   #entries: readonly (readonly [string, MirroredZnode<T>])[] | undefined
 
-  /** Internal: snapshots come from `mirror.snapshot()`. */
+  /** @internal Snapshots come from `mirror.snapshot()`. */
   constructor(zxid: bigint, znodes: MapSnapshot<MirroredZnode<T>>) {
     this.zxid = zxid
     this.#znodes = znodes
@@ -58,6 +58,11 @@ export class MirrorSnapshot<T> implements ReadonlyMap<string, T | undefined> {
 
   [Symbol.iterator](): Generator<[string, T | undefined], undefined> {
     return this.entries()
+  }
+
+  /** The entries as an object, for `JSON.stringify`. @example response.json(flags.snapshot()) */
+  toJSON(): Record<string, T | undefined> {
+    return Object.fromEntries(this)
   }
 
   /** All entries except the root, whose name sorts first. */

@@ -10,6 +10,7 @@ import { Observable } from 'rxjs'
 import { ZooKeeperError } from '../../model/errors.js'
 import { zxidToBigint } from '../../model/zxid.js'
 import { withCurrentStack } from '../../platform/caller.js'
+import { warnOfIgnored } from '../../platform/ignored-options.js'
 import type { SharedMirrors } from '../channel/shared-mirrors.js'
 import type { SubtreeFeedReceiver } from '../channel/subtree-feed.js'
 import type { ClientInternals } from '../session/client-internals.js'
@@ -63,7 +64,7 @@ export class Mirror<T> implements AsyncDisposable {
   #becameReady!: () => void
   #failed!: (error: ZooKeeperError) => void
 
-  /** Internal: mirrors come from `client.mirror(…)`. @param follow starts the feed and returns its stop function. */
+  /** @internal Mirrors come from `client.mirror(…)`. @param follow starts the feed and returns its stop function. */
   constructor(
     path: string,
     copy: MirrorCopy<T>,
@@ -153,8 +154,10 @@ export class Mirror<T> implements AsyncDisposable {
    *
    * @example config.value$('gateway').subscribe(gateway => pool.resize(gateway.connections))
    */
-  value$(name = ''): Observable<T | undefined> {
+  value$(name?: string): Observable<T | undefined>
+  value$(name = '', ignored?: unknown): Observable<T | undefined> {
     checkName(name)
+    warnOfIgnored(this.#internals, 'Mirror.value$', ignored)
     const subscribers = (): Subscribers<T | undefined> => {
       let known = this.#values.get(name)
       if (known === undefined) {

@@ -9,6 +9,7 @@
 
 import type { ErrorCode } from '../../model/errors.js'
 import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
+import { withJsonForm } from '../../model/json-form.js'
 import type { AuthRequest, ClientRequest, LookUpRequest } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
 import { leaseMs } from '../../model/tree/session-record.js'
@@ -85,10 +86,10 @@ export class Reconnector {
   }
 
   get info(): SessionInfo {
-    return {
+    return withJsonForm({
       id: this.#identity === undefined ? 0n : sessionIdToBigint(this.#identity.session),
       timeoutMs: this.#identity?.timeoutMs ?? this.#options.sessionTimeoutMs,
-    }
+    })
   }
 
   /** True until the first session of a client that was opened without waiting for one. */

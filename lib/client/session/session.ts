@@ -10,7 +10,6 @@ import type { ResponseAt } from '../../model/messages/response.js'
 import type { Acl } from '../../model/tree/acl.js'
 import type { Zxid } from '../../model/zxid.js'
 import { withCallers } from '../../platform/caller.js'
-import { isObject } from '../../platform/option-checks.js'
 import type { TracedCall } from '../../platform/tracing/call-spans.js'
 import type { Channel } from '../channel/channel.js'
 import { backOffMs, type ClientRandom } from '../channel/retry.js'
@@ -35,7 +34,6 @@ export class Session {
   readonly #reconnector: Reconnector
   readonly #calls: SessionCalls
   /** The calls that were warned about an ignored option. */
-  readonly #warned = new Set<string>()
   #listener: SessionListener | undefined
   #end: ZooKeeperError | undefined
   #closed: Promise<void> | undefined
@@ -162,20 +160,6 @@ export class Session {
    */
   authenticate(request: AuthRequest, scope: CallScope): Promise<void> {
     return this.#calls.authenticate(request, scope)
-  }
-
-  /**
-   * Warns of the options that a call does not have, once for each call. A refusal would break programs that have always
-   * passed them.
-   */
-  warnOfIgnored(call: string, options: unknown, known?: ReadonlySet<string>): void {
-    if (!isObject(options) || this.#warned.has(call)) return
-    const ignored = Object.entries(options).filter(([name, value]) => value !== undefined && !known?.has(name))
-    if (ignored.length === 0) return
-    this.#warned.add(call)
-    this.channel.warn?.(`${call} does not have these options, and ignores them`, {
-      options: ignored.map(([name]) => name),
-    })
   }
 
   /** Updates `lastZxidSeen`, if the replica can answer synchronously. */

@@ -14,7 +14,7 @@ import type { ClientInternals } from '../session/client-internals.js'
 import { AwaitableStream } from '../streams/awaitable-stream.js'
 import { badArguments } from '../values/client-options.js'
 import { invalidData } from '../values/codec.js'
-import { deepFreeze, isPlainObject, withSameParts } from '../values/frozen.js'
+import { deepFreeze, type Frozen, isPlainObject, withSameParts } from '../values/frozen.js'
 import type { StandardSchema } from '../values/schema.js'
 import { putEnvironment, type Variable } from './environment.js'
 import { MergedSources, type Origin, validateMerged } from './merged-sources.js'
@@ -42,22 +42,26 @@ interface Valid<T> {
 /**
  * Settings that are always valid and always current.
  *
+ * @typeParam Value leave it out. As a parameter, it lets settings with more fields stand for those with fewer.
  * @example
  * const gateway = await settings(zk, '/config/gateway', { defaults: { retries: 2, timeoutMs: 1500 }, env: 'GATEWAY' })
  * fetchWithRetries(url, gateway.value.retries)
  * gateway.select(({ timeoutMs }) => timeoutMs).subscribe(timeoutMs => client.setTimeout(timeoutMs))
  */
-export class Settings<T> implements AsyncDisposable {
+export class Settings<T, Value = Frozen<T>> implements AsyncDisposable {
+  /** The znode of the settings. */
+  readonly path: string
   readonly #dependencies: SettingsDependencies<T>
-  readonly #values: Subscribers<T>
+  readonly #values: Subscribers<Value>
   readonly #problems: Subscribers<ZooKeeperError | undefined>
   #valid: Valid<T>
   #invalid: ZooKeeperError | undefined
   #end: { readonly error: ZooKeeperError | undefined } | undefined
 
-  /** Internal: call `settings(…)`. Throws INVALID_DATA if the initial sources do not fit the schema. */
+  /** @internal Call `settings(…)`. Throws INVALID_DATA if the initial sources do not fit the schema. */
   constructor(dependencies: SettingsDependencies<T>) {
     const { mirror, internals } = dependencies
+    this.path = dependencies.path
     this.#dependencies = dependencies
     this.#valid = this.#made()
     const idle = idleVariables(this.#valid)
@@ -75,12 +79,12 @@ export class Settings<T> implements AsyncDisposable {
   }
 
   /** The current settings, frozen. @example gateway.value.retries */
-  get value(): T {
-    return this.#valid.value
+  get value(): Value {
+    return this.#valid.value as unknown as Value
   }
 
   /** The settings now and after every change. @example gateway.value$.subscribe(console.log) */
-  get value$(): Observable<T> {
+  get value$(): Observable<Value> {
     return this.#stream(this.#values)
   }
 
@@ -89,7 +93,7 @@ export class Settings<T> implements AsyncDisposable {
    *
    * @example gateway.select(({ tls }) => tls).subscribe(tls => server.setSecureContext(tls))
    */
-  select<R>(choose: (value: T) => R): Observable<R> {
+  select<R>(choose: (value: Value) => R): Observable<R> {
     if (typeof choose !== 'function') throw badArguments('select takes a function, such as s => s.retries')
     return this.value$.pipe(map(choose), distinctUntilChanged())
   }
@@ -111,6 +115,21 @@ export class Settings<T> implements AsyncDisposable {
    */
   get invalid$(): Observable<ZooKeeperError | undefined> {
     return this.#stream(this.#problems)
+  }
+
+  /**
+   * Resolves when the settings include the tree. Rejects if they are closed first. If the tree is not valid by then,
+   * `invalid$` says why.
+   *
+   * @example const gateway = await settings(zk, '/config/gateway', { defaults, wait: false }); await gateway.ready
+   */
+  get ready(): Promise<void> {
+    return this.#dependencies.mirror.ready
+  }
+
+  /** As `Mirror.state`. @example if (gateway.state === 'stale') … */
+  get state(): MirrorState {
+    return this.#dependencies.mirror.state
   }
 
   /** As `Mirror.state$`. @example gateway.state$.subscribe(console.log) */

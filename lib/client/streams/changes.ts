@@ -8,6 +8,7 @@
 
 import type { ZooKeeperError } from '../../model/errors.js'
 import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
+import { withJsonForm } from '../../model/json-form.js'
 import { isAfter, type Zxid, zxidToBigint } from '../../model/zxid.js'
 import type { Channel } from '../channel/channel.js'
 import type { CommittedChange, CommittedTransaction, FollowedZnode } from '../channel/subtree-feed.js'
@@ -111,10 +112,10 @@ export function followChanges<T>(
         const former = last
         last = zxid
         const record = { zxid: zxidToBigint(zxid), token: tokens.make({ zxid, time }), znodes: values.znodes(znodes) }
-        if (why === 'begin') return sink.next({ type: 'snapshot', ...record })
+        if (why === 'begin') return sink.next(withJsonForm({ type: 'snapshot', ...record }))
         const isNew = ({ stat }: FollowedZnode) => former === undefined || isAfter(stat.mzxid, former)
         const changed = [...znodes].filter(([, znode]) => isNew(znode)).map(([each]) => chroot.toClient(each))
-        sink.next({ type: 'resynchronised', ...record, changed: changed.sort() })
+        sink.next(withJsonForm({ type: 'resynchronised', ...record, changed: changed.sort() }))
       },
       transactions(list) {
         for (const transaction of list) {
@@ -189,14 +190,14 @@ class FeedValues<T> {
   record({ zxid, time, session, changes }: CommittedTransaction, token: string): TransactionRecord<T> {
     if (session !== this.#author.id)
       this.#author = { id: session, shown: session === undefined ? 0n : sessionIdToBigint(session) }
-    return {
+    return withJsonForm({
       type: 'transaction',
       zxid: zxidToBigint(zxid),
       time,
       session: this.#author.shown,
       changes: changes.map(change => this.#change(change)),
       token,
-    }
+    })
   }
 
   #change({ kind, path: serverPath, data, previous }: CommittedChange): FeedChange<T> {

@@ -7,6 +7,7 @@
 
 import { defer, map, Observable, throwError } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'
+import { withJsonForm } from '../../model/json-form.js'
 import type { AddWatchMode } from '../../model/messages/request.js'
 import { type Zxid, zxidToBigint } from '../../model/zxid.js'
 import type { FollowedZnode, FollowOptions, SubtreeFeedReceiver } from '../channel/subtree-feed.js'
@@ -96,7 +97,7 @@ export class Streams {
         }
       }),
     )
-    return this.#exposed(`data$ ${path}`, states)
+    return this.#exposed(`data$ ${path}`, states.pipe(map(withJsonForm)))
   }
 
   exists(path: string): Observable<ExistsState> {
@@ -106,7 +107,7 @@ export class Streams {
         return { exists: true, stat: toStat(state.stat), ...origin(zxid, stale) }
       }),
     )
-    return this.#exposed(`exists$ ${path}`, states)
+    return this.#exposed(`exists$ ${path}`, states.pipe(map(withJsonForm)))
   }
 
   children(path: string): Observable<ChildrenState> {
@@ -116,7 +117,7 @@ export class Streams {
         return { exists: true, children: [...state.children], stat: toStat(state.stat), ...origin(zxid, stale) }
       }),
     )
-    return this.#exposed(`children$ ${path}`, states)
+    return this.#exposed(`children$ ${path}`, states.pipe(map(withJsonForm)))
   }
 
   /** Starts the channel's own feed, or else a watch-based one. Returns a function that stops it. */
@@ -153,7 +154,7 @@ export class Streams {
         }),
       )
     })
-    return this.#exposed(`subtree$ ${path}`, states)
+    return this.#exposed(`subtree$ ${path}`, states.pipe(map(withJsonForm)))
   }
 
   events(path: string, recursive: boolean, chroot: Chroot): Observable<ZnodeEvent> {
@@ -162,7 +163,7 @@ export class Streams {
       let hasGap = this.#session.isStarting
       return this.#watches.observe(path, mode, {
         event: ({ type, path, zxid }) =>
-          sink.next({ type, path: chroot.toClient(path), zxid: zxid && zxidToBigint(zxid) }),
+          sink.next(withJsonForm({ type, path: chroot.toClient(path), zxid: zxid && zxidToBigint(zxid) })),
         resumed: () => {
           if (hasGap) sink.next({ type: 'gap', path: chroot.toClient(path), zxid: undefined })
           hasGap = false

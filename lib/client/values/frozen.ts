@@ -6,6 +6,47 @@
  * - JavaScript cannot freeze bytes. Readers of a shared `Uint8Array` must not change it.
  */
 
+/**
+ * A value that must not be changed, at any depth. An assignment or a `push` does not compile. The value is still
+ * accepted wherever a `T` is.
+ */
+export type Frozen<T> = DeepReadonly<T> extends infer R extends T ? R : T
+
+/** The work of `Frozen`. Functions, dates, maps, sets, bytes and tuples keep their types. */
+export type DeepReadonly<T> = T extends
+  | string
+  | number
+  | boolean
+  | bigint
+  | ((...args: never) => unknown)
+  | Date
+  | ReadonlyMap<unknown, unknown>
+  | ReadonlySet<unknown>
+  | ArrayBufferView
+  ? T
+  : T extends readonly (infer Item)[]
+    ? Item[] extends T
+      ? FrozenArray<DeepReadonly<Item>>
+      : T
+    : T extends object
+      ? { readonly [Name in keyof T]: DeepReadonly<T[Name]> }
+      : T
+
+/** An array whose changing methods cannot be called. Unlike a `ReadonlyArray`, it is accepted as an `Array`. */
+export interface FrozenArray<T> extends Array<T> {
+  readonly [index: number]: T
+  readonly length: number
+  push(this: never, ...items: T[]): number
+  pop(this: never): T | undefined
+  shift(this: never): T | undefined
+  unshift(this: never, ...items: T[]): number
+  splice(this: never, start: number, count?: number, ...items: T[]): T[]
+  sort(this: never, compare?: (a: T, b: T) => number): this
+  reverse(this: never): T[]
+  fill(this: never, value: T, start?: number, end?: number): this
+  copyWithin(this: never, target: number, start: number, end?: number): this
+}
+
 /** The deeply frozen objects. `Object.isFrozen` would also be true for a shallowly frozen one. */
 const frozen = new WeakSet<object>()
 

@@ -3,10 +3,11 @@
  * ZooKeeper: the Stat record. model/tree/znode.ts has the replica's own form.
  */
 import { sessionIdToBigint } from '../../model/ids.js'
+import { withJsonForm } from '../../model/json-form.js'
 import type { Stat as ModelStat } from '../../model/tree/znode.js'
 import { zxidToBigint } from '../../model/zxid.js'
 
-/** The metadata of a znode. */
+/** The metadata of a znode. `JSON.stringify` writes its bigints as decimal strings. */
 export interface Stat {
   /** The transaction that created the znode. */
   readonly czxid: bigint
@@ -29,7 +30,7 @@ export interface Stat {
 }
 
 export function toStat(stat: ModelStat): Stat {
-  return {
+  return withJsonForm({
     czxid: zxidToBigint(stat.czxid),
     mzxid: zxidToBigint(stat.mzxid),
     pzxid: zxidToBigint(stat.pzxid),
@@ -41,5 +42,5 @@ export function toStat(stat: ModelStat): Stat {
     ephemeralOwner: stat.ephemeralOwner === undefined ? 0n : sessionIdToBigint(stat.ephemeralOwner),
     dataLength: stat.dataLength,
     numChildren: stat.numChildren,
-  }
+  })
 }

@@ -10,6 +10,7 @@ import { pipeline } from 'node:stream/promises'
 import type { Client } from '../../client/client.js'
 import { badArguments, type CallOptions, checkCallOptions } from '../../client/values/client-options.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { withJsonForm } from '../../model/json-form.js'
 import { BACKUP_PATHS } from '../../model/messages/peer-paths.js'
 import { withCallers } from '../../platform/caller.js'
 import { BackupCheck, type BackupSummary } from './backup-check.js'
@@ -33,7 +34,7 @@ export async function* takeBackup(
     if (index === 0) yield header
     yield frames.seal(bytes)
   }
-  return { ...check.contents, bytes: frames.bytes, encrypted: secret !== undefined }
+  return withJsonForm({ ...check.contents, bytes: frames.bytes, encrypted: secret !== undefined })
 }
 
 async function recordAt(zk: Client, index: number, signal: AbortSignal | undefined): Promise<Uint8Array> {

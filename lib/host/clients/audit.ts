@@ -10,6 +10,7 @@ import type { Audited } from '../../core/effect.js'
 import type { Access } from '../../core/tree/access.js'
 import type { ErrorCode } from '../../model/errors.js'
 import { type PeerId, type SessionId, sessionIdToBigint } from '../../model/ids.js'
+import { withJsonForm } from '../../model/json-form.js'
 import type { ClientIdentity } from '../../model/messages/response.js'
 import type { Identities } from '../../model/tree/acl.js'
 import { zxidToBigint } from '../../model/zxid.js'
@@ -108,7 +109,7 @@ export class Audit {
     }
     queueMicrotask(() => {
       try {
-        listener(event)
+        listener(withJsonForm(event))
       } catch (error) {
         logger.error('the listener of audit events threw', { error })
       }

@@ -3,6 +3,7 @@
  * Entries that overflow the backlog are dropped, and their number is logged as an error.
  */
 
+import { withJsonForm } from '../../model/json-form.js'
 import type { LogFields, Logger, LogLevel } from '../../platform/logger.js'
 import { onFinishedSpan, republish } from '../../platform/tracing/leader-spans.js'
 import type { AuditListener } from '../clients/audit.js'
@@ -39,7 +40,7 @@ export function receiveOutput(mailbox: ApplicationMailbox, logger: Logger, audit
     span: ({ span }) => republish(span),
     audit: ({ event }) => {
       try {
-        audit?.(event)
+        audit?.(withJsonForm(event))
       } catch (error) {
         logger.error('the listener of audit events threw', { error })
       }

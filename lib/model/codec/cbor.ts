@@ -9,6 +9,7 @@
 
 import { Decoder, Encoder } from 'cbor-x'
 import { hasCode, ZooKeeperError } from '../errors.js'
+import { hasJsonForm } from '../json-form.js'
 import { CBOR_DEPTH_MAX, scanCbor } from './cbor-scan.js'
 
 /** No records, which cbor-x would compile. No tag on byte strings, which are read as copies. */
@@ -62,6 +63,7 @@ function asCodecError(error: unknown, what: string): unknown {
 /**
  * Prepares a value for cbor-x, and copies the parts that it replaces. Throws TypeError where information would be lost.
  * - `toJSON` is called, except for a `Date`: CBOR has its own dates, which vivarium does not read.
+ * - A result of vivarium, such as a Stat, keeps its 64-bit integers.
  * - A built-in object without fields is refused: a `Promise` or a `WeakMap` would become `{}`. An object of an
  *   application's own class may be empty.
  * - An `ArrayBuffer` becomes its bytes.
@@ -71,7 +73,7 @@ function storable(value: unknown, key = '', depth = 0): unknown {
   if (tagOf(value) === 'ArrayBuffer') return new Uint8Array(value as ArrayBuffer)
   if (depth === CBOR_DEPTH_MAX) throw new TypeError(`nested over ${CBOR_DEPTH_MAX} deep, or circular`)
   const { toJSON } = value as { toJSON?: unknown }
-  if (typeof toJSON === 'function' && tagOf(value) !== 'Date') {
+  if (typeof toJSON === 'function' && tagOf(value) !== 'Date' && !hasJsonForm(value)) {
     const json: unknown = toJSON.call(value, key)
     if (json !== value) return storable(json, key, depth + 1)
   }

@@ -1,6 +1,7 @@
 /** Members as applications write and read them: an object by id, as in the option `members`. */
 
 import { isPeerId, MAX_PEER_ID } from '../ids.js'
+import { withJsonForm } from '../json-form.js'
 import { zxidToBigint } from '../zxid.js'
 import {
   type EnsembleConfig,
@@ -56,7 +57,7 @@ export function readEntries(given: MemberEntries, option: string, errors: string
 /** A copy without the fields that only the ensemble sets. */
 export function toMemberList({ version, members }: EnsembleConfig): MemberList {
   const entries = members.map(member => [member.id, optionsIn(member)])
-  return { version: zxidToBigint(version), members: Object.fromEntries(entries) }
+  return withJsonForm({ version: zxidToBigint(version), members: Object.fromEntries(entries) })
 }
 
 export function withOptionsOnly(member: Member): Member {

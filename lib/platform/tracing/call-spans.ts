@@ -4,6 +4,7 @@
  * - Node's `tracePromise` is not used, because it would publish the result and the error, and so the data.
  */
 import { ZooKeeperError } from '../../model/errors.js'
+import { withJsonForm } from '../../model/json-form.js'
 import { type TraceContext, traceContextOf } from '../../model/messages/trace-context.js'
 import { sameZxid, ZERO, type Zxid, zxidToBigint } from '../../model/zxid.js'
 import { type CallOperation, type CallSpan, callChannel, finish, type Open } from './spans.js'
@@ -16,7 +17,7 @@ export class TracedCall {
 
   /** @param path may be any value, since the call has not checked it yet. */
   constructor(operation: CallOperation, path: unknown, session: bigint) {
-    this.#span = {
+    this.#span = withJsonForm({
       operation,
       path: typeof path === 'string' ? path : undefined,
       session,
@@ -25,7 +26,7 @@ export class TracedCall {
       error: undefined,
       traceparent: undefined,
       tracestate: undefined,
-    }
+    })
   }
 
   /** Runs the synchronous part of the call between `start` and `end`, in the stores that are bound to `start`. */

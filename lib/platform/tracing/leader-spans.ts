@@ -2,6 +2,7 @@
 
 import type { ErrorCode } from '../../model/errors.js'
 import { sessionIdToBigint } from '../../model/ids.js'
+import { withJsonForm } from '../../model/json-form.js'
 import type { SpanBegan, SpanEnded, SpanOutcome } from '../../model/messages/span-events.js'
 import { zxidToBigint } from '../../model/zxid.js'
 import { finish, type LeaderSpan, leaderChannel, type Open } from './spans.js'
@@ -20,7 +21,7 @@ export class LeaderSpans {
   }
 
   #begin({ span: id, trace, operation, path, session, leader, from, now }: SpanBegan): void {
-    const span: Open<LeaderSpan> = {
+    const span: Open<LeaderSpan> = withJsonForm({
       operation,
       path,
       session: sessionIdToBigint(session),
@@ -33,7 +34,7 @@ export class LeaderSpans {
       zxid: undefined,
       outcome: undefined,
       error: undefined,
-    }
+    })
     this.#open.set(id, { span, since: now.monotonic })
     announce(span)
   }

@@ -6,6 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { gunzipSync } from 'node:zlib'
 import { type Peer, text } from '../../../lib/index.js'
 import type { PeerId } from '../../../lib/model/ids.js'
+import { stringifyWith } from '../../../lib/model/json-form.js'
 import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { formatDigest } from '../../../lib/model/tree/digest.js'
 import type { Znode } from '../../../lib/model/tree/znode.js'
@@ -77,7 +78,7 @@ function asStored([path, node]: readonly [string, Znode]): [string, Znode] {
 
 /** Bytes and 64-bit integers become hexadecimal. Undefined fields are left out, as in JSON. */
 function asJson(value: object): unknown {
-  const plain = (_: string, item: unknown) =>
+  const plain = (item: unknown) =>
     isZxid(item)
       ? formatZxid(item)
       : item instanceof Uint8Array
@@ -85,7 +86,7 @@ function asJson(value: object): unknown {
         : typeof item === 'bigint'
           ? `0x${item.toString(16)}`
           : item
-  return JSON.parse(JSON.stringify(value, plain))
+  return JSON.parse(stringifyWith(value, plain))
 }
 
 /** What the golden directory of a version held when it was made. */
