@@ -7,6 +7,7 @@
  */
 
 import { BehaviorSubject, defer, distinctUntilChanged, map, type Observable, of } from 'rxjs'
+import { awaitClosing } from '../client/calls/closing.js'
 import { isSameList } from '../client/calls/member-reads.js'
 import { type ReconfigureOptions, readChange } from '../client/calls/reconfigure.js'
 import type { Channel } from '../client/channel/channel.js'
@@ -16,9 +17,11 @@ import { type CallOptions, type ClientOptions, callNames, checkCallOptions } fro
 import { ZooKeeperError } from '../model/errors.js'
 import type { Health } from '../model/health-causes.js'
 import type { PeerId } from '../model/ids.js'
+import { withJsonForm } from '../model/json-form.js'
 import { type MemberList, toMemberList } from '../model/members/member-entries.js'
 import type { Certificates } from '../platform/auth/client-tls.js'
 import { rethrowWithCallers } from '../platform/caller.js'
+import { limitsIn } from '../platform/ignored-options.js'
 import { fillKnownClass } from '../platform/known-class.js'
 import { waitFor } from '../platform/waits.js'
 import type { BackupSummary } from './backup/backup-check.js'
@@ -37,7 +40,7 @@ import type { PortAddress, RunningPeer } from './running-peer.js'
 import { offerInspection } from './status/peer-inspection.js'
 import type { MemberReport, StatusReport } from './status/status-report.js'
 
-type Options = Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport' | 'protocol' | 'closeTimeoutMs'>
+type Options = Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport' | 'protocol' | 'closeTimeoutMs' | 'logger'>
 
 /** What a client needs of its peer. `start()` opens its client before the peer, and so cannot call `peer.client()`. */
 export interface ClientAccess {
@@ -61,18 +64,18 @@ export class OpenedPeer extends PeerClass {
   readonly #status: BehaviorSubject<StatusReport>
   readonly #metrics: MetricsReader
 
-  /** Not for applications: use `Peer.open`. */
+  /** @internal Use `Peer.open`. */
   constructor(peer: RunningPeer, options: Options) {
     super()
     this.#peer = peer
     this.#options = options
     this.view = peer.view
     offerInspection(this, question => peer.inspect(question))
-    this.#status = new BehaviorSubject(peer.reported())
+    this.#status = new BehaviorSubject(publicStatus(peer.reported()))
     this.#metrics = new MetricsReader(peer, options.clock)
     clientAccess.set(this, { channel: () => peer.channel(undefined), leaseLost: this.#metrics.leaseLost })
     peer.onChange(status => {
-      this.#status.next(status)
+      this.#status.next(publicStatus(status))
       if (peer.lifecycle.ended) this.#status.complete()
     })
   }
@@ -162,7 +165,7 @@ export class OpenedPeer extends PeerClass {
    * @example peer.status.role === 'leading'
    */
   get status(): StatusReport {
-    return this.#peer.status()
+    return publicStatus(this.#peer.status())
   }
 
   /**
@@ -245,7 +248,7 @@ export class OpenedPeer extends PeerClass {
    * @param options.timeout milliseconds. @default none
    * @throws BAD_ARGUMENTS, OPERATION_TIMEOUT, ABORTED, CLOSED, or the code with which the peer has failed
    */
-  serving(options: { readonly signal?: AbortSignal; readonly timeout?: number } = {}): Promise<void> {
+  serving(options: CallOptions = {}): Promise<void> {
     const peer = this.#peer
     const atLimit = (limit: 'timeout' | 'signal'): never => {
       const { signal, timeout } = options
@@ -303,12 +306,20 @@ export class OpenedPeer extends PeerClass {
    *
    * @example await peer.leave({ timeout: 10_000 })
    * @param options.timeout milliseconds. @default closeTimeoutMs
-   * @throws BAD_ARGUMENTS, RECONFIG_DISABLED, CLOSED; OPERATION_TIMEOUT: the peer is closed, but may still be a member
+   * @throws BAD_ARGUMENTS, RECONFIG_DISABLED, CLOSED; OPERATION_TIMEOUT: the peer is closed, but may still be a member;
+   * ABORTED: with the outcome `unknown`, the peer still leaves and closes
    */
-  leave(options: { readonly timeout?: number } = {}): Promise<void> {
+  leave(options: CallOptions = {}): Promise<void> {
     return leave(this.#peer, this.#options, options).finally(this.#options.clock.waiting?.())
   }
 
+  /**
+   * Like `close()`, with limits for the wait. At a limit it rejects with ABORTED or OPERATION_TIMEOUT, and the peer
+   * still closes.
+   *
+   * @example await peer.close({ timeout: 2_000 })
+   */
+  close(options: CallOptions | undefined): Promise<void>
   /**
    * Stops gracefully. Closes this peer's clients, which deletes their ephemeral znodes. Then a leader hands over.
    * With `autopilot`, a voter first gives its vote to a standby that has caught up.
@@ -318,10 +329,13 @@ export class OpenedPeer extends PeerClass {
    *
    * @example await peer.close()
    */
-  close(): Promise<void> {
-    const over = this.#options.clock.waiting?.()
-    const closed = this.#peer.close()
-    return over === undefined ? closed : closed.finally(over)
+  close(): Promise<void>
+  close(options?: CallOptions): Promise<void> {
+    const { clock, logger } = this.#options
+    const limits = limitsIn(logger, 'peer.close', options)
+    const over = clock.waiting?.()
+    const closing = over === undefined ? this.#peer.close() : this.#peer.close().finally(over)
+    return limits ? awaitClosing(clock, `closing peer ${this.id}`, closing, limits) : closing
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -337,6 +351,12 @@ export class OpenedPeer extends PeerClass {
 type Declared = Exclude<keyof OpenedPeer, 'view'>
 peerMembers satisfies Record<Declared, string> & Record<Exclude<keyof typeof peerMembers, Declared>, never>
 fillKnownClass(PeerClass, OpenedPeer)
+
+/** A status from the peer's thread is a structured clone, which has no JSON form. */
+function publicStatus(status: StatusReport): StatusReport {
+  withJsonForm(status.memberList)
+  return withJsonForm(status)
+}
 
 function sameMembers(a: readonly MemberReport[], b: readonly MemberReport[]): boolean {
   return JSON.stringify(a) === JSON.stringify(b)

@@ -4,6 +4,7 @@
  * A logger that throws does not affect the peer (`guardLogger`). health() reports the failure.
  */
 import { ZooKeeperError } from '../model/errors.js'
+import { warnOfIgnored } from './ignored-options.js'
 
 export type LogFields = Readonly<Record<string, unknown>>
 
@@ -34,7 +35,7 @@ export const silentLogger: Logger = Object.freeze({ debug() {}, info() {}, warn(
  * @param options.level lowest level that is written. @default 'info'
  * @throws BAD_OPTIONS for another level
  */
-export function consoleLogger(options: { readonly level?: LogLevel } = {}): Logger {
+export function consoleLogger(options: { readonly level?: LogLevel | undefined } = {}): Logger {
   const lowest = logLevels.indexOf(options.level ?? 'info')
   if (lowest < 0) throw new ZooKeeperError('BAD_OPTIONS', `level must be one of ${logLevels.join(', ')}`)
   const write = (level: LogLevel) => {
@@ -43,7 +44,9 @@ export function consoleLogger(options: { readonly level?: LogLevel } = {}): Logg
       console[level](`vivarium ${level}: ${logLine(message, fields)}`)
     }
   }
-  return { debug: write('debug'), info: write('info'), warn: write('warn'), error: write('error') }
+  const logger = { debug: write('debug'), info: write('info'), warn: write('warn'), error: write('error') }
+  warnOfIgnored(logger, 'consoleLogger', options, { names: ['level'] })
+  return logger
 }
 
 /** The methods of a pino instance that are used. pino takes the fields first. */

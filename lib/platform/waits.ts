@@ -1,4 +1,6 @@
 /** Waits that a timeout or a signal ends, and back-off delays. No wait leaves a timer or a listener behind. */
+
+import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
 import type { Random } from '../model/random.js'
 import type { ClientClock } from './clock.js'
 
@@ -72,6 +74,25 @@ export function waitFor<T>(
     }
     if (isSettled) cleanUp()
   })
+}
+
+/**
+ * Waits for work that cannot be stopped, such as closing. At a limit it rejects with ABORTED or `timeoutCode`, and with
+ * the outcome `unknown`. The work continues, and its later failure is not reported.
+ */
+export function awaitUntilLimit<T>(
+  clock: Timers,
+  what: string,
+  { signal, timeout }: { readonly signal?: AbortSignal | undefined; readonly timeout?: number | undefined },
+  work: Promise<T>,
+  timeoutCode: ErrorCode = 'OPERATION_TIMEOUT',
+): Promise<T> {
+  const atLimit = (limit: Limit): never => {
+    const [code, why]: [ErrorCode, string] =
+      limit === 'signal' ? ['ABORTED', 'aborted by its signal'] : [timeoutCode, `not done after ${timeout} ms`]
+    throw new ZooKeeperError(code, `${what}: ${why}; it continues`, { cause: signal?.reason, outcome: 'unknown' })
+  }
+  return waitFor<T>(clock, { ms: timeout, signal }, atLimit, (resolve, reject) => void work.then(resolve, reject))
 }
 
 /** Resolves after `ms`, or when the signal aborts. */

@@ -8,10 +8,11 @@
  */
 
 import type { Client } from '../client/client.js'
-import type { ClientOptions } from '../client/values/client-options.js'
+import { type CallOptions, type ClientOptions, callNames, checkCallOptions } from '../client/values/client-options.js'
 import type { OpenedPeer } from '../host/peer.js'
 import { ZooKeeperError } from '../model/errors.js'
 import type { PeerId } from '../model/ids.js'
+import { isObject } from '../platform/option-checks.js'
 import { setImmediate } from '../platform/timers.js'
 import { type EnsembleOptions, type ResolvedEnsembleOptions, resolveEnsembleOptions } from './ensemble-options.js'
 import { type Driver, RealDriver, VirtualDriver } from './virtual/driver.js'
@@ -68,7 +69,7 @@ export class Ensemble implements AsyncDisposable {
   readonly #driver: Driver
   #closed = false
 
-  /** Internal: use `openEnsemble`. */
+  /** @internal Use `openEnsemble`. */
   constructor(world: VirtualEnsemble, driver: Driver) {
     this.#world = world
     this.#driver = driver
@@ -212,10 +213,10 @@ export class Ensemble implements AsyncDisposable {
    * It must have no side effects.
    *
    * @example await ensemble.until(() => ensemble.leader() !== undefined)
-   * @param limitMs in the ensemble's time. @default 120_000
-   * @throws OPERATION_TIMEOUT if it does not hold by then, and what the condition throws
+   * @param limit ms of the ensemble's time, or `{ signal, timeout }`. @default 120_000
+   * @throws OPERATION_TIMEOUT if it does not hold by then, ABORTED, and what the condition throws
    */
-  async until(condition: () => boolean, limitMs = LIMIT_MS): Promise<void> {
+  async until(condition: () => boolean, limit?: number | CallOptions): Promise<void> {
     this.#requireOpen()
     if (typeof condition !== 'function')
       throw new ZooKeeperError('BAD_ARGUMENTS', 'until: takes a function that answers true or false')
@@ -224,7 +225,8 @@ export class Ensemble implements AsyncDisposable {
       if (typeof held === 'boolean') return held
       throw new ZooKeeperError('BAD_ARGUMENTS', 'until: the condition must answer true or false at once')
     }
-    if (await this.#driver.wait(limitMs, check)) return
+    const { limitMs, signal } = limitsOf(limit)
+    if (await this.#driver.wait(limitMs, unlessAborted(signal, check))) return
     throw new ZooKeeperError('OPERATION_TIMEOUT', `the condition does not hold after ${limitMs} ms: ${condition}`)
   }
 
@@ -234,10 +236,10 @@ export class Ensemble implements AsyncDisposable {
    *
    * @example const state = await ensemble.run(firstValueFrom(zk.data$('/config')))
    * @param work a promise, or a function that makes one
-   * @param limitMs in the ensemble's time. @default 120_000
-   * @throws OPERATION_TIMEOUT if it has not settled by then
+   * @param limit ms of the ensemble's time, or `{ signal, timeout }`. @default 120_000
+   * @throws OPERATION_TIMEOUT if it has not settled by then, ABORTED
    */
-  async run<R>(work: Promise<R> | (() => Promise<R>), limitMs = LIMIT_MS): Promise<R> {
+  async run<R>(work: Promise<R> | (() => Promise<R>), limit?: number | CallOptions): Promise<R> {
     const promise: unknown = typeof work === 'function' ? work() : work
     if (!isPromise<R>(promise))
       throw new ZooKeeperError('BAD_ARGUMENTS', 'run: takes a promise, or a function that makes one')
@@ -246,7 +248,9 @@ export class Ensemble implements AsyncDisposable {
       settled = true
     }
     promise.then(over, over)
-    if (!(await this.#driver.wait(limitMs, () => settled)))
+    const { limitMs, signal } = limitsOf(limit)
+    const isSettled = unlessAborted(signal, () => settled)
+    if (!(await this.#driver.wait(limitMs, isSettled)))
       throw new ZooKeeperError('OPERATION_TIMEOUT', `not settled after ${limitMs} ms`)
     return promise
   }
@@ -286,6 +290,20 @@ export class Ensemble implements AsyncDisposable {
 
   #requireOpen(): void {
     if (this.#closed) throw new ZooKeeperError('CLOSED', 'this ensemble is closed')
+  }
+}
+
+function limitsOf(limit: number | CallOptions = LIMIT_MS): { limitMs: number; signal?: AbortSignal | undefined } {
+  if (!isObject(limit)) return { limitMs: limit }
+  checkCallOptions(limit, callNames)
+  return { limitMs: limit.timeout ?? LIMIT_MS, signal: limit.signal }
+}
+
+/** The same condition, which throws ABORTED once the signal has aborted. */
+function unlessAborted(signal: AbortSignal | undefined, condition: () => boolean): () => boolean {
+  return () => {
+    if (signal?.aborted) throw new ZooKeeperError('ABORTED', 'aborted by its signal', { cause: signal.reason })
+    return condition()
   }
 }
 

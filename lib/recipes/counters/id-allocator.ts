@@ -25,6 +25,8 @@ const BLOCK_MAX = 1_000_000
  * const id = await ids.next()
  */
 export class IdAllocator {
+  /** The znode of the counter. */
+  readonly path: string
   readonly #internals: ClientInternals
   readonly #counter: Counter
   readonly #block: number
@@ -44,6 +46,7 @@ export class IdAllocator {
     const block: unknown = options.block ?? 100
     if (!isWhole(block, 1, BLOCK_MAX))
       throw badArguments(`IdAllocator ${path}: block must be a whole number from 1 to ${BLOCK_MAX}`)
+    this.path = path
     this.#internals = internalsOf(zk)
     this.#block = block
   }
@@ -56,7 +59,7 @@ export class IdAllocator {
    * @example const id = await ids.next({ timeout: 5_000 })
    */
   next(options: WaitOptions = {}): Promise<number> {
-    return within(this.#internals, `waiting for an id of ${this.#counter.path}`, options, async signal => {
+    return within(this.#internals, `waiting for an id of ${this.path}`, options, async signal => {
       if (this.#waiting.size === 0 && this.#next <= this.#last) return this.#next++
       return new Promise<number>((resolve, reject) => {
         const waiter = { resolve, reject }

@@ -6,12 +6,17 @@ import { map, type Observable } from 'rxjs'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import type { ExistsState } from '../../client/streams/streams.js'
 import type { Acl } from '../../model/tree/acl.js'
+import { warnOfIgnored } from '../../platform/ignored-options.js'
 import { aclFor } from '../lease/protection.js'
-import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
+import { type AclOptions, aclOption, checkedPath } from '../lease/recipe-options.js'
 import { stateWhere, untilDone, type WaitOptions, within } from '../lease/scope.js'
 import { type AnyClient, inContainers } from '../lease/znodes.js'
 
+const OPTIONS = { names: ['acl'], related: { call: 'Barrier.wait', names: ['signal', 'timeout'] } }
+
 /**
+ * A barrier that one process sets and removes, while the others wait for the removal.
+ *
  * @example
  * const migration = new Barrier(zk, '/barriers/migration')
  * await migration.set()      // in the process that migrates; later migration.remove()
@@ -26,10 +31,10 @@ export class Barrier {
   /** @param path of the barrier's znode. Missing ancestors become containers. */
   constructor(zk: AnyClient, path: string, options: AclOptions = {}) {
     this.path = checkedPath('Barrier', path)
-    checkNames(`Barrier ${path}`, options, ['acl'])
-    this.#acl = aclOption(`Barrier ${path}`, options)
+    this.#acl = aclOption(`Barrier ${path}`, options ?? {})
     this.#zk = zk
     this.#internals = internalsOf(zk)
+    warnOfIgnored(this.#internals, 'Barrier', options, OPTIONS)
   }
 
   /** Sets the barrier, unless it is already set. @example await barrier.set({ timeout: 5_000 }) */

@@ -5,13 +5,14 @@
  */
 import { distinctUntilChanged, map, type Observable } from 'rxjs'
 import type { Client } from '../../client/client.js'
-import { internalsOf } from '../../client/session/client-internals.js'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import type { SubtreeZnode } from '../../client/streams/streams.js'
 import { json, raw } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, nameOf, parentOf } from '../../model/tree/path.js'
+import { limitsIn, warnOfIgnored } from '../../platform/ignored-options.js'
 import {
   type AclOptions,
   aclOption,
@@ -49,6 +50,7 @@ export interface GroupMember<T> {
 }
 
 const PROFILE: readonly string[] = ['address', 'health', 'data']
+const OPTIONS = { names: ['acl'], related: { call: 'Group.join', names: ['name', ...PROFILE] } }
 
 /** Copies the fields of a profile. Throws BAD_ARGUMENTS for an invalid one. */
 function checkedProfile<T>({ address, health, data }: MemberProfile<T>, path: string): MemberProfile<T> {
@@ -110,9 +112,8 @@ export class Group<T = unknown> {
   /** @param path of the group. It is created on demand, and deleted some time after its last member leaves. */
   constructor(zk: AnyClient, path: string, options: AclOptions = {}) {
     this.path = checkedPath('Group', path)
-    checkNames(`Group ${path}`, options, ['acl'])
-    this.#acl = aclOption(`Group ${path}`, options)
-    internalsOf(zk)
+    warnOfIgnored(internalsOf(zk), 'Group', options, OPTIONS)
+    this.#acl = aclOption(`Group ${path}`, options ?? {})
     this.#zk = zk
   }
 
@@ -138,7 +139,7 @@ export class Group<T = unknown> {
       node.close().catch(() => undefined)
       throw error
     }
-    return new Membership(name, node, profile)
+    return new Membership(name, node, profile, internalsOf(this.#zk))
   }
 
   /**
@@ -174,10 +175,17 @@ export class Membership<T> implements AsyncDisposable {
   /** The name that other members see. */
   readonly name: string
   readonly #node: PersistentNode<MemberProfile<T>>
+  readonly #internals: ClientInternals
   #profile: MemberProfile<T>
 
-  /** Internal: use `Group.join`. */
-  constructor(name: string, node: PersistentNode<MemberProfile<T>>, profile: MemberProfile<T>) {
+  /** @internal Use `Group.join`. */
+  constructor(
+    name: string,
+    node: PersistentNode<MemberProfile<T>>,
+    profile: MemberProfile<T>,
+    internals: ClientInternals,
+  ) {
+    this.#internals = internals
     this.name = name
     this.#node = node
     this.#profile = profile
@@ -196,7 +204,7 @@ export class Membership<T> implements AsyncDisposable {
     const next = checkedProfile({ ...former, ...changes }, this.#node.path)
     this.#profile = next
     try {
-      await this.#node.set(next, options)
+      await this.#node.set(next, limitsIn(this.#internals, 'Membership.update', options) ?? {})
     } catch (error) {
       const continues =
         (hasCode(error, 'OPERATION_TIMEOUT') || hasCode(error, 'ABORTED')) &&
@@ -220,7 +228,7 @@ export class Membership<T> implements AsyncDisposable {
    * @example await me.leave({ timeout: 1_000 })
    */
   leave(options?: WaitOptions): Promise<void> {
-    return this.#node.close(options)
+    return this.#node.close(limitsIn(this.#internals, 'Membership.leave', options))
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -11,7 +11,7 @@ import type { Acl } from '../../model/tree/acl.js'
 import { onAbort } from '../../platform/waits.js'
 import { createContender } from '../lease/contender.js'
 import { Lease } from '../lease/lease.js'
-import { Retry } from '../lease/scope.js'
+import { Retry, within } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { lead } from '../locks/lead.js'
 import {
@@ -34,6 +34,8 @@ interface RunContext {
   readonly shares$: Observable<readonly string[]>
   readonly work: (lease: Lease, share: string) => unknown
   readonly onShares: ((shares: readonly string[]) => void) | undefined
+  /** Of each wait to join, in ms. */
+  readonly timeout: number | undefined
 }
 
 interface Task {
@@ -78,9 +80,12 @@ export class PartitionRun {
 
   /** Joins, and resolves when the member znode is gone, with the reason of a loss. That stops the member's shares. */
   async #takePart(): Promise<ZooKeeperError | undefined> {
-    const { zk, path, name, acl, shares$ } = this.#context
+    const { zk, path, name, acl, shares$, timeout } = this.#context
     const { signal } = this.#stop
-    const contender = await createContender(zk, membersPath(path), MEMBER, name, signal, acl)
+    const join = (limits: AbortSignal) => createContender(zk, membersPath(path), MEMBER, name, limits, acl)
+    const contender = await (timeout === undefined
+      ? join(signal)
+      : within(internalsOf(zk), `joining ${path}`, { signal, timeout, background: true }, join))
     const member = new Lease({ zk, ...contender })
     // Leave the group first, so the others can take each share as soon as it is released.
     const leave = (): void => {

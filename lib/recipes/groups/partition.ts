@@ -25,6 +25,8 @@ export type Shares = number | readonly string[] | { readonly childrenOf: string 
 export interface RunOptions {
   /** Ends the membership. */
   readonly signal?: AbortSignal | undefined
+  /** Limits each wait to join, in ms. The call then rejects with OPERATION_TIMEOUT. @default no limit */
+  readonly timeout?: number | undefined
   /**
    * Called with this member's shares after each change. The list is empty while the others hold all shares, as when
    * there are more members than shares.
@@ -50,8 +52,9 @@ const SHARES_MAX = 1000
  * }, { signal })
  */
 export class Partition {
+  /** The znode of the partition. */
+  readonly path: string
   readonly #zk: AnyClient
-  readonly #path: string
   readonly #name: string
   readonly #acl: Acl | undefined
   readonly #shares$: Observable<readonly string[]>
@@ -62,7 +65,7 @@ export class Partition {
     this.#acl = aclOption('Partition', options)
     internalsOf(zk)
     this.#zk = zk
-    this.#path = path
+    this.path = path
     this.#shares$ = namesOf(zk, shares)
   }
 
@@ -76,21 +79,22 @@ export class Partition {
    * client has ended. With `onExpiry: 'renew'` the member joins again after an expiry.
    */
   async run(work: (lease: Lease, share: string) => unknown, options: RunOptions = {}): Promise<void> {
-    checkNames('run', options, ['signal', 'onShares'])
-    const { signal, onShares } = options
-    if (typeof work !== 'function') throw badArguments('run: work must be a function', this.#path)
+    checkNames('run', options, ['signal', 'timeout', 'onShares'])
+    const { signal, timeout, onShares } = options
+    if (typeof work !== 'function') throw badArguments('run: work must be a function', this.path)
     if (onShares !== undefined && typeof onShares !== 'function')
-      throw badArguments('run: onShares must be a function', this.#path)
-    checkWait(`taking part in ${this.#path}`, signal, undefined)
+      throw badArguments('run: onShares must be a function', this.path)
+    checkWait(`taking part in ${this.path}`, signal, timeout)
     if (signal?.aborted) return
     const context = {
       zk: this.#zk,
-      path: this.#path,
+      path: this.path,
       name: this.#name,
       acl: this.#acl,
       shares$: this.#shares$,
       work,
       onShares,
+      timeout,
     }
     const run = new PartitionRun(context)
     const unlisten = signal && onAbort(signal, () => run.stop())
@@ -107,7 +111,7 @@ export class Partition {
    * @example partition.members$.subscribe(members => console.table(members))
    */
   get members$(): Observable<readonly PartitionMember[]> {
-    return partitionView$(this.#zk, this.#path).pipe(
+    return partitionView$(this.#zk, this.path).pipe(
       map(({ members, holders }) =>
         members.map(({ id, name, since }) => {
           const shares = [...holders].flatMap(([share, holder]) => (holder === id ? [share] : []))

@@ -12,6 +12,7 @@ import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { parentOf } from '../../model/tree/path.js'
 import { rethrowWithCallers } from '../../platform/caller.js'
+import { limitsIn } from '../../platform/ignored-options.js'
 import { onAbort, waitFor } from '../../platform/waits.js'
 import { awaitWithin } from '../lease/once.js'
 import { aclFor } from '../lease/protection.js'
@@ -128,8 +129,9 @@ export class PersistentNode<T> implements AsyncDisposable {
       this.#wake()
       return this.#change.done
     }
-    if (!isLimits(options)) return write().catch(rethrowWithCallers)
-    return awaitWithin(this.#internals, `setting ${this.path}`, options, write)
+    const limits = limitsIn(this.#internals, 'PersistentNode.set', options)
+    if (limits === undefined) return write().catch(rethrowWithCallers)
+    return awaitWithin(this.#internals, `setting ${this.path}`, limits, write)
   }
 
   /**
@@ -142,10 +144,11 @@ export class PersistentNode<T> implements AsyncDisposable {
   close(options?: WaitOptions): Promise<void> {
     this.#closed ??= this.#leave()
     const closed = this.#closed
-    if (!isLimits(options)) return closed
+    const limits = limitsIn(this.#internals, 'PersistentNode.close', options)
+    if (limits === undefined) return closed
     // The call may end at a limit first. If the delete then fails, the znode goes with the session.
     closed.catch(() => undefined)
-    return within(this.#internals, `closing ${this.path}`, options, signal => unlessAborted(signal, closed))
+    return within(this.#internals, `closing ${this.path}`, limits, signal => unlessAborted(signal, closed))
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -270,11 +273,6 @@ export class PersistentNode<T> implements AsyncDisposable {
       )
     })
   }
-}
-
-/** As a listener, a method gets an event, an index or the name of a signal in place of its options. */
-function isLimits(options: WaitOptions | undefined): options is WaitOptions {
-  return options?.constructor === Object
 }
 
 function newChange<T>(): Change<T> {

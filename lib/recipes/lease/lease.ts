@@ -15,6 +15,8 @@ import type { Stat } from '../../client/values/stat.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { fenceOf } from '../../model/fence.js'
 import { zxidFromBigint } from '../../model/zxid.js'
+import { limitsIn } from '../../platform/ignored-options.js'
+import { onAbort } from '../../platform/waits.js'
 import { awaitWithin } from './once.js'
 import type { WaitOptions } from './scope.js'
 
@@ -59,6 +61,7 @@ export class Lease implements AsyncDisposable {
   readonly fence: number
   /**
    * Aborts when the lease is lost, with a reason of code LEASE_LOST, and at `release()`, with code ABORTED.
+   * In `run`, `lead` and `work`, it also aborts with ABORTED when the caller's signal does.
    * @example await fetch(url, { signal: lease.signal })
    */
   readonly signal: AbortSignal
@@ -71,8 +74,9 @@ export class Lease implements AsyncDisposable {
   readonly #watch = new Subscription()
   #cancel: () => void = () => undefined
   #released: Promise<void> | undefined
+  #whyEnded: ZooKeeperError | undefined
 
-  /** Internal: recipes create leases. */
+  /** @internal Recipes create leases. */
   constructor(grant: Grant) {
     const { zk, path, stat, others = [], session } = grant
     this.#grant = grant
@@ -119,16 +123,33 @@ export class Lease implements AsyncDisposable {
   release(options?: WaitOptions): Promise<void> {
     this.#released ??= this.#end(new ZooKeeperError('ABORTED', `${this.path}: released by its holder`), undefined)
     const released = this.#released
-    // As a listener, the method gets an event or the name of a signal.
-    if (options?.constructor !== Object) return released
+    const internals = internalsOf(this.#grant.zk)
+    const limits = limitsIn(internals, 'Lease.release', options)
+    if (limits === undefined) return released
     // The call may end at a limit first. If the delete then fails, the znode goes with the session.
     released.catch(() => undefined)
-    const internals = internalsOf(this.#grant.zk)
-    return awaitWithin(internals, `releasing ${this.path}`, options, () => released)
+    return awaitWithin(internals, `releasing ${this.path}`, limits, () => released)
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.release()
+  }
+
+  /** @internal Why the lease has ended. Undefined while it is held, even after `abortWith` has aborted its signal. */
+  get whyEnded(): ZooKeeperError | undefined {
+    this.#checkDeadline()
+    return this.#whyEnded
+  }
+
+  /** @internal Makes the caller's signal abort `signal`. The grant stays. Returns a function that stops listening. */
+  abortWith(signal: AbortSignal | undefined): () => void {
+    if (signal === undefined) return () => undefined
+    const abort = (): void =>
+      this.#controller.abort(
+        new ZooKeeperError('ABORTED', `${this.path}: aborted by the caller's signal`, { cause: signal.reason }),
+      )
+    if (signal.aborted) abort()
+    return onAbort(signal, abort)
   }
 
   #lose(why: LeaseLoss, cause?: unknown): void {
@@ -141,6 +162,7 @@ export class Lease implements AsyncDisposable {
   }
 
   async #end(why: ZooKeeperError, lost: ZooKeeperError | undefined): Promise<void> {
+    this.#whyEnded = why
     this.#cancel()
     this.#forget()
     this.#watch.unsubscribe()
@@ -164,11 +186,24 @@ export class Lease implements AsyncDisposable {
   }
 }
 
-/** Runs `work` with a lease, and releases it afterwards. Settles with what `work` returns or throws. */
-export async function holding<R>(lease: Lease, work: (lease: Lease) => R | Promise<R>): Promise<R> {
+/**
+ * Runs `work` with a lease, and releases it afterwards. Settles with what `work` returns or throws.
+ * The caller's `signal` aborts that of the lease. The grant stays until `work` has ended.
+ */
+export async function holding<R>(
+  lease: Lease,
+  work: (lease: Lease) => R | Promise<R>,
+  signal?: AbortSignal,
+): Promise<R> {
+  const unlisten = lease.abortWith(signal)
   try {
     return await work(lease)
+  } catch (error) {
+    // The functions of Node.js wrap the reason of a signal in an AbortError.
+    const { name, cause } = (error ?? {}) as Partial<Error>
+    throw signal?.aborted && name === 'AbortError' && cause === lease.signal.reason ? cause : error
   } finally {
+    unlisten()
     await lease.release()
   }
 }

@@ -8,6 +8,7 @@ import { distinctUntilChanged, map, type Observable } from 'rxjs'
 import { isTransient } from '../../client/channel/retry.js'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { warnOfIgnored } from '../../platform/ignored-options.js'
 import { onAbort } from '../../platform/waits.js'
 import type { Lease } from '../lease/lease.js'
 import { aclOption, checkedPath, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
@@ -76,8 +77,9 @@ export async function lead<R>(
  *
  * @example leader$(zk, '/jobs/import').subscribe(leader => console.log(leader?.name ?? 'no process', 'leads'))
  */
-export function leader$(zk: AnyClient, path: string): Observable<LineMember | undefined> {
-  internalsOf(zk)
+export function leader$(zk: AnyClient, path: string): Observable<LineMember | undefined>
+export function leader$(zk: AnyClient, path: string, ignored?: unknown): Observable<LineMember | undefined> {
+  warnOfIgnored(internalsOf(zk), 'leader$', ignored)
   return members$(zk, queueAt(checkedPath('leader$', path), LOCK)).pipe(
     map(({ holders }) => holders[0]),
     distinctUntilChanged(),

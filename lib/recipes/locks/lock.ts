@@ -15,14 +15,17 @@ import type { AnyClient } from '../lease/znodes.js'
 
 /** The methods of `Lock`, and of each side of a `ReadWriteLock`. */
 export class FairLock {
+  /** The znode of the lock. */
+  readonly path: string
   readonly #zk: AnyClient
   readonly #queue: WaitQueue
   readonly #name: string
   readonly #shown: readonly string[]
 
-  /** Internal. @param shown the labels of the contenders that `holders$` and `waiters$` list. @default all */
+  /** @internal @param shown the labels of the contenders that `holders$` and `waiters$` list. @default all */
   constructor(zk: AnyClient, queue: WaitQueue, name: string, shown: readonly string[] = queue.labels) {
     internalsOf(zk)
+    this.path = queue.path
     this.#zk = zk
     this.#queue = queue
     this.#name = name
@@ -42,12 +45,13 @@ export class FairLock {
   /**
    * Waits for the lock, runs `work` with the lease, and releases it. Settles as `work` does, or rejects as `acquire`
    * does. If the lease is lost meanwhile, `lease.signal` aborts, and `work` must end.
+   * `signal` aborts `lease.signal` too, and the lock is held until `work` has ended. `timeout` limits only the wait.
    *
    * @example await lock.run(lease => writeReport({ signal: lease.signal }), { timeout: 5_000 })
    */
   async run<R>(work: (lease: Lease) => R | Promise<R>, options: WaitOptions = {}): Promise<R> {
-    if (typeof work !== 'function') throw badArguments('run: work must be a function', this.#queue.path)
-    return holding(await this.acquire(options), work)
+    if (typeof work !== 'function') throw badArguments('run: work must be a function', this.path)
+    return holding(await this.acquire(options), work, options.signal)
   }
 
   /**

@@ -21,6 +21,8 @@ const WRITERS = ['-__WRIT__', KAZOO_LOCK]
  * await using lease = await read.acquire({ timeout: 5_000 })
  */
 export class ReadWriteLock {
+  /** The znode of the lock. */
+  readonly path: string
   /** The shared side: any number of holders, while `write` has none. */
   readonly read: FairLock
   /** The exclusive side: one holder, while `read` has none. */
@@ -32,6 +34,7 @@ export class ReadWriteLock {
     const acl = aclOption('ReadWriteLock', options)
     const labels = [...READERS, ...WRITERS]
     const queue = (label: string): WaitQueue => ({ path, label, labels, readers: READERS, acl })
+    this.path = path
     this.read = new FairLock(zk, queue(READERS[0]!), name, READERS)
     this.write = new FairLock(zk, queue(WRITERS[0]!), name, WRITERS)
   }

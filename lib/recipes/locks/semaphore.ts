@@ -42,6 +42,8 @@ const permitWaiters = new PerPath<PermitWaiters>()
  * await fetch(url, { signal: lease.signal })
  */
 export class Semaphore {
+  /** The znode of the semaphore. */
+  readonly path: string
   readonly #zk: AnyClient
   readonly #queue: WaitQueue
   readonly #name: string
@@ -52,6 +54,7 @@ export class Semaphore {
   constructor(zk: AnyClient, path: string, options: SemaphoreOptions) {
     this.#name = contenderName('Semaphore', path, options, ['permits'])
     this.#total = checkedPermits(path, options.permits, PERMITS_MAX)
+    this.path = path
     this.#zk = zk
     const acl = aclOption('Semaphore', options)
     this.#queue = { path: joinPath(path, 'locks'), label: LOCK, labels: [LOCK, KAZOO_LOCK], acl }
@@ -78,12 +81,13 @@ export class Semaphore {
   /**
    * Waits for permits, runs `work` with the lease, and releases it. Settles as `work` does, or rejects as `acquire`
    * does. If the lease is lost meanwhile, `lease.signal` aborts, and `work` must end.
+   * `signal` aborts `lease.signal` too. The permits are held until `work` has ended. `timeout` limits only the wait.
    *
    * @example await semaphore.run(lease => fetch(url, { signal: lease.signal }), { timeout: 5_000 })
    */
   async run<R>(work: (lease: Lease) => R | Promise<R>, options: PermitOptions = {}): Promise<R> {
-    if (typeof work !== 'function') throw badArguments('run: work must be a function', this.#permits.path)
-    return holding(await this.acquire(options), work)
+    if (typeof work !== 'function') throw badArguments('run: work must be a function', this.path)
+    return holding(await this.acquire(options), work, options.signal)
   }
 
   /**
@@ -119,11 +123,11 @@ export class Semaphore {
     const internals = internalsOf(this.#zk)
     return within(
       internals,
-      `${what} ${this.#permits.path}`,
+      `${what} ${this.path}`,
       options,
       signal => {
         const most = Math.min(this.#total, PERMITS_AT_ONCE_MAX)
-        const wanted = checkedPermits(this.#permits.path, options.permits ?? 1, most)
+        const wanted = checkedPermits(this.path, options.permits ?? 1, most)
         return untilDone(internals, signal, () => work(wanted, signal))
       },
       ['permits'],
@@ -153,7 +157,7 @@ export class Semaphore {
     const zk = this.#zk
     const layout = { queue: this.#queue, leases: this.#permits.leases, total: this.#total }
     // Objects that disagree on the total must not share their counts.
-    const path = `${this.#permits.path}\0${this.#total}`
+    const path = `${this.path}\0${this.#total}`
     return permitWaiters.use(
       { zk, owner: session, path },
       unused => new PermitWaiters(zk, session, layout, unused),

@@ -10,6 +10,7 @@ import { badArguments } from '../../client/values/client-options.js'
 import { json } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { limitsIn } from '../../platform/ignored-options.js'
 import { backOff } from '../../platform/waits.js'
 import type { LeaderTime } from '../lease/leader-time.js'
 import { Lease } from '../lease/lease.js'
@@ -86,7 +87,7 @@ export class QueueItem<T> implements AsyncDisposable {
   /** Ends the delivery in the tree. */
   #leave: (over: AbortSignal) => Promise<void>
 
-  /** Internal: `queue.take()` returns items. */
+  /** @internal `queue.take()` returns items. */
   constructor(context: QueueContext, { id, value, deliveries, path, stat, session }: Delivery<T>) {
     this.#context = context
     this.id = id
@@ -121,7 +122,7 @@ export class QueueItem<T> implements AsyncDisposable {
         await (this.#isLast ? this.#makeDeadLetter(refusal, over) : this.#delay(retryDelay(this.deliveries), over))
       }
     }
-    await this.#within('finishing', options, async () => {
+    await this.#within('finishing', this.#limitsIn('QueueItem.done', options), async () => {
       await this.#end(finish).catch(error => {
         throw refusal ?? error
       })
@@ -141,7 +142,7 @@ export class QueueItem<T> implements AsyncDisposable {
     checkDelay('retry', delay)
     if (this.#isLast) return this.fail(reason ?? `not done in ${this.deliveries} deliveries`, limits)
     await this.#within('requeueing', limits, async () => {
-      this.lease.signal.throwIfAborted()
+      this.#requireHeld()
       await (delay === 0 ? this.lease.release() : this.#end(over => this.#delay(delay, over)))
     })
   }
@@ -153,7 +154,8 @@ export class QueueItem<T> implements AsyncDisposable {
    * @example await item.fail('no such customer')
    */
   fail(reason: unknown, options: WaitOptions = {}): Promise<void> {
-    return this.#within('making a dead letter of', options, () => this.#end(over => this.#makeDeadLetter(reason, over)))
+    const limits = this.#limitsIn('QueueItem.fail', options)
+    return this.#within('making a dead letter of', limits, () => this.#end(over => this.#makeDeadLetter(reason, over)))
   }
 
   /** Returns the item to the queue if it is still held. */
@@ -163,6 +165,15 @@ export class QueueItem<T> implements AsyncDisposable {
 
   get #isLast(): boolean {
     return this.deliveries >= this.#context.deliveriesMax
+  }
+
+  #requireHeld(): void {
+    const { whyEnded } = this.lease
+    if (whyEnded !== undefined) throw whyEnded
+  }
+
+  #limitsIn(call: string, options: WaitOptions): WaitOptions {
+    return limitsIn(internalsOf(this.#context.zk), call, options) ?? {}
   }
 
   #within(what: string, options: WaitOptions, write: () => Promise<void>): Promise<void> {
@@ -199,8 +210,8 @@ export class QueueItem<T> implements AsyncDisposable {
 
   /** Releases the lease by `write`. If that fails, the item is requeued. */
   async #end(write: (over: AbortSignal) => Promise<void>): Promise<void> {
-    const { signal, path } = this.lease
-    signal.throwIfAborted()
+    this.#requireHeld()
+    const { path } = this.lease
     const giveBack = this.#leave
     let failure: unknown = new ZooKeeperError('LEASE_LOST', `${path}: the session ended before there was an answer`, {
       path,

@@ -8,19 +8,20 @@ import type { Client } from '../../client/client.js'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { text } from '../../client/values/codec.js'
-import { hasCode } from '../../model/errors.js'
 import { nameOf } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
-import { onAbort } from '../../platform/waits.js'
 import { LeaderTime } from '../lease/leader-time.js'
 import { aclOption, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
-import { answered, checkWait, type WaitOptions, within } from '../lease/scope.js'
+import { answered, type WaitOptions, within } from '../lease/scope.js'
 import { type DeadLetter, discard, idOf, putBack, readLetters } from './dead-letters.js'
 import { QueueFolders } from './queue-folders.js'
-import { checkDelay, type QueueContext, type QueueItem, retryDelay } from './queue-item.js'
+import { checkDelay, type QueueContext, type QueueItem } from './queue-item.js'
 import { priorityOf, QueueLayout } from './queue-layout.js'
 import { QueueTaker } from './queue-taker.js'
+import { type WorkOptions, workOn } from './queue-worker.js'
 import { QueueWriter } from './queue-writer.js'
+
+export type { WorkOptions }
 
 export interface QueueOptions extends RecipeOptions {
   /** After this many deliveries without `done()`, an item becomes a dead letter. At least 1. @default 10 */
@@ -63,6 +64,8 @@ const VALUES_MAX = 1000
  * await mails.work(async ({ value, lease }) => send(value, { signal: lease.signal }), { signal, concurrency: 4 })
  */
 export class Queue<T> {
+  /** The znode of the queue. */
+  readonly path: string
   readonly #context: QueueContext
   readonly #taker: QueueTaker<T>
   readonly #writer: QueueWriter<T>
@@ -75,6 +78,7 @@ export class Queue<T> {
       throw badArguments('Queue: deliveriesMax must be a whole number from 1', path)
     if (!isWhole(sizeMax, 1, SIZE_MAX))
       throw badArguments(`Queue: sizeMax must be a whole number from 1 to ${SIZE_MAX}`, path)
+    this.path = path
     const layout = new QueueLayout(path)
     const folders = new QueueFolders(zk, layout, aclOption('Queue', options))
     this.#context = { zk, layout, folders, time: new LeaderTime(zk, layout.delayed), name, deliveriesMax }
@@ -122,7 +126,10 @@ export class Queue<T> {
   /**
    * Takes items in a loop. An item is done when `handle` resolves. If `handle` rejects, the item is redelivered after a
    * back-off that doubles from 1 s up to a minute, and finally becomes a dead letter.
-   * Resolves when `signal` has aborted and the items in progress are finished. Rejects when the client has ended.
+   *
+   * `signal` stops the taking, and aborts `lease.signal` of the items in progress. If `handle` has read `lease.signal`,
+   * it may stop early: its item is delivered again at once, unless it has called `done()`. Other handlers finish as
+   * usual. Resolves when all have ended. Rejects when the client has ended, and with OPERATION_TIMEOUT.
    *
    * @example await queue.work(async ({ value, lease }) => resize(value, lease.signal), { signal, concurrency: 4 })
    */
@@ -181,59 +188,4 @@ export class Queue<T> {
     const { zk, layout } = this.#context
     return within(internalsOf(zk), `${what} ${layout.root}`, options, work)
   }
-}
-
-export interface WorkOptions {
-  /** Stops taking items. Those in progress are finished. */
-  readonly signal?: AbortSignal | undefined
-  /** How many items are processed at once, from 1 to 1000. @default 1 */
-  readonly concurrency?: number | undefined
-}
-
-const CONCURRENCY_MAX = 1000
-
-/** Resolves when `signal` has aborted and no item is in progress. Rejects when the client has ended. */
-async function workOn<T>(
-  take: (options: WaitOptions) => Promise<QueueItem<T>>,
-  handle: (item: QueueItem<T>) => unknown,
-  options: WorkOptions,
-): Promise<void> {
-  checkNames('work', options, ['signal', 'concurrency'])
-  const { signal, concurrency = 1 } = options
-  checkWait('work', signal, undefined)
-  if (typeof handle !== 'function') throw badArguments('work: handle must be a function')
-  if (!isWhole(concurrency, 1, CONCURRENCY_MAX))
-    throw badArguments(`work: concurrency must be a whole number from 1 to ${CONCURRENCY_MAX}`)
-  const stop = new AbortController()
-  const unlisten = signal && onAbort(signal, () => stop.abort())
-  if (signal?.aborted === true) stop.abort()
-  const work = async (): Promise<void> => {
-    while (!stop.signal.aborted) {
-      try {
-        await workOnOne(await take({ signal: stop.signal }), handle)
-      } catch (error) {
-        if (stop.signal.aborted && hasCode(error, 'ABORTED')) return
-        // An item whose lease is lost is delivered again.
-        if (!hasCode(error, 'LEASE_LOST')) throw error
-      }
-    }
-  }
-  try {
-    await Promise.all(Array.from({ length: concurrency }, work))
-  } finally {
-    stop.abort()
-    unlisten?.()
-  }
-}
-
-async function workOnOne<T>(item: QueueItem<T>, handle: (item: QueueItem<T>) => unknown): Promise<void> {
-  const { lease, deliveries } = item
-  try {
-    await handle(item)
-  } catch (reason) {
-    if (!lease.signal.aborted) await item.retry({ delay: retryDelay(deliveries), reason })
-    return
-  }
-  // The handler may have ended the item itself.
-  if (!lease.signal.aborted) await item.done()
 }

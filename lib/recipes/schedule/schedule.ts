@@ -11,6 +11,7 @@ import { text } from '../../client/values/codec.js'
 import { hasCode } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import { aclOption, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import type { WaitOptions } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { lead } from '../locks/lead.js'
 import { type CronTimes, cronTimes } from './cron-times.js'
@@ -39,8 +40,9 @@ export interface ScheduleOptions extends RecipeOptions {
  * await nightly.run(({ due, lease }) => report(due, { signal: lease.signal, fence: lease.fence }), { signal })
  */
 export class Schedule {
+  /** The znode of the schedule. */
+  readonly path: string
   readonly #zk: Client<string>
-  readonly #path: string
   readonly #leader: ScheduleLeader
   readonly #options: RecipeOptions
 
@@ -48,7 +50,7 @@ export class Schedule {
     if (!(leader instanceof ScheduleLeader))
       throw badArguments('Schedule: call `await Schedule.open(…)` instead of `new Schedule(…)`')
     this.#zk = zk.withCodec(text)
-    this.#path = path
+    this.path = path
     this.#options = options
     this.#leader = leader
   }
@@ -78,17 +80,18 @@ export class Schedule {
    * Runs the job whenever it is due and this process leads. An error that the job throws is kept as the outcome.
    * Resolves when `signal` has aborted and the running job has ended. If the job throws after the abort, another
    * process reruns it. Rejects when the client has ended, with SESSION_EXPIRED or CLOSED, and with NO_AUTH.
+   * `timeout` limits each wait for the leadership, as in `lead`.
    *
    * @example await nightly.run(({ due }) => report(due), { signal })
    */
-  async run(job: ScheduledJob, options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
-    checkNames('run', options, ['signal'])
-    const { signal } = options
-    if (typeof job !== 'function') throw badArguments('run: job must be a function', this.#path)
-    const leading = joinPath(this.#path, 'leader')
+  async run(job: ScheduledJob, options: WaitOptions = {}): Promise<void> {
+    checkNames('run', options, ['signal', 'timeout'])
+    const { signal, timeout } = options
+    if (typeof job !== 'function') throw badArguments('run: job must be a function', this.path)
+    const leading = joinPath(this.path, 'leader')
     do {
       try {
-        await lead(this.#zk, leading, lease => this.#leader.serve(lease, job), { ...this.#options, signal })
+        await lead(this.#zk, leading, lease => this.#leader.serve(lease, job), { ...this.#options, signal, timeout })
       } catch (error) {
         if (!signal?.aborted || !hasCode(error, 'ABORTED')) throw error
       }
@@ -101,6 +104,6 @@ export class Schedule {
    * @example nightly.state$.subscribe(({ last }) => last?.outcome === 'failed' && alert(last.error))
    */
   get state$(): Observable<ScheduleState> {
-    return this.#zk.data$(joinPath(this.#path, 'state')).pipe(map(({ value }) => shownState(readState(value))))
+    return this.#zk.data$(joinPath(this.path, 'state')).pipe(map(({ value }) => shownState(readState(value))))
   }
 }

@@ -32,8 +32,12 @@ describe('options that a call does not have', () => {
       ...['data$', 'exists$', 'children$', 'subtree$', 'op.get', 'op.getChildren'],
       ...['view.get', 'view.exists', 'view.getChildren', 'view.set', 'view.delete', 'memberList$', 'close'],
     ]
+    const advice = (call: string): string => {
+      if (call === 'close') return 'It has signal, timeout'
+      return ['view.set', 'view.delete'].includes(call) ? 'It has version' : 'Did you mean fresh of Client.get?'
+    }
     expect(channel.warnings).to.deep.equal(
-      calls.map(call => `${call} does not have these options, and ignores them: fresh`),
+      calls.map(call => `${call} does not have these options, and ignores them. ${advice(call)}: fresh`),
     )
   })
 

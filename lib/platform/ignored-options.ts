@@ -1,0 +1,53 @@
+/**
+ * Warns of unknown options where an earlier release accepted any. A refusal would break the programs that pass them.
+ * A new call refuses unknown options instead (option-checks.ts).
+ */
+import { nearest } from './nearest.js'
+import { isObject } from './option-checks.js'
+
+interface Warner {
+  readonly warn?: ((message: string, fields: Readonly<Record<string, unknown>>) => void) | undefined
+}
+
+/** The options of one call. */
+export interface KnownOptions {
+  readonly names?: readonly string[]
+  /** Another call, whose options are mistaken for those of this one. */
+  readonly related?: { readonly call: string; readonly names: readonly string[] }
+}
+
+const LIMITS = { names: ['signal', 'timeout'] }
+
+const warnedCalls = new WeakMap<Warner, Set<string>>()
+
+/** Warns once for each call and `warner`. `options` may be any value. */
+export function warnOfIgnored(warner: Warner, call: string, options: unknown, known: KnownOptions = {}): void {
+  if (!isObject(options) || warnedCalls.get(warner)?.has(call)) return
+  const given = Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : name))
+  const ignored = given.filter(name => !known.names?.includes(name))
+  if (ignored.length === 0) return
+  warnedCalls.set(warner, new Set(warnedCalls.get(warner)).add(call))
+  const meant = ignored.flatMap(name => meantBy(name, known) ?? [])
+  const advice = meant.length > 0 ? `Did you mean ${meant.join(', ')}?` : `It has ${known.names?.join(', ') ?? 'none'}`
+  warner.warn?.(`${call} does not have these options, and ignores them. ${advice}`, { options: ignored })
+}
+
+function meantBy(name: string, { names = [], related }: KnownOptions): string | undefined {
+  const [own, other] = [names, related?.names ?? []].map(each => (each.includes(name) ? name : nearest(name, each)))
+  return own ?? (other && `${other} of ${related?.call}`)
+}
+
+/**
+ * The `signal` and `timeout` of a call that had no options in an earlier release. Undefined unless `options` is a plain
+ * object: as a listener, a method gets an event, an index or the name of a signal.
+ */
+export function limitsIn<Limits extends { readonly signal?: unknown; readonly timeout?: unknown }>(
+  warner: Warner,
+  call: string,
+  options: Limits | undefined,
+): Pick<Limits, 'signal' | 'timeout'> | undefined {
+  // By its name, because Jest runs the application in another realm.
+  if (options?.constructor?.name !== 'Object') return undefined
+  warnOfIgnored(warner, call, options, LIMITS)
+  return { signal: options.signal, timeout: options.timeout }
+}
