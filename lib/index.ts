@@ -45,6 +45,7 @@ export type {
 } from './client/streams/streams.js'
 export type { CallOptions, ClientOptions } from './client/values/client-options.js'
 export { type Codec, json, makeCodec, raw, text } from './client/values/codec.js'
+export type { DeepReadonly, Frozen, FrozenArray } from './client/values/frozen.js'
 export { type StandardSchema, withSchema } from './client/values/schema.js'
 export type { Stat } from './client/values/stat.js'
 export type { ZnodeHandle } from './client/znode-handle.js'

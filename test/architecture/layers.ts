@@ -198,7 +198,7 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'zookeeper/client',
-    may: ['platform', 'platform/*', 'client', 'zookeeper/jute', 'node:dns/promises', 'node:net', 'node:tls'],
+    may: ['platform', 'platform/*', 'client', 'zookeeper/jute', 'node:dns/promises', 'node:fs', 'node:net', 'node:tls'],
   },
 
   {
