@@ -128,7 +128,7 @@ export class Client<T = Uint8Array>
     this.#codec = codec
     this.#chroot = chroot
     this.#requests = new Requests(shared.session, chroot)
-    attachInternals(this, shared.internals, chroot.prefix)
+    attachInternals(this, shared.internals, chroot.prefix, codec)
   }
 
   get(path: string, options: ReadOptions = {}): Promise<Data<T>> {
