@@ -86,6 +86,21 @@ export function reachFront(
   return withKnown(zk, contender.session, queue, known => known.reachFront(contender, signal))
 }
 
+/** Whether this contender has the grant now. */
+export function isFirst(
+  zk: AnyClient,
+  queue: WaitQueue,
+  contender: OwnContender,
+  signal: AbortSignal,
+): Promise<boolean> {
+  return withKnown(zk, contender.session, queue, known => known.isFirst(contender, signal))
+}
+
+/** Whether a new contender would have the grant. */
+export function admits(zk: AnyClient, session: object, queue: WaitQueue, signal: AbortSignal): Promise<boolean> {
+  return withKnown(zk, session, queue, known => known.admits(queue.label, signal))
+}
+
 async function leaveAfter(beforeLeaving: (() => Promise<void>) | undefined, contender: OwnContender): Promise<void> {
   await beforeLeaving?.()
   await contender.leave()
@@ -101,11 +116,10 @@ export function tryGrant(
   const internals = internalsOf(zk)
   const attempt = async (signal: AbortSignal): Promise<Lease | undefined> => {
     const session = await internals.nextSession({ signal })
-    if (!(await withKnown(zk, session, queue, known => known.admits(queue.label, signal)))) return undefined
-    return contendOnce(zk, queue, data, signal, async contender => {
-      const isFirst = await withKnown(zk, contender.session, queue, known => known.isFirst(contender, signal))
-      return isFirst ? new Lease({ zk, ...contender }) : undefined
-    })
+    if (!(await admits(zk, session, queue, signal))) return undefined
+    return contendOnce(zk, queue, data, signal, async contender =>
+      (await isFirst(zk, queue, contender, signal)) ? new Lease({ zk, ...contender }) : undefined,
+    )
   }
   return within(internals, `trying ${queue.path}`, options, signal =>
     untilDone(internals, signal, () => attempt(signal)),
