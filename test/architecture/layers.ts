@@ -227,10 +227,13 @@ export const layers: readonly Layer[] = [
       'client',
       'host',
       'host/metrics',
+      'recipes',
+      'recipes/cron',
       'zookeeper/client',
       'node:*',
     ],
     mayAsType: ['monitoring/admin/page'],
+    reason: 'recipes: the admin page reads their znodes with their own code, and loads it at its first request',
   },
   { name: 'monitoring/admin/page', may: [], reason: 'it runs in a browser, which loads only this folder' },
   {
@@ -287,7 +290,7 @@ export const importedOnlyBy: ReadonlyMap<string, readonly string[]> = new Map([
   // The parts of the core do not import the files that put them together.
   ['core', ['host', 'testing', 'entry', 'cli']],
   // An application that imports no recipes loads none. The commands lock and elect need them.
-  ['recipes', ['cli', 'integrations/*']],
+  ['recipes', ['cli', 'monitoring', 'integrations/*']],
   // Nothing else may load its optional package.
   ['monitoring/opentelemetry', []],
 ])
