@@ -22,7 +22,7 @@ import { WholeState } from './log/whole-state.js'
 import type { Departure } from './members/member-changes.js'
 import type { ResolvedPeerOptions } from './options/peer-options.js'
 import { PeerParts } from './peer-parts.js'
-import { inspect } from './status/inspector.js'
+import { inspect, reportForOthers } from './status/inspector.js'
 import type { Inspected, Question } from './status/peer-inspection.js'
 import type { AutopilotReport, StatusSource } from './status/status-report.js'
 import type { SteppedCore } from './stepped-core.js'
@@ -97,6 +97,7 @@ export class PeerHost implements StatusSource {
         core,
         logger: this.logger,
         inspect: question => this.inspect(question),
+        ownReport: () => reportForOthers(this),
         heldUntil: session => core.heldUntil(session, clock.now()),
         lookUp: (client, request) => {
           const now = clock.now()

@@ -7,6 +7,7 @@
 
 import type { PeerStatus } from '../core/peer-status.js'
 import type { Access } from '../core/tree/access.js'
+import type { InspectedMember } from '../model/messages/inspection.js'
 import { Authenticator } from '../platform/auth/authenticator.js'
 import type { Logger } from '../platform/logger.js'
 import { systemPoolProbe } from '../platform/pool-probe.js'
@@ -36,6 +37,7 @@ import { accessOf, schemesOf } from './options/auth-options.js'
 import type { ResolvedPeerOptions } from './options/peer-options.js'
 import type { EffectTargets } from './perform.js'
 import { CommitWatch } from './status/commit-watch.js'
+import { MemberReports } from './status/member-reports.js'
 import type { Inspect } from './status/peer-inspection.js'
 import { ProposalSizes } from './status/proposal-sizes.js'
 import { RecentEvents } from './status/recent-events.js'
@@ -50,6 +52,8 @@ interface PartsDependencies extends Pick<LocalChannelDependencies, 'push' | 'off
   readonly logger: Logger
   readonly core: Pick<SteppedCore, 'replica' | 'log' | 'status'>
   readonly inspect: Inspect
+  /** This peer's report for the admin page of another member. */
+  readonly ownReport: () => InspectedMember
   /** Publishes a change of the links or of the disk space at once. */
   readonly changed: () => void
   /** The status of the core has changed. The host publishes it after the batch. */
@@ -78,6 +82,7 @@ export class PeerParts implements EffectTargets {
   readonly proposalSizes = new ProposalSizes()
   readonly recentEvents: RecentEvents
   readonly roles: RoleHistory
+  readonly reports: MemberReports
   readonly spans = new LeaderSpans()
   readonly meters: Meters | undefined
   readonly alarm: Alarm
@@ -156,6 +161,7 @@ export class PeerParts implements EffectTargets {
       logBytes: options.checkpointLogBytes,
       znodeHistory: this.znodeHistory,
     })
+    this.reports = new MemberReports({ id: options.id, clock, links: () => this.links.all, own: host.ownReport })
     this.links = new Links({
       options,
       incarnation: recovered.identity.place ?? recovered.identity.incarnation,
@@ -170,6 +176,7 @@ export class PeerParts implements EffectTargets {
         push({ kind: 'unlinked', peer, link })
       },
       message: (link, message) => push({ kind: 'message', link, message }),
+      reportFrame: (link, frame) => this.reports.received(link, frame),
       snapshots: {
         begin: link => this.snapshots.begin(link),
         chunk: (link, bytes) => this.snapshots.chunk(link, bytes),

@@ -20,7 +20,10 @@ export interface PeerReadDependencies {
   readonly afterLoop: (callback: () => void) => void
 }
 
-const TOPICS: readonly Topic[] = ['member', 'sessions', 'ephemerals', 'watches', 'lines']
+const TOPICS: readonly Topic[] = [
+  ...(['member', 'others', 'sessions', 'ephemerals', 'watches'] as const),
+  ...(['lines', 'groups', 'queues', 'schedules', 'limits'] as const),
+]
 
 const NO_STAT = {
   ...{ czxid: ZERO, mzxid: ZERO, pzxid: ZERO, ctime: 0, mtime: 0 },

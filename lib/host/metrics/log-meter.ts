@@ -5,6 +5,7 @@
  * also for the writes of other members' clients.
  */
 import type { Proposal } from '../../model/messages/txn.js'
+import type { ActivityStep } from './activity-meter.js'
 import { Histogram, histogram, histogramOf, type Reading, summary, value } from './readings.js'
 import { Sampler } from './sampler.js'
 
@@ -21,6 +22,7 @@ const EXACT_GROUPS = 100
 
 export class LogMeter {
   readonly #clock: { now(): number }
+  readonly #activity: ActivityStep
   readonly #entries = new Sampler(EXACT_ENTRIES)
   readonly #groups = new Sampler(EXACT_GROUPS)
   readonly #stage = new Map<Proposal['txn']['kind'], Histogram>()
@@ -33,11 +35,13 @@ export class LogMeter {
   /** One group is written at a time. */
   #group = { weight: 0, at: 0 }
 
-  constructor(clock: { now(): number }) {
+  constructor(clock: { now(): number }, activity: ActivityStep) {
     this.#clock = clock
+    this.#activity = activity
   }
 
   appending(op: number, proposals: readonly Proposal[]): void {
+    this.#activity.logged += proposals.length
     for (const { txn, cxid } of proposals) {
       const { kind } = txn
       if (kind === 'createSession') this.#sessions.opened++

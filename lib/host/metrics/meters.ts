@@ -2,6 +2,7 @@
  * The counters and histograms of a running peer. A peer with `metrics: false` has none.
  * A meter is passive: it sets no timer, and no decision of the peer depends on it.
  */
+import { ActivityMeter } from './activity-meter.js'
 import { LogMeter } from './log-meter.js'
 import { type Reading, value } from './readings.js'
 import { RequestMeter } from './request-meter.js'
@@ -9,6 +10,7 @@ import { RoleMeter } from './role-meter.js'
 import { REFILL_MS } from './sampler.js'
 
 export class Meters {
+  readonly activity = new ActivityMeter()
   readonly requests: RequestMeter
   readonly log: LogMeter
   readonly roles: RoleMeter
@@ -16,8 +18,8 @@ export class Meters {
   #refillAt = Number.NEGATIVE_INFINITY
 
   constructor(clock: { now(): number }) {
-    this.requests = new RequestMeter(clock)
-    this.log = new LogMeter(clock)
+    this.requests = new RequestMeter(clock, this.activity.current)
+    this.log = new LogMeter(clock, this.activity.current)
     this.roles = new RoleMeter(clock)
   }
 
@@ -26,6 +28,7 @@ export class Meters {
     if (stalled) this.#stalls++
     if (now < this.#refillAt) return
     this.#refillAt = now + REFILL_MS
+    this.activity.timeIs(now)
     this.requests.refill(now)
     this.log.refill()
   }

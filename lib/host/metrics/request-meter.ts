@@ -9,6 +9,7 @@ import type { Input } from '../../core/input.js'
 import type { ErrorCode } from '../../model/errors.js'
 import type { ClientId } from '../../model/ids.js'
 import type { RequestKind } from '../../model/messages/request.js'
+import type { ActivityStep } from './activity-meter.js'
 import { Histogram, histogram, histogramOf, type Reading, summary, value } from './readings.js'
 import { Sampler } from './sampler.js'
 
@@ -40,6 +41,7 @@ const VIA_LEADER: readonly RequestKind[] = [
 
 export class RequestMeter {
   readonly #clock: { now(): number }
+  readonly #activity: ActivityStep
   readonly #operations = new Map<RequestKind, Operation>()
   readonly #errors = new Map<ErrorCode, number>()
   /** The timed requests in the inbox, in inbox order. */
@@ -56,8 +58,9 @@ export class RequestMeter {
   #minMs = Number.POSITIVE_INFINITY
   #maxMs = 0
 
-  constructor(clock: { now(): number }) {
+  constructor(clock: { now(): number }, activity: ActivityStep) {
     this.#clock = clock
+    this.#activity = activity
   }
 
   /** A request was offered to the inbox. `accepted` is false if the inbox was full. */
@@ -164,6 +167,11 @@ export class RequestMeter {
     operation.total.observe(ms, weight)
     this.#minMs = Math.min(this.#minMs, ms)
     this.#maxMs = Math.max(this.#maxMs, ms)
+    if (operation.viaLeader && operation.kind !== 'sync') {
+      this.#activity.answered += weight
+      this.#activity.sumMs += ms * weight
+      this.#activity.maxMs = Math.max(this.#activity.maxMs, ms)
+    }
     // A reply that no commit caused, such as a refusal, has passed through neither stage.
     if (!operation.viaLeader || Number.isNaN(this.#committedAt)) return
     histogramOf(operation.stages, 'quorum').observe(this.#committedAt - steppedAt, weight)

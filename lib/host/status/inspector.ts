@@ -10,7 +10,6 @@ import type { Access } from '../../core/tree/access.js'
 import type { SessionId } from '../../model/ids.js'
 import {
   bySessionWeight,
-  contenderOf,
   type InspectedClient,
   type InspectedMember,
   type InspectedSession,
@@ -20,17 +19,22 @@ import {
   type Rows,
 } from '../../model/messages/inspection.js'
 import { type Identity, Permission, TRUSTED } from '../../model/tree/acl.js'
-import { parentOf } from '../../model/tree/path.js'
+import { joinPath, parentOf } from '../../model/tree/path.js'
+import { type ChildMark, childMarks, contenderOf, headOf, isGroupMember } from '../../model/tree/recipe-marks.js'
 import { formatZxid } from '../../model/zxid.js'
 import type { Audit } from '../clients/audit.js'
 import { permitsAll } from '../clients/root-access.js'
 import { reportHealth } from './health-report.js'
+import type { MemberReports } from './member-reports.js'
 import type { Inspected, Question } from './peer-inspection.js'
+import { inspectQuorum } from './safe-to-stop.js'
 import { reportStatus, type StatusSource } from './status-report.js'
 
 /** One search reads at most this many entries, and this many characters of their paths. */
 const ENTRIES_MAX = 100_000
 const CHARACTERS_MAX = 8 * 1024 * 1024
+/** A parent is no group or wait queue if this many of its ephemeral children are no members of one. */
+const TRIES_MAX = 8
 /** The total length of the paths in one answer. */
 const ANSWER_CHARACTERS_MAX = 256 * 1024
 
@@ -42,13 +46,15 @@ export interface ListDependencies {
   readonly shows: (path: string) => boolean
 }
 
-const lists = { sessions: listSessions, ephemerals: listEphemerals, watches: listWatches, lines: listWaitQueues }
+interface InspectorParts {
+  readonly access: Access
+  readonly audit: Pick<Audit, 'administered'>
+  readonly reports: Pick<MemberReports, 'collect'>
+}
 
-export function inspect(
-  peer: StatusSource,
-  { access, audit }: { readonly access: Access; readonly audit: Pick<Audit, 'administered'> },
-  question: Question,
-): Inspected {
+const lists = { sessions: listSessions, ephemerals: listEphemerals, watches: listWatches }
+
+export function inspect(peer: StatusSource, { access, audit, reports }: InspectorParts, question: Question): Inspected {
   const { topic, filter, identities = TRUSTED, address } = question
   const { tree } = peer.core.replica
   if (!permitsAll(access, tree.get('/')!.acl, identities)) {
@@ -56,6 +62,11 @@ export function inspect(
     return undefined
   }
   if (topic === 'member') return inspectMember(peer)
+  if (topic === 'others') {
+    const { appliedList, leader } = peer.core.status
+    const ids = appliedList.members.map(({ id }) => id)
+    return reports.collect(ids, leader)
+  }
   const dependencies: ListDependencies = {
     core: peer.core,
     member: peer.options.id,
@@ -67,12 +78,27 @@ export function inspect(
       return access.permits(tree.get(above)!.acl, identities, Permission.READ)
     },
   }
-  return lists[topic](dependencies, filter)
+  if (topic === 'sessions' || topic === 'ephemerals' || topic === 'watches') return lists[topic](dependencies, filter)
+  // A mark in data that the caller may not read does not count.
+  const dataAt = (path: string): string => {
+    const { acl, data } = tree.get(path)!
+    return access.permits(acl, identities, Permission.READ) ? headOf(data) : ''
+  }
+  if (topic === 'lines') return listParents(dependencies, filter, path => contenderOf(path) !== undefined)
+  if (topic === 'groups') return listParents(dependencies, filter, path => isGroupMember(path, dataAt(path)))
+  return listMarked(dependencies, filter, childMarks[topic], dataAt)
+}
+
+/** Without the members that need no link, the reports of a fleet do not grow with the square of its size. */
+export function reportForOthers(peer: StatusSource): InspectedMember {
+  const report = inspectMember(peer)
+  return { ...report, links: report.links.filter(({ connected, needed }) => connected || needed) }
 }
 
 function inspectMember(peer: StatusSource): InspectedMember {
   const { id, ensemble, state, role, serving, leader, epoch, members, clients } = reportStatus(peer)
-  const { replica, counts, leadership } = peer.core
+  const { replica, counts, leadership, status } = peer.core
+  const standbys = new Set(status.appliedList.members.flatMap(({ id, standby }) => (standby ? [id] : [])))
   const { causes, safeToStop } = reportHealth(peer)
   const acked = new Map(leadership?.learners.map(learner => [learner.peer, formatZxid(learner.acked)]))
   return {
@@ -82,9 +108,12 @@ function inspectMember(peer: StatusSource): InspectedMember {
     sessions: replica.sessions.size,
     watches: counts.watches,
     ...{ causes, safeToStop },
+    quorum: serving ? inspectQuorum(peer, causes) : undefined,
+    activity: peer.monitors.meters?.activity.read(peer.options.clock.now()),
     links: members.map(({ id, address, role, connected, linkNeeded, trouble }) => ({
       ...{ id, address, connected, needed: linkNeeded, trouble },
       votes: role !== 'observer',
+      standby: (role === 'observer' && standbys.has(id)) || undefined,
       acked: acked.get(id),
     })),
     roles: peer.monitors.roles.changes,
@@ -126,16 +155,38 @@ export function listWatches({ core, member, shows }: ListDependencies, filter: s
   return search(all(), ({ path }) => path.includes(part) && shows(path))
 }
 
-function listWaitQueues(dependencies: ListDependencies, filter: string): Inspections['lines'] {
+/** The parents of the ephemeral znodes that `isMember` accepts. */
+function listParents(dependencies: ListDependencies, filter: string, isMember: (path: string) => boolean) {
   const { session, part } = readFilter(filter)
-  const seen = new Set<string>()
+  const tries = new Map<string, number>()
   const found = search(ephemeralsOf(dependencies, session), ({ path }) => {
-    const queue = parentOf(path)
-    if (seen.has(queue) || contenderOf(path) === undefined) return false
-    seen.add(queue)
-    return queue.includes(part) && dependencies.shows(path)
+    const parent = parentOf(path)
+    const tried = tries.get(parent) ?? 0
+    if (tried >= TRIES_MAX || !parent.includes(part)) return false
+    const isFound = isMember(path)
+    tries.set(parent, isFound ? TRIES_MAX : tried + 1)
+    return isFound && dependencies.shows(path) && dependencies.shows(parent)
   })
   return { ...found, rows: found.rows.map(({ path }) => parentOf(path)) }
+}
+
+/** Looks only at znodes that have children, and never lists those. So leaves cost nothing, however many there are. */
+function listMarked(
+  { core: { replica }, shows }: ListDependencies,
+  filter: string,
+  { children, data }: ChildMark,
+  dataAt: (path: string) => string,
+): Rows<string> {
+  function* parents() {
+    for (const [path, childCount] of replica.tree.parents()) yield { path, childCount }
+  }
+  const found = search(parents(), ({ path, childCount }) => {
+    if (childCount < children.length || !path.includes(filter)) return false
+    if (!children.every(name => replica.tree.has(joinPath(path, name)))) return false
+    const mark = joinPath(path, children[0]!)
+    return (data === undefined || dataAt(mark).includes(data)) && shows(mark) && shows(path)
+  })
+  return { ...found, rows: found.rows.map(({ path }) => path) }
 }
 
 function readFilter(filter: string): { readonly session: SessionId | undefined; readonly part: string } {
@@ -149,7 +200,7 @@ function* ephemeralsOf({ core }: ListDependencies, only: SessionId | undefined):
     for (const path of ephemerals.of(session)) yield { path, session }
 }
 
-function search<Row extends OwnedPath>(all: Iterable<Row>, matches: (row: Row) => boolean): Rows<Row> {
+function search<Row extends { readonly path: string }>(all: Iterable<Row>, matches: (row: Row) => boolean): Rows<Row> {
   const rows: Row[] = []
   let [total, entries, characters, answered] = [0, 0, 0, 0]
   for (const row of all) {

@@ -9,6 +9,7 @@ import { voterSetsOf } from '../../core/quorum/member-lists.js'
 import { type Quorum, quorumInEach, quorumOf } from '../../core/quorum/quorum.js'
 import type { HealthCause, StopSafety } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
+import type { InspectedQuorum } from '../../model/messages/inspection.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { votersAfterStop } from '../members/decide.js'
 import { namedVoters } from './quorum-causes.js'
@@ -21,8 +22,7 @@ export function stopSafety(host: StatusSource, causes: readonly HealthCause[]): 
   if (lifecycle.state !== 'running') return { whyNotSafeToStop: `the peer is ${lifecycle.state}` }
   const { list, leader } = core.status
   const quorum = quorumInEach(voterSetsOf(list))
-  const gone = new Set([...causes.map(({ member }) => member), ...list.members.map(each => each.leaving && each.id)])
-  const inStep = (core.inStep?.() ?? []).filter(id => !gone.has(id) && !host.departure?.departs(id))
+  const inStep = caughtUpMembers(host, causes)
   const settling = whyUnsettled(host, quorum, inStep)
   const rest = settling === undefined ? {} : { settling }
   if (!quorum.voters.has(options.id) || survives(quorum, inStep, options.id)) return rest
@@ -34,6 +34,21 @@ export function stopSafety(host: StatusSource, causes: readonly HealthCause[]): 
       ? 'this voter has no leader, and the next election may need it'
       : `the quorum needs this voter while it lacks ${namedVoters(lagging)}`
   return { whyNotSafeToStop, ...rest }
+}
+
+/** Which voters keep up, and whose crash would cost the quorum. Unlike a stop, a crash hands no vote over. */
+export function inspectQuorum(host: StatusSource, causes: readonly HealthCause[]): InspectedQuorum {
+  const quorum = quorumInEach(voterSetsOf(host.core.status.list))
+  const voters = [...quorum.voters].sort((a, b) => a - b)
+  const members = caughtUpMembers(host, causes)
+  const caughtUp = voters.filter(id => members.includes(id))
+  return { voters, caughtUp, needed: caughtUp.filter(id => !survives(quorum, caughtUp, id)) }
+}
+
+function caughtUpMembers({ core, departure }: StatusSource, causes: readonly HealthCause[]): PeerId[] {
+  const leaving = core.status.list.members.map(each => each.leaving && each.id)
+  const gone = new Set([...causes.map(({ member }) => member), ...leaving])
+  return (core.inStep?.() ?? []).filter(id => !gone.has(id) && !departure?.departs(id))
 }
 
 /** Whether `close()` would hand the vote over or leave, so that the new voters have a quorum. */

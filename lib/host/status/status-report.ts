@@ -134,7 +134,7 @@ export interface StatusSource {
     readonly recentEvents: Pick<RecentEvents, 'causes'>
     readonly roles: Pick<RoleHistory, 'changes'>
     readonly proposalSizes: Pick<ProposalSizes, 'of'>
-    readonly meters: Pick<Meters, 'read'> | undefined
+    readonly meters: Pick<Meters, 'read' | 'activity'> | undefined
   }
   readonly clientCount: number
   /** The damage that was found at startup. It may have been repaired since. */

@@ -4,6 +4,7 @@
  * host/status/inspector.ts answers them. monitoring/admin/ sends them, in the process or over the client port.
  */
 import type { HealthCause } from '../health-causes.js'
+import type { RecipeKind } from '../tree/recipe-marks.js'
 
 /** The maximum number of rows in a list. A filter finds the others. */
 export const ROWS_MAX = 200
@@ -33,9 +34,32 @@ export interface InspectedLink {
   readonly connected: boolean
   /** False between two members that do not vote, which need no link. Earlier releases omit it. */
   readonly needed?: boolean
+  /** It does not vote, and autopilot may give it a vote. */
+  readonly standby?: boolean | undefined
   readonly trouble?: string | undefined
   /** Only a leader knows the end of a learner's durable log. */
   readonly acked?: string | undefined
+}
+
+/** The voters, as a member that serves counts them. */
+export interface InspectedQuorum {
+  readonly voters: readonly number[]
+  /** Those that keep up with the leader. */
+  readonly caughtUp: readonly number[]
+  /** Those without which the others are no quorum. */
+  readonly needed: readonly number[]
+}
+
+export const ACTIVITY_STEP_MS = 2000
+
+/** A member's last minutes. Each list has one entry per step, the oldest first. */
+export interface Activity {
+  /** The transactions that it has logged: the writes of the whole ensemble. */
+  readonly logged: readonly number[]
+  /** The writes of its own clients, and the sum and maximum of their latencies. */
+  readonly answered: readonly number[]
+  readonly sumMs: readonly number[]
+  readonly maxMs: readonly number[]
 }
 
 export interface InspectedMember {
@@ -54,7 +78,11 @@ export interface InspectedMember {
   readonly causes: readonly HealthCause[]
   /** Earlier releases omit it. */
   readonly safeToStop?: boolean
-  /** All members, this peer included. */
+  /** Absent while it does not serve, and in earlier releases. */
+  readonly quorum?: InspectedQuorum | undefined
+  /** Absent with `metrics: false`, and in earlier releases. */
+  readonly activity?: Activity | undefined
+  /** This peer and the other members. A report for another member omits those that need no link. */
   readonly links: readonly InspectedLink[]
   /** Oldest first. */
   readonly roles: readonly RoleChange[]
@@ -85,14 +113,17 @@ export interface OwnedPath {
   readonly session: string
 }
 
-/** A filter is a session id or a substring of a path. For `sessions` it is a substring of an id or identity. */
-export interface Inspections {
+/**
+ * A filter is a session id or a substring of a path. For `sessions` it is a substring of an id or identity.
+ * A kind of recipe lists the paths of those recipes.
+ */
+export interface Inspections extends Readonly<Record<RecipeKind, Rows<string>>> {
   readonly member: InspectedMember
+  /** The reports of the other members. While `pending`, newer ones are about to arrive. */
+  readonly others: { readonly reports: readonly InspectedMember[]; readonly pending: boolean }
   readonly sessions: Rows<InspectedSession>
   readonly ephemerals: Rows<OwnedPath>
   readonly watches: Rows<OwnedPath & { readonly kind: WatchKind; readonly member: number }>
-  /** The wait queues: parents of ephemeral znodes that are named like the contenders of a lock. */
-  readonly lines: Rows<string>
 }
 
 export type Topic = keyof Inspections
@@ -102,12 +133,4 @@ export function bySessionWeight(a: InspectedSession, b: InspectedSession): numbe
   const weightOf = ({ client, ephemerals }: InspectedSession) => ephemerals + (client?.watches ?? 0)
   const attached = Number(b.client !== undefined) - Number(a.client !== undefined)
   return attached || weightOf(b) - weightOf(a) || (a.session < b.session ? -1 : 1)
-}
-
-const CONTENDER = /(-lock-|__lock__|-latch-|-lease-|-__READ__|__rlock__|-__WRIT__)(\d{10}|-\d{9,10})$/
-
-/** The label and number in the name of a contender, as the recipes, Curator and kazoo write them. */
-export function contenderOf(name: string): { readonly label: string; readonly number: number } | undefined {
-  const [, label, number] = CONTENDER.exec(name.slice(-32)) ?? []
-  return label === undefined ? undefined : { label, number: Number(number) }
 }

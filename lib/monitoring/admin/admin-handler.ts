@@ -2,6 +2,8 @@
 import type { OpenedPeer } from '../../host/peer.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { type Checks, checkOptions, isObject, must, trueOrFalse } from '../../platform/option-checks.js'
+import { onAbort } from '../../platform/waits.js'
+import { isStarted, remoteOf, type StartedClient } from '../../start/started-client.js'
 import { type RawRequest, type RawResponse, takeOver } from '../http-adapter.js'
 import type { AdminService } from './admin-service.js'
 import type { AdminOptions } from './source.js'
@@ -11,7 +13,7 @@ export interface AdminHandler extends AsyncDisposable {
   (request: RawRequest, response: RawResponse): Promise<void>
   /** A link to the page signs in if it ends in `#token=` and this token, URL-encoded. */
   readonly token: string
-  /** Ends the page's session and its live streams, which keep an HTTP server from closing. So does `peer.close()`. */
+  /** Ends the page's session and its live streams, which keep an HTTP server from closing. So does the peer's end. */
   close(): Promise<void>
 }
 
@@ -41,22 +43,25 @@ export function randomToken(): string {
 }
 
 /**
- * Serves the admin page under any path prefix: members, tree, sessions, watches, locks and elections.
+ * Serves the admin page under any path prefix: an overview, the tree, and services, locks, schedules, queues and limits.
  * It accepts only connections from this machine, and returns data only with the token. See
  * docs/operating/monitoring.md.
  *
  * @example
- * const admin = adminHandler(peer)
+ * const admin = adminHandler(await start())
  * createServer(admin).listen(8081, '127.0.0.1')
  * console.log(`http://127.0.0.1:8081/#token=${admin.token}`)
  * @example app.use('/admin', adminHandler(peer, { token })) // express
  * @example app.all('/admin/*', { bodyLimit: 2_000_000 }, adminHandler(peer, { token })) // fastify
- * @throws BAD_ARGUMENTS if `peer` is not a peer, BAD_OPTIONS
+ * @param source a peer, or the client of `start()`
+ * @throws BAD_ARGUMENTS for another source, BAD_OPTIONS
  */
-export function adminHandler(peer: OpenedPeer, options: AdminOptions = {}): AdminHandler {
-  if (typeof peer?.health !== 'function')
-    throw new ZooKeeperError('BAD_ARGUMENTS', 'adminHandler needs a peer, from await Peer.open()')
+export function adminHandler(source: OpenedPeer | StartedClient, options: AdminOptions = {}): AdminHandler {
+  if (typeof source?.health !== 'function')
+    throw new ZooKeeperError('BAD_ARGUMENTS', 'adminHandler needs the result of await start() or await Peer.open()')
   checkAdminOptions(options)
+  if (isStarted(source) && remoteOf(source) !== undefined && options.identities !== undefined)
+    throw new ZooKeeperError('BAD_OPTIONS', 'admin page: identities needs a peer in this process. Use VIVARIUM_AUTH')
   const own = { ...options, token: options.token ?? randomToken() }
   let service: Promise<AdminService> | undefined
   let isClosed = false
@@ -65,7 +70,7 @@ export function adminHandler(peer: OpenedPeer, options: AdminOptions = {}): Admi
     const { incoming, outgoing, body } = takeOver(request, response)
     try {
       if (isClosed) throw new ZooKeeperError('CLOSED', 'the admin page is closed')
-      service ??= import('./peer-source.js').then(({ servePeer }) => servePeer(peer, own))
+      service ??= load(source, own)
       await (await service).handle(incoming, outgoing, body)
     } catch (error) {
       if (outgoing.headersSent) return void outgoing.destroy()
@@ -75,8 +80,21 @@ export function adminHandler(peer: OpenedPeer, options: AdminOptions = {}): Admi
   }
   const close = async (): Promise<void> => {
     isClosed = true
+    unlisten?.()
     // A service that failed to load has reported the error to each request, and has nothing to close.
     await (await service?.catch(() => undefined))?.close()
   }
+  const stopping = isStarted(source) ? source.signal : undefined
+  // An open stream would keep the application's server from closing. A session that fails to close expires.
+  const unlisten = stopping && onAbort(stopping, () => void close().catch(() => undefined))
+  isClosed = stopping?.aborted === true
   return Object.assign(handle, { token: own.token, close, [Symbol.asyncDispose]: close })
+}
+
+/** Throws synchronously while a started client has no peer yet, so that the next request tries again. */
+function load(source: OpenedPeer | StartedClient, options: AdminOptions & { token: string }): Promise<AdminService> {
+  const [peer, remote] = isStarted(source) ? [source.peer, remoteOf(source)] : [source, undefined]
+  if (remote !== undefined) return import('./peer-source.js').then(({ serveRemote }) => serveRemote(remote, options))
+  if (peer !== undefined) return import('./peer-source.js').then(({ servePeer }) => servePeer(peer, options))
+  throw new ZooKeeperError('CONNECTION_LOSS', `this member has not opened yet: ${source.health().reasons.join('; ')}`)
 }

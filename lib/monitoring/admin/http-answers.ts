@@ -49,6 +49,7 @@ const statuses: { readonly [Code in ErrorCode]?: number } = {
   NO_CHILDREN_FOR_EPHEMERALS: 400,
   NO_AUTH: 403,
   NO_NODE: 404,
+  HISTORY_PURGED: 404,
   BAD_VERSION: 409,
   NODE_EXISTS: 409,
   NOT_EMPTY: 409,

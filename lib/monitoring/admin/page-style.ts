@@ -21,6 +21,10 @@ export const STYLE = `
   --bad-bg: light-dark(#fde7e4, #3d1b19);
   --info: light-dark(#1d5399, #94c0ff);
   --info-bg: light-dark(#e4eefc, #16293f);
+  --good-fill: light-dark(#13795b, #5fd6ab);
+  --warn-fill: light-dark(#e09b1a, #f2c069);
+  --bad-fill: light-dark(#cf3b32, #ff9d94);
+  --info-fill: light-dark(#7fa9e0, #4673ad);
   --mono: ui-monospace, 'SF Mono', Menlo, Consolas, 'DejaVu Sans Mono', monospace;
   font: 93.75%/1.5 system-ui, -apple-system, 'Segoe UI', Roboto, sans-serif;
 }
@@ -40,14 +44,14 @@ a:hover { text-decoration-color: currentColor; }
 code, pre, textarea, .name { font-family: var(--mono); font-size: 0.9em; }
 .name { white-space: pre-wrap; overflow-wrap: anywhere; }
 :focus-visible { outline: 2px solid var(--info); outline-offset: 2px; }
-[tabindex='-1']:focus { outline: none; }
+:is(h1, h2, h3, .note):focus { outline: none; }
 .soft { color: var(--soft); }
 .spoken, .skip:not(:focus) { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
-.good { --tone: var(--good); --tone-bg: var(--good-bg); }
-.warn { --tone: var(--warn); --tone-bg: var(--warn-bg); }
-.bad { --tone: var(--bad); --tone-bg: var(--bad-bg); }
-.info { --tone: var(--info); --tone-bg: var(--info-bg); }
-.plain { --tone: var(--soft); --tone-bg: var(--well); }
+.good { --tone: var(--good); --tone-bg: var(--good-bg); --fill: var(--good-fill); }
+.warn { --tone: var(--warn); --tone-bg: var(--warn-bg); --fill: var(--warn-fill); }
+.bad { --tone: var(--bad); --tone-bg: var(--bad-bg); --fill: var(--bad-fill); }
+.info { --tone: var(--info); --tone-bg: var(--info-bg); --fill: var(--info-fill); }
+.plain { --tone: var(--soft); --tone-bg: var(--well); --fill: var(--edge); }
 
 body > header { background: var(--card); border-bottom: 1px solid var(--line); }
 .bar, main { max-width: 84rem; margin: 0 auto; padding: 0 1.5rem; }
@@ -57,6 +61,7 @@ body > header { background: var(--card); border-bottom: 1px solid var(--line); }
 .push { margin-left: auto; }
 nav.bar { gap: 0 0.25rem; padding-top: 0.3rem; }
 nav.bar a { padding: 0.6rem 0.75rem; color: var(--soft); font-weight: 500; text-decoration: none; }
+nav.bar a[href^='#/tree'] { margin-left: auto; }
 nav.bar a:hover { color: var(--ink); }
 nav.bar a[aria-current] { color: var(--ink); box-shadow: inset 0 -2px var(--good); }
 main { padding-block: 1.5rem 3rem; }
@@ -85,7 +90,7 @@ label > textarea { width: 100%; padding: 0.75rem; background: var(--well); resiz
 .switch :first-child { border-radius: 0.45rem 0 0 0.45rem; }
 .switch :last-child { border-radius: 0 0.45rem 0.45rem 0; }
 .switch [aria-pressed='true'] { z-index: 1; }
-dialog.card { color: inherit; width: min(32rem, 92vw); }
+dialog.card { color: inherit; width: min(36rem, 92vw); }
 dialog::backdrop { background: #0009; }
 
 .badge { display: inline-block; padding: 0.08rem 0.6rem; border-radius: 1rem; font: 600 0.8rem/1.6 system-ui; }
@@ -100,8 +105,12 @@ th { color: var(--soft); font-size: 0.8rem; font-weight: 600; white-space: nowra
 td { border-top: 1px solid var(--line); }
 td:has(.name) { min-width: 7rem; }
 td code, td time { white-space: nowrap; }
-td > a { display: inline-block; min-width: 1.6rem; min-height: 1.6rem; }
+td a { display: inline-block; min-width: 1.6rem; min-height: 1.6rem; }
 tbody tr:hover { background: var(--well); }
+.actions { display: flex; justify-content: flex-end; gap: 0.4rem; white-space: nowrap; }
+.actions button { min-height: 1.9rem; padding-block: 0; font-size: 0.9rem; }
+table:has(.actions) th:last-child { text-align: right; }
+.error { color: var(--bad); }
 .number { text-align: right; white-space: nowrap; }
 .facts { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 0.35rem 1.25rem; }
 .facts > * { align-self: baseline; }
@@ -110,7 +119,7 @@ tbody tr:hover { background: var(--well); }
 
 @media (max-width: 40rem) {
   .bar, main { padding-inline: 0.75rem; }
-  nav.bar { display: grid; grid-template-columns: repeat(3, 1fr); text-align: center; }
+  nav.bar a, nav.bar a[href^='#/tree'] { margin: 0; padding: 0.4rem 0.45rem; }
   .card { padding: 0.8rem; }
   .finder { flex: 1 0 100%; }
   button, select { padding-inline: 0.55rem; }
@@ -119,23 +128,82 @@ tbody tr:hover { background: var(--well); }
 }
 @media (forced-colors: active) {
   .badge, .note { border: 1px solid; }
-  nav.bar a[aria-current], button[aria-pressed='true'] { text-decoration: underline; }
+  nav.bar a[aria-current], button[aria-pressed='true'], .outline [aria-selected='true'] .name { text-decoration: underline; }
 }
 
-.figures { display: grid; grid-template-columns: repeat(auto-fit, minmax(9rem, 1fr)); gap: 1rem; }
+.figures { display: flex; flex-wrap: wrap; justify-content: space-around; gap: 0.5rem 1.5rem; text-align: center; }
 .figures dt { color: var(--soft); font-size: 0.87rem; }
-.figures dd { font-size: 1.45rem; font-weight: 650; overflow-wrap: anywhere; }
-.members { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(20rem, 100%), 1fr)); gap: 1rem; }
-.members .note p { margin-top: 0.4rem; font-size: 0.93rem; }
-.members > .card { border-top: 3px solid var(--tone); }
+.figures dd, .answer { font-size: 1.35rem; font-weight: 650; line-height: 1.3; font-variant-numeric: tabular-nums; }
+.legend { display: flex; flex-wrap: wrap; justify-content: center; gap: 0 1rem; color: var(--soft); font-size: 0.8rem; }
+.swatch { display: inline-block; width: 0.75rem; height: 0.75rem; margin-right: 0.35rem; vertical-align: -0.1em; }
+.swatch { border-radius: 0.2rem; background: var(--fill); forced-color-adjust: none; }
+.axis { grid-column: 2; display: flex; justify-content: space-between; color: var(--soft); font-size: 0.8rem; }
+.empty { padding-block: 3rem; text-align: center; overflow-wrap: anywhere; }
 
+.verdicts, .members { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(19rem, 100%), 1fr)); gap: 1rem; }
+.verdict { background: var(--tone-bg); border-color: color-mix(in srgb, var(--tone) 25%, var(--tone-bg)); }
+.verdict.plain { background: var(--card); }
+.verdict h2 { color: var(--soft); font-size: 0.87rem; font-weight: 500; }
+.verdict .answer { color: var(--tone); }
+.members > .card { border-top: 3px solid var(--fill); }
+.pictures { display: grid; grid-template-columns: minmax(0, 1fr) minmax(0, 2fr); gap: 1rem; }
+.pictures .stack { align-content: stretch; }
+.pictures .card { align-content: space-between; gap: 0.4rem; }
+.ensemble { width: 100%; max-height: 17rem; font-size: 15px; }
+.ensemble circle { fill: var(--tone-bg); stroke: var(--fill); stroke-width: 2; }
+.ensemble text { fill: var(--soft); text-anchor: middle; dominant-baseline: central; }
+.ensemble .id { fill: var(--tone); font-weight: 700; }
+.ensemble .leader circle { fill: var(--tone); }
+.ensemble .leader .id { fill: var(--card); }
+.ensemble line { stroke: var(--fill); stroke-width: 2; }
+.ensemble line.down { stroke-dasharray: 5 5; }
+.up { --fill: var(--edge); }
+.down { --fill: var(--bad-fill); }
+.swatch.line { width: 1.4rem; height: 0; border-top: 2px solid var(--fill); border-radius: 0; vertical-align: 0.25em; }
+.swatch.down { border-top-style: dashed; }
+.chart { display: grid; grid-template-columns: minmax(2rem, max-content) minmax(0, 1fr); gap: 0.15rem 0.5rem; }
+.chart svg { width: 100%; height: 4.75rem; border-top: 1px dashed var(--line); border-bottom: 1px solid var(--edge); }
+.chart path { fill: var(--fill); }
+.scale { display: grid; align-content: space-between; margin-block: -0.5rem; text-align: right; }
+.scale { color: var(--soft); font-size: 0.8rem; }
+.writes { --fill: var(--good-fill); }
+.mean { --fill: var(--info); }
+.slowest { --fill: color-mix(in srgb, var(--info) 25%, var(--card)); }
+
+.aligned table { table-layout: fixed; min-width: 36rem; }
+.aligned td { white-space: normal; }
+meter { width: 100%; height: 0.6rem; appearance: none; border-radius: 0.3rem; background: var(--line); }
+meter::-webkit-meter-inner-element { display: block; height: 100%; }
+meter::-webkit-meter-bar { height: 100%; border: 0; background: none; }
+meter::-webkit-meter-optimum-value { background: var(--fill); }
+meter::-moz-meter-bar { background: var(--fill); }
+
+.explorer { display: grid; grid-template-columns: minmax(0, 21rem) minmax(0, 1fr); gap: 1.25rem; align-items: start; }
+.side { position: sticky; top: 1rem; }
+.side .finder { flex: 1 1 8rem; margin-left: 0.5rem; }
+.outline { position: relative; height: calc(100vh - 12.5rem); min-height: 12rem; padding: 0.4rem; overflow: auto; }
+.outline a { display: flex; align-items: center; height: 1.85rem; padding-right: 0.5rem; border-radius: 0.35rem; }
+.outline a { color: var(--ink); text-decoration: none; outline-offset: -2px; }
+.outline a.soft { color: var(--soft); }
+.outline a:hover { background: var(--well); }
+.outline a[aria-selected='true'] { background: var(--good-bg); font-weight: 700; }
+.outline .name { min-width: 3rem; overflow: hidden; white-space: pre; text-overflow: ellipsis; }
+.guide { flex: none; align-self: stretch; width: 0.3rem; margin-left: 0.7rem; border-left: 1px solid var(--line); }
+.twisty { flex: none; align-self: stretch; display: grid; place-content: center; width: 1.5rem; }
+[aria-expanded] > .twisty::before { content: ''; width: 0.35rem; height: 0.35rem; rotate: -45deg; }
+[aria-expanded] > .twisty::before { border: solid var(--soft); border-width: 0 2px 2px 0; }
+[aria-expanded='true'] > .twisty::before { rotate: 45deg; }
+.remark { margin-left: auto; padding-left: 0.5rem; color: var(--soft); font-size: 0.8rem; font-weight: 400; }
+.history td:nth-child(3) { width: 100%; max-width: 0; overflow: hidden; text-overflow: ellipsis; }
+.history td, .history .name { white-space: nowrap; }
 .crumbs { display: flex; flex-wrap: wrap; align-items: baseline; gap: 0.15rem; font-size: 1.1rem; }
 .crumbs a { display: inline-block; min-width: 1.6rem; padding: 0.15rem 0.3rem; border-radius: 0.3rem; }
 .crumbs a:not([aria-current]):hover { background: var(--good-bg); }
 .crumbs a[aria-current] { color: var(--ink); font-weight: 700; text-decoration: none; }
 .crumbs li + li::before { content: '›' / ''; color: var(--soft); padding-right: 0.15rem; }
 .columns { display: grid; grid-template-columns: minmax(0, 5fr) minmax(0, 6fr); gap: 1rem; align-items: start; }
-.children .scroll { max-height: max(16rem, 100vh - 26rem); }
+.children .scroll { max-height: 26rem; }
+.children .finder { flex-basis: 16rem; }
 .children th { position: sticky; top: 0; background: var(--card); }
 .children a { scroll-margin-top: 2.5rem; }
 
@@ -152,14 +220,12 @@ pre.diff { padding-inline: 0; }
 
 .lanes { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 0.5rem 1rem; align-items: center; }
 .lanes svg { display: block; width: 100%; height: 1.9rem; border-radius: 0.35rem; background: var(--well); }
-.lanes rect { fill: var(--tone); }
-.lanes .info { fill: color-mix(in srgb, var(--tone) 35%, var(--card)); }
-.lanes .warn { fill: light-dark(#e09b1a, #f2c069); }
+.lanes rect { fill: var(--fill); }
 .lanes text { fill: var(--card); font-size: 0.8rem; font-weight: 600; }
-.axis { grid-column: 2; display: flex; justify-content: space-between; color: var(--soft); font-size: 0.8rem; }
 
 @media (max-width: 56rem) {
-  .columns { grid-template-columns: minmax(0, 1fr); }
-  .children .scroll { max-height: 45vh; }
+  .columns, .pictures, .explorer { grid-template-columns: minmax(0, 1fr); }
+  .side { position: static; }
+  .outline { height: auto; min-height: 0; max-height: 40vh; }
 }
 `

@@ -1,5 +1,5 @@
 /**
- * The admin page's data from the peer in its own process, and with `servers` from the other members too.
+ * The admin page's data from the peer in its own process, and from the members that report to it.
  * Members, sessions, watches and elections need no session, so they are shown without a quorum.
  */
 import type { Client } from '../../client/client.js'
@@ -8,26 +8,36 @@ import { inspectionOf } from '../../host/status/peer-inspection.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { InspectedMember, Inspections, RoleChange, Topic } from '../../model/messages/inspection.js'
 import { type Clock, systemClock } from '../../platform/clock.js'
+import type { Remote } from '../../start/started-client.js'
 import { AdminService } from './admin-service.js'
+import type { GuardOptions } from './guard.js'
+import { LinkedMembers } from './linked-members.js'
 import {
   type AdminOptions,
   CALL_TIMEOUT_MS,
   LazySession,
   type ListTopic,
   type MemberAnswer,
+  needsAllMembers,
   notPermitted,
   type Source,
 } from './source.js'
 
 export async function servePeer(peer: OpenedPeer, options: AdminOptions & { token: string }): Promise<AdminService> {
   const clock = systemClock()
-  const source = new PeerSource(peer, options, await othersOf(options, clock))
+  const source = new PeerSource(peer, options, await othersOf(options, clock), clock)
   const service = new AdminService(source, options, clock)
   source.whileOpen(
     () => service.refresh(),
     () => service.close(),
   )
   return service
+}
+
+/** For a client of `start()` that has no peer. */
+export async function serveRemote({ servers, options: connectOptions }: Remote, options: GuardOptions) {
+  const clock = systemClock()
+  return new AdminService((await othersOf({ servers, connectOptions }, clock))!, options, clock)
 }
 
 async function othersOf({ servers, connectOptions = {} }: AdminOptions, clock: Clock): Promise<Source | undefined> {
@@ -40,14 +50,16 @@ class PeerSource implements Source {
   readonly #peer: OpenedPeer
   readonly #identities: AdminOptions['identities']
   readonly #others: Source | undefined
+  readonly #linked: LinkedMembers
   readonly #session: LazySession
   #roles: readonly RoleChange[] = []
   #subscription: { unsubscribe(): void } | undefined
 
-  constructor(peer: OpenedPeer, { identities }: AdminOptions, others: Source | undefined) {
+  constructor(peer: OpenedPeer, { identities }: AdminOptions, others: Source | undefined, clock: Clock) {
     this.#peer = peer
     this.#identities = identities
     this.#others = others
+    this.#linked = new LinkedMembers(clock)
     this.#session = new LazySession(signal =>
       peer.client({ identities, signal, timeout: CALL_TIMEOUT_MS, onExpiry: 'renew' }),
     )
@@ -67,12 +79,15 @@ class PeerSource implements Source {
     const others = (await this.#others?.queryMembers()) ?? []
     const report = this.#report()
     const own = others.find(({ id }) => id === report.id)
-    return [{ id: report.id, report, roles: report.roles, status: own?.status }, ...others.filter(each => each !== own)]
+    const answer = { id: report.id, report, roles: report.roles, status: own?.status }
+    const direct = [answer, ...others.filter(each => each !== own)]
+    return this.#linked.complete(direct, async () => this.#inspect('others', ''))
   }
 
   async list<T extends ListTopic>(topic: T, filter: string): Promise<readonly Inspections[T][]> {
     const own = this.#inspect(topic, filter)
-    // The members screen shows why another member does not answer.
+    if (!needsAllMembers(topic)) return [own]
+    // The overview shows why another member does not answer.
     return [own, ...((await this.#others?.list(topic, filter).catch(() => [])) ?? [])]
   }
 
@@ -82,8 +97,8 @@ class PeerSource implements Source {
   }
 
   #inspect<T extends Topic>(topic: T, filter: string): Inspections[T] {
-    // The application itself may read the peer's status, whatever the page's identities.
-    const identities = topic === 'member' ? undefined : this.#identities
+    // The application itself may read the status of the members, whatever the page's identities.
+    const identities = topic === 'member' || topic === 'others' ? undefined : this.#identities
     const answer = inspectionOf(this.#peer)({ topic, filter, identities })
     if (answer === undefined) throw notPermitted()
     return answer as Inspections[T]

@@ -14,8 +14,17 @@ import { parseConnectString, type Server } from '../../zookeeper/client/connect-
 import { type MemberStatus, type QueryOptions, queryServer } from '../../zookeeper/client/member-status.js'
 import { openConnection } from '../../zookeeper/client/open-connection.js'
 import { systemDependencies } from '../../zookeeper/client/system-dependencies.js'
+import { LinkedMembers } from './linked-members.js'
 import type { Problem } from './page/answers.js'
-import { CALL_TIMEOUT_MS, LazySession, type ListTopic, type MemberAnswer, notPermitted, type Source } from './source.js'
+import {
+  CALL_TIMEOUT_MS,
+  LazySession,
+  type ListTopic,
+  type MemberAnswer,
+  needsAllMembers,
+  notPermitted,
+  type Source,
+} from './source.js'
 
 export class RemoteMembers implements Source {
   readonly #servers: readonly Server[]
@@ -24,6 +33,7 @@ export class RemoteMembers implements Source {
   readonly #queryOptions: QueryOptions
   readonly #closing = new AbortController()
   readonly #session: LazySession
+  readonly #linked: LinkedMembers
   /** By the name that `queryServer` gives. */
   readonly #members = new Map<string, RemoteMember>()
   /** The client addresses in the last member list that was read, by id. */
@@ -37,6 +47,7 @@ export class RemoteMembers implements Source {
     this.#servers = wire.servers
     this.#options = options
     this.#clock = clock
+    this.#linked = new LinkedMembers(clock)
     this.#queryOptions = {
       dependencies: systemDependencies(wire.tls),
       timeoutMs: ANSWER_TIMEOUT_MS,
@@ -60,12 +71,17 @@ export class RemoteMembers implements Source {
     for (const [server] of former) this.#members.delete(server)
     await Promise.all(former.map(([, member]) => member.close()))
     // A listed address may be unreachable from here, as behind a tunnel, while its member is healthy.
-    return [...given, ...found.filter(({ id }) => id !== undefined)]
+    const direct = [...given, ...found.filter(({ id }) => id !== undefined)]
+    const asked = this.#members.get(direct.find(({ report }) => report !== undefined)?.status?.server ?? '')
+    return asked === undefined ? direct : this.#linked.complete(direct, () => asked.inspect('others', ''))
   }
 
   async list<T extends ListTopic>(topic: T, filter: string): Promise<readonly Inspections[T][]> {
     const members = [...this.#members.values()].filter(({ isInspectable }) => isInspectable)
-    const outcomes = await Promise.allSettled(members.map(member => member.inspect(topic, filter)))
+    const ask = (some: readonly RemoteMember[]) => Promise.allSettled(some.map(each => each.inspect(topic, filter)))
+    const first = needsAllMembers(topic) ? members.length : 1
+    const outcomes = await ask(members.slice(0, first))
+    if (outcomes[0]?.status === 'rejected') outcomes.push(...(await ask(members.slice(first))))
     const answers = outcomes.flatMap(outcome => (outcome.status === 'fulfilled' ? [outcome.value] : []))
     if (answers.length > 0) return answers
     throw outcomes.find(outcome => outcome.status === 'rejected')?.reason ?? notInspectable()

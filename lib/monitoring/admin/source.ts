@@ -18,7 +18,7 @@ export interface AdminOptions {
   readonly allowRemote?: boolean | undefined
   /** The allowed host names, without ports. `localhost` and loopback addresses are always allowed. */
   readonly hosts?: readonly string[] | undefined
-  /** The client ports of the members, as for `connect`. The page then queries them too. @default only this peer */
+  /** The client ports of the members, as for `connect`. The page then lists their clients and watches too. */
   readonly servers?: string | undefined
   /** How to connect to `servers`. */
   readonly connectOptions?: Pick<ConnectOptions, 'tls' | 'sasl' | 'auth'> | undefined
@@ -39,7 +39,12 @@ export interface MemberAnswer {
   readonly roles: readonly RoleChange[]
 }
 
-export type ListTopic = Exclude<Topic, 'member'>
+export type ListTopic = Exclude<Topic, 'member' | 'others'>
+
+/** Each member knows only its own clients and their watches. Any one member has the other lists. */
+export function needsAllMembers(topic: ListTopic): boolean {
+  return topic === 'sessions' || topic === 'watches'
+}
 
 export interface Source {
   /** The session for the tree. */

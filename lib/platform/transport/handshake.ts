@@ -109,7 +109,16 @@ export function fnv1a64(bytes: Uint8Array): string {
 
 const MAGIC = 0x5649_5641 // VIVA
 /** The kinds of handshake frames. Only transports/tcp uses nonces and proofs, for its shared secret. */
-export const handshakeKinds = { hello: 1, refusal: 2, nonce: 3, proof: 4, joinRequest: 5, view: 8, notice: 9 } as const
+export const handshakeKinds = {
+  hello: 1,
+  refusal: 2,
+  nonce: 3,
+  proof: 4,
+  joinRequest: 5,
+  view: 8,
+  notice: 9,
+  report: 10,
+} as const
 const LAYOUT_VERSION = 1
 /** Magic, kind and layout version. Each of these frames begins with them. */
 export const HANDSHAKE_HEAD_BYTES = 6

@@ -2,7 +2,13 @@
  * The JSON that the admin page's server sends to its script. Both sides are compiled against these types.
  * Times are wall-clock milliseconds. Zxids are hexadecimal text with `0x`.
  */
-import type { InspectedSession, Inspections, RoleChange, Rows } from '../../../model/messages/inspection.js'
+import type {
+  InspectedQuorum,
+  InspectedSession,
+  Inspections,
+  RoleChange,
+  Rows,
+} from '../../../model/messages/inspection.js'
 
 export interface Failure {
   readonly code: string
@@ -29,8 +35,10 @@ export interface MemberView {
   readonly clients: number | undefined
   readonly watches: number | undefined
   readonly safeToStop: boolean | undefined
+  /** An observer that autopilot may give a vote. */
+  readonly standby: boolean
   readonly links: readonly { readonly id: number; readonly connected: boolean }[]
-  /** False if the member was not queried, so all its facts come from other members. */
+  /** False if all its facts come from other members. */
   readonly asked: boolean
   readonly problems: readonly Problem[]
 }
@@ -43,7 +51,24 @@ export interface EnsembleView {
   readonly epoch: number | undefined
   readonly znodes: number | undefined
   readonly sessions: number | undefined
+  /** Undefined while no member serves, and for Apache ZooKeeper and earlier releases. */
+  readonly quorum: InspectedQuorum | undefined
   readonly members: readonly MemberView[]
+}
+
+export interface ActivityStep {
+  readonly writesPerSecond: number
+  /** The latency is absent if no client has written. */
+  readonly meanMs?: number
+  readonly maxMs?: number
+}
+
+export interface ActivityView {
+  /** False if no member records its activity. */
+  readonly measured: boolean
+  readonly stepMs: number
+  /** The oldest first. */
+  readonly steps: readonly ActivityStep[]
 }
 
 export interface Election {
@@ -89,13 +114,29 @@ export interface StatView {
   readonly owner: string | undefined
 }
 
-export interface ChildrenView {
-  /** A child has no stat if it may not be read. */
-  readonly rows: readonly { readonly name: string; readonly stat: StatView | undefined }[]
+export interface Paged<Row> {
+  readonly rows: readonly Row[]
   readonly offset: number
   readonly pageSize: number
-  /** How many match the filter. */
+  /** The rows of all pages. */
   readonly total: number
+}
+
+/** A child has no stat if it may not be read. */
+export type ChildrenView = Paged<{ readonly name: string; readonly stat: StatView | undefined }>
+
+/** An unfolded znode. The position selects a page of its children: by an offset, or by a name on it. */
+export type OpenBranch = readonly [path: string, position: number | string]
+
+export interface BranchRow {
+  readonly name: string
+  /** Undefined if it may not be read. */
+  readonly children: number | undefined
+  readonly owner: string | undefined
+}
+
+export interface BranchView extends Paged<BranchRow> {
+  readonly path: string
 }
 
 export interface TreeView {
@@ -116,11 +157,111 @@ export interface ValueView {
   readonly mzxid: string
 }
 
+export interface HistoryRow {
+  /** The view `value` gives this state for this zxid. */
+  readonly zxid: string
+  readonly time: number
+  /** Absent if the znode was deleted. */
+  readonly state?: {
+    readonly version: number
+    readonly dataLength: number
+    readonly preview: string
+    readonly ephemeral: boolean
+  }
+}
+
+export interface HistoryView {
+  readonly kept: boolean
+  /** The newest first. */
+  readonly rows: readonly HistoryRow[]
+  readonly hasMore: boolean
+}
+
+export interface InstanceView {
+  readonly path: string
+  readonly name: string
+  readonly address: string
+  readonly health: 'up' | 'down'
+  readonly data: string
+  readonly since: number
+  readonly session: string
+}
+
+export interface ServiceView {
+  readonly path: string
+  readonly instances: Rows<InstanceView>
+}
+
+export interface RunView {
+  readonly began: number
+  readonly tookMs: number | undefined
+  readonly attempt: number
+  readonly by: string
+  /** done, failed or interrupted. Empty while it runs. */
+  readonly outcome: string
+  readonly error: string
+}
+
+export interface ScheduleView {
+  readonly path: string
+  readonly cron: string
+  readonly timeZone: string
+  readonly running: RunView | undefined
+  readonly last: RunView | undefined
+  readonly next: number | undefined
+  /** The process that starts the next run, and how many can. */
+  readonly leader: string | undefined
+  readonly processes: number
+}
+
+export interface QueueView {
+  readonly path: string
+  readonly waiting: number
+  readonly inProgress: number
+  readonly delayed: number
+  readonly dead: number
+}
+
+export interface LetterView {
+  readonly id: string
+  /** The znode of the item, and the start of its value. */
+  readonly path: string
+  readonly value: string
+  readonly reason: string
+  readonly taker: string
+  readonly deliveries: number
+  readonly since: number
+}
+
+export interface LettersView extends Paged<LetterView> {
+  /** Undefined if the path is no queue. */
+  readonly queue: QueueView | undefined
+}
+
+export interface LimitView {
+  readonly path: string
+  readonly limit: number
+  readonly windowMs: number
+  /** The number of keys, and how many of them were read. */
+  readonly keys: number
+  readonly keysRead: number
+  /** The keys with the most tokens in use. */
+  readonly busiest: readonly { readonly key: string; readonly path: string; readonly used: number }[]
+}
+
 /** By the name in `-/api/NAME`. */
 export interface Answers extends Pick<Inspections, 'sessions' | 'ephemerals' | 'watches'> {
   readonly ensemble: EnsembleView
+  readonly activity: ActivityView
   readonly elections: ElectionsView
+  readonly services: Rows<ServiceView>
   readonly locks: Rows<LockView>
+  readonly schedules: Rows<ScheduleView>
+  readonly queues: Rows<QueueView>
+  readonly letters: LettersView
+  readonly limits: Rows<LimitView>
+  readonly branches: readonly BranchView[]
   readonly tree: TreeView
   readonly value: ValueView
+  readonly history: HistoryView
 }

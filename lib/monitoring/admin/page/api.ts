@@ -47,7 +47,9 @@ export async function read<Name extends keyof Answers>(name: Name, parameters: P
   return (await request(name, parameters)).json()
 }
 
-export async function change(name: 'set' | 'create' | 'delete', parameters: Parameters, base64 = ''): Promise<void> {
+type Change = 'set' | 'create' | 'delete' | 'restore' | 'put-back' | 'put-back-all' | 'discard'
+
+export async function change(name: Change, parameters: Parameters, base64 = ''): Promise<void> {
   await request(name, parameters, { method: 'POST', body: base64 })
 }
 

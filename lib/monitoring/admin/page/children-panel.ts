@@ -1,66 +1,38 @@
 /**
- * The children of a znode, one page at a time. The server filters and paginates, so 100,000 children cost the browser
- * no more than a hundred. The arrow keys move through the rows.
+ * The children of a znode as a table, one page at a time. The server filters and paginates, so 100,000 children cost
+ * the browser no more than a hundred. The arrow keys move through the rows.
  */
 import type { ChildrenView, TreeView } from './answers.js'
-import { button, type Content, h, update } from './dom.js'
-import { refine } from './route.js'
-import { badge, count, filterField, pathLink, size, soft, table } from './widgets.js'
+import { type Content, h, update } from './dom.js'
+import { badge, childPath, count, counted, filterField, NONE, pager, pathLink, size, soft, table } from './widgets.js'
 
-type Target = (page: ChildrenView) => number
-
-const steps: readonly (readonly [string, Target])[] = [
-  ['First', () => 0],
-  ['Previous', ({ offset, pageSize }) => Math.max(0, offset - pageSize)],
-  ['Next', page => Math.min(page.offset + page.pageSize, lastOffsetOf(page))],
-  ['Last', lastOffsetOf],
-]
-
-export function childrenPanel(path: string, create: HTMLElement) {
-  let page: ChildrenView | undefined
+export function childrenPanel(path: string) {
+  let offset: number | undefined
   const field = filterField('Filter children')
-  const [title, list, range] = [h('h2', {}), h('div', {}), h('span', { class: 'soft', role: 'status' })]
-  const buttons = steps.map(([name, target]) => button(name, () => page && refine({ offset: `${target(page)}` })))
-  const pager = h('div', { class: 'switch push', role: 'group', 'aria-label': 'Pages' }, buttons)
+  const [title, list, pages] = [h('h2', {}), h('div', {}), pager()]
+  const top = h('div', { class: 'row' }, title, h('span', { class: 'push' }), field.element)
+  const element = h('section', { class: 'card stack children' }, top, list, pages.element)
   list.addEventListener('keydown', event => moveFocus(list, event))
 
   const show = ({ children, stat }: TreeView): void => {
-    if (children?.offset !== page?.offset) list.firstElementChild?.scrollTo(0, 0)
-    page = children
-    update(title, `${count(stat.numChildren)} ${stat.numChildren === 1 ? 'child' : 'children'}`)
+    if (children?.offset !== offset) list.firstElementChild?.scrollTo(0, 0)
+    offset = children?.offset
+    element.hidden = stat.numChildren === 0
+    update(title, counted(stat.numChildren, 'child', 'children'))
     update(list, rowsOf(path, children))
-    const { offset = 0, total = 0, rows = [] } = children ?? {}
-    const isWhole = rows.length === stat.numChildren || total === 0
-    update(range, !isWhole && `${count(offset + 1)} to ${count(offset + rows.length)} of ${count(total)}`)
-    field.element.hidden = stat.numChildren === 0
-    pager.hidden = total <= rows.length
-    // A disabled button would lose the focus.
-    for (const [index, [, target]] of steps.entries())
-      buttons[index]!.setAttribute('aria-disabled', `${children === undefined || target(children) === offset}`)
+    pages.show(children)
   }
-  const [top, bottom] = [h('div', { class: 'row' }, title, create), h('div', { class: 'row' }, range, pager)]
-  return {
-    element: h('section', { class: 'card stack children' }, top, field.element, list, bottom),
-    go: field.go,
-    show,
-  }
-}
-
-function lastOffsetOf({ total, pageSize }: ChildrenView): number {
-  return Math.max(0, Math.floor((total - 1) / pageSize) * pageSize)
+  return { element, go: field.go, show }
 }
 
 function rowsOf(parent: string, children: ChildrenView | undefined): Content {
   if (children === undefined) return soft('The ACL does not let this page list them.')
   const rows = children.rows.map(({ name, stat }) => [
-    [
-      pathLink(`${parent === '/' ? '' : parent}/${name}`, name),
-      stat?.owner !== undefined && [' ', badge('info', 'ephemeral')],
-    ],
+    [pathLink(childPath(parent, name), name), stat?.owner !== undefined && [' ', badge('info', 'ephemeral')]],
     count(stat?.numChildren),
-    stat === undefined ? '–' : size(stat.dataLength),
+    stat === undefined ? NONE : size(stat.dataLength),
   ])
-  return rows.length === 0 ? soft('None to show.') : table('Children', ['Name', '#Children', '#Size'], rows)
+  return rows.length === 0 ? soft('No child matches.') : table('Children', ['Name', '#Children', '#Size'], rows)
 }
 
 function moveFocus(list: HTMLElement, event: KeyboardEvent): void {

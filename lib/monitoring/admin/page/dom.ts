@@ -18,6 +18,19 @@ export function button(label: string, act: () => unknown, attributes: Attributes
   return element
 }
 
+/** A button for content that `update` changes. `onAction` on an ancestor handles it. */
+export function action(label: string, name: string, subject: string): HTMLButtonElement {
+  return h('button', { type: 'button', 'data-action': name, 'data-subject': subject }, label)
+}
+
+export function onAction(parent: HTMLElement, actions: Readonly<Record<string, (subject: string) => void>>): void {
+  parent.addEventListener('click', event => {
+    const { action: name, subject } = (event.target as Element).closest('button')?.dataset ?? {}
+    // By the second click of a double click, the button may belong to another row.
+    if (name !== undefined && event.detail <= 1) actions[name]!(subject!)
+  })
+}
+
 export function form(submit: () => unknown, attributes: Attributes, ...content: Content[]): HTMLFormElement {
   const element = h('form', attributes, ...content)
   element.addEventListener('submit', event => {

@@ -3,7 +3,7 @@ import type { RoleChange } from '../../../model/messages/inspection.js'
 import type { ElectionsView } from './answers.js'
 import { type Content, h, svg, update } from './dom.js'
 import type { Screen } from './route.js'
-import { badge, card, duration, heading, soft, type Tone, table, time } from './widgets.js'
+import { badge, card, duration, heading, NONE, soft, swatch, type Tone, table, time } from './widgets.js'
 
 const CHANGES_SHOWN = 50
 /** In per cent of a lane. An election of a few milliseconds stays visible. */
@@ -18,7 +18,7 @@ const spans = new Map([
 const looks = new Map<string, readonly [Tone, string]>([
   ['leading', ['good', 'leads']],
   ['following', ['info', 'follows']],
-  ['observing', ['info', 'observes']],
+  ['observing', ['plain', 'observes']],
   ['looking', ['warn', 'has no leader']],
   ['unreachable', ['bad', 'unreachable']],
 ])
@@ -31,7 +31,7 @@ export function electionsScreen(): Screen {
     { 'aria-label': 'Span of time', class: 'push' },
     ...[...spans.keys()].map(name => h('option', {}, name)),
   )
-  const legend = ['leading', 'following', 'looking', 'unreachable'].map(role => badge(...lookOf(role)))
+  const legend = [...looks.values()].map(([tone, words]) => swatch(tone, words))
   let shown: ElectionsView | undefined
   const draw = () => shown !== undefined && update(lanes, lanesOf(shown, spans.get(span.value)!))
   span.addEventListener('change', draw)
@@ -43,7 +43,7 @@ export function electionsScreen(): Screen {
   const timeLine = card(
     h('div', { class: 'row' }, h('h2', {}, 'Time line'), span),
     lanes,
-    h('div', { class: 'row' }, legend),
+    h('div', { class: 'legend' }, legend),
   )
   return {
     element: h('div', { class: 'stack' }, heading('Elections'), timeLine, tables),
@@ -93,7 +93,7 @@ function leadersOf({ elections }: ElectionsView): Content {
     time(at),
     leader,
     `${epoch}`,
-    leaderlessMs === undefined ? '–' : duration(leaderlessMs),
+    leaderlessMs === undefined ? NONE : duration(leaderlessMs),
   ])
   const list = table('Leaders', ['First seen', 'Leader', '#Epoch', '#Without leader'], rows)
   return card(h('h2', {}, 'Leaders'), rows.length > 0 ? list : soft('No leader has been seen yet.'))

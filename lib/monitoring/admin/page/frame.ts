@@ -1,15 +1,22 @@
 /** The frame around every screen: the ensemble's state, the tabs, the theme, and whether the page is live. */
 import type { EnsembleView, Failure } from './answers.js'
 import { button, form, h, replace, update } from './dom.js'
-import { hrefOf } from './route.js'
 import { announce, announcer, badge, card, failureNote, heading, soft, typed } from './widgets.js'
 
 const THEME_KEY = 'vivarium theme'
+/** The name of an ensemble that was given none. */
+const DEFAULT_NAME = 'vivarium'
 const verdicts = {
   healthy: ['good', 'Healthy'],
   degraded: ['warn', 'Needs attention'],
   down: ['bad', 'Not serving'],
 } as const
+
+interface Tab {
+  readonly title: string
+  readonly href: string
+  readonly isCurrent: boolean
+}
 
 export class Frame {
   readonly #pause: HTMLButtonElement
@@ -31,12 +38,14 @@ export class Frame {
     replace(document.body, h('header', {}, skip, top, this.#tabs), main)
   }
 
-  showScreen(element: HTMLElement, current: string, titles: ReadonlyMap<string, string>): void {
-    const link = ([name, title]: [string, string]) =>
-      h('a', { href: hrefOf(name), 'aria-current': name === current && 'page' }, title)
-    update(this.#tabs, [...titles].map(link))
+  showScreen(element: HTMLElement, title: string): void {
     replace(this.#screen, element)
-    document.title = `${titles.get(current)} · vivarium`
+    document.title = `${title} · vivarium`
+  }
+
+  showTabs(tabs: readonly Tab[]): void {
+    const link = ({ title, href, isCurrent }: Tab) => h('a', { href, 'aria-current': isCurrent && 'page' }, title)
+    update(this.#tabs, tabs.map(link))
   }
 
   focus(): void {
@@ -46,7 +55,8 @@ export class Frame {
 
   showEnsemble({ name, verdict, leader, readOnly }: EnsembleView): void {
     const [tone, words] = verdicts[verdict]
-    update(this.#state, name !== undefined && typed(name), badge(tone, words), readOnly && badge('plain', 'Read-only'))
+    const named = name !== undefined && name !== DEFAULT_NAME && typed(name)
+    update(this.#state, named, badge(tone, words), readOnly && badge('plain', 'Read-only'))
     document.body.classList.toggle('read-only', readOnly)
     const said = `${words}. ${leader === undefined ? 'No leader is known' : `${leader} leads`}.`
     if (this.#said !== undefined && this.#said !== said) announce(said)

@@ -1,13 +1,14 @@
-/** The screens that list sessions, ephemerals, watches, and locks. A session id in the filter selects it. */
+/** A screen with a filter and lists, and those of sessions and watches. A session id in the filter selects it. */
 
 import type { InspectedSession } from '../../../model/messages/inspection.js'
-import type { Answers, Contender, LockView } from './answers.js'
+import type { Answers } from './answers.js'
 import { type Content, h, update } from './dom.js'
 import type { Screen } from './route.js'
 import {
   badge,
   card,
   count,
+  counted,
   duration,
   filterField,
   heading,
@@ -16,12 +17,11 @@ import {
   sessionLink,
   soft,
   table,
-  time,
   typed,
 } from './widgets.js'
 
 /** A screen with a heading, a filter, and a part for each of its views. */
-function listScreen(title: string, filter: string, parts: Parts): Screen {
+export function listScreen(title: string, filter: string, parts: Parts): Screen {
   const field = filterField(filter)
   const views = Object.keys(parts) as (keyof Parts)[]
   const sections = new Map(views.map(name => [name as string, h('div', { class: 'stack' })]))
@@ -45,12 +45,12 @@ export function sessionsScreen(): Screen {
 }
 
 export function watchesScreen(): Screen {
-  return listScreen('Watches', 'Filter by path or session', { watches })
+  return listScreen('Watches', 'Filter by path or session', { watches, ensemble: missingWatches })
 }
 
 /** The member that a session's client is attached to, and the client's identities. */
 export function clientOf({ client }: InspectedSession): Content {
-  if (client === undefined) return h('span', { class: 'soft' }, 'not at a member that was asked')
+  if (client === undefined) return h('span', { class: 'soft' }, 'at another member, or disconnected')
   const names = client.identities.map(name => [', ', typed(name)])
   return [`${client.embedded ? 'in the process of' : 'at'} member ${client.member}`, names]
 }
@@ -64,7 +64,7 @@ function sessions(list: Answers['sessions']): Content {
     row.client?.watches ? sessionLink(row.session, 'watches', count(row.client.watches)) : count(row.client?.watches),
   ])
   return card(
-    h('h2', {}, `${count(list.total)} ${list.total === 1 ? 'session' : 'sessions'}`),
+    h('h2', {}, counted(list.total, 'session')),
     rows.length > 0 && table('Sessions', ['Session', 'Client', '#Timeout', '#Ephemerals', '#Watches'], rows),
     remainder(list, 'No session matches.'),
   )
@@ -79,6 +79,11 @@ function ephemerals(list: Answers['ephemerals']): Content {
   )
 }
 
+function missingWatches({ members }: Answers['ensemble']): Content {
+  const isWhole = members.length === 1 || members.every(({ server }) => server !== undefined)
+  return !isWhole && soft('Some members list their watches only on their own admin page.')
+}
+
 function watches(list: Answers['watches']): Content {
   const rows = list.rows.map(row => [
     pathLink(row.path),
@@ -89,32 +94,5 @@ function watches(list: Answers['watches']): Content {
   return card(
     rows.length > 0 && table('Watches', ['Path', 'Kind', 'Session', '#Member'], rows),
     remainder(list, 'No watch matches.'),
-    soft('A watch is known only to the member at which its client is attached.'),
-  )
-}
-
-export function locksScreen(): Screen {
-  return listScreen('Locks', 'Filter by path or session', {
-    locks: list => [list.rows.map(lockCard), remainder(list, 'No lock is held that matches.')],
-  })
-}
-
-export function lockCard({ path, kind, holders, waiters }: LockView): Content {
-  const rowOf = (position: Content, contender: Contender) => [
-    pathLink(contender.path, contender.name || '(no name)'),
-    [position, contender.mode !== undefined && [' ', badge('plain', contender.mode)]],
-    contender.session !== undefined && sessionLink(contender.session),
-    time(contender.since),
-  ]
-  const rows = [
-    ...holders.rows.map(holder => rowOf(badge('good', 'holds'), holder)),
-    ...waiters.rows.map((waiter, index) => rowOf(badge('warn', `waits, no. ${index + 1}`), waiter)),
-  ]
-  const summary = `${kind}: ${count(holders.total)} holding, ${count(waiters.total)} waiting`
-  const hidden = holders.total + waiters.total - rows.length
-  return card(
-    h('div', { class: 'row' }, h('h2', {}, pathLink(path)), h('span', { class: 'push soft' }, summary)),
-    table(`Contenders of ${path}`, ['Contender', 'Position', 'Session', 'Queued since'], rows),
-    hidden > 0 && soft(`${count(hidden)} more are not shown.`),
   )
 }

@@ -6,25 +6,39 @@ import type { Failure } from './answers.js'
 import { hasToken, keepToken, listen, takeTokenFromLink } from './api.js'
 import { electionsScreen } from './elections-screen.js'
 import { Frame, showSignIn } from './frame.js'
-import { locksScreen, sessionsScreen, watchesScreen } from './list-screen.js'
-import { membersScreen } from './members-screen.js'
-import { currentRoute, type Screen, type Update } from './route.js'
+import { sessionsScreen, watchesScreen } from './list-screen.js'
+import { overviewScreen } from './overview-screen.js'
+import { queuesScreen } from './queue-screens.js'
+import { limitsScreen, locksScreen, schedulesScreen, servicesScreen } from './recipe-screens.js'
+import { currentRoute, hrefOf, type Screen, type Update } from './route.js'
 import { treeScreen } from './tree-screen.js'
+import { refreshTimes } from './widgets.js'
 
 const screens = new Map<string, readonly [title: string, make: () => Screen]>([
-  ['members', ['Members', membersScreen]],
-  ['tree', ['Tree', treeScreen]],
+  ['members', ['Overview', overviewScreen]],
+  ['services', ['Services', servicesScreen]],
+  ['locks', ['Leaders and locks', locksScreen]],
+  ['schedules', ['Schedules', schedulesScreen]],
+  ['queues', ['Queues', queuesScreen]],
+  ['limits', ['Rate limits', limitsScreen]],
+  ['tree', ['Tree', keptTree]],
   ['sessions', ['Sessions', sessionsScreen]],
   ['watches', ['Watches', watchesScreen]],
-  ['locks', ['Locks', locksScreen]],
   ['elections', ['Elections', electionsScreen]],
 ])
-const titles = new Map([...screens].map(([name, [title]]) => [name, title]))
 
+/** The tree keeps its place while another screen is shown, and its tab leads back there. */
+let tree: Screen | undefined
+let treeHref = hrefOf('tree')
 let frame: Frame | undefined
 let shown: { readonly key: string; readonly screen: Screen } | undefined
 let stopListening: (() => void) | undefined
 let isPaused = false
+
+function keptTree(): Screen {
+  tree ??= treeScreen(resume)
+  return tree
+}
 
 function navigate(): void {
   takeTokenFromLink()
@@ -32,14 +46,22 @@ function navigate(): void {
   frame ??= new Frame(togglePause, () => signOut(false))
   const route = currentRoute()
   const name = screens.has(route.name) ? route.name : 'members'
-  const key = `${name} ${route.query.get('path') ?? '/'}`
+  const key = name === 'tree' ? name : `${name} ${route.query.get('path')}`
+  if (name === 'tree') treeHref = location.hash
+  const hrefFor = (each: string) => (each === 'tree' ? treeHref : hrefOf(each))
+  frame.showTabs([...screens].map(([each, [title]]) => ({ title, href: hrefFor(each), isCurrent: each === name })))
+  const before = shown
   if (shown?.key !== key) {
-    const isFirst = shown === undefined
-    shown = { key, screen: screens.get(name)![1]() }
-    frame.showScreen(shown.screen.element, name, titles)
-    if (!isFirst) frame.focus()
+    const [title, make] = screens.get(name)!
+    shown = { key, screen: make() }
+    frame.showScreen(shown.screen.element, title)
   }
   shown.screen.go?.(route.query)
+  if (before !== undefined && before !== shown) frame.focus()
+  resume()
+}
+
+function resume(): void {
   isPaused = false
   connect()
 }
@@ -51,14 +73,16 @@ function connect(): void {
   if (document.hidden) return
   const [around, { screen }] = [frame, shown]
   around.clearFailures()
-  const parameters = { path: '/', ...Object.fromEntries(currentRoute().query), view: screen.views.join() }
+  const ofRoute = Object.fromEntries(currentRoute().query)
+  const parameters = { path: '/', ...ofRoute, ...screen.parameters?.(), view: screen.views.join() }
   stopListening = listen(parameters, {
     event(name, view) {
       const { failure } = view as { readonly failure?: Failure }
       around.showLiveness('Live')
       around.showFailure('live', undefined)
-      around.showFailure(name, failure)
-      if (failure !== undefined) return screen.fail?.(name, failure)
+      const isShownByScreen = failure !== undefined && screen.fail?.(name, failure) === true
+      around.showFailure(name, isShownByScreen ? undefined : failure)
+      if (failure !== undefined) return
       const update = { name, view } as Update
       if (update.name === 'ensemble') around.showEnsemble(update.view)
       screen.show(update)
@@ -81,6 +105,7 @@ function signOut(wasRefused: boolean): void {
   keepToken(undefined)
   frame = undefined
   shown = undefined
+  tree = undefined
   showSignIn(wasRefused, token => {
     keepToken(token)
     navigate()
@@ -89,9 +114,10 @@ function signOut(wasRefused: boolean): void {
 
 addEventListener('hashchange', navigate)
 document.addEventListener('visibilitychange', connect)
+setInterval(() => document.body.classList.contains('live') && refreshTimes(), 1000)
 document.addEventListener('keydown', event => {
-  const filter = document.querySelector<HTMLElement>('input[type=search]')
-  if (event.key !== '/' || filter === null || (event.target as Element).matches('input, textarea, select')) return
+  const filter = [...document.querySelectorAll<HTMLElement>('.finder input')].findLast(each => each.checkVisibility())
+  if (event.key !== '/' || filter === undefined || (event.target as Element).matches('input, textarea, select')) return
   event.preventDefault()
   filter.focus()
 })

@@ -11,11 +11,13 @@ export interface Screen {
   readonly element: HTMLElement
   /** The views to stream. `ensemble` is always included. */
   readonly views: readonly (keyof Answers)[]
+  /** Parameters of the views that the route does not have. */
+  parameters?(): Parameters
   /** Called first, and when the query changes. */
   go?(query: URLSearchParams): void
   show(update: Update): void
-  /** Clears this view. The frame shows the failure. */
-  fail?(name: string, failure: Failure): void
+  /** Clears this view. The frame shows the failure, unless the result is true. */
+  fail?(name: string, failure: Failure): unknown
 }
 
 export function currentRoute(): { readonly name: string; readonly query: URLSearchParams } {

@@ -1,55 +1,104 @@
-/** The screen of one znode: its breadcrumbs, children, value and stat, and the lock that its children form. */
+/** The tree at the left, and at the right the selected znode: its value, history, children, lock and stat. */
 import type { Failure, TreeView } from './answers.js'
 import { change } from './api.js'
 import { childrenPanel } from './children-panel.js'
+import { showDialog } from './dialog.js'
 import { button, type Content, form, h, replace, update } from './dom.js'
-import { clientOf, lockCard } from './list-screen.js'
-import { currentRoute, hrefOf, type Screen } from './route.js'
+import { HistoryPanel } from './history-panel.js'
+import { clientOf } from './list-screen.js'
+import { lockCard } from './recipe-screens.js'
+import { hrefOf, type Screen } from './route.js'
+import { TreeOutline } from './tree-outline.js'
 import { toBase64 } from './value-forms.js'
 import { ValuePanel } from './value-panel.js'
-import { announce, card, facts, failureNote, heading, sessionLink, size, time, typed } from './widgets.js'
+import {
+  announce,
+  card,
+  childPath,
+  facts,
+  failureNote,
+  heading,
+  parentPath,
+  sessionLink,
+  size,
+  time,
+  typed,
+} from './widgets.js'
 
-export function treeScreen(): Screen {
-  const path = currentRoute().query.get('path') ?? '/'
-  let shown: TreeView | undefined
-  const children = childrenPanel(
-    path,
-    button('New child', () => showCreateDialog(path), { class: 'push changes' }),
-  )
-  const value = ValuePanel.of(path)
-  const [about, lock] = [h('div', {}), h('div', {})]
-  const remove = button('Delete', () => shown && showDeleteDialog(shown), { class: 'push danger changes' })
-  const stat = card(h('div', { class: 'row' }, h('h2', {}, 'Znode'), remove), about)
-  const details = h('div', { class: 'stack' }, value.element, stat)
-  const columns = h('div', { class: 'columns', hidden: true }, children.element, details)
-  const title = heading('Tree')
-  title.append(h('span', { class: 'spoken' }, ` at ${path}`))
-  const top = h('div', { class: 'row' }, title, h('span', { class: 'push' }), pathField())
+/** @param reconnect called when the parameters have changed. */
+export function treeScreen(reconnect: () => void): Screen {
+  let znode: ReturnType<typeof znodePanels> | undefined
+  const outline = new TreeOutline(reconnect)
+  const [title, place, right] = [heading('Tree'), h('span', { class: 'spoken' }), h('div', {})]
+  title.append(place)
+  const left = h('div', { class: 'stack side' }, h('div', { class: 'row' }, title, pathField()), outline.element)
   return {
-    element: h('div', { class: 'stack' }, top, crumbs(path), lock, columns),
-    views: ['tree'],
-    go: children.go,
+    element: h('div', { class: 'explorer' }, left, right),
+    views: ['branches', 'tree'],
+    parameters: () => ({ open: outline.open }),
+    go(query) {
+      const path = query.get('path') ?? '/'
+      outline.select(path)
+      if (znode?.path !== path) {
+        const losesFocus = znode !== undefined && !left.contains(document.activeElement)
+        znode = znodePanels(path)
+        update(place, ` at ${path}`)
+        replace(right, znode.element)
+        if (losesFocus) title.focus()
+      }
+      znode.go(query)
+    },
     show({ name, view }) {
-      if (name !== 'tree') return
+      if (name === 'branches') outline.show(view)
+      if (name === 'tree') znode?.show(view)
+    },
+    fail: (name, failure) => name === 'tree' && znode?.fail(failure),
+  }
+}
+
+function znodePanels(path: string) {
+  let shown: TreeView | undefined
+  const [children, value, history] = [childrenPanel(path), ValuePanel.of(path), new HistoryPanel(path)]
+  const [about, lock, alert] = [h('div', {}), h('div', {}), h('div', { role: 'alert' })]
+  const create = button('New child', () => showCreateDialog(path), { class: 'changes' })
+  const remove = button('Delete', () => shown && showDeleteDialog(shown), { class: 'danger changes' })
+  const tools = h('div', { class: 'row push' }, create, remove)
+  const stat = card(h('h2', {}, 'Details'), about)
+  const present = [tools, value.element, children.element, stat]
+  for (const each of present) each.hidden = true
+  const top = h('div', { class: 'row' }, crumbs(path), tools)
+  return {
+    path,
+    element: h('div', { class: 'stack' }, top, alert, lock, value.element, children.element, history.element, stat),
+    go: children.go,
+    show(view: TreeView): void {
       shown = view
-      columns.hidden = false
+      for (const each of present) each.hidden = false
+      create.hidden = view.stat.owner !== undefined
       remove.hidden = path === '/' || view.stat.numChildren > 0
       children.show(view)
       value.follow(view.stat.mzxid)
+      history.follow(view.stat.mzxid)
+      update(alert)
       update(about, statOf(view))
       update(lock, view.lock && lockCard(view.lock))
     },
-    fail(name) {
+    /** Returns true if the failure is about this znode, and shown beside the tree. */
+    fail(failure: Failure): boolean {
       // A draft outlives an election, and the deletion of its znode.
-      if (name === 'tree' && !value.isEditing) columns.hidden = true
-      if (name === 'tree') update(lock)
+      for (const each of present) each.hidden = each !== value.element || !value.isEditing
+      if (failure.code === 'NO_NODE') history.follow('')
+      const isOwn = ['NO_NODE', 'NO_AUTH'].includes(failure.code)
+      update(lock)
+      update(alert, isOwn && failureNote(failure))
+      return isOwn
     },
   }
 }
 
 function pathField(): HTMLElement {
   const input = h('input', { 'aria-label': 'Go to path', placeholder: 'Go to path', autocapitalize: 'off' })
-  const go = () => location.assign(hrefOf('tree', { path: `/${input.value.replace(/^\/|\/$/g, '')}` }))
+  const go = () => goTo(`/${input.value.replace(/^\/|\/$/g, '')}`)
   return form(go, { class: 'finder' }, input)
 }
 
@@ -78,54 +127,29 @@ function statOf({ stat, acl, owner }: TreeView): Content {
   ])
 }
 
+const goTo = (path: string) => location.assign(hrefOf('tree', { path }))
+
 function showCreateDialog(parent: string): void {
   const name = h('input', { required: true, autocapitalize: 'off', spellcheck: 'false' })
   const value = h('textarea', { rows: 5, spellcheck: 'false' })
   const fields = [h('label', {}, 'Name', name), h('label', {}, 'Value as text', value)]
   const warning = h('p', { class: 'soft' }, 'It is persistent, and its ACL is open to every client.')
-  showDialog(['New child of ', typed(parent)], [fields, warning], 'Create', async () => {
-    const path = `${parent === '/' ? '' : parent}/${name.value}`
+  const create = async (): Promise<string> => {
+    const path = childPath(parent, name.value)
     await change('create', { path }, toBase64(new TextEncoder().encode(value.value)))
     announce(`Created ${path}.`)
     return path
-  })
+  }
+  showDialog(['New child of ', typed(parent)], [fields, warning], 'Create', create, goTo)
 }
 
 function showDeleteDialog({ path, stat: { version, mzxid, owner } }: TreeView): void {
   const owned = owner !== undefined && ' It is ephemeral: its owner may lose a lock.'
-  const warning = h('p', {}, `This deletes version ${version}, and cannot be undone.`, owned)
-  showDialog(['Delete ', typed(path), '?'], warning, 'Delete it', async () => {
+  const warning = h('p', {}, `This deletes version ${version}.`, owned)
+  const remove = async (): Promise<string> => {
     await change('delete', { path, version: `${version}`, mzxid })
     announce(`Deleted ${path}.`)
-    return path.slice(0, path.lastIndexOf('/')) || '/'
-  })
-}
-
-/** @param act resolves with the znode to show next. */
-function showDialog(title: Content, content: Content, verb: string, act: () => Promise<string>): void {
-  const alert = h('div', { role: 'alert' })
-  const confirm = h('button', { class: 'primary' }, verb)
-  const submit = async (): Promise<void> => {
-    confirm.disabled = true
-    try {
-      const path = await act()
-      dialog.close()
-      location.assign(hrefOf('tree', { path }))
-    } catch (error) {
-      replace(alert, failureNote(error as Failure))
-      confirm.disabled = false
-      confirm.focus()
-    }
+    return parentPath(path)
   }
-  const buttons = h(
-    'div',
-    { class: 'row' },
-    button('Cancel', () => dialog.close(), { class: 'push' }),
-    confirm,
-  )
-  const fields = form(submit, { class: 'stack' }, h('h2', { id: 'asked' }, title), content, alert, buttons)
-  const dialog = h('dialog', { class: 'card', 'aria-labelledby': 'asked' }, fields)
-  dialog.addEventListener('close', () => dialog.remove())
-  document.body.append(dialog)
-  dialog.showModal()
+  showDialog(['Delete ', typed(path), '?'], warning, 'Delete it', remove, goTo)
 }

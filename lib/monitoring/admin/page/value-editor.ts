@@ -76,7 +76,7 @@ export class ValueEditor {
       : h('h3', {}, `Your changes to version ${version}`)
     const theirs = [
       h('h3', {}, 'Their changes'),
-      this.#difference(origin, base),
+      differenceOf(origin, base, this.#form),
       h('h3', {}, 'What overwriting changes'),
     ]
     const save = button(isConflict ? `Overwrite version ${version}` : 'Save', () => this.#save(bytes), {
@@ -84,7 +84,7 @@ export class ValueEditor {
     })
     this.#events.reviewing()
     this.#show(
-      [title, isConflict && theirs, this.#difference(base, bytes)],
+      [title, isConflict && theirs, differenceOf(base, bytes, this.#form)],
       !isSame && save,
       button('Keep editing', () => this.write()),
     )
@@ -111,19 +111,19 @@ export class ValueEditor {
     this.#base = await read('value', { path: this.#path })
     this.#review()
   }
-
-  /** In the editor's form if both values have it. Bytes that differ always show a difference. */
-  #difference(before: Uint8Array, after: Uint8Array): Content {
-    const forms = formsOf(before).filter(form => formsOf(after).includes(form))
-    for (const form of forms.slice(Math.max(0, forms.indexOf(this.#form)))) {
-      const [old, next] = [draftOf(before, form).text, draftOf(after, form).text]
-      if (old !== next) return differenceOf(old, next)
-    }
-    return soft('The values are the same.')
-  }
 }
 
-function differenceOf(before: string, after: string): Content {
+/** In the wanted form if both values have it. Bytes that differ always show a difference. */
+export function differenceOf(before: Uint8Array, after: Uint8Array, wanted: Form = 'JSON'): Content {
+  const forms = formsOf(before).filter(form => formsOf(after).includes(form))
+  for (const form of forms.slice(Math.max(0, forms.indexOf(wanted)))) {
+    const [old, next] = [draftOf(before, form).text, draftOf(after, form).text]
+    if (old !== next) return linesOf(old, next)
+  }
+  return soft('The values are the same.')
+}
+
+function linesOf(before: string, after: string): Content {
   const lines = difference(before, after)
   const drawn = lines.slice(0, LINES_SHOWN_MAX).map(({ kind, text }) => {
     if (kind === 'gap') return h('span', { class: 'soft' }, `  … ${text} unchanged`)

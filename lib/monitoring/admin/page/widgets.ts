@@ -1,14 +1,22 @@
 /** The parts that several screens share: tables, badges, links and formatted numbers. */
 import type { Rows } from '../../../model/messages/inspection.js'
-import type { Failure } from './answers.js'
-import { type Content, h } from './dom.js'
+import type { Failure, Paged } from './answers.js'
+import { button, type Content, h, update } from './dom.js'
 import { hrefOf, refine } from './route.js'
 
 export type Tone = 'good' | 'warn' | 'bad' | 'info' | 'plain'
 
 const TYPING_PAUSE_MS = 200
 
-export const count = (value: number | undefined): string => value?.toLocaleString('en-US') ?? '–'
+/** In place of a fact that is unknown or does not apply. */
+export const NONE = '–'
+
+export const count = (value: number | undefined): string => value?.toLocaleString('en-US') ?? NONE
+export const counted = (value: number, one: string, many = `${one}s`) => `${count(value)} ${value === 1 ? one : many}`
+export const childPath = (parent: string, name: string) => `${parent === '/' ? '' : parent}/${name}`
+export const parentPath = (path: string) => path.slice(0, Math.max(0, path.lastIndexOf('/'))) || '/'
+/** An entry of a legend. It takes its colour from the same class as the shapes that it explains. */
+export const swatch = (style: string, text: string) => h('span', {}, h('span', { class: `swatch ${style}` }), text)
 export const badge = (tone: Tone, text: string) => h('span', { class: `badge ${tone}` }, text)
 export const soft = (...content: Content[]) => h('p', { class: 'soft' }, ...content)
 export const card = (...content: Content[]) => h('section', { class: 'card stack' }, ...content)
@@ -51,6 +59,40 @@ export function remainder({ rows, total, partial }: Rows<unknown>, none: string)
   return total > rows.length && soft(`The first ${count(rows.length)} of ${count(total)}.`)
 }
 
+/** A row of figures with their names. */
+export function figures(all: Readonly<Record<string, number | undefined>>): HTMLElement {
+  const pairs = Object.entries(all).map(([name, value]) => h('div', {}, h('dt', {}, name), h('dd', {}, count(value))))
+  return h('dl', { class: 'figures' }, pairs)
+}
+
+const lastOffsetOf = ({ total, pageSize }: Paged<unknown>) => Math.max(0, Math.floor((total - 1) / pageSize) * pageSize)
+const turns: readonly (readonly [string, (page: Paged<unknown>) => number])[] = [
+  ['First', () => 0],
+  ['Previous', ({ offset, pageSize }) => Math.max(0, offset - pageSize)],
+  ['Next', page => Math.min(page.offset + page.pageSize, lastOffsetOf(page))],
+  ['Last', lastOffsetOf],
+]
+
+/** Buttons that are bound to the route's `offset`. They are hidden while one page has all rows. */
+export function pager() {
+  let shown: Paged<unknown> | undefined
+  const range = h('span', { class: 'soft', role: 'status' })
+  const buttons = turns.map(([name, target]) => button(name, () => shown && refine({ offset: `${target(shown)}` })))
+  const group = h('div', { class: 'switch push', role: 'group', 'aria-label': 'Pages' }, buttons)
+  const element = h('div', { class: 'row', hidden: true }, range, group)
+  const show = (page: Paged<unknown> | undefined): void => {
+    shown = page
+    element.hidden = page === undefined || page.total <= page.pageSize
+    if (page === undefined) return
+    const { offset, pageSize, total } = page
+    update(range, `${count(offset + 1)} to ${count(Math.min(total, offset + pageSize))} of ${count(total)}`)
+    // A disabled button would lose the focus.
+    for (const [index, [, target]] of turns.entries())
+      buttons[index]!.setAttribute('aria-disabled', `${target(page) === offset}`)
+  }
+  return { element, show }
+}
+
 /** A field that is bound to the route's `filter`. The key `/` focuses it. */
 export function filterField(label: string) {
   const input = h('input', { type: 'search', maxlength: 1024, 'aria-label': label, placeholder: label })
@@ -75,10 +117,27 @@ export function time(at: number): HTMLElement {
   return h('time', { datetime: date.toJSON(), title: date.toJSON() }, date.toLocaleString('sv'))
 }
 
+/** Such as "3 min ago". `refreshTimes` keeps it current. */
+export function relativeTime(at: number): HTMLElement {
+  const date = new Date(at)
+  return h('time', { class: 'relative', datetime: date.toJSON(), title: date.toLocaleString('sv') }, distanceTo(at))
+}
+
+export function refreshTimes(): void {
+  for (const each of document.querySelectorAll<HTMLTimeElement>('time.relative'))
+    update(each, distanceTo(Date.parse(each.dateTime)))
+}
+
+function distanceTo(at: number): string {
+  const ms = Math.round((at - Date.now()) / 1000) * 1000
+  return ms === 0 ? 'now' : ms > 0 ? `in ${duration(ms)}` : `${duration(-ms)} ago`
+}
+
 export function duration(ms: number): string {
   if (ms < 1000) return `${Math.round(ms)} ms`
   if (ms < 120_000) return `${Number((ms / 1000).toFixed(1))} s`
-  return ms < 7_200_000 ? `${Math.round(ms / 60_000)} min` : `${Math.round(ms / 3_600_000)} h`
+  if (ms < 7_200_000) return `${Math.round(ms / 60_000)} min`
+  return ms < 172_800_000 ? `${Math.round(ms / 3_600_000)} h` : `${Math.round(ms / 86_400_000)} days`
 }
 
 export function size(bytes: number): string {

@@ -29,7 +29,7 @@ export function ensembleView(answered: readonly MemberAnswer[], readOnly: boolea
   ]
   // A partitioned leader may not know yet that there is a newer one.
   const [leader] = seen.filter(({ role }) => role === 'leader').sort((a, b) => Number(zxidOf(b) - zxidOf(a)))
-  const members = seen.map(member => ({ ...member, lag: lagOf(member, leader) }))
+  const members = seen.map(member => ({ ...member, lag: lagOf(member, leader, reports) }))
   const status = answers.find(({ status }) => status?.server === leader?.server)?.status
   const serves = members.some(({ role, asked }) => asked && SERVING.includes(role))
   return {
@@ -40,6 +40,7 @@ export function ensembleView(answered: readonly MemberAnswer[], readOnly: boolea
     epoch: witness?.epoch ?? status?.epoch,
     znodes: witness?.znodes ?? status?.znodes,
     sessions: witness?.sessions,
+    quorum: (reports.find(({ id, serving }) => serving && id === leader?.id) ?? witness)?.quorum,
     members,
   }
 }
@@ -75,6 +76,7 @@ function memberView(
   const reported = status?.zxid === undefined ? undefined : `0x${status.zxid.toString(16)}`
   const links =
     report?.links.filter(link => link.id !== id) ?? toIt.map(({ other, link }) => ({ ...link, id: other.id }))
+  const listed = report?.links.find(link => link.id === id) ?? toIt[0]?.link
   const problems: Problem[] = [
     ...(problem === undefined ? [] : [problem]),
     ...(report?.causes.filter(({ member }) => member === undefined || !isListed(member, report)) ?? []),
@@ -85,7 +87,7 @@ function memberView(
   return {
     name: nameOf({ id, status }),
     id,
-    address: (report?.links.find(link => link.id === id) ?? toIt[0]?.link)?.address,
+    address: listed?.address,
     server: status?.server,
     // A client port may be unreachable while its member works.
     role: (status?.role === 'unreachable' && report === undefined ? undefined : ownRole(own)) ?? roleSeenBy(toIt),
@@ -94,8 +96,9 @@ function memberView(
     clients: report?.clients ?? status?.connections,
     watches: report?.watches,
     safeToStop: report?.safeToStop,
+    standby: listed?.standby === true,
     links: links.filter(isTelling).map(({ id, connected }) => ({ id, connected })),
-    asked: own !== undefined,
+    asked: report !== undefined || status !== undefined,
     problems,
   }
 }
@@ -133,10 +136,12 @@ function zxidOf({ zxid }: MemberView): bigint {
 }
 
 /** A member that serves has all transactions of earlier epochs. */
-function lagOf(member: MemberView, leader: MemberView | undefined): number | undefined {
+function lagOf(member: MemberView, leader: MemberView | undefined, all: readonly InspectedMember[]) {
   if (member === leader) return 0
   if (member.zxid === undefined || leader?.zxid === undefined || !SERVING.includes(member.role)) return undefined
-  const [own, newest] = [zxidOf(member), zxidOf(leader)]
+  // The members report at different moments. The leader knows both zxids of a voter at the same one.
+  const link = all.find(({ id }) => id === leader.id)?.links.find(({ id, votes }) => id === member.id && votes)
+  const [own, newest] = [BigInt(link?.acked ?? member.zxid), zxidOf(leader)]
   return own >> 32n >= newest >> 32n ? Math.max(0, Number(newest - own)) : Number(BigInt.asUintN(32, newest))
 }
 

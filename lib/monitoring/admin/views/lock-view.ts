@@ -3,12 +3,14 @@
  * As in the recipes, Curator and kazoo, the first contender holds, and readers hold until the first writer.
  * The layouts are those of recipes/lease/wait-queue.ts and recipes/locks/permits.ts.
  */
-import { contenderOf, type Rows } from '../../../model/messages/inspection.js'
-import { joinPath, nameOf, parentOf, validatePath } from '../../../model/tree/path.js'
+import type { Rows } from '../../../model/messages/inspection.js'
+import { joinPath, nameOf, parentOf } from '../../../model/tree/path.js'
+import { contenderOf } from '../../../model/tree/recipe-marks.js'
 import type { Contender, LockView } from '../page/answers.js'
-import { ifReadable, statView, type TreeReads, unless } from './tree-reads.js'
+import { readFound } from './recipe-search.js'
+import { ifReadable, namesAt, statView, type TreeReads } from './tree-reads.js'
 
-const LOCKS_SHOWN = 30
+const LOCKS_SHOWN = 100
 const CONTENDERS_SHOWN = 10
 const NAME_BYTES_MAX = 200
 const READERS = ['-__READ__', '__rlock__']
@@ -19,17 +21,12 @@ interface Entry {
   readonly number: number
 }
 
-/** The locks whose paths contain `filter`. Apache ZooKeeper cannot search, so there it must be the whole path. */
+/** The locks whose paths contain `filter`. */
 export async function locksView(reads: TreeReads, filter: string): Promise<Rows<LockView>> {
-  const searching = reads.list('lines', filter)
-  const [found] =
-    (validatePath(filter) === undefined ? await unless(['UNIMPLEMENTED'], searching) : await searching) ?? []
-  const queues = found?.rows ?? [filter]
-  const paths = [...new Set(await Promise.all(queues.map(queue => lockOf(reads, queue))))].sort()
-  const views = await Promise.all(paths.slice(0, LOCKS_SHOWN).map(path => lockView(reads, path, CONTENDERS_SHOWN)))
-  const rows = views.filter(view => view !== undefined)
-  const hidden = Math.max(0, paths.length - LOCKS_SHOWN) + (found?.total ?? 1) - queues.length
-  return { rows, total: rows.length + hidden, partial: found?.partial ?? false }
+  const { rows: queues, total, partial } = await reads.find('lines', filter)
+  const rows = [...new Set(await Promise.all(queues.map(queue => lockOf(reads, queue))))]
+  const found = { rows, total: total - (queues.length - rows.length), partial }
+  return readFound(found, LOCKS_SHOWN, path => lockView(reads, path, CONTENDERS_SHOWN))
 }
 
 /** Undefined if this path has no contenders. */
@@ -76,11 +73,6 @@ async function semaphoreAt(reads: TreeReads, path: string) {
   ])
   const permits = Number(textOf(data?.value)) || leases.length
   return { kind: 'Semaphore', holders: leases.slice(0, permits), waiters } as const
-}
-
-async function namesAt({ zk, names }: TreeReads, path: string): Promise<readonly string[]> {
-  const stat = await ifReadable(zk.exists(path))
-  return (stat && (await ifReadable(names.of(zk, path, stat)))) ?? []
 }
 
 /** Caches the parsed contenders of each list of names. */

@@ -3,14 +3,21 @@ import type { Client } from '../../../client/client.js'
 import type { Stat } from '../../../client/values/stat.js'
 import { type ErrorCode, hasCode } from '../../../model/errors.js'
 import { sessionIdFromBigint } from '../../../model/ids.js'
+import { parseAs } from '../../../model/members/member-list.js'
+import type { Rows } from '../../../model/messages/inspection.js'
+import type { RecipeKind } from '../../../model/tree/recipe-marks.js'
 import type { Clock } from '../../../platform/clock.js'
-import type { StatView } from '../page/answers.js'
+import { isRecord } from '../../../platform/option-checks.js'
+import type { Paged, StatView } from '../page/answers.js'
 import type { Source } from '../source.js'
 
 export interface TreeReads {
   readonly zk: Client
   readonly names: ChildNames
+  /** The wall clock, in ms. */
+  readonly now: number
   readonly list: Source['list']
+  find(kind: RecipeKind, filter: string): Promise<Rows<string>>
 }
 
 /** Resolves with undefined if the read fails with one of the codes. */
@@ -25,6 +32,37 @@ export function ifReadable<T>(read: Promise<T>): Promise<T | undefined> {
   return unless(['NO_NODE', 'NO_AUTH'], read)
 }
 
+/** The sorted names of a znode's children. Empty if it is missing or unreadable. */
+export async function namesAt({ zk, names }: TreeReads, path: string): Promise<readonly string[]> {
+  const stat = await ifReadable(zk.exists(path))
+  return (stat && (await ifReadable(names.of(zk, path, stat)))) ?? []
+}
+
+/** The page at `wanted`, or the last one if the list has become shorter. */
+export function pageIn(names: readonly string[], wanted: number, pageSize: number): Paged<string> {
+  const offset = Math.max(0, Math.min(wanted, Math.floor((names.length - 1) / pageSize) * pageSize))
+  return { rows: names.slice(offset, offset + pageSize), offset, pageSize, total: names.length }
+}
+
+const TEXT_LENGTH_MAX = 300
+
+/** A field that any client may have written, as a short text. Empty if it is no string. */
+export function shortened(text: unknown): string {
+  if (typeof text !== 'string') return ''
+  return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}…` : text
+}
+
+/** The start of a value, as text. */
+export function previewOf(bytes: Uint8Array | undefined): string {
+  // A character takes at most four bytes.
+  return shortened(new TextDecoder().decode(bytes?.subarray(0, 4 * TEXT_LENGTH_MAX + 4)))
+}
+
+/** The fields of a JSON object. There are none in other data. */
+export function jsonOf(bytes: Uint8Array | undefined): Readonly<Record<string, unknown>> {
+  return parseAs(isRecord, new TextDecoder().decode(bytes)) ?? {}
+}
+
 export function statView({ czxid, mzxid, ephemeralOwner, ...stat }: Stat): StatView {
   const { ctime, mtime, version, dataLength, numChildren } = stat
   const owner = ephemeralOwner === 0n ? undefined : sessionIdFromBigint(ephemeralOwner)
@@ -36,7 +74,7 @@ export function hexOf(zxid: bigint): string {
 }
 
 const CACHED_FROM = 2000
-const LISTS_MAX = 4
+const LISTS_MAX = 8
 const RELIST_MS = 5000
 
 interface Cached {

@@ -1,6 +1,6 @@
 /**
  * One znode for the admin page: its stat, ACL and owner, one page of its children, and the lock that they form.
- * The value is a view of its own. The page fetches it when `mzxid` changes.
+ * The value and the unfolded branches are views of their own. The page fetches the value when `mzxid` changes.
  */
 import type { Client } from '../../../client/client.js'
 import { ZooKeeperError } from '../../../model/errors.js'
@@ -8,12 +8,13 @@ import type { InspectedSession } from '../../../model/messages/inspection.js'
 import { PEER_PATHS } from '../../../model/messages/peer-paths.js'
 import { type AclEntry, Permission } from '../../../model/tree/acl.js'
 import { joinPath } from '../../../model/tree/path.js'
-import type { ChildrenView, TreeView, ValueView } from '../page/answers.js'
+import type { BranchView, ChildrenView, OpenBranch, Paged, TreeView, ValueView } from '../page/answers.js'
 import { lockView } from './lock-view.js'
 import { mergedSessions } from './merged-lists.js'
-import { hexOf, ifReadable, statView, type TreeReads, unless } from './tree-reads.js'
+import { hexOf, ifReadable, namesAt, pageIn, statView, type TreeReads, unless } from './tree-reads.js'
 
 const PAGE_SIZE = 100
+const BRANCH_SIZE = 50
 const CONTENDERS_SHOWN = 100
 const letters = [
   ['c', Permission.CREATE],
@@ -30,41 +31,57 @@ export interface Wanted {
   readonly offset: number
 }
 
-export async function treeView(reads: TreeReads, wanted: Wanted): Promise<TreeView> {
+export async function treeView(reads: TreeReads, { path, filter, offset }: Wanted): Promise<TreeView> {
   const { zk } = reads
-  const { path } = wanted
   const { acl, stat } = await zk.getAcl(path)
   const shown = statView(stat)
   const names = await ifReadable(reads.names.of(zk, path, stat))
+  const matching = filter === '' ? names : names?.filter(name => name.includes(filter))
   const [children, owner, lock] = await Promise.all([
-    names && pageOf(zk, names, wanted),
+    matching && withStats(zk, path, pageIn(matching, offset, PAGE_SIZE)),
     shown.owner === undefined ? undefined : ownerOf(reads, shown.owner),
     names && lockView(reads, path, CONTENDERS_SHOWN, names),
   ])
   return { path, stat: shown, acl: acl.map(aclText), children, owner, lock }
 }
 
-export async function valueView(zk: Client, path: string): Promise<ValueView> {
+/** One page of the children of each branch. A branch that is missing or unreadable has none. */
+export function branchesView(reads: TreeReads, open: readonly OpenBranch[]): Promise<BranchView[]> {
+  return Promise.all(
+    open.map(async ([path, position]) => {
+      const names = await namesAt(reads, path)
+      const index = typeof position === 'string' ? names.indexOf(position) : position
+      const page = pageIn(names, index - (index % BRANCH_SIZE), BRANCH_SIZE)
+      const { rows } = await withStats(reads.zk, path, page)
+      // Without versions and times, a busy branch is not sent again every second.
+      const brief = ({ name, stat }: (typeof rows)[number]) => ({
+        name,
+        children: stat?.numChildren,
+        owner: stat?.owner,
+      })
+      return { ...page, path, rows: rows.map(brief) }
+    }),
+  )
+}
+
+/** @param zxid for the value right after that transaction */
+export async function valueView(zk: Client, path: string, zxid: bigint | undefined): Promise<ValueView> {
   // Reading such a path could start a backup.
-  if (path.startsWith(PEER_PATHS)) throw new ZooKeeperError('NO_NODE', `there is no znode ${path}`, { path })
-  const { value, stat } = await zk.get(path)
+  const found = path.startsWith(PEER_PATHS)
+    ? undefined
+    : await (zxid === undefined ? zk.get(path) : zk.getAt(path, zxid))
+  if (found === undefined) throw new ZooKeeperError('NO_NODE', `there is no znode ${path}`, { path })
+  const { value, stat } = found
   const base64 = value === undefined ? null : Buffer.from(value).toString('base64')
   return { base64, version: stat.version, mzxid: hexOf(stat.mzxid) }
 }
 
-async function pageOf(
-  zk: Client,
-  names: readonly string[],
-  { path, filter, ...wanted }: Wanted,
-): Promise<ChildrenView> {
-  const matching = filter === '' ? names : names.filter(name => name.includes(filter))
-  const lastPage = Math.floor((matching.length - 1) / PAGE_SIZE) * PAGE_SIZE
-  const offset = Math.max(0, Math.min(wanted.offset, lastPage))
-  const rows = matching.slice(offset, offset + PAGE_SIZE).map(async name => {
-    const stat = await ifReadable(zk.exists(joinPath(path, name)))
+async function withStats(zk: Client, parent: string, page: Paged<string>): Promise<ChildrenView> {
+  const rows = page.rows.map(async name => {
+    const stat = await ifReadable(zk.exists(joinPath(parent, name)))
     return { name, stat: stat && statView(stat) }
   })
-  return { rows: await Promise.all(rows), offset, pageSize: PAGE_SIZE, total: matching.length }
+  return { ...page, rows: await Promise.all(rows) }
 }
 
 async function ownerOf({ list }: TreeReads, owner: string): Promise<InspectedSession | undefined> {

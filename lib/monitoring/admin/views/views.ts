@@ -1,78 +1,106 @@
 /**
- * The views of the admin page by name, and the parameters that they take. A view is plain data (page/answers.ts).
- * All open pages share one round of queries to the members.
+ * The views of the admin page by name. A view is plain data (page/answers.ts).
+ *
+ * - All open pages share one round of queries to the members.
+ * - They also share each live view. One that is costly to read is read less often, so a large tree slows the page and
+ *   not the ensemble.
  */
-
-import { FILTER_LENGTH_MAX, type Inspections } from '../../../model/messages/inspection.js'
-import { validatePath } from '../../../model/tree/path.js'
+import type { Inspections } from '../../../model/messages/inspection.js'
 import type { Clock } from '../../../platform/clock.js'
 import { Refusal } from '../http-answers.js'
 import type { Readers } from '../live-streams.js'
+import { badParameter, branchesIn, filterIn, pathIn, wholeNumberIn, zxidIn } from '../parameters.js'
 import type { ListTopic, MemberAnswer, Source } from '../source.js'
+import { activityView } from './activity-view.js'
 import { electionsView, ensembleView } from './ensemble-view.js'
+import { HISTORY_SHOWN, HISTORY_SHOWN_MAX, historyView } from './history-view.js'
+import { limitsView } from './limit-view.js'
 import { locksView } from './lock-view.js'
 import { mergedSessions, mergedWatches } from './merged-lists.js'
-import { ChildNames } from './tree-reads.js'
-import { treeView, valueView } from './tree-view.js'
+import { lettersView, queuesView } from './queue-view.js'
+import { RecipeSearch } from './recipe-search.js'
+import { schedulesView } from './schedule-view.js'
+import { servicesView } from './service-view.js'
+import { SharedReads } from './shared-reads.js'
+import { ChildNames, type TreeReads } from './tree-reads.js'
+import { branchesView, treeView, valueView } from './tree-view.js'
 
-const SHARED_FOR_MS = 500
+const ROUND_SHARED_FOR_MS = 500
+/** A live view rests this many times as long as its read took, and at most PAUSE_MS_MAX. */
+const PAUSE_FACTOR = 10
+const PAUSE_MS_MAX = 5000
+/** These come from the shared round, whose time is that of the slowest member. */
+const OF_MEMBERS = ['ensemble', 'activity', 'elections']
 
 export class Views {
   readonly #source: Source
   readonly #readOnly: boolean
-  readonly #clock: Pick<Clock, 'now'>
+  readonly #clock: Pick<Clock, 'now' | 'wall'>
   readonly #names: ChildNames
-  #round: { readonly answers: Promise<readonly MemberAnswer[]>; until: number } | undefined
+  readonly #search: RecipeSearch
+  readonly #rounds: SharedReads<readonly MemberAnswer[]>
+  readonly #live: SharedReads<unknown>
   #firstRound: Promise<unknown> | undefined
 
-  constructor(source: Source, readOnly: boolean, clock: Pick<Clock, 'now'>) {
+  constructor(source: Source, readOnly: boolean, clock: Pick<Clock, 'now' | 'wall'>) {
     this.#source = source
     this.#readOnly = readOnly
     this.#clock = clock
     this.#names = new ChildNames(clock)
+    this.#search = new RecipeSearch(clock)
+    this.#rounds = new SharedReads(clock, () => ROUND_SHARED_FOR_MS)
+    this.#live = new SharedReads(clock, tookMs => Math.min(PAUSE_FACTOR * tookMs, PAUSE_MS_MAX))
   }
 
   /** The views of a stream: `ensemble`, and those in the comma-separated parameter `view`. */
   live(query: URLSearchParams): Readers {
     const names = ['ensemble', ...(query.get('view')?.split(',') ?? [])].filter(name => name !== '')
-    return new Map(names.map(name => [name, this.reader(name, query)]))
+    return new Map(
+      names.map(name => {
+        const read = this.reader(name, query)
+        return [name, OF_MEMBERS.includes(name) ? read : () => this.#live.get(`${name} ${query}`, read)]
+      }),
+    )
   }
 
   /** Throws synchronously for an invalid name or parameter. */
   reader(name: string, query: URLSearchParams): () => Promise<unknown> {
-    const filter = query.get('filter') ?? ''
-    if (filter.length > FILTER_LENGTH_MAX) throw badParameter(`A filter has at most ${FILTER_LENGTH_MAX} characters.`)
-    const list = <T extends ListTopic>(topic: T, wanted = filter) => this.#list(topic, wanted)
-    const tree = async () => ({ zk: await this.#source.client(), names: this.#names, list })
+    const filter = filterIn(query)
     switch (name) {
       case 'ensemble':
         return async () => ensembleView(await this.#memberAnswers(), this.#readOnly)
+      case 'activity':
+        return async () => activityView(await this.#memberAnswers())
       case 'elections':
         return async () => electionsView(await this.#memberAnswers())
       case 'sessions':
-        return async () => mergedSessions(await list('sessions'))
+        return async () => mergedSessions(await this.#list('sessions', filter))
       case 'ephemerals':
-        return async () => (await list('ephemerals'))[0]
+        return async () => (await this.#list('ephemerals', filter))[0]
       case 'watches':
-        return async () => mergedWatches(await list('watches'))
-      case 'locks':
-        return async () => locksView(await tree(), filter)
-      case 'tree': {
-        const wanted = { path: pathIn(query), filter, offset: wholeNumberIn(query, 'offset') ?? 0 }
-        return async () => treeView(await tree(), wanted)
+        return async () => mergedWatches(await this.#list('watches', filter))
+      default: {
+        const read = treeReader(name, query, filter)
+        return async () => read(await this.#treeReads())
       }
-      case 'value': {
-        const path = pathIn(query)
-        return async () => valueView(await this.#source.client(), path)
-      }
-      default:
-        throw new Refusal(404, 'NOT_FOUND', 'There is no such view.')
     }
   }
 
-  /** Drops the cached round, unless it is still in flight. */
+  /** Drops the shared results, because the ensemble or the tree has changed. */
   forget(): void {
-    if (this.#round?.until !== Number.POSITIVE_INFINITY) this.#round = undefined
+    this.#rounds.forget()
+    this.#live.forget()
+  }
+
+  async #treeReads(): Promise<TreeReads> {
+    const reads: TreeReads = {
+      zk: await this.#source.client(),
+      names: this.#names,
+      now: this.#clock.wall(),
+      list: (topic, filter) => this.#list(topic, filter),
+      find: (kind, filter) => this.#search.find(reads, kind, filter),
+    }
+    return reads
   }
 
   async #list<T extends ListTopic>(topic: T, filter: string): Promise<readonly Inspections[T][]> {
@@ -84,30 +112,46 @@ export class Views {
   }
 
   #memberAnswers(): Promise<readonly MemberAnswer[]> {
-    if (this.#round !== undefined && this.#clock.now() < this.#round.until) return this.#round.answers
-    const round = { answers: this.#source.queryMembers(), until: Number.POSITIVE_INFINITY }
-    const ended = (): void => {
-      round.until = this.#clock.now() + SHARED_FOR_MS
-    }
-    round.answers.then(ended, ended)
-    this.#round = round
-    return round.answers
+    return this.#rounds.get('', () => this.#source.queryMembers())
   }
 }
 
-export function badParameter(message: string): Refusal {
-  return new Refusal(400, 'BAD_ARGUMENTS', message)
-}
-
-export function pathIn(query: URLSearchParams): string {
-  const path = query.get('path') ?? ''
-  const error = validatePath(path)
-  if (error !== undefined) throw badParameter(`This is not a valid znode path: ${error}.`)
-  return path
-}
-
-export function wholeNumberIn(query: URLSearchParams, name: string): number | undefined {
-  const text = query.get(name)
-  if (text !== null && !/^-?\d{1,10}$/.test(text)) throw badParameter(`${name} must be a whole number.`)
-  return text === null ? undefined : Number(text)
+/** The views that need a session. */
+function treeReader(name: string, query: URLSearchParams, filter: string): (reads: TreeReads) => Promise<unknown> {
+  const offset = wholeNumberIn(query, 'offset') ?? 0
+  switch (name) {
+    case 'services':
+      return reads => servicesView(reads, filter)
+    case 'locks':
+      return reads => locksView(reads, filter)
+    case 'schedules':
+      return reads => schedulesView(reads, filter)
+    case 'queues':
+      return reads => queuesView(reads, filter)
+    case 'limits':
+      return reads => limitsView(reads, filter)
+    case 'letters': {
+      const path = pathIn(query)
+      return reads => lettersView(reads, path, offset)
+    }
+    case 'branches': {
+      const open = branchesIn(query)
+      return reads => branchesView(reads, open)
+    }
+    case 'tree': {
+      const path = pathIn(query)
+      return reads => treeView(reads, { path, filter, offset })
+    }
+    case 'value': {
+      const [path, zxid] = [pathIn(query), zxidIn(query)]
+      return ({ zk }) => valueView(zk, path, zxid)
+    }
+    case 'history': {
+      const [path, limit] = [pathIn(query), wholeNumberIn(query, 'limit') ?? HISTORY_SHOWN]
+      if (limit < 1 || limit > HISTORY_SHOWN_MAX) throw badParameter(`limit must be from 1 to ${HISTORY_SHOWN_MAX}.`)
+      return ({ zk }) => historyView(zk, path, limit)
+    }
+    default:
+      throw new Refusal(404, 'NOT_FOUND', 'There is no such view.')
+  }
 }

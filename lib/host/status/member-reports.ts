@@ -1,0 +1,81 @@
+/**
+ * Fetches the reports of the other members over the links, so that every member's admin page has the same facts.
+ *
+ * - Nothing is sent unless a page asks, and then at most one round in ASK_EVERY_MS.
+ * - A member without a link, such as another observer, is asked through the leader. A request is relayed once.
+ * - A report is dropped when its link ends, or after KEPT_MS. So a frozen member does not look healthy.
+ */
+import type { InspectedMember, Inspections } from '../../model/messages/inspection.js'
+import type { Clock } from '../../platform/clock.js'
+import { decodeReportFrame, encodeReportFrame, REPORTS_SINCE } from '../../platform/transport/report-frame.js'
+import type { Link } from '../links/link.js'
+
+const ASK_EVERY_MS = 400
+const AWAITED_MS = 300
+const KEPT_MS = 2500
+
+type ReportLink = Pick<Link, 'peer' | 'protocolHighest' | 'open' | 'sendFrame'>
+
+interface MemberReportsDependencies {
+  readonly id: number
+  readonly clock: Pick<Clock, 'now'>
+  readonly links: () => readonly ReportLink[]
+  readonly own: () => InspectedMember
+}
+
+export class MemberReports {
+  readonly #dependencies: MemberReportsDependencies
+  readonly #reports = new Map<number, { report: InspectedMember; at: number; link: ReportLink }>()
+  /** The peers that wait for a member's report, by the id of that member. */
+  readonly #relays = new Map<number, Set<number>>()
+  readonly #awaited = new Set<number>()
+  #askedAt = Number.NEGATIVE_INFINITY
+
+  constructor(dependencies: MemberReportsDependencies) {
+    this.#dependencies = dependencies
+  }
+
+  /** The reports that have arrived. Asks for newer ones, if that is due. */
+  collect(members: readonly number[], leader: number | undefined): Inspections['others'] {
+    const now = this.#dependencies.clock.now()
+    if (now - this.#askedAt >= ASK_EVERY_MS) this.#ask(members, leader, now)
+    for (const [id, { at, link }] of this.#reports) if (now - at > KEPT_MS || !link.open) this.#reports.delete(id)
+    const reports = [...this.#reports.values()].map(({ report }) => report)
+    return { reports, pending: this.#awaited.size > 0 && now - this.#askedAt < AWAITED_MS }
+  }
+
+  received(link: ReportLink, frame: Uint8Array): void {
+    const { ask = [], report } = decodeReportFrame(frame) ?? {}
+    for (const id of new Set(ask)) this.#answer(link, id)
+    if (report === undefined) return
+    this.#reports.set(report.id, { report, at: this.#dependencies.clock.now(), link })
+    this.#awaited.delete(report.id)
+    for (const peer of this.#relays.get(report.id) ?? []) this.#linkTo(peer)?.sendFrame(encodeReportFrame({ report }))
+    this.#relays.delete(report.id)
+  }
+
+  #ask(members: readonly number[], leader: number | undefined, now: number): void {
+    this.#askedAt = now
+    this.#awaited.clear()
+    const asked = new Map<ReportLink, number[]>()
+    for (const id of members) {
+      const link = id === this.#dependencies.id ? undefined : (this.#linkTo(id) ?? this.#linkTo(leader))
+      if (link === undefined) continue
+      asked.set(link, [...(asked.get(link) ?? []), id])
+      this.#awaited.add(id)
+    }
+    for (const [link, ask] of asked) link.sendFrame(encodeReportFrame({ ask }))
+  }
+
+  #answer(asking: ReportLink, id: number): void {
+    if (id === this.#dependencies.id) return asking.sendFrame(encodeReportFrame({ report: this.#dependencies.own() }))
+    const link = this.#linkTo(id)
+    if (link === undefined) return
+    this.#relays.set(id, (this.#relays.get(id) ?? new Set<number>()).add(asking.peer))
+    link.sendFrame(encodeReportFrame({ ask: [id] }))
+  }
+
+  #linkTo(id: number | undefined): ReportLink | undefined {
+    return this.#dependencies.links().find(link => link.peer === id && link.protocolHighest >= REPORTS_SINCE)
+  }
+}

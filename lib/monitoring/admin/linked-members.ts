@@ -1,0 +1,52 @@
+/** The members that report over their links with a peer that the page can ask (host/status/member-reports.ts). */
+import type { Inspections, RoleChange } from '../../model/messages/inspection.js'
+import type { Clock } from '../../platform/clock.js'
+import type { MemberAnswer } from './source.js'
+
+const POLL_MS = 20
+
+export class LinkedMembers {
+  readonly #clock: Pick<Clock, 'schedule' | 'wall'>
+  /** The last known roles, by id. They keep a member on the time line after it has gone. */
+  readonly #roles = new Map<number, readonly RoleChange[]>()
+
+  constructor(clock: Pick<Clock, 'schedule' | 'wall'>) {
+    this.#clock = clock
+  }
+
+  /** Adds the reports of the other members to the answers of those that were asked directly. Never rejects. */
+  async complete(direct: readonly MemberAnswer[], ask: () => Promise<Inspections['others']>): Promise<MemberAnswer[]> {
+    const listed = new Set(direct.flatMap(({ report }) => report?.links.map(({ id }) => id) ?? []))
+    const isWhole = [...listed].every(id => direct.some(({ report }) => report?.id === id))
+    // The peer that cannot answer reports why in its own answer.
+    const reports = isWhole ? [] : await this.#fetch(ask).catch(() => [])
+    const answers = [...direct]
+    for (const report of reports) {
+      const known = answers.find(({ id }) => id === report.id)
+      const answer = { ...known, id: report.id, report, roles: report.roles }
+      if (known === undefined) answers.push(answer)
+      else if (known.report === undefined) answers[answers.indexOf(known)] = answer
+      this.#roles.set(report.id, report.roles)
+    }
+    for (const [id, roles] of this.#roles) {
+      if (!listed.has(id)) this.#roles.delete(id)
+      else if (!answers.some(answer => answer.id === id)) answers.push(this.#gone(id, roles))
+    }
+    return answers
+  }
+
+  async #fetch(ask: () => Promise<Inspections['others']>): Promise<Inspections['others']['reports']> {
+    for (;;) {
+      const { reports, pending } = await ask()
+      if (!pending) return reports
+      await new Promise<void>(resolve => this.#clock.schedule(POLL_MS, resolve))
+    }
+  }
+
+  #gone(id: number, known: readonly RoleChange[]): MemberAnswer {
+    const { role, epoch = 0 } = known.at(-1) ?? {}
+    const roles = role === 'unreachable' ? known : [...known, { at: this.#clock.wall(), role: 'unreachable', epoch }]
+    this.#roles.set(id, roles)
+    return { id, report: undefined, roles }
+  }
+}

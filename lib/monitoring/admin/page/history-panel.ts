@@ -1,0 +1,110 @@
+/** The earlier values of a znode: what each write changed, and a way back to it. A deleted znode has them too. */
+import type { Failure, HistoryRow, HistoryView } from './answers.js'
+import { change, read } from './api.js'
+import { showDialog } from './dialog.js'
+import { action, button, type Content, h, onAction, replace, update } from './dom.js'
+import { differenceOf } from './value-editor.js'
+import { fromBase64 } from './value-forms.js'
+import { announce, badge, card, failureNote, soft, table, time, typed } from './widgets.js'
+
+const [SHOWN_FIRST, SHOWN_MAX] = [10, 200]
+
+export class HistoryPanel {
+  readonly element: HTMLElement
+  readonly #path: string
+  readonly #title = h('h2', { tabindex: -1 }, 'History')
+  readonly #list = h('div', { class: 'history' })
+  readonly #alert = h('div', { role: 'alert' })
+  readonly #compared = h('div', { class: 'stack' })
+  readonly #more = button('Show more', () => this.#showMore(), { class: 'push', hidden: true })
+  #rows: readonly HistoryRow[] = []
+  #limit = SHOWN_FIRST
+  /** The last `mzxid` that the stream has reported. Empty while the znode does not exist. */
+  #newest: string | undefined
+
+  constructor(path: string) {
+    this.#path = path
+    this.element = card(h('div', { class: 'row' }, this.#title, this.#more), this.#alert, this.#list, this.#compared)
+    this.element.hidden = true
+    const withRow = (act: (index: number) => Promise<void>) => (zxid: string) =>
+      this.#attempt(() => act(this.#rows.findIndex(row => row.zxid === zxid)))
+    onAction(this.#list, { compare: withRow(at => this.#compare(at)), restore: withRow(at => this.#restore(at)) })
+  }
+
+  follow(mzxid: string): void {
+    if (mzxid === this.#newest) return
+    this.#newest = mzxid
+    this.#attempt(() => this.#load())
+  }
+
+  #attempt(work: () => Promise<void>): void {
+    update(this.#alert)
+    work().catch((failure: Failure) => {
+      this.element.hidden = false
+      update(this.#alert, failureNote(failure))
+    })
+  }
+
+  async #load(): Promise<void> {
+    const wanted = this.#newest
+    const view = await read('history', { path: this.#path, limit: `${this.#limit}` })
+    if (wanted !== this.#newest) return
+    this.#rows = view.rows
+    this.#more.hidden = !view.hasMore
+    this.element.hidden = wanted === '' && view.rows.length === 0
+    update(this.#list, this.#tableOf(view))
+  }
+
+  #showMore(): void {
+    this.#limit = Math.min(SHOWN_MAX, 5 * this.#limit)
+    this.#title.focus()
+    this.#attempt(() => this.#load())
+  }
+
+  #tableOf({ kept, rows }: HistoryView): Content {
+    if (!kept) return soft('Earlier values appear on the page of a peer with the option ', typed('historyKept'), '.')
+    if (rows.length < 2) return soft('There is no earlier value.')
+    const cells = rows.map(({ zxid, time: at, state }, index) => {
+      if (state === undefined) return [badge('bad', 'deleted'), time(at), '', '']
+      const mayReturn = index > 0 && !state.ephemeral
+      const actions = [
+        rows[index + 1]?.state !== undefined && action('Changes', 'compare', zxid),
+        mayReturn && h('span', { class: 'changes' }, action('Go back', 'restore', zxid)),
+      ]
+      const version = [`${state.version}`, index === 0 && [' ', badge('good', 'current')]]
+      return [version, time(at), typed(state.preview), h('div', { class: 'actions' }, actions)]
+    })
+    return table('Earlier values', ['Version', 'Written', 'Value', 'Actions'], cells)
+  }
+
+  async #bytesAt({ zxid }: HistoryRow): Promise<Uint8Array> {
+    return fromBase64((await read('value', { path: this.#path, zxid })).base64)
+  }
+
+  async #compare(index: number): Promise<void> {
+    const [row, former] = [this.#rows[index]!, this.#rows[index + 1]!]
+    const [before, after] = await Promise.all([this.#bytesAt(former), this.#bytesAt(row)])
+    const title = h('h3', { tabindex: -1 }, `From version ${former.state!.version} to ${row.state!.version}`)
+    replace(this.#compared, title, differenceOf(before, after))
+    title.focus()
+  }
+
+  /** The change names the version that the difference was made against, so it overwrites no unseen value. */
+  async #restore(index: number): Promise<void> {
+    const [path, row] = [this.#path, this.#rows[index]!]
+    const { version } = row.state!
+    const current = this.#newest === '' ? undefined : await read('value', { path })
+    const effect = current === undefined ? 'creates the znode again' : `replaces version ${current.version}`
+    const content = [
+      h('p', {}, `This ${effect}, with these changes.`),
+      differenceOf(fromBase64(current?.base64 ?? null), await this.#bytesAt(row)),
+    ]
+    const seen = current && { version: `${current.version}`, mzxid: current.mzxid }
+    const act = () => change('restore', { path, zxid: row.zxid, ...seen })
+    showDialog(`Go back to the value of version ${version}?`, content, 'Write this value', act, () => {
+      announce(`${path} has the value of version ${version} again.`)
+      replace(this.#compared)
+      this.#title.focus()
+    })
+  }
+}

@@ -1,0 +1,102 @@
+/** The overview: whether all is well, what one more failure would do, and the same facts about each member. */
+import type { EnsembleView, MemberView, Problem } from './answers.js'
+import { type Content, h, update } from './dom.js'
+import { activityCharts, ensemblePicture, lookOf } from './overview-pictures.js'
+import type { Screen } from './route.js'
+import { badge, card, count, counted, facts, figures, heading, NONE, note, soft, type Tone, typed } from './widgets.js'
+
+export function overviewScreen(): Screen {
+  const [verdict, members] = [h('div', { class: 'stack' }, soft('Asking the members…')), h('div', { class: 'members' })]
+  const [picture, charts] = [h('div', { class: 'stack' }), h('div', { class: 'stack' })]
+  const title = heading('Overview')
+  title.className = 'spoken'
+  return {
+    element: h('div', { class: 'stack' }, title, verdict, h('div', { class: 'pictures' }, picture, charts), members),
+    views: ['activity'],
+    show({ name, view }) {
+      if (name === 'activity') update(charts, activityCharts(view))
+      if (name !== 'ensemble') return
+      update(verdict, h('div', { class: 'verdicts' }, stateCard(view), riskCard(view)), view.members.map(problemNotes))
+      const totals = figures({ Znodes: view.znodes, Sessions: view.sessions, Epoch: view.epoch })
+      update(picture, card(h('h2', {}, 'Members and links'), ensemblePicture(view.members), totals))
+      update(
+        members,
+        view.members.map(member => memberCard(member, view)),
+      )
+    },
+  }
+}
+
+function verdictCard(tone: Tone, question: string, answer: string, detail: string): Content {
+  const content = [h('h2', {}, question), h('p', { class: 'answer' }, answer), h('p', {}, detail)]
+  return h('section', { class: `card verdict ${tone}` }, content)
+}
+
+function stateCard({ verdict, leader, members }: EnsembleView): Content {
+  if (verdict === 'down') return verdictCard('bad', 'Now', 'Not serving', 'No member that answers can take a write.')
+  const leads = leader === undefined ? '' : `${leader} leads. `
+  const troubled = members.filter(({ problems }) => problems.length > 0)
+  if (troubled.length > 0) {
+    const have = troubled.length === 1 ? `${troubled[0]!.name} has` : `${troubled.length} members have`
+    return verdictCard('warn', 'Now', 'Serving, but needs attention', `${leads}${have} a problem.`)
+  }
+  const all = members.length === 1 ? 'There is no other member.' : `All ${members.length} members are up.`
+  return verdictCard('good', 'Now', 'All is well', leads + all)
+}
+
+function riskCard({ quorum, members }: EnsembleView): Content {
+  if (quorum === undefined) return undefined
+  const { voters, caughtUp, needed } = quorum
+  const question = caughtUp.length < voters.length ? 'If one more member fails' : 'If a member fails'
+  const present = `${caughtUp.length} of ${counted(voters.length, 'voter')} ${caughtUp.length === 1 ? 'is' : 'are'} up.`
+  if (needed.length === 0)
+    return verdictCard('good', question, 'The others keep serving', `${present} Any one of them may fail.`)
+  const names = needed.map(id => `member ${id}`).join(' or ')
+  const missing = voters.filter(id => !caughtUp.includes(id)).map(id => `member ${id}`)
+  const remedy = missing.length > 0 ? `Bring back ${missing.join(' and ')}.` : 'Three equal voters survive one failure.'
+  const why = members.length === 1 ? 'This is the only member.' : `${present} Without ${names} there is no quorum.`
+  return verdictCard(members.length === 1 ? 'plain' : 'warn', question, 'The ensemble stops', `${why} ${remedy}`)
+}
+
+/** One note for all problems of a member with the same code. */
+function problemNotes({ name, problems }: MemberView): Content {
+  return [...new Set(problems.map(({ code }) => code))].map(code => {
+    const same = problems.filter(each => each.code === code)
+    const [{ message, next, seenBy }] = same as [Problem]
+    return note(
+      same.some(({ blocking }) => blocking) ? 'bad' : 'warn',
+      `${name}: ${code}`,
+      h('p', {}, seenBy !== undefined && `Member ${seenBy} reports: `, h('bdi', {}, message)),
+      h('p', {}, h('b', {}, 'What to do: '), `${next}.`),
+    )
+  })
+}
+
+function memberCard(member: MemberView, { members }: EnsembleView): Content {
+  const { name, address, server, zxid, lag, clients, watches, safeToStop, problems } = member
+  const [tone, role] = lookOf(member)
+  const codes = [...new Set(problems.map(({ code }) => code))]
+  const anyHas = (field: keyof MemberView) => members.some(each => each[field] !== undefined)
+  return h(
+    'section',
+    { class: `card stack ${tone}`, 'aria-label': name },
+    h('div', { class: 'row' }, h('h2', {}, name), h('span', { class: 'push' }, badge(tone, role))),
+    facts([
+      ['Address', anyHas('address') && (address === undefined ? NONE : typed(address))],
+      ['Client port', anyHas('server') && (server === undefined ? NONE : typed(server))],
+      ['Links', members.some(({ links }) => links.length > 0) && linksOf(member)],
+      ['Last write', zxid === undefined ? NONE : h('code', {}, zxid)],
+      ['Lag', lag === undefined ? NONE : lag === 0 ? 'none' : counted(lag, 'write')],
+      ['Clients', count(clients)],
+      ['Watches', count(watches)],
+      ['Safe to stop', safeToStop === undefined ? NONE : safeToStop ? 'yes' : 'no'],
+      ['Problems', codes.length > 0 && h('div', { class: 'row' }, ...codes.map(code => badge('warn', code)))],
+    ]),
+  )
+}
+
+function linksOf({ links }: MemberView): Content {
+  const down = links.filter(({ connected }) => !connected)
+  const badges = down.length < links.length && down.map(({ id }) => badge('bad', `none to member ${id}`))
+  return h('div', { class: 'row' }, `${links.length - down.length} of ${links.length} up`, badges)
+}

@@ -1,0 +1,164 @@
+/** The screens of services, leaders and locks, schedules and rate limits. Each row links to its znode. */
+import type { Rows } from '../../../model/messages/inspection.js'
+import type { Contender, LimitView, LockView, RunView, ScheduleView, ServiceView } from './answers.js'
+import { type Content, h } from './dom.js'
+import { listScreen } from './list-screen.js'
+import { hrefOf, type Screen } from './route.js'
+import {
+  badge,
+  card,
+  count,
+  counted,
+  duration,
+  NONE,
+  pathLink,
+  relativeTime,
+  remainder,
+  sessionLink,
+  soft,
+  table,
+  typed,
+} from './widgets.js'
+
+const FILTER = 'Filter by path'
+
+/** The rows of a screen, or else the code that makes some. */
+export function found(list: Rows<unknown>, content: Content, things: string, example: string): Content {
+  const help = list.partial && soft('To find one that is missing, enter its whole path.')
+  if (list.rows.length > 0) return [content, remainder(list, ''), help]
+  const hint = [soft('One appears here as soon as a process uses it:'), h('p', {}, h('code', {}, example))]
+  return h('div', { class: 'card stack empty' }, h('h2', {}, `No ${things} found`), help || hint)
+}
+
+export function servicesScreen(): Screen {
+  const example = "await new Group(zk, '/services/api').join({ address })"
+  return listScreen('Services', FILTER, {
+    services: list => found(list, list.rows.map(serviceCard), 'services', example),
+  })
+}
+
+function serviceCard({ path, instances: { rows, total } }: ServiceView): Content {
+  const up = rows.filter(({ health }) => health === 'up').length
+  const summary = total > rows.length ? `${up} of the first ${rows.length} up` : `${up} of ${total} up`
+  const cells = rows.map(instance => [
+    pathLink(instance.path, instance.name),
+    badge(instance.health === 'up' ? 'good' : 'bad', instance.health),
+    typed(instance.address || NONE),
+    typed(instance.data),
+    relativeTime(instance.since),
+  ])
+  const all = h('a', { href: hrefOf('services', { filter: path }) }, 'Show only this service')
+  return card(
+    titleRow(path, badge(up === rows.length ? 'good' : up === 0 ? 'bad' : 'warn', summary)),
+    h(
+      'div',
+      { class: 'aligned' },
+      table(`Instances of ${path}`, ['Instance', 'Health', 'Address', 'Data', 'Joined'], cells),
+    ),
+    total > rows.length && soft(`The first ${count(rows.length)} of ${count(total)} instances. `, all),
+  )
+}
+
+function titleRow(path: string, summary: Content): Content {
+  return h('div', { class: 'row' }, h('h2', {}, pathLink(path)), h('span', { class: 'push soft' }, summary))
+}
+
+const kindOf = ({ kind }: LockView) => (kind === 'Lock or election' ? 'Leader or lock' : kind)
+const nameLink = ({ path, name }: Contender) => pathLink(path, name || '(no name)')
+const modeOf = ({ mode }: Contender) => mode !== undefined && [' ', badge('plain', mode)]
+
+export function locksScreen(): Screen {
+  const example = "await lead(zk, '/jobs/import', work)"
+  const headings = ['Path', 'Kind', 'Held by', 'Asked for it', 'Waiting']
+  const names = ({ rows, total }: Rows<Contender>, shown: number): Content => [
+    rows.slice(0, shown).map(each => h('p', {}, nameLink(each), modeOf(each))),
+    total > Math.min(shown, rows.length) && soft(`and ${count(total - Math.min(shown, rows.length))} more`),
+    total === 0 && NONE,
+  ]
+  const rowOf = (lock: LockView) => [
+    pathLink(lock.path),
+    kindOf(lock),
+    names(lock.holders, 10),
+    lock.holders.rows[0] && relativeTime(lock.holders.rows[0].since),
+    names(lock.waiters, 3),
+  ]
+  return listScreen('Leaders and locks', 'Filter by path or session', {
+    locks: list => found(list, card(table('Locks', headings, list.rows.map(rowOf))), 'leaders or locks', example),
+  })
+}
+
+/** All contenders of one lock, for its znode in the tree. */
+export function lockCard(lock: LockView): Content {
+  const { path, holders, waiters } = lock
+  const rowOf = (position: Content, contender: Contender) => [
+    nameLink(contender),
+    [position, modeOf(contender)],
+    contender.session !== undefined && sessionLink(contender.session),
+    relativeTime(contender.since),
+  ]
+  const rows = [
+    ...holders.rows.map(holder => rowOf(badge('good', 'holds'), holder)),
+    ...waiters.rows.map((waiter, index) => rowOf(badge('plain', `waits, no. ${index + 1}`), waiter)),
+  ]
+  const summary = `${count(holders.total)} holding, ${count(waiters.total)} waiting`
+  const hidden = holders.total + waiters.total - rows.length
+  return card(
+    h('div', { class: 'row' }, h('h2', {}, kindOf(lock)), h('span', { class: 'push soft' }, summary)),
+    table(`Contenders of ${path}`, ['Process', 'Position', 'Session', 'Asked for it'], rows),
+    hidden > 0 && soft(`${count(hidden)} more are not shown.`),
+  )
+}
+
+export function schedulesScreen(): Screen {
+  const example = "await (await Schedule.open(zk, '/schedules/report', '0 2 * * *')).run(job)"
+  const headings = ['Schedule', 'When', 'Last run', 'Next run', 'Run by']
+  return listScreen('Schedules', FILTER, {
+    schedules: list =>
+      found(list, card(table('Schedules', headings, list.rows.map(scheduleRow))), 'schedules', example),
+  })
+}
+
+function scheduleRow({ path, cron, timeZone, running, last, next, leader, processes }: ScheduleView): Content[] {
+  const state = processes > 0 ? badge('info', 'running') : badge('bad', 'interrupted')
+  const others = processes > 1 && soft(`${count(processes - 1)} more can take over`)
+  return [
+    pathLink(path),
+    [h('p', {}, typed(cron)), soft(h('bdi', {}, timeZone))],
+    [running && runOf(running, state), last && runOf(last), !running && !last && 'none yet'],
+    next === undefined ? NONE : relativeTime(next),
+    leader === undefined ? badge('bad', 'no process') : [h('p', {}, typed(leader)), others],
+  ]
+}
+
+function runOf({ began, tookMs, attempt, by, outcome, error }: RunView, state?: Content): Content {
+  const details = [tookMs !== undefined && `took ${duration(tookMs)} `, 'on ', typed(by)]
+  return [
+    h('p', {}, state ?? badge(outcome === 'done' ? 'good' : 'bad', outcome), ' ', relativeTime(began)),
+    soft(details, attempt > 1 && `, attempt ${attempt}`),
+    error !== '' && h('p', { class: 'error' }, typed(error)),
+  ]
+}
+
+export function limitsScreen(): Screen {
+  const example = "await new RateLimiter(zk, '/limits/api', { limit: 100, windowMs: 60_000 }).take(user)"
+  return listScreen('Rate limits', FILTER, {
+    limits: list => found(list, list.rows.map(limitCard), 'rate limits', example),
+  })
+}
+
+function limitCard({ path, limit, windowMs, keys, keysRead, busiest }: LimitView): Content {
+  const rows = busiest.map(({ key, path, used }) => [
+    pathLink(path, key || '(no key)'),
+    h('meter', { max: limit, value: used, class: used < limit ? 'info' : 'bad', 'aria-label': 'Share of the limit' }),
+    `${count(used)} of ${count(limit)}`,
+    used < limit ? `${count(limit - used)} left` : badge('bad', 'at the limit'),
+  ])
+  const more = h('a', { href: hrefOf('limits', { filter: path }) }, 'Show only this limit')
+  return card(
+    titleRow(path, `${count(limit)} per ${duration(windowMs)}, ${counted(keys, 'key')}`),
+    rows.length === 0
+      ? soft('No tokens are in use.')
+      : h('div', { class: 'aligned' }, table(`Busiest keys of ${path}`, ['Key', 'Use', '#Taken', '#Free'], rows)),
+    keysRead < keys && soft(`The busiest of ${count(keysRead)} of the ${count(keys)} keys. `, more),
+  )
+}

@@ -1,0 +1,57 @@
+/**
+ * The frames by which linked peers ask for each other's reports, for the admin page (docs/internals/format.md).
+ * The field names are part of the wire format. Unknown fields are ignored, so a later release may add some.
+ */
+import { isPeerId } from '../../model/ids.js'
+import { hasShape, listOf, parseAs } from '../../model/members/member-list.js'
+import type { InspectedMember } from '../../model/messages/inspection.js'
+import { HANDSHAKE_HEAD_BYTES, handshakeKindOf, handshakeKinds, writeHandshakeHead } from './handshake.js'
+
+export interface ReportFrame {
+  /** The members whose reports the sender wants. */
+  readonly ask?: readonly number[]
+  readonly report?: InspectedMember
+}
+
+/** The first version of the peer protocol with these frames. */
+export const REPORTS_SINCE = 6
+
+export function isReportFrame(frame: Uint8Array): boolean {
+  // This runs for every frame of a link, so the first comparison rejects most of them.
+  return frame[4] === handshakeKinds.report && handshakeKindOf(frame) !== undefined
+}
+
+export function encodeReportFrame(content: ReportFrame): Uint8Array {
+  const frame = new TextEncoder().encode(' '.repeat(HANDSHAKE_HEAD_BYTES) + JSON.stringify(content))
+  writeHandshakeHead(frame, handshakeKinds.report)
+  return frame
+}
+
+/** Undefined if it is malformed. That is no reason to end a link: no decision of a peer depends on a report. */
+export function decodeReportFrame(frame: Uint8Array): ReportFrame | undefined {
+  return parseAs(hasFrameShape, new TextDecoder().decode(frame.subarray(HANDSHAKE_HEAD_BYTES)))
+}
+
+const isString = (value: unknown) => typeof value === 'string'
+const isNumber = (value: unknown) => typeof value === 'number'
+const isZxid = (value: unknown) => typeof value === 'string' && /^0x[\da-f]{1,16}$/.test(value)
+const all = (fits: (item: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(fits)
+
+function hasFrameShape(value: unknown): value is ReportFrame {
+  return hasShape(value, {}, { ask: listOf(isPeerId), report: isReport })
+}
+
+/** Checks the fields that the admin page computes with or shows as they are. */
+function isReport(value: unknown): boolean {
+  const [ids, numbers] = [listOf(isPeerId), all(isNumber)]
+  const required = {
+    ...{ id: isPeerId, ensemble: isString, state: isString, role: isString, epoch: isNumber, applied: isZxid },
+    causes: all(cause => hasShape(cause, { code: isString, message: isString, next: isString }, {})),
+    links: listOf(link => hasShape(link, { id: isPeerId, address: isString }, { acked: isZxid })),
+    roles: all(change => hasShape(change, { at: isNumber, role: isString, epoch: isNumber }, {})),
+  }
+  return hasShape(value, required, {
+    quorum: quorum => hasShape(quorum, { voters: ids, caughtUp: ids, needed: ids }, {}),
+    activity: each => hasShape(each, { logged: numbers, answered: numbers, sumMs: numbers, maxMs: numbers }, {}),
+  })
+}
