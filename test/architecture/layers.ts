@@ -255,6 +255,15 @@ export const layers: readonly Layer[] = [
     mayAsType: ['platform/system', 'express-rate-limit'],
   },
   { name: 'integrations/nestjs/throttler', may: ['recipes'], mayAsType: ['@nestjs/throttler'] },
+  {
+    name: 'integrations/nestjs',
+    may: ['platform', 'platform/system', 'client', 'recipes', 'monitoring', 'entry', '@nestjs/common', '@nestjs/core'],
+    mayAsType: ['start'],
+  },
+  {
+    name: 'integrations/nestjs/testing',
+    may: ['platform', 'start', 'testing', 'integrations/nestjs', '@nestjs/common'],
+  },
   { name: 'integrations/undici', may: ['platform', 'client', 'recipes', 'undici'], mayAsType: ['rxjs'] },
 
   {
