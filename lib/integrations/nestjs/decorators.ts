@@ -1,0 +1,107 @@
+/**
+ * The decorators that make a method a job. They only record it; job-runner.ts starts it.
+ * The record is kept by prototype and method name, so it survives other decorators that replace the method.
+ */
+import { badArguments } from '../../client/values/client-options.js'
+import type { Codec } from '../../client/values/codec.js'
+import { isObject } from '../../platform/option-checks.js'
+import type { Lease } from '../../recipes/lease/lease.js'
+import type { LeadOptions } from '../../recipes/locks/lead.js'
+import type { QueueOptions } from '../../recipes/queue/queue.js'
+import type { QueueItem } from '../../recipes/queue/queue-item.js'
+import type { ScheduleOptions } from '../../recipes/schedule/schedule.js'
+import type { DueRun } from '../../recipes/schedule/schedule-leader.js'
+
+/** A decorator for a method that takes `Argument`, or nothing. It needs TypeScript's `experimentalDecorators`. */
+export type JobDecorator<Argument> = <Method extends (argument: Argument) => unknown>(
+  prototype: object,
+  name: string | symbol,
+  descriptor: TypedPropertyDescriptor<Method>,
+) => void
+
+/** The options of `@OnLeader`: those of `lead`, without the limits. */
+export type OnLeaderOptions = Pick<LeadOptions, 'name' | 'acl' | 'layout'>
+
+/** The options of `@QueueWorker`: those of `Queue`, and these. */
+export interface QueueWorkerOptions<T = unknown> extends QueueOptions {
+  /** How many items this instance processes at once, from 1 to 1000. @default 1 */
+  readonly concurrency?: number | undefined
+  /** Decodes the items. @default the client's codec */
+  readonly codec?: Codec<T> | undefined
+}
+
+/** What a decorator was called with. */
+export type Declaration = { readonly path: string } & (
+  | { readonly kind: 'FleetCron'; readonly cron: string; readonly options: ScheduleOptions }
+  | { readonly kind: 'OnLeader'; readonly options: OnLeaderOptions }
+  // biome-ignore lint/suspicious/noExplicitAny: a queue of any items
+  | { readonly kind: 'QueueWorker'; readonly options: QueueWorkerOptions<any> }
+)
+
+const declared = new WeakMap<object, Map<string | symbol, readonly Declaration[]>>()
+
+/**
+ * Calls the method in one instance of the fleet each time the cron expression is due. See `Schedule`.
+ * An error of the method is logged and kept as the outcome of the run. The boot fails with BAD_ARGUMENTS for a wrong
+ * path, expression or option.
+ *
+ * @example
+ * \@FleetCron('/schedules/report', '0 2 * * *', { timeZone: 'Europe/Berlin' })
+ * async report({ due, lease }: DueRun) {}
+ * @param path names the job for the whole ensemble
+ * @param cron five fields, or six that begin with the second, as in `CronExpression` of `@nestjs/schedule`
+ */
+export function FleetCron(path: string, cron: string, options: ScheduleOptions = {}): JobDecorator<DueRun> {
+  return declare({ kind: 'FleetCron', path, cron, options })
+}
+
+/**
+ * Calls the method each time this instance becomes the leader of `path`. See `lead`.
+ * - The work must end soon after `lease.signal` has aborted.
+ * - If the method returns, the instance stays the leader.
+ * - If it throws, the error is logged, and the instance gives up the leadership. It contends again after a back-off.
+ *
+ * The boot fails with BAD_ARGUMENTS for a wrong path or option.
+ *
+ * @example
+ * \@OnLeader('/jobs/import')
+ * async importAll(lease: Lease) {
+ *   while (!lease.signal.aborted) await this.importNext(lease.signal)
+ * }
+ */
+export function OnLeader(path: string, options: OnLeaderOptions = {}): JobDecorator<Lease> {
+  return declare({ kind: 'OnLeader', path, options })
+}
+
+/**
+ * Calls the method with the items of the queue at `path`, in every instance. See `Queue.work`.
+ * An item is done when the method returns. If it throws, the error is logged, and the item is redelivered after a
+ * back-off. The boot fails with BAD_ARGUMENTS for a wrong path or option.
+ *
+ * @example
+ * \@QueueWorker('/queues/mails', { concurrency: 4 })
+ * async send({ value, lease }: QueueItem<Mail>) {}
+ */
+// biome-ignore lint/suspicious/noExplicitAny: without a codec, the method states the type of the items
+export function QueueWorker<T = any>(path: string, options: QueueWorkerOptions<T> = {}): JobDecorator<QueueItem<T>> {
+  return declare({ kind: 'QueueWorker', path, options })
+}
+
+function declare<Argument>(declaration: Declaration): JobDecorator<Argument> {
+  return (prototype, name, descriptor) => {
+    // A static method has the class as its target, and a standard decorator gets the method itself.
+    if (!isObject(prototype) || typeof descriptor?.value !== 'function')
+      throw badArguments(
+        `@${declaration.kind}('${declaration.path}') must be on a method that is not static, ` +
+          'and needs experimentalDecorators in tsconfig.json',
+      )
+    const methods = declared.get(prototype) ?? new Map()
+    declared.set(prototype, methods.set(name, [...(methods.get(name) ?? []), declaration]))
+  }
+}
+
+/** The decorated methods of an object, with inherited ones. The decorators of an override replace the inherited ones. */
+export function declarationsOf(instance: object): ReadonlyMap<string | symbol, readonly Declaration[]> {
+  const prototype: object | null = Object.getPrototypeOf(instance)
+  return prototype === null ? new Map() : new Map([...declarationsOf(prototype), ...(declared.get(prototype) ?? [])])
+}

@@ -1,0 +1,14 @@
+/** The entry point `vivarium/nestjs`. Exports only. */
+
+export {
+  FleetCron,
+  type JobDecorator,
+  OnLeader,
+  type OnLeaderOptions,
+  QueueWorker,
+  type QueueWorkerOptions,
+} from './decorators.js'
+export { type IndicatorResult, VivariumHealthIndicator } from './health-indicator.js'
+export type { VivariumModuleAsyncOptions, VivariumModuleOptions } from './module-options.js'
+export { getSettingsToken, InjectSettings, type RegisteredSettingsOptions } from './settings-module.js'
+export { VivariumModule } from './vivarium-module.js'

@@ -1,0 +1,81 @@
+/** Connects a decorated method to its recipe: `Schedule`, `lead` or `Queue`. */
+import type { Client } from '../../client/client.js'
+import { badArguments } from '../../client/values/client-options.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { Logger } from '../../platform/logger.js'
+import { isObject } from '../../platform/option-checks.js'
+import { aborted } from '../../platform/waits.js'
+import type { Lease } from '../../recipes/lease/lease.js'
+import { checkNames } from '../../recipes/lease/recipe-options.js'
+import type { ScopeOptions, WaitOptions } from '../../recipes/lease/scope.js'
+import { lead } from '../../recipes/locks/lead.js'
+import { Queue } from '../../recipes/queue/queue.js'
+import type { QueueItem } from '../../recipes/queue/queue-item.js'
+import { Schedule } from '../../recipes/schedule/schedule.js'
+import type { FoundJob } from './find-jobs.js'
+
+/** Runs a job until the signal aborts. Rejects if its recipe fails, or if the method of a leader throws. */
+export type RunJob = (signal: AbortSignal) => Promise<void>
+
+/** Writes nothing to the tree. Rejects with BAD_ARGUMENTS, which names the method, for what the recipe refuses. */
+export async function prepareJob(zk: Client<unknown>, job: FoundJob, logger: Logger): Promise<RunJob> {
+  try {
+    const run = await recipeOf(zk, job, logger)
+    // A recipe checks its arguments before it reads the signal.
+    await run(AbortSignal.abort()).catch((error: unknown) => {
+      if (!hasCode(error, 'ABORTED')) throw error
+    })
+    return run
+  } catch (cause) {
+    if (!(cause instanceof ZooKeeperError) || cause.code !== 'BAD_ARGUMENTS') throw cause
+    throw new ZooKeeperError('BAD_ARGUMENTS', `@${job.declaration.kind} on ${job.name}: ${cause.reason}`, { cause })
+  }
+}
+
+async function recipeOf(zk: Client<unknown>, { name, declaration, call }: FoundJob, logger: Logger): Promise<RunJob> {
+  const { path } = declaration
+  if (!isObject(declaration.options)) throw badArguments('options must be an object')
+  const interrupted = (error: unknown): void => logger.info(`${name} was interrupted`, { path, why: String(error) })
+  /** The recipe keeps the error as the outcome of the run or of the delivery. */
+  const logged = async (argument: { readonly lease: Pick<Lease, 'signal'> }): Promise<void> => {
+    try {
+      await call(argument)
+    } catch (error) {
+      if (argument.lease.signal.aborted) interrupted(error)
+      else logger.error(`${name} failed`, { path, error })
+      throw error
+    }
+  }
+  switch (declaration.kind) {
+    case 'FleetCron': {
+      const schedule = await Schedule.open(zk, path, declaration.cron, declaration.options)
+      return signal => schedule.run(logged, { signal })
+    }
+    case 'OnLeader': {
+      checkNames('lead', declaration.options, ['name', 'acl', 'layout'])
+      const term = async (lease: Lease): Promise<void> => {
+        try {
+          await call(lease)
+        } catch (error) {
+          if (!lease.signal.aborted) throw error
+          interrupted(error)
+        }
+        await aborted(lease.signal)
+      }
+      return signal => lead(zk, path, term, { ...declaration.options, signal })
+    }
+    case 'QueueWorker': {
+      const { concurrency, codec, ...options } = declaration.options
+      const queue = new BackgroundQueue(codec === undefined ? zk : zk.withCodec(codec), path, options)
+      return signal => queue.work(logged, { concurrency, signal })
+    }
+  }
+}
+
+/** No test awaits the worker of an application, so its wait for an item must not advance virtual time. */
+class BackgroundQueue<T> extends Queue<T> {
+  override take(options?: WaitOptions): Promise<QueueItem<T>> {
+    const inBackground: ScopeOptions = { ...options, background: true }
+    return super.take(inBackground)
+  }
+}

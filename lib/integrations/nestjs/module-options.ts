@@ -1,0 +1,40 @@
+/** The options of `VivariumModule`, and their defaults. `start` validates those that it takes. */
+import type { ConfigurableModuleAsyncOptions } from '@nestjs/common'
+import type { Logger } from '../../platform/logger.js'
+import { checkOptions, isRecord, must, throwIfAny, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
+import type { StartOptions } from '../../start/start-options.js'
+import { nestLogger } from './nest-logger.js'
+
+/** The options of `start`, and those of the jobs. Nest handles the signals, with `app.enableShutdownHooks()`. */
+export interface VivariumModuleOptions extends Omit<StartOptions, 'stopOnSignal' | 'logger'> {
+  /** The log of the peer and of the jobs. @default Nest's logger, with the context `Vivarium` */
+  readonly logger?: Logger | undefined
+  /** With false, this instance checks the decorated methods and runs none, as a script would want. @default true */
+  readonly jobs?: boolean | undefined
+  /** How long the shutdown waits for running jobs, in ms. Then it continues with a warning. @default 5000 */
+  readonly jobStopTimeoutMs?: number | undefined
+}
+
+/** `useFactory` with `inject`, or `useClass` or `useExisting` with a method `createVivariumOptions()`; and `imports`. */
+export type VivariumModuleAsyncOptions = ConfigurableModuleAsyncOptions<VivariumModuleOptions, 'createVivariumOptions'>
+
+export interface ResolvedModuleOptions {
+  readonly start: StartOptions & { readonly logger: Logger }
+  readonly jobs: boolean
+  readonly jobStopTimeoutMs: number
+}
+
+const checks = {
+  jobs: trueOrFalse,
+  jobStopTimeoutMs: wholeNumber({ min: 0, max: 86_400_000 }),
+  stopOnSignal: must(value => value === false, 'left out: call app.enableShutdownHooks()'),
+}
+
+/** @throws BAD_OPTIONS */
+export function resolveModuleOptions(options: VivariumModuleOptions = {}): ResolvedModuleOptions {
+  if (!isRecord(options as unknown)) throwIfAny('VivariumModule', ['options must be an object'])
+  const given: VivariumModuleOptions & StartOptions = { ...options }
+  const { jobs = true, jobStopTimeoutMs = 5000, stopOnSignal, logger = nestLogger(), ...start } = given
+  checkOptions('VivariumModule', { jobs, jobStopTimeoutMs, stopOnSignal }, checks)
+  return { start: { ...start, logger }, jobs, jobStopTimeoutMs }
+}

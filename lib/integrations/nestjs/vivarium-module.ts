@@ -1,0 +1,63 @@
+/** The module that an application imports. It provides the options; core-module.ts acts on them. */
+import { ConfigurableModuleBuilder, type DynamicModule, Module } from '@nestjs/common'
+import { CoreModule, OPTIONS } from './core-module.js'
+import type { VivariumModuleAsyncOptions, VivariumModuleOptions } from './module-options.js'
+import { type RegisteredSettingsOptions, settingsModule } from './settings-module.js'
+
+const { ConfigurableModuleClass } = new ConfigurableModuleBuilder<VivariumModuleOptions>({
+  optionsInjectionToken: OPTIONS,
+})
+  .setFactoryMethodName('createVivariumOptions')
+  .build()
+
+/**
+ * Calls `start()` at boot, and runs the methods with `@FleetCron`, `@OnLeader` and `@QueueWorker`. Every module can
+ * inject `Client` and `VivariumHealthIndicator`.
+ *
+ * At `app.close()` the jobs end, then the HTTP server drains, then the session ends, and then the peer closes.
+ *
+ * @example
+ * \@Module({ imports: [VivariumModule.forRoot()] })
+ * export class AppModule {}
+ */
+// biome-ignore lint/complexity/noStaticOnlyClass: Nest identifies a module by its class
+export class VivariumModule {
+  /**
+   * Import it once. The boot fails with BAD_OPTIONS, and with the other errors of `start`.
+   *
+   * @example VivariumModule.forRoot({ peer: { thread: true } })
+   */
+  static forRoot(options: VivariumModuleOptions = {}): DynamicModule {
+    return rootModule({ providers: [{ provide: OPTIONS, useValue: options }] })
+  }
+
+  /**
+   * Like `forRoot`, with options from other providers.
+   *
+   * @example
+   * VivariumModule.forRootAsync({
+   *   inject: [ConfigService],
+   *   useFactory: (config: ConfigService) => ({ jobs: config.get('ROLE') === 'worker' }),
+   * })
+   */
+  static forRootAsync(options: VivariumModuleAsyncOptions): DynamicModule {
+    return rootModule(ConfigurableModuleClass.registerAsync(options))
+  }
+
+  /**
+   * Opens `settings(zk, path, options)` at boot. Every module can inject them with `@InjectSettings(name)`, and
+   * `ConfigService` has their current values under `name`. The boot fails with the errors of `settings`.
+   *
+   * @example VivariumModule.registerSettings('shop', '/config/shop', { defaults: { newCheckout: false } })
+   * @param name letters, digits, `_` and `-`, beginning with a letter
+   * @throws BAD_ARGUMENTS for another name
+   */
+  static registerSettings<T>(name: string, path: string, options: RegisteredSettingsOptions<T>): DynamicModule {
+    return settingsModule(name, path, options)
+  }
+}
+Module({})(VivariumModule)
+
+function rootModule({ imports = [], providers = [] }: Omit<DynamicModule, 'module'>): DynamicModule {
+  return { module: VivariumModule, global: true, imports: [...imports, CoreModule], providers, exports: [OPTIONS] }
+}
