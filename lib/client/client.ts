@@ -198,7 +198,7 @@ export class Client<T = Uint8Array>
   update(
     path: string,
     change: (value: T | undefined, stat: Stat) => T | undefined | Promise<T | undefined>,
-    options: CallOptions = {},
+    options: Partial<UpsertOptions> = {},
   ): Promise<{ readonly value: T | undefined; readonly stat: Stat }> {
     return this.#call('update', path, options, updateNames, scope =>
       this.#shared.updates.update(this.#requests, this.#codec, path, change as Change<T>, options, scope),
