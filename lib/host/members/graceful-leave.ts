@@ -6,12 +6,13 @@
  * - It votes until the change is complete, because that change needs a quorum of the former voters.
  * - The last voter stays in the list.
  */
-import { type CallOptions, checkCallOptions } from '../../client/values/client-options.js'
+import { type CallOptions, callNames, checkCallOptions } from '../../client/values/client-options.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
+import { awaitUntilLimit } from '../../platform/waits.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { type ChangeOptions, committedList, type MemberHost, nextChange, submitChange } from './member-changes.js'
 
@@ -23,7 +24,6 @@ interface LeavingPeer extends Pick<MemberHost, 'lifecycle'> {
   close(): Promise<void>
 }
 
-const LEAVE_NAMES = new Set(['timeout'])
 const RETRY_MS = 100
 /** The fraction of the timeout in which this peer's clients may close their sessions. */
 const END_SESSIONS_SHARE = 0.25
@@ -31,10 +31,12 @@ const END_SESSIONS_SHARE = 0.25
 /** Implements `peer.leave`. A call that is refused leaves the peer running. */
 export async function leave(
   peer: LeavingPeer,
-  options: Pick<ResolvedPeerOptions, 'protocol' | 'closeTimeoutMs'>,
+  options: Pick<ResolvedPeerOptions, 'protocol' | 'closeTimeoutMs' | 'clock'>,
   call: CallOptions,
 ): Promise<void> {
-  checkCallOptions(call, LEAVE_NAMES)
+  checkCallOptions(call, callNames)
+  const { signal, timeout = options.closeTimeoutMs } = call
+  if (signal?.aborted) throw new ZooKeeperError('ABORTED', 'leaving: aborted by its signal', { cause: signal.reason })
   const refusal = peer.lifecycle.refusal()
   if (refusal !== undefined) throw refusal
   if (!options.protocol.reconfigEnabled)
@@ -42,8 +44,13 @@ export async function leave(
       'RECONFIG_DISABLED',
       'leave() needs one of the options autopilot, join and reconfigEnabled',
     )
+  const leaving = leaveAndClose(peer, timeout)
+  await (signal === undefined ? leaving : awaitUntilLimit(options.clock, 'leaving', { signal }, leaving))
+}
+
+async function leaveAndClose(peer: LeavingPeer, timeoutMs: number): Promise<void> {
   try {
-    await peer.leaveGracefully(call.timeout ?? options.closeTimeoutMs)
+    await peer.leaveGracefully(timeoutMs)
   } finally {
     await peer.close()
   }
