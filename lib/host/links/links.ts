@@ -18,6 +18,7 @@ import {
   isMembershipView,
   type MembershipView,
 } from '../../platform/transport/membership-view.js'
+import { isReportFrame } from '../../platform/transport/report-frame.js'
 import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.js'
 import { healthCodeOf } from '../../platform/transport/transport-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -44,6 +45,8 @@ export interface LinksDependencies extends KnownMembersDependencies {
     readonly chunk: (link: LinkId, bytes: Uint8Array) => boolean
     readonly end: (link: LinkId) => boolean
   }
+  /** Gets the frames of the admin page. They are no sign of life, so an open page changes no health cause. */
+  readonly reportFrame?: (link: Link, frame: Uint8Array) => void
   /** Called when `state` has changed. */
   readonly changed: () => void
 }
@@ -250,6 +253,7 @@ export class Links {
 
   #frame(link: Link, bytes: Uint8Array): void {
     if (!link.open) return
+    if (isReportFrame(bytes)) return this.#dependencies.reportFrame?.(link, bytes)
     link.heard()
     let message: PeerMessage | MembershipView | AutopilotNotice
     try {
