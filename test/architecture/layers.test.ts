@@ -6,11 +6,12 @@
  *
  * The rules run over the real sources first, then over sample violations, which must be found.
  */
-import { posix } from 'node:path'
+import { readFileSync } from 'node:fs'
+import { join, posix } from 'node:path'
 import { expect } from 'chai'
 import { filesOf, importViolations, indexViolations, layerOf, wordViolations } from './check-layers.js'
 import { bannedFileNames, FILES_PER_FOLDER_MAX, folders, layers, mayUseClockAndRandom } from './layers.js'
-import { importGraph, sourcesIn } from './source-files.js'
+import { importGraph, root, sourcesIn } from './source-files.js'
 import { importsOf, maskCommentsAndStrings } from './source-text.js'
 
 describe('architecture', () => {
@@ -42,7 +43,7 @@ describe('architecture', () => {
   })
 
   it('has folders that import only the folders before them', () => {
-    const order = [...folders.slice(0, -1), '', 'cli']
+    const order = folders.toSpliced(folders.indexOf('integrations'), 0, '')
     const rank = (path: string) => order.indexOf(/^lib\/(?:([\w-]+)\/)?/.exec(path)?.[1] ?? '')
     const inLib = (path: string) => path.startsWith('lib/')
     const imports = [...importGraph(sources)].filter(([path]) => inLib(path))
@@ -74,7 +75,8 @@ describe('architecture', () => {
 
   it('names in its table only layers that exist there', () => {
     const names = new Set(layers.map(layer => layer.name))
-    const packages = ['@opentelemetry/api', 'cbor-x', 'classic-level', 'croner', 'rxjs', 'smol-toml', 'yaml']
+    const { dependencies, peerDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+    const packages = Object.keys({ ...dependencies, ...peerDependencies })
     const used = layers.flatMap(layer => [...layer.may, ...(layer.mayAsType ?? [])])
     const known = (name: string) => names.has(name) || name.endsWith('*') || name.startsWith('node:')
     expect(used.filter(name => !known(name) && !packages.includes(name))).to.deep.equal([])
