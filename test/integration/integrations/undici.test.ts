@@ -147,6 +147,25 @@ describe('GroupDispatcher', () => {
     expect(members.flatMap(({ requests }) => requests)).to.have.length(1)
   })
 
+  it("gives a request that undici's retry repeats to the next member", async () => {
+    await member('a', (_, response) => response.writeHead(503).end())
+    await member('b')
+    const dispatcher = open().compose(undici.interceptors.retry({ minTimeout: 1 }))
+    const get = async () => (await undici.request('http://orders/', { dispatcher })).body.text()
+    expect(await times(2, get)).to.equal('b b')
+  })
+
+  it('keeps its members while the ensemble has no quorum, also after its session has expired', async () => {
+    await using three = await openEnsemble(3)
+    const client = await three.client(1, { onExpiry: 'renew' })
+    await new Group(client, PATH).join({ address: (await serve('a')).host })
+    const orders = new GroupDispatcher(client, PATH)
+    expect(await call(orders)).to.equal('a')
+    for (const id of [2, 3]) three.kill(id)
+    await three.advance(60_000)
+    expect(await call(orders)).to.equal('a')
+  })
+
   it('avoids a member for 5 s after its connection has failed, unless no other is left', async () => {
     const a = await member('a')
     const b = await deadMember('b')

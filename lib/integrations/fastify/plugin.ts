@@ -1,0 +1,65 @@
+/** The plugin for Fastify. It imports only types from Fastify. */
+import type { FastifyInstance } from 'fastify'
+import { type StartedClient, type StartOptions, start } from '../../index.js'
+import { pinoLogger } from '../../platform/logger.js'
+import { checkOptions, wholeNumber } from '../../platform/option-checks.js'
+import { closeTogether } from './closing.js'
+import { addRoutes, type FastifyRouteOptions, routeChecks } from './routes.js'
+
+declare module 'fastify' {
+  interface FastifyInstance {
+    /** The client of `start()`, added by `fastifyVivarium`. A route also has it as `request.server.zk`. */
+    readonly zk: StartedClient
+  }
+}
+
+/** The options of `fastifyVivarium`: those of `start`, and those of its routes. */
+export interface FastifyVivariumOptions extends StartOptions, FastifyRouteOptions {
+  /** Calls `app.close()` at SIGTERM and SIGINT, and when the peer fails. The process then ends. @default false */
+  readonly stopOnSignal?: boolean | undefined
+  /**
+   * How long the client waits for the last requests once closing has begun, in ms. With `stopOnSignal`, the process
+   * ends after that too. @default 10_000
+   */
+  readonly closeTimeoutMs?: number | undefined
+  /** @default Fastify's logger, or that of `start` if Fastify has none */
+  readonly logger?: StartOptions['logger']
+  /** Goes before the paths of the plugin's routes, such as `/internal`. @default none */
+  readonly prefix?: string
+}
+
+const checks = { ...routeChecks, closeTimeoutMs: wholeNumber({ min: 0, max: 2 ** 31 - 1 }) }
+
+/**
+ * Calls `start()` and adds its client as `app.zk`, with routes for probes and, if asked, metrics and the admin page.
+ * `app.close()` aborts `app.zk.signal`, lets requests and jobs end, and then closes the session and the peer.
+ *
+ * Registering it rejects with BAD_OPTIONS, and with the errors of `start`.
+ *
+ * @example
+ * await app.register(fastifyVivarium, { stopOnSignal: true, metrics: true, admin: { token } })
+ * app.get('/motto', async () => (await app.zk.get('/config/motto')).value)
+ */
+export async function fastifyVivarium(app: FastifyInstance, options: FastifyVivariumOptions): Promise<void> {
+  const { probes, metrics, admin, prefix = '', closeTimeoutMs = 10_000, ...others } = options
+  checkOptions('fastifyVivarium', { probes, metrics, admin, closeTimeoutMs }, checks)
+  // The logger of an application without logging has no level.
+  const logger = others.logger ?? (app.log.level === undefined ? undefined : pinoLogger(app.log))
+  const zk = await start({ ...others, logger })
+  const release = closeTogether(app, zk, others.stopOnSignal === true, closeTimeoutMs)
+  try {
+    app.decorate('zk', zk)
+    await app.register(async scope => addRoutes(scope, zk, { probes, metrics, admin }), { prefix })
+  } catch (error) {
+    // An application that fails to load is rarely closed, and the peer would keep its process alive.
+    await Promise.allSettled([release()])
+    throw error
+  }
+}
+
+// As fastify-plugin does: `app.zk` is visible outside the plugin, and other plugins can depend on `vivarium`.
+Object.assign(fastifyVivarium, {
+  [Symbol.for('skip-override')]: true,
+  [Symbol.for('fastify.display-name')]: 'vivarium',
+  [Symbol.for('plugin-meta')]: { name: 'vivarium', fastify: '>=5' },
+})
