@@ -18,7 +18,7 @@ export interface Layer {
   readonly reason?: string
 }
 
-/** The folders of lib/. Each imports only those before it. The files on top of lib/ come before `cli`. */
+/** The folders of lib/. Each imports only those before it. The files on top of lib/ come before `integrations`. */
 export const folders: readonly string[] = [
   'model',
   'platform',
@@ -264,6 +264,7 @@ export const layers: readonly Layer[] = [
     name: 'integrations/nestjs/testing',
     may: ['platform', 'start', 'testing', 'integrations/nestjs', '@nestjs/common'],
   },
+  { name: 'integrations/fastify', may: ['platform', 'monitoring', 'entry'], mayAsType: ['start', 'fastify'] },
   { name: 'integrations/undici', may: ['platform', 'client', 'recipes', 'undici'], mayAsType: ['rxjs'] },
 
   {
