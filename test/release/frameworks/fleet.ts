@@ -1,0 +1,119 @@
+/**
+ * Three instances of an example, set up by environment variables alone, while one after another is killed or frozen.
+ * The tests are the steps of one scenario, so a failure ends it.
+ */
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { freePorts } from '../../support/free-ports.js'
+import { run, write } from '../bundlers/project.js'
+import { endAtFailure, eventually, Instance } from './instance.js'
+import { installExample } from './projects.js'
+import type { Trial } from './trials.js'
+
+const LIMIT = 20
+/** What a killed or frozen instance may have taken from the limit without using it. */
+const WASTED_MAX = 5
+
+export function describeFleet(name: string, { example, command, env, prepare, endsBySignal }: Trial): void {
+  describe(`three instances of ${name}`, () => {
+    let all: Instance[] = []
+    let allowed = 0
+    const without = (absent: Instance) => all.filter(each => each !== absent)
+
+    before(async () => {
+      const project = await installExample(example)
+      prepare?.(project)
+      await run(project, ['npm', 'run', 'build', '--if-present'], env)
+      write(project, { secret: 'the secret of these three instances\n' })
+      const ports = await freePorts(6)
+      const peerPorts = ports.splice(3)
+      const common = {
+        ...env,
+        NODE_ENV: 'production',
+        VIVARIUM_JOIN: peerPorts.map(port => `127.0.0.1:${port}`).join(),
+        VIVARIUM_SECRET_FILE: join(project, 'secret'),
+        VIVARIUM_SESSION_TIMEOUT: '5000',
+      }
+      all = ports.map((port, index) => {
+        const own = { VIVARIUM_PEER_PORT: `${peerPorts[index]}`, VIVARIUM_DATA_DIR: join(project, `data-${index}`) }
+        return new Instance(project, command, port, { ...common, ...own })
+      })
+    })
+    afterEach(endAtFailure(() => all))
+    after(() => Promise.all(all.map(({ program }) => program.kill())))
+
+    /** Resolves with the first of these instances that runs the job from now on. */
+    async function nextToTick(among: readonly Instance[]): Promise<Instance> {
+      const before = among.map(({ ticks }) => ticks.length)
+      const ticking = () => among.find(({ ticks }, index) => ticks.length > before[index]!)
+      await eventually(() => expect(ticking(), 'an instance that runs the job').not.to.equal(undefined))
+      return ticking()!
+    }
+
+    async function spreadFlag(value: boolean, among: readonly Instance[]): Promise<void> {
+      await among[0]!.setFlag(value)
+      await Promise.all(among.map(each => each.hasFlag(value)))
+    }
+
+    /** Sends `count` requests to each instance, all at once. */
+    async function search(among: readonly Instance[], count: number): Promise<void> {
+      const calls = among.flatMap(each => Array.from({ length: count }, () => each.call('/search')))
+      for (const { status, text } of await Promise.all(calls)) {
+        expect(status, text).to.be.oneOf([200, 429])
+        if (status === 200) allowed += 1
+      }
+    }
+
+    it('form an ensemble', async () => {
+      await Promise.all(all.map(each => each.ready()))
+      await Promise.all(all.map(each => each.hasFlag(false)))
+    })
+
+    it('all get a changed flag', async () => {
+      await spreadFlag(true, all)
+      await search(all, 2)
+    })
+
+    it('go on when the one with the job is killed, and it catches up after a restart', async () => {
+      const killed = await nextToTick(all)
+      await killed.program.kill()
+      await nextToTick(without(killed))
+      await spreadFlag(false, without(killed))
+      await search(without(killed), 2)
+      killed.start()
+      await killed.ready()
+      await killed.hasFlag(false)
+      // That is also the default, so only a second change proves that it follows the tree.
+      await spreadFlag(true, all)
+    })
+
+    it('go on when the one with the job is frozen, and it catches up when it continues', async () => {
+      const frozen = await nextToTick(all)
+      frozen.program.signal('SIGSTOP')
+      await nextToTick(without(frozen))
+      await spreadFlag(false, without(frozen))
+      await search(without(frozen), 2)
+      frozen.program.signal('SIGCONT')
+      await search([frozen], 2)
+      await frozen.hasFlag(false)
+      await frozen.ready()
+    })
+
+    it(`have allowed at most ${LIMIT} requests together`, async () => {
+      for (let round = 0; round < 3; round += 1) await search(all, LIMIT)
+      expect(allowed).to.be.within(LIMIT - WASTED_MAX, LIMIT)
+    })
+
+    it('all exit at SIGTERM', async () => {
+      await nextToTick(all)
+      for (const { program } of all) program.signal('SIGTERM')
+      const end = endsBySignal ? { code: null, signal: 'SIGTERM' } : { code: 0, signal: null }
+      expect(await Promise.all(all.map(({ program }) => program.ended))).to.deep.equal([end, end, end])
+    })
+
+    it('have run no tick twice', () => {
+      const ticks = all.flatMap(({ ticks }) => ticks).sort((a, b) => a - b)
+      expect(ticks).to.deep.equal([...new Set(ticks)])
+    })
+  })
+}

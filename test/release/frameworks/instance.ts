@@ -1,0 +1,83 @@
+/** One instance of an example, through all its restarts. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect } from 'chai'
+import { RunningProgram } from '../../support/running-program.js'
+
+const WAIT_MS = 120_000
+const POLL_MS = 100
+const TICK = /tick (\d{4}-[\d-]+T[\d:.]+Z)/
+
+export class Instance {
+  readonly origin: string
+  readonly #programs: RunningProgram[] = []
+  readonly #spawn: () => RunningProgram
+
+  constructor(project: string, command: readonly string[], port: number, env: NodeJS.ProcessEnv) {
+    this.origin = `http://127.0.0.1:${port}`
+    const options = { cwd: project, env: { ...env, HOST: '127.0.0.1', PORT: `${port}` } }
+    this.#spawn = () => new RunningProgram(process.execPath, command, options)
+    this.start()
+  }
+
+  get program(): RunningProgram {
+    return this.#programs.at(-1)!
+  }
+
+  get lines(): string[] {
+    return this.#programs.flatMap(({ lines }) => lines)
+  }
+
+  /** The due times of the runs of the job. */
+  get ticks(): number[] {
+    return this.lines.flatMap(line => TICK.exec(line)?.[1] ?? []).map(Date.parse)
+  }
+
+  start(): void {
+    this.#programs.push(this.#spawn())
+  }
+
+  async call(path: string, init: RequestInit = {}): Promise<{ readonly status: number; readonly text: string }> {
+    const response = await fetch(this.origin + path, { ...init, signal: AbortSignal.timeout(WAIT_MS) })
+    return { status: response.status, text: await response.text() }
+  }
+
+  ready(): Promise<void> {
+    return eventually(async () => expect((await this.call('/readyz')).status).to.equal(200))
+  }
+
+  /** A write can fail during an election. */
+  setFlag(newCheckout: boolean): Promise<void> {
+    const headers = { 'content-type': 'application/json' }
+    const init = { method: 'PUT', headers, body: JSON.stringify({ newCheckout }) }
+    return eventually(async () => expect((await this.call('/flags', init)).status).to.be.within(200, 204))
+  }
+
+  hasFlag(newCheckout: boolean): Promise<void> {
+    return eventually(async () => expect(JSON.parse((await this.call('/flags')).text)).to.include({ newCheckout }))
+  }
+}
+
+/** Repeats the check until it passes. Rejects with its last error at the deadline. */
+export async function eventually(check: () => unknown): Promise<void> {
+  const deadline = performance.now() + WAIT_MS
+  for (;;) {
+    try {
+      return void (await check())
+    } catch (error) {
+      if (performance.now() > deadline) throw error
+    }
+    await sleep(POLL_MS)
+  }
+}
+
+/** An `afterEach` hook. After a failed test it ends the suite, with the last output of the instances. */
+export function endAtFailure(instances: () => readonly Instance[]): Mocha.Func {
+  return function () {
+    if (this.currentTest?.state !== 'failed') return
+    const outputs = instances().flatMap(({ origin, lines }) => {
+      const withoutRequests = lines.filter(line => !/"reqId"|GET \//.test(line))
+      return [`--- ${origin}`, ...withoutRequests.slice(-30)]
+    })
+    throw new Error(`the instances have printed:\n${outputs.join('\n')}`)
+  }
+}

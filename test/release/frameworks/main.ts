@@ -1,0 +1,17 @@
+/**
+ * npm run test:frameworks -- [--grep Fastify]
+ *
+ * The examples and integrations as a user has them: the packed package, installed beside the real frameworks.
+ * Needs npm's registry.
+ */
+import { describeFleet } from './fleet.js'
+import { describeNextDev } from './next-dev.js'
+import { trials } from './trials.js'
+import { describeUndiciVersions } from './undici-versions.js'
+
+describe('the packed package', function () {
+  this.timeout(600_000)
+  for (const [name, trial] of Object.entries(trials)) describeFleet(name, trial)
+  describeNextDev()
+  describeUndiciVersions()
+})

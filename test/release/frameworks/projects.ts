@@ -1,0 +1,28 @@
+/** Temporary projects that have installed the packed package. They are outside the repository and its node_modules. */
+import { cpSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { root } from '../../support/built.js'
+import { npmInstall, pack } from '../bundlers/project.js'
+
+const folder = realpathSync(mkdtempSync(join(tmpdir(), 'vivarium-frameworks-')))
+process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
+let tarball: Promise<string> | undefined
+
+/** Returns the folder of a new project. @param more other fields of package.json */
+export async function install(dependencies: Readonly<Record<string, string>>, more = {}): Promise<string> {
+  tarball ??= pack(folder)
+  const project = mkdtempSync(join(folder, 'project-'))
+  await npmInstall(project, { ...dependencies, vivarium: `file:${await tarball}` }, more)
+  return project
+}
+
+/** Returns the folder of a copy of the example, with what its package.json lists. */
+export async function installExample(example: string): Promise<string> {
+  const source = join(root, example)
+  const { dependencies, ...more } = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8'))
+  const project = await install(dependencies, more)
+  const leftOut = ['package.json', 'package-lock.json', 'node_modules', 'dist', '.next']
+  cpSync(source, project, { recursive: true, filter: file => !leftOut.includes(basename(file)) })
+  return project
+}

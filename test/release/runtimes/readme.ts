@@ -1,0 +1,109 @@
+/**
+ * npm run test:runtimes -- [--grep Bun]
+ *
+ * Bun and Deno run the programs of the README, with the packed package. Needs npm's registry.
+ * The runtimes come from their own npm packages, and stay below node_modules/.cache.
+ */
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { joined, type Program, programsOf } from '../../docs/markdown.js'
+import { textOf } from '../../docs/page-list.js'
+import { exactly, startMembers } from '../../docs/page-members.js'
+import { root } from '../../support/built.js'
+import { RunningProgram } from '../../support/running-program.js'
+import { npmInstall, pack, run, write } from '../bundlers/project.js'
+
+const runtimes = [
+  { name: 'Bun', version: '1.5.0', flags: ['--no-install'] },
+  { name: 'Deno', version: '2.9.6', flags: ['run', '--allow-all', '--cached-only'] },
+]
+
+/** Uses what the README may not: LevelDB's binary, and a second start. */
+const ON_DISK = `import { start } from 'vivarium'
+for (let round = 0; round < 2; round++) {
+  const zk = await start({ env: { VIVARIUM_DATA_DIR: './kept' } })
+  console.log(String((await zk.update('/starts', (count = 0) => count + 1, { upsert: true })).value))
+  await zk.close()
+}`
+
+const programs = joined(programsOf(textOf('README.md'))).filter(({ marks }) => !marks.has('shape'))
+const nameOf = ({ text }: Program) => text.split('\n').filter(line => !/^(import|const (zk|peer) |$)/.test(line))[0]
+
+/** The install script of each package puts the binary in its place. */
+async function install(name: string, version: string): Promise<string> {
+  const folder = join(root, 'node_modules', '.cache', 'runtimes', `${name}@${version}`)
+  const stamp = join(folder, 'installed')
+  if (!existsSync(stamp)) {
+    await npmInstall(folder, { [name]: version })
+    await run(folder, ['npm', 'rebuild', name])
+    writeFileSync(stamp, '')
+  }
+  return join(folder, 'node_modules', '.bin', name)
+}
+
+describe('the programs of the README', function () {
+  this.timeout(600_000)
+  let project: string
+
+  before(async () => {
+    expect(programs).not.to.deep.equal([])
+    project = mkdtempSync(join(tmpdir(), 'vivarium-runtimes-'))
+    await npmInstall(project, { vivarium: `file:${await pack(project)}` })
+    // No check for updates, no crash reports, and no files in the home directory.
+    const quiet = { DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1', NO_COLOR: '1' }
+    Object.assign(process.env, quiet, { DENO_DIR: join(project, 'deno'), BUN_RUNTIME_TRANSPILER_CACHE_PATH: '0' })
+  })
+  after(() => rmSync(project, { recursive: true, force: true }))
+
+  for (const { name, version, flags } of runtimes)
+    describe(`with ${name} ${version}`, () => {
+      let binary: string
+      let folder: string
+      let started: RunningProgram[]
+
+      before(async () => {
+        binary = await install(name.toLowerCase(), version)
+      })
+      beforeEach(() => {
+        folder = mkdtempSync(join(project, 'program-'))
+        started = []
+      })
+      afterEach(() => Promise.all(started.map(program => program.kill())))
+
+      async function expectOutput(text: string, output: readonly string[] | undefined): Promise<void> {
+        write(folder, { 'main.mjs': text })
+        const program = new RunningProgram(binary, [...flags, 'main.mjs'], { cwd: folder })
+        started.push(program)
+        expect(await program.ended, program.lines.join('\n')).to.deep.equal({ code: 0, signal: null })
+        if (output !== undefined) expect(plain(program.lines)).to.equal(plain(output))
+      }
+
+      async function expectMembers({ text, marks, output }: Program): Promise<void> {
+        const { members, start } = await startMembers(folder, text, Number(marks.get('members')), [binary, ...flags])
+        started.push(...members)
+        const last = exactly(output!.at(-1)!)
+        await Promise.all(members.map(member => member.line(last)))
+        if (!marks.has('restarts')) return
+        await members[0]!.kill()
+        started.push(start(1))
+        await started.at(-1)!.line(last)
+      }
+
+      for (const program of programs)
+        it(`${nameOf(program)}`, () =>
+          program.marks.has('members') ? expectMembers(program) : expectOutput(program.text, program.output))
+
+      it('a peer keeps its data on disk', () => expectOutput(ON_DISK, ['1', '2']))
+    })
+})
+
+/** Each runtime prints objects in its own way: the quotes, the line breaks and a last comma differ. */
+function plain(lines: readonly string[]): string {
+  return lines
+    .join(' ')
+    .replaceAll('"', "'")
+    .replaceAll(/\s+/g, ' ')
+    .replaceAll(/, (?=[}\]])/g, ' ')
+}
