@@ -6,7 +6,7 @@
  * - Subscribers run in their own microtasks, never inside a batch of the peer.
  */
 
-import { BehaviorSubject, defer, distinctUntilChanged, map, type Observable, of } from 'rxjs'
+import { defer, distinctUntilChanged, map, merge, type Observable, of, Subject } from 'rxjs'
 import { awaitClosing } from '../client/calls/closing.js'
 import { isSameList } from '../client/calls/member-reads.js'
 import { type ReconfigureOptions, readChange } from '../client/calls/reconfigure.js'
@@ -61,7 +61,8 @@ export class OpenedPeer extends PeerClass {
   readonly view: ReplicaView
   readonly #peer: RunningPeer
   readonly #options: Options
-  readonly #status: BehaviorSubject<StatusReport>
+  readonly #id: PeerId
+  readonly #status = new Subject<StatusReport>()
   readonly #metrics: MetricsReader
 
   /** @internal Use `Peer.open`. */
@@ -71,18 +72,19 @@ export class OpenedPeer extends PeerClass {
     this.#options = options
     this.view = peer.view
     offerInspection(this, question => peer.inspect(question))
-    this.#status = new BehaviorSubject(publicStatus(peer.reported()))
+    this.#id = peer.reported().id
     this.#metrics = new MetricsReader(peer, options.clock)
     clientAccess.set(this, { channel: () => peer.channel(undefined), leaseLost: this.#metrics.leaseLost })
-    peer.onChange(status => {
-      this.#status.next(publicStatus(status))
+    peer.onChange(() => {
+      // A status lists every member, and a voter of a large fleet has many changes.
+      if (this.#status.observed) this.#status.next(publicStatus(peer.reported()))
       if (peer.lifecycle.ended) this.#status.complete()
     })
   }
 
   /** This peer's id in the ensemble. */
   get id(): PeerId {
-    return this.#status.value.id
+    return this.#id
   }
 
   /**
@@ -175,8 +177,8 @@ export class OpenedPeer extends PeerClass {
    * @example peer.status$.subscribe(({ role, epoch, serving }) => console.log(role, epoch, serving))
    */
   get status$(): Observable<StatusReport> {
-    // A completed subject does not emit its last value.
-    return defer(() => (this.#peer.lifecycle.ended ? of(this.status) : this.#status))
+    const peer = this.#peer
+    return defer(() => (peer.lifecycle.ended ? of(this.status) : merge(this.#status, of(publicStatus(peer.reported())))))
   }
 
   /**
