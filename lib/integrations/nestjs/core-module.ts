@@ -25,7 +25,7 @@ import { VivariumHealthIndicator } from './health-indicator.js'
 import { JobRunner } from './job-runner.js'
 import { type ResolvedModuleOptions, resolveModuleOptions } from './module-options.js'
 
-/** The token of the options. The duplicate check, and Nest's own errors, show such a token as it is. */
+/** The token of the options. Tokens are named after the call that provides them, because errors show them. */
 export const OPTIONS = 'VivariumModule.forRoot()'
 /** The token of a replacement for `start`. */
 export const START = 'VivariumTestingModule.forRoot()'

@@ -100,7 +100,7 @@ function declare<Argument>(declaration: Declaration): JobDecorator<Argument> {
   }
 }
 
-/** The decorated methods of an object, with inherited ones. The decorators of an override replace the inherited ones. */
+/** The decorated methods of an object, with inherited ones. An override may have decorators of its own. */
 export function declarationsOf(instance: object): ReadonlyMap<string | symbol, readonly Declaration[]> {
   const prototype: object | null = Object.getPrototypeOf(instance)
   return prototype === null ? new Map() : new Map([...declarationsOf(prototype), ...(declared.get(prototype) ?? [])])

@@ -1,4 +1,4 @@
-/** The indicator for `@nestjs/terminus`. Its results are plain data, so it does not import that package. */
+/** The indicator for Terminus. Its results are plain data, so it does not import that package. */
 import type { HealthCode } from '../../model/health-causes.js'
 import { probe } from '../../monitoring/health-handler.js'
 import type { StartedClient } from '../../start/started-client.js'
@@ -19,7 +19,7 @@ export type IndicatorResult<Key extends string> = Record<Key, { status: 'up' | '
 export class VivariumHealthIndicator {
   readonly #zk: StartedClient
 
-  /** Internal: inject it. */
+  /** @internal */
   constructor(zk: StartedClient) {
     this.#zk = zk
   }

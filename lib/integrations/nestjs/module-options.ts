@@ -15,7 +15,7 @@ export interface VivariumModuleOptions extends Omit<StartOptions, 'stopOnSignal'
   readonly jobStopTimeoutMs?: number | undefined
 }
 
-/** `useFactory` with `inject`, or `useClass` or `useExisting` with a method `createVivariumOptions()`; and `imports`. */
+/** `imports`, and `useFactory` with `inject`, or `useClass` or `useExisting` with `createVivariumOptions()`. */
 export type VivariumModuleAsyncOptions = ConfigurableModuleAsyncOptions<VivariumModuleOptions, 'createVivariumOptions'>
 
 export interface ResolvedModuleOptions {

@@ -1,4 +1,4 @@
-/** Live settings as a provider, and as a part of the configuration of `@nestjs/config`, if the application has that. */
+/** Live settings as a provider, and in `ConfigService` if the application has that. */
 import { type DynamicModule, type FactoryProvider, Inject, Module } from '@nestjs/common'
 import { ModuleRef } from '@nestjs/core'
 import { Client } from '../../client/client-class.js'

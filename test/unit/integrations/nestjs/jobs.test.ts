@@ -1,0 +1,272 @@
+import { Controller, Inject, Injectable, Module, type ModuleMetadata, type Provider, Scope } from '@nestjs/common'
+import { expect } from 'chai'
+import { Client, json, text } from '../../../../lib/index.js'
+import { FleetCron, OnLeader, QueueWorker, VivariumModule } from '../../../../lib/integrations/nestjs/index.js'
+import { type Ensemble, VivariumTestingModule } from '../../../../lib/integrations/nestjs/testing/index.js'
+import { aborted } from '../../../../lib/platform/waits.js'
+import { Queue } from '../../../../lib/recipes/index.js'
+import { openEnsemble } from '../../../../lib/testing/index.js'
+import { refused } from '../../../support/refusal.js'
+import { applications, decorate, jobClass } from './application.js'
+
+const EACH_SECOND = '* * * * * *'
+
+describe('the jobs of a Nest application', () => {
+  const { boot, log } = applications()
+  let ensemble: Ensemble
+  beforeEach(async () => {
+    ensemble = await openEnsemble(3)
+  })
+  afterEach(() => ensemble.close())
+
+  const bootOn = (member: number, providers: Provider[], { imports = [], ...rest }: ModuleMetadata = {}) =>
+    boot({ imports: [VivariumTestingModule.forRoot({ ensemble, member }), ...imports], providers, ...rest })
+  const fleet = async (provider: (member: number) => Provider) => [
+    await bootOn(1, [provider(1)]),
+    await bootOn(2, [provider(2)]),
+    await bootOn(3, [provider(3)]),
+  ]
+  const sleep = (ms: number) => ensemble.advance(ms)
+
+  describe('@FleetCron', () => {
+    it('runs each tick once among three instances, across a shutdown and a kill', async () => {
+      const runs: { member: number; due: number }[] = []
+      const apps = await fleet(member =>
+        jobClass(FleetCron('/schedules/tick', EACH_SECOND), ({ due }) => runs.push({ member, due: due.getTime() })),
+      )
+      await ensemble.until(() => runs.length === 5)
+      await apps[runs[4]!.member - 1]!.close()
+      await ensemble.until(() => runs.length === 10)
+      expect(runs.map(({ due }) => (due - runs[0]!.due) / 1000)).to.deep.equal([0, 1, 2, 3, 4, 5, 6, 7, 8, 9])
+      await sleep(500)
+      ensemble.kill(runs[9]!.member)
+      await ensemble.until(() => runs.length === 15)
+      expect(new Set(runs.map(({ due }) => due)).size).to.equal(15)
+      expect(new Set(runs.map(({ member }) => member)).size).to.equal(3)
+      expect(log.lines).to.have.length(1)
+      expect(log.lines[0]).to.match(/^warn \[Vivarium\] Jobs.run stops, because the client has ended/)
+    })
+
+    it('logs an error on one line with its stack, keeps it as the outcome, and runs again', async () => {
+      const error = new Error('no\nstock')
+      const app = await bootOn(1, [jobClass(FleetCron('/schedules/tick', EACH_SECOND), () => Promise.reject(error))])
+      await ensemble.until(() => log.lines.length === 2)
+      expect(log.lines[1]).to.equal('error [Vivarium] Jobs.run failed path=/schedules/tick error="Error: no\\nstock"')
+      expect(log.stacks[1]).to.equal(error.stack)
+      const { value } = await app.get(Client).get('/schedules/tick/state')
+      expect(value).to.nested.include({ 'last.outcome': 'failed' })
+    })
+
+    it('logs each failure of its recipe, and starts once the cause is gone', async () => {
+      const other = await ensemble.client(1, { codec: json })
+      await other.create('/schedules', null, { ephemeral: true })
+      let runs = 0
+      await bootOn(1, [jobClass(FleetCron('/schedules/tick', EACH_SECOND), () => runs++)])
+      await ensemble.until(() => log.lines.length === 2)
+      expect(log.lines[1]).to.match(/Jobs.run failed, and starts again in 2000 ms .*NO_CHILDREN_FOR_EPHEMERALS/)
+      await other.close()
+      await ensemble.until(() => runs > 0)
+    })
+  })
+
+  describe('@OnLeader', () => {
+    it('keeps the leadership after the method has returned, until the instance is cut off', async () => {
+      const events: string[] = []
+      await fleet(member =>
+        jobClass(OnLeader('/jobs/import'), lease => {
+          events.push(`${member} leads`)
+          lease.signal.addEventListener('abort', () => events.push(`${member} stops`))
+        }),
+      )
+      await sleep(30_000)
+      expect(events).to.deep.equal(['1 leads'])
+      ensemble.partition([[1], [2, 3]])
+      await ensemble.until(() => events.length === 3)
+      expect(events).to.deep.equal(['1 leads', '1 stops', '2 leads'])
+      ensemble.heal()
+    })
+
+    it('passes the leadership on after an error, and contends again with a back-off', async () => {
+      const leaders: number[] = []
+      await fleet(member =>
+        jobClass(OnLeader('/jobs/import'), () => {
+          if (leaders.push(member) <= 4) throw new Error('no feed')
+        }),
+      )
+      await sleep(30_000)
+      expect(leaders).to.have.length(5).and.include.members([1, 2, 3])
+      const delays = log.lines.map(line => /^error .* starts again in (\d+) ms .*no feed/.exec(line)?.[1])
+      expect(delays).to.deep.equal(['1000', '1000', '1000', '2000'])
+    })
+  })
+
+  describe('@QueueWorker', () => {
+    it('shares the items among the instances, and gets a failed item again', async () => {
+      const done: string[] = []
+      const members = new Set<number>()
+      await fleet(member =>
+        jobClass(QueueWorker('/queues/mails', { codec: text }), async ({ value, deliveries }) => {
+          if (value === 'b' && deliveries === 1) throw new Error('mailbox full')
+          await new Promise<void>(resolve => ensemble.clockOf(member).schedule(500, resolve))
+          members.add(member)
+          done.push(value!)
+        }),
+      )
+      const queue = new Queue(await ensemble.client(1, { codec: text }), '/queues/mails')
+      await queue.putAll([...'abcdef'])
+      await sleep(10_000)
+      expect(done.sort().join('')).to.equal('abcdef')
+      expect(members.size).to.equal(3)
+      expect(await queue.size()).to.equal(0)
+      expect(log.lines).to.deep.equal([
+        'error [Vivarium] Jobs.run failed path=/queues/mails error="Error: mailbox full"',
+      ])
+    })
+
+    it('processes as many items at once as concurrency says', async () => {
+      let begun = 0
+      const worker = jobClass(QueueWorker('/queues/mails', { concurrency: 2 }), () => {
+        begun++
+        return new Promise<void>(resolve => ensemble.clock.schedule(5000, resolve))
+      })
+      const app = await bootOn(1, [worker])
+      await new Queue(app.get<Client<number>>(Client), '/queues/mails').putAll([1, 2, 3])
+      await sleep(1000)
+      expect(begun).to.equal(2)
+      await sleep(10_000)
+    })
+  })
+
+  it('do not advance virtual time while they wait', async () => {
+    const jobs = [FleetCron('/a', EACH_SECOND), OnLeader('/b'), QueueWorker('/c')].map(each => jobClass<never>(each))
+    await bootOn(1, jobs)
+    await sleep(1500)
+    const before = ensemble.clock.now()
+    for (let turn = 0; turn < 200; turn++) await new Promise(setImmediate)
+    expect(ensemble.clock.now() - before).to.be.below(100)
+  })
+
+  it('are found in controllers, factories and base classes, under other decorators, and once for an alias', async () => {
+    const called: string[] = []
+    const leader = (name: string) => jobClass(OnLeader(`/${name}`), () => called.push(name))
+    const [InController, Made, Base, Wrapped] = [leader('controller'), leader('made'), leader('base'), leader('lost')]
+    Controller()(InController)
+    Wrapped.prototype.run = () => called.push('wrapped')
+    class Inheriting extends Base {}
+    class Overriding extends Base {
+      readonly own = 'override'
+      override run() {
+        called.push(this.own)
+      }
+    }
+    const providers = [
+      { provide: 'made', useFactory: () => new Made() },
+      { provide: 'alias', useExisting: 'made' },
+      { provide: 'bare', useValue: Object.create(null) },
+      Inheriting,
+      decorate(Overriding, 'run', OnLeader('/override')),
+      Wrapped,
+    ]
+    await bootOn(1, providers, { controllers: [InController] })
+    await sleep(1000)
+    expect(called.sort()).to.deep.equal(['base', 'controller', 'made', 'override', 'wrapped'])
+  })
+
+  it('do not run with jobs: false', async () => {
+    const app = await bootOn(1, [jobClass(OnLeader('/jobs/import'))], {
+      imports: [VivariumModule.forRoot({ jobs: false })],
+    })
+    await sleep(1000)
+    expect(await app.get(Client).exists('/jobs')).to.equal(undefined)
+  })
+
+  describe('at shutdown', () => {
+    it('end before a provider of any module is destroyed, and have begun after its bootstrap', async () => {
+      const events: string[] = []
+      const hooks = (name: string) => ({
+        provide: name,
+        useValue: {
+          async onApplicationBootstrap() {
+            await sleep(1000)
+            events.push(`${name} is ready`)
+          },
+          onModuleDestroy: () => events.push(`${name} closes`),
+        },
+      })
+      class Database {}
+      Module({ providers: [hooks('database')] })(Database)
+      const job = jobClass(OnLeader('/jobs/import'), async ({ signal }) => {
+        events.push('job begins')
+        await aborted(signal)
+        await sleep(100)
+        events.push('job ends')
+        signal.throwIfAborted()
+      })
+      const app = await bootOn(1, [job, hooks('root')], { imports: [Database] })
+      await sleep(1000)
+      await app.close()
+      expect(events.join(', ')).to.equal(
+        'database is ready, root is ready, job begins, job ends, root closes, database closes',
+      )
+      expect(log.lines).to.have.length(1)
+      expect(log.lines[0]).to.match(/^log \[Vivarium\] Jobs.run was interrupted/)
+    })
+
+    it('get jobStopTimeoutMs, and a warning names the one that ignores its signal', async () => {
+      const stuck = jobClass(OnLeader('/jobs/import'), () => new Promise(() => {}))
+      const app = await bootOn(1, [stuck], { imports: [VivariumModule.forRoot({ jobStopTimeoutMs: 0 })] })
+      await sleep(1000)
+      await app.close()
+      expect(log.lines).to.deep.equal([
+        'warn [Vivarium] Jobs.run did not end within 0 ms (jobStopTimeoutMs); the shutdown continues',
+      ])
+      const zk = await ensemble.client(1)
+      expect(await zk.getChildren('/jobs/import')).to.deep.equal([])
+    })
+  })
+
+  describe('fail the boot, and none starts,', () => {
+    const scoped = (scope: Scope) => {
+      const type = jobClass(OnLeader('/a'))
+      Injectable({ scope })(type)
+      return [type]
+    }
+    const dependent = () => {
+      const type = jobClass(OnLeader('/a'))
+      Inject('user')(type, undefined, 0)
+      return [type, { provide: 'user', scope: Scope.REQUEST, useFactory: () => 'ada' }]
+    }
+    const notStatic = /Jobs.run in RootTestModule cannot be a job, because its class is transient or request-scoped/
+    const cases: Record<string, readonly [() => Provider[], RegExp]> = {
+      'for two jobs with one path': [
+        () => [jobClass(FleetCron('/a', '@daily')), jobClass(OnLeader('/a'))],
+        /Jobs.run in RootTestModule and Jobs.run in RootTestModule both have the path \/a/,
+      ],
+      'for a wrong cron expression': [
+        () => [jobClass(FleetCron('/a', 'every day'))],
+        /@FleetCron on Jobs.run: .*'every day' is not a cron expression/,
+      ],
+      'for a name instead of a path': [() => [jobClass(OnLeader('import'))], /@OnLeader on Jobs.run: .*path/],
+      'for an unknown option': [() => [jobClass(OnLeader('/a', { timeout: 5 } as never))], /timeout is not an option/],
+      'for options that are no object': [() => [jobClass(QueueWorker('/a', null as never))], /must be an object/],
+      'for a wrong concurrency': [
+        () => [jobClass(QueueWorker('/a', { concurrency: 0 }))],
+        /@QueueWorker on Jobs.run: .*concurrency must be/,
+      ],
+      'in a request-scoped provider': [() => scoped(Scope.REQUEST), notStatic],
+      'in a transient provider': [() => scoped(Scope.TRANSIENT), notStatic],
+      'in a provider that injects a request-scoped one': [dependent, notStatic],
+    }
+    for (const [name, [providers, message]] of Object.entries(cases))
+      it(name, async () => {
+        const error = await refused(bootOn(1, [jobClass(OnLeader('/valid')), ...providers()]), 'BAD_ARGUMENTS')
+        expect(error.message).to.match(message)
+        await sleep(1000)
+        expect(await (await ensemble.client(1)).exists('/valid')).to.equal(undefined)
+      })
+  })
+
+  it('cannot be static methods', () => {
+    expect(() => OnLeader('/a')(class {}, 'run', { value() {} })).to.throw(/must be on a method that is not static/)
+  })
+})
