@@ -1,30 +1,37 @@
-/** Reads the files that variables such as `VIVARIUM_SASL_FILE` name. No error shows their content. */
-import { createReadStream } from 'node:fs'
+/** Reads the files that variables such as `VIVARIUM_SASL_FILE` name, once at a start. No error shows their content. */
+import { closeSync, openSync, readSync } from 'node:fs'
 
 /** Bounds the memory for an endless file. Kubernetes has the same limit for a secret. */
 const BYTES_MAX = 1024 * 1024
 
-/** Rejects with an Error whose message follows the name of the variable. */
-export async function readSecretFile(file: string): Promise<Buffer> {
-  const chunks: Buffer[] = []
+/** The text without its byte order mark and its last line break. The message of an error follows a variable's name. */
+export function readSecretText(file: string): string {
+  let bytes: Buffer
   try {
-    // `end` is inclusive, so a longer file gives one byte more.
-    for await (const chunk of createReadStream(file, { end: BYTES_MAX })) chunks.push(chunk)
-  } catch (cause) {
+    bytes = readUpTo(file, BYTES_MAX + 1)
+  } catch (error) {
     // The message of Node.js quotes the path, which may be the secret itself in the wrong variable.
-    throw new Error(`names a file that cannot be read (${(cause as NodeJS.ErrnoException).code})`)
+    throw new Error(`names a file that cannot be read (${(error as NodeJS.ErrnoException).code})`)
   }
-  const bytes = Buffer.concat(chunks)
   if (bytes.length > BYTES_MAX) throw new Error(`names a file of more than ${BYTES_MAX} bytes`)
-  return bytes
-}
-
-/** The text without its byte order mark and its last line break. Rejects as `readSecretFile`, also if it is empty. */
-export async function readSecretText(file: string): Promise<string> {
-  const bytes = await readSecretFile(file)
   // Windows PowerShell writes UTF-16.
   const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8'
   const text = new TextDecoder(encoding).decode(bytes).replace(/\r?\n$/, '')
-  if (text === '') throw new Error('names an empty file')
+  if (text.trim() === '') throw new Error('names an empty file')
   return text
+}
+
+/** The size of a pipe is not known in advance. */
+function readUpTo(file: string, count: number): Buffer {
+  const buffer = Buffer.alloc(count)
+  const descriptor = openSync(file, 'r')
+  try {
+    for (let length = 0; ; ) {
+      const read = length < count ? readSync(descriptor, buffer, length, count - length, null) : 0
+      if (read === 0) return buffer.subarray(0, length)
+      length += read
+    }
+  } finally {
+    closeSync(descriptor)
+  }
 }

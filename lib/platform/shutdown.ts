@@ -50,7 +50,7 @@ export class Shutdown {
     this.#works.delete(work)
     if (this.#works.size > 0) return this.#closed
     if (this.#closed !== undefined) this.#closeNow()
-    else if (!this.#listensWithoutWork) this.#stopListening()
+    else if (!this.#listensWithoutWork) this.stopListening()
     return this.#closed
   }
 
@@ -66,10 +66,16 @@ export class Shutdown {
       }
     })
       .then(() => this.#close())
-      .finally(() => this.#stopListening())
+      .finally(() => this.stopListening())
     // Each piece of work reports a failure when it has ended.
     this.#closed.catch(() => undefined)
     this.#controller.abort(reason)
+  }
+
+  /** Gives the signals their default effect again. */
+  stopListening(): void {
+    this.#isListening = false
+    for (const name of this.#signals) process.off(name, this.#onSignal)
   }
 
   /** Further signals are ignored until the target is closed, because npm repeats the one from the terminal. */
@@ -82,11 +88,6 @@ export class Shutdown {
     if (this.signal.aborted || this.#isListening) return
     this.#isListening = true
     for (const name of this.#signals) process.on(name, this.#onSignal)
-  }
-
-  #stopListening(): void {
-    this.#isListening = false
-    for (const name of this.#signals) process.off(name, this.#onSignal)
   }
 }
 

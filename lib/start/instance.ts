@@ -5,14 +5,17 @@
  * - An instance stays known until it has released its directory and ports. The next one opens after that.
  * - Every end, whatever its cause, goes through one `Shutdown`.
  */
+import { awaitClosing } from '../client/calls/closing.js'
 import type { Client } from '../client/client.js'
 import { internalsOf } from '../client/session/client-internals.js'
+import type { CallOptions } from '../client/values/client-options.js'
 import type { Codec } from '../client/values/codec.js'
 import type { MetricsOptions } from '../host/metrics/metrics-options.js'
 import { healthMetrics } from '../host/metrics/metrics-reader.js'
 import { hasCode, ZooKeeperError } from '../model/errors.js'
 import { blockingCause, failure, type Health, healthOf, withCause } from '../model/health-causes.js'
 import { systemClock } from '../platform/clock.js'
+import { limitsIn } from '../platform/ignored-options.js'
 import { consoleLogger, guardLogger, type Logger, type LogLevel, logLevels } from '../platform/logger.js'
 import { oneOf, wholeNumber } from '../platform/option-checks.js'
 import { exitSoon, SHUTDOWN, Shutdown, STOP_SIGNALS } from '../platform/shutdown.js'
@@ -28,7 +31,7 @@ const WAIT_MS = 30_000
 
 const INSTANCES = Symbol.for('vivarium.instances')
 
-/** Implements `start`, which is documented in lib/start.ts. */
+/** Implements `start`, which is documented in lib/peer.ts. */
 export async function takeInstance<T>(options: StartOptions<T>, openPeer: OpenPeer): Promise<StartedClient<T>> {
   checkStartOptions(options)
   const variables = new Variables(options.env ?? process.env)
@@ -152,14 +155,20 @@ class Instance {
     const health = () => this.#health(backend)
     const metrics = async (options: MetricsOptions = {}) =>
       backend.peer?.metrics(options as never) ?? healthMetrics(health(), options)
+    const internals = internalsOf(client)
+    const stop = (call: 'close' | 'leave', options: CallOptions | undefined): Promise<void> => {
+      const limits = limitsIn(internals, call, options)
+      const closing = this.#stop(call === 'leave')
+      return limits ? awaitClosing(internals.clock, 'closing the client', closing, limits) : closing
+    }
     const method = (value: unknown) => ({ value, writable: true, configurable: true })
     return Object.defineProperties(client.chroot('/'), {
       peer: { get: () => backend.peer },
       signal: { value: this.#shutdown.signal },
       health: method(health),
       metrics: method(metrics),
-      close: method(() => this.#stop(false)),
-      leave: method(() => this.#stop(true)),
+      close: method((options?: CallOptions) => stop('close', options)),
+      leave: method((options?: CallOptions) => stop('leave', options)),
       [SHUTDOWN]: { value: this.#shutdown },
       [REMOTE]: { value: backend.remote },
     }) as StartedClient<T>
@@ -206,6 +215,7 @@ class Instance {
     } finally {
       if (this.#endsProcess) exitSoon(hasFailed)
       else this.#forget()
+      this.#shutdown.stopListening()
     }
   }
 

@@ -4,7 +4,7 @@ import { internalsOf } from '../client/session/client-internals.js'
 import { type PeerOptions, resolvePeerOptions } from '../host/options/peer-options.js'
 import { clientAccess, type OpenedPeer } from '../host/peer.js'
 import { ZooKeeperError } from '../model/errors.js'
-import { blockingCause, type Health, healthOf } from '../model/health-causes.js'
+import { blockingCause, type Health, healthOf, withCause } from '../model/health-causes.js'
 import { guardLogger } from '../platform/logger.js'
 import { defined } from '../platform/option-checks.js'
 import { waitFor } from '../platform/waits.js'
@@ -30,11 +30,11 @@ export async function openOwnPeer(dependencies: BackendDependencies): Promise<Ba
 async function peerOptionsOf({ variables, peer = {}, logger, signal }: BackendDependencies): Promise<PeerOptions> {
   const common = { ...defined(peer), logger, signal }
   if (variables.mode === 'lone') {
-    const options = await loneOptions(variables)
+    const options = loneOptions(variables)
     variables.throwIfRefused()
     return { ...options, ...common }
   }
-  const options = await memberOptions(variables)
+  const options = memberOptions(variables)
   variables.throwIfRefused()
   const { tcp } = await import('../../transports/tcp/tcp-transport.js')
   return { ...options.peer, ...common, transport: tcp(options.tcp) }
@@ -77,7 +77,9 @@ class OwnPeer implements Backend {
   }
 
   health(): Health {
-    return this.peer?.health() ?? healthOf([this.#waitsFor])
+    const health = this.peer?.health() ?? healthOf([this.#waitsFor])
+    const lacksSession = health.ok && this.client.session.id === 0n
+    return lacksSession ? withCause(health, blockingCause('not-running', 'the client has no session yet')) : health
   }
 
   async close(leaves: boolean): Promise<void> {

@@ -33,22 +33,22 @@ const anAddress = must(
 const aPort = wholeNumber({ min: 1, max: 65_535 })
 const anIndex = wholeNumber({ min: 0, max: 65_535 })
 
-export async function loneOptions(variables: Variables): Promise<PeerOptions> {
+export function loneOptions(variables: Variables): PeerOptions {
   const host = variables.text('VIVARIUM_LISTEN', aHost) ?? LOOPBACK
   const port = variables.number('VIVARIUM_CLIENT_PORT', aPort)
   return {
     id: 1,
     dataDir: variables.text('VIVARIUM_DATA_DIR') ?? MEMORY,
     ...ensembleOf(variables),
-    ...(port !== undefined && (await clientPortOf(variables, host, port))),
+    ...(port !== undefined && clientPortOf(variables, host, port)),
   }
 }
 
 /** @param ownAddresses the addresses of this machine that others can reach */
-export async function memberOptions(
+export function memberOptions(
   variables: Variables,
   ownAddresses: () => readonly string[] = systemAddresses,
-): Promise<{ readonly peer: PeerOptions; readonly tcp: TcpOptions }> {
+): { readonly peer: PeerOptions; readonly tcp: TcpOptions } {
   const seeds = seedsOf(variables)
   const address = variables.text('VIVARIUM_ADDRESS', anAddress) ?? defaultAddress(variables, seeds, ownAddresses)
   const host = variables.text('VIVARIUM_LISTEN', aHost) ?? address
@@ -67,7 +67,7 @@ export async function memberOptions(
   const replaceAfterMs = variables.number('VIVARIUM_REPLACE_AFTER_MS', wholeNumber(autopilotNumbers.replaceAfterMs))
   const zone = variables.text('VIVARIUM_ZONE', joinChecks.zone)
   return {
-    tcp: { host, port, advertise: formatTcpAddress(address, port), ...(await secretOf(variables)) },
+    tcp: { host, port, advertise: formatTcpAddress(address, port), ...secretOf(variables) },
     peer: {
       ...ensembleOf(variables),
       dataDir: dataDir === MEMORY || instance === undefined ? dataDir : join(dataDir, String(instance)),
@@ -82,7 +82,7 @@ export async function memberOptions(
       ...(zone !== undefined && { zone }),
       recover: variables.text('VIVARIUM_RECOVER', joinChecks.recover),
       closeTimeoutMs: CLOSE_TIMEOUT_MS,
-      ...(hasClientPort && (await clientPortOf(variables, host, clientPort))),
+      ...(hasClientPort && clientPortOf(variables, host, clientPort)),
     },
   }
 }
@@ -94,8 +94,8 @@ function ensembleOf(variables: Variables): Pick<PeerOptions, 'ensemble'> {
 }
 
 /** The operator may read and change every znode, whatever its ACL, as a backup needs. */
-async function clientPortOf(variables: Variables, host: string, port: number): Promise<Partial<PeerOptions>> {
-  const operator = await variables.login()
+function clientPortOf(variables: Variables, host: string, port: number): Partial<PeerOptions> {
+  const operator = variables.login()
   if (operator !== undefined) {
     const sasl = { users: { [operator.username]: operator.password }, superUsers: [operator.username] }
     return { clientPort: { host, port, sasl }, enforceAuthSchemes: ['sasl'] }
@@ -106,13 +106,13 @@ async function clientPortOf(variables: Variables, host: string, port: number): P
 }
 
 /** The transport reads the file itself, again and again, so that the secret can change without a restart. */
-async function secretOf(variables: Variables): Promise<Pick<TcpOptions, 'secret' | 'secretFile'>> {
+function secretOf(variables: Variables): Pick<TcpOptions, 'secret' | 'secretFile'> {
   const secretFile = variables.text('VIVARIUM_SECRET_FILE')
   if (secretFile !== undefined) {
     variables.checkOneSource('VIVARIUM_SECRET')
     return { secretFile }
   }
-  const secret = (await variables.secrets('VIVARIUM_SECRET')).map(line => line.trim())
+  const secret = variables.secrets('VIVARIUM_SECRET').map(line => line.trim())
   if (secret.length === 0)
     variables.refuse('VIVARIUM_SECRET_FILE or VIVARIUM_SECRET is missing: make one with "openssl rand -base64 32"')
   else if (secret.length > SECRETS_MAX || secret.some(each => Buffer.byteLength(each) < SECRET_BYTES_MIN))

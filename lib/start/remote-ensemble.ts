@@ -8,12 +8,12 @@ import { parseConnectString } from '../zookeeper/client/connect-string.js'
 import { openConnection } from '../zookeeper/client/open-connection.js'
 import { type Backend, type BackendDependencies, onEnd } from './backend.js'
 import type { Remote } from './started-client.js'
-import type { Variables } from './variables.js'
+import type { VariableName, Variables } from './variables.js'
 
 const NEXT_STEP = 'Check VIVARIUM_CONNECT and the network, then whether a majority of the servers runs'
 
 export async function openRemote({ variables, client: own, logger, ended }: BackendDependencies): Promise<Backend> {
-  const remote = await remoteOptions(variables)
+  const remote = remoteOptions(variables)
   variables.throwIfRefused()
   const client = await openConnection(remote.servers, { ...remote.options, ...own, logger })
   let state: ClientState
@@ -30,7 +30,7 @@ export async function openRemote({ variables, client: own, logger, ended }: Back
   }
 }
 
-export async function remoteOptions(variables: Variables): Promise<Remote> {
+export function remoteOptions(variables: Variables): Remote {
   const servers = variables.text('VIVARIUM_CONNECT')!
   try {
     parseConnectString(servers)
@@ -39,30 +39,31 @@ export async function remoteOptions(variables: Variables): Promise<Remote> {
   }
   const options: ConnectOptions = {
     readOnly: variables.isOn('VIVARIUM_READ_ONLY'),
-    tls: await tlsOf(variables),
-    sasl: await variables.login(),
-    auth: await identitiesOf(variables),
+    tls: tlsOf(variables),
+    sasl: variables.login(),
+    auth: identitiesOf(variables),
   }
   return { servers, options }
 }
 
 /** Every `VIVARIUM_TLS_` variable implies TLS. */
-async function tlsOf(variables: Variables): Promise<ConnectTlsOptions | false> {
+function tlsOf(variables: Variables): ConnectTlsOptions | false {
   if (variables.has('VIVARIUM_TLS_CERT') !== variables.has('VIVARIUM_TLS_KEY'))
     variables.refuse('VIVARIUM_TLS_CERT and VIVARIUM_TLS_KEY need each other')
+  const file = (name: VariableName) => (variables.has(name) ? { file: variables.text(name)! } : undefined)
   const tls = {
-    ca: await variables.file('VIVARIUM_TLS_CA'),
-    cert: await variables.file('VIVARIUM_TLS_CERT'),
-    key: await variables.file('VIVARIUM_TLS_KEY'),
-    pfx: await variables.file('VIVARIUM_TLS_PFX'),
-    passphrase: (await variables.secrets('VIVARIUM_TLS_PASSPHRASE'))[0],
+    ca: file('VIVARIUM_TLS_CA'),
+    cert: file('VIVARIUM_TLS_CERT'),
+    key: file('VIVARIUM_TLS_KEY'),
+    pfx: file('VIVARIUM_TLS_PFX'),
+    passphrase: variables.secrets('VIVARIUM_TLS_PASSPHRASE')[0],
     servername: variables.text('VIVARIUM_TLS_SERVERNAME'),
   }
   return (variables.isOn('VIVARIUM_TLS') || Object.values(tls).some(value => value !== undefined)) && tls
 }
 
-async function identitiesOf(variables: Variables): Promise<ConnectOptions['auth']> {
-  const lines = await variables.secrets('VIVARIUM_AUTH')
+function identitiesOf(variables: Variables): ConnectOptions['auth'] {
+  const lines = variables.secrets('VIVARIUM_AUTH')
   const pairs = lines.map(line => /^([^:]+):(.*)$/.exec(line)).filter(pair => pair !== null)
   if (pairs.length < lines.length)
     variables.refuse(`${variables.sourceOf('VIVARIUM_AUTH')} must have lines such as digest:USER:PASSWORD`)

@@ -1,5 +1,6 @@
 /** The result of `start()`, and how the handlers of `vivarium/http` recognise it. */
 import type { Client } from '../client/client.js'
+import type { CallOptions } from '../client/values/client-options.js'
 import type { OpenedPeer } from '../host/peer.js'
 import type { Health } from '../model/health-causes.js'
 import { SHUTDOWN } from '../platform/shutdown.js'
@@ -38,6 +39,13 @@ export interface StartedClient<T = any> extends Client<T> {
    */
   readonly metrics: OpenedPeer['metrics']
   /**
+   * Like `close()`, with limits for the wait. At a limit it rejects with ABORTED or OPERATION_TIMEOUT, and the client
+   * still closes.
+   *
+   * @example await zk.close({ timeout: 2_000 })
+   */
+  close(options: CallOptions | undefined): Promise<void>
+  /**
    * Aborts `signal`, ends the session, and then closes the peer. It ends the client for all callers of `start()`, and
    * the next call makes a new one. Idempotent. Rejects if the peer could not be closed cleanly.
    *
@@ -45,12 +53,12 @@ export interface StartedClient<T = any> extends Client<T> {
    */
   close(): Promise<void>
   /**
-   * Like `close()`, but a member first leaves the ensemble for good.
+   * Like `close`, but a member first leaves the ensemble for good.
    *
    * @example await zk.leave()
    * @throws OPERATION_TIMEOUT: the peer is closed, but may still be a member
    */
-  leave(): Promise<void>
+  leave(options?: CallOptions): Promise<void>
 }
 
 /** The arguments of `connect` for a remote ensemble. */

@@ -7,7 +7,7 @@
  */
 import { nearest } from '../platform/nearest.js'
 import { type Check, must, throwIfAny } from '../platform/option-checks.js'
-import { readSecretFile, readSecretText } from '../platform/secret-files.js'
+import { readSecretText } from '../platform/secret-files.js'
 
 const PREFIX = 'VIVARIUM_'
 
@@ -131,15 +131,10 @@ export class Variables {
     return ['1', 'true'].includes(this.text(name, isSwitch) ?? '')
   }
 
-  /** The content of the file that the variable names. */
-  file(name: VariableName): Promise<Buffer | undefined> {
-    return this.#read(name, readSecretFile)
-  }
-
   /** The lines of the variable, or of the file in its `_FILE` variable. Empty lines do not count. */
-  async secrets(name: SecretName): Promise<string[]> {
+  secrets(name: SecretName): string[] {
     this.checkOneSource(name)
-    const text = this.#values.get(name) ?? (await this.#read(`${name}_FILE`, readSecretText)) ?? ''
+    const text = this.#values.get(name) ?? this.#read(`${name}_FILE`) ?? ''
     return text.split(/\r?\n/).filter(line => line.trim() !== '')
   }
 
@@ -148,8 +143,8 @@ export class Variables {
   }
 
   /** The operator of a peer's client port, or the user of a remote client. */
-  async login(): Promise<{ readonly username: string; readonly password: string } | undefined> {
-    const [line, ...others] = await this.secrets('VIVARIUM_SASL')
+  login(): { readonly username: string; readonly password: string } | undefined {
+    const [line, ...others] = this.secrets('VIVARIUM_SASL')
     if (line === undefined) return undefined
     const [, username, password] = /^([^:]+):(.+)$/.exec(line) ?? []
     if (username && password && others.length === 0) return { username, password }
@@ -175,9 +170,12 @@ export class Variables {
     return wrong === undefined ? value : void this.refuse(`${name} ${wrong}`)
   }
 
-  async #read<Content>(name: VariableName, read: (file: string) => Promise<Content>): Promise<Content | undefined> {
+  #read(name: VariableName): string | undefined {
     const file = this.text(name)
-    if (file === undefined) return undefined
-    return read(file).catch((error: Error) => void this.refuse(`${name} ${error.message}`))
+    try {
+      return file === undefined ? undefined : readSecretText(file)
+    } catch (error) {
+      return void this.refuse(`${name} ${(error as Error).message}`)
+    }
   }
 }

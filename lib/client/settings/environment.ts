@@ -13,6 +13,9 @@ import { DEPTH_MAX, fieldOf, type MergedSources } from './merged-sources.js'
 
 export type Variables = Readonly<Record<string, string | undefined>>
 
+/** The option `env`: a prefix, or a table of names. */
+export type EnvOption = string | Readonly<Record<string, string>>
+
 export interface Variable {
   readonly name: string
   readonly text: string
@@ -30,7 +33,7 @@ export function checkEnvironment(env: unknown): void {
 }
 
 /** The variables that `env` selects and that have a value. A later one overrides an earlier one. */
-export function variablesOf(env: string | Readonly<Record<string, string>>, variables: Variables): Variable[] {
+export function variablesOf(env: EnvOption, variables: Variables): Variable[] {
   const values = new Map(Object.entries(variables))
   const isDerived = typeof env === 'string'
   const named = isDerived
@@ -54,7 +57,28 @@ export function putEnvironment(
   variables: readonly Variable[],
   schema: StandardSchema<unknown>,
 ): string[] {
-  const placed = variables.map(variable => ({ ...variable, path: [] as string[], isAsked: false }))
+  const placed = placeVariables(variables, given, schema)
+  for (const { name, text, path } of placed) given.put(path, text, { from: 'environment', at: name }, text)
+  return placed.filter(({ isAsked }) => !isAsked).map(({ name }) => name)
+}
+
+interface PlacedVariable extends Variable {
+  /** The names of its setting. */
+  readonly path: string[]
+  /** The schema looks this setting up. */
+  isAsked: boolean
+  /** The schema, the defaults or the tree have this setting. */
+  isKnown: boolean
+}
+
+export function placeVariables(
+  variables: readonly Variable[],
+  given: MergedSources,
+  schema: StandardSchema<unknown>,
+): PlacedVariable[] {
+  const placed = variables.map(
+    (variable): PlacedVariable => ({ ...variable, path: [], isAsked: false, isKnown: false }),
+  )
   // One level at a time, because the names of a level depend on the spelling above it.
   for (let depth = 0, open = placed; open.length > 0; depth++) {
     const paths = open.map(({ path }) => path)
@@ -65,11 +89,11 @@ export function putEnvironment(
       const name = variable.isDerived ? (asked?.find(part) ?? present?.find(part) ?? camelCase(part)) : part
       variable.path.push(name)
       variable.isAsked = asked?.has(name) === true
+      variable.isKnown = variable.isAsked || present?.has(name) === true
     }
     open = open.filter(({ parts }) => parts.length > depth + 1)
   }
-  for (const { name, text, path } of placed) given.put(path, text, { from: 'environment', at: name }, text)
-  return placed.filter(({ isAsked }) => !isAsked).map(({ name }) => name)
+  return placed
 }
 
 interface Names {

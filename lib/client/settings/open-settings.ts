@@ -6,11 +6,12 @@ import { badArguments, type CallOptions, callNames, checkCallOptions, checkCodec
 import type { Codec } from '../values/codec.js'
 import { copyOf, isPlainObject } from '../values/frozen.js'
 import { checkSchema, type StandardSchema } from '../values/schema.js'
-import { checkEnvironment, type Variables, variablesOf } from './environment.js'
+import { checkEnvironment, type Variables } from './environment.js'
+import { variablesWithFiles } from './file-variables.js'
 import { Settings } from './live-settings.js'
-import { schemaLike } from './merged-sources.js'
+import { MergedSources, schemaLike } from './merged-sources.js'
 import { Secrets } from './secrets.js'
-import { contentBy, jsonOrText } from './tree-source.js'
+import { contentBy, jsonOrText, putTree } from './tree-source.js'
 
 /** `signal` and `timeout` apply until the tree has been read. */
 export interface SettingsOptions extends CallOptions {
@@ -18,6 +19,9 @@ export interface SettingsOptions extends CallOptions {
    * The environment variables that override the tree: a prefix, or a table of names.
    * With `'GATEWAY'`, `GATEWAY_MAX_RETRIES` is `maxRetries` or `max_retries`, whichever the schema, the defaults or the
    * tree have. `GATEWAY_TLS__PORT` is `tls.port`. The log warns of a variable that sets nothing.
+   *
+   * `GATEWAY_PASSWORD_FILE` names a file with the value of `GATEWAY_PASSWORD`, unless there is a setting
+   * `passwordFile`. The file is read once, and its setting is a secret.
    *
    * @default none
    * @example { retries: 'GATEWAY_RETRIES', 'tls.port': 'HTTPS_PORT' }
@@ -57,23 +61,32 @@ export async function openSettings<T>(
   if (codec !== undefined) checkCodec('settings', codec)
   checkEnvironment(env)
   const own = copyOf(defaults)
-  const read = env === undefined ? [] : variablesOf(env, variables)
+  const all = Object.fromEntries(env === undefined ? [] : Object.entries(variables))
   const mirror = await zk.mirror(path, {
     codec: codec === undefined ? jsonOrText : contentBy(codec),
     signal,
     timeout,
     wait,
   })
-  const open = (): Settings<T> =>
-    new Settings<T>({
+  const checked = schema ?? (schemaLike(own) as StandardSchema<T>)
+  const putDefaults = (given: MergedSources) => given.put([], own, { from: 'default' })
+  const open = (): Settings<T> => {
+    const given = new MergedSources()
+    putDefaults(given)
+    putTree(given, mirror.snapshot(), path)
+    const { warn } = internals
+    const read = variablesWithFiles(env ?? {}, all, { given, schema: checked, secrets: new Secrets(secrets), warn })
+    const hidden = new Secrets([...secrets, ...read.secrets])
+    return new Settings<T>({
       path,
-      schema: schema ?? (schemaLike(own) as StandardSchema<T>),
-      secrets: new Secrets(secrets),
+      schema: checked,
+      secrets: hidden,
       mirror,
       internals,
-      putDefaults: given => given.put([], own, { from: 'default' }),
-      variables: read,
+      putDefaults,
+      variables: read.variables,
     })
+  }
   try {
     const mayBeOutdated = internals.waits === false && mirror.state !== 'live'
     return mayBeOutdated ? await openOrCatchUp(open, () => zk.sync('/', { signal, timeout })) : open()

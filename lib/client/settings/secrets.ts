@@ -26,6 +26,11 @@ export class Secrets {
     return this.#names.some(name => overlaps(name, path))
   }
 
+  /** Whether all of the value at `path` is secret. `has` is also true if only a part of it is. */
+  covers(path: readonly string[]): boolean {
+    return this.#names.some(name => `${path.join('.')}.`.startsWith(`${name}.`))
+  }
+
   /** The secret names that cover none of these paths. */
   unmatched(paths: readonly (readonly string[])[]): string[] {
     return this.#names.filter(name => !paths.some(path => overlaps(name, path)))

@@ -1,0 +1,76 @@
+/**
+ * Reads secret settings from files: `GATEWAY_PASSWORD_FILE` names a file with the value of `GATEWAY_PASSWORD`.
+ *
+ * - A setting whose own name ends in `File` keeps its variable, and that file is not opened.
+ * - A variable may have been set for another purpose. So it counts only for a secret, a text or a missing value, and a
+ *   file that cannot be read causes a warning and no error.
+ */
+import { readSecretText } from '../../platform/secret-files.js'
+import type { StandardSchema } from '../values/schema.js'
+import { type EnvOption, placeVariables, type Variable, type Variables, variablesOf } from './environment.js'
+import type { MergedSources } from './merged-sources.js'
+import type { Secrets } from './secrets.js'
+
+const SUFFIX = '_FILE'
+
+interface Sources {
+  /** The defaults and the tree. */
+  readonly given: MergedSources
+  readonly schema: StandardSchema<unknown>
+  readonly secrets: Secrets
+  warn(message: string, fields: Readonly<Record<string, unknown>>): void
+}
+
+/** The variables that `env` selects, each `_FILE` variable with the text of its file, and the settings of those. */
+export function variablesWithFiles(
+  env: EnvOption,
+  all: Variables,
+  { given, schema, secrets, warn }: Sources,
+): { readonly variables: Variable[]; readonly secrets: string[] } {
+  const plain = variablesOf(env, all)
+  const own = new Set(
+    placeVariables(plain.filter(isOfFile), given, schema).flatMap(({ name, isKnown }) => (isKnown ? name : [])),
+  )
+  const candidates = fileVariables(env, all, plain).filter(({ name }) => !own.has(name))
+  const files = placeVariables(candidates, given, schema).filter(
+    ({ path, isKnown, isDerived }) => (isKnown || !isDerived) && takesText(given, path, secrets),
+  )
+  const read = files.flatMap(file => {
+    const base = file.name.slice(0, -SUFFIX.length)
+    try {
+      if (!all[base]) return { ...file, text: readSecretText(file.text) }
+      warn(`${file.name} sets nothing, because ${base} is set too`, { variable: file.name })
+    } catch (error) {
+      warn(`${file.name} ${(error as Error).message}, and sets nothing`, { variable: file.name })
+    }
+    return []
+  })
+  const names = new Set(files.map(({ name }) => name))
+  return {
+    variables: [...plain.filter(({ name }) => !names.has(name)), ...read].sort(
+      (a, b) => a.parts.length - b.parts.length,
+    ),
+    secrets: read.map(({ path }) => path.join('.')),
+  }
+}
+
+function isOfFile({ parts, isDerived }: Variable): boolean {
+  return isDerived && parts.at(-1)!.endsWith(SUFFIX)
+}
+
+/** Each has the parts of the setting that its file would set. */
+function fileVariables(env: EnvOption, all: Variables, plain: readonly Variable[]): Variable[] {
+  if (typeof env === 'string')
+    return plain
+      .filter(isOfFile)
+      .map(file => ({ ...file, parts: file.parts.join('__').slice(0, -SUFFIX.length).split('__') }))
+  const listed = new Set(Object.values(env))
+  const entries = Object.entries(env).map(([setting, name]) => [setting, name + SUFFIX] as const)
+  return variablesOf(Object.fromEntries(entries.filter(([, name]) => !listed.has(name))), all)
+}
+
+function takesText(given: MergedSources, path: readonly string[], secrets: Secrets): boolean {
+  if (given.originOf(path) === undefined || secrets.covers(path)) return true
+  const value = given.part(path)?.value
+  return typeof value === 'string' || value === null
+}
