@@ -42,6 +42,8 @@ type ConnectionFlags = FlagValues<typeof connectionFlags>
 /** @example const { server, options } = connectionOf(call.flags, call.env); await connect(server, options) */
 export function connectionOf(given: ConnectionFlags, env: NodeJS.ProcessEnv) {
   const flags = withVariables(given, env)
+  // The command then reaches the ensemble that `start()` uses in the same environment.
+  const { VIVARIUM_CONNECT } = env
   const timeout = flags.timeout ?? DEFAULT_TIMEOUT_MS
   const auth = secrets(flags, 'auth').map(text => pair('auth', text))
   const [sasl] = secrets(flags, 'sasl').map(text => pair('sasl', text))
@@ -54,7 +56,7 @@ export function connectionOf(given: ConnectionFlags, env: NodeJS.ProcessEnv) {
     auth: auth.map(([scheme, credentials]) => ({ scheme, credentials })),
     sasl: sasl && { username: sasl[0], password: sasl[1] },
   }
-  return { server: flags.server ?? DEFAULT_SERVER, options }
+  return { server: flags.server ?? (VIVARIUM_CONNECT || DEFAULT_SERVER), options }
 }
 
 function withVariables(given: ConnectionFlags, env: NodeJS.ProcessEnv): ConnectionFlags {

@@ -1,0 +1,112 @@
+/** Real processes that begin with `start()`, and differ only in their environment. Needs a build. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { builtFile, root } from '../../support/built.js'
+import { freePorts } from '../../support/free-ports.js'
+import { RunningProgram } from '../../support/running-program.js'
+
+describe('processes that call start', function () {
+  this.timeout(60_000)
+  let cwd: string
+  let programs: RunningProgram[]
+
+  const run = (file: string, args: readonly string[], env: NodeJS.ProcessEnv) => {
+    builtFile('commonjs', 'lib', 'index.js')
+    const program = new RunningProgram(process.execPath, [join(root, 'test/integration/start', file), ...args], {
+      cwd,
+      env,
+    })
+    programs.push(program)
+    return program
+  }
+  const service = async (name: string, env: NodeJS.ProcessEnv) => {
+    const [port] = await freePorts(1)
+    const ask = async (path: string) => {
+      const response = await fetch(`http://127.0.0.1:${port}${path}`)
+      return `${response.status} ${await response.text()}`
+    }
+    return Object.assign(run('service.mjs', [name, `${port}`], env), { ask })
+  }
+  const stop = async (program: RunningProgram, signal: NodeJS.Signals) => {
+    program.signal(signal)
+    expect(await program.ended, program.lines.join('\n')).to.deep.equal({ code: 0, signal: null })
+    return program.lines.filter(line => /^(work|session|peer) /.test(line))
+  }
+  beforeEach(() => {
+    cwd = mkdtempSync(join(tmpdir(), 'vivarium-start-'))
+    programs = []
+  })
+  afterEach(async () => {
+    await Promise.all(programs.map(program => program.kill()))
+    rmSync(cwd, { recursive: true })
+  })
+
+  it('form an ensemble of three, take a remote client, and stop in order', async () => {
+    const [ports, clientPorts] = [await freePorts(3), await freePorts(3)]
+    writeFileSync(join(cwd, 'secret'), 'sixteen bytes or more\n')
+    writeFileSync(join(cwd, 'operator'), 'ada:secret\n')
+    const member = (name: string, instance: number) =>
+      service(name, {
+        NODE_APP_INSTANCE: `${instance}`,
+        VIVARIUM_JOIN: ports.map(port => `tcp://127.0.0.1:${port}`).join(),
+        VIVARIUM_PEER_PORT: `${ports[0]}`,
+        VIVARIUM_CLIENT_PORT: `${clientPorts[0]}`,
+        VIVARIUM_SECRET_FILE: 'secret',
+        VIVARIUM_SASL_FILE: 'operator',
+        VIVARIUM_DATA_DIR: 'data',
+      })
+    const servers = clientPorts.map(port => `127.0.0.1:${port}`).join()
+    const [a, remote] = [
+      await member('a', 0),
+      await service('d', { VIVARIUM_CONNECT: servers, VIVARIUM_SASL_FILE: 'operator' }),
+    ]
+    await Promise.all([a, remote].map(each => each.line(/^booted$/)))
+    expect(await a.ask('/livez')).to.match(/^200 /)
+    expect(await a.ask('/readyz')).to.match(/^503 .*"seed-silent"/)
+    expect(await remote.ask('/readyz')).to.match(/^503 .*no server answers/)
+    expect(await remote.ask('/metrics'))
+      .to.match(/^200 /)
+      .and.include('vivarium_healthy 0')
+
+    const [b, c] = [await member('b', 1), await member('c', 2)]
+    for (const each of [a, b, c, remote]) await Promise.all([each.line(/^services: a,b,c,d$/), each.line(/^working$/)])
+    for (const each of [a, remote]) expect(await each.ask('/readyz')).to.match(/^200 /)
+    expect(await a.ask('/metrics')).to.include('vivarium_serving 1')
+
+    const from = a.lines.length
+    const ends = await Promise.all([stop(remote, 'SIGINT'), stop(c, 'SIGUSR2')])
+    expect(ends).to.deep.equal([
+      ['work ended', 'session closed'],
+      ['work ended', 'session closed', 'peer closed'],
+    ])
+    await Promise.all([a.line(/^services: a,b$/, from), a.line(/^members: 2$/, from)])
+    expect(await stop(b, 'SIGTERM')).to.deep.equal(['work ended', 'session closed', 'peer closed'])
+    await a.line(/^services: a$/, from)
+    expect(a.lines.findLast(line => line.startsWith('members'))).to.equal('members: 2')
+  })
+
+  it('exit with 1 when their client fails', async () => {
+    const lone = await service('a', {})
+    await lone.line(/^working$/)
+    await lone.ask('/fail')
+    expect((await lone.ended).code).to.equal(1)
+    expect(lone.lines).to.include.members(['work failed: AUTH_FAILED', 'peer closed'])
+  })
+
+  it('get the same client from another copy of the package, and a new one after close', async () => {
+    const program = run('reload.mjs', [], { VIVARIUM_DATA_DIR: 'data' })
+    await program.line(/^working$/)
+    await stop(program, 'SIGTERM')
+    expect(program.lines).to.deep.equal([
+      'another copy: true',
+      'the same client: true',
+      'listeners: 1',
+      'a new client: true, with 1',
+      'working',
+      'the same client while it stops: true, with 1',
+      'the peer is closed',
+    ])
+  })
+})

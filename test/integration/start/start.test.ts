@@ -1,0 +1,153 @@
+/** `start` with ports, directories and files, in this process. */
+import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { firstValueFrom } from 'rxjs'
+import { Peer, type StartedClient, type StartOptions, settings, start } from '../../../lib/index.js'
+import { Lock } from '../../../lib/recipes/index.js'
+import { makeAuthority } from '../../support/certificates.js'
+import { freePorts } from '../../support/free-ports.js'
+import { Heard, leavesNothing, refused } from '../../support/refusal.js'
+
+describe('start', () => {
+  leavesNothing()
+
+  describe('with ports and files', () => {
+    let folder: string
+    let ports: number[]
+    let clients: StartedClient[]
+
+    const file = (name: string, content: string | Uint8Array) => {
+      writeFileSync(join(folder, name), content)
+      return join(folder, name)
+    }
+    const started = async (env: StartOptions['env'], options: StartOptions = {}) => {
+      const zk = await start({ env, logger: new Heard(), ...options })
+      clients.push(zk)
+      return zk
+    }
+    const member = (index: number) => ({
+      VIVARIUM_JOIN: ports.map(port => `127.0.0.1:${port}`).join(),
+      VIVARIUM_PEER_PORT: `${ports[index]}`,
+      VIVARIUM_SECRET: 'sixteen bytes or more',
+      VIVARIUM_DATA_DIR: join(folder, `${index}`),
+    })
+    beforeEach(async () => {
+      folder = mkdtempSync(join(tmpdir(), 'vivarium-start-'))
+      ports = await freePorts(3)
+      clients = []
+    })
+    afterEach(async () => {
+      await Promise.all(clients.map(zk => zk.close()))
+      rmSync(folder, { recursive: true })
+    })
+
+    it('boots the first member alone, and serves all that waits when the others come', async () => {
+      const zk = await started(member(0))
+      const shop = await settings(zk, '/shop', { defaults: { open: false } })
+      expect([zk.peer, shop.value]).to.deep.equal([undefined, { open: false }])
+      expect(zk.health()).to.include({ ok: false, safeToStop: true })
+      expect(zk.health().reasons.join()).to.include(`no answer from tcp://127.0.0.1:${ports[1]}`)
+      expect(await zk.metrics({ format: 'prometheus' })).to.include('vivarium_health_cause{cause="seed-silent"} 1')
+      await refused(zk.get('/', { timeout: 1 }), 'CONNECTION_LOSS')
+      await (await zk.mirror('/gone')).close()
+      const waiting = [
+        firstValueFrom(zk.exists$('/')),
+        new Lock(zk, '/lock').run(() => zk.create('/shop', { open: true })),
+      ]
+
+      await Promise.all([1, 2].map(index => started(member(index))))
+      await Promise.all(waiting)
+      await zk.sync()
+      expect([zk.peer?.status.members.length, zk.health().ok, shop.value]).to.deep.equal([3, true, { open: true }])
+    })
+
+    it('rejects with the reason if it is asked to wait, and releases port and directory', async () => {
+      const { message } = await refused(started(member(0), { wait: true, timeout: 1 }), 'CONNECTION_LOSS')
+      expect(message).to.match(/no session within 1 ms; no (peer has answered|answer from)/)
+      const stopping = new AbortController()
+      const logger = Object.assign(new Heard(), {
+        info: (line: string) => line === 'waiting to join' && stopping.abort(),
+      })
+      await refused(started(member(0), { wait: true, signal: stopping.signal, logger }), 'ABORTED')
+      expect(logger.has('error')).to.equal(false)
+    })
+
+    it('ends what waits when it is closed before the member has joined', async () => {
+      const zk = await started(member(0))
+      const mirror = await zk.mirror('/a')
+      await Promise.all([refused(zk.get('/'), 'CLOSED'), refused(mirror.ready, 'CLOSED'), zk.close()])
+      expect(zk.health().reasons).to.deep.equal(['the client is stopping'])
+    })
+
+    it('rejects if the port is in use, or the directory is open', async () => {
+      const other = createServer().listen(ports[0], '127.0.0.1')
+      await once(other, 'listening')
+      await refused(started(member(0)), 'PORT_IN_USE').finally(() => other.close())
+      await using _peer = await Peer.open({ id: 1, dataDir: join(folder, 'data') })
+      await refused(started({ VIVARIUM_DATA_DIR: join(folder, 'data') }), 'DATA_DIR_LOCKED')
+    })
+
+    it('keeps the data of a lone peer in a directory, also with a thread', async () => {
+      const env = { VIVARIUM_DATA_DIR: join(folder, 'data') }
+      const first = await started(env)
+      await first.create('/a', 1)
+      void first.close()
+      const zk = await started(env, { peer: { thread: true } })
+      expect(await new Lock(zk, '/lock').run(async () => (await zk.get('/a')).value)).to.equal(1)
+    })
+
+    it('connects with a password from a file as an editor saves it, and refuses a wrong one', async () => {
+      const operator = { VIVARIUM_SASL_FILE: file('operator', '\uFEFFada:secret\r\n') }
+      await (await started({ ...operator, VIVARIUM_CLIENT_PORT: `${ports[0]}` })).create('/app', 1)
+      const remote = { VIVARIUM_CONNECT: `127.0.0.1:${ports[0]}/app`, VIVARIUM_SESSION_TIMEOUT: '7000' }
+      const utf16 = file('windows', Buffer.from('\uFEFFada:secret\r\n', 'utf16le'))
+      const zk = await started({ ...remote, VIVARIUM_SASL_FILE: utf16 }, { wait: true })
+      expect([(await zk.get('/')).value, zk.session.timeoutMs, zk.peer]).to.deep.equal([1, 7000, undefined])
+      expect(zk.health()).to.deep.equal({ ok: true, reasons: [], causes: [], safeToStop: true })
+      await refused(started({ ...remote, VIVARIUM_SASL: 'ada:wrong' }, { wait: true }), 'AUTH_FAILED')
+    })
+
+    it('connects by TLS with the files that the variables name', async () => {
+      const authority = makeAuthority()
+      const [server, client] = [authority.issue({ names: ['ip:127.0.0.1'] }), authority.issue({ commonName: 'ada' })]
+      const tls = { port: ports[1]!, key: server.key, cert: server.cert, ca: authority.cert }
+      await started({}, { peer: { clientPort: { port: ports[0]!, tls } } })
+      const env = {
+        VIVARIUM_CONNECT: `127.0.0.1:${ports[1]}`,
+        VIVARIUM_TLS_CA: file('ca', authority.cert),
+        VIVARIUM_TLS_CERT: file('cert', client.cert),
+        VIVARIUM_TLS_KEY: file('key', client.key),
+      }
+      const zk = await started(env, { wait: true })
+      expect(await zk.whoAmI()).to.deep.include({ scheme: 'x509', user: 'CN=ada' })
+    })
+
+    it('boots without its remote ensemble, and says which server does not answer', async () => {
+      const zk = await started({ VIVARIUM_CONNECT: `127.0.0.1:${ports[0]}` })
+      expect(zk.health().reasons.join()).to.include(`no server answers: 127.0.0.1:${ports[0]}`)
+      const creating = zk.create('/a')
+      await started({ VIVARIUM_CLIENT_PORT: `${ports[0]}` })
+      expect([await creating, zk.health().ok]).to.deep.equal(['/a', true])
+      await zk.close()
+    })
+
+    it('refuses a secret file that is missing, empty or too large', async () => {
+      const files = [
+        [join(folder, 'missing'), 'a file that cannot be read (ENOENT)'],
+        [folder, 'a file that cannot be read (EISDIR)'],
+        [file('empty', '\n'), 'an empty file'],
+        [file('large', Buffer.alloc(2 ** 20 + 1)), 'a file of more than 1048576 bytes'],
+      ]
+      for (const [VIVARIUM_SASL_FILE, why] of files) {
+        const { message } = await refused(started({ ...member(0), VIVARIUM_SASL_FILE }), 'BAD_OPTIONS')
+        expect(message).to.equal(`BAD_OPTIONS: start: VIVARIUM_SASL_FILE names ${why}`)
+      }
+      const missing = { VIVARIUM_SECRET: '', VIVARIUM_SECRET_FILE: join(folder, 'missing') }
+      expect((await refused(started({ ...member(0), ...missing }), 'BAD_OPTIONS')).message).to.include('ENOENT')
+    })
+  })
+})
