@@ -91,7 +91,7 @@ export {
   Permission,
   READ_ACL_UNSAFE,
 } from './model/tree/acl.js'
-export { cbor, Peer } from './peer.js'
+export { cbor, Peer, start } from './peer.js'
 export type { AuthScheme, ConnectionInfo } from './platform/auth/auth-scheme.js'
 export type { Certificates, ClientSaslOptions, ClientTlsOptions, TlsSource } from './platform/auth/client-tls.js'
 export { digestOf } from './platform/auth/digest.js'
@@ -100,7 +100,6 @@ export type { CallOperation, CallSpan, LeaderSpan, SpanError } from './platform/
 export type { Connection, ConnectionHandlers, Transport } from './platform/transport/transport.js'
 export type { StartOptions } from './start/start-options.js'
 export type { StartedClient } from './start/started-client.js'
-export { start } from './start.js'
 export type { Storage } from './storage/storage.js'
 export { connect } from './zookeeper/client/connect.js'
 export type { ConnectOptions, ConnectTlsOptions } from './zookeeper/client/connect-options.js'
