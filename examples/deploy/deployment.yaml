@@ -33,13 +33,13 @@ spec:
           workingDir: /app
           command: [node, /app/service.js]
           env:
-            - { name: ENSEMBLE, value: shop }
-            - name: ADDRESS
+            - { name: VIVARIUM_ENSEMBLE, value: shop }
+            - name: VIVARIUM_ADDRESS
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
-            - { name: DATA_DIR, value: ":memory:" }
-            - { name: REPLACE_AFTER_MS, value: "5000" } # a dead member in memory never comes back
-            - { name: JOIN, value: "dns://shop-peers:2888" }
-            - { name: SECRET_FILE, value: /etc/shop/secret }
+            - { name: VIVARIUM_DATA_DIR, value: ":memory:" }
+            - { name: VIVARIUM_REPLACE_AFTER_MS, value: "5000" } # a dead member in memory never comes back
+            - { name: VIVARIUM_JOIN, value: "dns://shop-peers:2888" }
+            - { name: VIVARIUM_SECRET_FILE, value: /etc/shop/secret }
             - { name: VIVARIUM_SASL_FILE, value: /etc/shop/operator } # opens the client port, for this user alone
             - name: VIVARIUM_SERVER # for the command vivarium in this pod
               valueFrom: { fieldRef: { fieldPath: metadata.name } }

@@ -1,56 +1,32 @@
 // The HTTP side of service.ts: the probes, the peer's status, and a list of orders that stands for your application.
-import { createServer, type Server } from 'node:http'
-import { type Client, type Peer, ZooKeeperError } from 'vivarium'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { StartedClient } from 'vivarium'
 import { healthHandler } from 'vivarium/http'
 
+export const DRAIN_MS = 3000
 const CALL = { timeout: 15_000 }
-const DRAIN_MS = 3000
 
-export class HttpApi {
-  readonly #server: Server
-  #peer: Peer | undefined
-  #zk: Client | undefined
+/** Resolves when `zk.signal` has aborted, and the last request is answered. */
+export async function serve(zk: StartedClient, port: number, host: string): Promise<void> {
+  const probes = healthHandler(zk, { readyWhenSafeToStop: true })
+  const server = createServer((request, response) => {
+    response.once('finish', () => server.listening || server.closeIdleConnections())
+    probes(request, response, async () => {
+      const [status, body] = await answer(zk, `${request.method} ${request.url}`).catch(
+        error => [503, String(error)] as const,
+      )
+      response.writeHead(status, { 'content-type': 'application/json' })
+      response.end(JSON.stringify(body, (_, value) => (typeof value === 'bigint' ? String(value) : value)))
+    })
+  })
+  await once(server.listen({ port, host, signal: zk.signal }), 'close')
+}
 
-  /** @param opening the promise of `Peer.open` itself, from which the probes learn what the peer waits for */
-  constructor(port: number, host: string, opening: Promise<Peer>) {
-    const probes = healthHandler(opening, { ready: () => this.#zk !== undefined, readyWhenSafeToStop: true })
-    this.#server = createServer((request, response) => {
-      response.once('finish', () => this.#server.listening || this.#server.closeIdleConnections())
-      probes(request, response, async () => {
-        const route = `${request.method} ${request.url}`
-        const [status, body] = await this.#answer(route).catch(error => [503, String(error)] as const)
-        response.writeHead(status, { 'content-type': 'application/json' })
-        response.end(JSON.stringify(body, (_, value) => (typeof value === 'bigint' ? String(value) : value)))
-      })
-    }).listen(port, host)
-  }
-
-  /** Resolves when orders are taken. Waits for a majority for as long as that takes. */
-  async serve(peer: Peer, signal: AbortSignal): Promise<void> {
-    this.#peer = peer
-    while (this.#zk === undefined) {
-      try {
-        this.#zk = await peer.client({ onExpiry: 'renew', timeout: DRAIN_MS, signal })
-      } catch (error) {
-        if (!(error instanceof ZooKeeperError && error.code === 'CONNECTION_LOSS')) throw error
-      }
-    }
-  }
-
-  /** Finishes the requests in flight. Then it ends the session, which releases its locks and ephemerals at once. */
-  async close(): Promise<void> {
-    const limit = setTimeout(() => this.#server.closeAllConnections(), DRAIN_MS)
-    await new Promise(resolve => this.#server.close(resolve))
-    clearTimeout(limit)
-    await this.#zk?.close()
-  }
-
-  async #answer(route: string): Promise<readonly [number, unknown]> {
-    if (route === 'GET /status' && this.#peer !== undefined) return [200, this.#peer.status]
-    if (this.#zk === undefined) return [503, 'looking for the ensemble']
-    if (route === 'GET /orders') return [200, await this.#zk.getChildren('/orders', { ...CALL, fresh: true })]
-    const order = /^PUT (\/orders\/\w{1,64})$/.exec(route)?.[1]
-    if (order === undefined) return [404, 'no such route']
-    return [200, await this.#zk.create(order, undefined, { ...CALL, parents: true })]
-  }
+async function answer(zk: StartedClient, route: string): Promise<readonly [number, unknown]> {
+  if (route === 'GET /status') return zk.peer === undefined ? [503, zk.health().reasons] : [200, zk.peer.status]
+  if (route === 'GET /orders') return [200, await zk.getChildren('/orders', { ...CALL, fresh: true })]
+  const order = /^PUT (\/orders\/\w{1,64})$/.exec(route)?.[1]
+  if (order === undefined) return [404, 'no such route']
+  return [200, await zk.create(order, undefined, { ...CALL, parents: true })]
 }

@@ -33,14 +33,14 @@ spec:
           workingDir: /app
           command: [node, /app/service.js]
           env:
-            - { name: ENSEMBLE, value: shop }
-            - name: ADDRESS
+            - { name: VIVARIUM_ENSEMBLE, value: shop }
+            - name: VIVARIUM_ADDRESS
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
-            - name: INDEX
+            - name: VIVARIUM_INDEX
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
-            - { name: DATA_DIR, value: /var/lib/shop }
-            - { name: JOIN, value: "dns://shop-peers:2888" }
-            - { name: SECRET_FILE, value: /etc/shop/secret }
+            - { name: VIVARIUM_DATA_DIR, value: /var/lib/shop }
+            - { name: VIVARIUM_JOIN, value: "dns://shop-peers:2888" }
+            - { name: VIVARIUM_SECRET_FILE, value: /etc/shop/secret }
             - { name: VIVARIUM_SASL_FILE, value: /etc/shop/operator } # opens the client port, for this user alone
             - name: VIVARIUM_SERVER # for the command vivarium in this pod
               valueFrom: { fieldRef: { fieldPath: metadata.name } }

@@ -5,6 +5,7 @@ import { resolveClientOptions } from '../../lib/client/values/client-options.js'
 import { clientPortNumbers, resolveAdminServer, resolveClientPort } from '../../lib/host/options/client-port-options.js'
 import { type PeerOptions, resolvePeerOptions } from '../../lib/host/options/peer-options.js'
 import { hasCode } from '../../lib/model/errors.js'
+import { variableNames } from '../../lib/start/variables.js'
 import { resolveEnsembleOptions } from '../../lib/testing/ensemble-options.js'
 import { resolveTcpOptions, type TcpOptions } from '../../transports/tcp/tcp-options.js'
 import { numberIn, rowsUnder } from './tables.js'
@@ -46,6 +47,13 @@ function errorOf(make: () => unknown): string | undefined {
 
 const errorOfPeer = (options: object) =>
   errorOf(() => resolvePeerOptions({ id: 1, dataDir: ':memory:', ...options } as PeerOptions))
+
+describe('the tables of docs/reference/options.md: start', () => {
+  it('have every variable, and no other', () => {
+    const named = rowsUnder(PAGE, '### Variables').flatMap(([names = '']) => names.match(/VIVARIUM_\w+/g) ?? [])
+    expect([...new Set(named)]).to.have.members([...variableNames])
+  })
+})
 
 describe('the tables of docs/reference/options.md: Peer.open', () => {
   const rows = optionsUnder('## `Peer.open(options)`')

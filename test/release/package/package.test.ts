@@ -136,9 +136,9 @@ describe('the packed package', function () {
     expect(files).to.include.members(readdirSync(join(root, 'examples/deploy')).map(name => `examples/deploy/${name}`))
     cpSync(join(folder, 'node_modules/vivarium/dist/examples/deploy'), join(folder, 'app'), { recursive: true })
     write('app/package.json', JSON.stringify({ type: 'module' }))
-    const starting = run(process.execPath, ['app/service.js'], { cwd: folder, env: {} })
+    const starting = run(process.execPath, ['app/service.js'], { cwd: folder, env: { VIVARIUM_ZONE: 'north' } })
     const error = await starting.catch((failed: { stderr: string }) => failed)
-    expect(error.stderr).to.include('Error: set JOIN, DATA_DIR and SECRET_FILE')
+    expect(error.stderr).to.include('BAD_OPTIONS: start: VIVARIUM_JOIN is missing')
   })
 
   it('has every file that its modules and declarations import', () => {

@@ -17,7 +17,7 @@ export async function pm2(trial: Trial): Promise<void> {
   equal(app.exec_mode, 'fork')
   const inTrial = (value: string) => (value.startsWith('/') ? join(trial.directory, value) : value)
   const env = Object.fromEntries(Object.entries<string>(app.env).map(([key, value]) => [key, inTrial(value)]))
-  trial.writeSecret(inTrial(app.env.SECRET_FILE))
+  trial.writeSecret(inTrial(app.env.VIVARIUM_SECRET_FILE))
   const machine = trial.site.ownMachine()
   const instances: Instance[] = []
   const announced = new Set<Instance>()
