@@ -1,9 +1,8 @@
 // Live configuration: the present values, then every change. `data$` is one znode, `subtree$` a whole subtree.
 import { distinctUntilChanged, filter, map } from 'rxjs'
-import { json, Peer } from 'vivarium'
+import { start } from 'vivarium'
 
-const peer = await Peer.open({ id: 1, dataDir: ':memory:' })
-const zk = await peer.client({ codec: json })
+const zk = await start()
 await zk.create('/config/gateway', { timeoutMs: 1500, retries: 2 }, { parents: true })
 await zk.create('/config/logging', { level: 'info' })
 
@@ -26,4 +25,3 @@ await zk.delete('/config/logging')
 await zk.sync()
 
 await zk.close()
-await peer.close()

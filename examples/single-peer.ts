@@ -1,13 +1,11 @@
-import { json, Peer } from 'vivarium'
+import { settings, start } from 'vivarium'
+import { Lock } from 'vivarium/recipes'
 
-const peer = await Peer.open({ id: 1, dataDir: ':memory:' })
-const zk = await peer.client({ codec: json })
+const zk = await start() // alone on a laptop; in production, the environment names the others
 
-zk.data$('/config').subscribe(({ exists, value }) => console.log(exists ? value : 'nothing there yet'))
-await zk.create('/config', { dark: false })
-await zk.set('/config', { dark: true })
-const { stat } = await zk.get('/config')
-console.log(`version ${stat.version}`)
+const config = await settings(zk, '/config', { defaults: { retries: 2 } })
+config.value$.subscribe(({ retries }) => console.log(`retries: ${retries}`))
+await zk.set('/config', { retries: 5 }, { upsert: true }) // reaches every process
 
+await new Lock(zk, '/locks/report').run(async () => console.log('one process at a time is here'))
 await zk.close()
-await peer.close()

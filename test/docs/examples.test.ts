@@ -1,5 +1,6 @@
-/** Runs each small program of examples/, as built, in its own process. Checks its output and that it exits. */
-import { readFileSync } from 'node:fs'
+/** Runs the small programs of examples/ whose output no page shows. Checks that output, and that each one exits. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { builtFile, root } from '../support/built.js'
@@ -9,23 +10,29 @@ import { freeBasePort } from './free-ports.js'
 describe('examples', function () {
   this.timeout(60_000)
   const started: RunningProgram[] = []
-  const run = async (name: string, ...args: string[]): Promise<string[]> => {
-    const program = new RunningProgram(process.execPath, [builtFile('examples', `${name}.js`), ...args], { cwd: root })
+  const runIn = async (cwd: string, name: string, ...args: string[]): Promise<string[]> => {
+    const program = new RunningProgram(process.execPath, [builtFile('examples', `${name}.js`), ...args], { cwd })
     started.push(program)
     expect(await program.ended, program.lines.join('\n')).to.deep.equal({ code: 0, signal: null })
     return program.lines
   }
+  const run = (name: string, ...args: string[]) => runIn(root, name, ...args)
   afterEach(async () => {
     await Promise.all(started.splice(0).map(program => program.kill()))
   })
 
-  it('single-peer sees its own writes', async () => {
-    expect(await run('single-peer')).to.deep.equal([
-      'nothing there yet',
-      '{ dark: false }',
-      '{ dark: true }',
-      'version 1',
-    ])
+  it('audit-trail has the changes that were made while it did not run', async () => {
+    const cwd = mkdtempSync(join(tmpdir(), 'vivarium-audit-'))
+    try {
+      expect(await runIn(cwd, 'audit-trail')).to.deep.equal([
+        "snapshot { '/config/gateway': { retries: 2 } }",
+        'changed /config/gateway { retries: 2 } -> { retries: 3 }',
+        'changed /config/gateway { retries: 3 } -> { retries: 4 }',
+        'deleted /config/gateway { retries: 4 } -> undefined',
+      ])
+    } finally {
+      rmSync(cwd, { recursive: true })
+    }
   })
 
   it('tcp-cluster: every process sees all three', async () => {
@@ -36,17 +43,6 @@ describe('examples', function () {
   it('ipc-workers do each job once', async () => {
     const lines = await run('ipc-workers')
     expect(lines.sort()).to.deep.equal(['job 1: 1', 'job 2: 4', 'job 3: 9', 'job 4: 16', 'job 5: 25', 'job 6: 36'])
-  })
-
-  it('config-subscription is notified of every change', async () => {
-    expect(await run('config-subscription')).to.deep.equal([
-      'retries: 2',
-      '/config/gateway v0, /config/logging v0',
-      'retries: 3',
-      '/config/gateway v1, /config/logging v0',
-      '/config/gateway v1, /config/logging v1',
-      '/config/gateway v1',
-    ])
   })
 
   it('fenced-store refuses a holder that stalled, and lost its lock', async () => {
@@ -86,10 +82,5 @@ describe('examples', function () {
       '{ south: 6, north: 4 }',
       'rebuilt: { south: 6, north: 4 }',
     ])
-  })
-
-  it('http-upgrade-transport is the one that docs/internals/extending.md shows', () => {
-    const textOf = (file: string) => readFileSync(join(root, file), 'utf8')
-    expect(textOf('docs/internals/extending.md')).to.include(textOf('examples/http-upgrade-transport.ts'))
   })
 })

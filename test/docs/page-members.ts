@@ -13,8 +13,6 @@ export interface PageMembers {
   readonly members: readonly RunningProgram[]
   /** Starts one more process of this member. */
   start(id: number): RunningProgram
-  /** The free port that replaces a port of the text. */
-  port(shown: number): number
 }
 
 /** @param runtime the command that runs a file */
@@ -32,7 +30,7 @@ export async function startMembers(
     text.replaceAll(/\b28[89]\d\b/g, shown => String(port(Number(shown)))),
   )
   const start = (id: number) => new RunningProgram(runtime!, [...flags, file, String(id)], { cwd: folder })
-  return { members: Array.from({ length: count }, (_, index) => start(index + 1)), start, port }
+  return { members: Array.from({ length: count }, (_, index) => start(index + 1)), start }
 }
 
 /** Matches exactly this line. */

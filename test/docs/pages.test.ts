@@ -6,6 +6,7 @@
  *   `unordered`: in any order. `quiet`: the page shows no output. `ports: 3`: the argument is a base port for 3.
  * - `<!-- members: 3 -->`: it runs as three processes, and each prints the last line shown. `restarts`: so does
  *   the first one again, after a kill and a restart.
+ * - `<!-- saved: job.mjs -->`: getting-started.test.ts saves it, and runs it with the commands of its page.
  * - `<!-- shape -->`: it shows the form of a call and does not run.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -18,7 +19,7 @@ import { joined, type Program, programsOf } from './markdown.js'
 import { pages, textOf } from './page-list.js'
 import { exactly, startMembers } from './page-members.js'
 
-const KINDS = ['run', 'file', 'members', 'shape']
+const KINDS = ['run', 'file', 'members', 'saved', 'shape']
 
 /** Runs the programs of a page one after another in one process, because importing the package takes longest. */
 async function outputsOf(folder: string, programs: readonly Program[]): Promise<string[][]> {
@@ -59,7 +60,7 @@ for (const page of pages) {
         `${kinds}`,
       ).to.equal(true)
       const silent = programs.filter(
-        ({ marks, output }) => !marks.has('shape') && !marks.has('quiet') && output === undefined,
+        ({ marks, output }) => output === undefined && !['shape', 'saved', 'quiet'].some(mark => marks.has(mark)),
       )
       expect(silent.map(nameOf)).to.deep.equal([])
     })
