@@ -6,6 +6,9 @@ const keyCodes = new Map([
   ['Enter', 13],
   ['Escape', 27],
   ['End', 35],
+  ['Home', 36],
+  ['ArrowLeft', 37],
+  ['ArrowRight', 39],
   ['ArrowDown', 40],
 ])
 

@@ -37,6 +37,7 @@ const CHARACTERS_MAX = 8 * 1024 * 1024
 const TRIES_MAX = 8
 /** The total length of the paths in one answer. */
 const ANSWER_CHARACTERS_MAX = 256 * 1024
+const ROLES_SENT_MAX = 50
 
 export interface ListDependencies {
   readonly core: Pick<StatusSource['core'], 'replica' | 'attached'>
@@ -92,7 +93,8 @@ export function inspect(peer: StatusSource, { access, audit, reports }: Inspecto
 /** Without the members that need no link, the reports of a fleet do not grow with the square of its size. */
 export function reportForOthers(peer: StatusSource): InspectedMember {
   const report = inspectMember(peer)
-  return { ...report, links: report.links.filter(({ connected, needed }) => connected || needed) }
+  const links = report.links.filter(({ connected, needed }) => connected || needed)
+  return { ...report, links, roles: report.roles.slice(-ROLES_SENT_MAX) }
 }
 
 function inspectMember(peer: StatusSource): InspectedMember {

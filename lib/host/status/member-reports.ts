@@ -1,7 +1,7 @@
 /**
  * Fetches the reports of the other members over the links, so that every member's admin page has the same facts.
  *
- * - Nothing is sent unless a page asks, and then at most one round in ASK_EVERY_MS.
+ * - Nothing is sent unless a page asks. It gets a new round after ASK_EVERY_MS, or after a change of leader or links.
  * - A member without a link, such as another observer, is asked through the leader. A request is relayed once.
  * - A report is dropped when its link ends, or after KEPT_MS. So a frozen member does not look healthy.
  */
@@ -30,6 +30,8 @@ export class MemberReports {
   readonly #relays = new Map<number, Set<number>>()
   readonly #awaited = new Set<number>()
   #askedAt = Number.NEGATIVE_INFINITY
+  /** The leader and the links at the last round. */
+  #askedWith = ''
 
   constructor(dependencies: MemberReportsDependencies) {
     this.#dependencies = dependencies
@@ -38,7 +40,9 @@ export class MemberReports {
   /** The reports that have arrived. Asks for newer ones, if that is due. */
   collect(members: readonly number[], leader: number | undefined): Inspections['others'] {
     const now = this.#dependencies.clock.now()
-    if (now - this.#askedAt >= ASK_EVERY_MS) this.#ask(members, leader, now)
+    const situation = `${leader} ${this.#dependencies.links().map(({ peer }) => peer)}`
+    if (now - this.#askedAt >= ASK_EVERY_MS || situation !== this.#askedWith) this.#ask(members, leader, now)
+    this.#askedWith = situation
     for (const [id, { at, link }] of this.#reports) if (now - at > KEPT_MS || !link.open) this.#reports.delete(id)
     const reports = [...this.#reports.values()].map(({ report }) => report)
     return { reports, pending: this.#awaited.size > 0 && now - this.#askedAt < AWAITED_MS }

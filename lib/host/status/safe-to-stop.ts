@@ -36,12 +36,16 @@ export function stopSafety(host: StatusSource, causes: readonly HealthCause[]): 
   return { whyNotSafeToStop, ...rest }
 }
 
-/** Which voters keep up, and whose crash would cost the quorum. Unlike a stop, a crash hands no vote over. */
-export function inspectQuorum(host: StatusSource, causes: readonly HealthCause[]): InspectedQuorum {
+/**
+ * Which voters keep up, and whose crash would cost the quorum. Unlike a stop, a crash hands no vote over.
+ * Undefined if this member knows of no quorum, as for a moment after an election.
+ */
+export function inspectQuorum(host: StatusSource, causes: readonly HealthCause[]): InspectedQuorum | undefined {
   const quorum = quorumInEach(voterSetsOf(host.core.status.list))
   const voters = [...quorum.voters].sort((a, b) => a - b)
   const members = caughtUpMembers(host, causes)
   const caughtUp = voters.filter(id => members.includes(id))
+  if (!quorum.isQuorum(caughtUp)) return undefined
   return { voters, caughtUp, needed: caughtUp.filter(id => !survives(quorum, caughtUp, id)) }
 }
 

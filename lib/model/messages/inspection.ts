@@ -78,7 +78,7 @@ export interface InspectedMember {
   readonly causes: readonly HealthCause[]
   /** Earlier releases omit it. */
   readonly safeToStop?: boolean
-  /** Absent while it does not serve, and in earlier releases. */
+  /** Absent while it does not serve or knows of no quorum, and in earlier releases. */
   readonly quorum?: InspectedQuorum | undefined
   /** Absent with `metrics: false`, and in earlier releases. */
   readonly activity?: Activity | undefined

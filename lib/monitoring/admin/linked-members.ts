@@ -4,13 +4,16 @@ import type { Clock } from '../../platform/clock.js'
 import type { MemberAnswer } from './source.js'
 
 const POLL_MS = 20
+/** After a longer time without an open page, it is unknown when a member has gone. */
+const GAP_MS_MAX = 10_000
 
 export class LinkedMembers {
-  readonly #clock: Pick<Clock, 'schedule' | 'wall'>
+  readonly #clock: Pick<Clock, 'now' | 'wall' | 'schedule'>
   /** The last known roles, by id. They keep a member on the time line after it has gone. */
   readonly #roles = new Map<number, readonly RoleChange[]>()
+  #completedAt = Number.NEGATIVE_INFINITY
 
-  constructor(clock: Pick<Clock, 'schedule' | 'wall'>) {
+  constructor(clock: Pick<Clock, 'now' | 'wall' | 'schedule'>) {
     this.#clock = clock
   }
 
@@ -20,6 +23,8 @@ export class LinkedMembers {
     const isWhole = [...listed].every(id => direct.some(({ report }) => report?.id === id))
     // The peer that cannot answer reports why in its own answer.
     const reports = isWhole ? [] : await this.#fetch(ask).catch(() => [])
+    if (this.#clock.now() - this.#completedAt > GAP_MS_MAX) this.#roles.clear()
+    this.#completedAt = this.#clock.now()
     const answers = [...direct]
     for (const report of reports) {
       const known = answers.find(({ id }) => id === report.id)

@@ -6,6 +6,7 @@
 export const STYLE = `
 :root {
   color-scheme: light dark;
+  scrollbar-gutter: stable;
   --page: light-dark(#f4f6f5, #0e1312);
   --card: light-dark(#ffffff, #171e1c);
   --well: light-dark(#f4f6f5, #101615);
@@ -105,11 +106,13 @@ th { color: var(--soft); font-size: 0.8rem; font-weight: 600; white-space: nowra
 td { border-top: 1px solid var(--line); }
 td:has(.name) { min-width: 7rem; }
 td code, td time { white-space: nowrap; }
-td a { display: inline-block; min-width: 1.6rem; min-height: 1.6rem; }
-tbody tr:hover { background: var(--well); }
+td a { display: inline-block; min-width: 1.6rem; min-height: 1.6rem; vertical-align: top; }
+td a .badge { text-decoration: underline; }
+tbody tr:hover td { background: var(--well); }
 .actions { display: flex; justify-content: flex-end; gap: 0.4rem; white-space: nowrap; }
 .actions button { min-height: 1.9rem; padding-block: 0; font-size: 0.9rem; }
 table:has(.actions) th:last-child { text-align: right; }
+td:has(> .actions) { position: sticky; right: 0; background: var(--card); }
 .error { color: var(--bad); }
 .number { text-align: right; white-space: nowrap; }
 .facts { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 0.35rem 1.25rem; }
@@ -121,6 +124,7 @@ table:has(.actions) th:last-child { text-align: right; }
   .bar, main { padding-inline: 0.75rem; }
   nav.bar a, nav.bar a[href^='#/tree'] { margin: 0; padding: 0.4rem 0.45rem; }
   .card { padding: 0.8rem; }
+  .actions { flex-direction: column; }
   .finder { flex: 1 0 100%; }
   button, select { padding-inline: 0.55rem; }
   th, td { padding-inline: 0.3rem; }
@@ -160,7 +164,8 @@ table:has(.actions) th:last-child { text-align: right; }
 .up { --fill: var(--edge); }
 .down { --fill: var(--bad-fill); }
 .swatch.line { width: 1.4rem; height: 0; border-top: 2px solid var(--fill); border-radius: 0; vertical-align: 0.25em; }
-.swatch.down { border-top-style: dashed; }
+.swatch.line { background: none; }
+.swatch.line.down { border-top-style: dashed; }
 .chart { display: grid; grid-template-columns: minmax(2rem, max-content) minmax(0, 1fr); gap: 0.15rem 0.5rem; }
 .chart svg { width: 100%; height: 4.75rem; border-top: 1px dashed var(--line); border-bottom: 1px solid var(--edge); }
 .chart path { fill: var(--fill); }
@@ -172,11 +177,7 @@ table:has(.actions) th:last-child { text-align: right; }
 
 .aligned table { table-layout: fixed; min-width: 36rem; }
 .aligned td { white-space: normal; }
-meter { width: 100%; height: 0.6rem; appearance: none; border-radius: 0.3rem; background: var(--line); }
-meter::-webkit-meter-inner-element { display: block; height: 100%; }
-meter::-webkit-meter-bar { height: 100%; border: 0; background: none; }
-meter::-webkit-meter-optimum-value { background: var(--fill); }
-meter::-moz-meter-bar { background: var(--fill); }
+.meter { width: 100%; height: 0.6rem; border-radius: 0.3rem; background: var(--line); fill: var(--fill); }
 
 .explorer { display: grid; grid-template-columns: minmax(0, 21rem) minmax(0, 1fr); gap: 1.25rem; align-items: start; }
 .side { position: sticky; top: 1rem; }

@@ -3,11 +3,12 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { expect } from 'chai'
 import { type Client, op, type Peer, raw, text } from '../../../lib/index.js'
-import { Lock } from '../../../lib/recipes/index.js'
+import { Group, Lock, Queue, RateLimiter } from '../../../lib/recipes/index.js'
 import { Browser, installedBrowser } from '../../support/browser.js'
 import type { Page } from '../../support/browser-page.js'
 import { builtFile } from '../../support/built.js'
 import { cleanUp, later, openPeers, type Site, serve, TOKEN } from './served.js'
+import { openShop } from './shop.js'
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 const CONFIG = '{"currency":"EUR","id":9007199254740993,"beta":false}'
@@ -34,6 +35,8 @@ describe('the admin page in a browser', function () {
   const tree = (path: string) => `tree?${new URLSearchParams({ path })}`
   const has = (selector: string, texts: readonly string[]) =>
     page.until(`JSON.stringify(${textsOf(selector)}) === ${JSON.stringify(JSON.stringify(texts))}`)
+  const focused = (selector: string) => page.until(`document.activeElement.matches(${JSON.stringify(selector)})`)
+  const outline = (names: readonly string[]) => has('[role=treeitem] .name', names)
 
   /** Light on a desk, and dark on a phone. */
   async function checkAccessibility(what: string): Promise<void> {
@@ -55,7 +58,7 @@ describe('the admin page in a browser', function () {
     }
     builtFile('lib', 'monitoring', 'admin', 'page', 'main.js')
     browser = new Browser(file)
-    peer = (await openPeers(1))[0]!
+    peer = (await openPeers(1, { historyKept: {} }))[0]!
     zk = await peer.client({ codec: text, sessionTimeoutMs: 40_000 })
     site = await serve(peer)
     await zk.create('/shop/config', CONFIG, { parents: true })
@@ -80,14 +83,16 @@ describe('the admin page in a browser', function () {
     await page.emulate(1280, 800, 'light')
     await page.fill('input[type=password]', TOKEN)
     await page.press('Enter')
-    await page.shows('zookeeper')
-    await page.press('/')
-    for (const key of ['Tab', 'Tab', 'End']) await page.press(key)
-    expect(await page.evaluate('document.activeElement.textContent')).to.equal('zookeeper')
-    await page.click('shop')
-    await page.shows('config')
-    expect(await page.evaluate('document.activeElement.textContent')).to.equal('Tree at /shop')
-    for (const key of ['/', 'Tab', 'ArrowDown', 'Enter']) await page.press(key)
+    await outline(['/', 'shop', 'zookeeper'])
+    expect(await page.evaluate(textsOf('header .name'))).to.deep.equal([])
+    await page.evaluate('document.querySelector(\'[aria-label="Go to path"]\').focus()')
+    for (const key of ['Tab', 'End']) await page.press(key)
+    await focused('[href$=zookeeper]')
+    for (const key of ['Home', 'ArrowDown', 'ArrowRight']) await page.press(key)
+    await outline(['/', 'shop', 'config', 'zookeeper'])
+    for (const key of ['ArrowRight', 'Enter']) await page.press(key)
+    await has('h1', ['Tree at /shop/config'])
+    await focused('[role=treeitem][aria-selected=true][aria-level="3"]')
     await page.shows('"id": 9007199254740993')
     await page.click('Hex')
     await page.shows('000000  7b 22 63 75')
@@ -96,6 +101,54 @@ describe('the admin page in a browser', function () {
     await zk.set('/shop/config', CONFIG.replace('EUR', 'CHF'))
     await page.shows('"CHF"')
     expect(await page.evaluate('document.activeElement.textContent')).to.equal('Text')
+  })
+
+  it('keeps the branches and the focus of the tree through changes and other screens', async () => {
+    for (const path of ['/shop/stock/apples', '/shop/stock/pears']) await zk.create(path, '7', { parents: true })
+    await open(tree('/shop/stock/pears'))
+    await outline(['/', 'shop', 'config', 'stock', 'apples', 'pears', 'zookeeper'])
+    await page.click('apples')
+    await has('h1', ['Tree at /shop/stock/apples'])
+    await page.shows('Details')
+    expect(await page.evaluate("document.querySelector('.children').checkVisibility()")).to.equal(false)
+    await zk.create('/shop/stock/almonds')
+    const all = ['/', 'shop', 'config', 'stock', 'almonds', 'apples', 'pears', 'zookeeper']
+    await outline(all)
+    await focused('[href$=apples]')
+    await page.click('Overview')
+    await page.shows('All is well')
+    await page.click('Tree')
+    await has('h1', ['Tree at /shop/stock/apples'])
+    await outline(all)
+    await page.click('apples')
+    for (const key of ['ArrowLeft', 'ArrowLeft']) await page.press(key)
+    await outline(['/', 'shop', 'config', 'stock', 'zookeeper'])
+    await zk.delete('/shop/stock', { recursive: true })
+  })
+
+  it('shows earlier values with their difference, and goes back, also after a deletion', async () => {
+    await zk.create('/past', 'one')
+    await zk.set('/past', 'two')
+    await open(tree('/past'))
+    await page.click('Changes')
+    await has('del, ins', ['- one', '+ two'])
+    await page.click('Go back')
+    await has('dialog :is(del, ins)', ['- two', '+ one'])
+    await zk.set('/past', 'three')
+    await page.click('Write this value')
+    await page.shows('BAD_VERSION')
+    await page.click('Cancel')
+    await has('.history .name', ['three', 'two', 'one'])
+    await checkAccessibility('the history')
+    await page.click('Go back')
+    await page.click('Write this value')
+    await has('pre.text', ['two'])
+    await zk.delete('/past')
+    await page.until(`${textsOf('.history .badge')}.includes('deleted')`)
+    await page.click('Go back')
+    await page.click('Write this value')
+    await has('.history .badge', ['current', 'deleted'])
+    expect((await zk.get('/past')).value).to.equal('two')
   })
 
   it('shows the difference before saving, and overwrites nothing in a conflict', async () => {
@@ -107,7 +160,7 @@ describe('the admin page in a browser', function () {
     await page.click('Review changes')
     await page.shows('This is not valid JSON')
     await page.fill('textarea', draft)
-    await page.click('Members')
+    await page.click('Overview')
     await page.shows('Member 1')
     await go(tree('/edited'))
     await page.click('Review changes')
@@ -146,7 +199,7 @@ describe('the admin page in a browser', function () {
     await page.until(`${textsOf('dd')}.includes('2 B')`)
     await page.click('Delete')
     await page.click('Delete it')
-    await page.shows('1 child')
+    await has('.children h2', ['1 child'])
     expect(await zk.exists('/shop/new')).to.equal(undefined)
   })
 
@@ -163,7 +216,15 @@ describe('the admin page in a browser', function () {
     for (const name of names)
       await zk.create(`/hostile/${name}`, JSON.stringify({ [name]: value }), { ephemeral: true })
     const watch = zk.data$(`/hostile/${names[0]}`).subscribe()
-    await using _ = await new Lock(zk, `/${names[1]}`, { name: names[0] }).acquire()
+    const name = names[0]!
+    await using _ = await new Lock(zk, `/${names[1]}`, { name }).acquire()
+    await using _member = await new Group(zk, '/group').join({ name, address: name, data: value })
+    const queue = new Queue(zk, '/queue', { name })
+    await queue.put(value)
+    await (await queue.take()).fail(name)
+    await new RateLimiter(zk, '/limit', { limit: 1, windowMs: 600_000, timeout: 20_000 }).take(name)
+    const state = { since: 0, cron: name, timeZone: name, last: { began: 0, by: {}, outcome: name, error: name } }
+    await zk.create('/schedule/state', JSON.stringify(state), { parents: true })
     await open(tree('/hostile'))
     await has('pre', [value])
     for (const name of names) {
@@ -173,11 +234,11 @@ describe('the admin page in a browser', function () {
       await has('.crumbs a', ['root', 'hostile', name])
       await page.click('hostile')
     }
-    for (const screen of ['Sessions', 'Locks', 'Watches']) {
-      await page.click(screen)
-      await has('h1', [screen])
-      await page.shows(names[0]!)
-      expect(await page.evaluate(textsOf('main :is(img, svg, script)'))).to.deep.equal([])
+    for (const place of ['sessions', 'locks', 'watches', 'services', 'schedules', 'queues?path=/queue', 'limits']) {
+      await go(place)
+      await page.until(`document.querySelector('nav [aria-current=page]').hash === '#/${place.split('?')[0]}'`)
+      await page.shows(name)
+      expect(await page.evaluate(textsOf('main :is(img, svg:not(.meter), script)'))).to.deep.equal([])
     }
     watch.unsubscribe()
     await go(tree('/<b>missing'))
@@ -185,24 +246,39 @@ describe('the admin page in a browser', function () {
     expect(await page.evaluate(textsOf('main b'))).to.deep.equal([])
   })
 
-  it('passes the checks of axe on its screens, light and wide, and dark on a phone', async () => {
-    await using _ = await new Lock(zk, '/lock', { name: 'web-1' }).acquire()
-    const watch = zk.data$('/shop/config').subscribe()
-    await open('members')
+  it("shows a shop's recipes, passes the checks of axe on each screen, and puts dead letters back", async () => {
+    const own = (await openPeers(1))[0]!
+    const { mails } = await openShop(own)
+    await open('members', await serve(own))
     const screens = [
-      ['members', 'Member 1'],
-      ['sessions', 'Owner'],
-      ['watches', '/shop/config'],
-      ['locks', 'web-1'],
-      ['elections', 'First seen'],
-      [tree('/shop/config'), 'currency'],
+      ['members', /All is well.*This is the only member.*per second/s],
+      ['sessions', /Owner/],
+      ['watches', /\/jobs\/import/],
+      ['elections', /First seen/],
+      [tree('/config/checkout'), /"currency".*historyKept/s],
+      ['services', /2 of 3 up.*web-3\s+down\s+http:..127.0.0.1:8083/s],
+      ['locks', /\/jobs\/import\s+Leader or lock\s+web-\d/],
+      ['schedules', /failed.*answered 502.*Europe.Berlin.*none yet\s+(in|now)/s],
+      ['limits', /5 per 10 min, 3 keys.*eve\s+5 of 5\s+at the limit/s],
+      ['queues?filter=none', /No queues found/],
+      ['queues', /mails\s+4\s+1\s+1\s+3 dead letters/],
+      ['queues?path=/queues/mails', /ada@example.org.*550 mailbox unavailable/s],
     ] as const
     for (const [place, shown] of screens) {
       await go(place)
-      await page.shows(shown)
+      await page.until(`${shown}.test(document.body.innerText)`)
       await checkAccessibility(place)
     }
-    watch.unsubscribe()
+    await page.click('Put back')
+    await has('.figures dd', ['5', '1', '1', '2'])
+    await page.click('Discard')
+    await page.click('Discard it')
+    await has('.figures dd', ['5', '1', '1', '1'])
+    expect((await mails.dead()).map(({ value }) => value?.to)).to.deep.equal(['eve@example.org'])
+    await page.click('Put back all')
+    await page.click('Put them back')
+    await has('.figures dd', ['6', '1', '1', '0'])
+    await focused('h1')
   })
 
   it('passes the checks of axe in its dialogs, also with a refusal, and gives the focus back', async () => {
@@ -217,9 +293,9 @@ describe('the admin page in a browser', function () {
     await page.press('Escape')
     await page.until("document.activeElement.textContent === 'New child'")
     await go(tree('/asked/child'))
-    await page.shows('0 children')
+    await has('.crumbs a', ['root', 'asked', 'child'])
     await page.click('Delete')
-    await page.shows('cannot be undone')
+    await page.shows('This deletes version 0')
     await checkAccessibility('the dialog that deletes')
     await page.click('Cancel')
     await page.until("document.activeElement.textContent === 'Delete'")
@@ -232,14 +308,24 @@ describe('the admin page in a browser', function () {
     await open('members', await serve(own))
     const cardOf = ({ id }: Peer) => `document.querySelector('[aria-label="Member ${id}"]')?.innerText`
     await page.until(`${cardOf(leader)}?.includes('leader')`)
+    await page.shows('The others keep serving')
+    const known = "[...document.querySelectorAll('.members dd')].filter(({ textContent }) => textContent !== '–')"
+    await page.until(`${known}.length >= 3 * 7`)
+    await has('.ensemble line.up', ['', '', ''])
     await leader.close()
     await page.until(`/unreachable[^]*member-down/.test(${cardOf(leader)})`)
     await page.until(`${textsOf('[role=status]')}.some(said => /Member (${own.id}|${third.id}) leads/.test(said))`)
+    await page.shows(`The ensemble stops`)
+    await page.shows(`Bring back member ${leader.id}.`)
+    await has('.ensemble line.down', ['', ''])
     await checkAccessibility('a member that is down')
     await page.click('Elections')
     await page.until(`${textsOf('[aria-label=Leaders] td')}.includes('Member ${leader.id}')`)
     await page.until(`${textsOf('[aria-label=Leaders] td')}.some(name => /Member (${own.id}|${third.id})/.test(name))`)
     await page.until("document.querySelectorAll('.lanes rect').length >= 3")
+    const coloursOf = (selector: string, property: string) =>
+      page.evaluate(`[...document.querySelectorAll('${selector}')].map(each => getComputedStyle(each).${property})`)
+    expect(await coloursOf('.swatch', 'backgroundColor')).to.include.members((await coloursOf('rect', 'fill')) as [])
     await third.close()
     await page.shows('Not serving')
     await page.click('Tree')
@@ -264,9 +350,15 @@ describe('the admin page in a browser', function () {
       '.children td a',
       Array.from({ length: 100 }, (_, index) => nameOf(99_900 + index)),
     )
+    await page.press('/')
+    await focused('input[type=search]')
     await page.fill('input[type=search]', '54321')
     await has('.children td a', ['job-054321'])
     await writer.delete('/jobs/job-054321')
     await page.shows('99,999 children')
+    await go(tree('/jobs/job-070007'))
+    await has('[role=treeitem].soft', ['70,000 before…', '29,949 more…'])
+    await page.click('29,949 more…')
+    await has('[role=treeitem].soft', ['70,050 before…', '29,899 more…'])
   })
 })

@@ -3,14 +3,19 @@ import { createServer, type IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
 import { expect } from 'chai'
 import { fastify } from 'fastify'
-import { type Client, digestOf, type Peer, text } from '../../../lib/index.js'
+import { type Client, digestOf, type Peer, start, text } from '../../../lib/index.js'
 import { Guard } from '../../../lib/monitoring/admin/guard.js'
 import { STREAMS_MAX } from '../../../lib/monitoring/admin/live-streams.js'
 import { type AdminOptions, adminHandler } from '../../../lib/monitoring/index.js'
-import { cleanUp, later, listen, openPeers, outcomeOf, Site, serve, TOKEN } from './served.js'
+import { cleanUp, later, listen, openPeers, outcomeOf, Site, serve, serversOf, TOKEN } from './served.js'
 
 // express has no types of its own.
 const express = createRequire(import.meta.url)('express')
+const VIEWS = [
+  ...['ensemble', 'activity', 'live', 'value', 'history', 'tree', 'branches', 'sessions', 'watches', 'elections'],
+  ...['services', 'locks', 'schedules', 'queues', 'letters', 'limits', 'other'],
+]
+const CHANGES = ['set', 'create', 'delete', 'restore', 'put-back', 'put-back-all', 'discard']
 
 describe('adminHandler', function () {
   this.timeout(60_000)
@@ -55,11 +60,12 @@ describe('adminHandler', function () {
 
   it('O3: gives no data and makes no change without the token', async () => {
     for (const authorization of [undefined, '', TOKEN, `Bearer ${TOKEN}x`, 'Bearer ']) {
-      for (const name of ['ensemble', 'live', 'value', 'tree', 'sessions', 'watches', 'locks', 'elections', 'other'])
+      for (const name of VIEWS)
         expect(outcomeOf(await site.ask(`-/api/${name}?path=/&token=${TOKEN}`, { authorization }))).to.equal(
           '401 BAD_TOKEN',
         )
-      expect(outcomeOf(await site.change('create', { path: '/a' }, '', { authorization }))).to.equal('401 BAD_TOKEN')
+      for (const name of CHANGES)
+        expect(outcomeOf(await site.change(name, { path: '/a' }, '', { authorization }))).to.equal('401 BAD_TOKEN')
     }
     const { text, headers } = await site.ask('', { authorization: undefined })
     expect(text).not.to.include(TOKEN)
@@ -75,7 +81,7 @@ describe('adminHandler', function () {
       expect(outcomeOf(await site.change('set', replaced, 'new', headers))).to.equal('403 CROSS_ORIGIN')
     expect(outcomeOf(await site.ask(`-/api/delete?${new URLSearchParams(replaced)}`))).to.equal('404 NOT_FOUND')
     const readOnly = await serve(peer, { readOnly: true })
-    for (const name of ['set', 'create', 'delete'])
+    for (const name of CHANGES)
       expect(outcomeOf(await readOnly.change(name, replaced, 'new'))).to.equal('403 READ_ONLY')
     expect((await zk.get('/kept')).value).to.equal('as it was')
   })
@@ -116,6 +122,7 @@ describe('adminHandler', function () {
 
   it('refuses bad input with a code', async () => {
     const reads = ['tree?path=a', 'tree?path=/a//b', 'tree?path=/&offset=x', `watches?filter=${'x'.repeat(1025)}`]
+    reads.push('value?path=/&zxid=7', 'history?path=/&limit=201', 'branches?open=[1]', 'branches?open=[[%22a%22,0]]')
     for (const read of reads) expect(outcomeOf(await site.ask(`-/api/${read}`)), read).to.equal('400 BAD_ARGUMENTS')
     expect(outcomeOf(await site.ask('-/api/value?path=/zookeeper/vivarium-peer/backup/0'))).to.equal('404 NO_NODE')
     expect(outcomeOf(await site.ask('-/api/create?path=/a', {}, 'no base64!'))).to.equal('400 BAD_ARGUMENTS')
@@ -149,6 +156,21 @@ describe('adminHandler', function () {
     for (const stream of streams) expect(await stream.text()).to.match(/^event: ensemble\ndata: \{.*\}\n\n/m)
     expect((await site.view('sessions')).total).to.equal(before)
     expect((await own.ask('')).status).to.equal(503)
+  })
+
+  it('takes the client of start(), with a peer or without, and ends its streams when that stops', async () => {
+    const server = serversOf(await openPeers(1, { clientPort: { port: 0 } }))
+    for (const env of [{}, { VIVARIUM_CONNECT: server }]) {
+      await using started = await start({ env: { ...env, VIVARIUM_LOG_LEVEL: 'error' }, wait: true })
+      await started.create('/started')
+      const own = new Site(`${await listen(adminHandler(started, { token: TOKEN }))}/`)
+      await own.viewWhere('tree', () => true, { path: '/started' })
+      if (started.peer === undefined) expect(() => adminHandler(started, { identities: [] })).to.throw('BAD_OPTIONS')
+      const stream = await fetch(`${own.url}-/api/live`, { headers: { authorization: `Bearer ${TOKEN}` } })
+      await started.close()
+      expect(await stream.text()).to.include('event: ensemble')
+      expect((await own.ask('')).status).to.equal(503)
+    }
   })
 
   it('checks its options at once, and shows no token in the error', () => {

@@ -71,6 +71,28 @@ describe('the views of the admin page', function () {
     expect((await site.ask('-/api/live')).text).to.include('"verdict":"down"')
   })
 
+  it('have the same facts about each member, from whichever member serves the page', async () => {
+    const peers = await openPeers(3)
+    for (const peer of peers) for (let index = 0; index < peer.id; index++) await (await peer.client(long)).set('/', undefined)
+    const factsOf = ({ quorum, members }: EnsembleView) =>
+      JSON.stringify([
+        quorum,
+        members.map(({ clients, lag, safeToStop, links }) => [clients, lag, safeToStop, links.length]),
+      ])
+    const quorum = { voters: [1, 2, 3], caughtUp: [1, 2, 3], needed: [] }
+    const expected = JSON.stringify([quorum, [1, 2, 3].map(clients => [clients, 0, true, 2])])
+    const sites = await Promise.all(peers.map(peer => serve(peer)))
+    await Promise.all(sites.map(site => site.viewWhere('ensemble', view => factsOf(view) === expected)))
+    await sites[0]!.viewWhere('activity', ({ steps }) =>
+      steps.some(step => step.writesPerSecond > 0 && step.meanMs! > 0),
+    )
+    await peers[2]!.close()
+    await sites[0]!.viewWhere(
+      'ensemble',
+      view => `${view.quorum?.needed} ${view.members[2]!.clients}` === '1,2 undefined',
+    )
+  })
+
   it('count the lag of a follower from what it has acknowledged to the leader', () => {
     const link = (id: number, acked?: string) => ({ id, address: `${id}`, votes: true, connected: true, acked })
     const report: InspectedMember = {

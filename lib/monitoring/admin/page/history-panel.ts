@@ -1,5 +1,5 @@
 /** The earlier values of a znode: what each write changed, and a way back to it. A deleted znode has them too. */
-import type { Failure, HistoryRow, HistoryView } from './answers.js'
+import type { Failure, HistoryRow, HistoryView, StatView } from './answers.js'
 import { change, read } from './api.js'
 import { showDialog } from './dialog.js'
 import { action, button, type Content, h, onAction, replace, update } from './dom.js'
@@ -19,8 +19,8 @@ export class HistoryPanel {
   readonly #more = button('Show more', () => this.#showMore(), { class: 'push', hidden: true })
   #rows: readonly HistoryRow[] = []
   #limit = SHOWN_FIRST
-  /** The last `mzxid` that the stream has reported. Empty while the znode does not exist. */
-  #newest: string | undefined
+  /** The last Stat that the stream has reported. */
+  #newest: StatView | 'deleted' | undefined
 
   constructor(path: string) {
     this.#path = path
@@ -31,9 +31,10 @@ export class HistoryPanel {
     onAction(this.#list, { compare: withRow(at => this.#compare(at)), restore: withRow(at => this.#restore(at)) })
   }
 
-  follow(mzxid: string): void {
-    if (mzxid === this.#newest) return
-    this.#newest = mzxid
+  follow(stat: StatView | 'deleted'): void {
+    const idOf = (state: StatView | 'deleted' | undefined) => (typeof state === 'object' ? state.mzxid : state)
+    if (idOf(stat) === idOf(this.#newest)) return
+    this.#newest = stat
     this.#attempt(() => this.#load())
   }
 
@@ -51,7 +52,8 @@ export class HistoryPanel {
     if (wanted !== this.#newest) return
     this.#rows = view.rows
     this.#more.hidden = !view.hasMore
-    this.element.hidden = wanted === '' && view.rows.length === 0
+    const hasEarlier = view.kept ? view.rows.length > 1 : typeof wanted === 'object' && wanted.version > 0
+    this.element.hidden = !hasEarlier
     update(this.#list, this.#tableOf(view))
   }
 
@@ -62,8 +64,7 @@ export class HistoryPanel {
   }
 
   #tableOf({ kept, rows }: HistoryView): Content {
-    if (!kept) return soft('Earlier values appear on the page of a peer with the option ', typed('historyKept'), '.')
-    if (rows.length < 2) return soft('There is no earlier value.')
+    if (!kept) return soft('To see earlier values here, serve this page from a peer with ', typed('historyKept'), '.')
     const cells = rows.map(({ zxid, time: at, state }, index) => {
       if (state === undefined) return [badge('bad', 'deleted'), time(at), '', '']
       const mayReturn = index > 0 && !state.ephemeral
@@ -93,7 +94,7 @@ export class HistoryPanel {
   async #restore(index: number): Promise<void> {
     const [path, row] = [this.#path, this.#rows[index]!]
     const { version } = row.state!
-    const current = this.#newest === '' ? undefined : await read('value', { path })
+    const current = this.#newest === 'deleted' ? undefined : await read('value', { path })
     const effect = current === undefined ? 'creates the znode again' : `replaces version ${current.version}`
     const content = [
       h('p', {}, `This ${effect}, with these changes.`),

@@ -87,7 +87,7 @@ function lettersScreen(path: string): Screen {
       if (name !== 'letters') return
       shown = view
       all.hidden = view.total === 0
-      const headings = ['Item', 'Why it failed', '#Deliveries', 'Gave up', 'Actions']
+      const headings = ['Item', 'Why it failed', 'When', '#Deliveries', 'Actions']
       const none = soft(
         view.queue === undefined ? 'There is no queue at this path.' : 'This queue has no dead letters.',
       )
@@ -107,8 +107,8 @@ function letterRow({ id, path, value, reason, taker, deliveries, since }: Letter
   return [
     pathLink(path, value || '(no data)'),
     [h('p', { class: 'error' }, typed(reason)), soft('on ', typed(taker))],
-    count(deliveries),
     relativeTime(since),
+    count(deliveries),
     h('div', { class: 'actions changes' }, action('Put back', 'putBack', id), action('Discard', 'discard', id)),
   ]
 }

@@ -1,7 +1,7 @@
 /** The screens of services, leaders and locks, schedules and rate limits. Each row links to its znode. */
 import type { Rows } from '../../../model/messages/inspection.js'
 import type { Contender, LimitView, LockView, RunView, ScheduleView, ServiceView } from './answers.js'
-import { type Content, h } from './dom.js'
+import { type Content, h, svg } from './dom.js'
 import { listScreen } from './list-screen.js'
 import { hrefOf, type Screen } from './route.js'
 import {
@@ -17,6 +17,7 @@ import {
   sessionLink,
   soft,
   table,
+  time,
   typed,
 } from './widgets.js'
 
@@ -125,7 +126,7 @@ function scheduleRow({ path, cron, timeZone, running, last, next, leader, proces
     pathLink(path),
     [h('p', {}, typed(cron)), soft(h('bdi', {}, timeZone))],
     [running && runOf(running, state), last && runOf(last), !running && !last && 'none yet'],
-    next === undefined ? NONE : relativeTime(next),
+    next === undefined ? NONE : [h('p', {}, relativeTime(next)), soft(time(next))],
     leader === undefined ? badge('bad', 'no process') : [h('p', {}, typed(leader)), others],
   ]
 }
@@ -149,7 +150,7 @@ export function limitsScreen(): Screen {
 function limitCard({ path, limit, windowMs, keys, keysRead, busiest }: LimitView): Content {
   const rows = busiest.map(({ key, path, used }) => [
     pathLink(path, key || '(no key)'),
-    h('meter', { max: limit, value: used, class: used < limit ? 'info' : 'bad', 'aria-label': 'Share of the limit' }),
+    meter(used / limit),
     `${count(used)} of ${count(limit)}`,
     used < limit ? `${count(limit - used)} left` : badge('bad', 'at the limit'),
   ])
@@ -161,4 +162,10 @@ function limitCard({ path, limit, windowMs, keys, keysRead, busiest }: LimitView
       : h('div', { class: 'aligned' }, table(`Busiest keys of ${path}`, ['Key', 'Use', '#Taken', '#Free'], rows)),
     keysRead < keys && soft(`The busiest of ${count(keysRead)} of the ${count(keys)} keys. `, more),
   )
+}
+
+/** The next cell has the same in words. */
+function meter(share: number): Content {
+  const attributes = { class: `meter ${share < 1 ? 'info' : 'bad'}`, 'aria-hidden': 'true' }
+  return svg('svg', attributes, svg('rect', { width: `${100 * share}%`, height: '100%' }))
 }

@@ -78,7 +78,7 @@ function znodePanels(path: string) {
       remove.hidden = path === '/' || view.stat.numChildren > 0
       children.show(view)
       value.follow(view.stat.mzxid)
-      history.follow(view.stat.mzxid)
+      history.follow(view.stat)
       update(alert)
       update(about, statOf(view))
       update(lock, view.lock && lockCard(view.lock))
@@ -87,7 +87,7 @@ function znodePanels(path: string) {
     fail(failure: Failure): boolean {
       // A draft outlives an election, and the deletion of its znode.
       for (const each of present) each.hidden = each !== value.element || !value.isEditing
-      if (failure.code === 'NO_NODE') history.follow('')
+      if (failure.code === 'NO_NODE') history.follow('deleted')
       const isOwn = ['NO_NODE', 'NO_AUTH'].includes(failure.code)
       update(lock)
       update(alert, isOwn && failureNote(failure))
