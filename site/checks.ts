@@ -1,4 +1,4 @@
-/** Checks the built site. VitePress itself checks neither anchors nor the links of the sidebar. */
+/** Checks the built site. The check of VitePress knows neither anchors nor the links of the sidebar. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { output } from './folders.js'

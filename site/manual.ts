@@ -1,5 +1,5 @@
-/** Copies the manual for VitePress: the README, and everything that its links lead to. */
-import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+/** Copies the manual for VitePress: the README, the index and the change log, and all that their links lead to. */
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { entryPoints } from './entry-points.js'
 import { pages, root } from './folders.js'
@@ -9,18 +9,19 @@ const IMAGE = /\.(svg|png)$/
 const LANGUAGES: Record<string, string> = { service: 'ini', cjs: 'js', mjs: 'js' }
 
 /** The Markdown file that shows a file or folder of the package. */
-export function pageOf(path: string): string {
+function pageOf(path: string): string {
   if (posix.basename(path) === 'README.md') return posix.join(posix.dirname(path), 'index.md')
   return path.endsWith('.md') ? path : `${path.replace(/\/$/, '')}.md`
 }
 
 export function copyManual(): void {
   cpSync(join(root, 'docs'), join(pages, 'docs'), { recursive: true, filter: path => !/\.(md|json|yml)$/.test(path) })
-  const reached = new Set(['README.md'])
+  const reached = new Set(['README.md', 'docs/README.md', 'CHANGELOG.md'])
   for (const path of reached) {
     const text = markdownOf(path).replaceAll(LINK, (whole, code?: string, link = '', anchor = '') => {
       if (code !== undefined || IMAGE.test(link)) return whole
-      reached.add(posix.join(posix.dirname(path), link))
+      const target = posix.join(posix.dirname(path), link)
+      if (existsSync(join(root, target))) reached.add(target)
       return `](${pageOf(link)}${anchor})`
     })
     const file = join(pages, pageOf(path))

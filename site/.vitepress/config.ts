@@ -24,6 +24,13 @@ function titleOf(page: string): string {
   return /^# (.*)$/m.exec(readFileSync(join(pages, page), 'utf8'))![1]!.replaceAll('`', '')
 }
 
+/** The weight of a section in the search. VitePress sends this function to the browser as text. */
+function boostDocument(id: string): number {
+  if (/^\/api\/.*#(examples?|returns|parameters|type-parameters|constructors?)(-\d+)?$/.test(id)) return 0.2
+  if (/^\/docs\/(guide|concepts)/.test(id)) return 2
+  return /^\/(docs\/internals|lib|benchmarks)\//.test(id) ? 0.5 : 1
+}
+
 // biome-ignore lint/style/noDefaultExport: VitePress reads the default export.
 export default defineConfig({
   title: 'vivarium',
@@ -31,6 +38,8 @@ export default defineConfig({
   head: [['link', { rel: 'icon', href: 'data:,' }]],
   srcDir: pages,
   outDir: output,
+  // checks.ts finds them, and dead anchors too.
+  ignoreDeadLinks: true,
   metaChunk: true,
   markdown: {
     // The pages are written for GitHub: its anchors, and no attributes in braces.
@@ -39,7 +48,7 @@ export default defineConfig({
     languageAlias: { jsonl: 'json', dockerfile: 'docker' },
     config(markdown) {
       // Vue would evaluate {{ … }} in inline code.
-      markdown.renderer.rules['code_inline'] = (tokens, index) =>
+      markdown.renderer.rules.code_inline = (tokens, index) =>
         `<code v-pre>${markdown.utils.escapeHtml(tokens[index]!.content)}</code>`
     },
   },
@@ -53,11 +62,11 @@ export default defineConfig({
     ],
     sidebar: {
       '/api/': [
-        { text: 'Entry points', items: [...entryPoints.keys()].map(text => ({ text, link: `/api/${text}/` })) },
+        { text: 'Entry points', items: [...entryPoints.keys()].sort().map(text => ({ text, link: `/api/${text}/` })) },
       ],
       '/': sections(),
     },
     outline: [2, 3],
-    search: { provider: 'local', options: { detailedView: true } },
+    search: { provider: 'local', options: { miniSearch: { searchOptions: { boostDocument } } } },
   },
 })
