@@ -30,6 +30,7 @@ interface SnapshotReceiverDependencies {
   readonly resume: (link: LinkId) => void
 }
 
+/** Builds the state of a snapshot from its chunks. */
 export class SnapshotReceiver {
   readonly #dependencies: SnapshotReceiverDependencies
   readonly #streams = new Map<LinkId, Stream>()
