@@ -69,7 +69,15 @@ const jobHooks: FactoryProvider<OnModuleInit & OnApplicationBootstrap & OnModule
     const logger = guardLogger(options.start.logger, {}, () => undefined)
     const runner = new JobRunner(zk, logger)
     return {
-      onModuleInit: () => runner.prepare(findJobs(discovery)),
+      async onModuleInit() {
+        try {
+          await runner.prepare(findJobs(discovery))
+        } catch (error) {
+          // Nest 11 calls no shutdown hook after a failed boot, and the peer would keep the process alive.
+          await zk.close()
+          throw error
+        }
+      },
       onApplicationBootstrap: () => options.jobs && runner.start(),
       onModuleDestroy: () => runner.stop(options.jobStopTimeoutMs),
     }

@@ -1,4 +1,4 @@
-/** Nest applications for the tests. Decorators are applied as functions, because the tests have erasable syntax only. */
+/** Nest applications for the tests. These have erasable syntax only, so they apply decorators as functions. */
 import type { LoggerService, ModuleMetadata } from '@nestjs/common'
 import { Test, type TestingModule } from '@nestjs/testing'
 import type { JobDecorator } from '../../../../lib/integrations/nestjs/index.js'
@@ -43,17 +43,17 @@ export function jobClass<Argument>(decorator: JobDecorator<Argument>, run: (argu
 
 /** Call it in `describe`. The applications of a test are closed after it, and share the log. */
 export function applications() {
-  const compiled: TestingModule[] = []
+  const booted: TestingModule[] = []
   const log = new RecordedLog()
   afterEach(async () => {
-    for (const app of compiled.splice(0)) await app.close()
+    for (const app of booted.splice(0)) await app.close()
     log.lines.length = 0
     log.stacks.length = 0
   })
-  const compile = async (metadata: ModuleMetadata): Promise<TestingModule> => {
+  const boot = async (metadata: ModuleMetadata): Promise<TestingModule> => {
     const app = await Test.createTestingModule(metadata).setLogger(log).compile()
-    compiled.push(app)
+    booted.push(await app.init())
     return app
   }
-  return { log, compile, boot: async (metadata: ModuleMetadata) => (await compile(metadata)).init() }
+  return { log, boot }
 }

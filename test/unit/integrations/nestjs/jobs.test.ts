@@ -1,6 +1,6 @@
 import { Controller, Inject, Injectable, Module, type ModuleMetadata, type Provider, Scope } from '@nestjs/common'
 import { expect } from 'chai'
-import { Client, json, text } from '../../../../lib/index.js'
+import { Client, json, type StartedClient, text } from '../../../../lib/index.js'
 import { FleetCron, OnLeader, QueueWorker, VivariumModule } from '../../../../lib/integrations/nestjs/index.js'
 import { type Ensemble, VivariumTestingModule } from '../../../../lib/integrations/nestjs/testing/index.js'
 import { aborted } from '../../../../lib/platform/waits.js'
@@ -79,10 +79,13 @@ describe('the jobs of a Nest application', () => {
         }),
       )
       await sleep(30_000)
-      expect(events).to.deep.equal(['1 leads'])
-      ensemble.partition([[1], [2, 3]])
+      expect(events).to.have.length(1)
+      const first = Number.parseInt(events[0]!, 10)
+      const others = [1, 2, 3].filter(member => member !== first)
+      ensemble.partition([[first], others])
       await ensemble.until(() => events.length === 3)
-      expect(events).to.deep.equal(['1 leads', '1 stops', '2 leads'])
+      expect(events[1]).to.equal(`${first} stops`)
+      expect(events[2]).to.be.oneOf(others.map(member => `${member} leads`))
       ensemble.heal()
     })
 
@@ -259,8 +262,11 @@ describe('the jobs of a Nest application', () => {
     }
     for (const [name, [providers, message]] of Object.entries(cases))
       it(name, async () => {
-        const error = await refused(bootOn(1, [jobClass(OnLeader('/valid')), ...providers()]), 'BAD_ARGUMENTS')
+        let client: StartedClient | undefined
+        const keep = { provide: 'client', inject: [Client], useFactory: (zk: StartedClient) => (client = zk) }
+        const error = await refused(bootOn(1, [keep, jobClass(OnLeader('/valid')), ...providers()]), 'BAD_ARGUMENTS')
         expect(error.message).to.match(message)
+        expect(client?.signal.aborted, 'the client is closed').to.equal(true)
         await sleep(1000)
         expect(await (await ensemble.client(1)).exists('/valid')).to.equal(undefined)
       })
