@@ -34,6 +34,7 @@ export const nextOffline = {
 }
 
 export const trials: Readonly<Record<string, Trial>> = {
+  NestJS: { example: 'examples/nest-shop', command: ['dist/main.js'], endsBySignal: true },
   Fastify: { example: 'examples/fastify', command: ['dist/server.js'] },
   Express: { example: 'examples/express', command: ['server.js'] },
   'Next.js standalone': {
