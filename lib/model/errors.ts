@@ -77,6 +77,7 @@ export const ownCodes = [
 export type ReplyCode = keyof typeof zookeeperCodes
 /** A code with which a leader refuses a request before it gets a zxid. Nothing is replicated. */
 export type RefusalCode = ReplyCode | 'STORAGE_LOW'
+/** The stable `code` of a `ZooKeeperError`. */
 export type ErrorCode = ReplyCode | (typeof ownCodes)[number]
 
 /**
@@ -92,7 +93,8 @@ export interface SchemaIssue {
   readonly message: string
 }
 
-interface ErrorDetails {
+/** The optional fields of a new `ZooKeeperError`. */
+export interface ErrorDetails {
   readonly path?: string | undefined
   /** The step of a multi that failed. */
   readonly index?: number | undefined
