@@ -28,22 +28,24 @@ const HIGH_WATER_BYTES = 1024 * 1024
 const LINGER_MS = 5_000
 const FRAME_MS = 10_000
 
+/** Options of a `StreamLink`. */
 export interface StreamLinkOptions {
   readonly remote: string
   /** The names that the other side has proven by TLS. See `Connection.identity`. */
   readonly identity?: readonly string[] | undefined
   /** Limit for the time from a frame's first byte to its last. @default 10000 */
-  readonly frameMs?: number
+  readonly frameMs?: number | undefined
   /** How many initial frames of the unidentified other side are limited to FIRST_FRAME_BYTES_MAX. @default 1 */
-  readonly greetingFrames?: number
+  readonly greetingFrames?: number | undefined
   /** Bytes that an owner may add to each frame, above the limits. @default 0 */
-  readonly overheadBytes?: number
+  readonly overheadBytes?: number | undefined
   /** Called when the socket has closed, so that the transport can forget this link. */
   onClosed(link: StreamLink): void
   /** Called when the last of the `greetingFrames` has arrived. */
   onFirstFrame?(): void
 }
 
+/** A `Connection` over any byte stream, for a transport of your own. */
 export class StreamLink implements Connection {
   readonly remote: string
   readonly identity: readonly string[] | undefined

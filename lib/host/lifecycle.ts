@@ -10,6 +10,7 @@
 import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
 import { invariant } from '../model/invariant.js'
 
+/** The state of a peer, from opening to its end. */
 export type LifecycleState = 'opening' | 'running' | 'closing' | 'closed' | 'failed'
 
 const allowed: Readonly<Record<LifecycleState, readonly LifecycleState[]>> = {

@@ -60,6 +60,7 @@ const nextSteps = {
   'logger-failed': 'Fix the logger that the option logger names',
 } as const
 
+/** The stable code of a reason in `health()`. */
 export type HealthCode = keyof typeof nextSteps
 
 /** Every code that `health()` of this release can report. */
@@ -79,6 +80,7 @@ export interface HealthCause {
   readonly member?: PeerId
 }
 
+/** What `health()` says about stopping this member. */
 export interface StopSafety {
   /** Why `safeToStop` is false. Absent while it is true. */
   readonly whyNotSafeToStop?: string
@@ -89,6 +91,7 @@ export interface StopSafety {
   readonly settling?: string
 }
 
+/** What `peer.health()` returns. */
 export interface Health extends StopSafety {
   /** Alive and part of a working ensemble. */
   readonly ok: boolean

@@ -6,22 +6,20 @@
  *   and `structuredClone` see only its fields. A class would be cheaper, and would change all three.
  */
 
-const descriptor: PropertyDescriptor = { value: toJSON, writable: true, configurable: true }
+/** Marks the `toJSON` of results, for encoders that have their own form for a bigint, such as codec/cbor.ts. */
+const MARK = Symbol.for('vivarium.jsonForm')
+const descriptor = { value: Object.assign(toJSON, { [MARK]: true }), writable: true, configurable: true }
 
 /** Returns the same object. A field that has a bigint in its own fields needs its own call. */
 export function withJsonForm<R extends object>(result: R): R {
   return Object.defineProperty(result, 'toJSON', descriptor)
 }
 
-/** For an encoder that calls `toJSON`, but has its own form for a bigint. */
-export function hasJsonForm(value: unknown): boolean {
-  return (value as { toJSON?: unknown } | null | undefined)?.toJSON === toJSON
-}
-
 /** `JSON.stringify` with a replacer that gets the bigints of results, and not their digits. */
 export function stringifyWith(value: unknown, replace: (value: unknown) => unknown): string {
   return JSON.stringify(value, function (this: Record<string, unknown>, key, converted) {
-    return replace(hasJsonForm(this[key]) ? this[key] : converted)
+    const original = this[key] as { toJSON?: unknown } | null | undefined
+    return replace(original?.toJSON === toJSON ? original : converted)
   })
 }
 

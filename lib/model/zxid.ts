@@ -26,10 +26,12 @@ export function compareZxid(a: Zxid, b: Zxid): number {
   return a.epoch !== b.epoch ? a.epoch - b.epoch : a.counter - b.counter
 }
 
+/** Whether two zxids are equal. */
 export function sameZxid(a: Zxid, b: Zxid): boolean {
   return a.counter === b.counter && a.epoch === b.epoch
 }
 
+/** Whether `a` is a later zxid than `b`. */
 export function isAfter(a: Zxid, b: Zxid): boolean {
   return a.epoch > b.epoch || (a.epoch === b.epoch && a.counter > b.counter)
 }

@@ -61,33 +61,36 @@ function hasFailed({ causes: [first] }: Health): boolean {
   return first !== undefined && (first.code === 'thread-silent' || first.message.startsWith(FAILED))
 }
 
-interface HasHealth {
+/** Anything that reports its health, such as a peer. */
+export interface HasHealth {
   health(): Health
 }
 
 /** A peer, the promise of `Peer.open`, or a function that returns the peer once it is open. */
 export type HealthSource = HasHealth | PromiseLike<HasHealth> | (() => HasHealth | undefined)
 
+/** Options of `healthHandler`. */
 export interface HealthHandlerOptions {
   /** The application's own condition for /readyz, such as a warm cache. @default always true */
-  readonly ready?: () => boolean
+  readonly ready?: (() => boolean) | undefined
   /**
    * After a start, /readyz also waits until the quorum would survive the stop of the next member. It waits only once,
    * and at most `syncLimitTicks` ticks. A standby waits `replaceAfterMs` and `promoteAfterMs` longer for a vote.
    * @default false
    */
-  readonly readyWhenSafeToStop?: boolean
+  readonly readyWhenSafeToStop?: boolean | undefined
   /** False answers only `ok`, for a public port: the reasons name addresses and certificates. @default true */
-  readonly details?: boolean
+  readonly details?: boolean | undefined
 }
 
-interface Request {
+/** The part of an HTTP request that `healthHandler` reads. */
+export interface HealthRequest {
   readonly method?: string | undefined
   readonly url?: string | undefined
 }
 
 /** A listener of node:http, a middleware or route of express, and an `onRequest` hook or route of fastify. */
-export type HealthHandler = (request: Request, response: HttpResponse, next?: () => void) => void
+export type HealthHandler = (request: HealthRequest, response: HttpResponse, next?: () => void) => void
 
 const JSON_TYPE = 'application/json; charset=utf-8'
 const APPLICATION_STEP = 'Wait until the option ready of healthHandler returns true'

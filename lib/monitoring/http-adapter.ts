@@ -1,16 +1,14 @@
 /** Hides the differences between node:http, express and fastify from the handlers. It imports none of them. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
-type Headers = Record<string, string>
-
 /** A response of node:http or express, or a reply of fastify. */
 export type HttpResponse =
-  | { readonly headersSent?: boolean; writeHead(status: number, headers: Headers): unknown }
+  | { readonly headersSent?: boolean; writeHead(status: number, headers: Record<string, string>): unknown }
   | { readonly raw?: { readonly headersSent: boolean }; code(status: number): unknown }
 
 interface FastifyReply {
   code(status: number): FastifyReply | undefined
-  headers(headers: Headers): FastifyReply | undefined
+  headers(headers: Record<string, string>): FastifyReply | undefined
   send(body: string): unknown
 }
 
@@ -18,7 +16,7 @@ interface FastifyReply {
  * Sends a whole response that no cache keeps. An async handler must await the result: fastify sends an empty reply if
  * the handler ends before the reply has left.
  */
-export function respond(response: HttpResponse, status: number, own: Headers, body: string): unknown {
+export function respond(response: HttpResponse, status: number, own: Record<string, string>, body: string): unknown {
   const headers = { ...own, 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' }
   // The frameworks' methods chain. An application's own wrapper of them may return nothing.
   if ('writeHead' in response) return ((response.writeHead(status, headers) ?? response) as ServerResponse).end(body)
@@ -34,7 +32,9 @@ export function isRead({ method }: { readonly method?: string | undefined }): bo
   return method === 'GET' || method === 'HEAD'
 }
 
+/** A request of node:http, express or fastify. */
 export type RawRequest = IncomingMessage | { readonly raw: IncomingMessage; readonly body?: unknown }
+/** A response of node:http or express, or a reply of fastify, for a route that writes to the socket itself. */
 export type RawResponse = ServerResponse | { readonly raw: ServerResponse; hijack(): unknown }
 
 /** The objects of node:http, for a handler that streams. `body` is set if the framework has read it. */

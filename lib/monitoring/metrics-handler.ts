@@ -10,7 +10,9 @@ import type { OpenedPeer } from '../host/peer.js'
 import { ZooKeeperError } from '../model/errors.js'
 import { type HttpResponse, isRead, isSent, respond } from './http-adapter.js'
 
+/** Options of `metricsHandler`. */
 export type MetricsHandlerOptions = Omit<MetricsOptions, 'format'>
+/** The route that `metricsHandler` returns. */
 export type MetricsHandler = (
   request: { readonly method?: string | undefined },
   response: HttpResponse,

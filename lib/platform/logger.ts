@@ -4,8 +4,8 @@
  * A logger that throws does not affect the peer (`guardLogger`). health() reports the failure.
  */
 import { ZooKeeperError } from '../model/errors.js'
-import { warnOfIgnored } from './ignored-options.js'
 
+/** The values that come with a log message, by name. */
 export type LogFields = Readonly<Record<string, unknown>>
 
 /**
@@ -22,6 +22,7 @@ export interface Logger {
 }
 
 export const logLevels = ['debug', 'info', 'warn', 'error'] as const
+/** The severity of a log message. */
 export type LogLevel = (typeof logLevels)[number]
 
 /** Writes nothing; the default. */
@@ -45,7 +46,12 @@ export function consoleLogger(options: { readonly level?: LogLevel | undefined }
     }
   }
   const logger = { debug: write('debug'), info: write('info'), warn: write('warn'), error: write('error') }
-  warnOfIgnored(logger, 'consoleLogger', options, { names: ['level'] })
+  // Not with ignored-options.ts, which an import of the package would then load.
+  const ignored = Object.keys(options).filter(name => name !== 'level')
+  if (ignored.length > 0)
+    logger.warn('consoleLogger does not have these options, and ignores them. Did you mean level?', {
+      options: ignored,
+    })
   return logger
 }
 
@@ -58,6 +64,8 @@ export interface PinoLike {
 }
 
 /**
+ * Makes a `Logger` of a pino instance.
+ *
  * @example Peer.open({ …, logger: pinoLogger(pino({ name: 'coordination' })) })
  * @throws BAD_OPTIONS when one of the methods is missing
  */

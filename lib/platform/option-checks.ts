@@ -10,6 +10,8 @@ import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
 export type Check = (value: unknown) => string | undefined
 export type Checks<Options = Record<string, unknown>> = Readonly<Record<keyof Options, Check>>
 
+type Defined<Options> = { [Name in keyof Options]: Exclude<Options[Name], undefined> }
+
 interface Range {
   readonly min: number
   readonly max: number
@@ -41,12 +43,12 @@ export function nestedOptions<Options>(
   checks: Checks<Options>,
   errors: string[],
   required: readonly string[] = [],
-): Options | undefined {
+): Defined<Options> | undefined {
   if (!isRecord(given)) return void errors.push(`${name} must be an object`)
   const options = defined(given)
   const found = optionErrors(options, checks, { prefix: `${name}.`, required })
   errors.push(...found)
-  return found.length === 0 ? (options as Options) : undefined
+  return found.length === 0 ? (options as Defined<Options>) : undefined
 }
 
 /** Throws one error with all `errors`, if there are any. `caller` is the function that took the options, or ''. */

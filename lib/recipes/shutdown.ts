@@ -9,12 +9,14 @@ import { SHUTDOWN, Shutdown } from '../platform/shutdown.js'
 import { checkNames } from './lease/recipe-options.js'
 import { checkWait } from './lease/scope.js'
 
+/** Options of `untilShutdown`. */
 export interface ShutdownOptions {
   /** How long the work may take after the signal, in ms. Then the peer or client closes anyway. @default 5000 */
   readonly timeout?: number | undefined
 }
 
-interface Closable {
+/** What `untilShutdown` closes: a peer or a client. */
+export interface Closable {
   close(): Promise<void>
 }
 

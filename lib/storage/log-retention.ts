@@ -6,6 +6,7 @@
  * - A reader that is too slow gets HISTORY_PURGED, never a gap.
  */
 import { ZooKeeperError } from '../model/errors.js'
+import type { NumberOptions, WithDefaults } from '../model/option-types.js'
 import { formatZxid, isAfter, type Zxid } from '../model/zxid.js'
 
 const MIB = 1024 * 1024
@@ -25,13 +26,22 @@ export const retentionNumbers = {
   logPinnedBytesMax: { min: 0, max: 1024 * 1024 * MIB, byDefault: 256 * MIB },
 } as const
 
-export type LogRetention = { readonly [Name in keyof typeof retentionNumbers]?: number }
+/** The options of `Peer.open` for how much of the log stays. */
+export type LogRetention = NumberOptions<typeof retentionNumbers>
+export type ResolvedRetention = WithDefaults<LogRetention>
 
-export const DEFAULT_RETENTION: Required<LogRetention> = {
+export const DEFAULT_RETENTION: ResolvedRetention = {
   logBytesKept: retentionNumbers.logBytesKept.byDefault,
   logEntriesKept: retentionNumbers.logEntriesKept.byDefault,
   logAgeMsKept: retentionNumbers.logAgeMsKept.byDefault,
   logPinnedBytesMax: retentionNumbers.logPinnedBytesMax.byDefault,
+}
+
+export function resolveRetention(given: LogRetention): ResolvedRetention {
+  return {
+    ...DEFAULT_RETENTION,
+    ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),
+  }
 }
 
 /** Whether the oldest segment, given by its last entry, may be deleted. `kept` is the log up to the checkpoint. */
@@ -39,7 +49,7 @@ export function mayPurge(
   segment: { readonly last: Zxid; readonly time: number },
   kept: { readonly bytes: number; readonly entries: number },
   checkpointTime: number,
-  retention: Required<LogRetention>,
+  retention: ResolvedRetention,
   pins: HistoryPins,
 ): boolean {
   const { logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax } = retention

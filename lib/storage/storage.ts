@@ -17,6 +17,7 @@ import type { ReplicaChanges, ReplicaImage } from '../model/tree/replica-image.j
 import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
 import type { ZnodeHistory } from './znode-history.js'
 
+/** The ensemble and the peer to which a storage belongs. */
 export interface StorageIdentity {
   /** Name given by the user; the peers of one ensemble share it. */
   readonly ensemble: string
@@ -30,6 +31,7 @@ export interface StorageIdentity {
   readonly place?: string
 }
 
+/** What a storage finds when it opens. */
 export interface Recovered {
   readonly identity: StorageIdentity
   readonly epochs: Epochs
@@ -70,8 +72,10 @@ export interface LostHistory {
 
 /** The metadata files. `members`: the member list and the known addresses. `join`: the state of the peer's join. */
 export const noteNames = ['members', 'join'] as const
+/** The name of a small document that a storage keeps beside the log. */
 export type NoteName = (typeof noteNames)[number]
 
+/** The disk of a peer: its log, its checkpoint and its epochs. */
 export interface Storage {
   /**
    * Called once, before every other call except `readNote` and `saveNote`.
@@ -154,23 +158,27 @@ export interface Storage {
   close(): Promise<void>
 }
 
+/** The bytes that a storage takes on disk. */
 export interface StorageSizes {
   readonly tree: number
   readonly log: number
 }
 
+/** The zxid, the time and the digest of a snapshot. */
 export interface SnapshotHeader {
   readonly zxid: Zxid
   readonly time: number
   readonly digest: StateDigest
 }
 
+/** A snapshot for another peer, as chunks of bytes. */
 export interface SnapshotReader extends SnapshotHeader {
   /** Chunks of at most 256 KiB (docs/internals/format.md). Every implementation and every read gives the same ones. */
   readonly chunks: AsyncIterable<Uint8Array>
   close(): Promise<void>
 }
 
+/** Receives the chunks of a leader's snapshot, and then replaces the stored state. */
 export interface SnapshotInstaller {
   write(chunk: Uint8Array): Promise<void>
   /**

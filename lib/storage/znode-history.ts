@@ -5,6 +5,7 @@
  * - An installed snapshot begins a new history.
  */
 
+import type { NumberOptions, WithDefaults } from '../model/option-types.js'
 import type { PieceSummary, ReplacedQuery, ReplacedZnode } from '../model/tree/history-piece.js'
 import type { Zxid } from '../model/zxid.js'
 
@@ -19,8 +20,9 @@ export const historyNumbers = {
   ageMs: { min: 1, max: 10 * 365 * 86_400_000, byDefault: 10 * 365 * 86_400_000 },
 } as const
 
-export type HistoryKept = { readonly [Name in keyof typeof historyNumbers]?: number }
-export type HistoryLimits = Required<HistoryKept>
+/** The option `historyKept`: how much of the past of the znodes stays. */
+export type HistoryKept = NumberOptions<typeof historyNumbers>
+export type HistoryLimits = WithDefaults<HistoryKept>
 
 export function historyLimits(kept: HistoryKept): HistoryLimits {
   const { changes, bytes, ageMs } = historyNumbers
@@ -33,6 +35,7 @@ export function historyLimits(kept: HistoryKept): HistoryLimits {
 
 export type { ReplacedQuery }
 
+/** The past states of znodes that a storage keeps. */
 export interface ZnodeHistory {
   /** Changes after this txn are kept. */
   readonly since: Zxid

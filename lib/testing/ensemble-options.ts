@@ -3,6 +3,7 @@
 import type { PeerOptions } from '../host/options/peer-options.js'
 import { ZooKeeperError } from '../model/errors.js'
 import { VOTERS_MAX } from '../model/members/ensemble-config.js'
+import type { WithDefaults } from '../model/option-types.js'
 import type { Logger } from '../platform/logger.js'
 import {
   aFunction,
@@ -21,28 +22,39 @@ import {
 /** Options of `openEnsemble`. */
 export interface EnsembleOptions {
   /** Seeds all random numbers: the same seed gives the same run. A whole number. @default 1 */
-  readonly seed?: number
+  readonly seed?: number | undefined
   /**
    * `virtual`: time passes only while the test waits, as fast as the machine allows. `real`: the system's time.
    * @default 'virtual'
    */
-  readonly clock?: 'virtual' | 'real'
+  readonly clock?: 'virtual' | 'real' | undefined
   /** Members that do not vote, numbered after the voters. @default 0 */
-  readonly observers?: number
+  readonly observers?: number | undefined
   /** Mean delay of a message, in ms. @default 1, and 0 with a real clock */
-  readonly networkMs?: number
+  readonly networkMs?: number | undefined
   /** Mean duration of a write, in ms. @default 1, and 0 with a real clock */
-  readonly diskMs?: number
+  readonly diskMs?: number | undefined
   /** Options of every peer, as for `Peer.open`. @default those of Peer.open; with a real clock { tickMs: 100 } */
-  readonly peer?: Omit<
-    PeerOptions,
-    'id' | 'dataDir' | 'storage' | 'transport' | 'members' | 'clock' | 'random' | 'logger' | 'ensemble' | 'clientPort'
-  >
+  readonly peer?:
+    | Omit<
+        PeerOptions,
+        | 'id'
+        | 'dataDir'
+        | 'storage'
+        | 'transport'
+        | 'members'
+        | 'clock'
+        | 'random'
+        | 'logger'
+        | 'ensemble'
+        | 'clientPort'
+      >
+    | undefined
   /** Makes the logger of a peer, from the peer's id. @default silent */
-  readonly logger?: (peer: number) => Logger
+  readonly logger?: ((peer: number) => Logger) | undefined
 }
 
-export interface ResolvedEnsembleOptions extends Required<Omit<EnsembleOptions, 'logger'>> {
+export interface ResolvedEnsembleOptions extends WithDefaults<Omit<EnsembleOptions, 'logger'>> {
   readonly size: number
   readonly logger: EnsembleOptions['logger']
 }

@@ -18,6 +18,7 @@ import { transportError } from '../../lib/platform/transport/transport-errors.js
 import { withBlueprint } from '../blueprint.js'
 import { StreamSockets } from '../stream-sockets.js'
 
+/** Options of `ipc`. */
 export interface IpcOptions {
   /**
    * An absolute path of at most 107 bytes (103 outside Linux). Its directory must belong to this user and have mode

@@ -24,14 +24,19 @@ interface MemoryListener {
 /** The registry of peers by name. Opaque: make it with `memoryNetwork()` and give it to `memory()`. */
 export interface MemoryNetwork {
   /** For the transports: the listener of each name. */
-  readonly listeners: Map<string, MemoryListener>
+  readonly listeners: Map<string, unknown>
 }
 
-/** @example const network = memoryNetwork(); const one = memory({ network, name: '1' }) */
+/**
+ * Makes a network in which the transports of `memory` find each other.
+ *
+ * @example const network = memoryNetwork(); const one = memory({ network, name: '1' })
+ */
 export function memoryNetwork(): MemoryNetwork {
   return { listeners: new Map() }
 }
 
+/** Options of `memory`. */
 export interface MemoryOptions {
   /** Made by `memoryNetwork()`. Peers find only peers of the same network. */
   readonly network: MemoryNetwork
@@ -48,6 +53,8 @@ const checks: Checks<MemoryOptions> = {
 }
 
 /**
+ * A transport between peers in one process.
+ *
  * @example
  * const network = memoryNetwork()
  * const transport = memory({ network, name: 'one' }) // its address: memory://one
@@ -94,7 +101,7 @@ class MemoryTransport implements Transport {
         accept(link)
       },
       forget: link => this.#forget(link),
-    })
+    } satisfies MemoryListener)
   }
 
   dial(address: string, { signal }: { readonly signal: AbortSignal }): Promise<Connection> {
@@ -142,7 +149,9 @@ class MemoryTransport implements Transport {
   #onEmpty: (() => void) | undefined
 
   #listenerAt(address: string): MemoryListener | undefined {
-    return address.startsWith(SCHEME) ? this.#network.listeners.get(address.slice(SCHEME.length)) : undefined
+    return address.startsWith(SCHEME)
+      ? (this.#network.listeners.get(address.slice(SCHEME.length)) as MemoryListener | undefined)
+      : undefined
   }
 
   #connect(address: string, listener: MemoryListener): MemoryLink {

@@ -34,41 +34,42 @@ export interface TlsOptions {
    * Subject alternative names (DNS names or IP addresses) that are accepted from the other side.
    * @default the dialled host. A peer that dials may have any name that `ca` has signed.
    */
-  readonly names?: readonly string[]
+  readonly names?: readonly string[] | undefined
 }
 
+/** Options of `tcp`. */
 export interface TcpOptions {
   /** 0 takes a free port. `address` has the actual one once the transport listens. */
   readonly port: number
   /** The interface to listen at: an IP address or a name. @default '127.0.0.1' */
-  readonly host?: string
+  readonly host?: string | undefined
   /** Where others dial this peer, `tcp://host:port`, if that is not `host` and `port` (a wildcard host, NAT). */
-  readonly advertise?: string
-  readonly tls?: TlsOptions
+  readonly advertise?: string | undefined
+  readonly tls?: TlsOptions | undefined
   /**
    * An alternative to `tls`: at least 16 random bytes (`openssl rand -base64 32`). An eavesdropper can try weak ones
    * offline. Text counts as UTF-8. The secret authenticates peers and encrypts their links.
    * A list has one or two secrets, in any order. Two peers link if they have one in common.
    * @example secret: [newSecret, oldSecret]
    */
-  readonly secret?: string | Uint8Array | readonly (string | Uint8Array)[]
+  readonly secret?: string | Uint8Array | readonly (string | Uint8Array)[] | undefined
   /**
    * In place of `secret`: a text file with one or two secrets, each on a line. The peer reads it again every second.
    * It keeps its secrets while the file is missing, empty or malformed.
    * @example secretFile: '/run/secrets/shop-peers'
    */
-  readonly secretFile?: string
+  readonly secretFile?: string | undefined
   /**
    * Refuses peers that have the secret and cannot encrypt: those of release 0.2, and those on Bun, Deno or Electron.
    * @default false
    */
-  readonly requireEncryption?: boolean
+  readonly requireEncryption?: boolean | undefined
   /**
    * Allows a host outside loopback without `tls` or a secret. Any program that reaches the port can then change all
    * data.
    * @default false
    */
-  readonly insecure?: boolean
+  readonly insecure?: boolean | undefined
 }
 
 export interface ResolvedTcpOptions {

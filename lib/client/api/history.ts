@@ -2,6 +2,7 @@
 import type { HistoryOptions, PastData, RestoreOptions, ZnodeChange, ZnodeDiff } from '../calls/history.js'
 import type { CallOptions } from '../values/client-options.js'
 
+/** The calls of a `Client` on past states of znodes. */
 export interface ClientHistory<T> {
   /**
    * The changes of a znode, the latest first: time, session, and the state before and after. The history is limited by

@@ -4,6 +4,7 @@ import type { MemberList } from '../../model/members/member-entries.js'
 import type { ReadOptions } from '../calls/freshness.js'
 import type { ReconfigureOptions } from '../calls/reconfigure.js'
 
+/** The calls of a `Client` on the member list. */
 export interface ClientMembers {
   /**
    * Changes the members of the ensemble, as `peer.reconfigure` does. It needs the permission to write

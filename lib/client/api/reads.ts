@@ -18,6 +18,7 @@ export interface WalkedZnode<T> extends Data<T> {
   readonly path: string
 }
 
+/** The reads of a `Client`. */
 export interface ClientReads<T> {
   /**
    * A znode's value, Stat and zxid, from the connected replica. Rejects with NO_NODE, CODEC_ERROR.

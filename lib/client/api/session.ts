@@ -4,6 +4,7 @@ import type { ClientIdentity } from '../../model/messages/response.js'
 import type { ClientState, SessionInfo } from '../session/session-types.js'
 import type { CallOptions } from '../values/client-options.js'
 
+/** The state, the identities and the end of the session of a `Client`. */
 export interface ClientSession {
   /**
    * The state of the session now and whenever it changes; completes after `closed`.

@@ -4,6 +4,7 @@ import type { Mirror, MirrorOptions } from '../mirror/mirror.js'
 import type { ChangeRecord, ChangesOptions } from '../streams/changes.js'
 import type { ChildrenState, DataState, ExistsState, SubtreeState, ZnodeEvent } from '../streams/streams.js'
 
+/** The observables of a `Client`. */
 export interface ClientStreams<T> {
   /**
    * A znode's value now and after every change. A missing znode is a state too.

@@ -5,13 +5,16 @@ import type { CreateStepOptions, MultiOp, MultiResults, VersionOption } from '..
 import type { CallOptions } from '../values/client-options.js'
 import type { Stat } from '../values/stat.js'
 
+/** Options of `create`. */
 export interface CreateOptions extends CallOptions, CreateStepOptions {
   /** Creates missing ancestors, without data and with the same ACL. @default false */
   readonly parents?: boolean | undefined
   /** Succeeds if the znode exists, whatever its data. @default false */
   readonly ifMissing?: boolean | undefined
 }
+/** Options of a write that can depend on a version. */
 export interface VersionOptions extends CallOptions, VersionOption {}
+/** Options of `set`. */
 export interface SetOptions extends VersionOptions {
   /** Creates a missing znode. Excludes `version`. @default false */
   readonly upsert?: boolean | undefined
@@ -25,6 +28,7 @@ export interface UpsertOptions extends CallOptions {
   /** With `upsert`, also creates missing ancestors, without data. @default false */
   readonly parents?: boolean | undefined
 }
+/** Options of `delete`. */
 export interface DeleteOptions extends VersionOptions {
   /** Deletes the descendants first. Not atomic. @default false */
   readonly recursive?: boolean | undefined
@@ -32,6 +36,7 @@ export interface DeleteOptions extends VersionOptions {
   readonly ifExists?: boolean | undefined
 }
 
+/** The writes of a `Client`. */
 export interface ClientWrites<T> {
   /**
    * Creates a znode and resolves with its final path.

@@ -49,11 +49,13 @@ export interface ZnodeChange<T> extends ZnodeDiff<T> {
   readonly session: bigint
 }
 
+/** Options of `history`. */
 export interface HistoryOptions extends CallOptions {
   /** The most changes to return, from 1 to 10,000. @default 100 */
   readonly limit?: number | undefined
 }
 
+/** Options of `restoreAt`. */
 export interface RestoreOptions extends CallOptions {
   /** Also restores the descendants. @default false */
   readonly recursive?: boolean | undefined

@@ -17,12 +17,14 @@ import { ReadsAndWrites, type Step, TransactionView } from './transaction-view.j
 import type { Updates } from './updates.js'
 import { VersionChecks } from './version-checks.js'
 
+/** Options of `transact`. */
 export interface TransactOptions extends CallOptions {
   /** How often the function may run before the call rejects with BAD_VERSION. @default 100 */
   readonly attemptsMax?: number | undefined
 }
 const ATTEMPTS_MAX = 100
 
+/** The function that `transact` runs. It may run several times. */
 export type Transaction<T, R> = (view: TransactionView<T>) => R | PromiseLike<R>
 
 export function transact<T, R>(

@@ -8,6 +8,7 @@ import type { ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import type { Stat } from '../values/stat.js'
 
+/** The result of `op.create`. */
 export interface Created {
   /** The final path, with the number of a sequential znode. */
   readonly path: string
@@ -15,31 +16,38 @@ export interface Created {
 }
 
 declare const result: unique symbol
-interface Step<R> {
+/** What all steps of a `multi` have. `R` is the type of the step's result. */
+export interface MultiOpStep<R> {
   readonly path: string
   /** The type of the step's result; there is no such property at run time. */
   readonly [result]?: R
 }
-export interface CreateStep<T> extends Step<Created> {
+/** The step of a `multi` that `op.create` makes. */
+export interface CreateStep<T> extends MultiOpStep<Created> {
   readonly kind: 'create'
   readonly value: T | undefined
   readonly options: CreateStepOptions
 }
-export interface SetStep<T> extends Step<Stat> {
+/** The step of a `multi` that `op.set` makes. */
+export interface SetStep<T> extends MultiOpStep<Stat> {
   readonly kind: 'set'
   readonly value: T | undefined
   readonly options: VersionOption
 }
-export interface DeleteStep extends Step<undefined> {
+/** The step of a `multi` that `op.delete` makes. */
+export interface DeleteStep extends MultiOpStep<undefined> {
   readonly kind: 'delete'
   readonly options: VersionOption
 }
-export interface CheckStep extends Step<undefined> {
+/** The step of a `multi` that `op.check` makes. */
+export interface CheckStep extends MultiOpStep<undefined> {
   readonly kind: 'check'
   readonly options: VersionOption
 }
+/** A step of a `multi`. `op` makes them. */
 export type MultiOp<T> = CreateStep<T> | SetStep<T> | DeleteStep | CheckStep
 
+/** The kind and the ACL of a new znode. */
 export interface CreateStepOptions {
   /** The znode is deleted when this session ends. @default false */
   readonly ephemeral?: boolean | undefined
@@ -52,6 +60,7 @@ export interface CreateStepOptions {
   /** @default the client's `acl`; without one, every client has all rights */
   readonly acl?: Acl | undefined
 }
+/** Makes a write depend on the version of its znode. */
 export interface VersionOption {
   /** The version that the znode must have. @default any */
   readonly version?: number | undefined
@@ -59,17 +68,20 @@ export interface VersionOption {
 
 /** The results of a multi: one per step, of the step's type, in order. */
 export type MultiResults<Ops extends readonly unknown[]> = {
-  -readonly [K in keyof Ops]: Ops[K] extends Step<infer R> ? R : never
+  -readonly [K in keyof Ops]: Ops[K] extends MultiOpStep<infer R> ? R : never
 }
 
+/** The step of a `multiRead` that `op.get` makes. */
 export interface GetStep {
   readonly kind: 'get'
   readonly path: string
 }
+/** The step of a `multiRead` that `op.getChildren` makes. */
 export interface GetChildrenStep {
   readonly kind: 'getChildren'
   readonly path: string
 }
+/** A step of a `multiRead`. `op` makes them. */
 export type ReadOp = GetStep | GetChildrenStep
 
 /** The result of `op.get`. */

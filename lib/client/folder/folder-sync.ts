@@ -15,6 +15,7 @@ import { DANGLING, type FolderContent, type FolderSide, TargetChanged } from './
 import { type Contents, type PlannedChange, planSync, type SyncPlan } from './sync-plan.js'
 import type { TreeContent, TreeSide } from './tree-side.js'
 
+/** A znode or a file that a pass of `syncFolder` has created, changed or deleted. */
 export interface FolderChange {
   readonly kind: 'created' | 'changed' | 'deleted'
   /** The znode. */

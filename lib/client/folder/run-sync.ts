@@ -22,6 +22,7 @@ import { FolderSide } from './folder-side.js'
 import { type FolderPass, FolderSync } from './folder-sync.js'
 import { TreeSide } from './tree-side.js'
 
+/** Options of `syncFolder`. */
 export interface SyncFolderOptions {
   /** Which side is the target of the sync. @default 'toTree' */
   readonly direction?: 'toTree' | 'toFolder' | undefined

@@ -12,6 +12,7 @@ import type { TracedCall } from '../../platform/tracing/call-spans.js'
  */
 export type ClientState = 'connecting' | 'connected' | 'suspended' | 'expired' | 'closed'
 
+/** The id and the timeout of a session. */
 export interface SessionInfo {
   /** As in `stat.ephemeralOwner`. */
   readonly id: bigint

@@ -209,7 +209,7 @@ export interface Explanation {
   /** `[secret]` for a secret. If there are any secrets, also for each unused setting. */
   readonly value: unknown
   /** `schema`: a default of the schema itself. */
-  readonly from: Origin['from'] | 'schema'
+  readonly from: 'default' | 'znode' | 'environment' | 'schema'
   /** The path of the znode, or the name of the variable. */
   readonly at?: string
   /** When the znode was last set. Values from other sources are fixed since the start of the process. */

@@ -6,7 +6,7 @@ import { badArguments, type CallOptions, callNames, checkCallOptions, checkCodec
 import type { Codec } from '../values/codec.js'
 import { copyOf, isPlainObject } from '../values/frozen.js'
 import { checkSchema, type StandardSchema } from '../values/schema.js'
-import { checkEnvironment, type Variables } from './environment.js'
+import { checkEnvironment } from './environment.js'
 import { variablesWithFiles } from './file-variables.js'
 import { Settings } from './live-settings.js'
 import { MergedSources, schemaLike } from './merged-sources.js'
@@ -28,7 +28,7 @@ export interface SettingsOptions extends CallOptions {
    */
   readonly env?: string | Readonly<Record<string, string>> | undefined
   /** The environment variables. They are read once. @default process.env */
-  readonly variables?: Variables | undefined
+  readonly variables?: Readonly<Record<string, string | undefined>> | undefined
   /** Settings (and their children) that `explain()`, errors and warnings hide. @example ['password', 'tls.key'] */
   readonly secrets?: readonly string[] | undefined
   /** How the znodes are encoded. @default JSON, or plain text in the znodes below `path` */

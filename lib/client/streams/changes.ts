@@ -27,7 +27,8 @@ export interface ChangesOptions {
   /** False for the znode alone, without those below it. @default true */
   readonly recursive?: boolean | undefined
 }
-interface FeedRecord {
+/** What every record of `changes$` has. */
+export interface FeedRecord {
   /** The transaction, or the last one that the snapshot contains. */
   readonly zxid: bigint
   /** Pass it as `since` to resume after this record. It is plain text, for a file or a database column. */
@@ -64,6 +65,7 @@ export interface ResynchronisedRecord<T> extends FeedRecord {
   /** The paths in `znodes` that were created or set after the last record, sorted. */
   readonly changed: readonly string[]
 }
+/** The change of one znode in a transaction of `changes$`. */
 export interface FeedChange<T> {
   readonly kind: 'created' | 'changed' | 'deleted'
   readonly path: string

@@ -21,6 +21,7 @@ import { onAbort } from '../../platform/waits.js'
  */
 export type SlowReader = 'latest' | 'pause' | { readonly buffer: number }
 
+/** Options of `iterate`. */
 export interface IterateOptions<S extends SlowReader = SlowReader> {
   /** Ends the loop with ABORTED. */
   readonly signal?: AbortSignal | undefined
@@ -39,7 +40,7 @@ export class Overflow {
 }
 
 /** With `pause`, a function can resume after the last value that the reader got. `last` is undefined at first. */
-export type Source<T> = Observable<T> | ((last: T | undefined) => Observable<T>)
+export type IterateSource<T> = Observable<T> | ((last: T | undefined) => Observable<T>)
 
 const WAITING_MAX = 1024
 
@@ -56,11 +57,17 @@ const WAITING_MAX = 1024
  * }
  */
 export function iterate<T>(
-  source: Source<T>,
+  source: IterateSource<T>,
   options: IterateOptions<{ readonly buffer: number }> & { readonly slow: { readonly buffer: number } },
 ): AsyncIterableIterator<T | Overflow>
-export function iterate<T>(source: Source<T>, options?: IterateOptions<'latest' | 'pause'>): AsyncIterableIterator<T>
-export function iterate<T>(source: Source<T>, options: IterateOptions = {}): AsyncIterableIterator<T | Overflow> {
+export function iterate<T>(
+  source: IterateSource<T>,
+  options?: IterateOptions<'latest' | 'pause'>,
+): AsyncIterableIterator<T>
+export function iterate<T>(
+  source: IterateSource<T>,
+  options: IterateOptions = {},
+): AsyncIterableIterator<T | Overflow> {
   const { signal, slow, ...others } = options
   const [unknown] = Object.keys(others)
   if (unknown !== undefined) throw refused(`${unknown} is not an option; write { slow: { buffer: 100 }, signal }`)

@@ -52,6 +52,7 @@ export type ChildrenState = StateOrigin &
     | { readonly exists: true; readonly children: readonly string[]; readonly stat: Stat }
     | { readonly exists: false; readonly children: readonly string[]; readonly stat: undefined }
   )
+/** A znode in a state of `subtree$`. */
 export interface SubtreeZnode<T> extends Validity {
   readonly value: T | undefined
   readonly stat: Stat

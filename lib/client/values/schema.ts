@@ -21,10 +21,12 @@ export interface StandardSchema<Output> {
     readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>
   }
 }
-type SchemaResult<Output> =
+/** What a Standard Schema returns: the valid value, or the issues. */
+export type SchemaResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | { readonly issues: readonly StandardIssue[] }
-interface StandardIssue {
+/** One way in which a value violates a Standard Schema. */
+export interface StandardIssue {
   readonly message: string
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
 }

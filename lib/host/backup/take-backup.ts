@@ -50,6 +50,7 @@ async function recordAt(zk: Client, index: number, signal: AbortSignal | undefin
   }
 }
 
+/** Options of `peer.backup`. */
 export interface BackupOptions {
   /**
    * Encrypts the backup: text or the contents of a key file, of at least 16 bytes. Text is trimmed.

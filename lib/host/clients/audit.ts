@@ -17,7 +17,11 @@ import { zxidToBigint } from '../../model/zxid.js'
 import type { Logger } from '../../platform/logger.js'
 import { queueMicrotask } from '../../platform/timers.js'
 
-/** @example Peer.open({ …, audit: event => journal.write(event) }) */
+/**
+ * One entry of the audit trail.
+ *
+ * @example Peer.open({ …, audit: event => journal.write(event) })
+ */
 export interface AuditEvent {
   /** Wall-clock milliseconds of the reporting peer. */
   readonly time: number
@@ -41,6 +45,7 @@ export interface AuditEvent {
   readonly zxid: bigint | undefined
 }
 
+/** The option `audit`: it gets each entry of the audit trail. */
 export type AuditListener = (event: AuditEvent) => void
 
 interface AuditDependencies {

@@ -21,6 +21,7 @@ export interface ViewedZnode {
   readonly stat: Stat
 }
 
+/** `peer.view`: synchronous reads of this peer's replica. */
 export interface ReplicaView {
   /** The last transaction that this replica has applied. */
   readonly zxid: bigint

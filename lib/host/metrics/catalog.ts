@@ -85,7 +85,8 @@ export const catalog = {
   zk_max_proposal_size: ['gauge', "Bytes of this leader's largest proposal."],
 } as const satisfies Record<string, readonly [type: MetricType, help: string]>
 
-type MetricType = 'gauge' | 'counter' | 'histogram' | 'summary'
+/** The type of a metric, as in Prometheus. */
+export type MetricType = 'gauge' | 'counter' | 'histogram' | 'summary'
 
 /** The names of the metrics of these types. */
 export type MetricName<Type extends MetricType = MetricType> = {
@@ -98,15 +99,19 @@ export const OWN_LABELS = [
   ...(['operation', 'part', 'quantile', 'reason', 'role', 'station', 'thread'] as const),
 ] as const
 
+/** The values of labels, by name. */
 export type MetricLabels = Readonly<Record<string, string>>
 
-type SampleLabels = MetricLabels & { readonly [Name in (typeof OWN_LABELS)[number]]?: string }
+/** The labels of a sample: vivarium's own, and those of the application. */
+export type SampleLabels = MetricLabels & { readonly [Name in (typeof OWN_LABELS)[number]]?: string }
 
+/** The value of a gauge or a counter with one set of labels. */
 export interface ValueSample {
   readonly labels: SampleLabels
   readonly value: number
 }
 
+/** The observations of a histogram or a summary with one set of labels. */
 export interface DistributionSample {
   readonly labels: SampleLabels
   readonly count: number
@@ -115,18 +120,21 @@ export interface DistributionSample {
   readonly buckets: readonly { readonly le: number; readonly count: number }[]
 }
 
+/** A gauge or a counter. */
 export interface ValueMetric {
   readonly type: 'gauge' | 'counter'
   readonly help: string
   readonly samples: readonly ValueSample[]
 }
 
+/** A histogram or a summary. */
 export interface DistributionMetric {
   readonly type: 'histogram' | 'summary'
   readonly help: string
   readonly samples: readonly DistributionSample[]
 }
 
+/** One metric of `peer.metrics()`. */
 export type Metric = ValueMetric | DistributionMetric
 
 /**

@@ -12,6 +12,7 @@ import {
 } from '../../platform/option-checks.js'
 import { type MetricLabels, OWN_LABELS } from './catalog.js'
 
+/** Options of `peer.metrics`. */
 export interface MetricsOptions {
   /** 'prometheus' gives the text that Prometheus scrapes. @default 'data' */
   readonly format?: 'data' | 'prometheus' | undefined

@@ -5,6 +5,7 @@
 
 import { Access } from '../../core/tree/access.js'
 import { isText } from '../../model/messages/request-check.js'
+import type { WithDefaults } from '../../model/option-types.js'
 import { RESERVED_SCHEMES } from '../../model/tree/acl.js'
 import type { AuthScheme } from '../../platform/auth/auth-scheme.js'
 import { standardSchemes } from '../../platform/auth/authenticator.js'
@@ -12,32 +13,33 @@ import { DIGEST_ALGORITHM, isDigestAlgorithm } from '../../platform/auth/digest.
 import { aFunction, type Checks, must, trueOrFalse } from '../../platform/option-checks.js'
 import type { AuditListener } from '../clients/audit.js'
 
+/** The options of `Peer.open` for authentication, ACLs and the audit trail. */
 export interface AuthOptions {
   /**
    * `user:BASE64(SHA1("user:password"))` of an operator. A client that authenticates as that user passes every ACL.
    * @default none
    */
-  readonly superDigest?: string
+  readonly superDigest?: string | undefined
   /**
    * The hash of the scheme `digest`, by its name in node:crypto. It must be the same on all peers, and never change
    * (DigestAuthenticationProvider.digestAlg).
    * @default 'sha1'
    */
-  readonly digestAlgorithm?: string
+  readonly digestAlgorithm?: string | undefined
   /** Schemes in addition to `digest`, `ip`, `x509` and `sasl`; the same on all peers. @default none */
-  readonly authSchemes?: readonly AuthScheme[]
+  readonly authSchemes?: readonly AuthScheme[] | undefined
   /** Clients outside this process must authenticate by one of these schemes first. @default none */
-  readonly enforceAuthSchemes?: readonly string[]
+  readonly enforceAuthSchemes?: readonly string[] | undefined
   /** Stores ACLs and does not enforce them. @default false */
-  readonly skipAcl?: boolean
+  readonly skipAcl?: boolean | undefined
   /**
    * Receives audit events: start and stop, authentications, denials, session ends. Each peer reports its own decisions.
    * @default none
    */
-  readonly audit?: AuditListener
+  readonly audit?: AuditListener | undefined
 }
 
-export interface ResolvedAuthOptions extends Required<Omit<AuthOptions, 'superDigest' | 'audit'>> {
+export interface ResolvedAuthOptions extends WithDefaults<Omit<AuthOptions, 'superDigest' | 'audit'>> {
   readonly superDigest: string | undefined
   readonly audit: AuditListener | undefined
 }

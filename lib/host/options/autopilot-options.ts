@@ -1,5 +1,6 @@
 /** The option `autopilot` of Peer.open: its meaning, bounds and checks. */
 import { STAYS, type Stay } from '../../model/members/ensemble-config.js'
+import type { NumberOptions, WithDefaults } from '../../model/option-types.js'
 import { checksFor, chosen, oneOf, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
 
 const DAY_MS = 86_400_000
@@ -11,26 +12,28 @@ export const autopilotNumbers = {
   promoteAfterMs: { min: 0, max: DAY_MS, byDefault: 2000, cfg: 'vivarium.autopilot.promoteAfterMs' },
 } as const
 
-type AutopilotNumbers = { readonly [Name in keyof typeof autopilotNumbers]: number }
-
-/** @example { voters: 5, replaceAfterMs: 300_000 } */
-export interface AutopilotOptions extends Partial<AutopilotNumbers> {
+/**
+ * The option `autopilot` of `Peer.open`.
+ *
+ * @example { voters: 5, replaceAfterMs: 300_000 }
+ */
+export interface AutopilotOptions extends NumberOptions<typeof autopilotNumbers> {
   /** The target number of voters. @default 3, or the initial number in `members` or `bootstrap` */
-  readonly voters?: 3 | 5 | 7
+  readonly voters?: 3 | 5 | 7 | undefined
   /**
    * Whether this member comes back after a stop. Autopilot keeps a majority of the votes with permanent members.
    * @example { stay: ordinal < 3 ? 'permanent' : 'temporary' }
    * @default 'temporary' with `leaveOnClose` or ':memory:', otherwise 'permanent'
    */
-  readonly stay?: Stay
+  readonly stay?: Stay | undefined
   /**
    * Whether `close()` leaves the ensemble, as `leave()` does.
    * @default true if `stay` is given as 'temporary', and for ':memory:' with `join`; otherwise false
    */
-  readonly leaveOnClose?: boolean
+  readonly leaveOnClose?: boolean | undefined
 }
 
-export type ResolvedAutopilot = Required<AutopilotOptions>
+export type ResolvedAutopilot = WithDefaults<AutopilotOptions>
 
 const VOTERS = [3, 5, 7] as const
 

@@ -4,6 +4,7 @@
  */
 
 import { isText, utf8Bytes } from '../../model/messages/request-check.js'
+import type { NumberOptions, WithDefaults } from '../../model/option-types.js'
 import type {
   ClientSaslOptions,
   ClientTlsOptions,
@@ -128,55 +129,57 @@ export const clientPortFractions = {
   connectionDropDecreaseRatio: { byDefault: 0, cfg: 'connection_throttle_decrease_ratio' },
 } as const
 
-type Numbers = { readonly [Name in keyof typeof clientPortNumbers]?: number }
-type Fractions = { readonly [Name in keyof typeof clientPortFractions]?: number }
-
-export interface ClientPortOptions extends Numbers, Fractions {
+/** The option `clientPort` of `Peer.open`: the port for ZooKeeper's clients, and its limits. */
+export interface ClientPortOptions
+  extends NumberOptions<typeof clientPortNumbers>,
+    NumberOptions<typeof clientPortFractions> {
   /** 0 picks a free port, which `peer.clientPort` reports. @default 2281 with `tls` and no `tls.port`, else none */
-  readonly port?: number
+  readonly port?: number | undefined
   /** TLS. `port` then takes no plain connections, unless `tls.port` or `tls.portUnification` is given. @default none */
-  readonly tls?: ClientTlsOptions
+  readonly tls?: ClientTlsOptions | undefined
   /** Users for SASL DIGEST-MD5. @default none */
-  readonly sasl?: ClientSaslOptions
+  readonly sasl?: ClientSaslOptions | undefined
   /**
    * The names that a client may send by the scheme `ensemble`. Any other closes its connection; `[]` admits all
    * (ensembleAuthName).
    * @example { port: 2181, ensembleNames: ['shop'] }
    * @default none: the scheme is unknown
    */
-  readonly ensembleNames?: readonly string[]
+  readonly ensembleNames?: readonly string[] | undefined
   /**
    * A Unix socket, with or without `port`: `connect('unix:/run/app.sock')`. At most 100 bytes (96 outside Linux), in a
    * directory that exists. It has no TLS. On Windows it is a pipe: `\\.\pipe\name`.
    * @default none
    */
-  readonly path?: string
+  readonly path?: string | undefined
   /** The permissions of that socket. `0o660` admits its group too. @default 0o600 */
-  readonly pathMode?: number
+  readonly pathMode?: number | undefined
   /** The address to listen on. `'0.0.0.0'` is every IPv4 address, `'::'` every address. @default '127.0.0.1' */
-  readonly host?: string
+  readonly host?: string | undefined
   /** With `false`, this port accepts no clients while the peer leads (leaderServes). @default true */
-  readonly leaderServes?: boolean
+  readonly leaderServes?: boolean | undefined
   /** Enables TCP keep-alive on client connections (clientTcpKeepAlive). @default false */
-  readonly keepAlive?: boolean
+  readonly keepAlive?: boolean | undefined
   /**
    * Four-letter words that are answered; `'*'` for all (4lw.commands.whitelist).
    * @default ['srvr'], in read-only mode also 'isro'
    */
-  readonly fourLetterWords?: readonly string[]
+  readonly fourLetterWords?: readonly string[] | undefined
   /** ZooKeeper's AdminServer: `GET /commands/NAME` answers in JSON. A port, or options. @default none */
-  readonly adminServer?: number | AdminServerOptions
+  readonly adminServer?: number | AdminServerOptions | undefined
   /**
    * Drops a request that was in the throttle queue longer than its session's timeout, and closes its connection
    * (request_stale_latency_check).
    * @default false
    */
-  readonly requestThrottleDropLate?: boolean
+  readonly requestThrottleDropLate?: boolean | undefined
   /**
    * The token cost of a new, a resumed and a new local session, instead of 1 (connection_throttle_weight_enabled).
    * @default none
    */
-  readonly connectionTokenWeights?: { readonly global: number; readonly renew: number; readonly local: number }
+  readonly connectionTokenWeights?:
+    | { readonly global: number; readonly renew: number; readonly local: number }
+    | undefined
 }
 
 /** ZooKeeper's AdminServer. It is off by default, since every client that can connect may use its commands. */
@@ -187,20 +190,20 @@ export interface AdminServerOptions {
    * The address to listen on. `'0.0.0.0'` is every IPv4 address, `'::'` every address (admin.serverAddress).
    * @default '127.0.0.1'
    */
-  readonly host?: string
+  readonly host?: string | undefined
   /** The path prefix of the commands (admin.commandURL). @default '/commands' */
-  readonly path?: string
+  readonly path?: string | undefined
   /** An idle connection is closed after this time (admin.idleTimeout). @default 30_000 */
-  readonly idleTimeoutMs?: number
+  readonly idleTimeoutMs?: number | undefined
   /**
    * Whether `snapshot` returns all data, in the format of Apache ZooKeeper, to clients with every permission on the
    * root (admin.snapshot.enabled).
    * @default false
    */
-  readonly snapshots?: boolean
+  readonly snapshots?: boolean | undefined
 }
 
-type ResolvedAdminServer = Required<AdminServerOptions>
+type ResolvedAdminServer = WithDefaults<AdminServerOptions>
 
 type Weights = ClientPortOptions['connectionTokenWeights']
 
@@ -215,7 +218,7 @@ interface Absent {
   readonly adminServer: ResolvedAdminServer | undefined
 }
 
-export type ResolvedClientPort = Required<Omit<ClientPortOptions, keyof Absent>> & Absent
+export type ResolvedClientPort = WithDefaults<Omit<ClientPortOptions, keyof Absent>> & Absent
 
 const checks: Checks = {
   ...checksFor(clientPortNumbers, wholeNumber),

@@ -7,6 +7,7 @@ import type { Transport } from '../../platform/transport/transport.js'
 /** Returns seeds, in the form of `join`. `signal` aborts when the result is no longer needed. */
 export type FindSeeds = (signal: AbortSignal) => readonly string[] | Promise<readonly string[]>
 
+/** The options of `Peer.open` for finding and joining an ensemble. */
 export interface JoinOptions {
   /**
    * Where other peers are found, in place of `id` and `members`. A seed is an address of the transport,
@@ -15,15 +16,15 @@ export interface JoinOptions {
    * @example join: 'dns://shop-peers:2888'
    * @example join: ['tcp://10.0.0.1:2888', 'tcp://10.0.0.2:2888']
    */
-  readonly join?: string | readonly string[] | FindSeeds
+  readonly join?: string | readonly string[] | FindSeeds | undefined
   /**
    * Lets a peer with an empty directory bootstrap the ensemble if `join` finds none: with `expect` voters (3, 5 or 7),
    * or as the `'single'` one.
    * @default this peer only joins
    */
-  readonly bootstrap?: { readonly expect: number } | 'single'
+  readonly bootstrap?: { readonly expect: number } | 'single' | undefined
   /** The failure domain of a joining peer, such as a rack. Autopilot spreads the voters over zones. @default none */
-  readonly zone?: string
+  readonly zone?: string | undefined
   /**
    * The consent to recover from a lost majority: the token that `health()` and the log print with what may be lost. One
    * process with it is enough, also an empty one. A token names one loss, so the option can stay.
@@ -34,9 +35,9 @@ export interface JoinOptions {
    */
   readonly recover?: string | undefined
   /** How long `Peer.open` waits for an id, in ms. Then it rejects with OPERATION_TIMEOUT. @default no limit */
-  readonly joinTimeoutMs?: number
+  readonly joinTimeoutMs?: number | undefined
   /** Ends the wait for an id: `Peer.open` rejects with ABORTED. It has no effect on an open peer. */
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
 }
 
 export interface ResolvedJoin {
@@ -84,7 +85,9 @@ function isExpectation(value: unknown): boolean {
   )
 }
 
-type Given = JoinOptions & { readonly transport?: Transport } & Partial<Record<'id' | 'members' | 'storage', unknown>>
+type Given = JoinOptions & { readonly transport?: Transport | undefined } & Partial<
+    Record<'id' | 'members' | 'storage', unknown>
+  >
 
 /** Undefined without `join` and `bootstrap`. Validation errors are added to `errors`. */
 export function resolveJoin(options: Given, errors: string[]): ResolvedJoin | undefined {

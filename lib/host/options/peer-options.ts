@@ -1,6 +1,5 @@
 /** The options of Peer.open: their meaning, bounds and validation. One BAD_OPTIONS error lists all that are invalid. */
 import {
-  type ProtocolChoices,
   type ProtocolOptions,
   protocolNumbers,
   protocolOptions,
@@ -18,6 +17,7 @@ import {
 } from '../../model/members/ensemble-config.js'
 import { type MemberEntries, type MemberOptions, readEntries } from '../../model/members/member-entries.js'
 import { isText } from '../../model/messages/request-check.js'
+import type { NumberOptions, SwitchOptions } from '../../model/option-types.js'
 import type { Random } from '../../model/random.js'
 import { ZERO } from '../../model/zxid.js'
 import { type Clock, systemClock } from '../../platform/clock.js'
@@ -41,7 +41,7 @@ import {
 import type { PoolProbe } from '../../platform/pool-probe.js'
 import { systemRandom } from '../../platform/random.js'
 import type { Transport } from '../../platform/transport/transport.js'
-import { type LogRetention, retentionNumbers } from '../../storage/log-retention.js'
+import { type LogRetention, type ResolvedRetention, retentionNumbers } from '../../storage/log-retention.js'
 import type { Storage } from '../../storage/storage.js'
 import { type HistoryKept, historyNumbers } from '../../storage/znode-history.js'
 import { type AuthOptions, authChecks, type ResolvedAuthOptions, resolveAuthOptions } from './auth-options.js'
@@ -55,74 +55,77 @@ import { type ClientPortOptions, type ResolvedClientPort, resolveClientPort } fr
 import { type JoinOptions, joinChecks, type ResolvedJoin, resolveJoin } from './join-options.js'
 
 /**
+ * Options of `Peer.open`.
+ *
  * @example one peer, nothing on disk: { id: 1, dataDir: ':memory:' }
  * @example { id: 1, dataDir: './data/1', transport: tcp({ port: 2888 }),
  *   members: { 1: 'tcp://10.0.0.1:2888', 2: 'tcp://10.0.0.2:2888', 3: 'tcp://10.0.0.3:2888' } }
  */
 export interface PeerOptions
-  extends Partial<ProtocolChoices>,
+  extends NumberOptions<typeof protocolNumbers>,
+    SwitchOptions<typeof protocolSwitches>,
     LogRetention,
-    Partial<HostNumbers>,
+    NumberOptions<typeof hostNumbers>,
     AuthOptions,
     JoinOptions {
   /** This peer's number in the ensemble, 1 … 254 (ZooKeeper's myid), fixed for a data directory. Not with `join`. */
-  readonly id?: number
+  readonly id?: number | undefined
   /** This peer's own directory. With ':memory:', data survive only while a majority of the processes runs. */
-  readonly dataDir?: string
+  readonly dataDir?: string | undefined
   /** A storage of your own, in place of `dataDir`. */
-  readonly storage?: Storage
+  readonly storage?: Storage | undefined
   /** How this peer reaches the others. A lone peer needs none. */
-  readonly transport?: Transport
+  readonly transport?: Transport | undefined
   /**
    * All peers of the ensemble by id, this one included; the same on all. At most 7 vote. A dynamic configuration in the
    * log (`reconfigEnabled`) takes precedence.
    * @default this peer alone
    */
-  readonly members?: Readonly<Record<number, string | MemberOptions>>
+  readonly members?: Readonly<Record<number, string | MemberOptions>> | undefined
   /** Keeps peers of different ensembles apart. @default 'vivarium' */
-  readonly ensemble?: string
+  readonly ensemble?: string | undefined
   /** Where ZooKeeper's own clients connect: a port of 127.0.0.1, or an object with host and limits. @default none */
-  readonly clientPort?: number | ClientPortOptions
+  readonly clientPort?: number | ClientPortOptions | undefined
   /**
    * Runs the whole peer in a worker thread, so that it keeps running while the application blocks its event loop. The
    * application's own sessions still expire then. Needs `dataDir`, and `tcp()` or `ipc()` as a transport.
    * @default false
    */
-  readonly thread?: boolean
+  readonly thread?: boolean | undefined
   /**
    * Lets the leader maintain the quorum: it promotes standbys, replaces dead voters and removes leaving members. The
    * same on all members. It implies `reconfigEnabled`.
    * @default false
    */
-  readonly autopilot?: boolean | AutopilotOptions
+  readonly autopilot?: boolean | AutopilotOptions | undefined
   /**
    * A new ensemble takes its first epoch from the wall clock. Its fences then pass those of an earlier ensemble whose
    * data are gone. It has no effect on an ensemble that has data. The same on all members.
    * @default true with `join` and ':memory:', otherwise false
    */
-  readonly epochFromClock?: boolean
+  readonly epochFromClock?: boolean | undefined
   /** Whether the peer records counters and timings for `peer.metrics()`. Gauges work without it. @default true */
-  readonly metrics?: boolean
+  readonly metrics?: boolean | undefined
   /** Receives the log messages. @default silent */
-  readonly logger?: Logger
+  readonly logger?: Logger | undefined
   /**
    * Free bytes below which writes are refused with STORAGE_LOW; 0 for never.
    * @default a tenth of the volume, at most 256 MiB
    */
-  readonly diskFreeBytesMin?: number
+  readonly diskFreeBytesMin?: number | undefined
   /**
    * Keeps the history of znodes, for `history`, `getAt`, `diff` and `restoreAt` of this peer's clients. The limits are
    * `changes`, `bytes` of data, and `ageMs`. The first limit that is reached applies, and `{}` keeps 64 MiB.
    * @default none
    */
-  readonly historyKept?: HistoryKept
+  readonly historyKept?: HistoryKept | undefined
   /** For tests: another source of time. */
-  readonly clock?: Clock
+  readonly clock?: Clock | undefined
   /** For tests: another source of random numbers. */
-  readonly random?: Random
+  readonly random?: Random | undefined
 }
 
-export interface ResolvedPeerOptions extends Required<LogRetention>, HostNumbers, ResolvedAuthOptions {
+export interface ResolvedPeerOptions extends ResolvedRetention, HostNumbers, ResolvedAuthOptions {
   /** A joining peer gets `id` and `config` from host/join/. */
   readonly id: PeerId
   readonly join?: ResolvedJoin | undefined

@@ -9,7 +9,6 @@
 
 import { Decoder, Encoder } from 'cbor-x'
 import { hasCode, ZooKeeperError } from '../errors.js'
-import { hasJsonForm } from '../json-form.js'
 import { CBOR_DEPTH_MAX, scanCbor } from './cbor-scan.js'
 
 /** No records, which cbor-x would compile. No tag on byte strings, which are read as copies. */
@@ -60,6 +59,9 @@ function asCodecError(error: unknown, what: string): unknown {
   return new ZooKeeperError('CODEC_ERROR', `CBOR: ${what}: ${why}`, { cause: error })
 }
 
+/** As in json-form.ts, which an import of the package does not load. */
+const JSON_FORM = Symbol.for('vivarium.jsonForm')
+
 /**
  * Prepares a value for cbor-x, and copies the parts that it replaces. Throws TypeError where information would be lost.
  * - `toJSON` is called, except for a `Date`: CBOR has its own dates, which vivarium does not read.
@@ -73,7 +75,7 @@ function storable(value: unknown, key = '', depth = 0): unknown {
   if (tagOf(value) === 'ArrayBuffer') return new Uint8Array(value as ArrayBuffer)
   if (depth === CBOR_DEPTH_MAX) throw new TypeError(`nested over ${CBOR_DEPTH_MAX} deep, or circular`)
   const { toJSON } = value as { toJSON?: unknown }
-  if (typeof toJSON === 'function' && tagOf(value) !== 'Date' && !hasJsonForm(value)) {
+  if (typeof toJSON === 'function' && tagOf(value) !== 'Date' && !(JSON_FORM in toJSON)) {
     const json: unknown = toJSON.call(value, key)
     if (json !== value) return storable(json, key, depth + 1)
   }

@@ -2,6 +2,7 @@
 import type { PeerId } from '../ids.js'
 import type { Zxid } from '../zxid.js'
 
+/** A participant votes. An observer does not. */
 export type MemberRole = 'participant' | 'observer'
 
 export const STAYS = ['permanent', 'temporary'] as const
@@ -9,6 +10,7 @@ export const STAYS = ['permanent', 'temporary'] as const
 /** Whether a member comes back after a stop. */
 export type Stay = (typeof STAYS)[number]
 
+/** One entry of the option `members`, or of a reconfiguration. */
 export interface MemberOptions {
   /**
    * Where the other members dial this one, such as `tcp://10.0.0.1:2888`. A member's own entry may be a wildcard
@@ -16,33 +18,34 @@ export interface MemberOptions {
    */
   readonly address: string
   /** Observers follow and serve, and do not vote. @default 'participant' */
-  readonly role?: MemberRole
+  readonly role?: MemberRole | undefined
   /** How much a vote counts. A participant of weight 0 does not vote and never leads. @default 1 */
-  readonly weight?: number
+  readonly weight?: number | undefined
   /**
    * A quorum has more than half of the weight in each of more than half of the groups. All participants have a group,
    * or none has.
    * @default none
    */
-  readonly group?: number
+  readonly group?: number | undefined
   /** A failure domain, such as a rack. Autopilot spreads the voters over zones. @default none */
-  readonly zone?: string
+  readonly zone?: string | undefined
   /** Autopilot may promote this observer. @default false */
-  readonly standby?: boolean
+  readonly standby?: boolean | undefined
   /** Autopilot writes the member's own option `autopilot.stay` here. @default none */
-  readonly stay?: Stay
+  readonly stay?: Stay | undefined
   /**
    * Where clients find its client port, as `host:port`. The host `0.0.0.0` stands for that of `address`. The option
    * `clientPort` opens the port.
    * @default none
    */
-  readonly clientAddress?: string
+  readonly clientAddress?: string | undefined
   /** The same for clients with TLS. @default none */
-  readonly secureClientAddress?: string
+  readonly secureClientAddress?: string | undefined
   /** The second port in `/zookeeper/config`. Only Apache ZooKeeper listens there. @default none */
-  readonly electionPort?: number
+  readonly electionPort?: number | undefined
 }
 
+/** A member as the log and the snapshots record it. */
 export interface Member extends MemberOptions {
   readonly id: PeerId
   readonly role: MemberRole

@@ -2,12 +2,14 @@
 import type { VoterSet } from '../members/ensemble-config.js'
 import type { Zxid } from '../zxid.js'
 
+/** The first and the last counter that the log has of one epoch. */
 export interface EpochRange {
   readonly epoch: number
   readonly first: number
   readonly last: number
 }
 
+/** Which zxids a log has. */
 export interface HistorySummary {
   /** `previous` of the oldest entry in the log. A DIFF can start here or later. */
   readonly base: Zxid
@@ -15,6 +17,7 @@ export interface HistorySummary {
   readonly ranges: readonly EpochRange[]
 }
 
+/** The epochs that a peer has accepted and begun. A storage keeps them durably. */
 export interface Epochs {
   /** The highest epoch promised to a leader. */
   readonly accepted: number

@@ -14,6 +14,7 @@ import type { FormerVoterSets } from './log-summary.js'
 import type { ForwardableRequest } from './request.js'
 import type { Proposal } from './txn.js'
 
+/** The role of a peer. It is `looking` while it has no leader. */
 export type RoleName = 'looking' | 'following' | 'leading' | 'observing'
 
 /** Fast leader election: the sender's state and its vote. */

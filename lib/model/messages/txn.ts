@@ -11,6 +11,7 @@ import type { SessionRecord } from '../tree/session-record.js'
 import type { Owner } from '../tree/znode.js'
 import type { Zxid } from '../zxid.js'
 
+/** Creates a znode. */
 export interface CreateTxn {
   readonly kind: 'create'
   readonly path: string
@@ -20,12 +21,14 @@ export interface CreateTxn {
   /** The parent's stored cversion after this create (signed 32 bits). */
   readonly parentCversion: number
 }
+/** Deletes a znode. */
 export interface DeleteTxn {
   readonly kind: 'delete'
   readonly path: string
   /** The mzxid of the deleted version, so that a znode's history can be followed. */
   readonly replaces: Zxid
 }
+/** Sets the data of a znode. */
 export interface SetDataTxn {
   readonly kind: 'setData'
   readonly path: string
@@ -35,6 +38,7 @@ export interface SetDataTxn {
   /** The mzxid of the replaced version. */
   readonly replaces: Zxid
 }
+/** Replaces the ACL of a znode. */
 export interface SetAclTxn {
   readonly kind: 'setAcl'
   readonly path: string
@@ -48,6 +52,7 @@ export interface CheckTxn {
   readonly path: string
   readonly version: number
 }
+/** Opens a session. */
 export interface CreateSessionTxn extends SessionRecord {
   readonly kind: 'createSession'
 }
@@ -81,7 +86,9 @@ export interface MultiTxn {
   readonly steps: readonly StepTxn[]
 }
 
+/** A transaction that can be a step of a multi. */
 export type StepTxn = CreateTxn | DeleteTxn | SetDataTxn | CheckTxn | ErrorTxn
+/** A transaction in the log: a change with its final values. */
 export type Txn = StepTxn | SetAclTxn | CreateSessionTxn | CloseSessionTxn | MultiTxn | ReconfigTxn
 
 /** One entry of the replicated log: a txn with its zxid. The leader makes it, and it never changes. */

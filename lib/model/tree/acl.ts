@@ -1,11 +1,13 @@
 /** Access control lists, identities and schemes as values. core/tree/access.ts decides what an ACL allows. */
 export const Permission = { READ: 1, WRITE: 2, CREATE: 4, DELETE: 8, ADMIN: 16, ALL: 31 } as const
 
+/** The permissions of one identity. `perms` has the bits of `Permission`. */
 export interface AclEntry {
   readonly perms: number
   readonly scheme: string
   readonly id: string
 }
+/** An access control list: the permissions of identities on one znode. */
 export type Acl = readonly AclEntry[]
 
 /** One identity of a client: it has one per authentication that it passed. Scheme `super` bypasses every ACL. */
@@ -13,17 +15,21 @@ export interface Identity {
   readonly scheme: string
   readonly id: string
 }
+/** The identities of one client. */
 export type Identities = readonly Identity[]
 /** The most identities that one client can have, and the most UTF-8 bytes of their names together. */
 export const IDENTITIES_MAX = 64
 export const IDENTITY_BYTES_MAX = 16 * 1024
 
+/** All permissions for every client. */
 export const OPEN_ACL_UNSAFE: Acl = Object.freeze([
   Object.freeze({ perms: Permission.ALL, scheme: 'world', id: 'anyone' }),
 ])
+/** Every client may read, and none may write. */
 export const READ_ACL_UNSAFE: Acl = Object.freeze([
   Object.freeze({ perms: Permission.READ, scheme: 'world', id: 'anyone' }),
 ])
+/** All permissions for the authenticated identities of the client that sets it. */
 export const CREATOR_ALL_ACL: Acl = Object.freeze([Object.freeze({ perms: Permission.ALL, scheme: 'auth', id: '' })])
 
 /** An in-process client runs inside the application that owns the peer. It is trusted like `super`. */

@@ -7,6 +7,7 @@
  */
 import type { Zxid } from '../zxid.js'
 
+/** A 64-bit checksum, as two 32-bit halves. */
 export interface Digest {
   readonly high: number
   readonly low: number

@@ -35,6 +35,7 @@ export interface HistoryPiece extends PieceSummary {
   readonly states: Uint8Array
 }
 
+/** Selects the past states that `ZnodeHistory.read` returns. */
 export interface ReplacedQuery {
   readonly path: string
   /** Includes the descendants of the path. */

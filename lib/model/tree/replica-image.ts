@@ -7,6 +7,7 @@ import type { HistoryPiece } from './history-piece.js'
 import type { SessionRecord } from './session-record.js'
 import type { StoredZnode, Znode } from './znode.js'
 
+/** The whole replicated state at one zxid. */
 export interface ReplicaImage {
   /** The last applied txn. */
   readonly zxid: Zxid

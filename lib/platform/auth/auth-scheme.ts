@@ -27,6 +27,7 @@ export interface ConnectionInfo {
   readonly proved?: Readonly<ProvedByConnection> | undefined
 }
 
+/** A scheme of your own for `addAuth` and ACLs. Give it to the option `authSchemes`. */
 export interface AuthScheme extends IdScheme {
   /**
    * The identities that `auth` proves. Undefined or an exception refuses the client, and its connection ends.

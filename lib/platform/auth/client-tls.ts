@@ -1,4 +1,5 @@
 /** The options `clientPort.tls` and `clientPort.sasl`. All are plain data. ZooKeeper's names are in brackets. */
+import type { WithDefaults } from '../../model/option-types.js'
 
 /** Text, bytes, or a file. A file is read again when it changes. */
 export type TlsSource = string | Uint8Array | { readonly file: string }
@@ -26,37 +27,45 @@ export const TLS_FILE_BYTES_MAX = 16 * 1024 * 1024
 export const TLS_VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const
 export const CLIENT_AUTH_MODES = ['need', 'want', 'none'] as const
 
-/** @example { key: { file: 'server.key' }, cert: { file: 'server.crt' }, ca: { file: 'ca.crt' } } */
+/**
+ * The option `clientPort.tls`.
+ *
+ * @example { key: { file: 'server.key' }, cert: { file: 'server.crt' }, ca: { file: 'ca.crt' } }
+ */
 export interface ClientTlsOptions extends Certificates {
   /** A port for TLS beside `clientPort.port`, which then stays plain (secureClientPort). @default none */
-  readonly port?: number
+  readonly port?: number | undefined
   /** The interface of that port (secureClientPortAddress). @default clientPort.host */
-  readonly host?: string
+  readonly host?: string | undefined
   /** `clientPort.port` takes both plain and TLS connections (client.portUnification). @default false */
-  readonly portUnification?: boolean
+  readonly portUnification?: boolean | undefined
   /** Whether clients must, may or cannot show a certificate (ssl.clientAuth). @default 'need' with `ca`, else 'none' */
-  readonly clientAuth?: (typeof CLIENT_AUTH_MODES)[number]
+  readonly clientAuth?: (typeof CLIENT_AUTH_MODES)[number] | undefined
   /** A client with this subject passes every ACL (X509AuthenticationProvider.superUser). @default none */
-  readonly superUser?: string
+  readonly superUser?: string | undefined
   /** @default 'TLSv1.2' */
-  readonly minVersion?: (typeof TLS_VERSIONS)[number]
+  readonly minVersion?: (typeof TLS_VERSIONS)[number] | undefined
   /** @default 'TLSv1.3' */
-  readonly maxVersion?: (typeof TLS_VERSIONS)[number]
+  readonly maxVersion?: (typeof TLS_VERSIONS)[number] | undefined
   /** Cipher suites, as in node:tls. @default those of Node.js */
-  readonly ciphers?: string
+  readonly ciphers?: string | undefined
   /** How often the files are checked for changes; 0 for never. @default 1000 */
-  readonly reloadMs?: number
+  readonly reloadMs?: number | undefined
 }
 
 export type ResolvedClientTls = ClientTlsOptions &
-  Required<Pick<ClientTlsOptions, 'portUnification' | 'clientAuth' | 'minVersion' | 'maxVersion' | 'reloadMs'>>
+  WithDefaults<Pick<ClientTlsOptions, 'portUnification' | 'clientAuth' | 'minVersion' | 'maxVersion' | 'reloadMs'>>
 
-/** @example { users: { billing: process.env.BILLING_PASSWORD } } */
+/**
+ * The option `clientPort.sasl`.
+ *
+ * @example { users: { billing: process.env.BILLING_PASSWORD } }
+ */
 export interface ClientSaslOptions {
   /** Passwords by user name, for DIGEST-MD5. A client that proves one has the identity `sasl:NAME`. */
   readonly users: Readonly<Record<string, string>> | ReadonlyMap<string, string>
   /** Users that bypass every ACL (superUser). @default none */
-  readonly superUsers?: readonly string[]
+  readonly superUsers?: readonly string[] | undefined
 }
 
 export interface ResolvedClientSasl {

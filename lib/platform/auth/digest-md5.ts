@@ -87,6 +87,7 @@ export function authFailed(reason: string): ZooKeeperError {
 export const NO_DIGEST_MD5 =
   'the server is not configured for DIGEST-MD5. It needs SASL users, and a recent ZooKeeper needs -Dzookeeper.fips-mode=false'
 
+/** The option `sasl` of `connect`. */
 export interface SaslCredentials {
   readonly username: string
   readonly password: string

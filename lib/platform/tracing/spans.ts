@@ -5,7 +5,6 @@
  */
 import { type TracingChannel, tracingChannel } from 'node:diagnostics_channel'
 import type { ErrorCode } from '../../model/errors.js'
-import type { TraceableRequest } from '../../model/messages/request.js'
 import type { SpanOutcome } from '../../model/messages/span-events.js'
 
 /** The methods of `Client` that have a span. */
@@ -20,7 +19,8 @@ export interface SpanError extends Error {
   readonly code: ErrorCode | undefined
 }
 
-interface Span {
+/** What the spans of a call and of a leader have in common. */
+export interface CommonSpan {
   /** As in `stat.ephemeralOwner`. */
   readonly session: bigint
   /** Set when the span ends: `ok`, or the `outcome` of the error. */
@@ -37,7 +37,7 @@ interface Span {
  *   const { operation, path, zxid, outcome } = message as CallSpan
  * })
  */
-export interface CallSpan extends Span {
+export interface CallSpan extends CommonSpan {
   readonly operation: CallOperation
   /** As the application gave it, without the chroot. Undefined for calls such as `multi`. */
   readonly path: string | undefined
@@ -61,9 +61,9 @@ export interface CallSpan extends Span {
  *   const { traceparent, zxid, durationMs } = message as LeaderSpan
  * })
  */
-export interface LeaderSpan extends Span {
+export interface LeaderSpan extends CommonSpan {
   /** The request, by ZooKeeper's name. */
-  readonly operation: TraceableRequest['kind']
+  readonly operation: 'create' | 'delete' | 'setData' | 'setAcl' | 'multi' | 'sync' | 'reconfig'
   /** With the chroot. Undefined for `multi` and `reconfig`. */
   readonly path: string | undefined
   /** The id of this leader. */

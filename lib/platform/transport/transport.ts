@@ -9,6 +9,7 @@
 import { ZooKeeperError } from '../../model/errors.js'
 import type { Logger } from '../logger.js'
 
+/** The network of a peer: it listens at one address, and dials others. */
 export interface Transport {
   /**
    * Starts accepting at the address this transport was made for.
@@ -44,6 +45,7 @@ export interface RefusedConnection {
   readonly error: ZooKeeperError
 }
 
+/** Receives the frames and the end of a `Connection`. */
 export interface ConnectionHandlers {
   /**
    * Receives a whole frame. The bytes may be a view onto a buffer that is reused after the call: copy what you keep.
@@ -55,6 +57,7 @@ export interface ConnectionHandlers {
   drained(): void
 }
 
+/** An ordered stream of frames between two peers. */
 export interface Connection {
   /** For logs, such as `127.0.0.1:50412`. */
   readonly remote: string

@@ -9,12 +9,15 @@ import { untilDone, type WaitOptions, within } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { type CountedZnode, CounterWriter, count, valuesAfter } from './counter-writer.js'
 
+/** Options of a `Counter`. */
 export interface CounterOptions extends AclOptions {
   /** In ms. The counter is deleted after this time without an addition. @default never */
   readonly ttl?: number | undefined
 }
 
 /**
+ * A whole number that all processes add to.
+ *
  * @example
  * const orders = new Counter(zk, '/counters/orders')
  * const number = await orders.add()

@@ -12,6 +12,7 @@ import { type WaitOptions, within } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { Counter } from './counter.js'
 
+/** Options of an `IdAllocator`. */
 export interface IdAllocatorOptions extends AclOptions {
   /** How many ids one write reserves, from 1 to 1,000,000. @default 100 */
   readonly block?: number | undefined
@@ -20,6 +21,8 @@ export interface IdAllocatorOptions extends AclOptions {
 const BLOCK_MAX = 1_000_000
 
 /**
+ * Issues ids that are unique across processes, most of them without a write.
+ *
  * @example
  * const ids = new IdAllocator(zk, '/ids/orders')
  * const id = await ids.next()

@@ -32,6 +32,7 @@ import { type AnyClient, childrenOf } from '../lease/znodes.js'
 
 const READY = 'ready'
 
+/** Options of a `DoubleBarrier`. */
 export interface DoubleBarrierOptions extends RecipeOptions {
   /** How many members begin together, from 1 to 10,000. */
   readonly members: number

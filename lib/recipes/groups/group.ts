@@ -99,6 +99,8 @@ function readable(bytes: Uint8Array | undefined): unknown {
 }
 
 /**
+ * The live processes of a service, each with an address, health and data.
+ *
  * @example
  * const api = new Group<{ version: string }>(zk, '/services/api')
  * await using me = await api.join({ address: 'http://10.0.0.7:8080', data: { version: '1.4' } })

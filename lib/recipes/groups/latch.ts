@@ -20,11 +20,13 @@ import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/re
 import { stateWhere, untilDone, type WaitOptions, within } from '../lease/scope.js'
 import { type AnyClient, inContainers, uuid } from '../lease/znodes.js'
 
+/** Options of a `Latch`. */
 export interface LatchOptions extends AclOptions {
   /** How many parts open the latch, from 1 to 100,000. All users of one latch must give the same number. */
   readonly count: number
 }
 
+/** Options of `Latch.countDown`. */
 export interface PartOptions extends WaitOptions {
   /**
    * Names the part that is done. The same part counts once, even if another process reports it again after a crash.
@@ -39,6 +41,8 @@ const COUNT_MAX = 100_000
 const reports = new PerPath<ConcurrencyLimit>()
 
 /**
+ * Opens when a number of parts are done, and then stays open.
+ *
  * @example
  * const loaded = new Latch(zk, '/latches/import-7', { count: 3 })
  * await loaded.countDown({ part: 'customers' })   // in the process that has loaded them

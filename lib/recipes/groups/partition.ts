@@ -22,6 +22,7 @@ import { inOrder, partitionView$ } from './partition-view.js'
  */
 export type Shares = number | readonly string[] | { readonly childrenOf: string }
 
+/** Options of `Partition.run`. */
 export interface RunOptions {
   /** Ends the membership. */
   readonly signal?: AbortSignal | undefined
@@ -34,6 +35,7 @@ export interface RunOptions {
   readonly onShares?: ((shares: readonly string[]) => void) | undefined
 }
 
+/** A member of a `Partition`, as others see it. */
 export interface PartitionMember {
   readonly name: string
   /** When it joined, by the leader's clock. */
@@ -45,6 +47,8 @@ export interface PartitionMember {
 const SHARES_MAX = 1000
 
 /**
+ * Splits work into shares, and distributes them over the live members.
+ *
  * @example
  * const partition = new Partition(zk, '/partitions/orders', 16)
  * await partition.run(async (lease, share) => {

@@ -20,6 +20,7 @@ import { checkedPath, checkNames } from '../lease/recipe-options.js'
 import { answered, Retry, unlessAborted, untilEnd, type WaitOptions, within } from '../lease/scope.js'
 import { inContainers } from '../lease/znodes.js'
 
+/** Options of a `PersistentNode`. */
 export interface PersistentNodeOptions {
   /**
    * The ACL of the znode itself. Missing ancestors get the default.
@@ -39,6 +40,8 @@ interface Change<T> {
 }
 
 /**
+ * An ephemeral znode that is created again after an expiry or a deletion, as long as its process lives.
+ *
  * @example
  * await using online = new PersistentNode(zk, '/online/web-1', { since: Date.now() })
  * await online.present({ timeout: 5_000 })

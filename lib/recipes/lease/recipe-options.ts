@@ -6,6 +6,7 @@ import type { Acl } from '../../model/tree/acl.js'
 import { validatePath } from '../../model/tree/path.js'
 import { anyValue, checkOptions } from '../../platform/option-checks.js'
 
+/** The option `acl` of every recipe. */
 export interface AclOptions {
   /**
    * The ACL of the recipe's znodes, and of the parents that it creates. Every process that takes part needs READ,
@@ -17,6 +18,7 @@ export interface AclOptions {
   readonly acl?: Acl | undefined
 }
 
+/** The options of a recipe in which others see this process. */
 export interface RecipeOptions extends AclOptions {
   /** The name under which others see this process. @default host name and process id, such as `web-1:4711` */
   readonly name?: string | undefined

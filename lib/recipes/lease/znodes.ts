@@ -8,6 +8,7 @@ import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, parentOf } from '../../model/tree/path.js'
 import { answered, Retry } from './scope.js'
 
+/** A client with any codec. */
 // biome-ignore lint/suspicious/noExplicitAny: recipes encode what they write themselves, so any client will do
 export type AnyClient = Client<any>
 

@@ -21,6 +21,7 @@ import { KAZOO_LOCK, LOCK } from './lock.js'
 /** The label of Curator's LeaderLatch. */
 const LATCH = '-latch-'
 
+/** Options of `lead`. */
 export interface LeadOptions extends RecipeOptions {
   /** Ends the leadership, or the wait for it. */
   readonly signal?: AbortSignal | undefined

@@ -87,6 +87,8 @@ export const LOCK = '-lock-'
 export const KAZOO_LOCK = '__lock__'
 
 /**
+ * A lock that one process holds at a time, granted in the order of the requests.
+ *
  * @example
  * await using lease = await new Lock(zk, '/locks/report').acquire({ timeout: 5_000 })
  * await writeReport({ signal: lease.signal, fence: lease.fence })

@@ -20,6 +20,7 @@ import { answered, Retry, stateWhere, untilEnd } from '../lease/scope.js'
 import { type LineMember, membersBelow } from '../lease/wait-queue-view.js'
 import { type AnyClient, inContainers, ownPaths, settledPaths, uuid } from '../lease/znodes.js'
 
+/** A holder or a waiter of a `Semaphore`. */
 export interface PermitMember extends LineMember {
   /** How many permits it holds or waits for. */
   readonly permits: number

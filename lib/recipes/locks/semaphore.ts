@@ -19,11 +19,13 @@ import { KAZOO_LOCK, LOCK } from './lock.js'
 import { labelOf, PermitWaiters, wantedBy } from './permit-waiters.js'
 import { type PermitMember, Permits } from './permits.js'
 
+/** Options of a `Semaphore`. */
 export interface SemaphoreOptions extends RecipeOptions {
   /** The total number of permits, from 1 to 10,000. All users of one semaphore must give the same number. */
   readonly permits: number
 }
 
+/** Options of the calls of a `Semaphore`. */
 export interface PermitOptions extends WaitOptions {
   /** How many permits to take at once, at most 1000. @default 1 */
   readonly permits?: number | undefined
@@ -36,6 +38,8 @@ const PERMITS_AT_ONCE_MAX = 1000
 const permitWaiters = new PerPath<PermitWaiters>()
 
 /**
+ * A number of permits that processes share, granted in the order of the requests.
+ *
  * @example
  * const downloads = new Semaphore(zk, '/limits/downloads', { permits: 10 })
  * await using lease = await downloads.acquire({ timeout: 5_000 })

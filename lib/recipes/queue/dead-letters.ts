@@ -11,6 +11,7 @@ import { childrenOf } from '../lease/znodes.js'
 import type { Failure, QueueContext } from './queue-item.js'
 import { compareEntries, deliveriesOf, entryPrefix, priorityOf } from './queue-layout.js'
 
+/** An item that a `Queue` no longer delivers, and why. */
 export interface DeadLetter<T> {
   /** The id of the item. */
   readonly id: string

@@ -42,6 +42,7 @@ export interface Delivery<T> {
   readonly session: HeldSession
 }
 
+/** Options of `QueueItem.retry`. */
 export interface RetryOptions extends WaitOptions {
   /** In ms, from now. @default 0 */
   readonly delay?: number | undefined

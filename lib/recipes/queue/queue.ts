@@ -23,6 +23,7 @@ import { QueueWriter } from './queue-writer.js'
 
 export type { WorkOptions }
 
+/** Options of a `Queue`. */
 export interface QueueOptions extends RecipeOptions {
   /** After this many deliveries without `done()`, an item becomes a dead letter. At least 1. @default 10 */
   readonly deliveriesMax?: number | undefined
@@ -33,6 +34,7 @@ export interface QueueOptions extends RecipeOptions {
   readonly sizeMax?: number | undefined
 }
 
+/** Options of `Queue.put`. */
 export interface PutOptions extends WaitOptions {
   /**
    * From 0 to 999. A lower one is delivered first. Items of one priority come in the order of their puts. While several
@@ -58,6 +60,8 @@ const PRIORITY_MAX = 999
 const VALUES_MAX = 1000
 
 /**
+ * A work queue. An item belongs to one taker at a time, and is delivered again until it is done.
+ *
  * @example
  * const mails = new Queue(zk, '/queues/mails')
  * await mails.put({ to: 'ada@example.org' })

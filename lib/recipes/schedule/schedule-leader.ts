@@ -28,6 +28,7 @@ export interface DueRun {
   readonly lease: Omit<Lease, 'release' | typeof Symbol.asyncDispose>
 }
 
+/** The function that a `Schedule` runs. */
 export type ScheduledJob = (run: DueRun) => unknown
 
 interface ScheduleContext {

@@ -17,6 +17,7 @@ export interface ScheduledRun {
   readonly by: string
 }
 
+/** A run of a `Schedule` that has ended, with its outcome. */
 export interface EndedRun extends ScheduledRun {
   readonly ended: Date
   /** `interrupted`: its process died or lost its lease each time, and no attempt is left. */
@@ -25,6 +26,7 @@ export interface EndedRun extends ScheduledRun {
   readonly error?: string | undefined
 }
 
+/** What `Schedule.state$` emits. */
 export interface ScheduleState {
   /** A run whose process has died stays here until another process has taken over. */
   readonly running: ScheduledRun | undefined

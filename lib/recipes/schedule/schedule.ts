@@ -18,6 +18,7 @@ import { type CronTimes, cronTimes } from './cron-times.js'
 import { type ScheduledJob, ScheduleLeader } from './schedule-leader.js'
 import { readState, type ScheduleState, shownState } from './schedule-state.js'
 
+/** Options of `Schedule.open`. */
 export interface ScheduleOptions extends RecipeOptions {
   /** The time zone of the expression, such as `Europe/Berlin`. @default 'UTC' */
   readonly timeZone?: string | undefined
@@ -35,6 +36,8 @@ export interface ScheduleOptions extends RecipeOptions {
 }
 
 /**
+ * A cron job that runs in one of many processes.
+ *
  * @example
  * const nightly = await Schedule.open(zk, '/schedules/report', '0 2 * * *', { timeZone: 'Europe/Berlin' })
  * await nightly.run(({ due, lease }) => report(due, { signal: lease.signal, fence: lease.fence }), { signal })

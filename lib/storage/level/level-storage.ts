@@ -16,7 +16,7 @@ import type { Proposal } from '../../model/messages/txn.js'
 import type { ReplicaChanges } from '../../model/tree/replica-image.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../model/zxid.js'
 import { callerOf } from '../../platform/caller.js'
-import { DEFAULT_RETENTION } from '../log-retention.js'
+import { resolveRetention } from '../log-retention.js'
 import {
   type LostHistory,
   type NoteName,
@@ -147,7 +147,7 @@ export class LevelStorage implements Storage {
         if (sameZxid(tree.checkpoint.zxid, zxid) && changes.nodes.size + changes.sessions.size === 0) return
         await znodeHistory?.add(changes)
         await tree.write(changes)
-        await log.checkpointed(changes, pending, { ...DEFAULT_RETENTION, ...this.#options })
+        await log.checkpointed(changes, pending, resolveRetention(this.#options))
       })
       this.#clearStale(true)
       return { base: log.base }

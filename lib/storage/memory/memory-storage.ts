@@ -19,7 +19,14 @@ import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-imag
 import type { SessionRecord } from '../../model/tree/session-record.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { formatZxid, isAfter, isAtMost, ZERO, type Zxid } from '../../model/zxid.js'
-import { DEFAULT_RETENTION, HistoryPins, type LogRetention, mayPurge, requireRetained } from '../log-retention.js'
+import {
+  HistoryPins,
+  type LogRetention,
+  mayPurge,
+  type ResolvedRetention,
+  requireRetained,
+  resolveRetention,
+} from '../log-retention.js'
 import { HistoryRanges } from '../log-validator.js'
 import {
   type NoteName,
@@ -64,7 +71,7 @@ interface Tree extends SnapshotHeader {
 /** @example const storage = new MemoryStorage({ ensemble: 'demo', peer: 1 as PeerId }) */
 export class MemoryStorage implements Storage {
   readonly #identity: StorageIdentity
-  readonly #retention: Required<LogRetention>
+  readonly #retention: ResolvedRetention
   readonly #pins = new HistoryPins()
   readonly #notes = new Map<NoteName, string>()
   readonly znodeHistory: MemoryZnodeHistory | undefined
@@ -78,7 +85,7 @@ export class MemoryStorage implements Storage {
 
   constructor({ ensemble, peer, incarnation, historyKept, ...retention }: MemoryStorageOptions) {
     this.#identity = { ensemble, peer, incarnation: incarnation ?? randomBytes(16).toString('hex') }
-    this.#retention = { ...DEFAULT_RETENTION, ...retention }
+    this.#retention = resolveRetention(retention)
     this.znodeHistory = historyKept && new MemoryZnodeHistory(historyLimits(historyKept))
   }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { Peer } from '../../../lib/peer.js'
 import { LogSegments } from '../../../lib/storage/level/log/log-segments.js'
-import { DEFAULT_RETENTION, type LogRetention } from '../../../lib/storage/log-retention.js'
+import { DEFAULT_RETENTION, type LogRetention, type ResolvedRetention } from '../../../lib/storage/log-retention.js'
 
 describe('a peer that is put together', () => {
   let dataDir: string
@@ -14,9 +14,9 @@ describe('a peer that is put together', () => {
   afterEach(() => rm(dataDir, { recursive: true, force: true }))
 
   /** The retention that a peer with these options requests from the store at a checkpoint. */
-  async function retentionOf(options: LogRetention): Promise<Required<LogRetention>> {
+  async function retentionOf(options: LogRetention): Promise<ResolvedRetention> {
     const { purge } = LogSegments.prototype
-    const asked: Required<LogRetention>[] = []
+    const asked: ResolvedRetention[] = []
     LogSegments.prototype.purge = function (checkpoint, retention, pins) {
       asked.push(retention)
       return purge.call(this, checkpoint, retention, pins)

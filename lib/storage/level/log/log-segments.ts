@@ -5,7 +5,7 @@
  */
 import type { ProposalHeader } from '../../../model/messages/txn.js'
 import { isAfter, isAtMost, type Zxid } from '../../../model/zxid.js'
-import { type HistoryPins, type LogRetention, mayPurge } from '../../log-retention.js'
+import { type HistoryPins, mayPurge, type ResolvedRetention } from '../../log-retention.js'
 
 const SEGMENT_BYTES = 1024 * 1024
 const SEGMENT_ENTRIES = 1000
@@ -57,7 +57,7 @@ export class LogSegments {
   /** Drops the oldest segments as far as retention allows, never past `checkpoint`. Returns the last zxid dropped. */
   purge(
     checkpoint: { readonly zxid: Zxid; readonly time: number },
-    retention: Required<LogRetention>,
+    retention: ResolvedRetention,
     pins: HistoryPins,
   ): Zxid | undefined {
     const covered = this.#segments.filter(segment => isAtMost(segment.last, checkpoint.zxid))

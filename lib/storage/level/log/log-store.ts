@@ -14,7 +14,7 @@ import { ZooKeeperError } from '../../../model/errors.js'
 import { invariant } from '../../../model/invariant.js'
 import type { Proposal } from '../../../model/messages/txn.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
-import { HistoryPins, type LogRetention, requireRetained } from '../../log-retention.js'
+import { HistoryPins, type ResolvedRetention, requireRetained } from '../../log-retention.js'
 import { type LostHistory, requireChained } from '../../storage.js'
 import { type Database, type Operation, putSynced, WHAT_TO_DO, writeBatch } from '../leveldb/database.js'
 import { decodeWords, encodeWords } from '../leveldb/fixed-record.js'
@@ -206,7 +206,7 @@ export class LogStore {
   async checkpointed(
     checkpoint: { readonly zxid: Zxid; readonly time: number },
     pending: number,
-    retention: Required<LogRetention>,
+    retention: ResolvedRetention,
   ): Promise<void> {
     this.#bytesSinceCheckpoint = Math.max(0, this.#bytesSinceCheckpoint - pending)
     this.#checkpoint = checkpoint.zxid
