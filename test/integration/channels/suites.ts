@@ -20,14 +20,17 @@ import { groupSuite } from './recipes/group.js'
 import { latchSuite } from './recipes/latch.js'
 import { leadSuite } from './recipes/lead.js'
 import { lockSuite } from './recipes/lock.js'
+import { multiLockSuite } from './recipes/multi-lock.js'
 import { partitionSuite } from './recipes/partition.js'
 import { permissionsSuite } from './recipes/permissions.js'
 import { persistentNodeSuite } from './recipes/persistent-node.js'
 import { queueSuite } from './recipes/queue.js'
 import { queueFaultsSuite } from './recipes/queue-faults.js'
+import { rateLimiterSuite } from './recipes/rate-limiter.js'
 import { readWriteLockSuite } from './recipes/read-write-lock.js'
 import { scheduleSuite } from './recipes/schedule.js'
 import { semaphoreSuite } from './recipes/semaphore.js'
+import { topicSuite } from './recipes/topic.js'
 
 export const suites = [
   accessSuite,
@@ -52,12 +55,15 @@ export const suites = [
   latchSuite,
   leadSuite,
   lockSuite,
+  multiLockSuite,
   partitionSuite,
   permissionsSuite,
   persistentNodeSuite,
   queueFaultsSuite,
   queueSuite,
+  rateLimiterSuite,
   readWriteLockSuite,
   scheduleSuite,
   semaphoreSuite,
+  topicSuite,
 ]
