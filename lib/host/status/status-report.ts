@@ -1,10 +1,11 @@
 /** The public status of a peer, as one plain value. It is derived from the core's status, links and lifecycle. */
-import type { FirstStartWait, ListChangeWait, PeerStatus } from '../../core/peer-status.js'
+import type { FirstStartWait, ListChangeWait, PeerPhase, PeerStatus } from '../../core/peer-status.js'
 import type { ZooKeeperError } from '../../model/errors.js'
 import type { HealthCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import type { MemberRole } from '../../model/members/ensemble-config.js'
 import { type MemberList, toMemberList } from '../../model/members/member-entries.js'
+import type { RoleName } from '../../model/messages/messages.js'
 import { DYNAMIC_CONFIG_SINCE, PROTOCOL_HIGHEST } from '../../model/messages/peer-protocol.js'
 import { sameZxid, ZERO, type Zxid, zxidToBigint } from '../../model/zxid.js'
 import type { StorageSizes } from '../../storage/storage.js'
@@ -21,6 +22,7 @@ import type { RecentEvents } from './recent-events.js'
 import type { RoleHistory } from './role-history.js'
 import type { StallTimes, StallWatch } from './stall-watch.js'
 
+/** One member in `peer.status`, with this peer's link to it. */
 export interface MemberReport {
   readonly id: PeerId
   readonly address: string
@@ -67,8 +69,15 @@ export interface UpgradeReport {
   }[]
 }
 
-export interface StatusReport extends Pick<PeerStatus, 'role' | 'phase' | 'leader' | 'epoch'> {
+/** `peer.status`. `JSON.stringify` writes its zxids as decimal strings. */
+export interface StatusReport {
   readonly id: PeerId
+  readonly role: RoleName
+  readonly phase: PeerPhase
+  /** Known once this peer leads or follows. */
+  readonly leader: PeerId | undefined
+  /** The epoch of this peer's leader, or its own current epoch while it is looking. */
+  readonly epoch: number
   readonly ensemble: string
   /**
    * 'repairing': the peer runs, but its data was damaged. It neither votes nor serves until it has synchronized with a

@@ -8,6 +8,7 @@ import { type RawRequest, type RawResponse, takeOver } from '../http-adapter.js'
 import type { AdminService } from './admin-service.js'
 import type { AdminOptions } from './source.js'
 
+/** The route that `adminHandler` returns. */
 export interface AdminHandler extends AsyncDisposable {
   /** Resolves when the answer has been sent or its stream has begun. Never rejects. */
   (request: RawRequest, response: RawResponse): Promise<void>

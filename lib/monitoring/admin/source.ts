@@ -7,6 +7,7 @@ import type { ConnectOptions } from '../../zookeeper/client/connect-options.js'
 import type { MemberStatus } from '../../zookeeper/client/member-status.js'
 import type { Problem } from './page/answers.js'
 
+/** Options of `adminHandler`. */
 export interface AdminOptions {
   /** Every request for data needs it: 16 to 512 visible ASCII characters. @default a random one, in `handler.token` */
   readonly token?: string | undefined
