@@ -18,9 +18,16 @@ import {
   ROWS_MAX,
   type Rows,
 } from '../../model/messages/inspection.js'
-import { type Identity, Permission, TRUSTED } from '../../model/tree/acl.js'
+import { type Acl, type Identity, Permission, TRUSTED } from '../../model/tree/acl.js'
 import { joinPath, parentOf } from '../../model/tree/path.js'
-import { type ChildMark, childMarks, contenderOf, headOf, isGroupMember } from '../../model/tree/recipe-marks.js'
+import {
+  type ChildMark,
+  childMarks,
+  contenderOf,
+  headOf,
+  isGroupMember,
+  type RecipeKind,
+} from '../../model/tree/recipe-marks.js'
 import { formatZxid } from '../../model/zxid.js'
 import type { Audit } from '../clients/audit.js'
 import { permitsAll } from '../clients/root-access.js'
@@ -33,6 +40,8 @@ import { reportStatus, type StatusSource } from './status-report.js'
 /** One search reads at most this many entries, and this many characters of their paths. */
 const ENTRIES_MAX = 100_000
 const CHARACTERS_MAX = 8 * 1024 * 1024
+/** Unpacking a znode is costly, so a search for recipes stops after the data of this many. */
+const DATA_READS_MAX = 10_000
 /** A parent is no group or wait queue if this many of its ephemeral children are no members of one. */
 const TRIES_MAX = 8
 /** The total length of the paths in one answer. */
@@ -80,14 +89,7 @@ export function inspect(peer: StatusSource, { access, audit, reports }: Inspecto
     },
   }
   if (topic === 'sessions' || topic === 'ephemerals' || topic === 'watches') return lists[topic](dependencies, filter)
-  // A mark in data that the caller may not read does not count.
-  const dataAt = (path: string): string => {
-    const { acl, data } = tree.get(path)!
-    return access.permits(acl, identities, Permission.READ) ? headOf(data) : ''
-  }
-  if (topic === 'lines') return listParents(dependencies, filter, path => contenderOf(path) !== undefined)
-  if (topic === 'groups') return listParents(dependencies, filter, path => isGroupMember(path, dataAt(path)))
-  return listMarked(dependencies, filter, childMarks[topic], dataAt)
+  return listRecipes(dependencies, topic, filter, acl => access.permits(acl, identities, Permission.READ))
 }
 
 /** Without the members that need no link, the reports of a fleet do not grow with the square of its size. */
@@ -157,6 +159,31 @@ export function listWatches({ core, member, shows }: ListDependencies, filter: s
   return search(all(), ({ path }) => path.includes(part) && shows(path))
 }
 
+function listRecipes(
+  dependencies: ListDependencies,
+  kind: RecipeKind,
+  filter: string,
+  mayRead: (acl: Acl) => boolean,
+): Rows<string> {
+  if (kind === 'lines') return listParents(dependencies, filter, path => contenderOf(path) !== undefined)
+  const { tree } = dependencies.core.replica
+  let dataReads = 0
+  const isSpent = () => dataReads >= DATA_READS_MAX
+  const dataAt = (path: string): string => {
+    dataReads++
+    const { acl, data } = tree.get(path)!
+    return mayRead(acl) ? headOf(data) : ''
+  }
+  const hasMark = (path: string, { children, data }: ChildMark): boolean =>
+    children.every(name => tree.has(joinPath(path, name))) &&
+    (data === undefined || dataAt(joinPath(path, children[0]!)).includes(data))
+  const found =
+    kind === 'groups'
+      ? listParents(dependencies, filter, path => !isSpent() && isGroupMember(path, dataAt(path)))
+      : listMarked(dependencies, filter, childMarks[kind], path => !isSpent() && hasMark(path, childMarks[kind]))
+  return { ...found, partial: found.partial || isSpent() }
+}
+
 /** The parents of the ephemeral znodes that `isMember` accepts. */
 function listParents(dependencies: ListDependencies, filter: string, isMember: (path: string) => boolean) {
   const { session, part } = readFilter(filter)
@@ -174,19 +201,17 @@ function listParents(dependencies: ListDependencies, filter: string, isMember: (
 
 /** Looks only at znodes that have children, and never lists those. So leaves cost nothing, however many there are. */
 function listMarked(
-  { core: { replica }, shows }: ListDependencies,
+  { core, shows }: ListDependencies,
   filter: string,
-  { children, data }: ChildMark,
-  dataAt: (path: string) => string,
+  { children }: ChildMark,
+  hasMark: (path: string) => boolean,
 ): Rows<string> {
   function* parents() {
-    for (const [path, childCount] of replica.tree.parents()) yield { path, childCount }
+    for (const [path, childCount] of core.replica.tree.parents()) yield { path, childCount }
   }
   const found = search(parents(), ({ path, childCount }) => {
-    if (childCount < children.length || !path.includes(filter)) return false
-    if (!children.every(name => replica.tree.has(joinPath(path, name)))) return false
-    const mark = joinPath(path, children[0]!)
-    return (data === undefined || dataAt(mark).includes(data)) && shows(mark) && shows(path)
+    const isCandidate = childCount >= children.length && path.includes(filter)
+    return isCandidate && hasMark(path) && shows(joinPath(path, children[0]!)) && shows(path)
   })
   return { ...found, rows: found.rows.map(({ path }) => path) }
 }

@@ -6,7 +6,6 @@
 export const STYLE = `
 :root {
   color-scheme: light dark;
-  scrollbar-gutter: stable;
   --page: light-dark(#f4f6f5, #0e1312);
   --card: light-dark(#ffffff, #171e1c);
   --well: light-dark(#f4f6f5, #101615);
@@ -144,7 +143,8 @@ td:has(> .actions) { position: sticky; right: 0; background: var(--card); }
 .axis { grid-column: 2; display: flex; justify-content: space-between; color: var(--soft); font-size: 0.8rem; }
 .empty { padding-block: 3rem; text-align: center; overflow-wrap: anywhere; }
 
-.verdicts, .members { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(19rem, 100%), 1fr)); gap: 1rem; }
+.verdicts, .members { display: grid; gap: 1rem; }
+.verdicts, .members { grid-template-columns: repeat(auto-fit, minmax(min(22rem, 100%), 1fr)); }
 .verdict { background: var(--tone-bg); border-color: color-mix(in srgb, var(--tone) 25%, var(--tone-bg)); }
 .verdict.plain { background: var(--card); }
 .verdict h2 { color: var(--soft); font-size: 0.87rem; font-weight: 500; }
@@ -153,6 +153,7 @@ td:has(> .actions) { position: sticky; right: 0; background: var(--card); }
 .pictures { display: grid; grid-template-columns: minmax(0, 1fr) minmax(0, 2fr); gap: 1rem; }
 .pictures .stack { align-content: stretch; }
 .pictures .card { align-content: space-between; gap: 0.4rem; }
+.pictures .empty { align-content: center; }
 .ensemble { width: 100%; max-height: 17rem; font-size: 15px; }
 .ensemble circle { fill: var(--tone-bg); stroke: var(--fill); stroke-width: 2; }
 .ensemble text { fill: var(--soft); text-anchor: middle; dominant-baseline: central; }

@@ -47,7 +47,7 @@ describe('the recipes on the admin page', function () {
     expect(await site.view('queues', { filter: '/diary' })).to.deep.equal({ rows: [], total: 0, partial: false })
   })
 
-  it('are neither shown nor changed beyond the ACL of the page', async () => {
+  it('O3: are neither shown nor changed beyond the ACL of the page', async () => {
     const queue = new Queue(zk, '/secret/queue', { acl: onlyAlice })
     await queue.put('hidden')
     await (await queue.take()).fail('hidden')
@@ -114,5 +114,12 @@ describe('the recipes on the admin page', function () {
     expect(byWalk.paths).to.include('/queues/mails')
     expect([byWalk.partial, byWalk.reads < WALKED_MAX + 100]).to.deep.equal([true, true])
     expect((await search(walking, '/accounts/9999/queue')).paths).to.deep.equal(['/accounts/9999/queue'])
+  })
+
+  it('are searched in the data of at most 10,000 znodes, and a filter narrows the search', async () => {
+    for (let at = 0; at < 10_000; at += 1000)
+      await zk.multi(Array.from({ length: 1000 }, (_, index) => op.create(`/accounts/${at + index}/state`)))
+    expect((await site.view('schedules')).partial).to.equal(true)
+    expect(await site.view('schedules', { filter: 'sched' })).to.include({ total: 2, partial: false })
   })
 })

@@ -1,7 +1,7 @@
 /** The admin page's views of an ensemble: in the process, with a peer in a thread, and by `vivarium admin`. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { type AuditEvent, connect, digestOf, type Peer, READ_ACL_UNSAFE } from '../../../lib/index.js'
+import { type AuditEvent, connect, digestOf, type Peer, READ_ACL_UNSAFE, text } from '../../../lib/index.js'
 import type { InspectedMember } from '../../../lib/model/messages/inspection.js'
 import type { Answers, EnsembleView, LockView } from '../../../lib/monitoring/admin/page/answers.js'
 import { ensembleView } from '../../../lib/monitoring/admin/views/ensemble-view.js'
@@ -73,7 +73,8 @@ describe('the views of the admin page', function () {
 
   it('have the same facts about each member, from whichever member serves the page', async () => {
     const peers = await openPeers(3)
-    for (const peer of peers) for (let index = 0; index < peer.id; index++) await (await peer.client(long)).set('/', undefined)
+    for (const peer of peers)
+      for (let index = 0; index < peer.id; index++) await (await peer.client(long)).set('/', undefined)
     const factsOf = ({ quorum, members }: EnsembleView) =>
       JSON.stringify([
         quorum,
@@ -91,6 +92,22 @@ describe('the views of the admin page', function () {
       'ensemble',
       view => `${view.quorum?.needed} ${view.members[2]!.clients}` === '1,2 undefined',
     )
+  })
+
+  it('have the history of a znode within its ACL, and restore nothing over an unseen value', async () => {
+    const [peer] = await openPeers(1, { historyKept: {} })
+    const [site, zk] = [await serve(peer!), await peer!.client({ ...long, codec: text })]
+    await zk.create('/a', '0', { acl: [{ scheme: 'digest', id: digestOf('ops:secret'), perms: 31 }] })
+    for (const value of ['1', '2', '3']) await zk.set('/a', value)
+    const { rows, hasMore } = await site.view('history', { path: '/a', limit: '2' })
+    expect([hasMore, ...rows.map(({ state }) => state?.preview)]).to.deep.equal([true, '3', '2', '1'])
+    const past = { path: '/a', zxid: rows[2]!.zxid }
+    expect((await site.view('value', past)).version).to.equal(1)
+    expect(outcomeOf(await site.change('restore', past))).to.equal('409 BAD_VERSION')
+    const limited = await serve(peer!, { identities: [] })
+    for (const name of ['history', 'value'])
+      expect(outcomeOf(await limited.ask(`-/api/${name}?${new URLSearchParams(past)}`))).to.equal('403 NO_AUTH')
+    expect((await site.view('history', { path: '/zookeeper/config' })).rows).to.deep.equal([])
   })
 
   it('count the lag of a follower from what it has acknowledged to the leader', () => {

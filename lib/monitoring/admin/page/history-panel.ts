@@ -48,7 +48,11 @@ export class HistoryPanel {
 
   async #load(): Promise<void> {
     const wanted = this.#newest
-    const view = await read('history', { path: this.#path, limit: `${this.#limit}` })
+    const view = await read('history', { path: this.#path, limit: `${this.#limit}` }).catch(failure => {
+      // The next event of the stream tries again.
+      this.#newest = undefined
+      throw failure
+    })
     if (wanted !== this.#newest) return
     this.#rows = view.rows
     this.#more.hidden = !view.hasMore

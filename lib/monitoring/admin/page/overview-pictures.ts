@@ -39,14 +39,13 @@ export function ensemblePicture(members: readonly MemberView[]): Content {
   )
   const circles = placed.map(({ member, x, y }) => {
     const [tone, role] = lookOf(member)
-    const caption = member.id === undefined ? `${member.name} ${role}` : role
     return svg(
       'g',
       { class: `${tone}${member.role === 'leader' ? ' leader' : ''}` },
       svg('title', {}, `${member.name}: ${role}`),
       svg('circle', { cx: x, cy: y, r: radius }),
       radius >= 10 && svg('text', { class: 'id', x, y, 'font-size': 0.8 * radius }, `${member.id ?? ''}`),
-      !isCrowded && svg('text', { x, y: y < HEIGHT / 2 ? y - radius - 11 : y + radius + 12 }, caption),
+      !isCrowded && svg('text', { x, y: y < HEIGHT / 2 ? y - radius - 11 : y + radius + 12 }, role),
     )
   })
   const label = 'The members and their links. The card of each member has the same facts.'
@@ -75,8 +74,8 @@ interface Series {
 }
 
 export function activityCharts({ measured, stepMs, steps }: ActivityView): Content {
-  if (!measured)
-    return card(h('h2', {}, 'Writes and latency'), soft('Only members of vivarium with metrics on record them.'))
+  const missing = [h('h2', {}, 'Writes and latency'), soft('These members do not record them.')]
+  if (!measured) return h('div', { class: 'card stack empty' }, missing)
   const column = (name: keyof ActivityStep) => steps.map(step => step[name])
   const [writes, mean] = [column('writesPerSecond'), column('meanMs')]
   const latency = [

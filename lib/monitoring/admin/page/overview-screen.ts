@@ -17,7 +17,7 @@ export function overviewScreen(): Screen {
       if (name === 'activity') update(charts, activityCharts(view))
       if (name !== 'ensemble') return
       update(verdict, h('div', { class: 'verdicts' }, stateCard(view), riskCard(view)), view.members.map(problemNotes))
-      const totals = figures({ Znodes: view.znodes, Sessions: view.sessions, Epoch: view.epoch })
+      const totals = figures({ Members: view.members.length, Znodes: view.znodes, Sessions: view.sessions })
       update(picture, card(h('h2', {}, 'Members and links'), ensemblePicture(view.members), totals))
       update(
         members,
@@ -40,7 +40,7 @@ function stateCard({ verdict, leader, members }: EnsembleView): Content {
     const have = troubled.length === 1 ? `${troubled[0]!.name} has` : `${troubled.length} members have`
     return verdictCard('warn', 'Now', 'Serving, but needs attention', `${leads}${have} a problem.`)
   }
-  const all = members.length === 1 ? 'There is no other member.' : `All ${members.length} members are up.`
+  const all = members.length === 1 ? 'It reports no problem.' : `All ${members.length} members are up.`
   return verdictCard('good', 'Now', 'All is well', leads + all)
 }
 
@@ -53,7 +53,8 @@ function riskCard({ quorum, members }: EnsembleView): Content {
     return verdictCard('good', question, 'The others keep serving', `${present} Any one of them may fail.`)
   const names = needed.map(id => `member ${id}`).join(' or ')
   const missing = voters.filter(id => !caughtUp.includes(id)).map(id => `member ${id}`)
-  const remedy = missing.length > 0 ? `Bring back ${missing.join(' and ')}.` : 'Three equal voters survive one failure.'
+  const more = voters.length < 3 ? 'Three voters would survive a failure.' : ''
+  const remedy = missing.length > 0 ? `Bring back ${missing.join(' and ')}.` : more
   const why = members.length === 1 ? 'This is the only member.' : `${present} Without ${names} there is no quorum.`
   return verdictCard(members.length === 1 ? 'plain' : 'warn', question, 'The ensemble stops', `${why} ${remedy}`)
 }

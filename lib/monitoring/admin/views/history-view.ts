@@ -8,6 +8,8 @@ export const HISTORY_SHOWN = 10
 export const HISTORY_SHOWN_MAX = 200
 
 export async function historyView(zk: Client, path: string, limit: number): Promise<HistoryView> {
+  // The system's znodes have no history.
+  if (`${path}/`.startsWith('/zookeeper/')) return { kept: true, rows: [], hasMore: false }
   const changes = await unless(['UNIMPLEMENTED'], zk.history(path, { limit }))
   if (changes === undefined) return { kept: false, rows: [], hasMore: false }
   const rows = changes
