@@ -1,5 +1,5 @@
 /**
- * Takes the manual's screenshots of the admin page: `npm run build && node --import tsx test/docs/admin-screenshots.ts`.
+ * Takes the manual's screenshots of the admin page, after `npm run build`. Writes fill the charts for `--seconds` first.
  * With `--all FOLDER` it writes every screen there instead: light, dark and narrow, and with a member down.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -12,7 +12,7 @@ import { openShop } from '../integration/admin/shop.js'
 import { Browser, installedBrowser } from '../support/browser.js'
 import { root } from '../support/built.js'
 
-const { values } = parseArgs({ options: { all: { type: 'string' }, seconds: { type: 'string', default: '60' } } })
+const { values } = parseArgs({ options: { all: { type: 'string' }, seconds: { type: 'string', default: '75' } } })
 const folder = values.all ?? join(root, 'docs', 'images')
 const browserFile = installedBrowser()
 if (browserFile === undefined) throw new Error('Chromium is not installed')
@@ -42,9 +42,11 @@ async function write(peers: readonly Peer[], seconds: number): Promise<void> {
   }
 }
 
-const peers = await openPeers(3, { ensemble: 'shop', historyKept: {} })
 const browser = new Browser(browserFile)
 try {
+  // The browser's start would show in the latency of the first writes.
+  await (await browser.open('about:blank')).evaluate('document.title')
+  const peers = await openPeers(3, { ensemble: 'shop', historyKept: {} })
   await openShop(peers[0]!)
   const page = await browser.open(`${(await serve(peers[0]!)).url}#token=${TOKEN}`)
   await page.shows('Member 1')
@@ -53,13 +55,14 @@ try {
   const take = async (name: string, [place, text]: readonly [string, string]): Promise<void> => {
     await page.evaluate(`location.hash = '#/${place}'`)
     await page.shows(text)
+    await page.evaluate("document.documentElement.style.scrollbarWidth = 'none'")
     if (name === 'tree') {
       await page.click('Changes')
       await page.shows('From version')
       await page.evaluate('scrollTo(0, 0)')
     }
     const looks = [
-      [1280, 900, 'light', ''] as const,
+      [1280, 920, 'light', ''] as const,
       [1280, 900, 'dark', '-dark'] as const,
       [390, 1400, 'light', '-narrow'] as const,
     ]
