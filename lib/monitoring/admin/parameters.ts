@@ -13,7 +13,10 @@ export function badParameter(message: string): Refusal {
 }
 
 export function pathIn(query: URLSearchParams): string {
-  return checkedPath(query.get('path') ?? '')
+  const path = query.get('path') ?? ''
+  const error = validatePath(path)
+  if (error !== undefined) throw badParameter(`This is not a valid znode path: ${error}.`)
+  return path
 }
 
 export function filterIn(query: URLSearchParams): string {
@@ -34,7 +37,7 @@ export function zxidIn(query: URLSearchParams): bigint | undefined {
   return text === null ? undefined : BigInt(text)
 }
 
-/** The parameter `open`, as JSON. */
+/** The parameter `open`, as JSON. It skips an invalid path, which the operator may have typed earlier. */
 export function branchesIn(query: URLSearchParams): readonly OpenBranch[] {
   const isBranch = (value: unknown): value is OpenBranch =>
     Array.isArray(value) && typeof value[0] === 'string' && (typeof value[1] === 'string' || Number.isInteger(value[1]))
@@ -42,11 +45,5 @@ export function branchesIn(query: URLSearchParams): readonly OpenBranch[] {
     Array.isArray(value) && value.length <= BRANCHES_MAX && value.every(isBranch)
   const branches = parseAs(isList, query.get('open') ?? '[]')
   if (branches === undefined) throw badParameter(`open must list at most ${BRANCHES_MAX} pairs of path and position.`)
-  return branches.map(([path, position]) => [checkedPath(path), position])
-}
-
-function checkedPath(path: string): string {
-  const error = validatePath(path)
-  if (error !== undefined) throw badParameter(`This is not a valid znode path: ${error}.`)
-  return path
+  return branches.filter(([path]) => validatePath(path) === undefined)
 }

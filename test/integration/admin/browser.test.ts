@@ -115,6 +115,10 @@ describe('the admin page in a browser', function () {
     const all = ['/', 'shop', 'config', 'stock', 'almonds', 'apples', 'pears', 'zookeeper']
     await outline(all)
     await focused('[href$=apples]')
+    await go(tree('/shop//mistyped'))
+    await page.shows('not a valid znode path')
+    await page.click('apples')
+    await page.shows('Details')
     await page.click('Overview')
     await page.shows('All is well')
     await page.click('Tree')

@@ -6,11 +6,11 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { json, type Peer } from '../../lib/index.js'
-import { cleanUp, openPeers, serve, TOKEN } from '../integration/admin/served.js'
-import { openShop } from '../integration/admin/shop.js'
-import { Browser, installedBrowser } from '../support/browser.js'
-import { root } from '../support/built.js'
+import { json, type Peer } from '../../../lib/index.js'
+import { Browser, installedBrowser } from '../../support/browser.js'
+import { root } from '../../support/built.js'
+import { cleanUp, openPeers, serve, TOKEN } from './served.js'
+import { openShop } from './shop.js'
 
 const { values } = parseArgs({ options: { all: { type: 'string' }, seconds: { type: 'string', default: '75' } } })
 const folder = values.all ?? join(root, 'docs', 'images')
