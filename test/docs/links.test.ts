@@ -5,6 +5,7 @@ import { sourcesIn } from '../architecture/source-files.js'
 import { root } from '../support/built.js'
 import { anchorsOf, linksOf } from './markdown.js'
 import { contributorPages, docs, isShipped, pages, textOf } from './page-list.js'
+import { rowsUnder } from './tables.js'
 
 /** The alert rules of release 0.2 name these sections, and the codes of `health()`. Users have copied those rules. */
 const NAMED_BY_RELEASED_ALERTS = ['the-peer-does-not-serve', 'by-symptom']
@@ -51,5 +52,13 @@ describe('links', () => {
 
   it('in the alert rules of earlier releases still lead to their headings', () => {
     expect([...anchorsOf(textOf('docs/troubleshooting.md'))]).to.include.members(NAMED_BY_RELEASED_ALERTS)
+  })
+})
+
+describe('docs/reference/api.md', () => {
+  it('has every entry point of the package', () => {
+    const exported = Object.keys(JSON.parse(textOf('package.json')).exports).filter(path => path !== './package.json')
+    const listed = rowsUnder('docs/reference/api.md', '# API').map(([name]) => name)
+    expect(listed).to.have.members(exported.map(path => `\`${posix.join('vivarium', path)}\``))
   })
 })
