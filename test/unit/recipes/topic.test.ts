@@ -1,0 +1,83 @@
+/** The limits of Topic and and the cost of a message. */
+import { expect } from 'chai'
+import { lastValueFrom, toArray } from 'rxjs'
+import { Client, json } from '../../../lib/index.js'
+import { Topic } from '../../../lib/recipes/index.js'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+import { codeOf, upTo } from '../../integration/channels/observations.js'
+import { replaceMethod } from '../../simulation/mutants/mutant.js'
+import { renumberSequences } from '../../support/sequence-numbers.js'
+
+describe('Topic', () => {
+  let ensemble: Ensemble
+  let zk: Client<unknown>
+  beforeEach(async () => {
+    ensemble = await openEnsemble(1, { seed: 1 })
+    zk = await ensemble.client(1, { codec: json })
+  })
+  afterEach(() => ensemble.close())
+
+  it('publishes a value as it was at the call, and completes its streams at close', async () => {
+    const topic = new Topic(zk, '/topic')
+    const records = lastValueFrom(topic.messages$().pipe(toArray()))
+    const value = { id: 1 }
+    const published = topic.publish(value)
+    value.id = 2
+    await published
+    await ensemble.advance(100)
+    await zk.close()
+    expect((await records).map(record => (record.type === 'message' ? record.value : record.type))).to.deep.equal([
+      'start',
+      { id: 1 },
+    ])
+    expect(await codeOf(topic.publish(3))).to.equal('CLOSED')
+  })
+
+  it('lists the backlog once for a subscriber that keeps up', async () => {
+    const topic = new Topic(zk, '/topic')
+    await topic.publish(0)
+    let [listings, records] = [0, 0]
+    const undo = replaceMethod(Client.prototype, 'multiRead', multiRead => {
+      return function (this: Client, ...args: Parameters<typeof multiRead>) {
+        listings++
+        return multiRead.apply(this, args)
+      } as typeof multiRead
+    })
+    try {
+      topic.messages$().subscribe(() => records++)
+      for (const n of upTo(50)) await topic.publish(n)
+      await ensemble.advance(100)
+    } finally {
+      undo()
+    }
+    expect([listings, records]).to.deep.equal([1, 51])
+  })
+
+  it('refuses a message while 10,000 wait', async () => {
+    const topic = new Topic(zk, '/topic')
+    const calls = upTo(10_001).map(n => codeOf(topic.publish(n)))
+    await zk.close()
+    expect([await calls.at(-2), await calls.at(-1)]).to.deep.equal(['CLOSED', 'OVERLOADED'])
+  })
+
+  it('says what to do at the end of the numbers of Apache ZooKeeper', async () => {
+    const undo = renumberSequences(() => 2 ** 31 - 1)
+    try {
+      const topic = new Topic(zk, '/topic')
+      await topic.publish(1)
+      expect(await topic.publish(2).catch(String)).to.match(/QUOTA_EXCEEDED.*Delete \/topic\/messages/)
+    } finally {
+      undo()
+    }
+  })
+
+  it('refuses invalid options, tokens and values', async () => {
+    for (const options of [{ backlog: 0 }, { backlog: 20_001 }, { size: 1 }])
+      expect(() => new Topic(zk, '/topic', options)).to.throw(/^BAD_ARGUMENTS/)
+    const topic = new Topic(zk, '/topic')
+    for (const since of ['', 'yesterday', 7])
+      expect(() => topic.messages$({ since } as never)).to.throw(/^INVALID_TOKEN/)
+    expect(await codeOf(topic.publish(1n))).to.equal('CODEC_ERROR')
+    expect(await zk.exists('/topic')).to.equal(undefined)
+  })
+})
