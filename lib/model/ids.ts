@@ -27,6 +27,11 @@ export type OperationNumber = Brand<number, 'OperationNumber'>
 
 export const MAX_PEER_ID = 254
 
+/** @example namedIds('voter', [2, 3]) // 'voters 2, 3' */
+export function namedIds(noun: string, ids: readonly PeerId[]): string {
+  return `${noun}${ids.length === 1 ? '' : 's'} ${ids.join(', ')}`
+}
+
 export function isPeerId(value: unknown): value is PeerId {
   return typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= MAX_PEER_ID
 }

@@ -5,7 +5,7 @@
  * - An operator may declare one voter the `origin`, to restart the ensemble from its data. All voters must then be
  *   unsynced, but may hold data from an earlier attempt. Two origins block the bootstrap.
  */
-import type { PeerId } from '../../model/ids.js'
+import { namedIds, type PeerId } from '../../model/ids.js'
 import type { Notification } from '../../model/messages/messages.js'
 import type { FirstStartWait } from '../peer-status.js'
 import { isDamaged } from './vote.js'
@@ -65,16 +65,12 @@ export function isFirstStart({ unheard, holding, origins }: FirstStartWait): boo
 /** The log line of an unsynced voter whose vote does not count. */
 export function describeWait(self: PeerId, { unheard, holding, origins }: FirstStartWait): string {
   if (origins.length > 1)
-    return `${named(origins)} were declared the origin of the ensemble, and only one member can be: stop all members, and move the data away on all but one`
+    return `${namedIds('voter', origins)} were declared the origin of the ensemble, and only one member can be: stop all members, and move the data away on all but one`
   const own = origins.includes(self) ? 'declared the origin of the ensemble' : 'no history on this disk'
   if (unheard.length + holding.length === 0) return `${own}: a first start waits for its election`
-  if (holding.length === 0) return `${own}: a first start waits for ${named(unheard)}`
-  if (origins.length > 0) return `${own}, but these others are not empty: ${named(holding)}`
-  return `${own}, and this is no first start: its vote does not count until it has synced with a leader (not empty: ${named(holding)})`
-}
-
-function named(ids: readonly PeerId[]): string {
-  return `${ids.length === 1 ? 'voter' : 'voters'} ${ids.join(', ')}`
+  if (holding.length === 0) return `${own}: a first start waits for ${namedIds('voter', unheard)}`
+  if (origins.length > 0) return `${own}, but these others are not empty: ${namedIds('voter', holding)}`
+  return `${own}, and this is no first start: its vote does not count until it has synced with a leader (not empty: ${namedIds('voter', holding)})`
 }
 
 /**

@@ -6,10 +6,11 @@
 
 import type { LeadershipStatus } from '../../core/peer-status.js'
 import { quorumAmong } from '../../core/quorum/quorum.js'
-import type { PeerId } from '../../model/ids.js'
+import { LagLimit } from '../../core/zab/lagging-members.js'
+import { namedIds, type PeerId } from '../../model/ids.js'
 import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
-import { isAfter, ZERO, type Zxid } from '../../model/zxid.js'
+import type { Zxid } from '../../model/zxid.js'
 import type { Intent } from '../../platform/transport/autopilot-notice.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
 
@@ -38,29 +39,27 @@ export interface HealthSample {
 export class MemberHealthTracker {
   readonly #leader: PeerId
   readonly #tickMs: number
+  readonly #lag: LagLimit
   #seen = new Map<PeerId, MemberHealth & { readonly incarnation: string | undefined }>()
   #checkedAt = 0
-  /** Every learner should have logged `due` by now, and `next` one tick after `at`. */
-  #deadline = { due: ZERO, next: ZERO, at: Number.NEGATIVE_INFINITY }
 
   constructor(leader: PeerId, tickMs: number) {
     this.#leader = leader
     this.#tickMs = tickMs
+    this.#lag = new LagLimit(tickMs)
   }
 
   /** Call this at least twice a tick. */
   take({ now, members, learners, committed }: HealthSample): ReadonlyMap<PeerId, MemberHealth> {
     const watchedMs = Math.min(now - this.#checkedAt, this.#tickMs)
     this.#checkedAt = now
-    if (now - this.#deadline.at >= this.#tickMs) this.#deadline = { due: this.#deadline.next, next: committed, at: now }
+    this.#lag.advance(now, committed)
     const learnerOf = new Map(learners.map(learner => [learner.peer, learner]))
     const earlier = this.#seen
     this.#seen = new Map()
     for (const { id, incarnation } of members) {
       const learner = learnerOf.get(id)
-      const isHeard = learner !== undefined && now - learner.heardAt <= this.#tickMs
-      const caughtUp =
-        id === this.#leader || (isHeard && learner.caughtUp && !isAfter(this.#deadline.due, learner.acked))
+      const caughtUp = id === this.#leader || (learner?.caughtUp === true && this.#lag.isMetBy(learner))
       // A silent learner counts as present. It would see its removal, assume an operator made it, and never rejoin.
       const isThere = caughtUp || learner !== undefined
       const before = earlier.get(id)?.incarnation === incarnation ? earlier.get(id) : undefined
@@ -187,5 +186,5 @@ export function without(members: readonly Member[], others: readonly Member[]): 
 /** @example named('voter', members) // 'voters 2, 3' */
 export function named(noun: string, members: readonly Member[]): string {
   const ids = idsOf(members).sort((a, b) => a - b)
-  return `${noun}${ids.length === 1 ? '' : 's'} ${ids.join(', ')}`
+  return namedIds(noun, ids)
 }

@@ -9,7 +9,7 @@
 import { voterSetsOf } from '../../core/quorum/member-lists.js'
 import { quorumInEach } from '../../core/quorum/quorum.js'
 import { blockingCause, type HealthCause } from '../../model/health-causes.js'
-import type { PeerId } from '../../model/ids.js'
+import { namedIds, type PeerId } from '../../model/ids.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 
 export interface QuorumFacts {
@@ -55,5 +55,5 @@ export function quorumCause({ list, present, lost, needsAll, isJoining, loss }: 
 
 /** @example namedVoters([2, 3]) // 'voters 2, 3' */
 export function namedVoters(ids: readonly PeerId[]): string {
-  return `${ids.length === 1 ? 'voter' : 'voters'} ${ids.join(', ')}`
+  return namedIds('voter', ids)
 }

@@ -7,7 +7,7 @@
 import { voterSetsOf } from '../../../core/quorum/member-lists.js'
 import { quorumInEach } from '../../../core/quorum/quorum.js'
 import { CRC_START, crcText, crcValue } from '../../../model/crc32.js'
-import type { PeerId } from '../../../model/ids.js'
+import { namedIds, type PeerId } from '../../../model/ids.js'
 import { compareZxid, formatZxid } from '../../../model/zxid.js'
 import { entriesIn } from '../../links/known-members.js'
 import type { MemberState } from '../messages.js'
@@ -42,7 +42,7 @@ export function assess(members: readonly MemberState[], ensemble: string): Asses
     entriesIn(list).some(entry => entry.id === id && (entry.incarnation ?? incarnation) === incarnation)
   const present = survivors.filter(isListed).map(({ id }) => id)
   const quorum = quorumInEach(voterSetsOf(list))
-  if (quorum.isQuorum(present)) return `a quorum can be formed from ${named('member', present)}`
+  if (quorum.isQuorum(present)) return `a quorum can be formed from ${namedIds('member', present)}`
   const missing = [...quorum.voters].filter(id => !present.includes(id)).sort((one, other) => one - other)
   const faulty = all.filter(({ copy }) => copy.faulty).map(({ id }) => id)
   return { loss: lossOf(best, missing, faulty, ensemble), survivors }
@@ -58,9 +58,9 @@ function lossOf(best: Survivor, missing: readonly PeerId[], faulty: readonly Pee
   const { address, zxid, time } = best.copy
   const token = tokenOf(best)
   const message =
-    `no quorum can be formed without ${named('voter', missing)}. The best copy is member ${best.id} at ${address}, ` +
+    `no quorum can be formed without ${namedIds('voter', missing)}. The best copy is member ${best.id} at ${address}, ` +
     `up to zxid ${formatZxid(zxid)} (${new Date(time).toISOString()}). A recovery loses every later write` +
-    (faulty.length === 0 ? '' : `, also from the damaged data of ${named('member', faulty)}`)
+    (faulty.length === 0 ? '' : `, also from the damaged data of ${namedIds('member', faulty)}`)
   const next =
     `Bring the voters back. If their data are lost for good, start any one instance with VIVARIUM_RECOVER=${token} ` +
     `(the option recover), or run: vivarium recover --peer ${address} --ensemble ${quoted(ensemble)} ` +
@@ -71,10 +71,6 @@ function lossOf(best: Survivor, missing: readonly PeerId[], faulty: readonly Pee
 export function tokenOf({ list, copy: { incarnation, epoch, zxid } }: Survivor): string {
   const checksum = crcValue(crcText(CRC_START, `${list.founding} ${incarnation} ${epoch}`)) >>> 0
   return `${formatZxid(zxid)}-${incarnation.slice(0, 4)}${checksum.toString(16).padStart(8, '0')}`
-}
-
-function named(noun: string, ids: readonly PeerId[]): string {
-  return `${noun}${ids.length === 1 ? '' : 's'} ${ids.join(', ')}`
 }
 
 /** For a shell. */
