@@ -46,7 +46,7 @@ export interface RunningPeer {
   inspect(question: Question): Inspected
   isServing(): boolean
   /** Calls back after each status change, never inside a batch. Returns a function that unsubscribes. */
-  onChange(listener: (status: StatusReport) => void): () => void
+  onChange(listener: () => void): () => void
   /** Leaves gracefully. Resolves when the ensemble no longer needs this peer. A second call shares the first result. */
   leaveGracefully(timeoutMs: number): Promise<void>
   close(): Promise<void>
@@ -127,8 +127,8 @@ export class LocalPeer implements RunningPeer {
     return this.host.isServing()
   }
 
-  onChange(listener: (status: StatusReport) => void): () => void {
-    return this.host.onChange(() => listener(this.status()))
+  onChange(listener: () => void): () => void {
+    return this.host.onChange(listener)
   }
 
   leaveGracefully(timeoutMs: number): Promise<void> {

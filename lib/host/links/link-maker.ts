@@ -103,7 +103,7 @@ export class LinkMaker {
     const { options, known, needed, neighbours } = this.#dependencies
     const { serving, role } = known.status
     // Followers do not search. Their leader does, and sends them the addresses that it finds.
-    const searches = !serving || (role === 'leading' && neighbours.state.some(({ connected }) => !connected))
+    const searches = !serving || (role === 'leading' && neighbours.lacksLinks)
     if (searches && (options.seeds !== undefined || !needed.all)) this.#search.start()
     else this.#search.stop()
     this.#dialers.follow(dialTargets(this.#dependencies, links, this.#search))

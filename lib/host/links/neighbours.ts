@@ -25,8 +25,8 @@ export interface LinkState {
   readonly address: string | undefined
   /** The highest version of the peer protocol that it speaks. Undefined until it has had a link in this run. */
   readonly protocolHighest: number | undefined
-  /** Absent without a link, or if the transport is not meant to encrypt. */
-  readonly encrypted?: boolean
+  /** Undefined without a link, or if the transport is not meant to encrypt. */
+  readonly encrypted?: boolean | undefined
 }
 
 interface NeighboursDependencies {
@@ -71,15 +71,25 @@ export class Neighbours {
   }
 
   get state(): readonly LinkState[] {
-    return [...this.#all].map(([peer, { link, errors, protocolHighest }]) => ({
-      peer,
-      connected: link !== undefined,
-      needed: this.#needed.has(peer),
-      lastError: link === undefined && this.#needed.has(peer) ? errors.at(-1)?.text : undefined,
-      address: link?.address ?? this.#known.listedAddress(peer),
-      protocolHighest,
-      ...(link?.encrypted !== undefined && { encrypted: link.encrypted }),
-    }))
+    const states: LinkState[] = []
+    for (const [peer, { link, errors, protocolHighest }] of this.#all) {
+      const needed = this.#needed.has(peer)
+      states.push({
+        peer,
+        connected: link !== undefined,
+        needed,
+        lastError: link === undefined && needed ? errors.at(-1)?.text : undefined,
+        address: link?.address ?? this.#known.listedAddress(peer),
+        protocolHighest,
+        encrypted: link?.encrypted,
+      })
+    }
+    return states
+  }
+
+  get lacksLinks(): boolean {
+    for (const { link } of this.#all.values()) if (link === undefined) return true
+    return false
   }
 
   get nonMembers(): number {

@@ -46,10 +46,10 @@ export class AddressCorrections {
   }
 
   #due(): readonly Member[] {
-    const { known, moves } = this.#host.links
-    const { role, serving, list } = known.status
-    const mayChange = role === 'leading' && serving && known.committed !== undefined && list.former === undefined
-    return mayChange ? correctedEntries(list.members, moves) : []
+    const { links } = this.#host
+    const { role, serving, list } = links.known.status
+    const mayChange = role === 'leading' && serving && links.known.committed !== undefined && list.former === undefined
+    return mayChange ? correctedEntries(list.members, links.moves) : []
   }
 
   #consider(): void {

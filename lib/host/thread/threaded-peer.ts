@@ -62,7 +62,7 @@ export class ThreadedPeer implements RunningPeer {
   readonly #channels: ThreadChannels
   readonly #readings: TimedRead<readonly Reading[]>
   readonly #addresses: Addresses
-  readonly #listeners = new Set<(status: StatusReport) => void>()
+  readonly #listeners = new Set<() => void>()
   /** The last status that was sent to the listeners. */
   #published: StatusReport
   #closing: Promise<void> | undefined
@@ -137,7 +137,7 @@ export class ThreadedPeer implements RunningPeer {
     return this.#published.serving && this.status().serving
   }
 
-  onChange(listener: (status: StatusReport) => void): () => void {
+  onChange(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
@@ -190,6 +190,6 @@ export class ThreadedPeer implements RunningPeer {
 
   #publish(status: StatusReport): void {
     this.#published = status
-    for (const listener of [...this.#listeners]) listener(status)
+    for (const listener of [...this.#listeners]) listener()
   }
 }

@@ -3,7 +3,7 @@
  * Data in a decoded txn is a copy of exactly its size, because it stays in the tree.
  */
 
-import { isDynamicConfig, parseExactlyAs } from '../members/member-list.js'
+import { listOfText, textOfList } from '../members/member-list.js'
 import type { StepTxn, Txn } from '../messages/txn.js'
 import type { CborReader } from './cbor-reader.js'
 import {
@@ -139,13 +139,13 @@ export const txnCodec = new UnionCodec<Txn>({
     type: 11,
     items: 5,
     write(writer, txn) {
-      writer.text(JSON.stringify(txn.list))
+      writer.text(textOfList(txn.list))
       writeZxid(writer, txn.replaces)
       writeZxid(writer, txn.follows)
     },
     read: reader => ({
       kind: 'reconfig',
-      list: parseExactlyAs(isDynamicConfig, reader.text()) ?? reader.fail('invalid member list'),
+      list: listOfText(reader.text()) ?? reader.fail('invalid member list'),
       replaces: readZxid(reader),
       follows: readZxid(reader),
     }),

@@ -42,8 +42,22 @@ export function compareLists(one: DynamicConfig, other: DynamicConfig): number {
   return compareZxid(one.version, other.version) || Number(!one.former) - Number(!other.former)
 }
 
+/** A list never changes, and each member needs its text several times. */
+const texts = new WeakMap<DynamicConfig, string>()
+
+export function textOfList(list: DynamicConfig): string {
+  if (!texts.has(list)) texts.set(list, JSON.stringify(list))
+  return texts.get(list)!
+}
+
 export function bytesOfList(list: DynamicConfig): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(list))
+  return new TextEncoder().encode(textOfList(list))
+}
+
+/** The inverse of `textOfList`. Undefined for any other text. */
+export function listOfText(text: string): DynamicConfig | undefined {
+  const list = parseAs(isDynamicConfig, text)
+  return list !== undefined && textOfList(list) === text ? list : undefined
 }
 
 /** Undefined unless the text is JSON of that shape. @example parseAs(isDynamicConfig, text) */
@@ -74,29 +88,28 @@ export function isMemberChange(value: unknown): value is MemberChange {
 }
 
 export function isMember(value: unknown): value is Member {
-  const role = oneOf('participant', 'observer')
-  const optional = {
-    weight: isCount,
-    group: isCount,
-    zone: isText,
-    incarnation: isText,
-    clientAddress: isText,
-    secureClientAddress: isText,
-    electionPort: isCount,
-    standby: isSwitch,
-    volatile: isSwitch,
-    leaving: isSwitch,
-    stay: isText,
-  }
-  const fits = hasShape(value, { id: isPeerId, address: isText, role }, optional)
-  return fits && JSON.stringify(value).length <= MEMBER_CHARACTERS_MAX
+  return hasShape(value, requiredOfMember, optionalOfMember) && JSON.stringify(value).length <= MEMBER_CHARACTERS_MAX
 }
 
 type Check = (value: unknown) => boolean
 
-const isMembers = listOf(isMember)
 export const isText: Check = value => typeof value === 'string' && /^\P{Cc}+$/u.test(value)
 const isCount: Check = value => typeof value === 'number' && value >>> 0 === value
+const requiredOfMember = { id: isPeerId, address: isText, role: oneOf('participant', 'observer') }
+const optionalOfMember = {
+  weight: isCount,
+  group: isCount,
+  zone: isText,
+  incarnation: isText,
+  clientAddress: isText,
+  secureClientAddress: isText,
+  electionPort: isCount,
+  standby: isSwitch,
+  volatile: isSwitch,
+  leaving: isSwitch,
+  stay: isText,
+}
+const isMembers = listOf(isMember)
 
 export function oneOf(...words: readonly unknown[]): Check {
   return value => words.includes(value)
@@ -109,8 +122,8 @@ export function listOf(fits: Check): Check {
 export function hasShape(value: unknown, required: Record<string, Check>, optional: Record<string, Check>): boolean {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
   const fields = value as Record<string, unknown>
-  for (const name of Object.keys(required)) if (!required[name]!(fields[name])) return false
-  for (const name of Object.keys(optional))
-    if (fields[name] !== undefined && !optional[name]!(fields[name])) return false
+  for (const name in required) if (!required[name]!(fields[name])) return false
+  for (const name in fields)
+    if (fields[name] !== undefined && Object.hasOwn(optional, name) && !optional[name]!(fields[name])) return false
   return true
 }
