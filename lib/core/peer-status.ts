@@ -5,6 +5,7 @@ import type { Zxid } from '../model/zxid.js'
 
 export type HandoverCause = 'slow-log' | 'low-disk' | 'stalls'
 
+/** The phase of Zab that a peer is in. It serves only in `broadcast`. */
 export type PeerPhase = 'election' | 'discovery' | 'synchronization' | 'broadcast'
 
 /** The status of a peer. The host is notified of every change except those of the zxids, which it polls. */

@@ -17,6 +17,7 @@ import { reportHealth } from './status/health-report.js'
 import type { Inspected, Question } from './status/peer-inspection.js'
 import { reportStatus, type StatusReport } from './status/status-report.js'
 
+/** The address at which a port listens. */
 export interface PortAddress {
   readonly host: string
   readonly port: number

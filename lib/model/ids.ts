@@ -3,6 +3,7 @@
  * A value gets its brand where it enters: in options, the handshake or a decoder.
  */
 declare const brand: unique symbol
+/** Makes ids of different kinds incompatible for the compiler. At run time it is a plain `T`. */
 export type Brand<T, Name extends string> = T & { readonly [brand]: Name }
 
 /** A member of the ensemble (ZooKeeper's sid / myid): 1 … 254. */

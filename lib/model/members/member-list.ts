@@ -11,6 +11,7 @@ import { type EnsembleConfig, isSwitch, type Member } from './ensemble-config.js
 /** Only a reconfig writes this znode. */
 export const MEMBERS_PATH = '/zookeeper/vivarium-members'
 
+/** A member list as the log records it, with the former list while a change is in progress. */
 export interface DynamicConfig extends EnsembleConfig {
   /** The previous list, during a joint configuration. Every decision then needs a quorum of both lists. */
   readonly former?: readonly Member[]
