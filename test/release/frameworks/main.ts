@@ -5,6 +5,7 @@
  * Needs npm's registry.
  */
 import { describeFleet } from './fleet.js'
+import { describeNestVersions } from './nest-versions.js'
 import { describeNextDev } from './next-dev.js'
 import { trials } from './trials.js'
 import { describeUndiciVersions } from './undici-versions.js'
@@ -12,6 +13,7 @@ import { describeUndiciVersions } from './undici-versions.js'
 describe('the packed package', function () {
   this.timeout(600_000)
   for (const [name, trial] of Object.entries(trials)) describeFleet(name, trial)
+  describeNestVersions()
   describeNextDev()
   describeUndiciVersions()
 })
