@@ -57,9 +57,12 @@ import { type JoinOptions, joinChecks, type ResolvedJoin, resolveJoin } from './
 /**
  * Options of `Peer.open`.
  *
- * @example one peer, nothing on disk: { id: 1, dataDir: ':memory:' }
- * @example { id: 1, dataDir: './data/1', transport: tcp({ port: 2888 }),
- *   members: { 1: 'tcp://10.0.0.1:2888', 2: 'tcp://10.0.0.2:2888', 3: 'tcp://10.0.0.3:2888' } }
+ * @example { id: 1, dataDir: ':memory:' } // one peer, nothing on disk
+ * @example
+ * {
+ *   id: 1, dataDir: './data/1', transport: tcp({ port: 2888 }),
+ *   members: { 1: 'tcp://127.0.0.1:2888', 2: 'tcp://127.0.0.1:2889', 3: 'tcp://127.0.0.1:2890' },
+ * }
  */
 export interface PeerOptions
   extends NumberOptions<typeof protocolNumbers>,
