@@ -29,7 +29,6 @@ for (let round = 0; round < 2; round++) {
 }`
 
 const programs = joined(programsOf(textOf('README.md'))).filter(({ marks }) => !marks.has('shape'))
-const nameOf = ({ text }: Program) => text.split('\n').filter(line => !/^(import|const (zk|peer) |$)/.test(line))[0]
 
 /** The install script of each package puts the binary in its place. */
 async function install(name: string, version: string): Promise<string> {
@@ -91,8 +90,8 @@ describe('the programs of the README', function () {
         await started.at(-1)!.line(last)
       }
 
-      for (const program of programs)
-        it(`${nameOf(program)}`, () =>
+      for (const [index, program] of programs.entries())
+        it(`program ${index + 1} prints what the README shows`, () =>
           program.marks.has('members') ? expectMembers(program) : expectOutput(program.text, program.output))
 
       it('a peer keeps its data on disk', () => expectOutput(ON_DISK, ['1', '2']))
