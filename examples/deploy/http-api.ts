@@ -17,7 +17,7 @@ export async function serve(zk: StartedClient, port: number, host: string): Prom
         error => [503, String(error)] as const,
       )
       response.writeHead(status, { 'content-type': 'application/json' })
-      response.end(JSON.stringify(body, (_, value) => (typeof value === 'bigint' ? String(value) : value)))
+      response.end(JSON.stringify(body))
     })
   })
   await once(server.listen({ port, host, signal: zk.signal }), 'close')

@@ -1,4 +1,4 @@
-/** What lies behind a started client: a peer in this process (own-peer.ts), or a remote ensemble (remote-ensemble.ts). */
+/** What serves a started client: a peer in this process (own-peer.ts), or a remote ensemble (remote-ensemble.ts). */
 import type { Client } from '../client/client.js'
 import { internalsOf } from '../client/session/client-internals.js'
 import type { ClientOptions } from '../client/values/client-options.js'

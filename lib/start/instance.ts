@@ -29,6 +29,10 @@ import { Variables } from './variables.js'
 const FIRST_SESSION_MS = 1000
 const WAIT_MS = 30_000
 
+const ALONE_IN_PRODUCTION =
+  'NODE_ENV is production, and neither VIVARIUM_JOIN nor VIVARIUM_CONNECT is set. This process is alone: it shares ' +
+  'no locks and no data with other instances, and keeps nothing. If that is intended, set VIVARIUM_DATA_DIR'
+
 const INSTANCES = Symbol.for('vivarium.instances')
 
 /** Implements `start`, which is documented in lib/peer.ts. */
@@ -39,7 +43,7 @@ export async function takeInstance<T>(options: StartOptions<T>, openPeer: OpenPe
   const global = globalThis as { [INSTANCES]?: Map<string, Instance> }
   global[INSTANCES] ??= new Map()
   const instances = global[INSTANCES]
-  for (let former = instances.get(key); former?.isMakingWay; former = instances.get(key)) await former.closed
+  for (let former = instances.get(key); former?.isClosing; former = instances.get(key)) await former.closed
   if (options.signal?.aborted) throw aborted(options.signal)
   const instance = instances.get(key) ?? new Instance(options, variables, openPeer, () => instances.delete(key))
   instances.set(key, instance)
@@ -59,6 +63,7 @@ class Instance {
   /** The calls of `start` that have resolved or are pending. */
   #takers = 0
   #stopsOnSignal = false
+  #leaves = false
   #failure: ZooKeeperError | undefined
   #closing: Promise<void> | undefined
 
@@ -71,15 +76,15 @@ class Instance {
     this.#codec = options.codec
     this.#forget = forget
     const close = async (): Promise<void> => {
-      await this.#close(this.#shutdown.received === 'SIGUSR2')
+      await this.#close()
       if (this.#failure !== undefined) throw this.#failure
     }
     this.#shutdown = new Shutdown(close, mode === 'member' ? [...STOP_SIGNALS, 'SIGUSR2'] : STOP_SIGNALS)
     this.#opening = this.#open(options, logger, openPeer)
   }
 
-  /** It is closing, and another instance may follow it. */
-  get isMakingWay(): boolean {
+  /** False if the process ends with it: then no other instance follows. */
+  get isClosing(): boolean {
     return this.#closing !== undefined && !this.#endsProcess
   }
 
@@ -103,7 +108,7 @@ class Instance {
       return this.#started(backend.client.withCodec(codec), backend)
     } catch (error) {
       // The caller gets the first error.
-      if (--this.#takers === 0) await Promise.allSettled([this.#stop(false)])
+      if (--this.#takers === 0) await Promise.allSettled([this.#stop()])
       throw error
     }
   }
@@ -158,7 +163,9 @@ class Instance {
     const internals = internalsOf(client)
     const stop = (call: 'close' | 'leave', options: CallOptions | undefined): Promise<void> => {
       const limits = limitsIn(internals, call, options)
-      const closing = this.#stop(call === 'leave')
+      // Set first, because a listener of the signal may call `close`.
+      this.#leaves ||= call === 'leave'
+      const closing = this.#stop()
       return limits ? awaitClosing(internals.clock, 'closing the client', closing, limits) : closing
     }
     const method = (value: unknown) => ({ value, writable: true, configurable: true })
@@ -179,12 +186,15 @@ class Instance {
     const health = backend.health()
     if (!this.#shutdown.signal.aborted) return health
     const stopping = blockingCause('not-running', 'the client is stopping')
-    return health.ok ? withCause(health, stopping) : backend.peer ? health : healthOf([stopping])
+    if (health.ok) return withCause(health, stopping)
+    // Only a peer knows whether it is safe to stop.
+    return backend.peer === undefined ? healthOf([stopping]) : health
   }
 
   #ended(error: ZooKeeperError | undefined): void {
     if (this.#shutdown.signal.aborted) return
-    if (error === undefined) return void this.#stop(false).catch(() => undefined)
+    // `#release` logs a failure.
+    if (error === undefined) return void this.#stop().catch(() => undefined)
     this.#failure = error
     // Before that, `start` rejects with it.
     if (this.#client !== undefined) this.#logger.error('the client of start() has ended', { error })
@@ -192,22 +202,22 @@ class Instance {
   }
 
   /** Does not wait for the work of `untilShutdown`, which may be the caller. */
-  #stop(leaves: boolean): Promise<void> {
+  #stop(): Promise<void> {
     this.#shutdown.begin(new ZooKeeperError('ABORTED', 'the client is closed'))
-    return this.#close(leaves || this.#shutdown.received === 'SIGUSR2')
+    return this.#close()
   }
 
-  #close(leaves: boolean): Promise<void> {
-    this.#closing ??= this.#release(leaves)
+  #close(): Promise<void> {
+    this.#closing ??= this.#release()
     return this.#closing
   }
 
-  async #release(leaves: boolean): Promise<void> {
+  async #release(): Promise<void> {
     // A backend that did not open holds nothing, and `start` has reported why.
     const backend = await this.#opening.catch(() => undefined)
     let hasFailed = this.#failure !== undefined
     try {
-      await backend?.close(leaves)
+      await backend?.close(this.#leaves || this.#shutdown.received === 'SIGUSR2')
     } catch (error) {
       hasFailed = true
       this.#logger.error('the peer did not close cleanly', { error })
@@ -225,10 +235,6 @@ class Instance {
     return this.#stopsOnSignal && (this.#shutdown.received !== undefined || hasFailedLater)
   }
 }
-
-const ALONE_IN_PRODUCTION =
-  'NODE_ENV is production, and neither VIVARIUM_JOIN nor VIVARIUM_CONNECT is set. This process is alone: it shares ' +
-  'no locks and no data with other instances, and keeps nothing. If that is intended, set VIVARIUM_DATA_DIR'
 
 function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return work

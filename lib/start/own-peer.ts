@@ -7,7 +7,6 @@ import { ZooKeeperError } from '../model/errors.js'
 import { blockingCause, type Health, healthOf, withCause } from '../model/health-causes.js'
 import { guardLogger } from '../platform/logger.js'
 import { defined } from '../platform/option-checks.js'
-import { waitFor } from '../platform/waits.js'
 import { type Backend, type BackendDependencies, onEnd } from './backend.js'
 import { OpeningChannel } from './opening-channel.js'
 import { loneOptions, memberOptions } from './peer-variables.js'
@@ -83,13 +82,7 @@ class OwnPeer implements Backend {
   }
 
   async close(leaves: boolean): Promise<void> {
-    const closed = this.client.close()
-    await waitFor<void>(
-      this.#channel.clock,
-      { ms: SESSION_CLOSE_MS },
-      () => undefined,
-      resolve => void closed.then(resolve),
-    )
+    await Promise.allSettled([this.client.close({ timeout: SESSION_CLOSE_MS })])
     await this.#opening
     const { peer } = this
     if (peer === undefined) return

@@ -147,7 +147,7 @@ function defaultPort(seeds: readonly Seed[]): number {
   return others.length === 0 ? port : PEER_PORT
 }
 
-/** It never guesses: a member with a wrong address would take a place in the ensemble that no other can reach. */
+/** It never guesses: the other members could not reach one that has joined with a wrong address. */
 function defaultAddress(variables: Variables, seeds: readonly Seed[], ownAddresses: () => readonly string[]): string {
   if (variables.has('VIVARIUM_ADDRESS')) return LOOPBACK
   if (seeds.every(({ host }) => isLoopback(host))) return seeds[0]?.host === '::1' ? '::1' : LOOPBACK

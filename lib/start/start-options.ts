@@ -27,6 +27,7 @@ const DECIDED = [
   'autopilot',
   'zone',
   'recover',
+  'joinTimeoutMs',
   'logger',
   'signal',
 ] as const

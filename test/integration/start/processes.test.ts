@@ -96,7 +96,7 @@ describe('processes that call start', function () {
   })
 
   it('get the same client from another copy of the package, and a new one after close', async () => {
-    const program = run('reload.mjs', [], { VIVARIUM_DATA_DIR: 'data' })
+    const program = run('reload.mjs', [], { VIVARIUM_DATA_DIR: 'data', VIVARIUM_LOG_LEVEL: 'error' })
     await program.line(/^working$/)
     await stop(program, 'SIGTERM')
     expect(program.lines).to.deep.equal([

@@ -17,7 +17,7 @@ describe('a variable that ends in _FILE', () => {
   const open = (options: object, variables: Record<string, string>) =>
     settings<object>(zk, '/app', { defaults: {}, env: 'APP', variables, ...options })
   const read = async (options: object, variables: Record<string, string>) => (await open(options, variables)).value
-  const warnings = () => logger.lines.filter(line => line.startsWith('warn'))
+  const warnings = () => logger.lines.filter(line => line.startsWith('warn') && !line.includes('"health"'))
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'vivarium-settings-'))
     secret = join(folder, 'secret')

@@ -5,8 +5,9 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { firstValueFrom } from 'rxjs'
+import { firstValueFrom, skip } from 'rxjs'
 import { Peer, type StartedClient, type StartOptions, settings, start } from '../../../lib/index.js'
+import { systemClock } from '../../../lib/platform/clock.js'
 import { Lock } from '../../../lib/recipes/index.js'
 import { makeAuthority } from '../../support/certificates.js'
 import { freePorts } from '../../support/free-ports.js'
@@ -15,7 +16,8 @@ import { Heard, leavesNothing, refused } from '../../support/refusal.js'
 describe('start', () => {
   leavesNothing()
 
-  describe('with ports and files', () => {
+  describe('with ports and files', function () {
+    this.timeout(60_000)
     let folder: string
     let ports: number[]
     let clients: StartedClient[]
@@ -45,8 +47,10 @@ describe('start', () => {
       rmSync(folder, { recursive: true })
     })
 
-    it('boots the first member alone, and serves all that waits when the others come', async () => {
-      const zk = await started(member(0))
+    it('boots the first member alone, serves what waits when the others come, renews and leaves', async () => {
+      const system = systemClock()
+      let sleptMs = 0
+      const zk = await started(member(0), { peer: { clock: { ...system, now: () => system.now() + sleptMs } } })
       const shop = await settings(zk, '/shop', { defaults: { open: false } })
       expect([zk.peer, shop.value]).to.deep.equal([undefined, { open: false }])
       expect(zk.health()).to.include({ ok: false, safeToStop: true })
@@ -59,10 +63,21 @@ describe('start', () => {
         new Lock(zk, '/lock').run(() => zk.create('/shop', { open: true })),
       ]
 
-      await Promise.all([1, 2].map(index => started(member(index))))
+      const [second, third] = await Promise.all([1, 2].map(index => started(member(index))))
       await Promise.all(waiting)
       await zk.sync()
       expect([zk.peer?.status.members.length, zk.health().ok, shop.value]).to.deep.equal([3, true, { open: true }])
+
+      await Promise.all([second!.sync(), third!.sync()])
+      const renewed = firstValueFrom(zk.session$.pipe(skip(1)))
+      sleptMs = 2 * zk.session.timeoutMs
+      await renewed
+      await zk.set('/shop', { open: false })
+      expect(shop.value).to.deep.equal({ open: false })
+
+      third!.signal.addEventListener('abort', () => void third!.close())
+      await third!.leave()
+      expect(Object.keys((await zk.memberList({ fresh: true })).members)).to.have.length(2)
     })
 
     it('rejects with the reason if it is asked to wait, and releases port and directory', async () => {

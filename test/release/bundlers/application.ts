@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { firstValueFrom, map } from 'rxjs'
-import { type Client, cbor, json, Peer, type PeerOptions, syncFolder } from 'vivarium'
+import { type Client, cbor, json, Peer, type PeerOptions, start, syncFolder } from 'vivarium'
 import { adminHandler } from 'vivarium/http'
 import { Schedule } from 'vivarium/recipes'
 import { tcp } from 'vivarium/transports/tcp'
@@ -19,6 +19,7 @@ const features = {
   yaml: (folder: string) => withPeer(async peer => sync(await peer.client(), folder, 'a.yaml', 'burst: 1\n')),
   toml: (folder: string) => withPeer(async peer => sync(await peer.client(), folder, 'a.toml', 'burst = 1\n')),
   cron: () => withPeer(async peer => runSchedule(await peer.client())),
+  start: startBoth,
   rxjs: () => withPeer(async peer => observe(await peer.client())),
 }
 
@@ -61,10 +62,21 @@ async function withPeer(use: (peer: Peer) => Promise<unknown>, options?: PeerOpt
 }
 
 async function restart(options: PeerOptions): Promise<void> {
-  const start = (use: (zk: Client<unknown>) => Promise<unknown>) =>
+  const open = (use: (zk: Client<unknown>) => Promise<unknown>) =>
     withPeer(async peer => use(await peer.client({ codec: cbor })), { ...options, transport: tcp({ port: 0 }) })
-  await start(zk => zk.create('/kept', { name: 'kept' }))
-  await start(async zk => deepStrictEqual((await zk.get('/kept')).value, { name: 'kept' }))
+  await open(zk => zk.create('/kept', { name: 'kept' }))
+  await open(async zk => deepStrictEqual((await zk.get('/kept')).value, { name: 'kept' }))
+}
+
+async function startBoth(): Promise<void> {
+  const lone = await start({ env: {}, peer: { clientPort: 0 } })
+  try {
+    const remote = await start({ env: { VIVARIUM_CONNECT: `127.0.0.1:${lone.peer!.clientPort!.port}` } })
+    await remote.create('/a', 1).finally(() => remote.close())
+    strictEqual((await lone.get('/a')).value, 1)
+  } finally {
+    await lone.close()
+  }
 }
 
 async function loadPage(peer: Peer): Promise<void> {

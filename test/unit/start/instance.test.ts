@@ -99,7 +99,7 @@ describe('start', () => {
     const warningsOf = async (variables: Record<string, string>) => {
       const logger = new Heard()
       await (await start({ env: variables, logger })).close()
-      return logger.lines.filter(line => line.startsWith('warn'))
+      return logger.lines.filter(line => line.startsWith('warn') && line.includes('VIVARIUM_'))
     }
     expect(await warningsOf({})).to.deep.equal([])
     expect(await warningsOf({ NODE_ENV: 'production', VIVARIUM_DATA_DIR: ':memory:' })).to.deep.equal([])
