@@ -44,7 +44,8 @@ export const cbor = makeCodec('cbor', encodeCborValue, bytes =>
   bytes.length === 0 ? undefined : decodeCborValue(bytes),
 )
 
-interface PeerOpening {
+/** The static methods of `Peer`. */
+export interface PeerOpening {
   /**
    * Opens a peer: recovers its data, listens, and joins the ensemble. Resolves when the peer runs; `serving()` resolves
    * when it is part of a working ensemble. With `join`, a new directory first waits until it has an id.

@@ -32,6 +32,7 @@ const DECIDED = [
   'signal',
 ] as const
 
+/** Options of `start`. */
 // biome-ignore lint/suspicious/noExplicitAny: the type of the codec json
 export interface StartOptions<T = any> extends Pick<ClientOptions, 'sessionTimeoutMs' | 'acl'> {
   /** How values become bytes. @default json */
