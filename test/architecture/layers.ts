@@ -265,6 +265,10 @@ export const layers: readonly Layer[] = [
     may: ['platform', 'start', 'testing', 'integrations/nestjs', '@nestjs/common'],
   },
   { name: 'integrations/fastify', may: ['platform', 'monitoring', 'entry'], mayAsType: ['start', 'fastify'] },
+  {
+    name: 'integrations/openfeature',
+    may: ['platform', 'client', 'recipes', 'rxjs', '@openfeature/flagd-core', '@openfeature/server-sdk'],
+  },
   { name: 'integrations/undici', may: ['platform', 'client', 'recipes', 'undici'], mayAsType: ['rxjs'] },
 
   {
