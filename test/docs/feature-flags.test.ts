@@ -38,12 +38,23 @@ describe('the example feature-flags', function () {
 
   it('an edit at one instance takes effect at all of them', async () => {
     expect(await (await fetch(`${urls[0]}/checkout`)).text()).to.equal('the old checkout')
-    const others = urls.map(url => untilEvent(url, '"new-checkout":true'))
-    expect(await put(urls[1]!, 'new-checkout', 'true')).to.equal(200)
+    const others = urls.map(url => untilEvent(url, '"new-checkout":100'))
+    expect(await put(urls[1]!, 'new-checkout', '100')).to.equal(200)
     await Promise.all(others)
     for (const url of urls) expect(await (await fetch(`${url}/checkout`)).text()).to.equal('the new checkout')
     expect(await put(urls[1]!, 'new-checkout', '"yes"')).to.equal(400)
     expect(await put(urls[1]!, 'new-checkout', 'ye')).to.equal(400)
+  })
+
+  it('all instances give a user the same side of a rollout', async () => {
+    const others = urls.map(url => untilEvent(url, '"new-checkout":50'))
+    await put(urls[0]!, 'new-checkout', '50')
+    await Promise.all(others)
+    const checkout = async (url: string, user: string) =>
+      (await fetch(`${url}/checkout`, { headers: { 'x-user': user } })).text()
+    const answers = await Promise.all(urls.map(url => Promise.all([...'abcdefghij'].map(user => checkout(url, user)))))
+    expect(new Set(answers[0]).size).to.equal(2)
+    expect(answers).to.deep.equal(urls.map(() => answers[0]))
   })
 
   it('a page in a browser shows an edit live, and makes one', async function () {
@@ -55,13 +66,13 @@ describe('the example feature-flags', function () {
     }
     browser = new Browser(file)
     const page = await browser.open(urls[0]!)
-    await put(urls[2]!, 'dark', 'false')
-    await page.shows('dark: off')
-    await put(urls[2]!, 'dark', 'true')
-    await page.shows('dark: on')
-    const other = untilEvent(urls[1]!, '"dark":false')
-    await page.evaluate(`[...document.querySelectorAll('li')].find(flag => flag.innerText === 'dark: on').click()`)
-    await Promise.all([other, page.shows('dark: off')])
+    await put(urls[2]!, 'dark', '0')
+    await page.shows('dark: 0 %')
+    await put(urls[2]!, 'dark', '100')
+    await page.shows('dark: 100 %')
+    const other = untilEvent(urls[1]!, '"dark":0')
+    await page.evaluate(`[...document.querySelectorAll('li')].find(flag => flag.innerText === 'dark: 100 %').click()`)
+    await Promise.all([other, page.shows('dark: 0 %')])
   })
 
   it('an instance stops gracefully, with its pages open', async () => {

@@ -1,0 +1,134 @@
+/**
+ * The flags of a subtree. Its root znode may hold a whole flagd document, and each znode below it holds one flag.
+ *
+ * - A znode overrides the document's flag of the same name.
+ * - A broken definition leaves the last good one in place, and does not affect other flags.
+ * - Only changed definitions are parsed again.
+ */
+import type { MirrorSnapshot } from '../../client/mirror/mirror-snapshot.js'
+import type { ClientInternals } from '../../client/session/client-internals.js'
+import type { Codec } from '../../client/values/codec.js'
+import { isPlainObject } from '../../client/values/frozen.js'
+import { reasonIn, ZooKeeperError } from '../../model/errors.js'
+import { joinPath } from '../../model/tree/path.js'
+import { documentOf, type Flag, parseFlag, type Shared } from './flag.js'
+
+/** The data of a znode that are not JSON. */
+class NotJson extends Error {}
+
+/** It never throws, so that one place reports every kind of broken definition. It accepts a byte order mark. */
+export const definitions: Codec<unknown> = {
+  name: 'flags',
+  encode() {
+    throw new TypeError('flags are only read')
+  },
+  decode(bytes) {
+    try {
+      const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
+      return text.trim() === '' ? undefined : JSON.parse(text)
+    } catch (error) {
+      return new NotJson(`it is not JSON: ${reasonIn(error)}`)
+    }
+  },
+}
+
+interface Document extends Shared {
+  readonly flags: Readonly<Record<string, unknown>>
+}
+
+export interface Entry {
+  /** The current definition, as the mirror has decoded it. */
+  readonly definition: unknown
+  /** The last good definition, as its document and parsed. */
+  readonly good: (Flag & { readonly text: string }) | undefined
+  /** Why the current definition is not used. */
+  readonly invalid: ZooKeeperError | undefined
+}
+
+export class FlagSet {
+  readonly #path: string
+  readonly #warn: ClientInternals['warn']
+  #entries = new Map<string, Entry>()
+  #root: unknown
+  #rootInvalid: ZooKeeperError | undefined
+  #document = readDocument(undefined)
+
+  constructor(path: string, warn: ClientInternals['warn']) {
+    this.#path = path
+    this.#warn = warn
+  }
+
+  get(key: string): Entry | undefined {
+    return this.#entries.get(key)
+  }
+
+  /** By flag key. The key of the document is ''. */
+  get invalid(): Map<string, ZooKeeperError> {
+    const all = [['', { invalid: this.#rootInvalid }] as const, ...this.#entries]
+    return new Map(all.flatMap(([key, { invalid }]) => (invalid === undefined ? [] : [[key, invalid] as const])))
+  }
+
+  /** Returns the keys of the flags whose evaluation may have changed. */
+  update(tree: MirrorSnapshot<unknown>): string[] {
+    const hasNewDocument = this.#updateDocument(tree.get(''))
+    const inZnodes = new Map([...tree].filter(([, definition]) => definition !== undefined))
+    const former = this.#entries
+    this.#entries = new Map()
+    for (const [key, definition] of new Map([...Object.entries(this.#document.flags), ...inZnodes])) {
+      const last = former.get(key)
+      const isSame = last !== undefined && last.definition === definition && !hasNewDocument
+      const path = inZnodes.has(key) ? joinPath(this.#path, key) : this.#path
+      this.#entries.set(key, isSame ? last : this.#read(key, definition, path, last))
+    }
+    const keys = new Set([...former.keys(), ...this.#entries.keys()])
+    return [...keys].filter(key => former.get(key)?.good !== this.#entries.get(key)?.good)
+  }
+
+  #updateDocument(root: unknown): boolean {
+    if (root === this.#root) return false
+    this.#root = root
+    try {
+      this.#document = readDocument(root)
+      this.#rootInvalid = undefined
+      return true
+    } catch (error) {
+      this.#rootInvalid = this.#reported('the flag document', this.#path, error, this.#rootInvalid)
+      return false
+    }
+  }
+
+  #read(key: string, definition: unknown, path: string, last: Entry | undefined): Entry {
+    try {
+      if (definition instanceof NotJson) throw definition
+      const text = documentOf(key, definition, this.#document)
+      if (text === last?.good?.text) return { definition, good: last.good, invalid: undefined }
+      const flag = parseFlag(key, text)
+      if (!flag.fitsSchema) this.#warn("a flag does not fit flagd's schema, and is used anyway", { flag: key, path })
+      return { definition, good: { ...flag, text }, invalid: undefined }
+    } catch (error) {
+      const invalid = this.#reported(`the flag ${JSON.stringify(key)}`, path, error, last?.invalid)
+      return { definition, good: last?.good, invalid }
+    }
+  }
+
+  /** Logs a problem, unless it is the same as the last. */
+  #reported(what: string, path: string, cause: unknown, last: ZooKeeperError | undefined): ZooKeeperError {
+    const error = new ZooKeeperError('INVALID_DATA', `${what} in ${path}: ${reasonIn(cause)}`, { path })
+    if (error.message === last?.message) return last
+    this.#warn('a flag definition is not valid; the last good one stays, if there was one', { error: error.message })
+    return error
+  }
+}
+
+/** Throws an error that says what is wrong. */
+function readDocument(root: unknown = {}): Document {
+  if (root instanceof NotJson) throw root
+  const { flags = {}, $evaluators: evaluators = {}, metadata = {}, ...others } = isPlainObject(root) ? root : {}
+  if (!isPlainObject(root) || !isPlainObject(flags) || !isPlainObject(evaluators) || !isPlainObject(metadata))
+    throw new Error('it must be an object, and so must its flags, $evaluators and metadata')
+  // A misspelt `flags` would delete every flag.
+  const unknown = Object.keys(others).find(name => name !== '$schema')
+  if (unknown !== undefined && !Object.hasOwn(root, 'flags'))
+    throw new Error(`it has ${JSON.stringify(unknown)}, but no flags`)
+  return { flags, evaluators, metadata }
+}

@@ -1,0 +1,3 @@
+/** The entry point `vivarium/openfeature`. Exports only. */
+
+export { VivariumProvider, type VivariumProviderOptions } from './provider.js'
