@@ -273,7 +273,7 @@ export const layers: readonly Layer[] = [
 
   {
     name: 'entry',
-    files: ['lib/index.ts', 'lib/peer.ts', 'lib/start.ts', 'lib/compose.ts', 'lib/worker-main.ts'],
+    files: ['lib/index.ts', 'lib/peer.ts', 'lib/compose.ts', 'lib/worker-main.ts'],
     may: ['*'],
     reason: 'these files choose and load the implementations',
   },

@@ -15,6 +15,7 @@ export const lanes = {
     'release/upgrade/fleet-upgrade',
     'release/upgrade/secrets',
     'integration/process/many-cycles',
+    'integration/start/processes',
     'integration/storage/leveldb/crash-',
   ],
   /** `npm run test:extended`: mutants, whole suites, and tests that need other programs, the registry or Git. */
