@@ -1,0 +1,162 @@
+/** Every public call that waits takes `signal` and `timeout`, and an abort means the same in each. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { Client } from '../../../lib/client/client.js'
+import { Mirror } from '../../../lib/client/mirror/mirror.js'
+import { Settings } from '../../../lib/client/settings/live-settings.js'
+import { ZnodeHandle } from '../../../lib/client/znode-handle.js'
+import { Peer, settings, syncFolder } from '../../../lib/index.js'
+import { Membership } from '../../../lib/recipes/groups/group.js'
+import * as recipes from '../../../lib/recipes/index.js'
+import { FairLock } from '../../../lib/recipes/locks/lock.js'
+import { QueueItem } from '../../../lib/recipes/queue/queue-item.js'
+import { Ensemble, openEnsemble } from '../../../lib/testing/open-ensemble.js'
+import { refused } from '../../support/refusal.js'
+import { allCalls, type Call, clientCalls, endOf, localCalls, loops, recipeCalls, subjectsAt } from './inventory.js'
+
+/** They wait for nothing but this process, or their argument is their duration. */
+const WITHOUT_LIMITS = [
+  ...['at', 'withCodec', 'chroot'].map(name => `Client.${name}`),
+  ...['get', 'has', 'znode', 'entries', 'snapshot', 'close'].map(name => `Mirror.${name}`),
+  ...['select', 'explain', 'close'].map(name => `Settings.${name}`),
+  ...['health', 'metrics', 'replaceCertificates'].map(name => `Peer.${name}`),
+  ...['clockOf', 'leader', 'kill', 'restart', 'partition', 'heal', 'pause', 'resume', 'advance', 'close'].map(
+    name => `Ensemble.${name}`,
+  ),
+  ...['Lease.check', 'Lease.abortWith'],
+]
+/** They end the peer, so each has a test of its own. */
+const ENDING_THE_PEER = ['Peer.close', 'Peer.leave']
+
+describe('calls that wait', () => {
+  let ensemble: Ensemble
+  beforeEach(async () => {
+    ensemble = await openEnsemble(3, { peer: { reconfigEnabled: true, historyKept: { changes: 1000 } } })
+  })
+  afterEach(() => ensemble.close())
+
+  /** Starts all calls at once, behind a write that gets no answer. */
+  async function withoutQuorum(callsOf: typeof allCalls, limits: () => object): Promise<Record<string, string>> {
+    const subjects = await subjectsAt(ensemble, '/a')
+    ensemble.partition([[1], [2, 3]])
+    subjects.zk.set('/a', 0).catch(() => undefined)
+    const options = limits()
+    const ends = Object.entries(callsOf(subjects)).map(async ([name, call]) => [name, await endOf(call, options)])
+    return Object.fromEntries(await ensemble.run(Promise.all(ends), 200))
+  }
+
+  function abortedSoon(): object {
+    const controller = new AbortController()
+    ensemble.clock.schedule(50, () => controller.abort())
+    return { signal: controller.signal }
+  }
+
+  const otherThan = (expected: string, ends: Record<string, string>) =>
+    Object.entries(ends).filter(([, end]) => end !== expected)
+
+  it('are all in the inventory', async () => {
+    const classes = {
+      Client,
+      Peer,
+      Mirror,
+      Settings,
+      ZnodeHandle,
+      Ensemble,
+      FairLock,
+      Membership,
+      QueueItem,
+      ...recipes,
+    }
+    const methods = Object.entries(classes).flatMap(([owner, { prototype = {} }]) =>
+      Object.entries(
+        Object.getOwnPropertyDescriptors(owner === 'Client' ? Object.getPrototypeOf(prototype) : prototype),
+      )
+        .filter(([name, { value }]) => typeof value === 'function' && name !== 'constructor' && !name.endsWith('$'))
+        .map(([name]) => `${owner}.${name}`),
+    )
+    const listed = [...Object.keys(allCalls(await subjectsAt(ensemble, '/a'))), ...WITHOUT_LIMITS, ...ENDING_THE_PEER]
+    expect(methods).to.have.members(listed.filter(name => name.includes('.')))
+  })
+
+  it('of a client reject with CONNECTION_LOSS at their timeout', async () => {
+    expect(otherThan('CONNECTION_LOSS', await withoutQuorum(clientCalls, () => ({ timeout: 50 })))).to.deep.equal([])
+  })
+
+  it('of a recipe reject with OPERATION_TIMEOUT at their timeout', async () => {
+    const ends = await withoutQuorum(
+      made => ({ ...recipeCalls(made), ...loops(made) }),
+      () => ({ timeout: 50 }),
+    )
+    // The limiter's option `whenUnavailable` decides.
+    expect(otherThan('OPERATION_TIMEOUT', ends)).to.deep.equal(
+      ['take', 'peek'].map(name => [`RateLimiter.${name}`, 'resolved']),
+    )
+  })
+
+  it('reject with ABORTED when their signal aborts', async () => {
+    const ends = await withoutQuorum(made => ({ ...clientCalls(made), ...recipeCalls(made) }), abortedSoon)
+    expect(otherThan('ABORTED', ends)).to.deep.equal([])
+  })
+
+  it('reject with ABORTED if their signal has aborted before', async () => {
+    const subjects = await subjectsAt(ensemble, '/a')
+    const calls: Record<string, Call> = { ...clientCalls(subjects), ...recipeCalls(subjects), ...localCalls(subjects) }
+    const ends = Object.entries(calls).map(async ([name, call]) => [
+      name,
+      await endOf(call, { signal: AbortSignal.abort() }),
+    ])
+    expect(otherThan('ABORTED', Object.fromEntries(await ensemble.run(Promise.all(ends), 200)))).to.deep.equal([])
+  })
+
+  it('resolve at their signal if they are loops', async () => {
+    expect(otherThan('resolved', await withoutQuorum(loops, abortedSoon))).to.deep.equal([])
+  })
+
+  for (const name of ['close', 'leave'] as const)
+    it(`peer.${name} continues after its signal`, async () => {
+      const peer = ensemble.peers.get(1)!
+      await (await peer.client()).create('/a', undefined, { ephemeral: true })
+      ensemble.partition([[1], [2, 3]])
+      expect(await refused(peer[name](abortedSoon()), 'ABORTED')).to.include({ outcome: 'unknown' })
+      await ensemble.until(() => peer.status.state === 'closed')
+    })
+
+  it('peer.close continues after its timeout, and peer.leave does not begin with an aborted signal', async () => {
+    const peer = ensemble.peers.get(1)!
+    await peer.client()
+    await refused(peer.leave({ signal: AbortSignal.abort() }), 'ABORTED')
+    expect(peer.status.serving).to.equal(true)
+    ensemble.partition([[1], [2, 3]])
+    await refused(peer.close({ timeout: 50 }), 'OPERATION_TIMEOUT')
+    await ensemble.until(() => peer.status.state === 'closed')
+  })
+
+  it('syncFolder gives up a request at its timeout', async () => {
+    // Virtual time does not wait for the disk.
+    await ensemble.close()
+    ensemble = await openEnsemble(3, { clock: 'real' })
+    const folder = mkdtempSync(join(tmpdir(), 'sync-'))
+    try {
+      writeFileSync(join(folder, 'a.json'), '1')
+      const zk = await ensemble.client(1)
+      ensemble.partition([[1], [2, 3]])
+      zk.sync().catch(() => undefined)
+      await refused(syncFolder(zk, folder, '/a', { once: true, settleMs: 1, timeout: 50 }), 'CONNECTION_LOSS')
+    } finally {
+      rmSync(folder, { recursive: true })
+    }
+  })
+
+  it('settings have the ready and the state of their mirror', async () => {
+    await (await ensemble.client(1)).create('/a', Buffer.from('{"size":2}'))
+    ensemble.partition([[1], [2, 3]])
+    const zk = await ensemble.client(2)
+    const live = await settings(zk, '/a', { defaults: { size: 1 }, wait: false })
+    await ensemble.run(live.ready)
+    expect([live.path, live.state, live.value]).to.deep.equal(['/a', 'live', { size: 2 }])
+    ensemble.kill(3)
+    await ensemble.until(() => live.state === 'stale')
+  })
+})
