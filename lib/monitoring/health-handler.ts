@@ -66,7 +66,7 @@ export interface HasHealth {
   health(): Health
 }
 
-/** A peer, the promise of `Peer.open`, or a function that returns the peer once it is open. */
+/** The client of `start()`, a peer, the promise of `Peer.open`, or a function that returns the peer once it is open. */
 export type HealthSource = HasHealth | PromiseLike<HasHealth> | (() => HasHealth | undefined)
 
 /** Options of `healthHandler`. */
@@ -100,13 +100,13 @@ const checks = { ready: aFunction(), readyWhenSafeToStop: trueOrFalse, details: 
  * Probes for Kubernetes and load balancers. Each answers 200 or 503, with `peer.health()` as JSON.
  * - `/livez`: the peer has not failed. It does not depend on the other members.
  * - `/readyz`: the peer serves, with a quorum.
- * - `/startupz`: `Peer.open` has resolved, and the peer has not failed.
+ * - `/startupz`: `start()` or `Peer.open` has resolved, and the peer has not failed.
  * - `/stopz`: this member can stop now without costing the quorum.
  *
  * As a middleware it answers these four paths, and passes on all others. As a server or a route it matches the end of
  * the path, and answers 404 to others. Methods other than GET and HEAD get 405.
  *
- * @example createServer(healthHandler(peer)).listen(8080)
+ * @example createServer(healthHandler(await start())).listen(8080)
  * @example app.use(healthHandler(Peer.open(options))) // express; says why the peer has not joined yet
  * @example app.addHook('onRequest', healthHandler(peer)) // fastify
  * @throws BAD_OPTIONS

@@ -22,9 +22,10 @@ const TEXT = 'text/plain; charset=utf-8'
 
 /**
  * Answers GET and HEAD with the metrics of `peer` as Prometheus text, also after the peer has failed.
+ * It takes the client of `start()` too. While that has no peer, only the metrics of its health have samples.
  *
  * @example createServer(metricsHandler(peer)).listen(9141, '127.0.0.1')
- * @example app.get('/metrics', metricsHandler(peer))   // express or fastify
+ * @example app.get('/metrics', metricsHandler(zk))   // express or fastify
  * @throws BAD_ARGUMENTS, BAD_OPTIONS
  */
 export function metricsHandler(peer: Pick<OpenedPeer, 'metrics'>, options: MetricsHandlerOptions = {}): MetricsHandler {
