@@ -20,6 +20,8 @@ import { pages, textOf } from './page-list.js'
 import { exactly, startMembers } from './page-members.js'
 
 const KINDS = ['run', 'file', 'members', 'saved', 'shape']
+/** On a busy machine, the peer of `start()` would warn of stalls. */
+const env = { VIVARIUM_LOG_LEVEL: 'error' }
 
 /** Runs the programs of a page one after another in one process, because importing the package takes longest. */
 async function outputsOf(folder: string, programs: readonly Program[]): Promise<string[][]> {
@@ -28,7 +30,7 @@ async function outputsOf(folder: string, programs: readonly Program[]): Promise<
   for (const [index, { text }] of programs.entries()) writeFileSync(join(folder, names[index]!), text)
   const all = join(folder, 'all.mjs')
   writeFileSync(all, names.map(name => `await import('${name}')\nconsole.log('${mark}')\n`).join(''))
-  const program = new RunningProgram(process.execPath, [all], { cwd: folder })
+  const program = new RunningProgram(process.execPath, [all], { cwd: folder, env })
   try {
     expect(await program.ended, program.lines.join('\n')).to.deep.equal({ code: 0, signal: null })
   } finally {
@@ -81,7 +83,7 @@ for (const page of pages) {
         const built = builtFile(file.replace(/ts$/, 'js'))
         const ports = program.marks.get('ports')
         const args = ports === undefined ? [] : [String(await freeBasePort(Number(ports)))]
-        const started = new RunningProgram(process.execPath, [built, ...args], { cwd: folder })
+        const started = new RunningProgram(process.execPath, [built, ...args], { cwd: folder, env })
         try {
           expect(await started.ended, started.lines.join('\n')).to.deep.equal({ code: 0, signal: null })
           const inOrder = (lines: readonly string[]) => (program.marks.has('unordered') ? [...lines].sort() : lines)
