@@ -1,13 +1,7 @@
 /** Writes the API reference as Markdown: TypeDoc makes a page for each entry point, and one for each export. */
+import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import {
-  Application,
-  type Context,
-  Converter,
-  ReflectionKind,
-  type SignatureReflection,
-  type TypeDocOptions,
-} from 'typedoc'
+import { Application, type Context, Converter, type SignatureReflection, type TypeDocOptions } from 'typedoc'
 import type { PluginOptions } from 'typedoc-plugin-markdown'
 import ts from 'typescript'
 import { entryPoints } from './entry-points.js'
@@ -49,7 +43,6 @@ const options: TypeDocOptions & PluginOptions = {
 export async function writeApiReference(): Promise<Map<string, string[]>> {
   const typedoc = await Application.bootstrapWithPlugins(options, [])
   typedoc.converter.on(Converter.EVENT_CREATE_SIGNATURE, inheritComment)
-  typedoc.converter.on(Converter.EVENT_RESOLVE_BEGIN, removeInternalConstructors)
   const modules = typedoc.getDefinedEntryPoints() ?? []
   const exported = new Map<string, string[]>()
   for (const [name, file] of entryPoints) {
@@ -70,6 +63,9 @@ export async function writeApiReference(): Promise<Map<string, string[]>> {
   await typedoc.generateOutputs(project)
   if (typedoc.logger.hasErrors() || typedoc.logger.validationWarningCount > 0)
     throw new Error('TypeDoc has reported the problems above')
+  // TypeDoc's own list has a column for descriptions, which entry points do not have.
+  const list = [...entryPoints.keys()].sort().map(name => `- [\`${name}\`](${name}/index.md)\n`)
+  writeFileSync(join(pages, 'api/index.md'), `# API reference\n\n${list.join('')}`)
   return exported
 }
 
@@ -88,10 +84,4 @@ function inheritComment(context: Context, signature: SignatureReflection, declar
     const comment = source === undefined ? undefined : context.getNodeComment(source, false)
     if (comment !== undefined) signature.comment ??= comment
   }
-}
-
-/** Applications get these objects from functions, and never call the constructors. */
-function removeInternalConstructors({ project }: Context): void {
-  for (const member of project.getReflectionsByKind(ReflectionKind.Constructor))
-    if (['Client', 'Peer'].includes(member.parent!.name)) project.removeReflection(member)
 }

@@ -7,21 +7,17 @@ import { output, pages, root } from '../folders.js'
 
 const { version, description } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
-/** The sections of the index, docs/README.md, each with the pages that it is the first to link. */
+/** The sections of the index, docs/README.md, each with the pages of its table. */
 function sections(): DefaultTheme.SidebarItem[] {
-  const listed = new Set<string>()
   const [, ...parts] = readFileSync(join(pages, 'docs/index.md'), 'utf8').split(/^## /m)
-  return parts.map(part => {
-    const linked = [...part.matchAll(/\]\(([^)#:]+\.md)\)/g)].map(([, link]) => posix.join('/docs', link!))
-    const items = linked
-      .filter(link => !listed.has(link) && listed.add(link))
-      .map(link => ({ text: titleOf(link), link }))
-    return { text: part.split('\n', 1)[0]!, collapsed: false, items }
-  })
-}
-
-function titleOf(page: string): string {
-  return /^# (.*)$/m.exec(readFileSync(join(pages, page), 'utf8'))![1]!.replaceAll('`', '')
+  return parts.map(part => ({
+    text: part.split('\n', 1)[0]!,
+    collapsed: false,
+    items: [...part.matchAll(/^\| \[(.+?)\]\((.+?)\)/gm)].map(([, text, link]) => ({
+      text: text!.replaceAll('`', ''),
+      link: posix.join('/docs', link!),
+    })),
+  }))
 }
 
 /** The weight of a section in the search. VitePress sends this function to the browser as text. */

@@ -1,4 +1,3 @@
 import './style.css'
 
-// biome-ignore lint/style/noDefaultExport: VitePress reads the default export.
 export { default } from 'vitepress/theme'
