@@ -44,7 +44,7 @@ export function randomToken(): string {
 }
 
 /**
- * Serves the admin page under any path prefix: an overview, the tree, and services, locks, schedules, queues and limits.
+ * Serves the admin page under any path prefix: overview, tree, services, locks, schedules, queues and rate limits.
  * It accepts only connections from this machine, and returns data only with the token. See
  * docs/operating/monitoring.md.
  *

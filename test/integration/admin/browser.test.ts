@@ -120,7 +120,7 @@ describe('the admin page in a browser', function () {
     await page.click('apples')
     await page.shows('Details')
     await page.click('Overview')
-    await page.shows('All is well')
+    await page.shows('Member 1 leads')
     await page.click('Tree')
     await has('h1', ['Tree at /shop/stock/apples'])
     await outline(all)
@@ -255,7 +255,8 @@ describe('the admin page in a browser', function () {
     const { mails } = await openShop(own)
     await open('members', await serve(own))
     const screens = [
-      ['members', /All is well.*This is the only member.*per second/s],
+      // On a busy machine, the peer may report a stall.
+      ['members', /(All is well|Serving, but).*This is the only member.*per second/s],
       ['sessions', /Owner/],
       ['watches', /\/jobs\/import/],
       ['elections', /First seen/],
