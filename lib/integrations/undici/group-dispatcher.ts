@@ -1,4 +1,4 @@
-/** `GroupDispatcher`: undici's interface over balancer.ts. It takes the requests for one origin, and passes on others. */
+/** `GroupDispatcher`: takes the requests for one origin to balancer.ts, and passes on all others. */
 import { Dispatcher, getGlobalDispatcher, Pool } from 'undici'
 import type { Client } from '../../client/client.js'
 import { internalsOf } from '../../client/session/client-internals.js'

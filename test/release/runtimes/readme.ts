@@ -50,8 +50,8 @@ describe('the programs of the README', function () {
     expect(programs).not.to.deep.equal([])
     project = mkdtempSync(join(tmpdir(), 'vivarium-runtimes-'))
     await npmInstall(project, { vivarium: `file:${await pack(project)}` })
-    // No check for updates, no crash reports, and no files in the home directory.
-    const quiet = { DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1', NO_COLOR: '1' }
+    // No check for updates, no crash reports, no warnings of a busy machine, and no files in the home directory.
+    const quiet = { DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1', NO_COLOR: '1', VIVARIUM_LOG_LEVEL: 'error' }
     Object.assign(process.env, quiet, { DENO_DIR: join(project, 'deno'), BUN_RUNTIME_TRANSPILER_CACHE_PATH: '0' })
   })
   after(() => rmSync(project, { recursive: true, force: true }))
