@@ -1,0 +1,46 @@
+/** The public API is what the checked-in report says, and it agrees with itself. */
+import { readFileSync } from 'node:fs'
+import { expect } from 'chai'
+import { builtFile } from '../../support/built.js'
+import { entryPoints, makeReport, REPORT_FILE, type Report } from './report.js'
+
+/** `undefined` is refused at run time, because it is often an unset environment variable. */
+const NEVER_UNDEFINED = ['BackupOptions.key']
+
+describe('the report of the public API', function () {
+  this.timeout(120_000)
+  let report: Report
+  before(() => {
+    builtFile('lib', 'index.d.ts')
+    report = makeReport()
+  })
+
+  it('is current: `npm run api:report` writes it anew', () => {
+    expect(report.text).to.equal(readFileSync(REPORT_FILE, 'utf8').replaceAll('\r\n', '\n'))
+  })
+
+  it('has every entry point', () => {
+    const namespaces = [...report.text.matchAll(/^declare namespace (\w+)/gm)].map(([, name]) => name)
+    expect(namespaces).to.have.members([...entryPoints().keys()])
+  })
+
+  it('names only types that are exported, and compiles with exactOptionalPropertyTypes', () => {
+    expect(report.problems).to.deep.equal([])
+  })
+
+  it('has a doc comment for every export', () => {
+    const exported = new Set(report.text.match(/(?<=^ {8})\w+(?=( as \w+)?,?$)/gm))
+    const documented = new Set(report.text.match(/(?<=^\/\/ @public( @\w+)*\n(abstract )?\w+ )\w+/gm))
+    expect(exported.size).to.be.above(300)
+    expect([...exported].filter(name => !documented.has(name))).to.deep.equal([])
+  })
+
+  it('lets every optional option be undefined', () => {
+    const strict = [...report.text.matchAll(/^interface (\w+Options)\b.*?^}/gms)].flatMap(([body, type]) =>
+      [...body.matchAll(/^ {4}readonly (\w+)\?: (.*?);\n(?= {4}[r/]|})/gms)]
+        .filter(([, , value]) => !/undefined$|^unknown$/.test(value!))
+        .map(([, name]) => `${type}.${name}`),
+    )
+    expect(strict).to.deep.equal(NEVER_UNDEFINED)
+  })
+})
