@@ -111,7 +111,7 @@ tbody tr:hover td { background: var(--well); }
 .actions { display: flex; justify-content: flex-end; gap: 0.4rem; white-space: nowrap; }
 .actions button { min-height: 1.9rem; padding-block: 0; font-size: 0.9rem; }
 table:has(.actions) th:last-child { text-align: right; }
-td:has(> .actions) { position: sticky; right: 0; background: var(--card); }
+td:has(> .actions), table:has(.actions) th:last-child { position: sticky; right: 0; background: var(--card); }
 .error { color: var(--bad); }
 .number { text-align: right; white-space: nowrap; }
 .facts { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 0.35rem 1.25rem; }
