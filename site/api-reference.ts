@@ -26,7 +26,7 @@ const options: TypeDocOptions & PluginOptions = {
   groupOrder: ['Constructors', 'Classes', 'Functions', 'Variables', 'Methods', 'Properties', '*'],
   validation: { notExported: false, invalidLink: true },
   hidePageHeader: true,
-  pageTitleTemplates: { member: ({ kind, rawName }) => `${kind} ${rawName}` },
+  pageTitleTemplates: { member: ({ kind, rawName }) => `${kind} ${rawName.split('<')[0]}` },
   sanitizeComments: true,
   useCodeBlocks: true,
   expandObjects: true,
