@@ -179,7 +179,9 @@ function checkLog({ log, base }: Disk, ledger: Ledger): { placed: readonly Place
   for (const { txn, zxid, session } of log) {
     const place = zxidToBigint(zxid)
     const inVain = txn.kind === 'error' || (txn.kind === 'multi' && txn.steps.some(step => step.kind === 'error'))
-    if (!inVain && closed.has(session))
+    // A restarted peer may end a former session that has just expired, or ask a second leader. That changes nothing.
+    const isRepeatedEnd = txn.kind === 'closeSession' && txn.deletes?.length === 0
+    if (!inVain && !isRepeatedEnd && closed.has(session))
       ledger.violation(`${txn.kind} at ${formatZxid(zxid)} is of session ${session}, which was closed before`)
     if (txn.kind === 'closeSession') closed.add(txn.session)
     const note = (found: Map<string, bigint>, token: string): void => {
