@@ -1,6 +1,6 @@
 /**
  * A lock on several paths at once (K14). It is an ordinary contender of the `Lock` at each path.
- * - One transaction joins all wait queues. A contender then waits only for earlier transactions, so no wait is circular.
+ * - One transaction joins all wait queues. A contender waits only for earlier ones, so no wait is circular.
  * - Its znodes share one zxid. So one fence is in order with those of all other holders, at each path.
  */
 import { op } from '../../client/calls/transaction.js'

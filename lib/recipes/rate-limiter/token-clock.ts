@@ -1,8 +1,8 @@
 /**
  * What a process knows about the age of tokens, from the Stats that it sees. It needs no write.
  * - `now` estimates the ensemble's time. It only predicts whether a write would get tokens, so an error is harmless.
- * - `expiredUpTo` is certain, and needs no wall clock. It frees tokens while the ensemble's time stands still, as it
- *   does after the leader's clock was set back (C12).
+ * - `expiredUpTo` is certain, and needs no wall clock. It frees tokens while the ensemble's time does not
+ *   advance, as after the leader's clock was set back (C12).
  */
 import type { Stat } from '../../client/values/stat.js'
 import type { ClientClock, Clock } from '../../platform/clock.js'

@@ -103,7 +103,7 @@ export const SLOTS = 20
 
 /**
  * Merges neighbours, so that a record has about 40 entries at most. Merged tokens count until the later time.
- * Large entries stay apart. While the ensemble's clock stands still, all have one time, and must still expire in turn.
+ * Large entries stay apart. If the ensemble's time does not advance, all have one time, and must expire in turn.
  */
 export function merged(spent: readonly Spent[], { limit, windowMs }: Rate): Spent[] {
   const slotOf = ({ at }: Spent): number => Math.floor((at * SLOTS) / windowMs)

@@ -46,7 +46,7 @@ describe('RateLimiter', () => {
     expect(await allowedOf(first, 1)).to.equal(0)
   })
 
-  it("K12: keeps its rate while the ensemble's time stands still", async () => {
+  it("K12: keeps its rate while the ensemble's time does not advance", async () => {
     await using ensemble = await openEnsemble(1, { seed: 1 })
     const limiter = new RateLimiter(await ensemble.client(1), '/limit', RATE)
     const undo = replaceMethod(TxnClock.prototype, 'next', () => () => 2_000_000_000_000)
