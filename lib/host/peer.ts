@@ -178,7 +178,9 @@ export class OpenedPeer extends PeerClass {
    */
   get status$(): Observable<StatusReport> {
     const peer = this.#peer
-    return defer(() => (peer.lifecycle.ended ? of(this.status) : merge(this.#status, of(publicStatus(peer.reported())))))
+    return defer(() =>
+      peer.lifecycle.ended ? of(this.status) : merge(this.#status, of(publicStatus(peer.reported()))),
+    )
   }
 
   /**

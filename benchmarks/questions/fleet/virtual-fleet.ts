@@ -9,7 +9,8 @@ import type { Fleet, FleetOptions } from './rollouts.js'
 const LIMIT_MS = 600_000
 
 export class VirtualFleet implements Fleet {
-  dials = 0
+  /** The address of each dial so far. */
+  readonly dialled: string[] = []
   readonly #time = new VirtualTime()
   readonly #ensemble: VirtualEnsemble
   readonly #listed = new Set<VirtualPeer>()
@@ -25,11 +26,15 @@ export class VirtualFleet implements Fleet {
       const transport = transportOf(place, process)
       const dial = transport.dial.bind(transport)
       transport.dial = (address, options) => {
-        this.dials += 1
+        this.dialled.push(address)
         return dial(address, options)
       }
       return transport
     }
+  }
+
+  get dials(): number {
+    return this.dialled.length
   }
 
   machine(number: number): VirtualPeer {

@@ -9,6 +9,7 @@
 import type { PeerId } from '../../model/ids.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { pause } from '../../platform/waits.js'
+import { spacingMs } from '../links/dial-targets.js'
 import { Redial } from '../links/dialer.js'
 import type { MemberHost } from '../members/member-changes.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -98,7 +99,7 @@ export class EntryKeeper {
       await pause(clock, pauses.next(), signal)
       if (!this.#mustJoin) break
       const { serving } = host.core.status
-      if (!serving && clock.now() - requestedAt < CHECK_EVERY_MS) continue
+      if (!serving && clock.now() - requestedAt < CHECK_EVERY_MS + spacingMs(host.links.known.entries.size)) continue
       const answer = await (serving ? this.#renew() : this.#requestFromOthers())
       requestedAt = clock.now()
       if (!this.#mustJoin) break

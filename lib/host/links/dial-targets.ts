@@ -84,7 +84,8 @@ export function dialTargets(own: DiallingPeer, links: readonly Link[], search: R
     // A linked member that has not reported its address is assumed to be at its listed one.
     return !links.some(link => link.peer === target?.peer && link.address === undefined) && canDial(options, address)
   }
-  const waitMs = known.status.serving ? SERVING_WAITS_MS : SMALLER_WAITS_MS
+  // The list of a fleet that starts is still short, so the seeds tell its size.
+  const waitMs = seldomWaitMs(known, Math.max(known.entries.size, search.seeds.length))
   for (const address of searched(own, links, search))
     if (isOpen(address)) targets.set(address, { peer: undefined, wanted: true, waitMs })
   return targets
@@ -95,7 +96,12 @@ function waitMsFor(peer: PeerId, { options: { id }, known, needed }: DiallingPee
   if (known.committed === undefined) return peer > id ? SMALLER_WAITS_UNLOGGED_MS : 0
   if (!needed.all) return 0
   if (known.voters.has(peer)) return peer > id ? SMALLER_WAITS_MS : 0
-  return known.status.serving ? SERVING_WAITS_MS + spacingMs(known.entries.size) : SMALLER_WAITS_MS
+  return seldomWaitMs(known, known.entries.size)
+}
+
+/** Before a dial from a voter to an observer, or in a search. An ordinary election needs neither. */
+function seldomWaitMs({ status }: KnownMembers, fleetSize: number): number {
+  return (status.serving ? SERVING_WAITS_MS : SMALLER_WAITS_MS) + spacingMs(fleetSize)
 }
 
 /**

@@ -2,6 +2,7 @@
 import { expect } from 'chai'
 import { numbered } from '../../../benchmarks/questions/fleet/rollouts.js'
 import { VirtualFleet } from '../../../benchmarks/questions/fleet/virtual-fleet.js'
+import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
 
 const SIZE = 12
 const VOTERS = 3
@@ -36,5 +37,50 @@ describe('a fleet of twelve', () => {
     await fleet.start([SIZE + 1])
     await fleet.pass(3000)
     expect([...before].filter(([link, view]) => link.view !== view)).to.have.length(VOTERS * (VOTERS - 1))
+  })
+})
+
+describe('a large fleet without a leader', () => {
+  const LARGE = 24
+  let fleet: VirtualFleet
+  const withRole = (role: string) =>
+    numbered(LARGE).filter(machine => fleet.machine(machine).opened!.status.role === role)
+  const majority = () => [...withRole('leading'), withRole('following')[0]!]
+  const dialsTo = (machines: number[], since: number) => {
+    const addresses = machines.map(machine => addressOf(fleet.machine(machine).addressNumber))
+    return fleet.dialled.slice(since).filter(address => addresses.includes(address)).length
+  }
+  const kill = (machines: number[]) => {
+    for (const machine of machines) fleet.machine(machine).crash(false)
+  }
+
+  before(async () => {
+    fleet = new VirtualFleet({ machines: LARGE, inMemory: false })
+    await fleet.start(numbered(LARGE))
+    await fleet.pass(3000)
+  })
+
+  it('surveys no copies when the quorum is lost twice, each time briefly', async () => {
+    const [observers, before] = [withRole('observing'), fleet.dials]
+    const began = fleet.now()
+    // An observer reports a loss after 12 s. The second loss includes that moment.
+    for (const at of [0, 11_800]) {
+      await fleet.pass(began + at - fleet.now())
+      const voters = majority()
+      kill(voters)
+      await fleet.pass(400)
+      await fleet.start(voters)
+    }
+    // Each of the four restarts asks up to eight members whether its id is still its own.
+    expect(dialsTo(observers, before)).to.be.at.most(4 * 8)
+  })
+
+  it('dials no absent observer in its first second', async () => {
+    const [absent, before] = [withRole('observing').slice(0, 5), fleet.dials]
+    kill([...absent, ...majority()])
+    await fleet.pass(1000)
+    expect(dialsTo(absent, before)).to.equal(0)
+    await fleet.pass(2000)
+    expect(dialsTo(absent, before)).to.be.above(0)
   })
 })

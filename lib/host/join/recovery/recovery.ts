@@ -41,6 +41,8 @@ export class Recovery {
   /** From the option `recover`, until this member has served. */
   #token: string | undefined
   #isWatching = false
+  /** The reason to watch has ended during the current pause, if only for a moment. */
+  #wasInterrupted = false
   #lastRefusal: string | undefined
   #warnedAt = 0
 
@@ -74,7 +76,8 @@ export class Recovery {
     const { host } = this.#dependencies
     if (host.core.status.role !== 'looking') this.#report(undefined)
     if (host.core.status.serving) this.#dropToken()
-    if (!this.#isWatching && this.#mustWatch) void this.#watch()
+    if (!this.#mustWatch) this.#wasInterrupted = true
+    else if (!this.#isWatching) void this.#watch()
   }
 
   get #mustWatch(): boolean {
@@ -94,8 +97,11 @@ export class Recovery {
       const { list } = this.#fence
       const perMemberMs = PAUSE_MS_PER_MEMBER[votersOf(list).has(self.id!) ? 'voter' : 'observer']
       const ms = hasLed ? LEADER_PAUSE_MS : Math.max(PAUSE_MS, perMemberMs * list.members.length)
+      this.#wasInterrupted = false
       await pause(options.clock, ms, signal)
       if (!this.#mustWatch) break
+      // Two short elections in a row are no loss.
+      if (this.#wasInterrupted) continue
       hasLed = host.core.status.role === 'leading'
       if (hasLed) await this.#survey(host.links.all.flatMap(({ address }) => address ?? []))
       else await this.#tryToken()
