@@ -131,7 +131,7 @@ td:has(> .actions), table:has(.actions) th:last-child { position: sticky; right:
 }
 @media (forced-colors: active) {
   .badge, .note { border: 1px solid; }
-  nav.bar a[aria-current], button[aria-pressed='true'], .outline [aria-selected='true'] .name { text-decoration: underline; }
+  nav.bar a[aria-current], button[aria-pressed='true'], [aria-selected='true'] .name { text-decoration: underline; }
 }
 
 .figures { display: flex; flex-wrap: wrap; justify-content: space-around; gap: 0.5rem 1.5rem; text-align: center; }
