@@ -23,10 +23,13 @@ import { memberFaultKinds } from './members/member-faults.js'
 import { MEMBERS } from './members/member-scenario.js'
 import type { Depth } from './outcome.js'
 import { recipeFaultKinds } from './recipes/recipe-scenario.js'
+import { separateTrials } from './recipes/trials/trials.js'
 import { modes } from './scenario.js'
 
 /** Of an ordinary campaign, every 20th seed also runs with hosts, and every fourth with recipes. */
 const ALSO_EVERY = { host: 20, recipes: 4 } as const
+/** Every so many seeds also run with one of the recipes that no seed draws, each in turn. */
+const SEPARATE_EVERY = 20
 /** Every so many seeds also run over each channel, with hosts and with recipes. */
 const CHANNELS_EVERY = 200
 /** Every so many seeds also run with changing members. */
@@ -169,6 +172,10 @@ function* jobs(): Generator<Job> {
     const hasEnough = values.budget && changing.runs >= BUDGET['seeds with changing members']
     if (isOrdinary && depth === 'both' && seed % MEMBERS_EVERY === 0 && !hasEnough) yield { seed, mode: MEMBERS }
     if (isOrdinary && depth === 'both' && seed % NEAR_ENDS_EVERY === 1) yield { seed, mode: 'near-ends' }
+    if (isOrdinary && (depth === 'both' || depth === 'recipes') && seed % SEPARATE_EVERY === 0) {
+      const names = Object.keys(separateTrials)
+      yield { seed, depth: 'recipes', mode: names[(seed / SEPARATE_EVERY) % names.length] }
+    }
     for (const each of ['host', 'recipes'] as const) {
       const also = depth === 'both' && mode === undefined && mutant === undefined && seed % ALSO_EVERY[each] === 0
       if (depth === each || also) yield jobFor(seed, each)

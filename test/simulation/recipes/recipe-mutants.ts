@@ -2,7 +2,7 @@
  * Mutants of clients and recipes, and the rows that they break.
  * Recipes are functions, which cannot be replaced. So most mutants change what a recipe gets from its client.
  */
-import { map } from 'rxjs'
+import { filter, map } from 'rxjs'
 import type { MultiOp } from '../../../lib/client/calls/transaction.js'
 import { Client } from '../../../lib/client/client.js'
 import type { SubtreeZnode } from '../../../lib/client/streams/streams.js'
@@ -12,6 +12,9 @@ import { LocalLeases } from '../../../lib/core/session/local-leases.js'
 import { hasCode, ZooKeeperError } from '../../../lib/model/errors.js'
 import { SuspendAwareClock } from '../../../lib/platform/suspend-aware-clock.js'
 import { Counter } from '../../../lib/recipes/counters/counter.js'
+import { KnownContenders } from '../../../lib/recipes/lease/known-contenders.js'
+import { TokenStore } from '../../../lib/recipes/rate-limiter/token-store.js'
+import { Topic } from '../../../lib/recipes/topic/topic.js'
 import { channelLeaseMutants } from '../channels/channel-mutants.js'
 import { every } from '../host/mutants/host-mutant.js'
 import { replaceMethod } from '../mutants/mutant.js'
@@ -289,6 +292,58 @@ export const recipeMutants: readonly RecipeMutant[] = [
         return async function (this: Counter, amount, options) {
           const value = await add.call(this, amount, options)
           return this.path.endsWith('/ids') && now() ? value - 1 : value
+        }
+      })
+    },
+  },
+  {
+    name: 'processes that take tokens at once overwrite each other',
+    rows: ['K12'],
+    scenario: { recipes: ['rate-limiter'] },
+    apply: () => replaceSteps(step => (step.kind === 'set' ? { ...step, options: {} } : step)),
+  },
+  {
+    name: 'a portion counts for a window from its write, and not from its last use',
+    rows: ['K12'],
+    scenario: { recipes: ['rate-limiter'] },
+    apply: () =>
+      replaceMethod(TokenStore.prototype, 'write', write => {
+        return function (this: TokenStore, key, state, asked) {
+          return write.call(this, key, state, asked && { ...asked, forMs: this.rate.windowMs })
+        }
+      }),
+  },
+  {
+    name: 'a topic keeps no receipt of what is published',
+    rows: ['K13'],
+    scenario: { recipes: ['topic'], diskMs: 5, faultEveryMs: 30, faults: ['moveSession'] },
+    apply: () =>
+      replaceSteps(step =>
+        step.path.includes('/receipt-') ? { kind: 'check', path: '/recipes/topic', options: {} } : step,
+      ),
+  },
+  {
+    name: 'a subscriber is not told of a gap',
+    rows: ['K13'],
+    scenario: { recipes: ['topic'] },
+    apply: () =>
+      replaceMethod(Topic.prototype as Topic<unknown>, 'messages$', messages$ => {
+        return function (this: Topic<unknown>, options) {
+          return messages$.call(this, options).pipe(filter(({ type }) => type !== 'gap'))
+        }
+      }),
+  },
+  {
+    name: 'a lock on several paths waits only at the first',
+    rows: ['K14'],
+    scenario: { recipes: ['multi-lock'] },
+    apply: () => {
+      const waited = new Set<bigint>()
+      return replaceMethod(KnownContenders.prototype, 'reachFront', reachFront => {
+        return async function (this: KnownContenders, own, signal) {
+          if (waited.has(own.stat.czxid)) return true
+          waited.add(own.stat.czxid)
+          return reachFront.call(this, own, signal)
         }
       })
     },

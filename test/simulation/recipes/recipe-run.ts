@@ -129,7 +129,8 @@ class RecipeRun {
             })
           }
         }
-        return make({ chain: this.#chain, grants, random, store, noting, now: () => time.now() })
+        const clocksAgree = () => !this.#faults.counts.has('wallClockStep')
+        return make({ chain: this.#chain, grants, random, store, noting, now: () => time.now(), clocksAgree })
       })
     const seeds = new SeededRandom(seed, 'places')
     const randoms = Array.from({ length: clients }, (_, index) => new SeededRandom(seeds.uint32(), `a${index + 1}`))

@@ -5,7 +5,7 @@
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { HostFaultKind, HostScenario } from '../host/host-scenario.js'
 import { probeTimeoutOf } from '../probe-timeouts.js'
-import { trials } from './trials/trials.js'
+import { drawnTrials } from './trials/trials.js'
 
 export interface RecipeScenario
   extends Pick<
@@ -99,6 +99,6 @@ function firstSequenceOf(random: SeededRandom): number {
 }
 
 function someRecipes(random: SeededRandom): string[] {
-  const names = Object.keys(trials)
+  const names = Object.keys(drawnTrials)
   return Array.from({ length: RECIPES_AT_ONCE }, () => names.splice(random.below(names.length), 1)).flat()
 }

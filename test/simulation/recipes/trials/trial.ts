@@ -16,6 +16,8 @@ export interface TrialWorld {
   readonly noting: (work: () => Promise<void>) => Promise<void>
   /** The world's time, in ms. */
   readonly now: () => number
+  /** No wall clock has stepped so far. */
+  readonly clocksAgree: () => boolean
 }
 
 export interface Unsettled {

@@ -6,14 +6,18 @@ import { groupTrial } from './group-trial.js'
 import { latchTrial } from './latch-trial.js'
 import { leadTrial } from './lead-trial.js'
 import { lockTrial } from './lock-trial.js'
+import { multiLockTrial } from './multi-lock-trial.js'
 import { partitionTrial } from './partition-trial.js'
 import { queueTrial } from './queue-trial.js'
+import { rateLimiterTrial } from './rate-limiter-trial.js'
 import { readWriteLockTrial } from './read-write-lock-trial.js'
 import { scheduleTrial } from './schedule-trial.js'
 import { semaphoreTrial } from './semaphore-trial.js'
+import { topicTrial } from './topic-trial.js'
 import type { MakeTrial } from './trial.js'
 
-export const trials: Readonly<Record<string, MakeTrial>> = {
+/** Each seed draws three of these. Another entry would change what every recorded seed stands for. */
+export const drawnTrials: Readonly<Record<string, MakeTrial>> = {
   barrier: barrierTrial,
   counter: counterTrial,
   'double-barrier': doubleBarrierTrial,
@@ -27,3 +31,12 @@ export const trials: Readonly<Record<string, MakeTrial>> = {
   semaphore: semaphoreTrial,
   schedule: scheduleTrial,
 }
+
+/** These run alone, in runs of their own. */
+export const separateTrials: Readonly<Record<string, MakeTrial>> = {
+  'multi-lock': multiLockTrial,
+  'rate-limiter': rateLimiterTrial,
+  topic: topicTrial,
+}
+
+export const trials = { ...drawnTrials, ...separateTrials }

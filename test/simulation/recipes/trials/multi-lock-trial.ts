@@ -1,0 +1,41 @@
+/**
+ * Callers that take some of four locks at once, in any order, or one of them with a plain `Lock`.
+ * K14: two holders never share a path. A deadlock violates K5, and each path has a store that checks the fences (K1).
+ */
+import { Lock, MultiLock } from '../../../../lib/recipes/index.js'
+import { Violation } from '../../checkers/violation.js'
+import type { Held } from '../grants.js'
+import { hold, leftIn } from '../work.js'
+import type { MakeTrial } from './trial.js'
+
+const PATHS = ['a', 'b', 'c', 'd'].map(name => `/recipes/locks/${name}`)
+
+export const multiLockTrial: MakeTrial = world => {
+  const { chain, grants, random } = world
+  const stores = new Map(PATHS.map(path => [path, world.store()]))
+  const pathsOf = new WeakMap<Held['lease'], readonly string[]>()
+  return {
+    async work(life) {
+      while (life.goesOn) {
+        await life.pause(random.waiting(50))
+        const paths = Array.from({ length: 1 + random.below(4) }, () => random.pick(PATHS))
+        const lock = paths.length === 1 ? new Lock(life.zk, paths[0]!) : new MultiLock(life.zk, paths)
+        const lease = random.chance(0.2)
+          ? await life.call('tryAcquire', () => lock.tryAcquire())
+          : await life.wait('acquire', limits => lock.acquire(limits))
+        if (lease === undefined) continue
+        const held: Held = { what: 'some locks', lease, life }
+        pathsOf.set(lease, paths)
+        grants.granted(held, others => {
+          const shared = others.flatMap(other => pathsOf.get(other.lease)!).find(path => paths.includes(path))
+          if (shared !== undefined) throw new Violation('K14', `${life.name} gets ${shared} beside another holder`)
+          return false
+        })
+        for (const path of paths) grants.inOrder(held, path)
+        await hold(world, held, stores.get(random.pick(paths)))
+        await life.call('release', () => lease.release())
+      }
+    },
+    unsettled: () => leftIn(chain, ...PATHS),
+  }
+}
