@@ -35,7 +35,7 @@ export async function compare(questions: readonly Question[], options: Compariso
   const contest = await Contest.open({ ...options, progress: say, elections })
   const figures: Figure[] = []
   const programs = [contest.vivarium, contest.zookeeper, contest.etcd].flatMap(each => each?.program ?? [])
-  const absent = [...contest.absent, ...questions.flatMap(question => question.absent?.() ?? [])]
+  const absent = [...contest.absent, ...new Set(questions.flatMap(question => question.absent?.() ?? []))]
   const command = ['npm run bench --', ...process.argv.slice(2)].join(' ')
   const at = new Date().toISOString()
   const report: Report = { machine: hardware(), programs, absent, at, command, figures, elections: elected }

@@ -5,7 +5,7 @@ import type { Contest } from './contest.js'
 export const SERVERS = ['vivarium', 'embedded', 'ZooKeeper', 'etcd'] as const
 /** vivarium's `connect()`, and the packages `node-zookeeper-client` and `zookeeper`. */
 export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'] as const
-export const CONTESTANTS = [...SERVERS, ...LIBRARIES] as const
+export const CONTESTANTS = [...SERVERS, 'Redis', ...LIBRARIES] as const
 export type Contestant = (typeof CONTESTANTS)[number]
 
 export type Unit = '/s' | 'µs' | 'ms' | 's' | 'MiB' | 'bytes' | '%' | 'handles' | 'dials'

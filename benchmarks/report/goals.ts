@@ -84,7 +84,7 @@ export function peersAhead(figures: readonly Figure[]): string[] {
 }
 
 function peersOf(figures: readonly Figure[], id: string): Figure[] {
-  const peers: readonly Contestant[] = ['ZooKeeper', 'etcd', 'node-zookeeper-client', 'zookeeper-native']
+  const peers: readonly Contestant[] = ['ZooKeeper', 'etcd', 'Redis', 'node-zookeeper-client', 'zookeeper-native']
   return figures.filter(figure => figure.id === id && peers.includes(figure.who))
 }
 

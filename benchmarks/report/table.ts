@@ -5,7 +5,8 @@ import type { Verdict } from './goals.js'
 
 /** One table for the servers and one for the client libraries, if they were measured. */
 export function tableOf(figures: readonly Figure[]): string {
-  const tables = [SERVERS, LIBRARIES].flatMap((contestants: readonly Contestant[]) => {
+  const servers = figures.some(({ who }) => who === 'Redis') ? ([...SERVERS, 'Redis'] as const) : SERVERS
+  const tables = [servers, LIBRARIES].flatMap((contestants: readonly Contestant[]) => {
     const theirs = figures.filter(({ who }) => contestants.includes(who))
     return theirs.length === 0 ? [] : tableFor(contestants, theirs)
   })

@@ -18,6 +18,7 @@ import {
 } from './mirrors.js'
 import { type Observables, observables } from './observables.js'
 import type { Stages } from './stages.js'
+import type { Decisions, Deliveries, Messages } from './topics-and-limits.js'
 
 export type MemberJob =
   | EmbeddedCalls
@@ -27,6 +28,8 @@ export type MemberJob =
   | MirrorSubscribers
   | FeedReplay
   | Stages
+  | Decisions
+  | Messages
   | { readonly kind: 'liveBytes' }
   /** Contends for a lock. */
   | { readonly kind: 'turns'; readonly turns: Turns }
@@ -42,6 +45,8 @@ export interface MemberResult {
   /** Changes a second. */
   readonly 'feed replay': number
   readonly stages: ReadonlyMap<string, number>
+  readonly decisions: Load
+  readonly messages: Deliveries
   readonly liveBytes: number
   readonly turns: undefined
 }
@@ -62,6 +67,10 @@ export function runInMember(peer: Peer, job: MemberJob): Promise<MemberResult[Me
       return feedReplay(peer, job)
     case 'stages':
       return import('./stages.js').then(({ stages }) => stages(job))
+    case 'decisions':
+      return import('./topics-and-limits.js').then(({ decisions }) => decisions(peer, job))
+    case 'messages':
+      return import('./topics-and-limits.js').then(({ messages }) => messages(peer, job))
     case 'liveBytes':
       return liveBytes()
     case 'turns':

@@ -1,0 +1,40 @@
+/** One server of Redis on 127.0.0.1, in its fastest form: no replica, and nothing on disk. */
+import { spawnSync } from 'node:child_process'
+import { readFile } from 'node:fs/promises'
+import { removeFolder, temporaryFolder } from '../processes.js'
+import { hasRedisClients } from '../redis-clients.js'
+import { eventually, LOOPBACK, Servers } from './ensemble.js'
+import { freePorts } from './free-ports.js'
+
+export interface Redis extends AsyncDisposable {
+  /** Its name and version. */
+  readonly program: string
+  readonly port: number
+}
+
+function version(): string | undefined {
+  return /v=([\d.]+)/.exec(spawnSync('redis-server', ['--version'], { encoding: 'utf8' }).stdout ?? '')?.[1]
+}
+
+/** Why Redis cannot take part. Empty if it can. */
+export function whyNoRedis(): string[] {
+  if (version() === undefined) return ['Redis is absent: apt-get install redis-server']
+  return hasRedisClients() ? [] : ['the clients of Redis are absent: npm run install:redis-clients']
+}
+
+export async function startRedis(): Promise<Redis> {
+  const folder = await temporaryFolder()
+  const [port] = (await freePorts(1)) as [number]
+  const servers = new Servers(folder, LOOPBACK)
+  const options = ['--bind', '127.0.0.1', '--port', `${port}`, '--dir', folder, '--save', '', '--appendonly', 'no']
+  servers.start(0, 'redis-server', options)
+  await eventually(async () => (await readFile(servers.log(0), 'utf8')).match('Ready to accept') ?? undefined)
+  return {
+    program: `Redis ${version()}`,
+    port,
+    async [Symbol.asyncDispose]() {
+      await servers.endAll()
+      await removeFolder(folder)
+    },
+  }
+}

@@ -1,0 +1,42 @@
+/** Question: how many decisions a second does a rate limit of three processes make, and how long does one take? */
+import { whyNoRedis } from '../../ensembles/redis.js'
+import type { Question } from '../../question.js'
+import { mergeDistributions } from '../../statistics.js'
+import { besideRedis, type Row } from './beside-redis.js'
+
+/** A limit that no load reaches. */
+const HIGH = 1e12
+const CASES = [
+  { id: 'one-key', what: 'grants for one key', limit: HIGH, keys: 1 },
+  { id: 'many-keys', what: 'grants for 1,000 keys', limit: HIGH, keys: 1000 },
+  { id: 'new-keys', what: 'grants for new keys', limit: 100, keys: 0 },
+  { id: 'refusals', what: 'refusals for one key', limit: 10, keys: 1 },
+] as const
+
+export const rateLimiter: Question = {
+  name: 'rate-limiter',
+  title: 'How many decisions a second does a rate limit make, and how long does one take?',
+  onlyFull: true,
+  absent: whyNoRedis,
+  ask(contest) {
+    const { vivarium, options } = contest
+    const rows = CASES.flatMap(({ id, what, limit, keys }) =>
+      (options.inFlight ?? [1, 64]).map(
+        inFlight =>
+          ({
+            id: `limit-${id}-${inFlight}`,
+            what: `${what}, 3 × ${inFlight} in flight`,
+            async run(load) {
+              const job = { kind: 'decisions', ...load, inFlight, limit, keys } as const
+              const loads = await Promise.all(vivarium.hosts.map((_, server) => vivarium.embedded(server, job)))
+              return {
+                perSecond: loads.reduce((sum, { perSecond }) => sum + perSecond, 0),
+                latencies: mergeDistributions(loads.map(({ latencies }) => latencies)),
+              }
+            },
+          }) satisfies Row,
+      ),
+    )
+    return besideRedis(contest, rows)
+  },
+}

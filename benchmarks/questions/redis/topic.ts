@@ -1,0 +1,37 @@
+/**
+ * Question: how many messages a second reach the subscribers in three processes, and how soon?
+ * The rate is that of the slowest subscriber. The latency runs from the call of `publish` to a subscriber.
+ */
+import { whyNoRedis } from '../../ensembles/redis.js'
+import type { Question } from '../../question.js'
+import { mergeDistributions } from '../../statistics.js'
+import { besideRedis, type Row } from './beside-redis.js'
+
+export const topic: Question = {
+  name: 'topic',
+  title: 'How many messages a second reach every process, and how soon?',
+  onlyFull: true,
+  absent: whyNoRedis,
+  ask(contest) {
+    const { vivarium, options } = contest
+    const rowOf = (publishers: 1 | 3, inFlight: number): Row => ({
+      id: `topic-${publishers}-${inFlight}`,
+      what: `messages of 100 bytes, ${publishers} × ${inFlight} in flight`,
+      async run(load) {
+        const follower = ((await vivarium.leader()) + 1) % vivarium.hosts.length
+        const all = await Promise.all(
+          vivarium.hosts.map((_, server) => {
+            const publishes = publishers > 1 || server === follower
+            return vivarium.embedded(server, { kind: 'messages', ...load, inFlight: publishes ? inFlight : 0 })
+          }),
+        )
+        return {
+          perSecond: Math.min(...all.map(({ perSecond }) => perSecond)),
+          latencies: mergeDistributions(all.map(({ latencies }) => latencies)),
+          missed: all.reduce((sum, { missed }) => sum + missed, 0),
+        }
+      },
+    })
+    return besideRedis(contest, [rowOf(1, 1), ...(options.inFlight ?? [64]).map(inFlight => rowOf(3, inFlight))])
+  },
+}

@@ -1,0 +1,46 @@
+/** Loads the clients of Redis that `npm run install:redis-clients` has installed, with the types that are used. */
+import { existsSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import path from 'node:path'
+
+export interface RedisClient {
+  ping(): Promise<string>
+  publish(channel: string, message: string): Promise<number>
+  subscribe(channel: string): Promise<unknown>
+  on(event: 'message', listener: (channel: string, message: string) => void): void
+  quit(): Promise<unknown>
+}
+
+export interface FlexibleLimiter {
+  /** Rejects with an Error if Redis fails, and with another object for a refusal. */
+  consume(key: string): Promise<unknown>
+}
+
+/** Found by the package's own name, because this file also runs from dist/. */
+const ROOT = path.dirname(createRequire(import.meta.url).resolve('vivarium/package.json'))
+const FOLDER = path.join(ROOT, 'benchmarks/redis-clients')
+const require = createRequire(path.join(FOLDER, 'package.json'))
+
+export function hasRedisClients(): boolean {
+  return existsSync(path.join(FOLDER, 'node_modules/ioredis'))
+}
+
+/** @param inFlight with more than one call in flight, the calls of an event-loop turn share a write to the socket */
+export async function openRedis(port: number, inFlight: number): Promise<RedisClient> {
+  const { Redis } = require('ioredis')
+  const client: RedisClient = new Redis({ host: '127.0.0.1', port, enableAutoPipelining: inFlight > 1 })
+  await client.ping()
+  return client
+}
+
+/** With its cache of refused keys, so that a refusal needs no request either. */
+export function flexibleLimiter(
+  storeClient: RedisClient,
+  name: string,
+  limit: number,
+  windowMs: number,
+): FlexibleLimiter {
+  const { RateLimiterRedis } = require('rate-limiter-flexible')
+  const options = { keyPrefix: name, points: limit, duration: windowMs / 1000, inMemoryBlockOnConsumed: limit }
+  return new RateLimiterRedis({ storeClient, ...options })
+}
