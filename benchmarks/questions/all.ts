@@ -27,6 +27,8 @@ import { locks } from './locks.js'
 import { mixed } from './mixed.js'
 import { multi } from './multi.js'
 import { reads } from './reads.js'
+import { rateLimiter } from './redis/rate-limiter.js'
+import { topic } from './redis/topic.js'
 import { sessions } from './sessions.js'
 import { stages } from './stages.js'
 import { visibility } from './visibility.js'
@@ -50,6 +52,8 @@ export const questions: readonly Question[] = [
   clients,
   visibility,
   locks,
+  topic,
+  rateLimiter,
   failover,
   gracefulStop,
   restart,
