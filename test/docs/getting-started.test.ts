@@ -74,6 +74,8 @@ describe(PAGE, function () {
     const fleet = run('job')
     const first = await Promise.any(fleet.map(program => program.line(REPORT).then(() => program)))
     const others = fleet.filter(program => program !== first)
+    // A whole period passes, in which the others would have run the job too.
+    await first.line(REPORT, first.lines.length)
     expect(others.flatMap(({ lines }) => lines.filter(line => REPORT.test(line)))).to.deep.equal([])
     await stop(first, 'SIGINT')
     await Promise.any(others.map(program => program.line(REPORT)))
