@@ -42,7 +42,7 @@ export interface StreamLinkOptions {
   /** Called when the socket has closed, so that the transport can forget this link. */
   onClosed(link: StreamLink): void
   /** Called when the last of the `greetingFrames` has arrived. */
-  onFirstFrame?(): void
+  readonly onFirstFrame?: (() => void) | undefined
 }
 
 /** A `Connection` over any byte stream, for a transport of your own. */

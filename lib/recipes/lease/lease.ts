@@ -20,7 +20,7 @@ import { onAbort } from '../../platform/waits.js'
 import { awaitWithin } from './once.js'
 import type { WaitOptions } from './scope.js'
 
-export interface Grant {
+interface Grant {
   // biome-ignore lint/suspicious/noExplicitAny: any client, whatever its codec
   readonly zk: Client<any>
   /** The ephemeral znode of the holder. */

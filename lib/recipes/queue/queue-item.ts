@@ -32,7 +32,7 @@ export interface QueueContext {
   readonly deliveriesMax: number
 }
 
-export interface Delivery<T> {
+interface Delivery<T> {
   readonly id: string
   readonly value: T | undefined
   readonly deliveries: number

@@ -4,8 +4,12 @@ import { expect } from 'chai'
 import { builtFile } from '../../support/built.js'
 import { entryPoints, makeReport, REPORT_FILE, type Report } from './report.js'
 
-/** `undefined` is refused at run time, because it is often an unset environment variable. */
-const NEVER_UNDEFINED = ['BackupOptions.key']
+const NEVER_UNDEFINED = [
+  // Refused at run time, because it is often an unset environment variable.
+  'BackupOptions.key',
+  // Fastify's own option, with Fastify's type.
+  'FastifyVivariumOptions.prefix',
+]
 
 describe('the report of the public API', function () {
   this.timeout(120_000)
@@ -37,8 +41,8 @@ describe('the report of the public API', function () {
 
   it('lets every optional option be undefined', () => {
     const strict = [...report.text.matchAll(/^interface (\w+Options)\b.*?^}/gms)].flatMap(([body, type]) =>
-      [...body.matchAll(/^ {4}readonly (\w+)\?: (.*?);\n(?= {4}[r/]|})/gms)]
-        .filter(([, , value]) => !/undefined$|^unknown$/.test(value!))
+      [...body.matchAll(/^ {4}readonly (\w+)\?: (.*?);\n(?= {4}[\w/]|})/gms)]
+        .filter(([, , value]) => !/undefined$|^unknown$|Options\['\w+'\]$/.test(value!))
         .map(([, name]) => `${type}.${name}`),
     )
     expect(strict).to.deep.equal(NEVER_UNDEFINED)
