@@ -13,7 +13,7 @@ describe('the marble diagrams', () => {
 
   it('are all shown on the page', () => {
     const page = readFileSync(join(root, 'docs/guide/observables.md'), 'utf8')
-    const shown = [...page.matchAll(/!\[[^\]]{20,}\]\(marbles\/([\w-]+\.svg)\)/g)].map(([, name]) => name)
+    const shown = [...page.matchAll(/!\[[^\]]{20,}\]\(\.\.\/marbles\/([\w-]+\.svg)\)/g)].map(([, name]) => name)
     expect(shown.sort()).to.deep.equal(readdirSync(folder).sort())
   })
 })
