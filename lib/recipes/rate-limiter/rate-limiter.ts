@@ -71,7 +71,6 @@ const UNAVAILABLE: readonly ErrorCode[] = [
   'OPERATION_TIMEOUT',
   'NOT_READ_ONLY',
   'QUOTA_EXCEEDED',
-  'TREE_FULL',
   'STORAGE_LOW',
 ]
 /** The longest wait before another attempt, if it is unknown when tokens will be free. */
