@@ -1,4 +1,4 @@
-// Start it with `npm install && npm run build && npm start`. The VIVARIUM_ variables make it one of a fleet.
+// Start it with `npm install --install-links && npm run build && npm start`. VIVARIUM_JOIN makes it one of a fleet.
 import { NestFactory } from '@nestjs/core'
 import { AppModule } from './app.module.js'
 

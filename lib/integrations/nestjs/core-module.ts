@@ -3,6 +3,7 @@
  * once, whether `VivariumModule` imports them, or the testing module, or both.
  * - The jobs start after every `onApplicationBootstrap` of the application, and end before every `onModuleDestroy`.
  * - The client closes after every `onApplicationShutdown`, and so after the HTTP server.
+ * - Applications in one process share the client, as during a hot reload. The last one closes it.
  */
 import {
   type FactoryProvider,
@@ -19,6 +20,7 @@ import { Client } from '../../client/client-class.js'
 import { start } from '../../peer.js'
 import { guardLogger } from '../../platform/logger.js'
 import { throwIfAny } from '../../platform/option-checks.js'
+import { SHUTDOWN } from '../../platform/shutdown.js'
 import type { StartedClient } from '../../start/started-client.js'
 import { findJobs } from './find-jobs.js'
 import { VivariumHealthIndicator } from './health-indicator.js'
@@ -30,6 +32,10 @@ export const OPTIONS = 'VivariumModule.forRoot()'
 /** The token of a replacement for `start`. */
 export const START = 'VivariumTestingModule.forRoot()'
 const RESOLVED = Symbol('vivarium options')
+const CLIENT_HOOKS = Symbol('vivarium client hooks')
+
+/** The applications that use a client. The key is the same for all its codecs. */
+const applications = new WeakMap<object, Set<DiscoveryService>>()
 
 const options: FactoryProvider<ResolvedModuleOptions> = {
   provide: RESOLVED,
@@ -53,18 +59,30 @@ const indicator: FactoryProvider<VivariumHealthIndicator> = {
 }
 
 const clientHooks: FactoryProvider<OnApplicationShutdown> = {
-  provide: Symbol('vivarium client hooks'),
+  provide: CLIENT_HOOKS,
   inject: [Client, DiscoveryService],
   useFactory(zk: StartedClient, discovery: DiscoveryService) {
     setDistance(discovery, CoreModule, Number.POSITIVE_INFINITY)
-    return { onApplicationShutdown: () => zk.close() }
+    const shared: object = Reflect.get(zk, SHUTDOWN)
+    const open = applications.get(shared) ?? new Set()
+    applications.set(shared, open.add(discovery))
+    return {
+      async onApplicationShutdown() {
+        if (open.delete(discovery) && open.size === 0) await zk.close()
+      },
+    }
   },
 }
 
 const jobHooks: FactoryProvider<OnModuleInit & OnApplicationBootstrap & OnModuleDestroy> = {
   provide: Symbol('vivarium job hooks'),
-  inject: [Client, DiscoveryService, RESOLVED],
-  useFactory(zk: StartedClient, discovery: DiscoveryService, options: ResolvedModuleOptions) {
+  inject: [Client, DiscoveryService, RESOLVED, CLIENT_HOOKS],
+  useFactory(
+    zk: StartedClient,
+    discovery: DiscoveryService,
+    options: ResolvedModuleOptions,
+    own: OnApplicationShutdown,
+  ) {
     setDistance(discovery, JobsModule, -1)
     const logger = guardLogger(options.start.logger, {}, () => undefined)
     const runner = new JobRunner(zk, logger)
@@ -74,7 +92,7 @@ const jobHooks: FactoryProvider<OnModuleInit & OnApplicationBootstrap & OnModule
           await runner.prepare(findJobs(discovery))
         } catch (error) {
           // Nest 11 calls no shutdown hook after a failed boot, and the peer would keep the process alive.
-          await zk.close()
+          await own.onApplicationShutdown()
           throw error
         }
       },
@@ -92,7 +110,7 @@ Global()(CoreModule)
 Module({
   imports: [DiscoveryModule, JobsModule],
   providers: [options, client, indicator, clientHooks],
-  exports: [RESOLVED, Client, VivariumHealthIndicator],
+  exports: [RESOLVED, CLIENT_HOOKS, Client, VivariumHealthIndicator],
 })(CoreModule)
 
 /**

@@ -68,4 +68,20 @@ describe('a Nest application', () => {
     expect(log.lines).to.not.deep.equal([])
     expect(log.lines.filter(line => !line.startsWith('log [Vivarium] '))).to.deep.equal([])
   })
+
+  it('shares the client with another one in its process, and the last one closes it', async () => {
+    class App {}
+    Module({ imports: [VivariumModule.forRoot({ env: {} })] })(App)
+    const boot = () => NestFactory.createApplicationContext(App, { logger: false, abortOnError: false })
+    const [former, next] = [await boot(), await boot()]
+    const zk = next.get<StartedClient>(Client)
+    try {
+      expect(former.get(Client)).to.equal(zk)
+      await former.close()
+      await zk.create('/after-reload', 1)
+    } finally {
+      await next.close()
+    }
+    expect(zk.peer!.status.state).to.equal('closed')
+  })
 })
