@@ -1,5 +1,5 @@
 /** Reads the files that variables such as `VIVARIUM_SASL_FILE` name, once at a start. No error shows their content. */
-import { closeSync, openSync, readSync } from 'node:fs'
+import { accessSync, closeSync, constants, openSync, readSync } from 'node:fs'
 
 /** Bounds the memory for an endless file. Kubernetes has the same limit for a secret. */
 const BYTES_MAX = 1024 * 1024
@@ -10,8 +10,7 @@ export function readSecretText(file: string): string {
   try {
     bytes = readUpTo(file, BYTES_MAX + 1)
   } catch (error) {
-    // The message of Node.js quotes the path, which may be the secret itself in the wrong variable.
-    throw new Error(`names a file that cannot be read (${(error as NodeJS.ErrnoException).code})`)
+    throw new Error(cannotRead(error))
   }
   if (bytes.length > BYTES_MAX) throw new Error(`names a file of more than ${BYTES_MAX} bytes`)
   // Windows PowerShell writes UTF-16.
@@ -19,6 +18,20 @@ export function readSecretText(file: string): string {
   const text = new TextDecoder(encoding).decode(bytes).replace(/\r?\n$/, '')
   if (text.trim() === '') throw new Error('names an empty file')
   return text
+}
+
+/** For a file that another part reads. It is not opened, because a pipe can be read only once. */
+export function whyUnreadable(file: string): string | undefined {
+  try {
+    return void accessSync(file, constants.R_OK)
+  } catch (error) {
+    return cannotRead(error)
+  }
+}
+
+/** The message of Node.js quotes the path, which may be the secret itself in the wrong variable. */
+function cannotRead(error: unknown): string {
+  return `names a file that cannot be read (${(error as NodeJS.ErrnoException).code})`
 }
 
 /** The size of a pipe is not known in advance. */

@@ -32,6 +32,9 @@ const WAIT_MS = 30_000
 const ALONE_IN_PRODUCTION =
   'NODE_ENV is production, and neither VIVARIUM_JOIN nor VIVARIUM_CONNECT is set. This process is alone: it shares ' +
   'no locks and no data with other instances, and keeps nothing. If that is intended, set VIVARIUM_DATA_DIR'
+const ALONE_BESIDE_SERVER =
+  'VIVARIUM_SERVER is only for the command vivarium, so this process is alone and shares no locks and no data. ' +
+  'To use that server, set VIVARIUM_CONNECT'
 
 const INSTANCES = Symbol.for('vivarium.instances')
 
@@ -132,8 +135,11 @@ class Instance {
       signal: this.#shutdown.signal,
       ended: error => this.#ended(error),
     })
-    if (variables.mode === 'lone' && !variables.has('VIVARIUM_DATA_DIR') && variables.text('NODE_ENV') === 'production')
-      this.#logger.warn(ALONE_IN_PRODUCTION)
+    if (variables.mode !== 'lone' || variables.has('VIVARIUM_DATA_DIR')) return backend
+    if (variables.text('NODE_ENV') === 'production') this.#logger.warn(ALONE_IN_PRODUCTION)
+    // `vivarium dev` prints that variable.
+    else if (variables.has('VIVARIUM_SERVER') && !variables.has('VIVARIUM_CLIENT_PORT'))
+      this.#logger.warn(ALONE_BESIDE_SERVER)
     return backend
   }
 

@@ -7,6 +7,7 @@ import { ZooKeeperError } from '../model/errors.js'
 import { blockingCause, type Health, healthOf, withCause } from '../model/health-causes.js'
 import { guardLogger } from '../platform/logger.js'
 import { defined } from '../platform/option-checks.js'
+import { whyUnreadable } from '../platform/secret-files.js'
 import { type Backend, type BackendDependencies, onEnd } from './backend.js'
 import { OpeningChannel } from './opening-channel.js'
 import { loneOptions, memberOptions } from './peer-variables.js'
@@ -34,6 +35,8 @@ async function peerOptionsOf({ variables, peer = {}, logger, signal }: BackendDe
     return { ...options, ...common }
   }
   const options = memberOptions(variables)
+  const unreadable = options.tcp.secretFile && whyUnreadable(options.tcp.secretFile)
+  if (unreadable) variables.refuse(`VIVARIUM_SECRET_FILE ${unreadable}`)
   variables.throwIfRefused()
   const { tcp } = await import('../../transports/tcp/tcp-transport.js')
   return { ...options.peer, ...common, transport: tcp(options.tcp) }

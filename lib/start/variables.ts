@@ -59,7 +59,7 @@ export const variableNames = [...OF_MEMBER, ...OF_PEER, ...OF_CLIENT] as const
 const known: readonly string[] = [...variableNames, ...OF_COMMAND]
 
 /** PM2 numbers the instances of one host in `NODE_APP_INSTANCE`. */
-export type VariableName = (typeof variableNames)[number] | 'NODE_ENV' | 'NODE_APP_INSTANCE'
+export type VariableName = (typeof variableNames)[number] | 'VIVARIUM_SERVER' | 'NODE_ENV' | 'NODE_APP_INSTANCE'
 type SecretName = 'VIVARIUM_SECRET' | 'VIVARIUM_SASL' | 'VIVARIUM_AUTH' | 'VIVARIUM_TLS_PASSPHRASE'
 
 export type Mode = 'lone' | 'member' | 'remote'
@@ -77,8 +77,11 @@ export class Variables {
 
   constructor(env: Readonly<Record<string, string | undefined>>) {
     const isRead = (name: string) => name.startsWith(PREFIX) || name === 'NODE_ENV' || name === 'NODE_APP_INSTANCE'
-    for (const name of Object.keys(env).filter(isRead).sort()) {
-      const text = String(env[name] ?? '')
+    for (const given of Object.keys(env).sort()) {
+      // `node --env-file` takes the byte order mark of a file for a part of its first name.
+      const name = given.replace(/^\ufeff/, '')
+      if (!isRead(name) || this.#values.has(name)) continue
+      const text = String(env[given] ?? '')
       if (text.trim() !== '' && !isOfService(name, text)) this.#values.set(name, text)
     }
   }

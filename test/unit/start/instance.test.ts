@@ -106,6 +106,7 @@ describe('start', () => {
     const [misspelt, alone] = await warningsOf({ NODE_ENV: 'production', VIVARIUM_CONECT: 'hidden' })
     expect(misspelt).to.include('VIVARIUM_CONECT is unknown').and.include('VIVARIUM_CONNECT?').and.not.include('hidden')
     expect(alone).to.include('This process is alone')
+    expect((await warningsOf({ VIVARIUM_SERVER: '127.0.0.1:2181' })).join()).to.include('set VIVARIUM_CONNECT')
   })
 
   it('refuses wrong options, and leaves a running client as it is', async () => {
@@ -124,6 +125,12 @@ describe('start', () => {
       "BAD_OPTIONS: start: VIVARIUM_LOG_LEVEL must be 'debug', 'info', 'warn' or 'error'; " +
         'VIVARIUM_JOIN is missing: only a member takes VIVARIUM_ZONE',
     )
+  })
+
+  it('does not show a secret that stands in place of the name of its file', async () => {
+    const member = { VIVARIUM_JOIN: '127.0.0.1:1', VIVARIUM_DATA_DIR: ':memory:', VIVARIUM_SECRET_FILE: 'hunter2' }
+    const { message } = await refused(start({ env: member }), 'BAD_OPTIONS')
+    expect(message).to.include('VIVARIUM_SECRET_FILE names a file').and.not.include('hunter2')
   })
 
   it('does not remember a start that has failed', async () => {

@@ -25,6 +25,13 @@ describe('the variables of start', () => {
     expect([variables.mode, loneOptions(variables)]).to.deep.equal(['lone', { id: 1, dataDir: ':memory:' }])
   })
 
+  it('count also behind the byte order mark that `node --env-file` leaves before the first name', () => {
+    expect(new Variables({ '\ufeffVIVARIUM_CONNECT': 'zk:2181' }).mode).to.equal('remote')
+    expect(new Variables({ '\ufeffVIVARIUM_ZONE': 'file', VIVARIUM_ZONE: 'shell' }).text('VIVARIUM_ZONE')).to.equal(
+      'shell',
+    )
+  })
+
   it('open no port at a lone peer for a password that is meant for the command', () => {
     expect(loneOptions(new Variables({ VIVARIUM_SASL: 'ada:secret' }))).to.not.have.property('clientPort')
   })
