@@ -27,11 +27,13 @@ const VALUES_MAX = 100_000
 /** The definition as a flagd document with this flag alone. Throws an error that says what is wrong. */
 export function documentOf(key: string, definition: unknown, { evaluators, metadata }: Shared): string {
   if (!isPlainObject(definition)) throw new Error('it must be an object with state, variants and defaultVariant')
-  const { variants, targeting } = definition
+  const { variants, defaultVariant, targeting } = definition
   if (!isPlainObject(variants)) throw new Error('variants must be an object')
   const types = new Set(Object.values(variants).map(value => (value === null ? 'null' : typeof value)))
   if (types.size !== 1 || types.has('null'))
     throw new Error('variants must have one value or more, all booleans, numbers, strings or objects')
+  if (typeof defaultVariant === 'string' && defaultVariant !== '' && !Object.hasOwn(variants, defaultVariant))
+    throw new Error(`variants lacks the defaultVariant ${JSON.stringify(defaultVariant)}`)
   if (!isPlainObject(targeting ?? {})) throw new Error('targeting must be an object')
   const copy = boundedCopier(evaluators)
   const flag = { ...(copy({ ...definition, targeting: undefined }, false) as object), targeting: copy(targeting, true) }

@@ -165,7 +165,7 @@ describe('VivariumProvider', () => {
     ['all booleans', flag({ variants: { on: 'true', off: false } })],
     ['all booleans', flag({ variants: {} })],
     ['Invalid flag state', flag({ state: 'on' })],
-    ['Default variant of missing', flag({ defaultVariant: 'of' })],
+    ['variants lacks the defaultVariant "of"', flag({ defaultVariant: 'of' })],
     ['targeting must be an object', flag({ targeting: 'on' })],
     ['unknown operator', onIf({ end_with: ['a', 'b'] })],
     ['$evaluators has no "toString"', onIf({ $ref: 'toString' })],
