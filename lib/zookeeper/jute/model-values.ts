@@ -8,7 +8,10 @@ import { createModeFromFlag, type Lifetime } from '../../model/tree/create-mode.
 import type { Stat } from '../../model/tree/znode.js'
 import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 import { NO_ZXID } from './op-codes.js'
+import type { JuteReader } from './reader.js'
 import { type AclRecord, type CreateRecord, NO_SESSION, type SetDataRecord, type StatRecord } from './records.js'
+import { session, text, zxid } from './schema.js'
+import type { JuteWriter } from './writer.js'
 
 /** An unknown flag is rejected later, in request order. The opcode determines `lifetime`. */
 export function createOf({ path, data, acl, flags }: CreateRecord, lifetime?: Lifetime): CreateRequest {
@@ -16,9 +19,14 @@ export function createOf({ path, data, acl, flags }: CreateRecord, lifetime?: Li
   return lifetime === undefined ? create : { ...create, lifetime }
 }
 
-/** In reads, the empty path is an alias of the root. A watch on it never fires. */
-export function watchedOf({ path, watch }: { readonly path: string; readonly watch: boolean }) {
-  return path === '' ? { path: '/', watch: false } : { path, watch }
+/**
+ * Reads a `records.watchRequest` field by field, for speed.
+ * In reads, the empty path is an alias of the root. A watch on it never fires.
+ */
+export function readWatched<K extends 'exists' | 'getData' | 'getChildren'>(kind: K, reader: JuteReader) {
+  const path = text.read(reader)
+  const watch = reader.bool()
+  return { kind, path: rootOr(path), watch: watch && path !== '' }
 }
 
 export function rootOr(path: string): string {
@@ -41,6 +49,22 @@ export function aclRecord({ perms, scheme, id }: AclEntry): AclRecord {
 
 export function statRecord(stat: Stat): StatRecord {
   return { ...stat, ephemeralOwner: stat.ephemeralOwner ?? NO_SESSION }
+}
+
+/** Writes the bytes of `records.stat` field by field, for speed: most responses end with a Stat. */
+export function writeStat(writer: JuteWriter, stat: Stat): void {
+  zxid.write(writer, stat.czxid)
+  zxid.write(writer, stat.mzxid)
+  writer.long(stat.ctime)
+  writer.long(stat.mtime)
+  writer.int(stat.version)
+  writer.int(stat.cversion)
+  writer.int(stat.aversion)
+  if (stat.ephemeralOwner === undefined) writer.words(0, 0)
+  else session.write(writer, stat.ephemeralOwner)
+  writer.int(stat.dataLength)
+  writer.int(stat.numChildren)
+  zxid.write(writer, stat.pzxid)
 }
 
 /** ZooKeeper's zxids are signed. A negative one is older than all others. */

@@ -13,7 +13,7 @@ import type { CreateRequest, MultiStep, ReadStep } from '../../model/messages/re
 import type { ErrorResponse, ReadStepResponse, StepResponse } from '../../model/messages/response.js'
 import { CONTAINER, type CreateMode, createModeFromFlag, type Lifetime } from '../../model/tree/create-mode.js'
 import { CHECK_READ, checkReadStep } from './extensions.js'
-import { createOf, setDataOf, statRecord, watchedOf } from './model-values.js'
+import { createOf, readWatched, setDataOf, statRecord } from './model-values.js'
 import { OpCode } from './op-codes.js'
 import type { JuteReader } from './reader.js'
 import * as records from './records.js'
@@ -107,9 +107,8 @@ export function readMultiRead(reader: JuteReader): readonly ReadStep[] {
   for (;;) {
     const { type, done } = records.multiHeader.read(reader)
     if (done) return steps
-    if (type === OpCode.getData) steps.push({ kind: 'getData', ...watchedOf(records.watchRequest.read(reader)) })
-    else if (type === OpCode.getChildren)
-      steps.push({ kind: 'getChildren', ...watchedOf(records.watchRequest.read(reader)) })
+    if (type === OpCode.getData) steps.push(readWatched('getData', reader))
+    else if (type === OpCode.getChildren) steps.push(readWatched('getChildren', reader))
     else reader.fail(`invalid opcode in a multiRead: ${type}`)
   }
 }

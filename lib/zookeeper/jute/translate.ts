@@ -12,7 +12,17 @@ import type { ClientRequest, Request } from '../../model/messages/request.js'
 import type { Response } from '../../model/messages/response.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
 import { keepOpenMark, memberChange, vivariumMark } from './extensions.js'
-import { aclOf, aclRecord, asSeen, createOf, rootOr, setDataOf, statRecord, watchedOf } from './model-values.js'
+import {
+  aclOf,
+  aclRecord,
+  asSeen,
+  createOf,
+  readWatched,
+  rootOr,
+  setDataOf,
+  statRecord,
+  writeStat,
+} from './model-values.js'
 import { readMulti, readMultiRead, writeMultiResults, writeReadResults } from './multi-records.js'
 import { addWatchModes, NO_ZXID, OpCode, watchTypes } from './op-codes.js'
 import type { JuteReader } from './reader.js'
@@ -87,12 +97,19 @@ function read<B>(body: Jute<B>, request: (body: B) => Request, answer: Translate
   return reader => ({ request: request(body.read(reader)), answer })
 }
 
+function watched(kind: 'exists' | 'getData' | 'getChildren', answer: Translated['answer']): Row {
+  return reader => ({ request: readWatched(kind, reader), answer })
+}
+
 const path = answer('created', (w, { path }) => records.pathResponse.write(w, { path }))
 const created = answer('created', (w, { path, stat }) =>
   records.createdResponse.write(w, { path, stat: statRecord(stat) }),
 )
-const stat = answer('stat', (w, { stat }) => records.statResponse.write(w, { stat: statRecord(stat) }))
-const data = answer('data', (w, { data, stat }) => records.dataResponse.write(w, { data, stat: statRecord(stat) }))
+const stat = answer('stat', (w, { stat }) => writeStat(w, stat))
+const data = answer('data', (w, { data, stat }) => {
+  w.buffer(data)
+  writeStat(w, stat)
+})
 
 /** A null scheme counts as unknown, and so does `digest` with null credentials. Empty credentials are accepted. */
 const auth: Row = reader => {
@@ -183,21 +200,19 @@ const rows: ReadonlyMap<number, Row> = new Map<number, Row>([
   [OpCode.multi, multi],
   [OpCode.reconfig, reconfig],
   [OpCode.closeSession, () => ({ request: { kind: 'closeSession' }, answer: nothing, last: true })],
-  [OpCode.exists, read(records.watchRequest, body => ({ kind: 'exists', ...watchedOf(body) }), stat)],
-  [OpCode.getData, read(records.watchRequest, body => ({ kind: 'getData', ...watchedOf(body) }), data)],
+  [OpCode.exists, watched('exists', stat)],
+  [OpCode.getData, watched('getData', data)],
   [
     OpCode.getChildren,
-    read(
-      records.watchRequest,
-      body => ({ kind: 'getChildren', ...watchedOf(body) }),
+    watched(
+      'getChildren',
       answer('children', (w, { children }) => records.childrenResponse.write(w, { children })),
     ),
   ],
   [
     OpCode.getChildren2,
-    read(
-      records.watchRequest,
-      body => ({ kind: 'getChildren', ...watchedOf(body) }),
+    watched(
+      'getChildren',
       answer('children', (w, { children, stat }) =>
         records.children2Response.write(w, { children, stat: statRecord(stat) }),
       ),

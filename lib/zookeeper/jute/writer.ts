@@ -41,7 +41,7 @@ export class JuteWriter {
   }
 
   end(): void {
-    this.#block.writeInt32BE(this.#at - this.#frameAt - 4, this.#frameAt)
+    putInt(this.#block, this.#frameAt, this.#at - this.#frameAt - 4)
   }
 
   /** Everything written since the last call. */
@@ -69,7 +69,7 @@ export class JuteWriter {
   int(value: number): void {
     invariant((value | 0) === value, 'a signed 32-bit integer')
     const at = this.#reserve(4)
-    this.#block.writeInt32BE(value, at)
+    putInt(this.#block, at, value)
   }
 
   /** A signed integer of at most 53 bits. */
@@ -80,8 +80,8 @@ export class JuteWriter {
   /** 64 bits, the higher 32 first. */
   words(high: number, low: number): void {
     const at = this.#reserve(8)
-    this.#block.writeInt32BE(high | 0, at)
-    this.#block.writeInt32BE(low | 0, at + 4)
+    putInt(this.#block, at, high)
+    putInt(this.#block, at + 4, low)
   }
 
   buffer(value: Uint8Array | null): void {
@@ -98,7 +98,7 @@ export class JuteWriter {
     // Without surrogates, both ways give the same bytes.
     const byUnits = SURROGATE.test(value) ? this.#asJava : value.length <= LOOP_UNITS_MAX
     const written = byUnits ? writeUnits(value, this.#block, at + 4) : this.#block.write(value, at + 4)
-    this.#block.writeInt32BE(written, at)
+    putInt(this.#block, at, written)
     this.#at = at + 4 + written
   }
 
@@ -112,6 +112,14 @@ export class JuteWriter {
     this.#at = at + bytes
     return at
   }
+}
+
+/** The low 32 bits, big-endian. `writeInt32BE` would check the value and the room again. */
+function putInt(room: Uint8Array, at: number, value: number): void {
+  room[at] = value >>> 24
+  room[at + 1] = value >>> 16
+  room[at + 2] = value >>> 8
+  room[at + 3] = value
 }
 
 /** Encodes each UTF-16 unit as if it were a character. */

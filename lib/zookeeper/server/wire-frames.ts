@@ -35,7 +35,8 @@ export function readConnectRequest(frame: Uint8Array) {
 /** @throws PROTOCOL_ERROR if the header or an auth packet cannot be read. */
 export function readRequest(frame: Uint8Array, dataBytesMax: number): WireRequest {
   const reader = new JuteReader(frame)
-  const { xid, type: opCode } = records.requestHeader.read(reader)
+  const xid = reader.int()
+  const opCode = reader.int()
   const translated = validated(withTrace(translate(opCode, reader), reader), dataBytesMax)
   // The frame contains a secret. The channel zeroes its own copy.
   if (opCode === OpCode.auth) frame.fill(0)
@@ -98,32 +99,35 @@ export function writeResponse(
   response: Response | undefined,
 ): void {
   const err = code === undefined ? 0 : zookeeperCodes[code]
-  records.replyHeader.write(writer, {
-    xid: opCode === OpCode.ping ? Xid.ping : xid,
-    zxid: translated.zxid ?? zxid,
-    err,
-  })
+  writeHeader(writer, opCode === OpCode.ping ? Xid.ping : xid, translated.zxid ?? zxid, err)
   if (code === undefined && response !== undefined) translated.answer(writer, response)
 }
 
 /** An error response that is sent out of order. */
 export function writeRefusal(writer: JuteWriter, { xid, opCode }: WireRequest, code: ReplyCode): void {
-  records.replyHeader.write(writer, { xid, zxid: ZERO, err: zookeeperCodes[code] })
+  writeHeader(writer, xid, ZERO, zookeeperCodes[code])
   // A Java client reads the token whatever the code is. Without one it would reconnect, and never report AuthFailed.
   if (opCode === OpCode.sasl) records.saslToken.write(writer, { token: null })
 }
 
 /** The response to an auth packet that the port itself accepts. */
 export function writeAccepted(writer: JuteWriter, xid: number): void {
-  records.replyHeader.write(writer, { xid, zxid: ZERO, err: 0 })
+  writeHeader(writer, xid, ZERO, 0)
 }
 
 export function writeChallenge(writer: JuteWriter, xid: number, token: Uint8Array | null): void {
-  records.replyHeader.write(writer, { xid, zxid: ZERO, err: 0 })
+  writeHeader(writer, xid, ZERO, 0)
   records.saslToken.write(writer, { token })
 }
 
 export function writeEvent(writer: JuteWriter, { type, path, zxid }: WatchEvent): void {
-  records.replyHeader.write(writer, { xid: Xid.notification, zxid: zxid ?? NO_ZXID, err: 0 })
+  writeHeader(writer, Xid.notification, zxid ?? NO_ZXID, 0)
   records.watcherEvent.write(writer, { type: typeOfEvent(type), state: STATE_CONNECTED, path })
+}
+
+/** Writes the bytes of `records.replyHeader` field by field, for speed. */
+function writeHeader(writer: JuteWriter, xid: number, { epoch, counter }: Zxid, err: number): void {
+  writer.int(xid)
+  writer.words(epoch, counter)
+  writer.int(err)
 }

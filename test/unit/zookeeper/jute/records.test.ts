@@ -4,6 +4,7 @@ import { hasCode } from '../../../../lib/model/errors.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import { DATA_AS_STRING_MAX } from '../../../../lib/model/tree/znode-data.js'
 import { zxid } from '../../../../lib/model/zxid.js'
+import { readWatched, statRecord, writeStat } from '../../../../lib/zookeeper/jute/model-values.js'
 import { JuteReader } from '../../../../lib/zookeeper/jute/reader.js'
 import * as records from '../../../../lib/zookeeper/jute/records.js'
 import type { Jute } from '../../../../lib/zookeeper/jute/schema.js'
@@ -232,6 +233,25 @@ describe('jute records', () => {
   it('decode text as Java does: U+FFFD for invalid UTF-8, and a BOM is a character', () => {
     expect(decode(records.syncRequest, unhex('00000002 2fff')).path).to.equal('/\ufffd')
     expect(decode(records.syncRequest, unhex('00000003 efbbbf')).path).to.equal('\ufeff')
+  })
+})
+
+describe('jute records that are coded field by field', () => {
+  it('write a Stat as its record does, with and without an owner', () => {
+    for (const ephemeralOwner of [session, undefined]) {
+      const value = { ...stat, ephemeralOwner }
+      const writer = new JuteWriter()
+      writeStat(writer, value)
+      expect(Buffer.from(writer.take())).to.deep.equal(encode(records.stat, statRecord(value)))
+    }
+  })
+
+  it('read the request of a watch, and take the empty path for the root without a watch', () => {
+    const read = (path: string, watch: boolean) =>
+      readWatched('exists', new JuteReader(encode(records.watchRequest, { path, watch })))
+    expect(read('/a', true)).to.deep.equal({ kind: 'exists', path: '/a', watch: true })
+    expect(read('/a', false)).to.deep.equal({ kind: 'exists', path: '/a', watch: false })
+    expect(read('', true)).to.deep.equal({ kind: 'exists', path: '/', watch: false })
   })
 })
 
