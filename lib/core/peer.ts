@@ -23,6 +23,7 @@ import { Checkpoints } from './checkpoints.js'
 import type { Effect } from './effect.js'
 import type { Input, Now } from './input.js'
 import { LinkTable } from './link-table.js'
+import { isRead } from './operations/operations.js'
 import { Outbox } from './outbox.js'
 import { type LeadershipStatus, type PeerStatus, sameStatus } from './peer-status.js'
 import type { ClientSummary } from './pipeline/request-pipeline.js'
@@ -131,6 +132,12 @@ export class PeerCore {
     this.#statusNow = undefined
     try {
       this.#now = now
+      // A read changes neither role, log nor status, and only postpones deadlines. Unless a timer is due (C14), it
+      // leaves nothing to expire or settle.
+      if (input.kind === 'request' && isRead(input.request) && now.monotonic < this.#wakeAt) {
+        this.#route(input)
+        return this.#outbox.take()
+      }
       if (input.kind === 'stalled') this.#roles.stalled(input.ms, now.monotonic)
       if (input.kind === 'request' || input.kind === 'stalled') this.#expireBeforeInput()
       this.#route(input)
@@ -342,7 +349,7 @@ export class PeerCore {
     }
   }
 
-  /** Ends every step: applies committed txns, runs the due timers, and requests the next wake-up. */
+  /** Ends a step: applies committed txns, runs the due timers, and requests the next wake-up. */
   #settle(): void {
     if (this.#stopped) return
     const now = this.#now
