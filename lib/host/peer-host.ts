@@ -234,6 +234,7 @@ export class PeerHost implements StatusSource {
       })
       const stayMs = this.options.closeTimeoutMs * LINGER_SHARE
       const began = this.options.clock.now()
+      this.parts.checkpointer.closing(this.options.closeTimeoutMs)
       const sessionsEnded = this.endSessions(stayMs * END_SESSIONS_SHARE)
       await (this.departure?.stop(sessionsEnded, stayMs * HAND_OVER_SHARE) ?? sessionsEnded)
       this.push({ kind: 'close', stayMs: Math.max(0, stayMs - (this.options.clock.now() - began)) })

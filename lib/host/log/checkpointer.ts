@@ -3,6 +3,7 @@
  * so its cost is proportional to the amount of change.
  *
  * - A quiet peer takes it earlier, because a restart after a crash replays the log that follows the checkpoint.
+ * - A peer that closes takes a last one, so that its next start has little to replay.
  * - One checkpoint runs at a time. A checkpoint and the installation of a snapshot never overlap.
  * - A failed checkpoint is a storage failure.
  */
@@ -22,6 +23,10 @@ const QUIET_GROWTH = 1 / 256
 const QUIET_MS = 1000
 /** The share of `logBytes` after which a quiet peer takes a checkpoint. */
 const QUIET_DUE = 1 / 16
+/** A start replays less log than this in tens of milliseconds, so a closing peer takes no checkpoint for it. */
+const CLOSING_BYTES_MIN = 1024 * 1024
+/** A cautious estimate of how much log a checkpoint covers in a millisecond. */
+const BYTES_PER_MS = 8 * 1024
 
 interface CheckpointerDependencies {
   readonly clock: Pick<Clock, 'schedule'>
@@ -50,6 +55,8 @@ export class Checkpointer {
   #awaited: Waiting[] = []
   #inFlight: Promise<void> | undefined
   #stopped = false
+  /** Whether `stop` also writes the checkpoints that have not begun. */
+  #finishesQueue = false
   /** The log bytes at the last request to the core. Undefined after a checkpoint. */
   #requestedAt: number | undefined
   #cancelWatch: (() => void) | undefined
@@ -78,6 +85,15 @@ export class Checkpointer {
     })
   }
 
+  /** Requests a last checkpoint, if the log is long and `limitMs` is enough to write it. `stop` waits for it. */
+  closing(limitMs: number): void {
+    const { storage, logBytes } = this.#dependencies
+    const bytes = storage.logBytesSinceCheckpoint()
+    if (bytes < Math.max(CLOSING_BYTES_MIN, logBytes * QUIET_DUE) || bytes > limitMs * BYTES_PER_MS) return
+    this.#finishesQueue = true
+    this.#dependencies.input({ kind: 'checkpointDue' })
+  }
+
   submit(effect: CheckpointEffect): void {
     if (this.#stopped) return
     this.#queue.push({ effect, replaced: this.#dependencies.znodeHistory?.take(), awaited: this.#awaited })
@@ -92,7 +108,9 @@ export class Checkpointer {
   async stop(): Promise<void> {
     this.#stopped = true
     this.#cancelWatch?.()
+    const queue = this.#queue
     this.#rejectWaiting()
+    if (this.#finishesQueue) this.#queue = queue
     await this.#inFlight
   }
 
@@ -124,8 +142,8 @@ export class Checkpointer {
         const { base } = await this.#dependencies.storage.checkpoint({ ...changes, replaced: next.replaced })
         this.#dependencies.znodeHistory?.written()
         this.#requestedAt = undefined
-        if (this.#stopped) return
         this.#queue.shift()
+        if (this.#stopped) continue
         this.#dependencies.input({ kind: 'checkpointed', op, zxid: changes.zxid, base })
         for (const { resolve } of next.awaited) resolve()
       }

@@ -100,6 +100,44 @@ describe('checkpointer', () => {
     expect(inputs).to.deep.equal([])
   })
 
+  describe('when the peer closes', () => {
+    const MIB = 1024 * 1024
+
+    it('requests one, unless the log is short or the time is', () => {
+      bytes = MIB - 1
+      checkpointer.closing(5000)
+      bytes = MIB
+      checkpointer.closing(100)
+      expect(inputs).to.deep.equal([])
+      checkpointer.closing(5000)
+      expect(inputs).to.deep.equal([{ kind: 'checkpointDue' }])
+    })
+
+    const stopWithOneQueued = () => {
+      bytes = MIB
+      checkpointer.submit(effect(1))
+      checkpointer.closing(5000)
+      checkpointer.submit(effect(2))
+      return checkpointer.stop()
+    }
+
+    it('writes it after the one in flight, and stops only then', async () => {
+      const stopped = stopWithOneQueued().then(() => 'stopped')
+      running[0]!.resolve()
+      expect(await Promise.race([stopped, settle()])).to.not.equal('stopped')
+      running[1]!.resolve()
+      await stopped
+    })
+
+    it('Z27: does not write it after one that has failed', async () => {
+      const stopped = stopWithOneQueued()
+      running[0]!.reject(new Error('EIO'))
+      await settle()
+      expect(running).to.have.length(1)
+      await stopped
+    })
+  })
+
   describe('when one is wanted at once', () => {
     it('requests it, and resolves when a checkpoint that began afterwards is durable', async () => {
       checkpointer.submit(effect(1))
