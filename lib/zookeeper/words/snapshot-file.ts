@@ -122,11 +122,20 @@ export class SnapshotFile {
     return writer.take()
   }
 
-  #node(writer: JuteWriter, path: string, { data, acl, owner, ...stat }: Znode): void {
+  #node(writer: JuteWriter, path: string, znode: Znode): void {
+    // Rest and spread would take longer than the encoding.
+    const { data, acl, owner, czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion } = znode
     const ephemeralOwner = (owner ?? NO_SESSION) as SessionId
     writer.text(pathOf(path))
     nodeFields.write(writer, {
-      ...stat,
+      czxid,
+      mzxid,
+      pzxid,
+      ctime,
+      mtime,
+      version,
+      cversion,
+      aversion,
       data: bytesOfData(data),
       acl: this.#acls.number(acl),
       ephemeralOwner,

@@ -1,4 +1,6 @@
 import { expect } from 'chai'
+import { SnapshotChunkWriter } from '../../../lib/model/codec/snapshot-chunk.js'
+import { encodeZnode } from '../../../lib/model/codec/tree-codec.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { TimeSlice } from '../../../lib/storage/level/leveldb/time-slice.js'
 import { changes, proposals, znode } from '../../../lib/testing/compliance/storage-values.js'
@@ -73,6 +75,36 @@ describe('a slice of time', () => {
       await close()
       expect(received).to.have.length(1)
       await slow.close()
+    })
+
+    it('between the chunks of a snapshot, whose reader takes time too', async () => {
+      const slow = data.store({ now: ticking(100) })
+      await slow.open()
+      await slow.append(proposals(ZERO, 1, 1))
+      const large = { ...znode(1), data: new Uint8Array(200_000) }
+      const nodes = ['/a', '/b', '/c'].map(path => [path, large] as const)
+      await slow.checkpoint(changes(zxid(1, 1), nodes))
+      const { chunks, close } = await slow.readSnapshot()
+      const turns = await turnsDuring(async () => {
+        for await (const _ of chunks);
+      })
+      await close()
+      expect(turns).to.equal(3)
+    })
+
+    it('across received chunks, each of which is too short to end one', async () => {
+      const slow = data.store({ now: ticking(100) })
+      await slow.open()
+      const installer = await slow.installSnapshot(changes(zxid(1, 1), []))
+      const writer = new SnapshotChunkWriter()
+      const turns = await turnsDuring(async () => {
+        for (let n = 100; n < 132; n++) {
+          writer.add('node', `/n${n}`, encodeZnode(znode(n)))
+          await installer.write(writer.end()!)
+        }
+      })
+      await installer.abort()
+      expect(turns).to.equal(2)
     })
 
     it('within loading and receiving', async () => {

@@ -21,6 +21,8 @@ export class ReceivedTree {
   readonly #database: Database
   readonly #generation: number
   readonly #now: Now
+  /** One for all chunks: those that wait in memory follow one another without a turn of the event loop. */
+  readonly #timeSlice: TimeSlice
   readonly #nodes = new ZnodeLoader()
   readonly #packs: number[] = []
   #sessions = 0
@@ -31,6 +33,7 @@ export class ReceivedTree {
   constructor(database: Database, generation: number, now: Now) {
     this.#database = database
     this.#now = now
+    this.#timeSlice = new TimeSlice(now)
     this.#generation = generation
   }
 
@@ -40,7 +43,7 @@ export class ReceivedTree {
 
   /** The operations that store the chunk. Throws if the sender's chunk is damaged; the store is not at fault. */
   async take(chunk: Uint8Array): Promise<readonly Operation[]> {
-    const timeSlice = new TimeSlice(this.#now)
+    const timeSlice = this.#timeSlice
     const generation = this.#generation
     const reader = new SnapshotChunkReader(chunk)
     const operations: Operation[] = []

@@ -118,7 +118,8 @@ export class TreeStore {
   freeze(): { readonly header: SnapshotHeader; readonly chunks: AsyncIterable<Uint8Array>; close(): Promise<void> } {
     const { generation, zxid, time, digest } = this.#checkpoint
     const snapshot = this.#database.snapshot()
-    const chunks = { [Symbol.asyncIterator]: () => snapshotChunks(this.#database, generation, snapshot) }
+    const read = () => inSlices(snapshotChunks(this.#database, generation, snapshot), new TimeSlice(this.#now))
+    const chunks = { [Symbol.asyncIterator]: read }
     return { header: { zxid, time, digest }, chunks, close: () => snapshot.close() }
   }
 
@@ -218,6 +219,14 @@ export class TreeStore {
     await writeBatch(this.#database, operations)
     this.#checkpoint = record
     this.#singleBytes += singleBytes
+  }
+}
+
+/** One read of LevelDB brings many chunks. Without a pause, their consumer would work on all of them in one turn. */
+async function* inSlices(chunks: AsyncIterable<Uint8Array>, slice: TimeSlice): AsyncGenerator<Uint8Array, void> {
+  for await (const chunk of chunks) {
+    if (slice.isOver(chunk.length)) await slice.next()
+    yield chunk
   }
 }
 
