@@ -4,6 +4,7 @@
  */
 import type { Acl } from '../../model/tree/acl.js'
 import type { Owner, StoredZnode } from '../../model/tree/znode.js'
+import type { ZnodeSource } from '../../model/tree/znode-data.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { Slab } from './slabs.js'
 
@@ -54,7 +55,19 @@ export function pack({ bytes, view }: Slab, at: number, path: string, pathBytes:
   view.setInt32(at + AVERSION, znode.aversion)
   if (pathBytes !== path.length || pathBytes > LOOP_MAX) bytes.write(path, at + PATH)
   else for (let unit = 0; unit < pathBytes; unit++) bytes[at + PATH + unit] = path.charCodeAt(unit)
-  if (typeof znode.data === 'string') bytes.write(znode.data, at + PATH + pathBytes, 'latin1')
+  if (typeof znode.data === 'string' && znode.data !== '') bytes.write(znode.data, at + PATH + pathBytes, 'latin1')
+}
+
+/** Adds short data to a record that was packed without them. A loop copies these faster than a native call does. */
+export function packData(
+  { view }: Slab,
+  at: number,
+  { view: from, dataStart, dataBytes, pathBytes }: ZnodeSource,
+): void {
+  const to = at + PATH + pathBytes
+  let n = 0
+  for (; n + 4 <= dataBytes; n += 4) view.setInt32(to + n, from.getInt32(dataStart + n, true), true)
+  for (; n < dataBytes; n++) view.setUint8(to + n, from.getUint8(dataStart + n))
 }
 
 export function unpack({ bytes, view }: Slab, at: number, size: number, beside: Beside): StoredZnode {

@@ -36,8 +36,7 @@ export class PathIndex {
   }
 
   /** Returns false, and adds nothing, if the path is there already. */
-  add(path: string, row: Row): boolean {
-    const hash = pathState(path)
+  add(path: string, row: Row, hash: number = pathState(path)): boolean {
     if (this.#find(path, hash) !== NO_ROW) return false
     if (++this.#size > this.#buckets.length) this.#double()
     this.#hashes.set(row, hash)

@@ -6,8 +6,9 @@
  * - So two look-ups of an unchanged znode return equal objects, but not always the same one.
  */
 import type { StoredZnode } from '../../model/tree/znode.js'
+import type { ZnodeSource } from '../../model/tree/znode-data.js'
 import { NO_ROW, type Row } from './column.js'
-import { type Beside, besideOf, pack, packedSize, unpack, unpackPath } from './packed-znode.js'
+import { type Beside, besideOf, pack, packData, packedSize, unpack, unpackPath } from './packed-znode.js'
 import { PathIndex } from './path-index.js'
 import { Slabs } from './slabs.js'
 
@@ -46,13 +47,14 @@ export class ZnodeTable {
   }
 
   /** Returns the new row. Returns NO_ROW, and adds nothing, if the path has one. */
-  add(path: string, znode: StoredZnode): Row {
+  add(path: string, znode: StoredZnode, source?: ZnodeSource): Row {
     const row = this.#freeRows.at(-1) ?? this.#besides.length
-    if (!this.#index.add(path, row)) return NO_ROW
+    if (!this.#index.add(path, row, source?.pathState)) return NO_ROW
     this.#freeRows.pop()
-    const pathBytes = Buffer.byteLength(path)
-    this.#slabs.reserve(row, packedSize(pathBytes, znode))
+    const pathBytes = source?.pathBytes ?? Buffer.byteLength(path)
+    this.#slabs.reserve(row, packedSize(pathBytes, znode) + (source?.dataBytes ?? 0))
     this.#pack(row, path, pathBytes, znode)
+    if (source !== undefined) packData(this.#slabs.slabOf(row), this.#slabs.startOf(row), source)
     return row
   }
 

@@ -9,6 +9,7 @@ import { invariant } from '../../model/invariant.js'
 import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../model/tree/acl.js'
 import type { ImageNodes } from '../../model/tree/replica-image.js'
 import { isSentinel, type StoredZnode, type Znode } from '../../model/tree/znode.js'
+import type { ZnodeSource } from '../../model/tree/znode-data.js'
 import { Children } from '../table/children.js'
 import { NO_ROW } from '../table/column.js'
 import { ZnodeTable } from '../table/znode-table.js'
@@ -27,14 +28,14 @@ export class TreeContents {
   bytes = 0
 
   /** Returns false, and changes nothing, if the path is there already. */
-  add(path: string, given: StoredZnode): boolean {
+  add(path: string, given: StoredZnode, source?: ZnodeSource): boolean {
     const acl = this.acls.intern(given.acl)
     const znode = acl === given.acl ? given : stored(given, acl, given.content)
-    const row = this.znodes.add(path, znode)
+    const row = this.znodes.add(path, znode, source)
     if (row === NO_ROW) return false
     if (path !== '/') this.children.add(path, row)
     this.digest.add(path, znode)
-    this.bytes += sizeOf(path, znode)
+    this.bytes += sizeOf(path, znode) + (source?.dataBytes ?? 0)
     if (isSentinel(znode.owner)) this.reapable.add(path)
     else if (znode.owner !== undefined) this.ephemerals.add(znode.owner, path)
     return true

@@ -9,7 +9,7 @@ import { crcBytes } from '../crc32.js'
 import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../tree/acl.js'
 import type { SessionRecord } from '../tree/session-record.js'
 import { isSentinel, type StoredZnode, type Znode } from '../tree/znode.js'
-import { DATA_AS_STRING_MAX, keepData, type ZnodeData } from '../tree/znode-data.js'
+import { DATA_AS_STRING_MAX, keepData, type ZnodeData, type ZnodeSource } from '../tree/znode-data.js'
 import type { Zxid } from '../zxid.js'
 import { asBuffer, CborReader } from './cbor-reader.js'
 import { CborWriter } from './cbor-writer.js'
@@ -117,8 +117,10 @@ export function encodeZnode(znode: Znode): Uint8Array {
  */
 export function decodeZnode(bytes: Uint8Array, shared = new SharedParts()): Znode {
   const frame = asBuffer(bytes)
-  const { content: _, ...znode } = decodeStoredZnode(frame, 0, frame.length, 0, shared)
-  return znode
+  // A rest pattern would take longer than the decoding.
+  const stored = decodeStoredZnode(frame, 0, frame.length, 0, shared)
+  const { data, acl, czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, owner } = stored
+  return { data, acl, czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, owner }
 }
 
 const znodeReader = new CborReader(Buffer.alloc(0), 0, 0, 'DATA_CORRUPT')
@@ -127,6 +129,7 @@ const znodeReader = new CborReader(Buffer.alloc(0), 0, 0, 'DATA_CORRUPT')
  * Decodes the znode in frame[start, end) as a tree holds it.
  * `state` is the CRC-32 state after the znode's path. `content` is computed from it and the data.
  * `trusted` skips the checksum, for bytes inside something whose own checksum was verified.
+ * With a `source`, short data stay in the frame, and `source` gets their position.
  */
 export function decodeStoredZnode(
   frame: Buffer,
@@ -135,9 +138,10 @@ export function decodeStoredZnode(
   state: number,
   shared: SharedParts,
   trusted = false,
+  source?: ZnodeSource,
 ): StoredZnode {
   const contentEnd = openEnvelope(frame, start, end, ZNODE_VERSION, 'znode', trusted, FIRST_ZNODE_VERSION)
-  return readZnode(frame, start, contentEnd, state, shared)
+  return readZnode(frame, start, contentEnd, state, shared, source)
 }
 
 /** Reads a znode entry without its checksum, in frame[start, contentEnd). */
@@ -147,15 +151,22 @@ export function readZnode(
   contentEnd: number,
   state: number,
   shared: SharedParts,
+  source?: ZnodeSource,
 ): StoredZnode {
   const reader = znodeReader
   reader.reset(frame, start + 1, contentEnd)
   reader.arrayOf(ZNODE_ITEMS)
   let data: ZnodeData = null
   let content = state
+  if (source !== undefined) source.dataBytes = 0
   if (!reader.isNull()) {
     const from = reader.skipBytes()
-    data = dataOf(frame, from, reader.at)
+    if (source === undefined || reader.at - from > DATA_AS_STRING_MAX) data = dataOf(frame, from, reader.at)
+    else {
+      data = ''
+      source.dataStart = from
+      source.dataBytes = reader.at - from
+    }
     content = crcBytes(state, frame, from, reader.at)
   }
   const czxid = readZxid(reader, shared.zxid)

@@ -10,6 +10,21 @@ export type ZnodeData = Uint8Array | string | null
 /** Longer data stays a Uint8Array. A string would save no memory and would be slower to turn into bytes. */
 export const DATA_AS_STRING_MAX = 512
 
+/**
+ * Where a znode that is being loaded has its short data, so that they reach the table without becoming a string. The
+ * znode's own `data` is then empty. One object serves all znodes of a load.
+ */
+export interface ZnodeSource {
+  view: DataView
+  dataStart: number
+  /** 0 if the data are null or long. The znode has those itself. */
+  dataBytes: number
+  /** The length of the path in UTF-8. */
+  pathBytes: number
+  /** `pathState` of the path. */
+  pathState: number
+}
+
 /** The form that a tree keeps. The caller must not change `bytes` afterwards. */
 export function keepData(bytes: ZnodeData): ZnodeData {
   if (bytes === null || typeof bytes === 'string' || bytes.length > DATA_AS_STRING_MAX) return bytes

@@ -11,6 +11,8 @@ import { decodeSession, decodeStoredZnode, SharedParts } from '../../../model/co
 import { pathState } from '../../../model/crc32.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { SessionRecord } from '../../../model/tree/session-record.js'
+import type { ZnodeSource } from '../../../model/tree/znode-data.js'
+import { viewOf } from '../leveldb/crc32c.js'
 import type { Database } from '../leveldb/database.js'
 import { type KeyRange, nodesOf, packsOf, pathInKey, sessionsOf } from '../leveldb/keys.js'
 import { entriesOf, type TreeSnapshot, valuesOf } from '../leveldb/sliced-reads.js'
@@ -206,32 +208,37 @@ class SingleNodes {
 }
 
 /** Decodes the znodes of a tree as they are read from disk, into the table that the replica then uses. */
-
 export class ZnodeLoader extends IndexedZnodes {
   readonly #shared = new SharedParts()
   /** Single znodes whose outdated pack entry has not been seen yet. */
   readonly #singles = new Set<string>()
   #hasDuplicate = false
+  /** The chunk that `#source` views. */
+  #frame: Buffer = Buffer.alloc(0)
+  readonly #source: ZnodeSource = { view: viewOf(this.#frame), dataStart: 0, dataBytes: 0, pathBytes: 0, pathState: 0 }
 
   /** Adds the znode entry at the end of `entry`. Singles come before packs. Throws DATA_CORRUPT or DATA_TOO_NEW. */
   addSingle(path: string, entry: Buffer, start: number): void {
-    if (!this.#add(path, entry, start, entry.length, false)) this.#hasDuplicate = true
+    const znode = decodeStoredZnode(entry, start, entry.length, pathState(path), this.#shared)
+    if (!this.contents.add(path, znode)) this.#hasDuplicate = true
     this.#singles.add(path)
   }
 
   /** Adds a chunk's current entry, which its checksum covers, unless a single overrides it. Throws as `addSingle`. */
-  addPacked(path: string, { frame, valueStart, valueEnd }: SnapshotChunkReader): void {
-    if (!this.#add(path, frame, valueStart, valueEnd, true) && !this.#singles.delete(path)) this.#hasDuplicate = true
+  addPacked(path: string, { frame, keyStart, keyEnd, valueStart, valueEnd }: SnapshotChunkReader): void {
+    const source = this.#source
+    if (frame !== this.#frame) source.view = viewOf(frame)
+    this.#frame = frame
+    source.pathBytes = keyEnd - keyStart
+    source.pathState = pathState(path)
+    const znode = decodeStoredZnode(frame, valueStart, valueEnd, source.pathState, this.#shared, true, source)
+    if (!this.contents.add(path, znode, source) && !this.#singles.delete(path)) this.#hasDuplicate = true
   }
 
   /** For a znode that was deleted after its pack was written. */
   remove(path: string): void {
     const znode = this.contents.znodes.get(path)
     if (znode !== undefined) this.contents.remove(path, znode)
-  }
-
-  #add(path: string, frame: Buffer, start: number, end: number, trusted: boolean): boolean {
-    return this.contents.add(path, decodeStoredZnode(frame, start, end, pathState(path), this.#shared, trusted))
   }
 
   /** Called after the last znode. Throws DATA_CORRUPT if a path occurred twice. */

@@ -9,9 +9,11 @@ import { zxid } from '../../../../../lib/model/zxid.js'
 import { ZnodeLoader } from '../../../../../lib/storage/level/tree/tree-reader.js'
 
 const OWN_ACL: Acl = [{ perms: 3, scheme: 'digest', id: 'me:x' }]
-const data: readonly (Uint8Array | null)[] = [null, new Uint8Array(0), Uint8Array.of(0, 200, 255), new Uint8Array(900)]
+const data = [null, 0, 7, 513, 512].map(length =>
+  length === null ? null : Uint8Array.from({ length }, (_, at) => 200 + at),
+)
 const znodes = new Map(
-  ['/', '/b', '/b/é', '/b/x', '/bb', '/bb/y', '/b/x/z'].map((path, n): [string, Znode] => [
+  ['/', '/b', '/b/é', '/b/x', '/bb', '/bb/y', '/b/x/z', '/c'].map((path, n): [string, Znode] => [
     path,
     {
       data: data[n % data.length]!,
@@ -34,6 +36,19 @@ function loaded(): ZnodeLoader {
   return nodes
 }
 
+/** Two znodes a pack. */
+function loadedFromPacks(): ZnodeLoader {
+  const nodes = new ZnodeLoader()
+  const writer = new SnapshotChunkWriter()
+  for (const [n, [path, znode]] of [...znodes].entries()) {
+    writer.add('node', path, encodeZnode(znode))
+    if (n % 2 === 0) continue
+    for (const reader = new SnapshotChunkReader(writer.end()!); reader.next(); ) nodes.addPacked(reader.key(), reader)
+  }
+  nodes.end()
+  return nodes
+}
+
 function addPack(nodes: ZnodeLoader, paths: readonly string[]): void {
   const writer = new SnapshotChunkWriter()
   for (const path of paths) writer.add('node', path, encodeZnode({ ...znodes.get('/b')!, version: 99 }))
@@ -42,10 +57,10 @@ function addPack(nodes: ZnodeLoader, paths: readonly string[]): void {
 }
 
 describe('loaded znodes', () => {
-  it('give the same replica whether they are handed over or copied', () => {
-    const [given, copied] = [loaded(), [...loaded()]].map(nodes => Replica.from({ ...header, nodes }))
+  it('give the same replica whether they come singly or in packs, and are handed over or copied', () => {
+    const replicas = [loaded(), [...loaded()], loadedFromPacks()].map(nodes => Replica.from({ ...header, nodes }))
     const made = Replica.from({ ...header, nodes: znodes })
-    for (const { tree, digest } of [given!, copied!]) {
+    for (const { tree, digest } of replicas) {
       expect(digest).to.deep.equal(made.digest)
       expect(tree.bytes).to.equal(made.tree.bytes)
       for (const [path, znode] of made.tree.entries()) {
