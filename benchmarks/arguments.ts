@@ -8,6 +8,8 @@ export interface BenchArguments {
   readonly names: readonly string[]
   readonly seconds: number
   readonly rounds: number
+  /** In seconds. */
+  readonly settle: number
   readonly inFlight: readonly number[] | undefined
   readonly nodes: number
   readonly minutes: number
@@ -16,6 +18,7 @@ export interface BenchArguments {
   readonly out: string
   readonly zookeeper: string | undefined
   readonly etcd: string | undefined
+  readonly node: string | undefined
 }
 
 /** Thrown for arguments that cannot be used. The message says what to do. */
@@ -27,11 +30,11 @@ interface Bounds {
   readonly whole: boolean
 }
 
-/** The defaults of `seconds` and `rounds` make the usual questions take about nine minutes. */
-const DEFAULTS = { seconds: '1.5', rounds: '3', nodes: '1000000', minutes: '10' } as const
+const DEFAULTS = { seconds: '1.5', rounds: '3', settle: '90', nodes: '1000000', minutes: '10' } as const
 const BOUNDS: Readonly<Record<keyof typeof DEFAULTS | 'in-flight', Bounds>> = {
   seconds: { from: 0.1, to: 3600, whole: false },
   rounds: { from: 1, to: 100, whole: true },
+  settle: { from: 0, to: 3600, whole: false },
   nodes: { from: 1000, to: 10_000_000, whole: true },
   minutes: { from: 0.1, to: 10_000, whole: false },
   'in-flight': { from: 1, to: 10_000, whole: true },
@@ -48,13 +51,15 @@ export function parseArguments(args: readonly string[], known: readonly string[]
   if (unknown.length > 0) {
     throw new BadArguments(`There is no question ${unknown.join(', ')}. The questions are: ${known.join(', ')}`)
   }
-  const { full, alone, out, zookeeper, etcd } = values
+  const { full, alone, out, zookeeper, etcd, node } = values
   requireFile('zookeeper', zookeeper, 'lib')
   requireFile('etcd', etcd, 'etcd')
+  if (node !== undefined && !existsSync(node)) throw new BadArguments(`--node ${node}: there is no such file`)
   return {
     names: positionals,
     seconds: numberIn('seconds', values.seconds),
     rounds: numberIn('rounds', values.rounds),
+    settle: numberIn('settle', values.settle),
     inFlight: values['in-flight']?.split(',').map(each => numberIn('in-flight', each)),
     nodes: numberIn('nodes', values.nodes),
     minutes: numberIn('minutes', values.minutes),
@@ -63,6 +68,7 @@ export function parseArguments(args: readonly string[], known: readonly string[]
     out,
     zookeeper,
     etcd,
+    node,
   }
 }
 
@@ -75,6 +81,7 @@ function parsed(args: readonly string[]) {
       options: {
         seconds: text('seconds'),
         rounds: text('rounds'),
+        settle: text('settle'),
         nodes: text('nodes'),
         minutes: text('minutes'),
         'in-flight': { type: 'string' },
@@ -83,6 +90,7 @@ function parsed(args: readonly string[]) {
         out: { type: 'string', default: 'bench-report' },
         zookeeper: { type: 'string' },
         etcd: { type: 'string' },
+        node: { type: 'string' },
       },
     })
   } catch (error) {

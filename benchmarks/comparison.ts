@@ -1,18 +1,17 @@
-/** Runs questions on vivarium and its peers. Prints verdicts and figures, and writes the report as JSON and HTML. */
+/** Runs questions on vivarium and its peers. Prints the figures, and writes the report as JSON and HTML. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Contest, type ContestOptions } from './contest.js'
 import { Elections } from './elections.js'
 import { hardware } from './machine.js'
-import type { Figure, Question } from './question.js'
-import { warmUp } from './questions/calls.js'
-import { checkGoals, peersAhead } from './report/goals.js'
+import type { Figure, FreshQuestion, Question } from './question.js'
+import { warmUp } from './questions/warm-up.js'
 import { pageOf, type Report } from './report/page.js'
 import { progressLine } from './report/progress.js'
-import { tableOf, verdictsOf } from './report/table.js'
+import { peersAhead, tableOf } from './report/table.js'
 import { Watchdog } from './watchdog.js'
 
-export interface ComparisonOptions extends Omit<ContestOptions, 'progress' | 'elections'> {
+export interface ComparisonOptions extends Omit<ContestOptions, 'progress' | 'elections' | 'lineUp'> {
   /** The folder for `report.json` and `report.html`. */
   readonly out: string
 }
@@ -22,9 +21,11 @@ function stepMsMax({ nodes, ms, minutes }: ComparisonOptions): number {
   return 15 * 60_000 * Math.max(1, nodes / 1_000_000, ms / 10_000, minutes / 300)
 }
 
-export async function compare(questions: readonly Question[], options: ComparisonOptions): Promise<void> {
+export async function compare(
+  questions: readonly (Question | FreshQuestion)[],
+  options: ComparisonOptions,
+): Promise<void> {
   const progress = progressLine(process.stderr)
-  progress.say('starting the servers')
   const watchdog = new Watchdog(stepMsMax(options))
   const say = (step: string): void => {
     watchdog.begins(step)
@@ -32,23 +33,34 @@ export async function compare(questions: readonly Question[], options: Compariso
   }
   const elected: string[] = []
   const elections = new Elections(line => elected.push(line))
-  const contest = await Contest.open({ ...options, progress: say, elections })
+  const lineUp = { programs: new Set<string>(), absent: new Set(questions.flatMap(each => each.absent?.() ?? [])) }
+  const contestOptions = { ...options, progress: say, elections, lineUp }
   const figures: Figure[] = []
-  const programs = [contest.vivarium, contest.zookeeper, contest.etcd].flatMap(each => each?.program ?? [])
-  const absent = [...contest.absent, ...new Set(questions.flatMap(question => question.absent?.() ?? []))]
-  const command = ['npm run bench --', ...process.argv.slice(2)].join(' ')
-  const at = new Date().toISOString()
-  const report: Report = { machine: hardware(), programs, absent, at, command, figures, elections: elected }
+  const command = process.argv.length > 2 ? `npm run bench -- ${process.argv.slice(2).join(' ')}` : 'npm run bench'
+  const [machine, at] = [hardware(), new Date().toISOString()]
+  const ask = async (question: string, contest: Contest | undefined, work: () => Promise<readonly Figure[]>) => {
+    const answer = await watchdog.over(elections.unlessFailed(question, contest?.ensembles ?? new Map(), work))
+    figures.push(...(answer ?? []).map(figure => ({ ...figure, question })))
+    const [programs, absent] = [[...lineUp.programs], [...lineUp.absent]]
+    // An interrupted run keeps what it has measured.
+    await save({ machine, programs, absent, at, command, figures, elections: elected }, options.out)
+  }
   try {
-    await watchdog.over(elections.unlessFailed('warm-up', contest.ensembles, () => warmUp(contest)))
+    let contest: Contest | undefined
     for (const question of questions) {
-      const asked = elections.unlessFailed(question.name, contest.ensembles, () => question.ask(contest))
-      figures.push(...((await watchdog.over(asked)) ?? []))
-      // An interrupted run keeps what it has measured.
-      await save(report, options.out)
+      if ('askFresh' in question) {
+        await ask(question.name, undefined, () => question.askFresh(contestOptions))
+        continue
+      }
+      if (contest === undefined) {
+        say('starting the servers')
+        contest = await Contest.open(contestOptions)
+        await ask('warm-up', contest, () => warmUp(contest!))
+      }
+      await ask(question.name, contest, () => question.ask(contest!))
     }
     // After an error they are killed at the exit: a server that hangs would not close.
-    await contest.close()
+    await contest?.close()
   } catch (error) {
     progress.end()
     for (const line of elected) console.error(line)
@@ -56,10 +68,9 @@ export async function compare(questions: readonly Question[], options: Compariso
   }
   progress.end()
   const said = [
-    report.machine,
-    [...programs, ...report.absent].join(' · '),
+    machine,
+    [...lineUp.programs, ...lineUp.absent].join(' · '),
     tableOf(figures),
-    verdictsOf(checkGoals(figures)),
     peersAhead(figures).join('\n'),
     elected.join('\n'),
   ]

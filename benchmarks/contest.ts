@@ -2,27 +2,32 @@
  * The contestants of a run, and the order in which they are measured.
  * All ensembles stay up for the whole run. A measurement begins when they are idle.
  */
-import { type ChildProcess, fork } from 'node:child_process'
+import { type ChildProcess, execFileSync, fork } from 'node:child_process'
 import { mkdir } from 'node:fs/promises'
 import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import type { PeerOptions } from '../lib/index.js'
 import type { Elections } from './elections.js'
 import { type Ensemble, LOOPBACK, type Network, type Shape, THREE_VOTERS } from './ensembles/ensemble.js'
 import { startEtcd } from './ensembles/etcd.js'
 import { startVivarium, type VivariumEnsemble } from './ensembles/vivarium.js'
 import { startZooKeeper } from './ensembles/zookeeper.js'
 import type { Job } from './load/generator.js'
-import { cpuMs } from './machine.js'
+import { cpuMs, threadClock } from './machine.js'
 import { OWN_GROUP, owned, removeFolder, temporaryFolder } from './processes.js'
 import type { Contestant } from './question.js'
 import { untilQuiet } from './quiet.js'
+import { type Sample, type Settling, type SettlingRule, settle } from './settling.js'
 
 const extension = extname(import.meta.url)
+const JVM_COMPILERS = /^C[12] Compiler/
 
 export interface ContestOptions {
   /** Length of one measurement. */
   readonly ms: number
   readonly rounds: number
+  /** The longest first load of a contestant. The load before a later measurement gets a quarter of it. */
+  readonly settleMs: number
   /** Calls in flight, instead of those that a question chooses. */
   readonly inFlight?: readonly number[] | undefined
   /** Znodes of the largest tree. */
@@ -34,39 +39,70 @@ export interface ContestOptions {
   /** Folders of other versions. @default Debian's packages */
   readonly zookeeper?: string | undefined
   readonly etcd?: string | undefined
-  /** Without the peers, only vivarium runs. */
+  /** The binary of Node.js for the contestant `LTS`. */
+  readonly node?: string | undefined
+  /** The options of vivarium's peers. @default those of Peer.open */
+  readonly peer?: Partial<PeerOptions>
+  /** The file that runs a member of `vivarium`. @default the one that uses the shipped build */
+  readonly program?: string
+  /** Only vivarium runs, on this Node.js. */
   readonly alone?: boolean
   /** Called with the name of each measurement. */
   readonly progress: (text: string) => void
   readonly elections: Elections
+  /** Gets the name and version of each program, and the reason for each that is left out. */
+  readonly lineUp?: { readonly programs: Set<string>; readonly absent: Set<string> }
+}
+
+/** The binary of the contestant `LTS`. Undefined if it does not take part, or if it is the Node.js that runs. */
+export function newerNode({ node, alone, lineUp }: ContestOptions): string | undefined {
+  if (node === undefined || alone) return undefined
+  const version = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim()
+  if (version === process.version) return undefined
+  lineUp?.programs.add(`LTS is Node.js ${version}`)
+  return node
+}
+
+/**
+ * Measures each contestant once a round. Every second round goes backwards, so that none is always first.
+ * @param turns each gets the name of its step
+ * @returns the results of each, one a round
+ */
+export async function inTurns<T>(
+  { rounds, progress }: Pick<ContestOptions, 'rounds' | 'progress'>,
+  what: string,
+  turns: ReadonlyMap<Contestant, (step: string) => Promise<T>>,
+): Promise<Map<Contestant, T[]>> {
+  const results = new Map<Contestant, T[]>([...turns.keys()].map(who => [who, []]))
+  for (let round = 0; round < rounds; round++) {
+    for (const [who, turn] of round % 2 === 0 ? [...turns] : [...turns].reverse()) {
+      const step = `${what} · ${who} · round ${round + 1} of ${rounds}`
+      progress(step)
+      results.get(who)!.push(await turn(step))
+    }
+  }
+  return results
 }
 
 export class Contest {
   readonly options: ContestOptions
-  readonly #directory: string
+  /** A folder that ends with the contest. */
+  readonly directory: string
   readonly vivarium: VivariumEnsemble
-  readonly zookeeper: Ensemble | undefined
-  readonly etcd: Ensemble | undefined
-  /** Why a peer does not take part. */
-  readonly absent: readonly string[]
+  /** The ensembles of all programs. */
+  readonly ensembles: ReadonlyMap<Contestant, Ensemble>
   #generator: ChildProcess | undefined
 
   private constructor(
     options: ContestOptions,
     directory: string,
     vivarium: VivariumEnsemble,
-    zookeeper: Ensemble | string,
-    etcd: Ensemble | string,
+    others: readonly (readonly [Contestant, Ensemble])[],
   ) {
     this.options = options
-    this.#directory = directory
+    this.directory = directory
     this.vivarium = vivarium
-    this.zookeeper = typeof zookeeper === 'string' ? undefined : zookeeper
-    this.etcd = typeof etcd === 'string' ? undefined : etcd
-    const reasons = { 'Apache ZooKeeper': zookeeper, etcd }
-    this.absent = Object.entries(reasons).flatMap(([name, reason]) =>
-      typeof reason === 'string' ? `${name} is ${reason}` : [],
-    )
+    this.ensembles = new Map([['vivarium', vivarium], ...others])
   }
 
   static async open(
@@ -79,58 +115,68 @@ export class Contest {
       await mkdir(join(directory, name))
       return join(directory, name)
     }
-    const none = 'not asked for'
-    const [vivarium, zookeeper, etcd] = await Promise.all([
-      startVivarium(await folder('vivarium'), shape, { network: networkOf('vivarium') }),
-      options.alone
-        ? none
-        : startZooKeeper(await folder('zookeeper'), shape, networkOf('ZooKeeper'), options.zookeeper),
-      options.alone ? none : startEtcd(await folder('etcd'), shape, networkOf('etcd'), options.etcd),
+    const { alone, peer = {}, program, lineUp } = options
+    const node = newerNode(options)
+    const [vivarium, LTS, ZooKeeper, etcd] = await Promise.all([
+      startVivarium(await folder('vivarium'), shape, { options: peer, program, network: networkOf('vivarium') }),
+      node === undefined ? undefined : startVivarium(await folder('lts'), shape, { options: peer, node }),
+      alone ? undefined : startZooKeeper(await folder('zookeeper'), shape, networkOf('ZooKeeper'), options.zookeeper),
+      alone ? undefined : startEtcd(await folder('etcd'), shape, networkOf('etcd'), options.etcd),
     ])
-    return new Contest(options, directory, vivarium, zookeeper, etcd)
+    const others: [Contestant, Ensemble][] = []
+    for (const [who, started] of Object.entries({ LTS, ZooKeeper, etcd })) {
+      if (typeof started === 'string') lineUp?.absent.add(`${who} is ${started}`)
+      else if (started !== undefined) others.push([who as Contestant, started])
+    }
+    const contest = new Contest(options, directory, vivarium, others)
+    for (const { program } of contest.ensembles.values()) lineUp?.programs.add(program)
+    return contest
   }
 
   /** Runs `work` on new ensembles, which end with it. For another shape, or for data that would burden the others. */
   async apart<T>(shape: Shape, work: (contest: Contest) => Promise<T>): Promise<T> {
     this.options.progress(`starting ensembles of ${shape.voters} voters and ${shape.observers} observers`)
-    const contest = await Contest.open(this.options, shape)
-    try {
-      return await this.options.elections.during(undefined, contest.ensembles, () => work(contest))
-    } finally {
-      await contest.close()
-    }
+    await using contest = await Contest.open({ ...this.options, node: undefined }, shape)
+    return await this.options.elections.during(undefined, contest.ensembles, () => work(contest))
   }
 
   /** The ensembles that speak ZooKeeper's protocol. */
   get speakers(): ReadonlyMap<Contestant, Ensemble> {
-    const all: [Contestant, Ensemble | undefined][] = [
-      ['vivarium', this.vivarium],
-      ['ZooKeeper', this.zookeeper],
-    ]
-    return new Map(all.filter((each): each is [Contestant, Ensemble] => each[1] !== undefined))
+    return new Map([...this.ensembles].filter(([who]) => who !== 'etcd'))
   }
 
-  /** The ensembles of all programs. */
-  get ensembles(): ReadonlyMap<Contestant, Ensemble> {
-    return this.etcd === undefined ? this.speakers : new Map([...this.speakers, ['etcd', this.etcd]])
+  /** As `inTurns`. A turn begins when all servers are idle, and its elections are reported. */
+  takeTurns<T>(what: string, turns: ReadonlyMap<Contestant, () => Promise<T>>): Promise<Map<Contestant, T[]>> {
+    const steps = [...turns].map(([who, turn]) => [who, (step: string) => this.#step(step, turn)] as const)
+    return inTurns(this.options, what, new Map(steps))
   }
 
   /**
-   * Measures each contestant once a round. Every second round goes backwards, so that none is always first.
-   * @returns the results of each, one a round
+   * Repeats the turn of one contestant after the other, until its CPU time per operation has settled.
+   * @param rule by default that for warm servers which get another load
    */
-  async takeTurns<T>(what: string, turns: ReadonlyMap<Contestant, () => Promise<T>>): Promise<Map<Contestant, T[]>> {
-    const results = new Map<Contestant, T[]>([...turns.keys()].map(who => [who, []]))
-    for (let round = 0; round < this.options.rounds; round++) {
-      const order = round % 2 === 0 ? [...turns] : [...turns].reverse()
-      for (const [who, turn] of order) {
-        const step = `${what} · ${who} · round ${round + 1} of ${this.options.rounds}`
+  async settle(
+    what: string,
+    turns: ReadonlyMap<Contestant, () => Promise<Omit<Sample, 'compiling'>>>,
+    rule: SettlingRule = { span: 2, msMax: this.options.settleMs / 4 },
+  ): Promise<Map<Contestant, Settling>> {
+    const settlings = new Map<Contestant, Settling>()
+    for (const [who, turn] of turns) {
+      const step = `${what} · ${who} · settling`
+      const pids = (this.ensembles.get(who) ?? this.vivarium).pids()
+      const sample = async (): Promise<Sample> => {
         this.options.progress(step)
-        const result = await this.options.elections.during(step, this.ensembles, () => this.quiet().then(turn))
-        results.get(who)!.push(result)
+        const [all, compilers] = [threadClock(pids), threadClock(pids, JVM_COMPILERS)]
+        const { perSecond, serverCpuMs } = await turn()
+        return { perSecond, serverCpuMs, compiling: compilers() / all() }
       }
+      settlings.set(who, await this.#step(step, () => settle(sample, rule)))
     }
-    return results
+    return settlings
+  }
+
+  #step<T>(step: string, work: () => Promise<T>): Promise<T> {
+    return this.options.elections.during(step, this.ensembles, () => this.quiet().then(work))
   }
 
   /** Resolves when all servers are idle, or after 2 s. */
@@ -162,7 +208,11 @@ export class Contest {
 
   async close(): Promise<void> {
     this.#generator?.kill()
-    await Promise.all([this.vivarium.stop(), this.zookeeper?.stop(), this.etcd?.stop()])
-    await removeFolder(this.#directory)
+    await Promise.all([...this.ensembles.values()].map(ensemble => ensemble.stop()))
+    await removeFolder(this.directory)
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Compares the CPU time per operation of two kinds of servers. On a shared machine it is steadier than a rate.
+ * Compares the CPU time of a start and of some operations in two builds. On a shared machine it is steadier than a rate.
  * Both run in turn, each time in new processes, under the same load.
  * A measurement with an election is reported and repeated.
  */
@@ -9,18 +9,22 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Elections } from './elections.js'
-import type { Ensemble } from './ensembles/ensemble.js'
+import { leaderLast, THREE_VOTERS } from './ensembles/ensemble.js'
+import { startVivarium } from './ensembles/vivarium.js'
 import type { Load } from './load/closed-loop.js'
 import type { Job } from './load/generator.js'
 import { OWN_GROUP, owned } from './processes.js'
+import { SPARSE_PER_SECOND } from './questions/application/sparse.js'
 import { aligned } from './report/table.js'
+import { startAboveBare } from './starts.js'
 import { median, ratioInterval } from './statistics.js'
 
 const PAIRS = 5
-const OPERATIONS = ['set', 'get'] as const
+/** The sparse write comes before the others, while the servers are new. */
+const OPERATIONS = ['start', 'sparse write', 'set', 'get'] as const
+const STARTS = 5
+const SPARSE = { perSecond: SPARSE_PER_SECOND, count: 50 }
 const LOAD = { inFlight: 64, warmMs: 1500, ms: 2500, bytes: 100 }
-
-export type StartEnsemble = (directory: string) => Promise<Ensemble>
 
 export interface CostRatio {
   readonly operation: string
@@ -32,9 +36,12 @@ export interface CostRatio {
   readonly high: number
 }
 
-/** @param scratch a folder for the servers' data */
+/**
+ * @param roots the folders that hold the two `dist/`
+ * @param scratch a folder for the servers' data
+ */
 export async function costRatios(
-  starts: { readonly before: StartEnsemble; readonly now: StartEnsemble },
+  roots: { readonly before: string; readonly now: string },
   scratch: string,
 ): Promise<CostRatio[]> {
   const program = fileURLToPath(new URL('./load/generator.js', import.meta.url))
@@ -45,7 +52,7 @@ export async function costRatios(
       for (const which of pair % 2 === 0 ? (['now', 'before'] as const) : (['before', 'now'] as const)) {
         const directory = join(scratch, `${which}-${pair}`)
         await mkdir(directory)
-        costs[which].push(await measure(which, await starts[which](directory), generator))
+        costs[which].push(await measure(which, join(roots[which], 'dist/benchmarks'), directory, generator))
       }
   } finally {
     generator.kill()
@@ -57,16 +64,25 @@ export async function costRatios(
   })
 }
 
-/** CPU time of all servers for one operation in ms, for each of `OPERATIONS`. */
-async function measure(which: string, ensemble: Ensemble, generator: ChildProcess): Promise<number[]> {
+/** The CPU time in ms for each of `OPERATIONS`. */
+async function measure(which: string, programs: string, directory: string, generator: ChildProcess): Promise<number[]> {
+  const starts: number[] = []
+  while (starts.length < STARTS)
+    starts.push((await startAboveBare(process.execPath, join(programs, 'programs/first-write.js'))).cpuMs)
+  const costs = [median(starts)]
+  const program = join(programs, 'ensembles/vivarium-member.js')
+  const ensemble = await startVivarium(directory, THREE_VOTERS, { program })
   const elections = new Elections(console.log)
-  const costs: number[] = []
-  for (const operation of OPERATIONS) {
-    const job: Job = { kind: 'calls', hosts: ensemble.hosts, pids: ensemble.pids(), operation, ...LOAD }
+  const [hosts, pids] = [await leaderLast(ensemble), ensemble.pids()]
+  const jobs = new Map<string, Job>([
+    ['sparse write', { kind: 'pacedWrites', hosts: hosts.slice(0, 1), pids, ...SPARSE }],
+    ['set', { kind: 'calls', hosts, pids, operation: 'set', ...LOAD }],
+    ['get', { kind: 'calls', hosts, pids, operation: 'get', ...LOAD }],
+  ])
+  for (const [name, job] of jobs)
     costs.push(
-      await elections.repeating(operation, new Map([[`vivarium (${which})`, ensemble]]), () => costOf(job, generator)),
+      await elections.repeating(name, new Map([[`vivarium (${which})`, ensemble]]), () => costOf(job, generator)),
     )
-  }
   await ensemble.stop()
   return costs
 }
@@ -75,9 +91,11 @@ async function measure(which: string, ensemble: Ensemble, generator: ChildProces
 async function costOf(job: Job, generator: ChildProcess): Promise<number> {
   const answered = once(generator, 'message')
   generator.send(job)
-  const [answer] = (await answered) as [{ readonly result: Load } | { readonly error: string }]
+  const [answer] = (await answered) as [
+    { readonly result: Partial<Load> & Pick<Load, 'serverCpuMs'> } | { readonly error: string },
+  ]
   if ('error' in answer) throw new Error(answer.error)
-  const { errors, perSecond, serverCpuMs } = answer.result
+  const { errors = 0, perSecond, serverCpuMs } = answer.result
   if (errors > 0 || perSecond === 0) throw new Error(`${errors} calls failed, and ${perSecond} a second succeeded`)
   return serverCpuMs
 }

@@ -1,8 +1,9 @@
 /**
- * Does an operation cost more CPU time than before the last landing?
+ * Does a start or an operation cost more CPU time than before the last landing?
  *
  * - It fails when the ratio lies above 1.15 with 95 % certainty.
- * - The former version is built in a folder of its own, with this version's benchmarks and packages.
+ * - The former version is built by its own script, with this version's packages. Then it gets this version's compiled
+ *   benchmarks. The measured programs import only the entry files of the package, so they run its shipped build.
  *
  *   npm run bench:guard [-- --against COMMIT]
  */
@@ -12,15 +13,12 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { costRatios, costTable } from './cpu-costs.js'
-import { THREE_VOTERS } from './ensembles/ensemble.js'
-import { startVivarium } from './ensembles/vivarium.js'
 import { type Landing, lastLanding } from './last-landing.js'
 import { endAllAtExit, removeFolder, temporaryFolder } from './processes.js'
 
 const RATIO_MAX = 1.15
 /** The sources that affect a running peer. */
 const SOURCES = ['lib', 'transports', 'package-lock.json']
-const MEMBER = 'dist/benchmarks/ensembles/vivarium-member.js'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const git = (...args: readonly string[]) =>
@@ -34,19 +32,16 @@ else if (git('diff', '--name-only', landing.commit, '--', ...SOURCES) === '')
   console.log(`not compared: ${SOURCES.join(', ')} are the same at ${landing.commit} (${landing.why})`)
 else process.exitCode = (await compare(landing)) ? 0 : 1
 
-/** Resolves with false if an operation has become more expensive. */
+/** Resolves with false if one has become more expensive. */
 async function compare({ commit, why }: Landing): Promise<boolean> {
   const name = git('log', '-1', '--format=%h of %cs: %s', commit).trim()
   console.log(`compared with ${name} (${why})`)
   const scratch = await temporaryFolder()
   try {
-    const former = join(await build(commit, join(scratch, 'source')), MEMBER)
-    const starts = {
-      before: (directory: string) => startVivarium(directory, THREE_VOTERS, { program: former }),
-      now: (directory: string) => startVivarium(directory, THREE_VOTERS, { program: join(root, MEMBER) }),
-    }
-    const ratios = await costRatios(starts, scratch)
-    console.log(`CPU time of the servers for one operation, in ms; a regression is a ratio above ${RATIO_MAX}`)
+    const ratios = await costRatios({ before: await build(commit, join(scratch, 'source')), now: root }, scratch)
+    console.log(
+      `CPU time of a start above bare Node.js, and of the servers for one operation, in ms; a regression is a ratio above ${RATIO_MAX}`,
+    )
     console.log(costTable(['before', 'now'], ratios))
     const regressed = ratios.filter(({ low }) => low > RATIO_MAX).map(({ operation }) => operation)
     if (regressed.length > 0) console.log(`regressed: ${regressed.join(', ')}`)
@@ -60,13 +55,9 @@ async function build(commit: string, folder: string): Promise<string> {
   await mkdir(folder)
   const archive = execFileSync('git', ['-C', root, 'archive', commit], { maxBuffer: 2 ** 30 })
   execFileSync('tar', ['-x', '-C', folder], { input: archive })
-  await rm(join(folder, 'benchmarks'), { recursive: true, force: true })
-  await cp(join(root, 'benchmarks'), join(folder, 'benchmarks'), { recursive: true })
   await symlink(join(root, 'node_modules'), join(folder, 'node_modules'))
-  try {
-    execFileSync('npx', ['tsc', '-p', 'tsconfig.build.json'], { cwd: folder, stdio: 'pipe' })
-  } catch {
-    // This version's benchmarks may use what the former one lacks. The compiler reports errors, but still emits.
-  }
+  execFileSync('npm', ['run', '--silent', 'build'], { cwd: folder, stdio: 'inherit' })
+  await rm(join(folder, 'dist/benchmarks'), { recursive: true, force: true })
+  await cp(join(root, 'dist/benchmarks'), join(folder, 'dist/benchmarks'), { recursive: true })
   return folder
 }

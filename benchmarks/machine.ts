@@ -18,6 +18,29 @@ export function cpuMs(pids: readonly number[]): number {
   return (ticks * 1000) / TICKS_PER_SECOND
 }
 
+/**
+ * Starts a clock of the CPU time of the processes' threads, in ms. It is exact, where `cpuMs` counts in steps of 10 ms.
+ * It misses a thread that has ended when it is read.
+ * @param name counts only the threads with such a name
+ */
+export function threadClock(pids: readonly number[], name?: RegExp): () => number {
+  const before = threadTimes(pids, name)
+  return () => [...threadTimes(pids, name)].reduce((sum, [thread, ms]) => sum + ms - (before.get(thread) ?? 0), 0)
+}
+
+function threadTimes(pids: readonly number[], name: RegExp | undefined): Map<string, number> {
+  const times = new Map<string, number>()
+  for (const thread of pids.flatMap(pid => readdirSync(`/proc/${pid}/task`).map(id => `/proc/${pid}/task/${id}`))) {
+    try {
+      if (name?.test(readFileSync(`${thread}/comm`, 'utf8')) === false) continue
+      times.set(thread, Number.parseInt(readFileSync(`${thread}/schedstat`, 'utf8'), 10) / 1e6)
+    } catch {
+      // The thread has just ended.
+    }
+  }
+  return times
+}
+
 /** Resident memory of the processes together, in MiB. */
 export function residentMiB(pids: readonly number[]): number {
   let kib = 0

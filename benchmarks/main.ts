@@ -1,6 +1,7 @@
 /** The command line of the benchmarks, which benchmarks/README.md explains. */
 import { BadArguments, type BenchArguments, parseArguments } from './arguments.js'
 import { compare } from './comparison.js'
+import { ifInstalled, NODE, ZOOKEEPER } from './peers/installed.js'
 import { endAllAtExit } from './processes.js'
 import { questions } from './questions/all.js'
 
@@ -9,7 +10,13 @@ const given = argumentsOrExit()
 const asked = questions.filter(({ name, onlyFull }) =>
   given.names.length === 0 ? given.full || !onlyFull : given.names.includes(name),
 )
-await compare(asked, { ...given, ms: given.seconds * 1000 })
+await compare(asked, {
+  ...given,
+  ms: given.seconds * 1000,
+  settleMs: given.settle * 1000,
+  zookeeper: given.zookeeper ?? ifInstalled(ZOOKEEPER),
+  node: given.node ?? ifInstalled(NODE),
+})
 
 function argumentsOrExit(): BenchArguments {
   try {

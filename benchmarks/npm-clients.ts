@@ -2,12 +2,11 @@
 import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
+import { ROOT } from './root.js'
 
 export type NpmClient = 'node-zookeeper-client' | 'zookeeper'
 
 const require = createRequire(import.meta.url)
-/** Found by the package's own name, because this file also runs from dist/. */
-const ROOT = path.dirname(require.resolve('vivarium/package.json'))
 
 /** The folder of the package, with the tests that it ships. */
 export function folderOf(client: NpmClient): string {

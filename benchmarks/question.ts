@@ -1,24 +1,32 @@
 /** The types of a benchmark question and of its results. Each question is one file below questions/. */
-import type { Contest } from './contest.js'
+import type { Contest, ContestOptions } from './contest.js'
 
-/** `vivarium` is its client port, loaded as ZooKeeper is. `embedded` is that ensemble, loaded inside its members. */
-export const SERVERS = ['vivarium', 'embedded', 'ZooKeeper', 'etcd'] as const
+/**
+ * `vivarium` is its client port, loaded as ZooKeeper is. `LTS` is the same on the newest Node.js LTS.
+ * `embedded` is the ensemble of `vivarium`, loaded inside its members.
+ */
+const SERVERS = ['vivarium', 'LTS', 'embedded', 'ZooKeeper', 'etcd'] as const
 /** vivarium's `connect()`, and the packages `node-zookeeper-client` and `zookeeper`. */
 export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'] as const
 export const CONTESTANTS = [...SERVERS, 'Redis', ...LIBRARIES] as const
 export type Contestant = (typeof CONTESTANTS)[number]
 
-export type Unit = '/s' | 'µs' | 'ms' | 's' | 'MiB' | 'bytes' | '%' | 'handles' | 'dials'
+export type Unit = '/s' | 'µs' | 'ms' | 's' | 'MiB' | 'MB' | 'bytes' | 'files' | '%' | 'handles' | 'dials'
 
 /** The result of one contestant. */
 export interface Figure {
-  /** The same for all contestants, such as `set-512`. A goal names it. */
+  /** The same for all contestants, such as `set-512`. */
   readonly id: string
   /** What was measured, such as `set of 100 bytes, 512 in flight`. */
   readonly what: string
   readonly who: Contestant
   readonly unit: Unit
-  readonly better: 'higher' | 'lower'
+  /** Without it, the figure describes the run, and is not compared. */
+  readonly better?: 'higher' | 'lower'
+  /** The name of its question. The run sets it. */
+  readonly question?: string
+  /** False if the CPU time of the servers had not settled before the measurement. */
+  readonly isSettled?: boolean
   /** One value a round. */
   readonly rounds: readonly number[]
   /** CPU time of the servers for one operation, one value a round. Embedded, the load is in it. */
@@ -40,7 +48,7 @@ export interface Figure {
 /** The quantiles at which latencies are kept. */
 export const QUANTILES = [0, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 0.999, 1] as const
 
-export interface Question {
+interface About {
   /** Its name on the command line. */
   readonly name: string
   /** The question, as a sentence. */
@@ -49,5 +57,14 @@ export interface Question {
   readonly onlyFull?: boolean
   /** Why contestants of this question alone do not take part. */
   absent?(): readonly string[]
+}
+
+/** It uses the warm ensembles that such questions share. */
+export interface Question extends About {
   ask(contest: Contest): Promise<readonly Figure[]>
+}
+
+/** It starts its own processes, and needs no warm ensembles. */
+export interface FreshQuestion extends About {
+  askFresh(options: ContestOptions): Promise<readonly Figure[]>
 }

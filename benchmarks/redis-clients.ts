@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
+import { ROOT } from './root.js'
 
 export interface RedisClient {
   ping(): Promise<string>
@@ -16,8 +17,6 @@ export interface FlexibleLimiter {
   consume(key: string): Promise<unknown>
 }
 
-/** Found by the package's own name, because this file also runs from dist/. */
-const ROOT = path.dirname(createRequire(import.meta.url).resolve('vivarium/package.json'))
 const FOLDER = path.join(ROOT, 'benchmarks/redis-clients')
 const require = createRequire(path.join(FOLDER, 'package.json'))
 

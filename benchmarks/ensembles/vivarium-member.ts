@@ -4,10 +4,12 @@ import { tcp } from '../../transports/tcp/index.js'
 import type { MemberJob } from '../load/embedded/embedded.js'
 import type { Answer, MemberConfig, MemberStatus } from './vivarium.js'
 
-const { id, dataDir, peers, voters, clientPort, options } = JSON.parse(process.argv[2]!) as MemberConfig
+const { id, dataDir, peers, voters, clientPort, options, watchesLoop } = JSON.parse(process.argv[2]!) as MemberConfig
 // The callback swallows the error of a send after the harness has exited.
 const send = (message: MemberStatus | Answer) => process.connected && process.send!(message, () => {})
 
+// Loading the jobs later would be a block of its own.
+const jobs = watchesLoop ? await import('../load/embedded/embedded.js') : undefined
 const own = peers[id - 1]!
 const peer = await Peer.open({
   ...options,
@@ -30,6 +32,7 @@ const peer = await Peer.open({
     sessionlessMax: 0,
   },
 })
+void jobs?.runInMember(peer, { kind: 'watch loop' })
 peer.status$.subscribe(({ role, serving, epoch }) => send({ kind: 'status', role, serving, epoch }))
 process.on('disconnect', () => void peer.close())
 // The harness has ended while the peer opened.

@@ -11,6 +11,7 @@ import type { PeerOptions } from '../../lib/index.js'
 import type { MemberJob, MemberResult } from '../load/embedded/embedded.js'
 import { monotonicMs } from '../machine.js'
 import { OWN_GROUP, owned } from '../processes.js'
+import { ROOT } from '../root.js'
 import { type Ensemble, ended, eventually, LOOPBACK, type Network, type Shape, serversOf } from './ensemble.js'
 import { freePorts } from './free-ports.js'
 
@@ -25,13 +26,17 @@ export interface MemberConfig {
   readonly voters: number
   readonly clientPort: number
   readonly options: Partial<PeerOptions>
+  /** Watches its event loop from the moment that the peer is open, for the job `longest block`. */
+  readonly watchesLoop?: boolean
 }
 
 export interface VivariumOptions {
   /** The file that runs a member. Another version brings its own. */
-  readonly program?: string
+  readonly program?: string | undefined
   /** The options of each peer. @default those of Peer.open */
   readonly options?: Partial<PeerOptions>
+  /** The binary of Node.js. @default the one that runs */
+  readonly node?: string
   /** @default loopback */
   readonly network?: Network
 }
@@ -55,6 +60,7 @@ interface Member {
 }
 
 export interface VivariumEnsemble extends Ensemble {
+  start(server: number, more?: Pick<MemberConfig, 'watchesLoop'>): number
   /** Runs a job inside one member, one at a time. */
   embedded<J extends MemberJob>(server: number, job: J): Promise<MemberResult[J['kind']]>
 }
@@ -62,7 +68,7 @@ export interface VivariumEnsemble extends Ensemble {
 export async function startVivarium(
   directory: string,
   shape: Shape,
-  { program = OWN_MEMBER, options = {}, network = LOOPBACK }: VivariumOptions = {},
+  { program = OWN_MEMBER, options = {}, network = LOOPBACK, node = process.execPath }: VivariumOptions = {},
 ): Promise<VivariumEnsemble> {
   const all = serversOf(shape)
   const ports = await freePorts(2 * all.length)
@@ -70,11 +76,11 @@ export async function startVivarium(
   const members = new Map<number, Member>()
   const listeners: (() => void)[] = []
   const dataDir = (server: number) => join(directory, String(server))
-  const start = (server: number): number => {
+  const start: VivariumEnsemble['start'] = (server, more) => {
     const at = monotonicMs()
     const clientPort = ports[server]!
     const config = { options, id: server + 1, dataDir: dataDir(server), peers, clientPort }
-    const child = startMember(program, { ...config, voters: shape.voters }, network.prefix(server))
+    const child = startMember(program, { ...config, ...more, voters: shape.voters }, [...network.prefix(server), node])
     const member: Member = { child, status: undefined }
     members.set(server, member)
     child.on('message', (message: MemberStatus | Answer) => {
@@ -143,9 +149,9 @@ export function leadershipOf(
   return agree ? { server: leads[0], epoch } : undefined
 }
 
-function startMember(program: string, config: MemberConfig, prefix: readonly string[]): ChildProcess {
+function startMember(program: string, config: MemberConfig, command: readonly string[]): ChildProcess {
   const flags = [...(program.endsWith('.ts') ? ['--import', 'tsx'] : []), ...profileArguments(config.id)]
-  const [execPath, ...execArgv] = [...prefix, process.execPath, ...flags]
+  const [execPath, ...execArgv] = [...command, ...flags] as [string, ...string[]]
   const stdio: ('ignore' | 'inherit' | 'ipc')[] = ['ignore', 'inherit', 'inherit', 'ipc']
   return owned(
     fork(program, [JSON.stringify(config)], { ...OWN_GROUP, execPath, execArgv, stdio, serialization: 'advanced' }),
@@ -170,14 +176,7 @@ function answerOf<T>(child: ChildProcess, job: MemberJob): Promise<T> {
 }
 
 function version(): string {
-  for (const at of ['../../package.json', '../../../package.json']) {
-    try {
-      return JSON.parse(readFileSync(new URL(at, import.meta.url), 'utf8')).version
-    } catch {
-      // Compiled, this file lies one folder deeper.
-    }
-  }
-  return ''
+  return JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).version
 }
 
 /** `VIVARIUM_CPU_PROFILE=<directory>` keeps a CPU profile of each member. */

@@ -1,8 +1,9 @@
 /** Reads and writes through ZooKeeper's protocol, spread over all servers. */
 import { closedLoop, type Load, type Window } from './closed-loop.js'
 import { filledPath } from './fill.js'
-import { checkAndSet, create, get, NODE_EXISTS, type RequestFrame, set, sync } from './requests.js'
+import { checkAndSet, create, get, NO_NODE, NODE_EXISTS, type RequestFrame, set, sync } from './requests.js'
 import { Session } from './session.js'
+import { pseudoRandom, VALUES, valueAt, valuesOf } from './values.js'
 
 const ROOT = '/bench'
 const KEYS = 1000
@@ -39,27 +40,29 @@ export async function openCaller(job: Omit<Calls, 'kind' | 'pids' | 'warmMs' | '
   const { hosts, inFlight, operation, bytes, reads = 0 } = job
   const count = Math.min(inFlight, job.connections ?? CONNECTIONS_MAX)
   const sessions = await Promise.all(Array.from({ length: count }, (_, at) => Session.open(hosts[at % hosts.length]!)))
-  const data = new Uint8Array(bytes).fill(120)
-  const paths = job.filled === undefined ? await prepare(sessions, bytes, data) : spread(job.filled)
+  const paths = job.filled === undefined ? await prepare(sessions, bytes) : spread(job.filled)
   const readFrames = paths.map(path => get(path))
-  const writes = writer(operation, paths, data)
+  const writes = writer(operation, paths, bytes)
   const random = pseudoRandom()
   return {
     call(lane, done) {
-      const key = Math.floor(random() * KEYS)
       const isRead = operation === 'get' || (reads > 0 && random() < reads)
-      sessions[lane % count]!.send(isRead ? readFrames[key]! : writes(key), error => done(error === 0))
+      sessions[lane % count]!.send(isRead ? readFrames[Math.floor(random() * KEYS)]! : writes(), error =>
+        done(error === 0),
+      )
     },
     close: () => Promise.all(sessions.map(session => session.close())),
   }
 }
 
 /** Creates the znodes that are missing. Every server has them afterwards. */
-async function prepare(sessions: readonly Session[], bytes: number, data: Uint8Array): Promise<string[]> {
+async function prepare(sessions: readonly Session[], bytes: number): Promise<string[]> {
   const [first] = sessions
   await first!.call(create(ROOT, new Uint8Array(0)), NODE_EXISTS)
   const paths = Array.from({ length: KEYS }, (_, key) => `${ROOT}/${bytes}-${key}`)
-  await Promise.all(paths.map(path => first!.call(create(path, data), NODE_EXISTS)))
+  // A thousand failed creates before each turn would be a load of its own.
+  const isThere = (await first!.call(get(paths.at(-1)!), NO_NODE)).length > 0
+  if (!isThere) await Promise.all(paths.map((path, key) => first!.call(create(path, valueAt(bytes, key)), NODE_EXISTS)))
   await Promise.all(sessions.map(session => session.call(sync(ROOT))))
   return paths
 }
@@ -68,26 +71,18 @@ async function prepare(sessions: readonly Session[], bytes: number, data: Uint8A
 const spread = (filled: number) =>
   Array.from({ length: KEYS }, (_, key) => filledPath(Math.floor((key * filled) / KEYS)))
 
-function writer(
-  operation: Calls['operation'],
-  paths: readonly string[],
-  data: Uint8Array,
-): (key: number) => RequestFrame {
+/** Each call gives the next write, with another value than the one before. */
+function writer(operation: Calls['operation'], paths: readonly string[], bytes: number): () => RequestFrame {
+  let next = 0
   if (operation === 'create') {
     // Unlike any name of an earlier run against the same servers.
     const prefix = `${ROOT}/new-${process.pid}-${Date.now()}-`
-    let next = 0
-    return () => create(`${prefix}${next++}`, data)
+    return () => create(`${prefix}${next}`, valueAt(bytes, next++))
   }
-  const frames = paths.map(path => (operation === 'check and set' ? checkAndSet(ROOT, 0, path, data) : set(path, data)))
-  return key => frames[key]!
-}
-
-/** Pseudo-random numbers from 0 to 1, so that every run uses the same keys. */
-function pseudoRandom(): () => number {
-  let state = 12345
-  return () => {
-    state = (Math.imul(state, 1103515245) + 12345) >>> 0
-    return state / 2 ** 32
-  }
+  const random = pseudoRandom()
+  const frames = valuesOf(bytes).map(data => {
+    const path = paths[Math.floor(random() * KEYS)]!
+    return operation === 'check and set' ? checkAndSet(ROOT, 0, path, data) : set(path, data)
+  })
+  return () => frames[next++ % VALUES]!
 }

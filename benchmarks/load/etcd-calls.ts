@@ -1,19 +1,23 @@
 /**
  * Reads and writes of etcd over gRPC, made by h2load, a generator in C (Debian: nghttp2-client).
  * A request is the same bytes each time, so h2load needs to know nothing of gRPC.
+ * That gives each server one key and one value. etcd does not compress, and keeps every revision.
  */
 import { spawn } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { cpuMs } from '../machine.js'
+import { ask } from '../ensembles/etcd.js'
+import { cpuMs, threadClock } from '../machine.js'
 import { OWN_GROUP, owned, removeFolder, temporaryFolder } from '../processes.js'
 import { distribution } from '../statistics.js'
 import type { Load, Window } from './closed-loop.js'
-import { field, grpcMessage } from './grpc.js'
+import { field, grpcMessage, numberField } from './grpc.js'
+import { PACED_BYTES, type PacedLoad, type PacedWrites } from './paced-writes.js'
+import { valueAt } from './values.js'
 
 const CONNECTIONS_MAX = 16
-/** h2load counts its warm-up in whole seconds. */
-const WARM_SECONDS = 1
+/** h2load connects in its warm-up. */
+const WARM_MS_MIN = 100
 
 export interface EtcdCalls extends Window {
   readonly hosts: readonly string[]
@@ -23,65 +27,82 @@ export interface EtcdCalls extends Window {
 }
 
 export async function etcdCalls(job: EtcdCalls): Promise<Load> {
-  const folder = await temporaryFolder()
-  try {
-    return await run(job, folder)
-  } finally {
-    await removeFolder(folder)
-  }
-}
-
-async function run({ hosts, operation, bytes, inFlight, ms, pids }: EtcdCalls, folder: string): Promise<Load> {
-  const body = join(folder, 'body')
-  const key = field(1, Buffer.from('/bench/key'))
-  const value = field(2, Buffer.alloc(bytes, 120))
-  // Field 7 of a RangeRequest selects a serializable read.
-  const message = operation === 'set' ? Buffer.concat([key, value]) : Buffer.concat([key, Buffer.from([0x38, 1])])
-  await writeFile(body, grpcMessage(message))
+  const { hosts, inFlight, pids } = job
+  const [warmMs, ms] = [Math.max(WARM_MS_MIN, job.warmMs), Math.round(job.ms)]
   const connections = Math.min(CONNECTIONS_MAX, inFlight)
   const used = hosts.slice(0, connections)
-  const seconds = Math.max(1, Math.round(ms / 1000))
-  const runs = used.map((host, at) => {
+  await using files = await prepare(used, job.operation, job.bytes)
+  const runs = used.map((_, at) => {
     const mine = Math.floor(connections / used.length) + (at < connections % used.length ? 1 : 0)
-    const url = `http://${host}/etcdserverpb.KV/${operation === 'set' ? 'Put' : 'Range'}`
-    const log = join(folder, `log${at}`)
     const streams = Math.max(1, Math.round(inFlight / connections))
-    return h2load([
-      `--clients=${mine}`,
-      `--max-concurrent-streams=${streams}`,
-      `--duration=${seconds}`,
-      `--warm-up-time=${WARM_SECONDS}`,
-      `--log-file=${log}`,
-      `--data=${body}`,
-      '--header=content-type: application/grpc',
-      '--header=te: trailers',
-      url,
-    ]).then(cpu => ({ log, cpu }))
+    const times = [`--duration=${ms}ms`, `--warm-up-time=${warmMs}ms`]
+    return h2load([`--clients=${mine}`, `--max-concurrent-streams=${streams}`, ...times, ...files.argumentsOf(at)])
   })
-  await pause(WARM_SECONDS * 1000)
+  await pause(warmMs)
   const before = cpuMs(pids)
-  await pause(seconds * 1000)
+  await pause(ms)
   const servers = cpuMs(pids) - before
-  const latencies: number[] = []
-  let errors = 0
-  let load = 0
-  for (const { log, cpu } of await Promise.all(runs)) {
-    load += cpu
-    // Each line: start in µs, status, duration in µs.
-    for (const line of (await readFile(log, 'utf8')).split('\n')) {
-      const [, status, duration] = line.split('\t')
-      if (status === '200') latencies.push(Number(duration) / 1000)
-      else if (status !== undefined) errors++
-    }
-  }
+  const load = (await Promise.all(runs)).reduce((sum, each) => sum + each, 0)
+  const { latencies, errors } = await files.results()
   const operations = latencies.length
   return {
-    perSecond: operations / seconds,
+    perSecond: (1000 * operations) / ms,
     errors,
     serverCpuMs: servers / operations,
     // Its own CPU time covers the warm-up too.
-    loadCpuMs: (load / operations) * (seconds / (seconds + WARM_SECONDS)),
+    loadCpuMs: (load / operations) * (ms / (ms + warmMs)),
     latencies: distribution(latencies),
+  }
+}
+
+/** As paced-writes.ts, on the first host. */
+export async function etcdPacedWrites({
+  hosts,
+  pids,
+  perSecond,
+  count,
+}: Omit<PacedWrites, 'kind'>): Promise<PacedLoad> {
+  await using files = await prepare(hosts.slice(0, 1), 'set', PACED_BYTES)
+  const spent = threadClock(pids)
+  await h2load([`--requests=${count}`, `--rps=${perSecond}`, ...files.argumentsOf(0)])
+  const serverCpuMs = spent() / count
+  const { latencies, errors } = await files.results()
+  if (errors > 0) throw new Error(`${errors} writes to etcd have failed`)
+  return { latencies, serverCpuMs }
+}
+
+/** Creates the key of each host, and the files of its h2load. */
+async function prepare(hosts: readonly string[], operation: EtcdCalls['operation'], bytes: number) {
+  const folder = await temporaryFolder()
+  for (const [at, host] of hosts.entries()) {
+    const [key, value] = [Buffer.from(`/bench/${bytes}-${at}`), valueAt(bytes, at)]
+    await ask(host, 'kv/put', { key: key.toString('base64'), value: value.toString('base64') })
+    // Field 7 of a RangeRequest selects a serializable read.
+    const rest = operation === 'set' ? field(2, value) : numberField(7, 1)
+    await writeFile(join(folder, `body${at}`), grpcMessage(Buffer.concat([field(1, key), rest])))
+  }
+  return {
+    argumentsOf: (at: number) => [
+      `--log-file=${join(folder, `log${at}`)}`,
+      `--data=${join(folder, `body${at}`)}`,
+      '--header=content-type: application/grpc',
+      '--header=te: trailers',
+      `http://${hosts[at]}/etcdserverpb.KV/${operation === 'set' ? 'Put' : 'Range'}`,
+    ],
+    async results() {
+      const latencies: number[] = []
+      let errors = 0
+      for (const at of hosts.keys()) {
+        // Each line: start in µs, status, duration in µs.
+        for (const line of (await readFile(join(folder, `log${at}`), 'utf8')).split('\n')) {
+          const [, status, duration] = line.split('\t')
+          if (status === '200') latencies.push(Number(duration) / 1000)
+          else if (status !== undefined) errors++
+        }
+      }
+      return { latencies, errors }
+    },
+    [Symbol.asyncDispose]: () => removeFolder(folder),
   }
 }
 

@@ -1,8 +1,9 @@
 /** One change to a znode that many sessions watch: how long until the last one is notified? */
-import { cpuMs } from '../machine.js'
+import { threadClock } from '../machine.js'
 import { openSessions } from './holding.js'
 import { create, get, NODE_EXISTS, set, sync } from './requests.js'
 import { Session } from './session.js'
+import { valueAt } from './values.js'
 
 const PATH = '/watched'
 
@@ -18,6 +19,8 @@ export interface FanOut {
 export interface FanOutResult {
   /** From the call to the last event, in ms, one value a change. */
   readonly last: readonly number[]
+  /** Changes a second, without the time between them. */
+  readonly perSecond: number
   /** Of the servers, for one change. */
   readonly serverCpuMs: number
   /** Of this process, for one change. It runs beside the servers, so it delays the last event. */
@@ -49,15 +52,16 @@ export async function fanOut({ hosts, watchers, changes, pids }: FanOut): Promis
       allNotified = resolve
       lost = reject
     })
-    const before = cpuMs(pids)
+    const spent = threadClock(pids)
     const ownBefore = process.cpuUsage()
     const begun = performance.now()
-    await Promise.all([done, writer.call(set(PATH, new Uint8Array(100)))])
+    await Promise.all([done, writer.call(set(PATH, valueAt(100, change)))])
     last.push(performance.now() - begun)
     const { user, system } = process.cpuUsage(ownBefore)
     own += (user + system) / 1000
-    cpu += cpuMs(pids) - before
+    cpu += spent()
   }
   await Promise.all([writer, ...sessions].map(session => session.close()))
-  return { last, serverCpuMs: cpu / changes, loadCpuMs: own / changes }
+  const perSecond = (1000 * changes) / last.reduce((sum, ms) => sum + ms, 0)
+  return { last, perSecond, serverCpuMs: cpu / changes, loadCpuMs: own / changes }
 }

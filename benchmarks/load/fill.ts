@@ -2,6 +2,7 @@
 import { eventually } from '../ensembles/ensemble.js'
 import { create, NODE_EXISTS } from './requests.js'
 import { Session } from './session.js'
+import { valueAt } from './values.js'
 
 const ROOT = '/filled'
 const PER_PARENT = 1000
@@ -20,11 +21,10 @@ const parentPath = (index: number): string => `${ROOT}/${Math.floor(index / PER_
 
 /** One session on each server fills one parent after another. An election ends its connection, but not the work. */
 export async function fill({ hosts, from, to }: Fill): Promise<void> {
-  const data = new Uint8Array(100).fill(120)
   const fillParent = async (session: Session, first: number): Promise<true> => {
     const calls = [ROOT, parentPath(first)].map(path => session.call(create(path, EMPTY), NODE_EXISTS))
     for (let index = first; index < Math.min(first + PER_PARENT, to); index++) {
-      calls.push(session.call(create(filledPath(index), data), NODE_EXISTS))
+      calls.push(session.call(create(filledPath(index), valueAt(100, index)), NODE_EXISTS))
     }
     await Promise.all(calls)
     return true

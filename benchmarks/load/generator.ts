@@ -11,6 +11,7 @@ import { type FanOut, fanOut } from './fan-out.js'
 import { type Fill, fill } from './fill.js'
 import { type FirstWrite, firstWrite } from './first-write.js'
 import { type Holding, holding } from './holding.js'
+import { type PacedWrites, pacedWrites } from './paced-writes.js'
 import { type PairedCalls, pairedCalls } from './paired-calls.js'
 import { type SessionStarts, sessionStarts } from './session-starts.js'
 import { type SteadyWrites, steadyWrites } from './steady-writes.js'
@@ -25,6 +26,7 @@ export type Job =
   | Fill
   | FirstWrite
   | Holding
+  | PacedWrites
   | PairedCalls
   | SessionStarts
   | SteadyWrites
@@ -58,6 +60,8 @@ function run(job: Job): Promise<unknown> {
       return firstWrite(job)
     case 'holding':
       return holding(job)
+    case 'pacedWrites':
+      return pacedWrites(job)
     case 'pairedCalls':
       return pairedCalls(job)
     case 'steadyWrites':

@@ -1,5 +1,11 @@
 /** The questions, in the order in which they run. */
-import type { Question } from '../question.js'
+import type { FreshQuestion, Question } from '../question.js'
+import { blocks } from './application/blocks.js'
+import { http } from './application/http.js'
+import { installedPackage } from './application/package.js'
+import { restart } from './application/restart.js'
+import { sparse } from './application/sparse.js'
+import { start } from './application/start.js'
 import { clients } from './client/clients.js'
 import { feedReplay } from './client/feed-replay.js'
 import { freshReads } from './client/fresh-reads.js'
@@ -18,7 +24,6 @@ import { growth } from './ensemble/growth.js'
 import { memory } from './ensemble/memory.js'
 import { million } from './ensemble/million.js'
 import { newcomer } from './ensemble/newcomer.js'
-import { restart } from './ensemble/restart.js'
 import { soak } from './ensemble/soak.js'
 import { failover } from './failover/failover.js'
 import { fleet } from './fleet/fleet.js'
@@ -35,7 +40,13 @@ import { visibility } from './visibility.js'
 import { watches } from './watches.js'
 import { writes } from './writes.js'
 
-export const questions: readonly Question[] = [
+export const questions: readonly (Question | FreshQuestion)[] = [
+  start,
+  installedPackage,
+  sparse,
+  http,
+  blocks,
+  restart,
   writes,
   reads,
   localReads,
@@ -56,7 +67,6 @@ export const questions: readonly Question[] = [
   rateLimiter,
   failover,
   gracefulStop,
-  restart,
   catchUp,
   newcomer,
   memory,

@@ -4,12 +4,13 @@ import { leaderLast } from '../ensembles/ensemble.js'
 import type { Calls } from '../load/calls.js'
 import type { Load } from '../load/closed-loop.js'
 import { etcdCalls } from '../load/etcd-calls.js'
-import type { Contestant, Figure } from '../question.js'
+import { type Contestant, type Figure, QUANTILES } from '../question.js'
 import { mergeDistributions } from '../statistics.js'
 
-export const WARM_MS = 500
-/** Enough load that the JIT compilers of the servers have little left to do. */
-const FIRST_LOAD_MS = 4000
+export const sizeText = (bytes: number): string => (bytes === 1024 ? '1 KiB' : `${bytes} B`)
+
+/** Before each measurement, so that the calls in flight spread out. */
+export const WARM_MS = 300
 
 export interface CallsOf {
   readonly id: string
@@ -19,6 +20,10 @@ export interface CallsOf {
   readonly inFlight: number
   readonly reads?: number
   readonly connections?: number
+  /** Also from inside the leader of vivarium. Only for `set` and `get`. */
+  readonly withEmbedded?: boolean
+  /** Adds a figure for the 99th percentile of the latency. */
+  readonly withP99?: boolean
   readonly curve?: string
   /** The position on the curve. @default the calls in flight */
   readonly place?: { readonly axis: string; readonly x: number }
@@ -26,27 +31,30 @@ export interface CallsOf {
   readonly filled?: number
 }
 
-/** Rates, latencies and CPU time. A contestant without such a call is left out. */
+/** Rates, latencies and CPU time, after each contestant has settled. One without such a call is left out. */
 export async function measureCalls(contest: Contest, load: CallsOf): Promise<Figure[]> {
-  const turns = turnsOf(contest, load, contest.options.ms)
-  return [...(await contest.takeTurns(load.what, turns))].map(([who, rounds]) => figure(load, who, rounds))
+  const { ms } = contest.options
+  const settlings = await contest.settle(load.what, turnsOf(contest, load, ms / 2, 0))
+  const results = [...(await contest.takeTurns(load.what, turnsOf(contest, load, ms, WARM_MS)))]
+  return results.flatMap(([who, rounds]) => {
+    const { isSettled } = settlings.get(who)!
+    const rate = { ...figure(load, who, rounds), isSettled }
+    if (!load.withP99) return [rate]
+    const p99s = rounds.map(({ latencies }) => latencies[QUANTILES.indexOf(0.99)]!)
+    const [id, what] = [`${load.id}-p99`, `${load.what}: p99`]
+    return [rate, { id, what, who, unit: 'ms', better: 'lower', rounds: p99s, isSettled }]
+  })
 }
 
-/**
- * Warms up each contestant before the first measurement. Until the JIT compiler has run, a write of vivarium takes
- * three times as long.
- */
-export async function warmUp(contest: Contest): Promise<void> {
-  const load = { id: 'warm-up', what: 'warming up', operation: 'set', bytes: 100, inFlight: 64 } as const
-  for (const [who, turn] of turnsOf(contest, load, FIRST_LOAD_MS)) {
-    contest.options.progress(`${load.what} · ${who}`)
-    await turn()
-  }
-}
-
-function turnsOf(contest: Contest, load: CallsOf, ms: number): Map<Contestant, () => Promise<Load>> {
+/** One measurement of `ms` for each contestant, after `warmMs` of the same load. */
+export function turnsOf(
+  contest: Contest,
+  load: CallsOf,
+  ms: number,
+  warmMs: number,
+): Map<Contestant, () => Promise<Load>> {
   const { operation, bytes, inFlight, reads = 0, connections, filled } = load
-  const window = { inFlight, warmMs: WARM_MS, ms }
+  const window = { inFlight, warmMs, ms }
   const turns = new Map<Contestant, () => Promise<Load>>()
   for (const [who, ensemble] of contest.speakers) {
     turns.set(who, async () =>
@@ -64,15 +72,23 @@ function turnsOf(contest: Contest, load: CallsOf, ms: number): Map<Contestant, (
     )
   }
   if (reads === 0 && filled === undefined && (operation === 'set' || operation === 'get')) {
-    const { etcd, vivarium } = contest
+    const { vivarium } = contest
+    const etcd = contest.ensembles.get('etcd')
     if (etcd !== undefined) {
       turns.set('etcd', async () =>
         etcdCalls({ hosts: await leaderLast(etcd), operation, bytes, ...window, pids: etcd.pids() }),
       )
     }
-    turns.set('embedded', async () =>
-      vivarium.embedded(await vivarium.leader(), { kind: 'calls', operation, bytes, ...window, pids: vivarium.pids() }),
-    )
+    if (load.withEmbedded)
+      turns.set('embedded', async () =>
+        vivarium.embedded(await vivarium.leader(), {
+          kind: 'calls',
+          operation,
+          bytes,
+          ...window,
+          pids: vivarium.pids(),
+        }),
+      )
   }
   return turns
 }

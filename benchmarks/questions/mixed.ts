@@ -10,7 +10,7 @@ export const mixed: Question = {
     const { full } = contest.options
     for (const percent of full ? [90, 50] : [90]) {
       for (const inFlight of full ? [64, 512] : [512]) {
-        const what = `${percent} % get, the others set, ${inFlight} in flight`
+        const what = `${percent} % get, ${inFlight} in flight`
         const load = { id: `mixed-${percent}-${inFlight}`, what, operation: 'set', bytes: 100, inFlight } as const
         figures.push(...(await measureCalls(contest, { ...load, reads: percent / 100 })))
       }

@@ -8,6 +8,7 @@ import { measureCalls } from './calls.js'
 export const multi: Question = {
   name: 'multi',
   title: 'How many transactions a second on one session?',
+  onlyFull: true,
   ask: contest =>
     measureCalls(contest, {
       id: 'multi-10',

@@ -1,6 +1,6 @@
 /** Question: how many reads a second? */
 import type { Figure, Question } from '../question.js'
-import { measureCalls } from './calls.js'
+import { measureCalls, sizeText } from './calls.js'
 
 export const reads: Question = {
   name: 'reads',
@@ -11,9 +11,11 @@ export const reads: Question = {
     const asked = contest.options.inFlight ?? (full ? [1, 8, 64, 512] : [512])
     for (const bytes of full ? [100, 1024] : [100]) {
       for (const inFlight of asked) {
-        const what = `get of ${bytes} bytes, ${inFlight} in flight`
+        const what = `get of ${sizeText(bytes)}, ${inFlight} in flight`
         const load = { id: `get-${bytes}-${inFlight}`, what, operation: 'get', bytes, inFlight } as const
-        figures.push(...(await measureCalls(contest, { ...load, curve: `get of ${bytes} bytes` })))
+        figures.push(
+          ...(await measureCalls(contest, { ...load, curve: `get of ${sizeText(bytes)}`, withEmbedded: full })),
+        )
       }
     }
     return figures

@@ -4,11 +4,6 @@ import type { Contestant, Question } from '../question.js'
 
 const COUNT = 2000
 const IN_FLIGHT = 64
-/**
- * Warm-up rounds for each contestant. A JIT compiler optimises the code of a session start only after a few thousand
- * of them. Until then a start costs vivarium twice the CPU, and ZooKeeper a tenth more.
- */
-const WARM_UP_TURNS = 3
 
 export const sessions: Question = {
   name: 'sessions',
@@ -22,11 +17,12 @@ export const sessions: Question = {
         contest.generate({ kind: 'sessionStarts', hosts, count: COUNT, inFlight: IN_FLIGHT, pids: ensemble.pids() }),
       )
     }
-    for (let turn = 0; turn < WARM_UP_TURNS; turn++) for (const warmUp of turns.values()) await warmUp()
+    const settlings = await contest.settle(what, turns)
     return [...(await contest.takeTurns(what, turns))].map(([who, rounds]) => ({
       id: 'sessions',
       what,
       who,
+      isSettled: settlings.get(who)!.isSettled,
       unit: '/s',
       better: 'higher',
       rounds: rounds.map(({ perSecond }) => perSecond),

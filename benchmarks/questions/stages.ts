@@ -2,19 +2,24 @@
  * Question: where does the CPU time of a write go?
  * The profiler changes how code is compiled, so it gets an ensemble of its own.
  */
+import { join } from 'node:path'
 import { Contest } from '../contest.js'
 import { STAGES } from '../load/embedded/stages.js'
 import type { Question } from '../question.js'
+import { ROOT } from '../root.js'
 
+/** From source: a stage is found by the names of files, which the shipped build has merged. */
+const MEMBER = join(ROOT, 'benchmarks/ensembles/vivarium-member.ts')
 const CALLS = { kind: 'calls', operation: 'set', bytes: 100, inFlight: 512, warmMs: 5000 } as const
 
 export const stages: Question = {
   name: 'stations',
   title: 'Where does the CPU time of a write go?',
+  onlyFull: true,
   async ask({ options }) {
     const what = `set, ${CALLS.inFlight} in flight: the servers' main threads by stage`
     options.progress(what)
-    const contest = await Contest.open({ ...options, alone: true })
+    const contest = await Contest.open({ ...options, alone: true, program: MEMBER })
     try {
       const { hosts, pids, embedded } = contest.vivarium
       const ms = options.ms * options.rounds

@@ -9,7 +9,7 @@ export const visibility: Question = {
   name: 'visibility',
   title: 'How soon is an acknowledged write seen on all servers?',
   async ask(contest) {
-    const what = 'acknowledged write seen on every other server, p99'
+    const what = 'write seen on all servers: p99'
     const turns = new Map<Contestant, () => Promise<readonly number[]>>()
     for (const [who, { hosts }] of contest.speakers) {
       turns.set(who, () => contest.generate({ kind: 'visibility', hosts, writes: WRITES }))

@@ -11,7 +11,7 @@ export const watches: Question = {
   async ask(contest) {
     const figures: Figure[] = []
     for (const watchers of contest.options.full ? [1, 100, 1000, 10_000] : [1000]) {
-      const what = `one change to ${watchers.toLocaleString('en')} watchers on three servers, last one notified`
+      const what = `last of ${watchers.toLocaleString('en')} watchers notified`
       const turns = new Map<Contestant, () => Promise<FanOutResult>>()
       for (const [who, ensemble] of contest.speakers) {
         const { hosts } = ensemble
@@ -19,11 +19,13 @@ export const watches: Question = {
           contest.generate({ kind: 'fanOut', hosts, watchers, changes: CHANGES, pids: ensemble.pids() }),
         )
       }
+      const settlings = await contest.settle(what, turns, { span: 1, msMax: contest.options.settleMs / 4 })
       for (const [who, rounds] of await contest.takeTurns(what, turns)) {
         figures.push({
           id: `watch-${watchers}`,
           what,
           who,
+          isSettled: settlings.get(who)!.isSettled,
           unit: 'ms',
           better: 'lower',
           rounds: rounds.map(({ last }) => median(last)),

@@ -1,10 +1,10 @@
-/** The report as one HTML page that needs no other file: verdicts, plots, and all figures. */
+/** The report as one HTML page that needs no other file: ratios, plots, and all figures. */
 import { CONTESTANTS, type Contestant, type Figure, QUANTILES } from '../question.js'
 import { median } from '../statistics.js'
-import { checkGoals, peersAhead, type Verdict } from './goals.js'
+import { rowsOf } from './comparisons.js'
 import { asText, type Bar, bars, lines, type Series } from './plots.js'
 import { style } from './style.js'
-import { cpuText, readable } from './table.js'
+import { cellsOf, cpuText, figureText, peersAhead, readable } from './table.js'
 
 export interface Report {
   /** The hardware and Node.js. */
@@ -13,7 +13,7 @@ export interface Report {
   readonly programs: readonly string[]
   /** Peers that did not take part, with the reason. */
   readonly absent: readonly string[]
-  /** When the run ended, in ISO 8601. */
+  /** When the run began, in ISO 8601. */
   readonly at: string
   readonly command: string
   readonly figures: readonly Figure[]
@@ -41,7 +41,7 @@ export function pageOf(report: Report): string {
 <ul class="legend">${CONTESTANTS.filter(who => figures.some(figure => figure.who === who))
     .map(who => `<li class="${who}">${who}</li>`)
     .join('')}</ul>
-${verdictTable(checkGoals(figures))}
+${ratioTable(figures)}
 ${[...peersAhead(figures), ...report.elections].map(line => `<p>${asText(line)}</p>`).join('')}
 ${section('Rates', curves(figures))}
 ${section('Latencies', latencies(figures))}
@@ -54,8 +54,9 @@ ${figureTable(figures)}
 <ul>
 <li>Every server syncs to disk before it acknowledges a write. All servers and the load share this machine.</li>
 <li><b>vivarium</b> is its client port. It and ZooKeeper get the same load from the same generator.</li>
+<li><b>LTS</b> is vivarium on the newest Node.js LTS. † marks servers whose CPU time had not settled.</li>
 <li><b>embedded</b> is the same ensemble, loaded from inside its leader. The CPU time of the load is in the servers'.</li>
-<li>etcd gets its load over gRPC from another generator, on one key. Its rates compare, its load's CPU time does not.</li>
+<li>etcd gets its load over gRPC from another generator, with one key and value for each server. Its rates compare, its load's CPU time does not.</li>
 </ul>
 </html>
 `
@@ -65,13 +66,11 @@ function section(title: string, plots: readonly string[]): string {
   return plots.length === 0 ? '' : `<h2>${title}</h2><div class="plots">${plots.join('')}</div>`
 }
 
-function verdictTable(verdicts: readonly Verdict[]): string {
-  if (verdicts.length === 0) return ''
-  const rows = verdicts.map(({ what, wanted, reached, met }) => {
-    const verdict = met === undefined ? 'no peer' : met ? 'met' : 'missed'
-    return `<tr class="${verdict}"><td>${asText(what)}<td>${wanted}<td>${reached ?? '–'}<td>${verdict}`
-  })
-  return `<h2>Goals</h2><p>Factors are to the better peer in this run.</p><table><tr><th>what<th>goal<th>reached<th>verdict${rows.join('')}</table>`
+function ratioTable(figures: readonly Figure[]): string {
+  const rows = cellsOf(rowsOf(figures), figureText).map((cells, at) =>
+    cells.map(text => `${at === 0 ? '<th>' : '<td>'}${asText(text)}`).join(''),
+  )
+  return `<p>A ratio is vivarium to the better peer, with its range over the rounds.</p><table><tr>${rows.join('<tr>')}</table>`
 }
 
 /** One plot for each curve that figures name and that has two points or more. */

@@ -4,9 +4,9 @@ import { CONTESTANTS } from '../question.js'
 export const style = `
 :root { color-scheme: light dark; --ink: #1d2330; --soft: #5d6675; --paper: #fff; --line: #d9dde4;
   --connect: var(--vivarium); --node-zookeeper-client: #9a6fd0; --zookeeper-native: #b08a1e; --Redis: #d0506a;
-  --vivarium: #0a7f5a; --embedded: #3fb58a; --ZooKeeper: #c0562b; --etcd: #3b6fc9; --met: #0a7f5a; --missed: #b3261e }
+  --vivarium: #0a7f5a; --embedded: #3fb58a; --ZooKeeper: #c0562b; --etcd: #3b6fc9; --LTS: #2c8593 }
 @media (prefers-color-scheme: dark) { :root { --ink: #e6e9ef; --soft: #a0a9b8; --paper: #14171d; --line: #343a46;
-  --vivarium: #35c491; --embedded: #93e0c2; --ZooKeeper: #f0905f; --etcd: #86abf2; --met: #35c491; --missed: #ff8a80 } }
+  --vivarium: #35c491; --embedded: #93e0c2; --ZooKeeper: #f0905f; --etcd: #86abf2; --LTS: #6cc9d8 } }
 body { font: 15px/1.5 system-ui, sans-serif; color: var(--ink); background: var(--paper); max-width: 70rem;
   margin: 2rem auto; padding: 0 1rem }
 h2 { margin-top: 2.5rem }
@@ -14,8 +14,6 @@ code { white-space: pre-wrap }
 table { border-collapse: collapse; display: block; overflow-x: auto }
 th, td { text-align: left; padding: .3rem .8rem .3rem 0; border-bottom: 1px solid var(--line) }
 td { font-variant-numeric: tabular-nums }
-tr.met td:last-child { color: var(--met) }
-tr.missed td:last-child { color: var(--missed); font-weight: 600 }
 .plots { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 24rem), 1fr)); gap: 1.5rem }
 figure { margin: 0 }
 figcaption { font-weight: 600 }

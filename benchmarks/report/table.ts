@@ -1,45 +1,54 @@
-/** The figures as a table on the terminal. */
-import { type Contestant, type Figure, LIBRARIES, SERVERS } from '../question.js'
+/** The figures as tables: the cells that every form of the report shares, and the form for a terminal. */
+import { CONTESTANTS, type Contestant, type Figure, LIBRARIES } from '../question.js'
 import { median } from '../statistics.js'
-import type { Verdict } from './goals.js'
+import { type Ratio, type Row, rounded, rowsOf, shown } from './comparisons.js'
+
+export const UNSETTLED = '† The CPU time of these servers had not settled within the limit of `--settle`.'
 
 /** One table for the servers and one for the client libraries, if they were measured. */
 export function tableOf(figures: readonly Figure[]): string {
-  const servers = figures.some(({ who }) => who === 'Redis') ? ([...SERVERS, 'Redis'] as const) : SERVERS
-  const tables = [servers, LIBRARIES].flatMap((contestants: readonly Contestant[]) => {
-    const theirs = figures.filter(({ who }) => contestants.includes(who))
-    return theirs.length === 0 ? [] : tableFor(contestants, theirs)
+  const isLibrary = ({ who }: Figure) => (LIBRARIES as readonly Contestant[]).includes(who)
+  const cell = (figure: Figure) =>
+    `${figureText(figure)}${figure.serverCpuMs === undefined ? '' : ` (${cpuText(figure.serverCpuMs)} ms)`}`
+  const tables = [figures.filter(figure => !isLibrary(figure)), figures.filter(isLibrary)]
+    .filter(some => some.length > 0)
+    .map(some => aligned(cellsOf(rowsOf(some), cell)))
+  return [...tables, ...(figures.some(({ isSettled }) => isSettled === false) ? [UNSETTLED] : [])].join('\n\n')
+}
+
+/** The head and the rows. There is a column for each contestant that has a figure, and one for the ratios. */
+export function cellsOf(rows: readonly Row[], cell: (figure: Figure, row: Row) => string): string[][] {
+  const contestants = CONTESTANTS.filter(who => rows.some(row => row.figures.some(figure => figure.who === who)))
+  const hasRatios = rows.some(({ ratio }) => ratio !== undefined)
+  const cells = rows.map(row => {
+    const { what, unit } = row.figures[0]!
+    const figures = contestants.map(who => row.figures.find(figure => figure.who === who))
+    return [
+      `${what} (${unit})`,
+      ...figures.map(figure => (figure === undefined ? '–' : cell(figure, row))),
+      ...(hasRatios ? [ratioText(row.ratio)] : []),
+    ]
   })
-  return tables.join('\n\n')
+  return [['', ...contestants, ...(hasRatios ? ['ratio'] : [])], ...cells]
 }
 
-/** One row for each thing measured, one column for each contestant: the median, and the servers' CPU time. */
-function tableFor(contestants: readonly Contestant[], figures: readonly Figure[]): string {
-  const ids = [...new Set(figures.map(figure => figure.id))]
-  const rows = ids.map(id => {
-    const mine = figures.filter(figure => figure.id === id)
-    const cells = contestants.map(who => cell(mine.find(figure => figure.who === who)))
-    return [`${mine[0]!.what} (${mine[0]!.unit})`, ...cells]
-  })
-  return aligned([['', ...contestants], ...rows])
+export const figureText = (figure: Figure): string =>
+  `${readable(shown(figure))}${figure.isSettled === false ? '†' : ''}`
+
+function ratioText(ratio: Ratio | undefined): string {
+  if (ratio === undefined) return '–'
+  const text = (value: number) =>
+    value >= 0.1 && value < 10 ? value.toFixed(2) : readable(Number(value.toPrecision(2)))
+  const { value, low, high } = ratio
+  return low === high ? text(value) : `${text(value)} (${text(low)}–${text(high)})`
 }
 
-function cell(figure: Figure | undefined): string {
-  if (figure === undefined) return '–'
-  const cpu = figure.serverCpuMs === undefined ? '' : ` (${cpuText(figure.serverCpuMs)} ms)`
-  return `${readable(median(figure.rounds))}${cpu}`
-}
-
-/** What was wanted and what was reached. Factors are to the better peer of the run. */
-export function verdictsOf(verdicts: readonly Verdict[]): string {
-  if (verdicts.length === 0) return ''
-  const rows = verdicts.map(({ what, wanted, reached, met }) => [
-    what,
-    wanted,
-    reached ?? '–',
-    met === undefined ? 'no peer' : met ? 'met' : 'missed',
-  ])
-  return aligned([['', 'goal', 'reached', 'verdict'], ...rows])
+/** One sentence for each figure of a peer that is better than vivarium's. */
+export function peersAhead(figures: readonly Figure[]): string[] {
+  const text = (figure: Figure) => `${readable(shown(figure))}${figure.unit === '/s' ? '' : ' '}${figure.unit}`
+  return rowsOf(figures).flatMap(({ own, ahead }) =>
+    ahead.map(peer => `${peer.who} is ahead in "${peer.what}": ${text(peer)} to ${text(own!)}`),
+  )
 }
 
 /** The median of CPU times in ms. A local read takes less than a thousandth. */
@@ -50,7 +59,7 @@ export function cpuText(rounds: readonly number[]): string {
 
 /** Three digits below a thousand, whole numbers above. */
 export function readable(value: number): string {
-  return value >= 1000 ? Math.round(value).toLocaleString('en') : String(Number(value.toPrecision(3)))
+  return value >= 1000 ? rounded(value).toLocaleString('en') : String(rounded(value))
 }
 
 /** Aligns the first column to the left, the others to the right. */

@@ -1,6 +1,7 @@
 /** Reads and writes from inside a member, as an application with its own peer makes them. */
 import type { Client, Peer } from '../../../lib/index.js'
 import { closedLoop, type Load, type Window } from '../closed-loop.js'
+import { VALUES, valueAt, valuesOf } from '../values.js'
 
 const ROOT = '/embedded'
 export const KEYS = 1000
@@ -15,12 +16,14 @@ export interface EmbeddedCalls extends Window {
 
 export async function embeddedCalls(peer: Peer, job: EmbeddedCalls): Promise<Load> {
   const clients = await Promise.all(Array.from({ length: Math.min(CLIENTS_MAX, job.inFlight) }, () => peer.client()))
-  const data = dataOf(job.bytes)
+  // As an application gives them: not Buffers, and each with memory of its own.
+  const values = valuesOf(job.bytes).map(value => new Uint8Array(value))
   const paths = await prepare(clients[0]!, job.bytes)
   let turn = 0
   const load = await closedLoop(job, (lane, done) => {
     const client = clients[lane % clients.length]!
-    const path = paths[turn++ % KEYS]!
+    const path = paths[turn % KEYS]!
+    const data = values[turn++ % VALUES]!
     const call: Promise<unknown> = callOf(client, job.operation, path, data)
     call.then(
       () => done(true),
@@ -36,12 +39,10 @@ function callOf(client: Client, operation: EmbeddedCalls['operation'], path: str
   return client.get(path, { fresh: operation === 'fresh get' })
 }
 
-const dataOf = (bytes: number): Uint8Array => new Uint8Array(bytes).fill(120)
-
 /** Creates the znodes that are missing. */
 export async function prepare(client: Client, bytes: number): Promise<string[]> {
   const paths = Array.from({ length: KEYS }, (_, key) => `${ROOT}/${bytes}-${key}`)
   await client.create(ROOT, undefined, { ifMissing: true })
-  await Promise.all(paths.map(path => client.create(path, dataOf(bytes), { ifMissing: true })))
+  await Promise.all(paths.map((path, key) => client.create(path, valueAt(bytes, key), { ifMissing: true })))
   return paths
 }

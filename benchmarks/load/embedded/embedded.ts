@@ -5,6 +5,7 @@
 import type { Peer } from '../../../lib/index.js'
 import type { Turns } from '../../../test/zookeeper/interop/turns.js'
 import type { Load } from '../closed-loop.js'
+import { type BlockJob, backup, firstCheckpoint, longestBlock, watchLoop } from './blocks.js'
 import { type EmbeddedCalls, embeddedCalls } from './embedded-calls.js'
 import { type FeedReplay, feedReplay } from './feed-replay.js'
 import { liveBytes } from './live-bytes.js'
@@ -30,6 +31,8 @@ export type MemberJob =
   | Stages
   | Decisions
   | Messages
+  | BlockJob
+  | { readonly kind: 'serve HTTP' }
   | { readonly kind: 'liveBytes' }
   /** Contends for a lock. */
   | { readonly kind: 'turns'; readonly turns: Turns }
@@ -47,6 +50,12 @@ export interface MemberResult {
   readonly stages: ReadonlyMap<string, number>
   readonly decisions: Load
   readonly messages: Deliveries
+  readonly 'watch loop': undefined
+  readonly 'longest block': number
+  readonly 'first checkpoint': undefined
+  readonly backup: undefined
+  /** The port. */
+  readonly 'serve HTTP': number
   readonly liveBytes: number
   readonly turns: undefined
 }
@@ -71,6 +80,16 @@ export function runInMember(peer: Peer, job: MemberJob): Promise<MemberResult[Me
       return import('./topics-and-limits.js').then(({ decisions }) => decisions(peer, job))
     case 'messages':
       return import('./topics-and-limits.js').then(({ messages }) => messages(peer, job))
+    case 'watch loop':
+      return Promise.resolve(watchLoop())
+    case 'longest block':
+      return longestBlock()
+    case 'first checkpoint':
+      return firstCheckpoint(peer)
+    case 'backup':
+      return backup(peer, job.file)
+    case 'serve HTTP':
+      return import('../http.js').then(({ serveHttp }) => serveHttp())
     case 'liveBytes':
       return liveBytes()
     case 'turns':

@@ -21,7 +21,7 @@ export const clients: Question = {
   onlyFull: true,
   absent: () => rivals.flatMap(([, name]) => whyAbsent(name) ?? []),
   async ask(contest) {
-    const ensemble = contest.zookeeper ?? contest.vivarium
+    const ensemble = contest.ensembles.get('ZooKeeper') ?? contest.vivarium
     const installed = rivals.filter(([, name]) => whyAbsent(name) === undefined).map(([library]) => library)
     const figures = new Map<Row, Figure[]>()
     const asked = rows.filter(({ inFlight }) => contest.options.inFlight?.includes(inFlight) ?? true)

@@ -7,6 +7,7 @@ const WARM_TURNS = 2
 export const feedReplay: Question = {
   name: 'feed-replay',
   title: 'How many changes a second does a feed read from the log?',
+  onlyFull: true,
   async ask(contest) {
     const what = `changes$ from a token that is ${CHANGES.toLocaleString('en')} changes old`
     const { vivarium } = contest

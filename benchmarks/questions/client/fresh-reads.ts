@@ -6,11 +6,12 @@ import type { Load } from '../../load/closed-loop.js'
 import type { Figure, Question } from '../../question.js'
 import { mergeDistributions } from '../../statistics.js'
 import { WARM_MS } from '../calls.js'
-import { anyFollower } from '../ensemble/restart.js'
+import { anyFollower } from '../ensemble/followers.js'
 
 export const freshReads: Question = {
   name: 'fresh-reads',
   title: 'How many linearizable reads a second?',
+  onlyFull: true,
   async ask(contest) {
     const { vivarium } = contest
     const figures: Figure[] = []

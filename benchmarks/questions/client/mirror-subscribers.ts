@@ -4,7 +4,7 @@
  */
 import type { Figure, Question } from '../../question.js'
 import { median } from '../../statistics.js'
-import { anyFollower } from '../ensemble/restart.js'
+import { anyFollower } from '../ensemble/followers.js'
 
 const CHANGES = 20
 

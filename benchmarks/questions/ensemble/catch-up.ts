@@ -6,7 +6,7 @@
 import type { Contest } from '../../contest.js'
 import { type Ensemble, THREE_VOTERS } from '../../ensembles/ensemble.js'
 import type { Contestant, Figure, Question } from '../../question.js'
-import { anyFollower, startOf } from './restart.js'
+import { anyFollower, startOf } from './followers.js'
 
 /** A tenth of the largest tree is there before, and a hundredth comes while the server is away. */
 const PART_BEFORE = 10

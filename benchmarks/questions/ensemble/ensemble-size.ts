@@ -1,7 +1,8 @@
 /** Question: what do more voters and observers cost, and bring? */
 import type { Shape } from '../../ensembles/ensemble.js'
 import type { Figure, Question } from '../../question.js'
-import { measureCalls, warmUp } from '../calls.js'
+import { measureCalls } from '../calls.js'
+import { warmUp } from '../warm-up.js'
 
 const IN_FLIGHT = 512
 const VOTERS = [1, 3, 5, 7]

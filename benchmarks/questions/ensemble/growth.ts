@@ -5,7 +5,8 @@
 import { THREE_VOTERS } from '../../ensembles/ensemble.js'
 import { residentMiB } from '../../machine.js'
 import type { Figure, Question } from '../../question.js'
-import { measureCalls, warmUp } from '../calls.js'
+import { measureCalls } from '../calls.js'
+import { warmUp } from '../warm-up.js'
 
 const SMALLEST = 1000
 const FACTOR = 10

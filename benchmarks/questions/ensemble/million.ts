@@ -5,8 +5,8 @@
 import { THREE_VOTERS } from '../../ensembles/ensemble.js'
 import { residentMiB } from '../../machine.js'
 import type { Contestant, Figure, Question } from '../../question.js'
+import { anyFollower, startOf } from './followers.js'
 import { filled } from './memory.js'
-import { anyFollower, startOf } from './restart.js'
 
 interface Restarted {
   readonly startMs: number

@@ -9,8 +9,8 @@ import type { Contestant, Figure, Question } from '../../question.js'
 import { readable } from '../../report/table.js'
 import { median } from '../../statistics.js'
 import { longestPause } from '../around.js'
+import { anyFollower } from './followers.js'
 import { filled } from './memory.js'
-import { anyFollower } from './restart.js'
 
 const WINDOW_MS = 2000
 const SAMPLE_MS = 100

@@ -11,7 +11,7 @@ import type { Contestant } from '../../question.js'
 import type { Fault } from './faults.js'
 import { runTrials, type Trials } from './trials.js'
 
-export interface CutJob extends Omit<ContestOptions, 'progress' | 'elections'> {
+export interface CutJob extends Omit<ContestOptions, 'progress' | 'elections' | 'lineUp'> {
   readonly what: string
 }
 

@@ -38,6 +38,7 @@ export const failover: Question = {
     if (namespacesMissing() === undefined)
       figures.push(...(await measure('failover-cut', 'cut-off leader', what => cutTrials(contest, what))))
     for (const [who, ensemble] of contest.speakers) {
+      if (who === 'LTS') continue
       contest.options.progress(`writes around a kill · ${who}`)
       const timeline = await contest.options.elections.caused(who, ensemble, () => timelineOf(contest, ensemble))
       const at = figures.findIndex(figure => figure.id === 'failover' && figure.who === who)
@@ -48,11 +49,11 @@ export const failover: Question = {
 }
 
 async function cutTrials(contest: Contest, what: string): Promise<Trials> {
-  const { progress, elections, ...options } = contest.options
+  const { progress, elections, lineUp: _, ...options } = contest.options
   progress('starting ensembles in network namespaces')
   // The program cannot remove its data when it is killed.
   const folder = await temporaryFolder()
-  const job: CutJob = { ...options, what }
+  const job: CutJob = { ...options, node: undefined, what }
   const child = fork(CUT_PROGRAM, [JSON.stringify(job)], {
     ...OWN_GROUP,
     execPath: 'unshare',

@@ -6,22 +6,22 @@ import { besideRedis, type Row } from './beside-redis.js'
 
 /** A limit that no load reaches. */
 const HIGH = 1e12
+/** `usual` has the calls in flight without `--full`. */
 const CASES = [
-  { id: 'one-key', what: 'grants for one key', limit: HIGH, keys: 1 },
-  { id: 'many-keys', what: 'grants for 1,000 keys', limit: HIGH, keys: 1000 },
-  { id: 'new-keys', what: 'grants for new keys', limit: 100, keys: 0 },
-  { id: 'refusals', what: 'refusals for one key', limit: 10, keys: 1 },
+  { id: 'one-key', what: 'grants for one key', limit: HIGH, keys: 1, usual: [1] },
+  { id: 'many-keys', what: 'grants for 1,000 keys', limit: HIGH, keys: 1000, usual: [64] },
+  { id: 'new-keys', what: 'grants for new keys', limit: 100, keys: 0, usual: [64] },
+  { id: 'refusals', what: 'refusals for one key', limit: 10, keys: 1, usual: [] },
 ] as const
 
 export const rateLimiter: Question = {
   name: 'rate-limiter',
   title: 'How many decisions a second does a rate limit make, and how long does one take?',
-  onlyFull: true,
   absent: whyNoRedis,
   ask(contest) {
     const { vivarium, options } = contest
-    const rows = CASES.flatMap(({ id, what, limit, keys }) =>
-      (options.inFlight ?? [1, 64]).map(
+    const rows = CASES.flatMap(({ id, what, limit, keys, usual }) =>
+      (options.inFlight ?? (options.full ? [1, 64] : usual)).map(
         inFlight =>
           ({
             id: `limit-${id}-${inFlight}`,

@@ -10,13 +10,12 @@ import { besideRedis, type Row } from './beside-redis.js'
 export const topic: Question = {
   name: 'topic',
   title: 'How many messages a second reach every process, and how soon?',
-  onlyFull: true,
   absent: whyNoRedis,
   ask(contest) {
     const { vivarium, options } = contest
     const rowOf = (publishers: 1 | 3, inFlight: number): Row => ({
       id: `topic-${publishers}-${inFlight}`,
-      what: `messages of 100 bytes, ${publishers} × ${inFlight} in flight`,
+      what: `messages of 100 B, ${publishers} × ${inFlight} in flight`,
       async run(load) {
         const follower = ((await vivarium.leader()) + 1) % vivarium.hosts.length
         const all = await Promise.all(

@@ -1,7 +1,6 @@
 import { expect } from 'chai'
 import { figuresOf } from '../../../benchmarks/questions/failover/figures.js'
 import { hold, type Losses } from '../../../benchmarks/questions/failover/holder.js'
-import { checkGoals } from '../../../benchmarks/report/goals.js'
 
 const KEPT = { givenUp: false, expired: false }
 const GIVEN_UP = { givenUp: true, expired: false }
@@ -66,14 +65,6 @@ describe('the figures of a failover', () => {
       ['failover-frozen-worst', [1600]],
       ['failover-frozen-given-up', [25]],
       ['failover-frozen-expired', [12.5]],
-    ])
-  })
-
-  it('miss their goals by one bad trial', () => {
-    expect(checkGoals(figures).map(({ reached, met }) => [reached, met])).to.deep.equal([
-      ['435 ms', true],
-      ['1,600 ms', false],
-      ['25 %', false],
     ])
   })
 })

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { pageOf, type Report } from '../../../benchmarks/report/page.js'
-import { cpuText, readable, tableOf, verdictsOf } from '../../../benchmarks/report/table.js'
+import { cpuText, readable, tableOf } from '../../../benchmarks/report/table.js'
 import { figure, latency } from './figures.js'
 
 const report: Report = {
@@ -18,19 +18,14 @@ describe('table of the benchmarks', () => {
   it('has a row for each thing measured and a column for each contestant', () => {
     const figures = [figure('ZooKeeper', [10, 30, 20]), figure('vivarium', [4321.4], { serverCpuMs: [0.05] })]
     const [head, row, ...others] = tableOf(figures).split('\n')
-    expect(head!.trim().split(/\s+/)).to.deep.equal(['vivarium', 'embedded', 'ZooKeeper', 'etcd'])
-    expect(row!.split(/ {2,}/)).to.deep.equal(['set of 100 bytes (/s)', '4,321 (0.050 ms)', '–', '20', '–'])
+    expect(head!.trim().split(/\s+/)).to.deep.equal(['vivarium', 'ZooKeeper', 'ratio'])
+    expect(row!.split(/ {2,}/)).to.deep.equal(['set of 100 bytes (/s)', '4,321 (0.050 ms)', '20', '220 (140–430)'])
     expect(others).to.deep.equal([])
   })
 
-  it('names the verdicts', () => {
-    const verdict = { goal: { figure: 'set', who: 'vivarium', ratio: 3 }, what: 'set', wanted: '≥ 3 ×' } as const
-    const rows = verdictsOf([
-      { ...verdict, reached: '3.10 ×', met: true },
-      { ...verdict, reached: '1.00 ×', met: false },
-      { ...verdict, reached: undefined, met: undefined },
-    ]).split('\n')
-    expect(rows.slice(1).map(row => row.split(/ {2,}/).at(-1)!.trim())).to.deep.equal(['met', 'missed', 'no peer'])
+  it('marks the servers that had not settled', () => {
+    expect(tableOf([figure('ZooKeeper', [10], { isSettled: false })])).to.match(/ 10†\n\n† .* not settled/)
+    expect(tableOf([figure('ZooKeeper', [10], { isSettled: true })])).not.to.include('†')
   })
 
   it('shows the CPU time of a local read, too', () => {

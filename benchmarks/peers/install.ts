@@ -1,0 +1,35 @@
+/**
+ * `npm run install:bench-peers`: gets ZooKeeper 3.9 from Maven Central, and the newest Node.js LTS from npm.
+ * What cannot be had is reported. The benchmarks then use Debian's ZooKeeper, and only the running Node.js.
+ */
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, rmSync, symlinkSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { install } from '../../test/release/node-versions/install.js'
+import { ROOT } from '../root.js'
+import { NODE, ZOOKEEPER } from './installed.js'
+
+const NODE_LTS = '24.24.0'
+const COPY = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies'
+
+const pom = join(ROOT, 'benchmarks/peers/pom.xml')
+const markers = `-DmarkersDirectory=${join(ZOOKEEPER, 'markers')}`
+rmSync(ZOOKEEPER, { recursive: true, force: true })
+const maven = spawnSync('mvn', ['-B', '-q', '-f', pom, COPY, `-DoutputDirectory=${join(ZOOKEEPER, 'lib')}`, markers], {
+  stdio: 'inherit',
+})
+if (maven.status === 0) console.log(`ZooKeeper: ${ZOOKEEPER}`)
+else {
+  rmSync(ZOOKEEPER, { recursive: true, force: true })
+  const reason = maven.error === undefined ? 'Maven has failed' : 'apt-get install maven'
+  console.log(`skipped: ZooKeeper 3.9 (${reason}). The benchmarks use Debian's package`)
+}
+
+const node = await install(NODE_LTS)
+if ('skipped' in node) console.log(`skipped: ${node.skipped}`)
+else {
+  mkdirSync(dirname(NODE), { recursive: true })
+  rmSync(NODE, { force: true })
+  symlinkSync(node.binary, NODE)
+  console.log(`Node.js ${node.version}: ${NODE}`)
+}

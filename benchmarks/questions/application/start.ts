@@ -1,0 +1,31 @@
+/** Question: what does a lone peer on disk add to the start of Node.js, up to its first write? */
+import { inTurns, newerNode } from '../../contest.js'
+import type { Contestant, Figure, FreshQuestion } from '../../question.js'
+import { type Start, startAboveBare } from '../../starts.js'
+
+/** A start is short, so it gets more rounds. */
+const STARTS_PER_ROUND = 3
+const ROWS = [
+  { key: 'ms', what: 'start to first write, above bare Node.js', unit: 'ms' },
+  { key: 'cpuMs', what: 'start: CPU time', unit: 'ms' },
+  { key: 'files', what: 'start: loaded', unit: 'files' },
+  { key: 'mib', what: 'start: resident memory', unit: 'MiB' },
+] as const
+
+export const start: FreshQuestion = {
+  name: 'start',
+  title: 'What does a lone peer on disk add to the start of Node.js, up to its first write?',
+  async askFresh(options) {
+    const turns = new Map<Contestant, () => Promise<Start>>([['vivarium', () => startAboveBare()]])
+    const node = newerNode(options)
+    if (node !== undefined) turns.set('LTS', () => startAboveBare(node))
+    // The first start reads the files from the disk.
+    for (const turn of turns.values()) await turn()
+    const results = await inTurns({ ...options, rounds: STARTS_PER_ROUND * options.rounds }, 'start', turns)
+    return ROWS.flatMap(({ key, what, unit }) =>
+      [...results].map(([who, starts]): Figure => {
+        return { id: `start-${key}`, what, who, unit, better: 'lower', rounds: starts.map(each => each[key]) }
+      }),
+    )
+  },
+}

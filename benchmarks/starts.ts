@@ -1,0 +1,44 @@
+/** Times one start of programs/first-write.ts, for the question `start` and for the guard. */
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { monotonicMs } from './machine.js'
+import { removeFolder, temporaryFolder } from './processes.js'
+
+const OWN_PROGRAM = fileURLToPath(new URL('./programs/first-write.js', import.meta.url))
+
+/** The state of the process at its first write. */
+export interface Started {
+  /** In ms of the monotonic clock. */
+  readonly at: number
+  readonly cpuMs: number
+  /** Resident memory. */
+  readonly mib: number
+  /** The files of code that it has loaded. */
+  readonly files: number
+}
+
+export interface Start extends Omit<Started, 'at'> {
+  readonly ms: number
+}
+
+/** The start of a peer, less that of bare Node.js just before it. */
+export async function startAboveBare(node = process.execPath, program = OWN_PROGRAM): Promise<Start> {
+  const folder = await temporaryFolder()
+  try {
+    const bare = await timed(node, [program])
+    const peer = await timed(node, [program, join(folder, 'data')])
+    const above = (key: keyof Start) => peer[key] - bare[key]
+    return { ms: above('ms'), cpuMs: above('cpuMs'), mib: above('mib'), files: above('files') }
+  } finally {
+    await removeFolder(folder)
+  }
+}
+
+async function timed(node: string, args: readonly string[]): Promise<Start> {
+  const begun = monotonicMs()
+  const { stdout } = await promisify(execFile)(node, args)
+  const { at, ...rest } = JSON.parse(stdout.split('\n').at(-1)!) as Started
+  return { ms: at - begun, ...rest }
+}

@@ -1,0 +1,74 @@
+import { expect } from 'chai'
+import type { Figure } from '../../../benchmarks/question.js'
+import { rowsOf } from '../../../benchmarks/report/comparisons.js'
+import { filledPage } from '../../../benchmarks/report/markdown.js'
+import type { Report } from '../../../benchmarks/report/page.js'
+import { peersAhead } from '../../../benchmarks/report/table.js'
+import { figure } from './figures.js'
+
+const ratioOf = (...figures: Figure[]) => rowsOf(figures)[0]!.ratio
+const LESS = { better: 'lower', unit: 'ms' } as const
+
+describe('a ratio of the benchmarks', () => {
+  it('is the quotient of the medians, with the range of the rounds', () => {
+    // The median of the rounds' ratios would be 4.
+    const ratio = ratioOf(figure('vivarium', [400, 500, 1200]), figure('ZooKeeper', [100, 200, 300]))
+    expect(ratio).to.deep.equal({ value: 2.5, low: 2.5, high: 4 })
+  })
+
+  it('is to the better peer, which is the lower one where less is better', () => {
+    const figures = [figure('vivarium', [10]), figure('LTS', [1]), figure('ZooKeeper', [40]), figure('etcd', [20])]
+    expect(ratioOf(...figures)!.value).to.equal(0.25)
+    expect(ratioOf(...figures.map(each => ({ ...each, ...LESS })))!.value).to.equal(0.5)
+  })
+
+  it('spans all pairs of trials if their numbers differ', () => {
+    const ratio = ratioOf(figure('vivarium', [10, 20, 30], LESS), figure('etcd', [100], LESS))
+    expect(ratio).to.deep.equal({ value: 0.2, low: 0.1, high: 0.3 })
+  })
+
+  it('is left out without a peer, and for a figure of 0', () => {
+    expect(ratioOf(figure('vivarium', [300]), figure('embedded', [100]))).to.equal(undefined)
+    expect(ratioOf(figure('vivarium', [0], LESS), figure('etcd', [0], LESS))).to.equal(undefined)
+  })
+
+  it('comes with the name of each peer that is ahead', () => {
+    const figures = [figure('vivarium', [20]), figure('embedded', [1]), figure('ZooKeeper', [10]), figure('etcd', [30])]
+    expect(peersAhead(figures)).to.deep.equal(['etcd is ahead in "set of 100 bytes": 30/s to 20/s'])
+    expect(peersAhead(figures.map(each => ({ ...each, ...LESS })))).to.deep.equal([
+      'ZooKeeper is ahead in "set of 100 bytes": 10 ms to 20 ms',
+    ])
+  })
+})
+
+describe('a page with places for figures', () => {
+  const reportOf = (...figures: Figure[]): Report => {
+    return { machine: '2 cores', programs: [], absent: [], at: '2026-01-01', command: 'bench', figures, elections: [] }
+  }
+  const report = reportOf(
+    figure('vivarium', [10, 20, 30], { question: 'writes' }),
+    figure('etcd', [40, 40, 40], { question: 'writes' }),
+    figure('vivarium', [1], { id: 'get', question: 'reads' }),
+  )
+  const page = 'above\n<!-- figures: writes -->\nold\n<!-- end -->\nbelow\n'
+
+  it('gets the table of a question, with the peer that is ahead in bold', () => {
+    expect(filledPage(page, [report]).split('\n')).to.deep.equal([
+      ...['above', '<!-- figures: writes -->', ''],
+      '| | vivarium | etcd | ratio |',
+      '| --- | --- | --- | --- |',
+      '| set of 100 bytes (/s) | 20 | **40** | 0.50 (0.25–0.75) |',
+      ...['', '<!-- end -->', 'below', ''],
+    ])
+  })
+
+  it('keeps no figure of an earlier run', () => {
+    expect(filledPage(filledPage(page, [report]), [reportOf()])).to.equal(
+      page.replace('old', '\nNot measured in this run.\n'),
+    )
+  })
+
+  it('lists the rows that a peer leads', () => {
+    expect(filledPage('<!-- ahead -->\n<!-- end -->', [report])).to.include('\n\n- etcd: set of 100 bytes\n\n')
+  })
+})
