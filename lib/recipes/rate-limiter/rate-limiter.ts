@@ -67,12 +67,7 @@ const checks: Checks<RateLimiterOptions> = {
   ...storeChecks,
 }
 
-const UNAVAILABLE: readonly ErrorCode[] = [
-  'OPERATION_TIMEOUT',
-  'NOT_READ_ONLY',
-  'QUOTA_EXCEEDED',
-  'STORAGE_LOW',
-]
+const UNAVAILABLE: readonly ErrorCode[] = ['OPERATION_TIMEOUT', 'NOT_READ_ONLY', 'QUOTA_EXCEEDED', 'STORAGE_LOW']
 /** The longest wait before another attempt, if it is unknown when tokens will be free. */
 const RETRY_MS = 1000
 const WARNING_INTERVAL_MS = 60_000
