@@ -91,7 +91,7 @@ export function internalsOf(client: object): ClientInternals {
   if (internals === undefined)
     throw new ZooKeeperError(
       'BAD_ARGUMENTS',
-      'a recipe needs a client, as does settings(): take one from peer.client() or connect()',
+      'a recipe needs a client, as does settings(): await start(), peer.client() or connect()',
     )
   return internals
 }
