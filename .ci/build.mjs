@@ -29,7 +29,7 @@ if (!existsSync(STAMP) || readFileSync(STAMP, 'utf8') !== stamp) {
     // The compiler has printed its errors.
     process.exit(1)
   }
-  await import('./commonjs.mjs')
+  await import('./package-files.mjs')
   await import('./traced-files.mjs')
   writeFileSync(STAMP, stamp)
 }

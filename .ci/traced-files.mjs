@@ -6,7 +6,7 @@ import { posix } from 'node:path'
 writeFileSync(
   'dist/lib/traced-files.js',
   `// Never run. File tracers follow these imports.
-import 'classic-level'
+import './chunks/classic-level.cjs'
 import './worker-main.js'
 import './monitoring/admin/page/main.js'
 `,

@@ -487,6 +487,7 @@ export async function openResolved<T>(
     waits: resolved.wait,
     warn: (message, fields) => channel.warn?.(message, fields),
     blockingCause: () => channel.blockingCause?.(),
+    onClosed: listener => session.onClosed(listener),
     get session() {
       return session.held.present
     },

@@ -6,13 +6,14 @@
  * - Subscribers run in their own microtasks, never inside a batch of the peer.
  */
 
-import { defer, distinctUntilChanged, map, merge, type Observable, of, Subject } from 'rxjs'
+import type { Observable, Subject } from 'rxjs'
 import { awaitClosing } from '../client/calls/closing.js'
 import { isSameList } from '../client/calls/member-reads.js'
 import { type ReconfigureOptions, readChange } from '../client/calls/reconfigure.js'
 import type { Channel } from '../client/channel/channel.js'
 import { type Client, openClient } from '../client/client.js'
 import { internalsOf, type LeaseLoss } from '../client/session/client-internals.js'
+import { rxjs } from '../client/streams/rxjs.js'
 import { type CallOptions, type ClientOptions, callNames, checkCallOptions } from '../client/values/client-options.js'
 import { ZooKeeperError } from '../model/errors.js'
 import type { Health } from '../model/health-causes.js'
@@ -46,6 +47,8 @@ type Options = Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport' | 'pro
 export interface ClientAccess {
   channel(): Channel
   leaseLost(reason: LeaseLoss): void
+  /** Calls back once, with the last status. Unlike `status$` it does not load RxJS. */
+  onEnded(listener: (status: StatusReport) => void): void
 }
 
 export const clientAccess = new WeakMap<OpenedPeer, ClientAccess>()
@@ -62,7 +65,8 @@ export class OpenedPeer extends PeerClass {
   readonly #peer: RunningPeer
   readonly #options: Options
   readonly #id: PeerId
-  readonly #status = new Subject<StatusReport>()
+  #status: Subject<StatusReport> | undefined
+  readonly #onEnded: ((status: StatusReport) => void)[] = []
   readonly #metrics: MetricsReader
 
   /** @internal Use `Peer.open`. */
@@ -74,11 +78,16 @@ export class OpenedPeer extends PeerClass {
     offerInspection(this, question => peer.inspect(question))
     this.#id = peer.reported().id
     this.#metrics = new MetricsReader(peer, options.clock)
-    clientAccess.set(this, { channel: () => peer.channel(undefined), leaseLost: this.#metrics.leaseLost })
+    clientAccess.set(this, {
+      channel: () => peer.channel(undefined),
+      leaseLost: this.#metrics.leaseLost,
+      onEnded: listener => (peer.lifecycle.ended ? listener(this.status) : void this.#onEnded.push(listener)),
+    })
     peer.onChange(() => {
+      if (peer.lifecycle.ended) for (const listener of this.#onEnded.splice(0)) listener(peer.reported())
       // A status lists every member, and a voter of a large fleet has many changes.
-      if (this.#status.observed) this.#status.next(publicStatus(peer.reported()))
-      if (peer.lifecycle.ended) this.#status.complete()
+      if (this.#status?.observed) this.#status.next(publicStatus(peer.reported()))
+      if (peer.lifecycle.ended) this.#status?.complete()
     })
   }
 
@@ -178,9 +187,10 @@ export class OpenedPeer extends PeerClass {
    */
   get status$(): Observable<StatusReport> {
     const peer = this.#peer
-    return defer(() =>
-      peer.lifecycle.ended ? of(this.status) : merge(this.#status, of(publicStatus(peer.reported()))),
-    )
+    const { defer, merge, of, Subject } = rxjs()
+    this.#status ??= new Subject()
+    const changes = this.#status
+    return defer(() => (peer.lifecycle.ended ? of(this.status) : merge(changes, of(publicStatus(peer.reported())))))
   }
 
   /**
@@ -190,6 +200,7 @@ export class OpenedPeer extends PeerClass {
    * @example peer.leader$.subscribe(leader => console.log(leader ?? 'no leader'))
    */
   get leader$(): Observable<PeerId | undefined> {
+    const { distinctUntilChanged, map } = rxjs()
     return this.status$.pipe(
       map(status => status.leader),
       distinctUntilChanged(),
@@ -204,6 +215,7 @@ export class OpenedPeer extends PeerClass {
    * peer.members$.subscribe(members => console.log(members.filter(isGone).map(({ id }) => id)))
    */
   get members$(): Observable<readonly MemberReport[]> {
+    const { distinctUntilChanged, map } = rxjs()
     return this.status$.pipe(
       map(status => status.members),
       distinctUntilChanged(sameMembers),
@@ -225,6 +237,7 @@ export class OpenedPeer extends PeerClass {
    * @example peer.memberList$.subscribe(({ members }) => console.log(Object.keys(members)))
    */
   get memberList$(): Observable<MemberList> {
+    const { distinctUntilChanged, map } = rxjs()
     return this.status$.pipe(
       map(status => status.memberList),
       distinctUntilChanged(isSameList),

@@ -38,5 +38,6 @@ export interface BackendDependencies {
 /** Calls back when the client has ended, with the error unless it was closed. */
 export function onEnd(client: Client<unknown>, ended: (failure?: ZooKeeperError) => void): void {
   const report = (end: ZooKeeperError) => ended(end.code === 'CLOSED' ? undefined : end)
-  client.state$.subscribe({ complete: () => void internalsOf(client).nextSession({}).catch(report) })
+  const internals = internalsOf(client)
+  internals.onClosed!(() => void internals.nextSession({}).catch(report))
 }

@@ -93,11 +93,11 @@ class OwnPeer implements Backend {
   }
 
   #opened(peer: OpenedPeer): void {
-    const { channel, leaseLost } = clientAccess.get(peer)!
+    const { channel, leaseLost, onEnded } = clientAccess.get(peer)!
     this.peer = peer
     internalsOf(this.client).leaseLost = leaseLost
     this.#channel.settle(channel())
-    peer.status$.subscribe(({ state, error }) => {
+    onEnded(({ state, error }) => {
       if (state === 'closed') this.#dependencies.ended()
       if (state === 'failed')
         this.#dependencies.ended(

@@ -44,7 +44,19 @@ export const layers: readonly Layer[] = [
   { name: 'model', may: [] },
   { name: 'model/crc32', files: ['lib/model/crc32.ts'], may: ['node:zlib'], reason: 'a pure function, for long input' },
   { name: 'model/codec', may: ['model/*', 'node:buffer'] },
-  { name: 'model/cbor', files: ['lib/model/codec/cbor.ts'], may: ['model/codec', 'cbor-x'] },
+  {
+    name: 'model/cbor',
+    files: ['lib/model/codec/cbor.ts'],
+    may: ['model/codec', 'model/packages'],
+    mayAsType: ['cbor-x'],
+  },
+  {
+    name: 'model/packages',
+    files: ['lib/model/require-package.ts'],
+    may: ['node:module'],
+    mayAsType: ['cbor-x', 'rxjs'],
+    reason: 'loads a dependency at its first use',
+  },
 
   { name: 'platform', may: [], mayAsType: ['platform/system'] },
   {
@@ -127,7 +139,11 @@ export const layers: readonly Layer[] = [
     reason: 'Node.js takes a lock on a file by a command or a socket',
   },
 
-  { name: 'client', may: ['platform', 'platform/secrets', 'platform/tracing', 'rxjs'], mayAsType: ['platform/system'] },
+  {
+    name: 'client',
+    may: ['model/packages', 'platform', 'platform/secrets', 'platform/tracing', 'rxjs'],
+    mayAsType: ['platform/system'],
+  },
   {
     name: 'client/folder',
     may: ['platform', 'platform/package', 'client', 'client/parsers', 'node:buffer', ...FILES],

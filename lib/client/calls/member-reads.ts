@@ -2,14 +2,15 @@
  * Reads the committed member list. vivarium keeps a dynamic configuration in full in a znode of its own. Without one,
  * and on Apache ZooKeeper, the list is parsed from `/zookeeper/config`. The chroot does not apply.
  */
-import { combineLatest, distinctUntilChanged, map, type Observable } from 'rxjs'
+import type { Observable } from 'rxjs'
 import { type MemberList, toMemberList } from '../../model/members/member-entries.js'
 import { type DynamicConfig, isDynamicConfig, MEMBERS_PATH, parseAs } from '../../model/members/member-list.js'
 import { readConfigText } from '../../model/members/server-lines.js'
 import { replyError } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
 import type { CallScope } from '../session/session-types.js'
-import { AwaitableStream } from '../streams/awaitable-stream.js'
+import { awaitable } from '../streams/awaitable-stream.js'
+import { rxjs } from '../streams/rxjs.js'
 import type { Streams } from '../streams/streams.js'
 import { raw } from '../values/codec.js'
 
@@ -29,11 +30,12 @@ export async function readList(session: Session, scope: CallScope): Promise<Dyna
 }
 
 export function observeList(session: Session, streams: Streams): Observable<MemberList> {
+  const { combineLatest, distinctUntilChanged, map } = rxjs()
   const lists = combineLatest(PATHS.map(path => streams.data(path, raw, path))).pipe(
     map(states => toMemberList(listIn(states.map(({ value }) => value)))),
     distinctUntilChanged(isSameList),
   )
-  return new AwaitableStream(lists, () => session.end)
+  return awaitable(lists, () => session.end)
 }
 
 export function isSameList(one: MemberList, other: MemberList): boolean {

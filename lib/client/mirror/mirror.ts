@@ -6,7 +6,7 @@
  * - After it has ended, a mirror keeps its last values and its state is `stale`.
  */
 
-import { Observable } from 'rxjs'
+import type { Observable } from 'rxjs'
 import { ZooKeeperError } from '../../model/errors.js'
 import { zxidToBigint } from '../../model/zxid.js'
 import { withCurrentStack } from '../../platform/caller.js'
@@ -17,7 +17,8 @@ import type { ClientInternals } from '../session/client-internals.js'
 import type { Session } from '../session/session.js'
 import { endedBy } from '../session/session-end.js'
 import type { CallScope } from '../session/session-types.js'
-import { AwaitableStream } from '../streams/awaitable-stream.js'
+import { awaitable } from '../streams/awaitable-stream.js'
+import { rxjs } from '../streams/rxjs.js'
 import type { Streams } from '../streams/streams.js'
 import type { Chroot } from '../values/chroot.js'
 import { badArguments, type CallOptions, checkCodec } from '../values/client-options.js'
@@ -222,6 +223,7 @@ export class Mirror<T> implements AsyncDisposable {
   }
 
   #stream<V>(subscribers: () => Subscribers<V>, emptied?: (subscribers: Subscribers<V>) => void): Observable<V> {
+    const { Observable } = rxjs()
     const source = new Observable<V>(subscriber => {
       if (this.#end !== undefined) {
         subscriber.error(this.#end)
@@ -234,7 +236,7 @@ export class Mirror<T> implements AsyncDisposable {
         if (joined.size === 0) emptied?.(joined)
       }
     })
-    return new AwaitableStream(source, () => this.#end)
+    return awaitable(source, () => this.#end)
   }
 
   #missing(name: string): undefined {

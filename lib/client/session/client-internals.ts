@@ -47,6 +47,8 @@ export interface ClientInternals {
   warn(message: string, fields: Readonly<Record<string, unknown>>): void
   /** Why the client cannot attach, if its channel knows. */
   blockingCause?(): string | undefined
+  /** Calls back once, when `state$` completes. It does not load RxJS. */
+  onClosed?(listener: () => void): void
   /** Counts a lost lease. Set by the peer that opened the client. */
   leaseLost?: (reason: LeaseLoss) => void
   /** The current session. Undefined while the client renews its session, and after the client has ended. */

@@ -5,11 +5,12 @@
  * - A session that has ended never becomes current again.
  */
 
-import { BehaviorSubject, filter, type Observable } from 'rxjs'
+import type { Observable } from 'rxjs'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { queueMicrotask } from '../../platform/timers.js'
 import { waitFor } from '../../platform/waits.js'
+import { ObservedValue, rxjs } from '../streams/rxjs.js'
 import type { HeldSession, SessionWait } from './client-internals.js'
 import { endedBy } from './session-end.js'
 import type { SessionInfo } from './session-types.js'
@@ -63,7 +64,7 @@ class Held implements HeldSession {
 export class HeldSessions {
   readonly #clock: ClientClock
   readonly #waiting = new Set<() => void>()
-  readonly #sessions = new BehaviorSubject<SessionInfo | undefined>(undefined)
+  readonly #sessions = new ObservedValue<SessionInfo | undefined>(undefined)
   #present: Held | undefined
   #end: ZooKeeperError | undefined
 
@@ -73,7 +74,7 @@ export class HeldSessions {
 
   /** The current session, then each new one. Completes when the client has ended. */
   get session$(): Observable<SessionInfo> {
-    return this.#sessions.pipe(filter(session => session !== undefined))
+    return this.#sessions.value$.pipe(rxjs().filter(session => session !== undefined))
   }
 
   get present(): HeldSession | undefined {

@@ -3,7 +3,7 @@
  * After `close()` no timer, attachment or pending call is left (R3).
  */
 
-import { BehaviorSubject, defer, type Observable, of } from 'rxjs'
+import type { Observable } from 'rxjs'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { AuthRequest, LookUpRequest, Request } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
@@ -13,6 +13,7 @@ import { withCallers } from '../../platform/caller.js'
 import type { TracedCall } from '../../platform/tracing/call-spans.js'
 import type { Channel } from '../channel/channel.js'
 import { backOffMs, type ClientRandom } from '../channel/retry.js'
+import { ObservedValue, rxjs } from '../streams/rxjs.js'
 import type { ResolvedOptions } from '../values/client-options.js'
 import type { FeedGate } from './feed-gate.js'
 import { HeldSessions } from './held-sessions.js'
@@ -29,7 +30,8 @@ export class Session {
   readonly held: HeldSessions
   readonly #options: ResolvedOptions<unknown>
   readonly #random: ClientRandom
-  readonly #state = new BehaviorSubject<ClientState>('connecting')
+  readonly #state = new ObservedValue<ClientState>('connecting')
+  readonly #onClosed: (() => void)[] = []
   readonly #timers: SessionTimers
   readonly #reconnector: Reconnector
   readonly #calls: SessionCalls
@@ -84,8 +86,14 @@ export class Session {
   }
 
   get state$(): Observable<ClientState> {
+    const { defer, of } = rxjs()
     // A completed BehaviorSubject does not emit its last value.
-    return defer(() => (this.#state.value === 'closed' ? of<ClientState>('closed') : this.#state))
+    return defer(() => (this.#state.value === 'closed' ? of<ClientState>('closed') : this.#state.value$))
+  }
+
+  onClosed(listener: () => void): void {
+    if (this.#state.value === 'closed') listener()
+    else this.#onClosed.push(listener)
   }
 
   /** The current session, or the last one while there is none. */
@@ -262,7 +270,9 @@ export class Session {
     const orderly = this.#reconnector.closing || end.code === 'CLOSED'
     this.#listener?.ended(orderly ? undefined : this.#end)
     this.#setState(this.#end.code === 'SESSION_EXPIRED' && !this.#reconnector.closing ? 'expired' : 'closed')
-    if (this.#state.value === 'closed') this.#state.complete()
+    if (this.#state.value !== 'closed') return
+    for (const listener of this.#onClosed.splice(0)) listener()
+    this.#state.complete()
   }
 
   #setState(state: ClientState): void {

@@ -11,7 +11,7 @@ import { ZooKeeperError } from '../../model/errors.js'
 import type { Mirror, MirrorState } from '../mirror/mirror.js'
 import { Subscribers } from '../mirror/subscribers.js'
 import type { ClientInternals } from '../session/client-internals.js'
-import { AwaitableStream } from '../streams/awaitable-stream.js'
+import { awaitable } from '../streams/awaitable-stream.js'
 import { badArguments } from '../values/client-options.js'
 import { invalidData } from '../values/codec.js'
 import { deepFreeze, type Frozen, isPlainObject, withSameParts } from '../values/frozen.js'
@@ -198,7 +198,7 @@ export class Settings<T, Value = Frozen<T>> implements AsyncDisposable {
       subscriber.error(closed())
       return undefined
     })
-    return new AwaitableStream(source, () => (this.#end === undefined ? undefined : closed()))
+    return awaitable(source, () => (this.#end === undefined ? undefined : closed()))
   }
 }
 

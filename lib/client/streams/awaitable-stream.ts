@@ -5,36 +5,50 @@
  * - With this stream, and any stream piped from it, the promise rejects with the session's error instead: CLOSED.
  * - All other subscribers see an ordinary observable.
  */
-import { EmptyError, Observable, Subscriber, type Subscription, throwIfEmpty } from 'rxjs'
+import type { Observable, Subscriber, Subscription } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'
+import { rxjs } from './rxjs.js'
 
-export class AwaitableStream<T> extends Observable<T> {
-  readonly #source: Observable<T>
-  readonly #end: () => ZooKeeperError | undefined
+type End = () => ZooKeeperError | undefined
+type StreamClass = new <T>(source: Observable<T>, end: End) => Observable<T>
 
-  /** @param end returns why the session has ended, or undefined while it lives. */
-  constructor(source: Observable<T>, end: () => ZooKeeperError | undefined) {
-    super(subscriber => source.subscribe(subscriber))
-    this.#source = source
-    this.#end = end
-  }
+let Stream: StreamClass | undefined
 
-  /** Operators get the plain source, because `share` subscribes in the same way as `firstValueFrom`. */
-  override pipe(...operators: readonly unknown[]): never {
-    const piped = (this.#source.pipe as (...operators: readonly unknown[]) => unknown)(...operators)
-    const isPlain = piped instanceof Observable && Object.getPrototypeOf(piped) === Observable.prototype
-    return (isPlain ? new AwaitableStream(piped, this.#end) : piped) as never
-  }
+/** @param end returns why the session has ended, or undefined while it lives. */
+export function awaitable<T>(source: Observable<T>, end: End): Observable<T> {
+  Stream ??= defineStream()
+  return new Stream(source, end)
+}
 
-  override subscribe(...observer: readonly unknown[]): Subscription {
-    if (!isPromise(observer[0]))
-      return (super.subscribe as (...observer: readonly unknown[]) => Subscription)(...observer)
-    return this.#source.pipe(throwIfEmpty(() => this.#end() ?? new EmptyError())).subscribe(observer[0])
-  }
+function defineStream(): StreamClass {
+  const { EmptyError, Observable, throwIfEmpty } = rxjs()
+  return class AwaitableStream<T> extends Observable<T> {
+    readonly #source: Observable<T>
+    readonly #end: End
 
-  /** Resolves when the stream completes, with or without a value. */
-  override forEach(next: (value: T) => void): Promise<void> {
-    return this.#source.forEach(next)
+    constructor(source: Observable<T>, end: End) {
+      super(subscriber => source.subscribe(subscriber))
+      this.#source = source
+      this.#end = end
+    }
+
+    /** Operators get the plain source, because `share` subscribes in the same way as `firstValueFrom`. */
+    override pipe(...operators: readonly unknown[]): never {
+      const piped = (this.#source.pipe as (...operators: readonly unknown[]) => unknown)(...operators)
+      const isPlain = piped instanceof Observable && Object.getPrototypeOf(piped) === Observable.prototype
+      return (isPlain ? new AwaitableStream(piped, this.#end) : piped) as never
+    }
+
+    override subscribe(...observer: readonly unknown[]): Subscription {
+      if (!isPromise(observer[0]))
+        return (super.subscribe as (...observer: readonly unknown[]) => Subscription)(...observer)
+      return this.#source.pipe(throwIfEmpty(() => this.#end() ?? new EmptyError())).subscribe(observer[0])
+    }
+
+    /** Resolves when the stream completes, with or without a value. */
+    override forEach(next: (value: T) => void): Promise<void> {
+      return this.#source.forEach(next)
+    }
   }
 }
 
@@ -44,7 +58,7 @@ export class AwaitableStream<T> extends Observable<T> {
  * RxJS has no public way to distinguish them. If its fields change, promises reject with EmptyError again.
  */
 function isPromise(observer: unknown): observer is Subscriber<unknown> {
-  if (!(observer instanceof Subscriber)) return false
+  if (!(observer instanceof rxjs().Subscriber)) return false
   const { destination } = observer as unknown as { destination?: { partialObserver?: { error?: unknown } } }
   return typeof destination?.partialObserver?.error === 'function'
 }

@@ -6,9 +6,10 @@
  * - After `AT_ONCE_MAX` consecutive failures, a renewed subscription backs off, from 20 ms up to 2 s.
  * - If the session has ended, the subscription completes.
  */
-import { concat, defer, EMPTY, Observable, tap } from 'rxjs'
+import type { Observable } from 'rxjs'
 import { queueMicrotask } from '../../platform/timers.js'
 import type { Session } from '../session/session.js'
+import { rxjs } from './rxjs.js'
 
 /** How many synchronous resubscriptions of one stream may fail in a row before the back-off begins. */
 const AT_ONCE_MAX = 100
@@ -24,6 +25,7 @@ export class Resubscriptions {
 
   /** @param stream the name of the stream. Failures of the same stream are counted together. */
   paced<T>(stream: string, source: Observable<T>): Observable<T> {
+    const { concat, defer, EMPTY, tap } = rxjs()
     return defer(() => {
       let failures = this.#failures.get(stream) ?? 0
       const counted = source.pipe(
@@ -52,6 +54,7 @@ export class Resubscriptions {
 
   /** Completes after the back-off, or when the session ends. */
   #pause(attempt: number): Observable<never> {
+    const { Observable } = rxjs()
     return new Observable(subscriber => {
       const over = (): void => subscriber.complete()
       subscriber.add(this.#session.retryLater(attempt, over))

@@ -5,8 +5,9 @@
  * - If the last state is new enough, the subscriber gets it at once. Otherwise it gets the next one read.
  * - A subscriber causes no read of its own.
  */
-import { Observable, type Subscriber } from 'rxjs'
+import type { Observable, Subscriber } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'
+import { rxjs } from './rxjs.js'
 
 /** Receives the states that a source reads. A subscriber is "waiting" until it has its first state. */
 export interface StateSink<V> {
@@ -32,6 +33,7 @@ export interface StateSource<V> {
 /** @param ended is called when the source has ended. The next subscriber needs a new one. */
 export function sharedState<V>(start: (sink: StateSink<V>) => StateSource<V>, ended: () => void): Observable<V> {
   const shared = new SharedState(start, ended)
+  const { Observable } = rxjs()
   return new Observable(subscriber => shared.join(subscriber))
 }
 

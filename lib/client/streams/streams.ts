@@ -5,7 +5,7 @@
  * - A value that does not decode ends only the streams with that codec (CODEC_ERROR), or is reported in their states.
  */
 
-import { defer, map, Observable, throwError } from 'rxjs'
+import type { Observable } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'
 import { withJsonForm } from '../../model/json-form.js'
 import type { AddWatchMode } from '../../model/messages/request.js'
@@ -15,10 +15,11 @@ import type { Session } from '../session/session.js'
 import type { Chroot } from '../values/chroot.js'
 import { type Codec, decodeState } from '../values/codec.js'
 import { type Stat, toStat } from '../values/stat.js'
-import { AwaitableStream } from './awaitable-stream.js'
+import { awaitable } from './awaitable-stream.js'
 import { type ChangeRecord, type ChangesOptions, type FeedTarget, followChanges } from './changes.js'
 import { type Observed, type Projection, type StreamSink, type ZnodeState, ZnodeStream } from './observe.js'
 import { Resubscriptions } from './resubscriptions.js'
+import { rxjs } from './rxjs.js'
 import { type StateSink, type StateSource, sharedState } from './shared-state.js'
 import { type SubtreeEntries, SubtreeStream } from './subtree.js'
 import { WatchedFeed } from './watched-feed.js'
@@ -88,7 +89,7 @@ export class Streams {
 
   data<T>(path: string, codec: Codec<T>, clientPath: string): Observable<DataState<T>> {
     const states = this.#observe(path, 'data$').pipe(
-      map(({ state, zxid, stale }): DataState<T> => {
+      rxjs().map(({ state, zxid, stale }): DataState<T> => {
         if (state === undefined) return { exists: false, value: undefined, stat: undefined, ...origin(zxid, stale) }
         return {
           exists: true,
@@ -98,27 +99,27 @@ export class Streams {
         }
       }),
     )
-    return this.#exposed(`data$ ${path}`, states.pipe(map(withJsonForm)))
+    return this.#exposed(`data$ ${path}`, states.pipe(rxjs().map(withJsonForm)))
   }
 
   exists(path: string): Observable<ExistsState> {
     const states = this.#observe(path, 'exists$').pipe(
-      map(({ state, zxid, stale }): ExistsState => {
+      rxjs().map(({ state, zxid, stale }): ExistsState => {
         if (state === undefined) return { exists: false, stat: undefined, ...origin(zxid, stale) }
         return { exists: true, stat: toStat(state.stat), ...origin(zxid, stale) }
       }),
     )
-    return this.#exposed(`exists$ ${path}`, states.pipe(map(withJsonForm)))
+    return this.#exposed(`exists$ ${path}`, states.pipe(rxjs().map(withJsonForm)))
   }
 
   children(path: string): Observable<ChildrenState> {
     const states = this.#observe(path, 'children$').pipe(
-      map(({ state, zxid, stale }): ChildrenState => {
+      rxjs().map(({ state, zxid, stale }): ChildrenState => {
         if (state === undefined) return { exists: false, children: [], stat: undefined, ...origin(zxid, stale) }
         return { exists: true, children: [...state.children], stat: toStat(state.stat), ...origin(zxid, stale) }
       }),
     )
-    return this.#exposed(`children$ ${path}`, states.pipe(map(withJsonForm)))
+    return this.#exposed(`children$ ${path}`, states.pipe(rxjs().map(withJsonForm)))
   }
 
   /** Starts the channel's own feed, or else a watch-based one. Returns a function that stops it. */
@@ -136,11 +137,11 @@ export class Streams {
       'persistentRecursive',
       sink => new SubtreeStream(this.#session, path, sink),
     )
-    const states = defer(() => {
+    const states = rxjs().defer(() => {
       // An unchanged entry is decoded once per subscriber, not once per emission.
       const decoded = new WeakMap<FollowedZnode, SubtreeZnode<T>>()
       return shared.pipe(
-        map(({ state, zxid, stale }): SubtreeState<T> => {
+        rxjs().map(({ state, zxid, stale }): SubtreeState<T> => {
           const znodes = new Map<string, SubtreeZnode<T>>()
           for (const [serverPath, entry] of state) {
             const clientPath = chroot.toClient(serverPath)
@@ -155,7 +156,7 @@ export class Streams {
         }),
       )
     })
-    return this.#exposed(`subtree$ ${path}`, states.pipe(map(withJsonForm)))
+    return this.#exposed(`subtree$ ${path}`, states.pipe(rxjs().map(withJsonForm)))
   }
 
   events(path: string, recursive: boolean, chroot: Chroot): Observable<ZnodeEvent> {
@@ -218,20 +219,21 @@ export class Streams {
 
   /** A separate stream for each subscriber. */
   #started<V>(start: (sink: StreamSink<V>) => () => void): Observable<V> {
+    const { Observable } = rxjs()
     return this.#unlessEnded(() => new Observable<V>(subscriber => start(subscriber)))
   }
 
   /** A subscription after the session's end fails. */
   #unlessEnded<V>(stream: () => Observable<V>): Observable<V> {
-    return defer(() => {
+    return rxjs().defer(() => {
       const { end } = this.#session
-      return end === undefined ? stream() : throwError(() => end)
+      return end === undefined ? stream() : rxjs().throwError(() => end)
     })
   }
 
   /** Rate-limits resubscriptions, and gives `firstValueFrom` the error that ended the session. */
   #exposed<V>(name: string, source: Observable<V>): Observable<V> {
-    return new AwaitableStream(this.#resubscriptions.paced(name, source), () => this.#session.end)
+    return awaitable(this.#resubscriptions.paced(name, source), () => this.#session.end)
   }
 }
 

@@ -7,15 +7,16 @@
  * client/ may not import this file. It is injected by `makeCodec('cbor', encodeCborValue, decodeCborValue)`.
  */
 
-import { Decoder, Encoder } from 'cbor-x'
+import type { Decoder, Encoder } from 'cbor-x'
 import { hasCode, ZooKeeperError } from '../errors.js'
+import { requirePackage } from '../require-package.js'
 import { CBOR_DEPTH_MAX, scanCbor } from './cbor-scan.js'
 
 /** No records, which cbor-x would compile. No tag on byte strings, which are read as copies. */
 const options = { useRecords: false, mapsAsObjects: true, tagUint8Array: false, copyBuffers: true }
 
-let encoder = new Encoder(options)
-let decoder = new Decoder(options)
+let encoder: Encoder | undefined
+let decoder: Decoder | undefined
 
 /**
  * Encodes null, undefined, booleans, numbers, 64-bit bigints, strings, byte arrays, arrays and objects with string
@@ -31,12 +32,13 @@ let decoder = new Decoder(options)
  */
 export function encodeCborValue(value: unknown): Uint8Array {
   try {
+    encoder ??= new (requirePackage('cbor-x').Encoder)(options)
     // A copy of exactly its size: cbor-x returns a view of a buffer that it writes to again.
     const bytes = new Uint8Array(encoder.encode(storable(value)))
     scanCbor(Buffer.from(bytes.buffer))
     return bytes
   } catch (error) {
-    encoder = new Encoder(options)
+    encoder = undefined
     throw asCodecError(error, 'the value cannot be encoded')
   }
 }
@@ -46,9 +48,10 @@ export function decodeCborValue(bytes: Uint8Array): unknown {
   try {
     const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
     scanCbor(buffer)
+    decoder ??= new (requirePackage('cbor-x').Decoder)(options)
     return decoder.decode(buffer)
   } catch (error) {
-    decoder = new Decoder(options)
+    decoder = undefined
     throw asCodecError(error, 'the bytes cannot be decoded')
   }
 }

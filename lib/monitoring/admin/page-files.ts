@@ -1,5 +1,5 @@
 /**
- * The files of the admin page. Its script is page/, which tsc compiles to ES modules that a browser loads as they are.
+ * The files of the admin page. Its script is page/, which the build bundles into one ES module.
  * Only names in that folder's listing are served, so no request can name another file.
  */
 import { readdir, readFile } from 'node:fs/promises'

@@ -15,22 +15,15 @@ describe('the built admin page', function () {
   afterEach(cleanUp)
 
   for (const [form, load] of Object.entries(forms))
-    it(`has every module of its script, and no other file, as ${form}`, async () => {
+    it(`has its whole script, and no other file, as ${form}`, async () => {
       const [peer] = await openPeers(1)
       const admin = (await load()).adminHandler(peer)
       later(() => admin.close())
       const site = new Site(`${await listen(admin)}/`, admin.token)
-      const modules = new Set(['./main.js'])
-      for (const module of modules) {
-        const { status, text } = await site.ask(module.replace('./', '-/'))
-        expect([status, /^\.\/[\w-]+\.js$/.test(module), text.includes('require(')], module).to.deep.equal([
-          200,
-          true,
-          false,
-        ])
-        for (const [, imported] of text.matchAll(/^import .* from '(.*)'/gm)) modules.add(imported!)
-      }
-      expect(modules.size).to.be.above(10)
+      const { status, text } = await site.ask('-/main.js')
+      expect(status).to.equal(200)
+      expect(text).to.include('createElement')
+      expect(text).not.to.match(/^import |require\(/m)
       for (const path of ['-/guard.js', '-/../guard.js', '-/..%2Fguard.js', '-/answers.d.ts'])
         expect((await site.ask(path)).status, path).to.be.oneOf([307, 404])
       expect((await site.view('ensemble')).leader).to.equal('Member 1')

@@ -5,7 +5,7 @@
  * One generated entry file has each entry point as a namespace. So a type counts as exported if any entry point has it.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Extractor, ExtractorConfig, ExtractorLogLevel } from '@microsoft/api-extractor'
 import { root } from '../../support/built.js'
@@ -30,12 +30,13 @@ export function entryPoints(): Map<string, string> {
   return new Map(modules)
 }
 
-/** Reads the declarations in `dist/`. */
+/** Reads the declarations in `dist/modules/`. */
 export function makeReport(): Report {
   const folder = mkdtempSync(join(root, 'dist', 'api-'))
   try {
     const lines = [...entryPoints()].map(
-      ([name, file]) => `import * as ${name} from '../../${file}'\nexport { ${name} }\n`,
+      ([name, file]) =>
+        `import * as ${name} from '../modules/${relative('dist', file).replaceAll(sep, '/')}'\nexport { ${name} }\n`,
     )
     writeFileSync(join(folder, 'index.d.ts'), lines.join(''))
     const errors: string[] = []

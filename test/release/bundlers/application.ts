@@ -1,5 +1,5 @@
 /** An application that uses each part of the package that loads a file or a dependency late. The tools build it. */
-import { deepStrictEqual, match, ok, strictEqual } from 'node:assert'
+import { deepStrictEqual, doesNotMatch, match, ok, strictEqual } from 'node:assert'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -90,10 +90,9 @@ async function loadPage(peer: Peer): Promise<void> {
   }
   try {
     match(await get(''), /main\.js/)
-    const scripts = new Set(['main.js'])
-    for (const script of scripts)
-      for (const [, name] of (await get(`-/${script}`)).matchAll(/from '\.\/(.*)'/g)) scripts.add(name!)
-    ok(scripts.size > 10)
+    const script = await get('-/main.js')
+    match(script, /createElement/)
+    doesNotMatch(script, /^import /m)
   } finally {
     server.close()
   }

@@ -44,7 +44,7 @@ describe('exports', () => {
   it('are used by another file, or in the type of another export', () => {
     const importers = wordsOfImporters(sourcesIn('lib', 'transports', 'test', 'examples', 'benchmarks'))
     const found = [...sourcesIn('lib', 'transports').keys()].flatMap(path => {
-      const declarations = readFileSync(builtFile(path.replace(/\.ts$/, '.d.ts')), 'utf8')
+      const declarations = readFileSync(builtFile('modules', path.replace(/\.ts$/, '.d.ts')), 'utf8')
       return needless(declarations, importers.get(path) ?? []).map(name => `${path}: ${name}`)
     })
     expect(found).to.deep.equal([])

@@ -1,9 +1,12 @@
-/** The cost of importing the package, counted in modules, because time depends on the machine. Needs a build. */
+/** The cost of importing the package, counted in files, because time depends on the machine. Needs a build. */
 import { execFile } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { builtFile } from '../../support/built.js'
+import { builtFile, root } from '../../support/built.js'
 
 const run = promisify(execFile)
 const dataUrl = (source: string) => `data:text/javascript,${encodeURIComponent(source)}`
@@ -28,42 +31,73 @@ async function filesLoadedBy(program: string): Promise<string[]> {
   return [...new Set(stdout.trim().split('\n'))]
 }
 
-/** The function `connect` alone. Its first call loads the wire protocol. */
-const isConnect = (file: string) => file.endsWith('/lib/zookeeper/client/connect.js')
+const load = (...path: string[]) => `await import(${JSON.stringify(pathToFileURL(builtFile(...path)).href)})`
 
-const openInMemory = "await (await vivarium.Peer.open({ id: 1, dataDir: ':memory:' })).close()"
+/** The chunks of `.ci/chunks.mjs` and the dependencies among these files. */
+function partsOf(files: readonly string[]): string[] {
+  const names = files.flatMap(file => /(?:chunks|node_modules)[\\/]([\w-]+)/.exec(file)?.[1] ?? [])
+  return [...new Set(names)].filter(name => !['base', 'requires', 'rolldown-runtime'].includes(name))
+}
 
-describe('importing the package', () => {
-  it('loads few modules: neither the peer nor the client, LevelDB or RxJS', async () => {
+const ON_DISK = ['client', 'peer', 'directory', 'level', 'classic-level', 'node-gyp-build']
+const START_FILES_MAX = 20
+
+describe('importing the package', function () {
+  this.timeout(60_000)
+  let dataDir: string
+  beforeEach(() => {
+    dataDir = mkdtempSync(join(tmpdir(), 'vivarium-import-'))
+  })
+  afterEach(() => rmSync(dataDir, { recursive: true, force: true }))
+
+  it('loads few files: neither the peer nor the client, nor any dependency', async () => {
     const files = await filesLoadedBy('')
-    expect(
-      files.filter(
-        file => /node_modules.(rxjs|level|classic-level)\b|lib.(core|storage|jute)\b/.test(file) && !isConnect(file),
-      ),
-    ).to.deep.equal([])
-    expect(files.length, files.join('\n')).to.be.within(10, 36)
+    expect(partsOf(files)).to.deep.equal([])
+    expect(files.length, files.join('\n')).to.be.within(2, 6)
   })
 
-  it('loads no peer, LevelDB, wire protocol or cron with the recipes', async () => {
-    const files = await filesLoadedBy(
-      `await import(${JSON.stringify(pathToFileURL(builtFile('lib', 'recipes', 'index.js')).href)})`,
-    )
-    expect(files.some(file => file.includes('/lib/recipes/index.js'))).to.equal(true)
-    expect(
-      files.filter(
-        file => /node_modules.(level|classic-level|croner)\b|lib.(core|storage|jute)\b/.test(file) && !isConnect(file),
-      ),
-    ).to.deep.equal([])
+  it('loads no peer, LevelDB, wire protocol or cron with the recipes, the handlers and a transport', async () => {
+    const entries = ['lib/recipes', 'lib/monitoring', 'transports/tcp'].map(folder => load(folder, 'index.js'))
+    const parts = partsOf(await filesLoadedBy(entries.join('\n')))
+    expect(parts).to.have.members(['client', 'recipes', 'rxjs', 'http', 'sockets'])
   })
 
   it('loads with the first peer what its options need', async () => {
-    const files = await filesLoadedBy(openInMemory)
-    expect(files.some(file => /node_modules.rxjs\b/.test(file))).to.equal(true)
-    expect(
-      files.filter(
-        file => /node_modules.(level|classic-level)\b|storage.level|lib.jute/.test(file) && !isConnect(file),
-      ),
-    ).to.deep.equal([])
+    const files = await filesLoadedBy("await (await vivarium.Peer.open({ id: 1, dataDir: ':memory:' })).close()")
+    expect(partsOf(files)).to.have.members(['client', 'peer'])
+  })
+
+  it('loads few files until the first write of a peer on disk', async () => {
+    const files = await filesLoadedBy(`
+      const peer = await vivarium.Peer.open({ id: 1, dataDir: ${JSON.stringify(dataDir)} })
+      await (await peer.client()).create('/a', new Uint8Array(1))
+      await peer.close()`)
+    expect(partsOf(files)).to.have.members(ON_DISK)
+    expect(files.length, files.join('\n')).to.be.at.most(START_FILES_MAX)
+  })
+
+  it('loads few files until the first write after start()', async () => {
+    const files = await filesLoadedBy(`
+      const zk = await vivarium.start({ env: { VIVARIUM_DATA_DIR: ${JSON.stringify(dataDir)} } })
+      await zk.create('/a', 1)
+      await zk.close()`)
+    expect(partsOf(files)).to.have.members([...ON_DISK, 'start'])
+    expect(files.length, files.join('\n')).to.be.at.most(START_FILES_MAX)
+  })
+
+  it("gives observables of the application's RxJS, and keeps the names of classes and methods", async () => {
+    const source = `
+      const { Peer } = ${load('lib', 'index.js')}
+      const peer = await Peer.open({ id: 1, dataDir: ':memory:' })
+      const zk = await peer.client()
+      const streams = [zk.data$('/'), zk.state$, zk.session$, peer.status$]
+      const { Observable } = await import('rxjs')
+      await peer.close()
+      const { stack } = await peer.client().catch(error => error)
+      console.log(streams.every(each => each instanceof Observable), zk.constructor.name, stack)`
+    const { stdout } = await run(process.execPath, ['--input-type=module', '-e', source], { cwd: root })
+    expect(stdout).to.match(/^true Client ZooKeeperError/)
+    expect(stdout).to.include('#requireRunning').and.include('.client (')
   })
 
   it('has classes that know their objects all the same', async () => {

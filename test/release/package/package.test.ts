@@ -90,6 +90,7 @@ describe('the packed package', function () {
   let folder: string
   let tarball: string
   let files: string[]
+  let bytes: number
 
   const write = (name: string, text: string): string => {
     writeFileSync(join(folder, name), text)
@@ -107,6 +108,7 @@ describe('the packed package', function () {
     )
     tarball = join(folder, packed.filename)
     files = packed.files.map((file: { path: string }) => file.path)
+    bytes = packed.unpackedSize
     write('package.json', JSON.stringify({ name: 'user', private: true }))
     await run('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', tarball, 'rxjs@7'], { cwd: folder })
   })
@@ -130,6 +132,11 @@ describe('the packed package', function () {
       .filter(file => !/^(examples\/|dist\/examples\/deploy\/|benchmarks\/README\.md$)/.test(file))
       .filter(file => /(?<!\.d)\.ts$/.test(file) || /^(dist\/)?(test|examples|benchmarks)\//.test(file))
     expect(unexpected).to.deep.equal([])
+  })
+
+  it('is small', () => {
+    expect(files.length).to.be.below(300)
+    expect(bytes).to.be.below(4_500_000)
   })
 
   it('has the files to deploy, and an example service that loads from a copy', async () => {

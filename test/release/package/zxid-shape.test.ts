@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { builtFile } from '../../support/built.js'
 
-const built = (...path: string[]) => JSON.stringify(pathToFileURL(builtFile('lib', ...path)).href)
+const built = (...path: string[]) => JSON.stringify(pathToFileURL(builtFile('modules', 'lib', ...path)).href)
 
 describe('the shape of zxids', () => {
   it('stays as it is when a peer with a client port and a remote client have met the zxid −1', async () => {

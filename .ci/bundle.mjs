@@ -1,0 +1,165 @@
+/**
+ * Bundles the compiler's output in `dist/modules/` into the files that the package ships, so that a start reads few.
+ *
+ * - Each module is in one chunk, so all entry points share each class.
+ * - Functions and classes keep their names, for stack traces.
+ * - `dist/commonjs/` is the library once more, for tools that cannot `require` an ES module, such as Jest. Node.js
+ *   never loads it: by the condition `module-sync` in package.json it takes the ES modules for `require`, too.
+ */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { transform } from 'esbuild'
+import { build } from 'rolldown'
+import { minify } from 'rolldown/utils'
+import { dts } from 'rolldown-plugin-dts'
+import { assignChunks, CHUNK_NAMES } from './chunks.mjs'
+
+export const MODULES = 'dist/modules'
+
+/** The entry points of package.json, such as `lib/recipes/index`. */
+export const EXPORTED = Object.values(JSON.parse(readFileSync('package.json', 'utf8')).exports).flatMap(entry =>
+  entry.default === undefined ? [] : [entry.default.slice('./dist/'.length, -'.js'.length)],
+)
+const PROGRAMS = ['lib/cli/process', 'lib/worker-main']
+/** `loadYaml` names its path. */
+const YAML = 'lib/client/folder/yaml-file'
+
+const inputs = (names, ending) => Object.fromEntries(names.map(name => [name, `${MODULES}/${name}${ending}`]))
+const pathOf = id => relative(resolve(MODULES), id).replaceAll(sep, '/')
+const isPackage = (name, importer) => importer !== undefined && !/^[.\0]/.test(name) && !isAbsolute(name)
+const common = {
+  platform: 'node',
+  tsconfig: false,
+  checks: { pluginTimings: false, emptyImportMeta: false, ineffectiveDynamicImport: false },
+}
+
+const PRIVATE = '$private$'
+
+/** Shortens variables and private fields, and removes white space. No statement changes. */
+async function shorten(file, code) {
+  // The minifier renames private methods, which stack traces show. So it sees them as public ones.
+  const methods = new Set(code.match(/#\w+(?=\()/g))
+  const hidden = code.replaceAll(/#\w+/g, name => (methods.has(name) ? name.replace('#', PRIVATE) : name))
+  const options = { compress: false, mangle: { keepNames: true, toplevel: true } }
+  const { code: short, errors } = await minify(file, hidden, options)
+  if (errors.length > 0) throw new Error(`${file}: ${errors[0].message}`)
+  // Node.js prints the line of an uncaught error, so lines stay short.
+  const layout = { minifyWhitespace: true, lineLimit: 160 }
+  return (await transform(short.replaceAll(PRIVATE, '#'), layout)).code
+}
+
+const shortening = { name: 'shortening', renderChunk: (code, { fileName }) => shorten(fileName, code) }
+
+/** Bundlers and Jest follow `require` in a CommonJS file, but not `createRequire` in an ES module. */
+const REQUIRES = `exports.rxjs = () => require('rxjs')
+exports['cbor-x'] = () => {
+  try {
+    return require('cbor-x')
+  } catch {
+    // This build requires no module of Node.js, which esbuild's ES modules cannot do.
+    return require('cbor-x/index-no-eval')
+  }
+}
+`
+
+/** The modules that the package has in another form than the sources. */
+const REPLACED = {
+  // The fallback is for an ES module of esbuild in which the dependency is external.
+  'lib/model/require-package.js': () => `
+    import requires from '#requires'
+    import { requireInstalled } from '../platform/installed-package.js'
+    export function requirePackage(name) {
+      try { return requires[name]() } catch { return requireInstalled(name) }
+    }`,
+  'lib/storage/level/leveldb/native-level.js': code =>
+    code.replace("requireInstalled('classic-level')", "requireInstalled('./dist/lib/chunks/classic-level.cjs')"),
+}
+
+async function bundleScripts(entries, output) {
+  let chunkOf
+  const plugin = {
+    name: 'vivarium',
+    transform: {
+      filter: { id: Object.keys(REPLACED).map(path => `**/${path}`) },
+      handler: (code, id) => REPLACED[pathOf(id)](code),
+    },
+    buildEnd() {
+      const importsOf = id => [pathOf(id), this.getModuleInfo(id).importedIds.map(pathOf)]
+      chunkOf = assignChunks(new Map([...this.getModuleIds()].map(importsOf)))
+    },
+  }
+  const groups = CHUNK_NAMES.map(name => ({ name, test: id => chunkOf.get(pathOf(id)) === name }))
+  await build({
+    ...common,
+    input: inputs(entries, '.js'),
+    external: isPackage,
+    plugins: [plugin, shortening],
+    preserveEntrySignatures: 'strict',
+    // As the sources do, a module runs whenever it is imported.
+    treeshake: { moduleSideEffects: (_, isExternal) => !isExternal },
+    output: {
+      // installed-package.ts finds the package by its own path.
+      chunkFileNames: ({ name }) => `lib/${name === 'installed-package' ? 'platform' : 'chunks'}/[name].js`,
+      paths: { '#requires': './requires.cjs' },
+      codeSplitting: { groups },
+      comments: false,
+      keepNames: true,
+      minify: false,
+      ...output,
+    },
+  })
+  writeFileSync(join(output.dir, 'lib/chunks/requires.cjs'), REQUIRES)
+}
+
+/** The scripts of classic-level and of its dependencies, in one file with their licences. The binary stays apart. */
+function bundleLevel() {
+  const licenceOf = folder => {
+    const file = readdirSync(folder).find(name => /^licen[cs]e/i.test(name))
+    return `/*! ${folder.split(sep).at(-1)}\n\n${readFileSync(join(folder, file), 'utf8')}*/`
+  }
+  const folderOf = id => /^.*node_modules[\\/][^\\/]+/.exec(id)?.[0] ?? []
+  const binding = { id: 'classic-level/binding.js', external: true }
+  return build({
+    ...common,
+    input: 'classic-level',
+    plugins: [{ name: 'binding', resolveId: { filter: { id: /^\.\/binding$/ }, handler: () => binding } }, shortening],
+    output: {
+      file: 'dist/lib/chunks/classic-level.cjs',
+      format: 'cjs',
+      comments: false,
+      keepNames: true,
+      minify: false,
+      postBanner: ({ moduleIds }) => [...new Set(moduleIds.flatMap(folderOf))].map(licenceOf).join('\n'),
+    },
+  })
+}
+
+const bundlePage = (page = 'lib/monitoring/admin/page/main.js') =>
+  build({ tsconfig: false, input: `${MODULES}/${page}`, output: { file: `dist/${page}`, comments: false } })
+
+const bundleDeclarations = () =>
+  build({
+    ...common,
+    input: inputs(EXPORTED, '.d.ts'),
+    external: isPackage,
+    plugins: [dts({ dtsInput: true, tsconfig: false })],
+    output: {
+      dir: 'dist/commonjs',
+      entryFileNames: '[name].d.ts',
+      chunkFileNames: 'lib/chunks/[name].d.ts',
+      codeSplitting: { groups: [{ name: 'types.d', test: /\.d\.ts$/, minShareCount: 2 }] },
+    },
+  })
+
+export const bundle = () =>
+  Promise.all([
+    bundleScripts([...EXPORTED, ...PROGRAMS], { dir: 'dist' }),
+    bundleScripts([...EXPORTED, YAML], {
+      dir: 'dist/commonjs',
+      format: 'cjs',
+      dynamicImportInCjs: false, // Jest refuses it without a flag
+    }),
+    bundleLevel(),
+    bundlePage(),
+    bundleDeclarations(),
+  ])

@@ -1,0 +1,54 @@
+/**
+ * Which file of the package a module goes into. `test/release/package/import-size.test.ts` checks what then loads.
+ *
+ * A chunk has the modules that its pattern matches and all that they import, except what an earlier chunk has.
+ * So a chunk imports only earlier ones. A module that no chunk reaches stays with the file that imports it.
+ */
+const CHUNKS = {
+  'installed-package': /^lib\/platform\/installed-package\./,
+  base: /^lib\/index\./,
+  client: /^lib\/client\/client\./,
+  peer: /^lib\/(compose|host\/join\/open-joining|host\/members\/autopilot|storage\/memory\/memory-location)\./,
+  directory: /^lib\/storage\/level\/directory\/application-lock\./,
+  level: /^lib\/storage\/level\/level-location\./,
+  start: /^lib\/start\/(instance|own-peer)\./,
+  sockets: /^(transports\/(tcp|ipc|stream)\/|lib\/platform\/transport\/(listener|socket-file)\.)/,
+  connection: /^lib\/(zookeeper\/client\/(open-connection|member-status)|start\/remote-ensemble)\./,
+  'client-port': /^lib\/zookeeper\/(server\/client-port|words\/admin-server)\./,
+  thread: /^lib\/host\/thread\//,
+  settings: /^lib\/client\/settings\/open-settings\./,
+  folder: /^lib\/client\/folder\/run-sync\./,
+  recipes: /^lib\/recipes\//,
+  http: /^lib\/monitoring\/index\./,
+  admin: /^lib\/monitoring\/admin\/(peer-source|remote-members)\./,
+  testing: /^lib\/testing\/index\./,
+  command: /^lib\/cli\/process\./,
+  shell: /^lib\/cli\/(shell\/|commands\/znodes\/)/,
+  export: /^lib\/cli\/migration\/(backup|ensemble-reader|export-file|export-output)\./,
+  tools: /^lib\/cli\/(migration\/|offline\/|commands\/ops\/(run-server|dev-ensemble)\.)/,
+}
+
+/** These must load without a peer. What they have in common with a peer goes into the chunk `client`. */
+const WITHOUT_PEER = ['sockets', 'connection', 'settings', 'folder', 'recipes', 'http', 'command']
+const OF_PEER = ['peer', 'level', 'start']
+
+/**
+ * @param {Map<string, readonly string[]>} imports the static imports of each module, by paths such as `lib/peer.js`
+ * @returns {Map<string, string>} the chunk of each module that has one
+ */
+export function assignChunks(imports) {
+  const reachedBy = (...chunks) => {
+    const reached = new Set([...imports.keys()].filter(path => chunks.some(chunk => CHUNKS[chunk].test(path))))
+    for (const path of reached) for (const imported of imports.get(path) ?? []) reached.add(imported)
+    return [...reached]
+  }
+  const ofPeer = new Set(reachedBy(...OF_PEER))
+  const shared = reachedBy(...WITHOUT_PEER).filter(path => ofPeer.has(path))
+  const chunkOf = new Map()
+  for (const chunk of Object.keys(CHUNKS))
+    for (const path of [...reachedBy(chunk), ...(chunk === 'client' ? shared : [])])
+      if (!chunkOf.has(path)) chunkOf.set(path, chunk)
+  return chunkOf
+}
+
+export const CHUNK_NAMES = Object.keys(CHUNKS)

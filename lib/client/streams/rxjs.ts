@@ -1,0 +1,44 @@
+/** RxJS has over 200 files, so it loads with the first observable. Code that every start runs imports only its types. */
+import type * as Rxjs from 'rxjs'
+import { requirePackage } from '../../model/require-package.js'
+
+let loaded: typeof Rxjs | undefined
+
+export function rxjs(): typeof Rxjs {
+  loaded ??= requirePackage('rxjs')
+  return loaded
+}
+
+/** A BehaviorSubject that is created only when it is observed. */
+export class ObservedValue<T> {
+  #value: T
+  #isComplete = false
+  #subject: Rxjs.BehaviorSubject<T> | undefined
+
+  constructor(value: T) {
+    this.#value = value
+  }
+
+  get value(): T {
+    return this.#value
+  }
+
+  get value$(): Rxjs.Observable<T> {
+    if (this.#subject === undefined) {
+      const { BehaviorSubject } = rxjs()
+      this.#subject = new BehaviorSubject(this.#value)
+      if (this.#isComplete) this.#subject.complete()
+    }
+    return this.#subject
+  }
+
+  next(value: T): void {
+    this.#value = value
+    this.#subject?.next(value)
+  }
+
+  complete(): void {
+    this.#isComplete = true
+    this.#subject?.complete()
+  }
+}
