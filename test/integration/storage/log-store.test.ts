@@ -1,4 +1,4 @@
-import { readFile, writeFile } from 'node:fs/promises'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { expect } from 'chai'
 import { Level } from 'level'
 import { encodeGroup } from '../../../lib/model/codec/record.js'
@@ -43,6 +43,16 @@ describe('log store', () => {
     ['missing', () => undefined],
     ['that is another group', () => Buffer.from(encodeGroup(groups[0]!.slice(1)))],
   ]
+
+  it('writes its table files without compression', async () => {
+    const entries = proposals(ZERO, 1, 1, 8192)
+    await data.with(storage => storage.append(entries))
+    // LevelDB turns its write-ahead file into a table file when it opens.
+    await data.recovered()
+    const tables = (await readdir(data.file('log'))).filter(name => name.endsWith('.ldb'))
+    const bytes = Buffer.concat(await Promise.all(tables.map(name => readFile(data.file('log', name)))))
+    expect(bytes.includes(Buffer.from(encodeGroup(entries)))).to.equal(true)
+  })
 
   for (const [what, damage] of damages) {
     for (const group of [0, 1, 2]) {

@@ -211,12 +211,14 @@ async function openOrRecreate(
   writeBufferBytes: number | undefined,
 ): Promise<Database> {
   const location = path.join(directory, name)
+  // The log is bounded and seldom read. Compressing it takes almost half of the CPU time of storing 1 KiB.
+  const options = { writeBufferSize: writeBufferBytes, compression: name === 'tree' }
   try {
-    return await openDatabase(location, create, writeBufferBytes)
+    return await openDatabase(location, create, options)
   } catch (error) {
     const begun = create && levelCause(error)?.code === 'LEVEL_CORRUPTION' && !(await hasEntry(directory, 'identity'))
     if (!begun) throw error
     await destroyDatabase(location)
-    return openDatabase(location, create, writeBufferBytes)
+    return openDatabase(location, create, options)
   }
 }

@@ -15,6 +15,13 @@ import { WriteAheadBackup } from './write-ahead-backup.js'
 import { WriteAheadNames } from './write-ahead-names.js'
 import { WriteAheadPadding } from './write-ahead-padding.js'
 
+interface DatabaseOptions {
+  /** In bytes. Default: LevelDB's 4 MiB. */
+  readonly writeBufferSize?: number | undefined
+  /** Whether new table files are compressed. LevelDB reads both kinds. Default: true. */
+  readonly compression?: boolean
+}
+
 export class Database extends Level<Buffer, Buffer> {
   #names: WriteAheadNames | undefined
   readonly #padding = new WriteAheadPadding(this.location)
@@ -22,8 +29,9 @@ export class Database extends Level<Buffer, Buffer> {
   #writing: Promise<void> = Promise.resolve()
 
   /** See `openDatabase`. Call it in the same tick as the constructor, or LevelDB opens by itself. */
-  async begin(create: boolean, writeBufferSize: number, backup: WriteAheadBackup): Promise<void> {
-    await this.open({ createIfMissing: create, writeBufferSize })
+  async begin(create: boolean, options: DatabaseOptions, backup: WriteAheadBackup): Promise<void> {
+    const { writeBufferSize = WRITE_BUFFER_BYTES, compression = true } = options
+    await this.open({ createIfMissing: create, writeBufferSize, compression })
     try {
       await backup.release(this)
       this.#names = await WriteAheadNames.open(this.location, writeBufferSize, () => memoryBytesOf(this))
@@ -77,11 +85,11 @@ const CLEAR_SLICE = 1000
 export async function openDatabase(
   location: string,
   create: boolean,
-  writeBufferSize = WRITE_BUFFER_BYTES,
+  options: DatabaseOptions = {},
 ): Promise<Database> {
   const backup = await WriteAheadBackup.make(location, create)
   const database = new Database(location, { keyEncoding: 'buffer', valueEncoding: 'buffer' })
-  await database.begin(create, writeBufferSize, backup)
+  await database.begin(create, options, backup)
   return database
 }
 

@@ -19,7 +19,7 @@ describe('the padding of a write-ahead file', () => {
   })
   beforeEach(async () => {
     data = await DataDir.make()
-    database = await openDatabase(data.location, true, 3 * PADDING_BYTES)
+    database = await openDatabase(data.location, true, { writeBufferSize: 3 * PADDING_BYTES })
   })
   afterEach(async () => {
     await database.close()
