@@ -45,7 +45,9 @@ async function shorten(file, code) {
   if (errors.length > 0) throw new Error(`${file}: ${errors[0].message}`)
   // Node.js prints the line of an uncaught error, so lines stay short.
   const layout = { minifyWhitespace: true, lineLimit: 160 }
-  return (await transform(short.replaceAll(PRIVATE, '#'), layout)).code
+  const { code: wrapped } = await transform(short.replaceAll(PRIVATE, '#'), layout)
+  // esbuild also wraps inside strings. Tools that search for a path or a message need them whole.
+  return wrapped.replaceAll(/\\./gs, sequence => (sequence === '\\\n' ? '' : sequence))
 }
 
 const shortening = { name: 'shortening', renderChunk: (code, { fileName }) => shorten(fileName, code) }

@@ -117,7 +117,7 @@ describe('the check of the architecture', () => {
       "import { SessionTable } from '../session/session-table.js'",
     ).to.deep.equal([])
     violations('lib/core/peer.ts', "import { SessionIds } from './session/session-ids.js'").to.deep.equal([])
-    violations('lib/model/codec/cbor.ts', "import { Encoder } from 'cbor-x'").to.deep.equal([])
+    violations('lib/client/mirror/subscribers.ts', "import { Subject } from 'rxjs'").to.deep.equal([])
     violations('lib/cli/main.ts', "import { compose } from '../compose.js'").to.deep.equal([])
     violations('transports/ipc/ipc-transport.ts', "import { x } from '../stream-link.js'").to.deep.equal([])
   })

@@ -1,4 +1,4 @@
-/** RxJS has over 200 files, so it loads with the first observable. Code that every start runs imports only its types. */
+/** RxJS has over 200 files, so it loads with the first observable. */
 import type * as Rxjs from 'rxjs'
 import { requirePackage } from '../../model/require-package.js'
 

@@ -155,7 +155,8 @@ describe('the packed package', function () {
       const targets = importsOf(source).flatMap(({ from }) =>
         from.startsWith('.') ? [posix.join(dirname(file), from)] : [],
       )
-      return targets.filter(target => !files.includes(target)).map(target => `${file}: ${target}`)
+      const needed = file.endsWith('.d.ts') ? targets.map(target => target.replace(/\.js$/, '.d.ts')) : targets
+      return needed.filter(target => !files.includes(target)).map(target => `${file}: ${target}`)
     })
     expect(missing).to.deep.equal([])
   })
