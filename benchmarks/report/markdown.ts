@@ -2,14 +2,16 @@
  * Fills the marked places of a Markdown page from reports. A place lies between `<!-- KIND: NAMES -->` and
  * `<!-- end -->`. A name is that of a question, or the `id` of a figure.
  * - `figures` is a table, with the peers that are ahead in bold. `cpu` has the CPU time per operation of those figures.
+ * - `sizes` is a table of vivarium's figures, with a column for each size and the growth from the first to the last.
  * - `ahead` lists the rows that a peer leads. `run` names the command, the machine and the programs.
  */
 import type { Figure } from '../question.js'
-import { type Row, rowsOf } from './comparisons.js'
+import { type Row, rowsOf, shown } from './comparisons.js'
 import type { Report } from './page.js'
 import { cellsOf, figureText, UNSETTLED } from './table.js'
 
-const PLACE = /^<!-- (figures|cpu|ahead|run)(?:: (.*))? -->\n[\s\S]*?^<!-- end -->$/gm
+const PLACE = /^<!-- (figures|cpu|sizes|ahead|run)(?:: (.*))? -->\n[\s\S]*?^<!-- end -->$/gm
+const NOT_MEASURED = 'Not measured in this run.'
 
 /** @param reports of several, the last one that has asked a question counts */
 export function filledPage(page: string, reports: readonly Report[]): string {
@@ -32,6 +34,7 @@ const CONTENTS = {
         rounds === undefined ? [] : { ...figure, rounds, unit: 'ms', better: 'lower' },
       ),
     ),
+  sizes: sizesTable,
   ahead: (figures: readonly Figure[]) =>
     rowsOf(figures)
       .filter(({ ahead }) => ahead.length > 0)
@@ -44,10 +47,24 @@ const CONTENTS = {
 }
 
 function table(figures: readonly Figure[]): string[] {
-  if (figures.length === 0) return ['Not measured in this run.']
+  if (figures.length === 0) return [NOT_MEASURED]
   const cell = (figure: Figure, { ahead }: Row) =>
     ahead.includes(figure) ? `**${figureText(figure)}**` : figureText(figure)
-  const [head, ...rows] = cellsOf(rowsOf(figures), cell)
-  const lines = [head!, head!.map(() => '---'), ...rows].map(cells => `| ${cells.join(' | ')} |`.replace('|  |', '| |'))
+  const lines = linesOf(cellsOf(rowsOf(figures), cell))
   return figures.some(({ isSettled }) => isSettled === false) ? [...lines, '', UNSETTLED] : lines
+}
+
+function sizesTable(figures: readonly Figure[]): string[] {
+  const own = figures.filter(({ who, at }) => who === 'vivarium' && at !== undefined)
+  const curves = [...new Set(own.map(({ at }) => at!.curve))].map(curve => own.filter(({ at }) => at!.curve === curve))
+  if (curves.length === 0) return [NOT_MEASURED]
+  const rows = curves.map(points => {
+    const [first, last] = [points[0]!, points.at(-1)!]
+    return [`${first.at!.curve} (${first.unit})`, ...points.map(figureText), (shown(last) / shown(first)).toFixed(1)]
+  })
+  return linesOf([['', ...curves[0]!.map(({ at }) => `${at!.x} ${at!.axis}`), 'growth'], ...rows])
+}
+
+function linesOf([head, ...rows]: readonly (readonly string[])[]): string[] {
+  return [head!, head!.map(() => '---'), ...rows].map(cells => `| ${cells.join(' | ')} |`.replace('|  |', '| |'))
 }

@@ -68,6 +68,19 @@ describe('a page with places for figures', () => {
     )
   })
 
+  it('gets a column for each size, and the growth', () => {
+    const at = (x: number, value: number) =>
+      figure('vivarium', [value], {
+        ...LESS,
+        id: `${x}`,
+        question: 'fleet',
+        at: { curve: 'start', axis: 'members', x },
+      })
+    expect(filledPage('<!-- sizes: fleet -->\n<!-- end -->', [reportOf(at(10, 40), at(100, 500))])).to.include(
+      '| | 10 members | 100 members | growth |\n| --- | --- | --- | --- |\n| start (ms) | 40 | 500 | 12.5 |',
+    )
+  })
+
   it('lists the rows that a peer leads', () => {
     expect(filledPage('<!-- ahead -->\n<!-- end -->', [report])).to.include('\n\n- etcd: set of 100 bytes\n\n')
   })
