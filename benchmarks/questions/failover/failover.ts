@@ -32,7 +32,7 @@ export const failover: Question = {
     const measure = async (id: string, what: string, run: (what: string) => Promise<Trials>) =>
       [...(await run(what))].flatMap(([who, trials]) => figuresOf(id, what, who, trials))
     const figures = [
-      ...(await measure('failover', 'killed leader', what => runTrials(contest, what, kill))),
+      ...(await measure('failover-killed', 'killed leader', what => runTrials(contest, what, kill))),
       ...(await measure('failover-frozen', 'frozen leader', what => runTrials(contest, what, freeze))),
     ]
     if (namespacesMissing() === undefined)
@@ -41,7 +41,7 @@ export const failover: Question = {
       if (who === 'LTS') continue
       contest.options.progress(`writes around a kill · ${who}`)
       const timeline = await contest.options.elections.caused(who, ensemble, () => timelineOf(contest, ensemble))
-      const at = figures.findIndex(figure => figure.id === 'failover' && figure.who === who)
+      const at = figures.findIndex(figure => figure.id === 'failover-killed' && figure.who === who)
       figures[at] = { ...figures[at]!, timeline }
     }
     return figures
