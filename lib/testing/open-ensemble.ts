@@ -8,6 +8,7 @@
  */
 
 import type { Client } from '../client/client.js'
+import { loadSettings } from '../client/settings/settings.js'
 import { type CallOptions, type ClientOptions, callNames, checkCallOptions } from '../client/values/client-options.js'
 import type { OpenedPeer } from '../host/peer.js'
 import { ZooKeeperError } from '../model/errors.js'
@@ -316,6 +317,8 @@ export async function startEnsemble<E extends Ensemble>(
   { size, clock, seed, observers, networkMs, diskMs, peer, logger }: ResolvedEnsembleOptions,
   make: (world: VirtualEnsemble, driver: Driver) => E,
 ): Promise<E> {
+  // Loading a file takes real time, so a later `settings()` would take a different virtual time in each run.
+  await loadSettings()
   const driver = clock === 'virtual' ? new VirtualDriver(new VirtualTime()) : new RealDriver(realTimeline())
   const world = new VirtualEnsemble({
     timeline: driver.timeline,

@@ -7,6 +7,14 @@ import type { SettingsOptions } from './open-settings.js'
 
 export type { SettingsOptions }
 
+let implementation: Promise<typeof import('./open-settings.js')> | undefined
+
+/** Cached, because a second import may take real time, during which virtual time would advance. */
+export function loadSettings(): Promise<typeof import('./open-settings.js')> {
+  implementation ??= import('./open-settings.js')
+  return implementation
+}
+
 /** A deep partial of the settings. */
 export type Defaults<T> = T extends readonly unknown[]
   ? T
@@ -51,6 +59,6 @@ export async function settings<T>(
   path: string,
   options: SettingsOptions & { readonly schema?: StandardSchema<T> | undefined; readonly defaults?: unknown },
 ): Promise<Settings<T>> {
-  const { openSettings } = await import('./open-settings.js')
+  const { openSettings } = await loadSettings()
   return openSettings(zk, path, options)
 }

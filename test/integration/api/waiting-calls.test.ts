@@ -110,6 +110,14 @@ describe('calls that wait', () => {
     expect(otherThan('ABORTED', Object.fromEntries(await ensemble.run(Promise.all(ends), 200)))).to.deep.equal([])
   })
 
+  it('settings wait for no file, during which virtual time would pass', async () => {
+    const zk = await ensemble.client(1)
+    const end = endOf(options => settings(zk, '/a', { defaults: {}, ...(options as object) }), {
+      signal: AbortSignal.abort(),
+    })
+    expect(await Promise.race([end, new Promise(resolve => setImmediate(resolve, 'pending'))])).to.equal('ABORTED')
+  })
+
   it('resolve at their signal if they are loops', async () => {
     expect(otherThan('resolved', await withoutQuorum(loops, abortedSoon))).to.deep.equal([])
   })
