@@ -16,8 +16,11 @@ const entries = Object.keys(exports)
   .filter(entry => !entry.endsWith('.json'))
   .map(entry => `vivarium${entry.slice(1)}`)
 
-const programOf = (load: string, dataDir: string): string => `(async () => {
-  for (const entry of ${JSON.stringify(entries)})
+/** Nest 12 has only ES modules. `npm run test:frameworks` loads these entry points' CommonJS with Nest 11. */
+const withoutNest = entries.filter(entry => !entry.startsWith('vivarium/nestjs'))
+
+const programOf = (load: string, names: readonly string[], dataDir: string): string => `(async () => {
+  for (const entry of ${JSON.stringify(names)})
     if (Object.keys(await ${load}(entry)).length === 0) console.log('empty:', entry)
   const { Peer, json } = await ${load}('vivarium')
   for (const thread of [false, true]) {
@@ -37,13 +40,13 @@ describe('the built package', function () {
   })
   afterEach(() => rm(folder, { recursive: true, force: true }))
 
-  for (const [way, load, ...flags] of [
-    ['import', 'import'],
-    ['require', 'require'],
-    ['its copy in CommonJS', 'require', '--no-experimental-require-module'],
+  for (const [way, load, names, ...flags] of [
+    ['import', 'import', entries],
+    ['require', 'require', entries],
+    ['its copy in CommonJS', 'require', withoutNest, '--no-experimental-require-module'],
   ] as const)
     it(`runs without a warning by ${way}, on LevelDB and in a thread`, async () => {
-      const printed = await node(...flags, '-e', programOf(load, join(folder, 'data')))
+      const printed = await node(...flags, '-e', programOf(load, names, join(folder, 'data')))
       expect(printed).to.deep.equal({ stdout: '1\n2\n', stderr: '' })
     })
 
