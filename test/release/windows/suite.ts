@@ -150,7 +150,7 @@ describe('on Windows', function () {
       try {
         const page = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
         const [, script] = /<script [^>]*src="([^"]+)"/.exec(await download(new URL(page)))!
-        expect(await download(new URL(script!, page))).to.include('import ')
+        expect(await download(new URL(script!, page))).to.include('createElement')
       } finally {
         server.close().closeAllConnections()
       }
