@@ -24,6 +24,8 @@ export class Kubelet {
   readonly #running = new Map<Pod, string>()
   /** The names of the pods that start or run. A pod waits until its namesake has stopped. */
   readonly #taken = new Set<string>()
+  /** The uids that were scheduled. A pod that was deleted before its binding stays in `objects` for a moment. */
+  readonly #scheduled = new Set<string>()
   readonly #trial: Trial
   readonly #api: ControlPlane
   readonly #namespace: string
@@ -52,10 +54,11 @@ export class Kubelet {
   /** Starts and stops what the API asks for. */
   sync(): void {
     for (const object of this.objects.values()) {
-      const { name } = object.metadata
-      if (object.spec.nodeName || this.#taken.has(name) || this.unschedulable.has(name)) continue
+      const { name, uid } = object.metadata
+      if (this.#scheduled.has(uid) || this.#taken.has(name) || this.unschedulable.has(name)) continue
       if (!canMount(object, this.#sources)) continue
       this.#taken.add(name)
+      this.#scheduled.add(uid)
       this.#trial.background(this.#run(object, new Volumes(this.#trial.directory, object, this.#sources)))
     }
     for (const [pod, uid] of this.#running) {

@@ -43,7 +43,6 @@ export interface Volume {
 
 export interface PodObject extends ApiObject {
   readonly spec: {
-    readonly nodeName?: string
     readonly terminationGracePeriodSeconds: number
     readonly securityContext: {
       readonly runAsUser: number
