@@ -15,6 +15,8 @@ export class EpochChecker implements WorldObserver, LedgerListener {
   readonly #counted = new Set<string>()
   /** For each peer, the accepted epochs that others have reported to it since its start. */
   readonly #reported = new Map<PeerId, Map<PeerId, number>>()
+  /** The reports when a leader chose its epoch. A voter may reconnect with a later one before the epoch is proposed. */
+  readonly #chosenFrom = new Map<string, ReadonlyMap<PeerId, number>>()
   readonly #invited = new Set<string>()
   readonly #rounds = new Map<PeerId, number>()
   readonly #links = new Map<number, PeerId>()
@@ -88,9 +90,14 @@ export class EpochChecker implements WorldObserver, LedgerListener {
     for (const effect of effects)
       if (effect.kind === 'send' && effect.message.kind === 'notification' && effect.message.role === 'leading')
         this.#elected(peer, effect.message.round)
-    if (input.kind !== 'message' || input.message.kind !== 'learnerInfo') return
-    const from = this.#links.get(input.link)!
-    if (input.message.role === 'participant') this.#reported.get(peer.id)!.set(from, input.message.acceptedEpoch)
+    const reported = this.#reported.get(peer.id)!
+    if (input.kind === 'message' && input.message.kind === 'learnerInfo' && input.message.role === 'participant')
+      reported.set(this.#links.get(input.link)!, input.message.acceptedEpoch)
+    for (const effect of effects) {
+      if (effect.kind !== 'saveEpochs' || status.role !== 'leading') continue
+      const name = `${peer.id} ${peer.life} ${effect.epochs.accepted}`
+      if (!this.#chosenFrom.has(name)) this.#chosenFrom.set(name, new Map(reported))
+    }
   }
 
   /** E4: a quorum has voted for the leader, itself included. */
@@ -144,7 +151,7 @@ export class EpochChecker implements WorldObserver, LedgerListener {
     if (peer.disk.epochs.accepted !== epoch) {
       throw new Violation('Z4', `peer ${peer.id} proposes epoch ${epoch} with ${peer.disk.epochs.accepted} on its disk`)
     }
-    const reported = this.#reported.get(peer.id)!
+    const reported = this.#chosenFrom.get(name) ?? this.#reported.get(peer.id)!
     const below = [...reported].filter(([id, accepted]) => id !== peer.id && accepted < epoch)
     if (!isQuorumOf(this.#ledger.listOf(peer.id), [peer.id, ...below.map(([id]) => id)])) {
       throw new Violation(
