@@ -6,8 +6,12 @@ import type { Started } from '../starts.js'
 
 const [dataDir] = process.argv.slice(2)
 if (dataDir !== undefined) {
-  const { start } = await import('../../lib/index.js')
-  const zk = await start({ env: { VIVARIUM_DATA_DIR: dataDir } })
+  const { json, Peer, start } = await import('../../lib/index.js')
+  // The guard also runs this with commits that have no `start`.
+  const zk =
+    start === undefined
+      ? await (await Peer.open({ id: 1, dataDir })).client({ codec: json })
+      : await start({ env: { VIVARIUM_DATA_DIR: dataDir } })
   await zk.create('/first', { retries: 2 })
 }
 const at = Number(process.hrtime.bigint()) / 1e6
