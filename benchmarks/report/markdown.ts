@@ -13,11 +13,16 @@ import { cellsOf, figureText, UNSETTLED } from './table.js'
 const PLACE = /^<!-- (figures|cpu|sizes|ahead|run)(?:: (.*))? -->\n[\s\S]*?^<!-- end -->$/gm
 const NOT_MEASURED = 'Not measured in this run.'
 
-/** @param reports of several, the last one that has asked a question counts */
+/**
+ * @param reports a row comes from the last one among those with the most contestants for it. So the warm-up of a run
+ * with `--alone` does not hide the peers.
+ */
 export function filledPage(page: string, reports: readonly Report[]): string {
-  const all = reports.reduce<readonly Figure[]>(
-    (kept, { figures }) => [...kept.filter(old => !figures.some(({ id }) => id === old.id)), ...figures],
-    [],
+  const ids = new Set(reports.flatMap(({ figures }) => figures.map(({ id }) => id)))
+  const all = [...ids].flatMap(id =>
+    reports
+      .map(({ figures }) => figures.filter(figure => figure.id === id))
+      .reduce((kept, later) => (later.length >= kept.length ? later : kept)),
   )
   return page.replace(PLACE, (place, kind: keyof typeof CONTENTS, names: string | undefined) => {
     const named = names?.split(' ').flatMap(name => all.filter(({ id, question }) => [id, question].includes(name)))

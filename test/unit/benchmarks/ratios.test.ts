@@ -68,6 +68,12 @@ describe('a page with places for figures', () => {
     )
   })
 
+  it('takes a row from the later run, unless that had fewer contestants', () => {
+    const later = (...who: Figure['who'][]) => reportOf(...who.map(each => figure(each, [7], { question: 'writes' })))
+    expect(filledPage(page, [report, later('vivarium', 'etcd')])).to.include('| 7 | 7 |')
+    expect(filledPage(page, [report, later('vivarium')])).to.include('| 20 | **40** |')
+  })
+
   it('gets a column for each size, and the growth', () => {
     const at = (x: number, value: number) =>
       figure('vivarium', [value], {
