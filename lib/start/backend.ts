@@ -39,5 +39,5 @@ export interface BackendDependencies {
 export function onEnd(client: Client<unknown>, ended: (failure?: ZooKeeperError) => void): void {
   const report = (end: ZooKeeperError) => ended(end.code === 'CLOSED' ? undefined : end)
   const internals = internalsOf(client)
-  internals.onClosed!(() => void internals.nextSession({}).catch(report))
+  internals.onClosed(() => void internals.nextSession({}).catch(report))
 }

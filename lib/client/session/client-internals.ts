@@ -48,7 +48,7 @@ export interface ClientInternals {
   /** Why the client cannot attach, if its channel knows. */
   blockingCause?(): string | undefined
   /** Calls back once, when `state$` completes. It does not load RxJS. */
-  onClosed?(listener: () => void): void
+  onClosed(listener: () => void): void
   /** Counts a lost lease. Set by the peer that opened the client. */
   leaseLost?: (reason: LeaseLoss) => void
   /** The current session. Undefined while the client renews its session, and after the client has ended. */
