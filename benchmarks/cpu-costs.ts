@@ -1,5 +1,5 @@
 /**
- * Compares the CPU time of a start and of some operations in two builds. On a shared machine it is steadier than a rate.
+ * Compares the CPU time of a start and of some operations in two builds. It is steadier than a rate.
  * Both run in turn, each time in new processes, under the same load.
  * A measurement with an election is reported and repeated.
  */

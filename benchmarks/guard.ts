@@ -39,9 +39,8 @@ async function compare({ commit, why }: Landing): Promise<boolean> {
   const scratch = await temporaryFolder()
   try {
     const ratios = await costRatios({ before: await build(commit, join(scratch, 'source')), now: root }, scratch)
-    console.log(
-      `CPU time of a start above bare Node.js, and of the servers for one operation, in ms; a regression is a ratio above ${RATIO_MAX}`,
-    )
+    console.log('CPU time in ms: of a start above bare Node.js, and of the servers for one operation')
+    console.log(`a regression is a ratio above ${RATIO_MAX}`)
     console.log(costTable(['before', 'now'], ratios))
     const regressed = ratios.filter(({ low }) => low > RATIO_MAX).map(({ operation }) => operation)
     if (regressed.length > 0) console.log(`regressed: ${regressed.join(', ')}`)

@@ -1,6 +1,6 @@
 /**
  * The first load of new servers, until they have settled. Its beginning gives the cold figures.
- * Until the JIT compiler has run, a write takes vivarium and ZooKeeper about three times as long.
+ * Until the JIT compiler has run, a write takes vivarium and ZooKeeper several times as long.
  */
 import type { Contest } from '../contest.js'
 import type { Contestant, Figure } from '../question.js'

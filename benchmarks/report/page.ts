@@ -56,7 +56,8 @@ ${figureTable(figures)}
 <li><b>vivarium</b> is its client port. It and ZooKeeper get the same load from the same generator.</li>
 <li><b>LTS</b> is vivarium on the newest Node.js LTS. † marks servers whose CPU time had not settled.</li>
 <li><b>embedded</b> is the same ensemble, loaded from inside its leader. The CPU time of the load is in the servers'.</li>
-<li>etcd gets its load over gRPC from another generator, with one key and value for each server. Its rates compare, its load's CPU time does not.</li>
+<li>etcd gets its load over gRPC from another generator, with one key and value for each server.
+Its rates compare, its load's CPU time does not.</li>
 </ul>
 </html>
 `
@@ -70,7 +71,8 @@ function ratioTable(figures: readonly Figure[]): string {
   const rows = cellsOf(rowsOf(figures), figureText).map((cells, at) =>
     cells.map(text => `${at === 0 ? '<th>' : '<td>'}${asText(text)}`).join(''),
   )
-  return `<p>A ratio is vivarium to the better peer, with its range over the rounds.</p><table><tr>${rows.join('<tr>')}</table>`
+  return `<p>A ratio is vivarium to the better peer, with its range over the rounds.</p>
+<table><tr>${rows.join('<tr>')}</table>`
 }
 
 /** One plot for each curve that figures name and that has two points or more. */

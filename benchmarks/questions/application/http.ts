@@ -1,6 +1,6 @@
 /**
  * Question: how much later does an application answer over HTTP while its peer leads 1,000 writes a second?
- * All processes share the machine's cores. A server without a peer, beside the same writes, shows what that alone costs.
+ * All processes share the cores. A server without a peer, beside the same writes, shows what that alone costs.
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
