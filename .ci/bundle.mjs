@@ -8,9 +8,8 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { isAbsolute, join, relative, resolve, sep } from 'node:path'
-import { transform } from 'esbuild'
 import { build } from 'rolldown'
-import { minify } from 'rolldown/utils'
+import { minify, parseSync } from 'rolldown/utils'
 import { dts } from 'rolldown-plugin-dts'
 import { assignChunks, CHUNK_NAMES } from './chunks.mjs'
 
@@ -35,25 +34,54 @@ const common = {
 
 const PRIVATE = '$private$'
 
-/** Shortens variables and private fields, and removes white space. No statement changes. */
+/** Minifies a chunk. Functions, methods and classes keep their names. */
 async function shorten(file, code) {
   // The minifier renames private methods, which stack traces show. So it sees them as public ones.
   const methods = new Set(code.match(/#\w+(?=\()/g))
   const hidden = code.replaceAll(/#\w+/g, name => (methods.has(name) ? name.replace('#', PRIVATE) : name))
-  const options = { compress: false, mangle: { keepNames: true, toplevel: true } }
+  const compress = { target: 'node20', keepNames: { function: true, class: true } }
+  const options = { compress, mangle: { keepNames: true, toplevel: true } }
   const { code: short, errors } = await minify(file, hidden, options)
   if (errors.length > 0) throw new Error(`${file}: ${errors[0].message}`)
-  // Node.js prints the line of an uncaught error, so lines stay short.
-  const layout = { minifyWhitespace: true, lineLimit: 160 }
-  const { code: wrapped } = await transform(short.replaceAll(PRIVATE, '#'), layout)
-  // esbuild also wraps inside strings. Tools that search for a path or a message need them whole.
-  return wrapped.replaceAll(/\\./gs, sequence => (sequence === '\\\n' ? '' : sequence))
+  return wrap(file, asAscii(short.replaceAll(PRIVATE, '#')))
 }
 
-const shortening = { name: 'shortening', renderChunk: (code, { fileName }) => shorten(fileName, code) }
+/** V8 keeps an ASCII source in half the memory. */
+const asAscii = code => code.replaceAll(/[\u0080-\uffff]/g, unit => `\\u${hexOf(unit.charCodeAt(0))}`)
+const hexOf = number => number.toString(16).padStart(4, '0')
+
+const LINE_LENGTH = 120
+/** A line break before an item of these lists changes no meaning. */
+const LISTS = new Set(['body', 'cases', 'properties', 'elements', 'specifiers'])
+
+/** Node.js prints the line of an uncaught error, so lines stay short. */
+function wrap(file, code) {
+  const starts = []
+  const visit = node => {
+    for (const [key, child] of Object.entries(node)) {
+      if (LISTS.has(key) && Array.isArray(child)) for (const item of child) if (item !== null) starts.push(item.start)
+      if (typeof child === 'object' && child !== null) visit(child)
+    }
+  }
+  visit(parseSync(file, code).program)
+  const breaks = [0]
+  for (const at of starts.sort((a, b) => a - b)) if (at - breaks.at(-1) >= LINE_LENGTH) breaks.push(at)
+  return breaks.map((at, index) => code.slice(at, breaks[index + 1])).join('\n')
+}
+
+/** No export is ever reassigned, and chunks import in no circle. So those of CommonJS need no getters. */
+const GETTER =
+  /^Object\.defineProperty\(exports, .([\w$]+)., \{\s+enumerable: true,\s+get: [^;]+ ([\w$]+);\s+\}\s+\}\)/gm
+
+const shortening = {
+  name: 'shortening',
+  renderChunk: (code, { fileName, isEntry }) =>
+    shorten(fileName, isEntry ? code : code.replaceAll(GETTER, 'exports.$1 = $2')),
+}
 
 /** Bundlers and Jest follow `require` in a CommonJS file, but not `createRequire` in an ES module. */
 const REQUIRES = `exports.rxjs = () => require('rxjs')
+exports.croner = () => require('croner')
 exports['cbor-x'] = () => {
   try {
     return require('cbor-x')
@@ -104,6 +132,7 @@ async function bundleScripts(entries, output) {
       chunkFileNames: ({ name }) => `lib/${name === 'installed-package' ? 'platform' : 'chunks'}/[name].js`,
       paths: { '#requires': './requires.cjs' },
       codeSplitting: { groups },
+      minifyInternalExports: true,
       comments: false,
       keepNames: true,
       minify: false,
@@ -137,7 +166,12 @@ function bundleLevel() {
 }
 
 const bundlePage = (page = 'lib/monitoring/admin/page/main.js') =>
-  build({ tsconfig: false, input: `${MODULES}/${page}`, output: { file: `dist/${page}`, comments: false } })
+  build({
+    tsconfig: false,
+    input: `${MODULES}/${page}`,
+    plugins: [shortening],
+    output: { file: `dist/${page}`, comments: false, minify: false },
+  })
 
 const bundleDeclarations = () =>
   build({

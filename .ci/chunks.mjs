@@ -8,7 +8,8 @@ const CHUNKS = {
   'installed-package': /^lib\/platform\/installed-package\./,
   base: /^lib\/index\./,
   client: /^lib\/client\/client\./,
-  peer: /^lib\/(compose|host\/join\/open-joining|host\/members\/autopilot|storage\/memory\/memory-location)\./,
+  peer: /^lib\/(compose|storage\/memory\/memory-location)\./,
+  joining: /^lib\/host\/(join\/open-joining|members\/autopilot)\./,
   directory: /^lib\/storage\/level\/directory\/application-lock\./,
   level: /^lib\/storage\/level\/level-location\./,
   start: /^lib\/start\/(instance|own-peer)\./,
@@ -30,7 +31,7 @@ const CHUNKS = {
 
 /** These must load without a peer. What they have in common with a peer goes into the chunk `client`. */
 const WITHOUT_PEER = ['sockets', 'connection', 'settings', 'folder', 'recipes', 'http', 'command']
-const OF_PEER = ['peer', 'level', 'start']
+const OF_PEER = ['peer', 'joining', 'level', 'start']
 
 /**
  * @param {Map<string, readonly string[]>} imports the static imports of each module, by paths such as `lib/peer.js`

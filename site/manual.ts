@@ -5,7 +5,7 @@ import { entryPoints } from './entry-points.js'
 import { pages, root } from './folders.js'
 
 const LINK = /(```[\s\S]*?```|`[^`\n]*`)|\]\(([^)\s#:]+)(#[^)\s]*)?\)/g
-const IMAGE = /\.(svg|png)$/
+const IMAGE = /\.(svg|webp)$/
 const LANGUAGES: Record<string, string> = { service: 'ini', cjs: 'js', mjs: 'js' }
 
 /** The Markdown file that shows a file or folder of the package. */

@@ -93,8 +93,8 @@ export class Page {
   }
 
   /** A PNG of the window. */
-  async screenshot(): Promise<Buffer> {
-    const { data } = await this.#call('Page.captureScreenshot')
+  async screenshot(format: 'png' | 'webp'): Promise<Buffer> {
+    const { data } = await this.#call('Page.captureScreenshot', { format })
     return Buffer.from(String(data), 'base64')
   }
 

@@ -14,6 +14,8 @@ import { openShop } from './shop.js'
 
 const { values } = parseArgs({ options: { all: { type: 'string' }, seconds: { type: 'string', default: '75' } } })
 const folder = values.all ?? join(root, 'docs', 'images')
+/** The manual is in the package, and WebP takes half the bytes. */
+const format = values.all === undefined ? 'webp' : 'png'
 const browserFile = installedBrowser()
 if (browserFile === undefined) throw new Error('Chromium is not installed')
 
@@ -68,7 +70,7 @@ try {
     ]
     for (const [width, height, scheme, suffix] of values.all === undefined ? looks.slice(0, 1) : looks) {
       await page.emulate(width, height, scheme)
-      writeFileSync(join(folder, `admin-${name}${suffix}.png`), await page.screenshot())
+      writeFileSync(join(folder, `admin-${name}${suffix}.${format}`), await page.screenshot(format))
     }
   }
   const wanted = Object.entries(screens).slice(0, values.all === undefined ? 2 : undefined)

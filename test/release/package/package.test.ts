@@ -136,7 +136,7 @@ describe('the packed package', function () {
 
   it('is small', () => {
     expect(files.length).to.be.below(300)
-    expect(bytes).to.be.below(4_500_000)
+    expect(bytes).to.be.below(4_000_000)
   })
 
   it('has the files to deploy, and an example service that loads from a copy', async () => {
