@@ -4,10 +4,12 @@
  */
 import { createRequire } from 'node:module'
 import type * as CborX from 'cbor-x'
+import type * as Croner from 'croner'
 import type * as Rxjs from 'rxjs'
 
 interface Packages {
   readonly 'cbor-x': typeof CborX
+  readonly croner: typeof Croner
   readonly rxjs: typeof Rxjs
 }
 

@@ -54,7 +54,7 @@ export const layers: readonly Layer[] = [
     name: 'model/packages',
     files: ['lib/model/require-package.ts'],
     may: ['node:module'],
-    mayAsType: ['cbor-x', 'rxjs'],
+    mayAsType: ['cbor-x', 'croner', 'rxjs'],
     reason: 'loads a dependency at its first use',
   },
 
@@ -165,7 +165,7 @@ export const layers: readonly Layer[] = [
   {
     name: 'recipes/cron',
     files: ['lib/recipes/schedule/cron-times.ts'],
-    may: ['platform', 'client', 'croner'],
+    may: ['platform', 'client', 'model/packages'],
     reason: 'croner loads with the first schedule',
   },
 

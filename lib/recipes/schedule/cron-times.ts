@@ -3,6 +3,7 @@
  * Times are ms since 1970 and are passed in, so croner reads no clock.
  */
 import { badArguments } from '../../client/values/client-options.js'
+import { requirePackage } from '../../model/require-package.js'
 
 export interface CronTimes {
   /** The first time after `since`. Undefined if there is none. */
@@ -11,15 +12,12 @@ export interface CronTimes {
   latest(since: number, now: number): number | undefined
 }
 
-/** Cached, because a second import may take real time, during which virtual time would advance. */
-let croner: Promise<typeof import('croner')> | undefined
-
-/** Rejects with BAD_ARGUMENTS for an invalid expression or time zone, and for an expression that is never due. */
-export async function cronTimes(expression: string, timeZone: string): Promise<CronTimes> {
+/** Throws BAD_ARGUMENTS for an invalid expression or time zone, and for an expression that is never due. */
+export function cronTimes(expression: string, timeZone: string): CronTimes {
   if (!isTimeZone(timeZone))
     throw badArguments(`Schedule: timeZone must be a name such as 'Europe/Berlin', not '${timeZone}'`)
-  croner ??= import('croner')
-  const { Cron } = await croner
+  // An `import()` would let virtual time advance while the file loads.
+  const { Cron } = requirePackage('croner')
   const read = () => {
     try {
       return new Cron(expression, { timezone: timeZone, paused: true })

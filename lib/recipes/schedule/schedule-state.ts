@@ -20,7 +20,7 @@ export interface ScheduledRun {
 /** A run of a `Schedule` that has ended, with its outcome. */
 export interface EndedRun extends ScheduledRun {
   readonly ended: Date
-  /** `interrupted`: its process died or lost its lease each time, and no attempt is left. */
+  /** `interrupted`: its process died or lost its lease, and no attempt is left or the next run is due. */
   readonly outcome: 'done' | 'failed' | 'interrupted'
   /** The first 1000 characters of what the job threw. */
   readonly error?: string | undefined

@@ -14,7 +14,7 @@ import { aclOption, checkNames, contenderName, type RecipeOptions } from '../lea
 import type { WaitOptions } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { lead } from '../locks/lead.js'
-import { type CronTimes, cronTimes } from './cron-times.js'
+import { cronTimes } from './cron-times.js'
 import { type ScheduledJob, ScheduleLeader } from './schedule-leader.js'
 import { readState, type ScheduleState, shownState } from './schedule-state.js'
 
@@ -73,7 +73,7 @@ export class Schedule {
     if (!Number.isInteger(attempts) || attempts < 1)
       throw badArguments('Schedule: attempts must be a whole number from 1', path)
     const acl = aclOption('Schedule', options)
-    const times: CronTimes = await cronTimes(cron, timeZone)
+    const times = cronTimes(cron, timeZone)
     const limits = { startWithin, attempts }
     const leader = new ScheduleLeader({ zk, path, name, acl, cron, timeZone, times, limits })
     return new Schedule(zk, path, { name, acl }, leader)

@@ -49,11 +49,6 @@ describe('every recipe without a wait queue of its own', () => {
   let root: Client<unknown>
   const guest = () => ensemble.client<unknown>(1, { codec: json, identities: [] })
 
-  before(async () => {
-    // Loads croner, which takes real time.
-    await using first = await openEnsemble(1, { seed: 1 })
-    await Schedule.open(await first.client(1), '/s', '@daily')
-  })
   beforeEach(async () => {
     ensemble = await openEnsemble(1, { seed: 1 })
     root = await ensemble.client(1, { codec: json })

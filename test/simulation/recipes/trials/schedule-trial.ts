@@ -4,7 +4,6 @@
  */
 
 import { Schedule, type ScheduledJob } from '../../../../lib/recipes/index.js'
-import { cronTimes } from '../../../../lib/recipes/schedule/cron-times.js'
 import type { SavedState } from '../../../../lib/recipes/schedule/schedule-state.js'
 import { Violation } from '../../checkers/violation.js'
 import type { MakeTrial } from './trial.js'
@@ -13,9 +12,6 @@ const PATH = '/recipes/schedule'
 const STATE = `${PATH}/state`
 const LEADER = `${PATH}/leader`
 const EVERY_SECOND = '* * * * * *'
-
-// Loads croner, which takes real time.
-await cronTimes(EVERY_SECOND, 'UTC')
 
 export const scheduleTrial: MakeTrial = ({ chain, random }) => {
   const done = new Set<number>()

@@ -8,8 +8,8 @@ const at = (iso: string) => Date.parse(iso)
 const iso = (time: number | undefined) => time && new Date(time).toISOString().slice(0, 16)
 
 describe('cron times', () => {
-  it('are those of the time zone, once a day also when the clocks change', async () => {
-    const { next } = await cronTimes('30 2 * * *', 'Europe/Berlin')
+  it('are those of the time zone, once a day also when the clocks change', () => {
+    const { next } = cronTimes('30 2 * * *', 'Europe/Berlin')
     expect(iso(next(at('2026-07-01T12:00Z')))).to.equal('2026-07-02T00:30')
     expect(iso(next(at('2026-03-28T12:00Z')))).to.equal('2026-03-29T01:00')
     expect(iso(next(at('2026-03-29T01:00Z')))).to.equal('2026-03-30T00:30')
@@ -17,8 +17,8 @@ describe('cron times', () => {
     expect(iso(next(at('2026-10-25T00:30Z')))).to.equal('2026-10-26T01:30')
   })
 
-  it('include the present moment, and exclude the times up to `since`', async () => {
-    const { latest, next } = await cronTimes('0 2 * * *', 'UTC')
+  it('include the present moment, and exclude the times up to `since`', () => {
+    const { latest, next } = cronTimes('0 2 * * *', 'UTC')
     const due = at('2026-01-05T02:00Z')
     expect(latest(due - 9 * 24 * HOUR, due)).to.equal(due)
     expect(latest(due - 1, due + HOUR)).to.equal(due)
@@ -27,10 +27,10 @@ describe('cron times', () => {
     expect(next(due)).to.equal(due + 24 * HOUR)
   })
 
-  it('are the last that was due, whatever the clocks do', async () => {
+  it('are the last that was due, whatever the clocks do', () => {
     const crons = ['30 2 * * *', '0 3 * * *', '*/20 * * * *', '0 1,2,3 * * *', '15 2 * * SUN']
     const zones = ['Europe/Berlin', 'America/New_York', 'Australia/Lord_Howe', 'UTC']
-    const times = await Promise.all(crons.flatMap(cron => zones.map(zone => cronTimes(cron, zone))))
+    const times = crons.flatMap(cron => zones.map(zone => cronTimes(cron, zone)))
     const changes = [at('2026-03-29T00:00Z'), at('2026-10-25T00:00Z'), at('2026-03-08T06:00Z'), at('2026-11-01T06:00Z')]
     fc.assert(
       fc.property(
