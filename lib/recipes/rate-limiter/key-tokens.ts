@@ -108,7 +108,7 @@ export class KeyTokens {
 
   async #live(forget: () => void): Promise<void> {
     const { internals, portionMs } = this.#store
-    while (!this.#isIdle || this.#serving !== undefined) {
+    do {
       await this.#serving
       const portion = this.#portion
       this.#isIdle = portion === undefined
@@ -117,8 +117,14 @@ export class KeyTokens {
       portion.usableUntil = Number.NEGATIVE_INFINITY
       if (portion.left === 0) this.#portion = undefined
       else this.#serving ??= this.#serve()
-    }
+    } while (this.#isInUse)
     forget()
+  }
+
+  /** The end of a session wakes all keys at once. Another wait for each of them would block the event loop. */
+  get #isInUse(): boolean {
+    if (this.#serving !== undefined) return true
+    return !this.#isIdle && ((this.#portion?.left ?? 0) > 0 || this.#store.internals.session !== undefined)
   }
 
   async #serve(): Promise<void> {

@@ -1,6 +1,7 @@
 /** What the suite of RateLimiter cannot show on every channel: clocks, exact moments, and the limits of its input. */
 import { expect } from 'chai'
 import fc from 'fast-check'
+import { HeldSessions } from '../../../lib/client/session/held-sessions.js'
 import { TxnClock } from '../../../lib/core/pipeline/leader/txn-clock.js'
 import { op, type ZooKeeperError } from '../../../lib/index.js'
 import { RateLimiter } from '../../../lib/recipes/index.js'
@@ -19,6 +20,29 @@ async function allowedOf(limiter: RateLimiter, calls: number): Promise<number> {
 }
 
 describe('RateLimiter', () => {
+  it('begins no wait for each key when its client closes, which would block the event loop', async () => {
+    await using ensemble = await openEnsemble(1, { seed: 1 })
+    const zk = await ensemble.client(1)
+    const limiter = new RateLimiter(zk, '/limit', { limit: 10, windowMs: 60_000 })
+    await Promise.all(upTo(100).map(key => limiter.take(`${key}`)))
+    await ensemble.advance(1)
+    let waits = 0
+    const restore = replaceMethod(
+      HeldSessions.prototype,
+      'next',
+      next =>
+        function (this: HeldSessions, wait) {
+          waits++
+          return next.call(this, wait)
+        },
+    )
+    await zk
+      .close()
+      .then(() => ensemble.advance(1))
+      .finally(restore)
+    expect(waits).to.be.below(5)
+  })
+
   it('K12: refuses a late write to a znode that was deleted and has the same version again', async () => {
     await using ensemble = await openEnsemble(1, { seed: 1 })
     const zk = await ensemble.client(1)
