@@ -20,7 +20,9 @@ import type { StateChecksum } from '../model/tree/digest.js'
 import type { ReplicaImage } from '../model/tree/replica-image.js'
 import { isAfter, type Zxid } from '../model/zxid.js'
 import { Checkpoints } from './checkpoints.js'
+import { leadershipOf, type StatusParts, statusOf } from './current-status.js'
 import type { Effect } from './effect.js'
+import { GracefulClose } from './graceful-close.js'
 import type { Input, Now } from './input.js'
 import { LinkTable } from './link-table.js'
 import { isRead } from './operations/operations.js'
@@ -37,7 +39,6 @@ import { DIGEST_MISMATCH, StateMachine } from './state-machine.js'
 import type { Access } from './tree/access.js'
 import { TreeReports } from './tree-reports.js'
 import { EpochKeeper } from './zab/epochs.js'
-import type { Leader } from './zab/leader.js'
 import type { ZabEvents } from './zab/zab-events.js'
 import { ZabLog } from './zab/zab-log.js'
 
@@ -76,6 +77,7 @@ export class PeerCore {
   readonly #checkpoints: Checkpoints
   readonly #roles: Roles
   readonly #service: Service
+  readonly #statusParts: StatusParts
   /** The commit point at the start. This peer applies its log that far without a leader. */
   readonly #replayTo: Zxid
   #now: Now
@@ -89,8 +91,7 @@ export class PeerCore {
   #stopped = false
   /** Why the role ended during this step. The next role begins at the end of the step. */
   #ending: string | undefined
-  /** A closing peer stays while the others need it. Then it leaves, and a leader hands over. */
-  #closing: { readonly phase: 'stays' | 'leaves'; readonly until: number } | undefined
+  #closing: GracefulClose | undefined
   #wakeAt = Number.POSITIVE_INFINITY
   /** The last status sent to the host. */
   #status: PeerStatus | undefined
@@ -123,6 +124,7 @@ export class PeerCore {
       requests: this.#service.clients.table,
       ...parts,
     })
+    this.#statusParts = { ...parts, roles: this.#roles, service: this.#service }
   }
 
   step(input: Input, now: Now): Effect[] {
@@ -165,35 +167,7 @@ export class PeerCore {
   }
 
   #makeStatus(): PeerStatus {
-    const { shownName, phase, leaderId, epoch, serving, diverged, candidacy } = this.#roles
-    const { repairing, voterStates } = candidacy
-    const { last, committed, applied, commitPoint } = this.#log
-    const confirming = this.#service.clients.attachments.confirmation.open
-    return {
-      peer: this.#self,
-      role: shownName,
-      phase,
-      leader: leaderId,
-      epoch,
-      serving: serving && !confirming,
-      confirming: serving && confirming,
-      readOnly: this.#service.clients.attachments.local.readOnly,
-      diverged,
-      repairing,
-      damagedVoters: voterStates.damaged,
-      standsAside: this.#roles.standsAside(this.#now.monotonic),
-      handoverCause: this.#roles.handoverCause,
-      freshVoters: voterStates.fresh,
-      firstStartWait: serving ? undefined : candidacy.firstStartWait,
-      listChangeWait: candidacy.listChangeWait,
-      list: this.#members.inForce,
-      appliedList: this.#members.applied,
-      logged: last,
-      committed,
-      applied,
-      commitPoint,
-      replaying: this.#replaying,
-    }
+    return statusOf(this.#statusParts, this.#replaying, this.#now.monotonic)
   }
 
   /** For metrics. */
@@ -230,10 +204,7 @@ export class PeerCore {
 
   /** Undefined unless this peer is an established leader. */
   get leadership(): LeadershipStatus | undefined {
-    const { leader } = this.#roles
-    if (leader?.establishedAt === undefined) return undefined
-    const { pendingSyncs = 0, deadlines = [] } = this.#service.leaderRequests ?? {}
-    return { ...learnersOf(leader, this.#links), pendingSyncs, since: leader.establishedAt, deadlines }
+    return leadershipOf(this.#statusParts)
   }
 
   /** The members that keep up with this peer's leader, as far as this peer can tell. */
@@ -342,7 +313,7 @@ export class PeerCore {
       case 'follow':
         return this.#reports.follow(input.follow)
       case 'close':
-        this.#closing = { phase: 'stays', until: now.monotonic + (input.stayMs ?? this.#syncLimitMs) }
+        this.#closing = new GracefulClose(this.#options, input.stayMs, now.monotonic)
         return
       default:
         return unreachable(input)
@@ -361,11 +332,11 @@ export class PeerCore {
     this.#serve()
     this.#service.clients.confirm(this.#log.applied, now)
     this.#endRole()
-    this.#close()
+    if (this.#closing?.advance(this.#roles, this.#service, this.#outbox, now.monotonic)) this.#stop(undefined)
     if (this.#stopped) return
     this.#reportStatus()
     if (this.#nextToApply() !== undefined) this.#nextBatchAt = Math.min(this.#nextBatchAt, now.monotonic + 1)
-    const closesAt = this.#closing?.until ?? Number.POSITIVE_INFINITY
+    const closesAt = this.#closing?.nextAt ?? Number.POSITIVE_INFINITY
     this.#wake(Math.min(this.#roles.nextAt, this.#service.nextAt, this.#nextBatchAt, closesAt))
   }
 
@@ -468,29 +439,6 @@ export class PeerCore {
     this.#roles.tick(this.#now.monotonic)
   }
 
-  /**
-   * The peer stays while the other voters need it for a quorum. A leader then waits until all its proposals are
-   * committed and acknowledged, so that the next leader has them.
-   */
-  #close(): void {
-    if (this.#closing === undefined) return
-    const now = this.#now.monotonic
-    const { leader, neededBy } = this.#roles
-    if (this.#closing.phase === 'stays') {
-      if (neededBy.length > 0 && now < this.#closing.until) return
-      if (neededBy.length > 0) this.#outbox.report('warn', describeNeeded(neededBy))
-      this.#service.leaderRequests?.drain()
-      this.#closing = { phase: 'leaves', until: now + this.#syncLimitMs }
-    }
-    const waits = (leader?.established === true && !leader.handedOver) || !this.#outbox.drained
-    if (!waits || now >= this.#closing.until) this.#stop(undefined)
-  }
-
-  get #syncLimitMs(): number {
-    const { syncLimitTicks, tickMs } = this.#options
-    return syncLimitTicks * tickMs
-  }
-
   #stop(error: { code: ErrorCode; message: string } | undefined): void {
     this.#stopped = true
     this.#outbox.put({ kind: 'stop', error })
@@ -548,30 +496,5 @@ export class PeerCore {
       revalidated: message => service.revalidated(message),
       fatal: (code, message) => this.#stop({ code, message }),
     }
-  }
-}
-
-function describeNeeded(voters: readonly PeerId[]): string {
-  const named = voters.length === 1 ? `voter ${voters[0]} is` : `voters ${voters.join(', ')} are`
-  return `closing, but the other voters have no quorum without this peer: ${named} not yet up to date`
-}
-
-function learnersOf(
-  { learners, quorum }: Leader,
-  links: LinkTable,
-): Pick<LeadershipStatus, 'followers' | 'observers' | 'learners'> {
-  const all = [...learners.values()]
-  const active = all.filter(({ stage }) => stage === 'active')
-  const followers = active.filter(({ votes, peer }) => votes && quorum.voters.has(peer)).length
-  return {
-    followers,
-    observers: active.length - followers,
-    learners: all.map(({ peer, link, couldLead, acked, heardAt }) => ({
-      peer,
-      caughtUp: couldLead,
-      acked,
-      heardAt,
-      protocol: links.protocolOf(link),
-    })),
   }
 }
