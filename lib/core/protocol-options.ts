@@ -107,6 +107,8 @@ export interface ProtocolOptions extends ProtocolChoices {
   readonly applyAtOnce: number
   /** The longest DIFF for a learner with an empty log. Beyond it, a snapshot is faster. */
   readonly emptyDiffMax: number
+  /** The same for the total length of the member lists in it. Each change of the members logs the whole list. */
+  readonly emptyDiffMembersMax: number
   /** The time without a leader before read-only mode begins, at least one tick, so a short election does not count. */
   readonly readOnlyAfterMs: number
   /** The peer has its own thread and outlives a blocked application. `heartbeat` then keeps embedded sessions alive. */
@@ -135,6 +137,7 @@ export function protocolOptions(choices: Partial<ProtocolChoices> = {}): Protoco
     digestEvery: 128,
     applyAtOnce: 1000,
     emptyDiffMax: 10_000,
+    emptyDiffMembersMax: 500,
     readOnlyAfterMs: 2000,
     ownThread: false,
     firstEpoch: 1,

@@ -77,11 +77,12 @@ describe('the tables of docs/reference/options.md: Peer.open', () => {
       readOnlyAfterMs,
       inFlightBytesMax,
       emptyDiffMax,
+      emptyDiffMembersMax,
       ownThread: thread,
       firstEpoch,
       ...chosen
     } = protocol
-    expect(emptyDiffMax).to.equal(10_000)
+    expect([emptyDiffMax, emptyDiffMembersMax]).to.deep.equal([10_000, 500])
     expect([digestEvery, applyAtOnce, readOnlyAfterMs, inFlightBytesMax]).to.deep.equal([128, 1000, 2000, 2 ** 23])
     const derived = { thread, epochFromClock: firstEpoch > 1 }
     const known = [...Object.keys(resolved), ...Object.keys({ ...chosen, ...derived }), 'dataDir', 'members']

@@ -13,7 +13,9 @@ import type { Divergence } from './divergence.js'
 import type { Leadership } from './leadership.js'
 import type { LearnerProgress } from './learner-progress.js'
 import type { Liveness } from './liveness.js'
-import { entriesUpTo, planSync } from './sync-plan.js'
+import { entriesUpTo, planSync, type SyncPlan } from './sync-plan.js'
+
+type DiffLimits = Pick<ProtocolOptions, 'emptyDiffMax' | 'emptyDiffMembersMax'>
 
 export class LeaderSynchronization {
   readonly #leadership: Leadership
@@ -21,7 +23,7 @@ export class LeaderSynchronization {
   readonly #synced = new Set<PeerId>()
   #saving: OperationNumber | undefined
   /**
-   * Learners that get a snapshot although a DIFF is possible. Each waits for a checkpoint that covers its whole log, so
+   * Learners that get a new snapshot in place of log entries. Each waits for a checkpoint that covers its whole log, so
    * the snapshot removes nothing (Z20, Z21).
    */
   readonly #wantSnapshot = new Set<LearnerProgress>()
@@ -29,19 +31,19 @@ export class LeaderSynchronization {
   readonly #unsynced = new Set<LearnerProgress>()
   readonly #liveness: Liveness
   readonly #divergence: Pick<Divergence, 'canSpare'>
-  readonly #emptyDiffMax: number
+  readonly #limits: DiffLimits
   #checkpointing: OperationNumber | undefined
 
   constructor(
     leadership: Leadership,
     liveness: Liveness,
     divergence: Pick<Divergence, 'canSpare'>,
-    options: Pick<ProtocolOptions, 'emptyDiffMax'>,
+    limits: DiffLimits,
   ) {
     this.#leadership = leadership
     this.#liveness = liveness
     this.#divergence = divergence
-    this.#emptyDiffMax = options.emptyDiffMax
+    this.#limits = limits
   }
 
   start(): void {
@@ -80,12 +82,12 @@ export class LeaderSynchronization {
   #begin(learner: LearnerProgress): void {
     const { outbox, log, established } = this.#leadership
     const plan = planSync(log.summary, learner.sent)
+    if (this.#prefersSnapshot(learner, plan) && established && this.#divergence.canSpare(learner)) {
+      this.#wantSnapshot.add(learner)
+      return
+    }
     switch (plan.kind) {
       case 'diff':
-        if (this.#prefersSnapshot(learner) && established && this.#divergence.canSpare(learner)) {
-          this.#wantSnapshot.add(learner)
-          return
-        }
         learner.stage = 'streaming'
         outbox.send(learner.link, { kind: 'diff', after: plan.after })
         this.#join(learner)
@@ -100,9 +102,12 @@ export class LeaderSynchronization {
   }
 
   /** The learner has diverged, or is empty and the log is long. Replaying a txn costs several times loading a znode. */
-  #prefersSnapshot({ setAside, sent }: LearnerProgress): boolean {
+  #prefersSnapshot({ setAside, sent }: LearnerProgress, plan: SyncPlan): boolean {
     const { log } = this.#leadership
-    return setAside || (sameZxid(sent, ZERO) && entriesUpTo(log.summary, log.applied) > this.#emptyDiffMax)
+    const { emptyDiffMax, emptyDiffMembersMax } = this.#limits
+    const isEmpty = sameZxid(sent, ZERO)
+    if (isEmpty && log.appliedMembers > emptyDiffMembersMax) return true
+    return plan.kind === 'diff' && (setAside || (isEmpty && entriesUpTo(log.summary, log.applied) > emptyDiffMax))
   }
 
   onSyncStreamEnded(learner: LearnerProgress, reached: Zxid): void {

@@ -21,12 +21,16 @@ import type { LearnerProgress } from './learner-progress.js'
  * number, which leaves room for the pings of the current step.
  */
 export const PING_NUMBER_MAX = 0xffff_0000
+/** With so many learners, one that joins waits for the regular heartbeats. */
+const NO_EARLY_PINGS_FROM = 150
 
 export class Liveness {
   readonly #lagging: LaggingMembers
   readonly #leadership: Leadership
   readonly #intervalMs: number
   readonly #soonMs: number
+  /** A tick after the election. */
+  readonly #lastsFrom: number
   readonly #pongDelayMsMax: number
   #number = 0
   #nextAt: number
@@ -44,6 +48,7 @@ export class Liveness {
     this.#intervalMs = tickMs / 2
     this.#soonMs = probeTimeoutMs === 0 ? this.#intervalMs : Math.ceil(probeTimeoutMs / 4)
     this.#pongDelayMsMax = pongDelayMsMax(tickMs)
+    this.#lastsFrom = now + tickMs
     this.#nextAt = now
     this.#quorumAt = now
   }
@@ -81,9 +86,12 @@ export class Liveness {
   /**
    * A new learner needs two pings to renew its leases. With probes this leader may be replaced sooner than two
    * heartbeats, and so may the next ones. Learners that join together share the pings.
+   * Each ping goes to all learners. So once this leader has lasted, it waits longer in a large ensemble.
    */
   pingSoon(now: number): void {
-    this.#nextAt = Math.min(this.#nextAt, now + this.#soonMs)
+    const spacingMs =
+      now < this.#lastsFrom ? 0 : (this.#intervalMs * this.#leadership.learners.size) / NO_EARLY_PINGS_FROM
+    this.#nextAt = Math.min(this.#nextAt, now + Math.max(this.#soonMs, Math.ceil(spacingMs)))
   }
 
   onPong(now: number): void {
@@ -132,16 +140,16 @@ export class Liveness {
   }
 
   #count(now: number): void {
+    if (this.#confirmed === this.#number) return
     const { learners, quorum, self, events } = this.#leadership
-    const pongs: number[] = []
+    const pongs = new Set([this.#number])
     const answered = (number: number): PeerId[] => {
       const peers: PeerId[] = [self]
       for (const learner of learners.values()) if (learner.counts && learner.pong >= number) peers.push(learner.peer)
       return peers
     }
-    for (const learner of learners.values()) if (learner.counts) pongs.push(learner.pong)
-    pongs.push(this.#number)
-    for (const number of pongs.sort((a, b) => b - a)) {
+    for (const learner of learners.values()) if (learner.counts) pongs.add(learner.pong)
+    for (const number of [...pongs].sort((a, b) => b - a)) {
       if (number <= this.#confirmed) break
       if (!quorum.isQuorum(answered(number))) continue
       this.#confirmed = number

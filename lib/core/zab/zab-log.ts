@@ -62,6 +62,7 @@ export class ZabLog {
   /** Index in #tail of the first entry that is not applied. */
   #next: number
   #lists: DynamicConfig[]
+  #appliedMembers = 0
 
   /** @param committed the commit point that the store has kept. */
   constructor(summary: HistorySummary, applied: Zxid, suffix: readonly Proposal[], committed = applied) {
@@ -102,6 +103,10 @@ export class ZabLog {
   /** The configurations in the unapplied entries, in order. */
   get lists(): readonly DynamicConfig[] {
     return this.#lists
+  }
+  /** The total length of the member lists that this peer has applied since its start. */
+  get appliedMembers(): number {
+    return this.#appliedMembers
   }
 
   append(proposal: Proposal): void {
@@ -149,7 +154,7 @@ export class ZabLog {
     invariant(sameZxid(proposal.previous, this.#applied), 'Z8: proposals are applied in order, each once')
     this.#applied = proposal.zxid
     this.#next += 1
-    if (proposal.txn.kind === 'reconfig') this.#lists.shift()
+    if (proposal.txn.kind === 'reconfig') this.#appliedMembers += this.#lists.shift()!.members.length
     this.#tailBytes += bytesOf(proposal.txn)
     const kept = this.keepsLongTail ? TAIL_MAX : TAIL_USUAL
     while ((this.#next - this.#head > kept || this.#tailBytes > TAIL_BYTES_MAX) && this.#mayEvict) {

@@ -274,6 +274,8 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
     protocol: {
       ...protocol,
       inFlightBytesMax: host.linkQueueBytesMax / 8,
+      // A new member builds its znode history from the log, so rollouts alone must not cause a snapshot.
+      ...(options.historyKept !== undefined && { emptyDiffMembersMax: Number.POSITIVE_INFINITY }),
       ownThread: options.thread === true,
       firstEpoch: epochFromClock ? epochAt(clock.wall()) : protocol.firstEpoch,
       reconfigEnabled: protocol.reconfigEnabled && !isStandalone,

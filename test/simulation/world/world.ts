@@ -102,6 +102,7 @@ const FAST: Partial<ProtocolOptions> = {
   digestEvery: 8,
   applyAtOnce: 3,
   emptyDiffMax: 40,
+  emptyDiffMembersMax: 30,
   readOnlyAfterMs: 200,
   slowLeaderMs: 20,
 }
