@@ -7,6 +7,7 @@
  *   addresses and proposes, and each of the others asks a few.
  */
 import { blockingCause, type HealthCause, healthCodes } from '../../model/health-causes.js'
+import { votersOf } from '../../model/members/ensemble-config.js'
 import type { Logger } from '../../platform/logger.js'
 import { jitter, pause } from '../../platform/waits.js'
 import type { DataLocation } from '../../storage/storage.js'
@@ -149,13 +150,14 @@ export class JoiningPeer {
   }
 
   async #attempt(signal: AbortSignal): Promise<Wait> {
-    const { discover, data, state } = this.#dependencies
+    const { options, discover, data, state } = this.#dependencies
     const { addresses, failure } = await discover(signal)
     if (failure === undefined) this.#known.forgetOld()
     for (const address of addresses) this.#known.add(address)
     if (data !== undefined && !data.epochs.origin) return this.#resume(data, signal)
     const hasAskedChosen = state.value.pledges.chosen !== undefined
-    const view = await this.#probe(signal)
+    const waitedMs = options.clock.now() - this.#startedAt
+    const view = await this.#probe(waitedMs, signal)
     await this.#forgetEnded(view)
     const ahead = view.deferredTo
     this.#contact = (view.members.find(({ serving }) => serving) ?? view.members[0] ?? ahead)?.at
@@ -163,6 +165,8 @@ export class JoiningPeer {
     // The other members may be another ensemble of the same name.
     const awaiting = view.members.find(({ founders }) => this.#isAmong(founders))?.founders
     if (awaiting !== undefined) return this.#follow(awaiting, undefined, false)
+    const electing = view.members.find(member => this.#mayBeElecting(member, waitedMs))
+    if (electing !== undefined && !view.members.some(({ serving }) => serving)) return this.#awaitElection(electing)
     if (view.members.some(member => member.founders === undefined)) return this.#join(view, addresses, relayed, signal)
     const suspicion =
       failure === undefined ? this.#suspicion(view) : blockingCause('discovery-failed', `join has failed: ${failure}`)
@@ -175,21 +179,39 @@ export class JoiningPeer {
     return suspicion ?? relayed ?? this.#bootstrap(view, signal)
   }
 
-  #probe(signal: AbortSignal): Promise<ProbeResult> {
+  #probe(waitedMs: number, signal: AbortSignal): Promise<ProbeResult> {
     const { clock } = this.#dependencies.options
     const { addresses } = this.#known
     const mayBeChosen = this.#mayBeChosen
     // Otherwise it could defer before it has heard them, and join another ensemble of the same name.
     const proposed = mayBeChosen ? this.#dependencies.state.value.pledges.accepted!.founders : []
-    const hasWaited = clock.now() - this.#startedAt >= ASK_FURTHER_AFTER_MS && addresses.length > 0
+    const hasWaited = waitedMs >= ASK_FURTHER_AFTER_MS && addresses.length > 0
     const next = addresses.indexOf(this.#self.address) + 1
     const further = hasWaited ? [addresses[(next + this.#furtherAsked++) % addresses.length]!] : []
     return new Probe(clock, this.#sendRequest, {
-      seeks: ({ serving, founders, at }) =>
-        mayBeChosen ? this.#isAmong(founders) : serving && !this.#refusing.has(at),
+      seeks: member => {
+        if (mayBeChosen) return this.#isAmong(member.founders)
+        return member.serving ? !this.#refusing.has(member.at) : this.#mayBeElecting(member, waitedMs)
+      },
       defersTo: peer => this.#defersTo(peer),
       atOnce: [...this.#former.nextToAsk(), ...proposed.map(({ address }) => address), ...further],
     }).of([this.#self.address], signal)
+  }
+
+  /**
+   * A voter without a leader is most likely in an election, as in each rollout. So at first this peer only asks it
+   * again, and not every member of a large fleet.
+   */
+  #mayBeElecting({ id, list, founders }: MemberState, waitedMs: number): boolean {
+    const isEarly = waitedMs < spacingMs(list.members.length)
+    return isEarly && this.#dependencies.data === undefined && founders === undefined && votersOf(list).has(id)
+  }
+
+  async #awaitElection({ at }: Found<MemberState>): Promise<Wait> {
+    // A peer without a contact does not wait for its turn.
+    this.#contact = undefined
+    await this.#dependencies.state.learn({ witness: true })
+    return blockingCause('joining', `the voter at ${at} has no leader yet`)
   }
 
   /** Peers of release 0.2 report no `waits`, and propose by another rule. Peers with data decide for themselves. */

@@ -2,6 +2,8 @@
 import { expect } from 'chai'
 import { numbered } from '../../../benchmarks/questions/fleet/rollouts.js'
 import { VirtualFleet } from '../../../benchmarks/questions/fleet/virtual-fleet.js'
+import { resolvePeerOptions } from '../../../lib/host/options/peer-options.js'
+import { isAtMost } from '../../../lib/model/zxid.js'
 import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
 
 const SIZE = 12
@@ -82,5 +84,48 @@ describe('a large fleet without a leader', () => {
     expect(dialsTo(absent, before)).to.equal(0)
     await fleet.pass(2000)
     expect(dialsTo(absent, before)).to.be.above(0)
+  })
+})
+
+describe('a peer that joins a large fleet', () => {
+  const LARGE = 30
+  const CHANGES = 17
+  let fleet: VirtualFleet
+  const statusOf = (machine: number) => fleet.machine(machine).opened!.status
+
+  before(async () => {
+    fleet = new VirtualFleet({ machines: LARGE + 2, inMemory: false })
+    await fleet.start(numbered(LARGE))
+    await fleet.pass(3000)
+  })
+
+  it('waits for an election without asking every member, and joins soon after it', async () => {
+    const observers = numbered(LARGE).filter(machine => statusOf(machine).role === 'observing')
+    const addresses = observers.map(machine => addressOf(fleet.machine(machine).addressNumber))
+    const [leader, follower] = ['leading', 'following'].map(role =>
+      fleet.machine(numbered(LARGE).find(machine => statusOf(machine).role === role)!),
+    )
+    for (const voter of [leader!, follower!]) voter.crash(false)
+    const before = fleet.dials
+    const joining = fleet.machine(LARGE + 1).start()
+    await fleet.pass(200)
+    expect(new Set(fleet.dialled.slice(before).filter(address => addresses.includes(address))).size).to.be.below(5)
+    for (const voter of [leader!, follower!]) void voter.start()
+    await fleet.pass(1000)
+    expect(statusOf(LARGE + 1).serving).to.equal(true)
+    await joining
+  })
+
+  it('replays any number of lists if the members keep the history of znodes', () => {
+    const { protocol } = resolvePeerOptions({ id: 1, dataDir: ':memory:', historyKept: {} })
+    expect(protocol.emptyDiffMembersMax).to.equal(Number.POSITIVE_INFINITY)
+  })
+
+  it('gets a snapshot in place of many earlier lists', async () => {
+    const peer = fleet.machine(1).opened!
+    for (let change = 0; change < CHANGES; change++) await Promise.all([peer.reconfigure({ join: {} }), fleet.pass(50)])
+    await fleet.start([LARGE + 2])
+    const { log, status } = fleet.machine(LARGE + 2).host!.core
+    expect(isAtMost(status.appliedList.version, log.base)).to.equal(true)
   })
 })
