@@ -128,6 +128,8 @@ function failure(code: BackupFailure['code'], why: string): BackupFailure {
   return { kind: 'failure', code, why }
 }
 
+/** Making and checking a record blocks the event loop, and each one costs a remote client a round trip. */
+const RECORD_BYTES = 24 * 1024
 const NO_PERMISSION: Acl = [{ scheme: 'world', id: 'anyone', perms: 0 }]
 
 /**
@@ -141,7 +143,7 @@ async function* checkpointRecords(
   identities: Identities,
 ): AsyncGenerator<BackupRecord, void> {
   const shared = new SharedParts()
-  const writer = new SnapshotChunkWriter(Number.POSITIVE_INFINITY)
+  const writer = new SnapshotChunkWriter(RECORD_BYTES)
   // Without ADMIN, getAcl hides the hashes of passwords.
   const isReadable = (acl: Acl): boolean =>
     access.permits(acl, identities, Permission.READ) &&
@@ -153,8 +155,10 @@ async function* checkpointRecords(
       const value = entry.value()
       if (entry.kind === 'session')
         digest = { ...digest, ...subtractFromDigest(digest, sessionChecksum(decodeSession(value))) }
-      else if (readsAll || isReadable(decodeZnode(value, shared).acl)) writer.addBytes('node', entry.keyBytes(), value)
-      else {
+      else if (readsAll || isReadable(decodeZnode(value, shared).acl)) {
+        const full = writer.addBytes('node', entry.keyBytes(), value)
+        if (full !== undefined) yield { kind: 'znodes', chunk: full }
+      } else {
         yield { kind: 'failure', code: 'NO_AUTH', why: `the client may not read the data or the ACL of ${entry.key()}` }
         return
       }
