@@ -31,6 +31,8 @@ export interface Clock extends ClientClock {
   wall(): number
   /** Calls back after the event loop has had a turn for I/O and timers. */
   afterLoop(callback: () => void): void
+  /** As `schedule`, but up to 200 ms later. Periodic checks then share the wake-ups of an idle process. */
+  scheduleCoarse?(afterMs: number, callback: () => void): () => void
   /**
    * The longest stall of the event loop since the last call, up to the last reading of `now`. It may not be over yet.
    * Only one peer per clock may call this. Without this method, the peer detects no stalls.
@@ -59,6 +61,7 @@ export function systemClock(): Clock {
     now: () => clock.now(),
     wall: () => Date.now(),
     schedule: (afterMs, callback) => clock.schedule(afterMs, callback),
+    scheduleCoarse: (afterMs, callback) => clock.scheduleCoarse(afterMs, callback),
     afterLoop(callback) {
       setImmediate(callback)
     },

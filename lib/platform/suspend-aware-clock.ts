@@ -41,6 +41,7 @@ const READS_MAX = 10
 export class SuspendAwareClock {
   readonly #sources: ClockSources
   readonly #timers = new Set<Timer>()
+  readonly #coarseTimers = new Set<{ readonly at: number; readonly callback: () => void }>()
   /** The wall clock's offset from the monotonic clock at the last step. */
   #wallOffset: number
   /** The initial offset of `up` from the monotonic clock. */
@@ -88,6 +89,17 @@ export class SuspendAwareClock {
     return () => {
       timer.stop()
       this.#forget(timer)
+    }
+  }
+
+  /** See `Clock`. It fires with the first poll after its time. */
+  scheduleCoarse(afterMs: number, callback: () => void): () => void {
+    const timer = { at: this.now() + afterMs, callback }
+    this.#coarseTimers.add(timer)
+    this.#keepPolling()
+    return () => {
+      this.#coarseTimers.delete(timer)
+      this.#stopPollingIfIdle()
     }
   }
 
@@ -149,14 +161,24 @@ export class SuspendAwareClock {
       this.look()
       // The process may have stalled again since the listeners were notified.
       this.#isNotified = false
-      this.now()
-      if (this.#timers.size > 0) this.#keepPolling()
+      const now = this.now()
+      this.#keepPolling()
+      for (const timer of this.#coarseTimers) {
+        if (timer.at >= now) continue
+        this.#coarseTimers.delete(timer)
+        timer.callback()
+      }
+      this.#stopPollingIfIdle()
     })
   }
 
   #forget(timer: Timer): void {
     this.#timers.delete(timer)
-    if (this.#timers.size > 0) return
+    this.#stopPollingIfIdle()
+  }
+
+  #stopPollingIfIdle(): void {
+    if (this.#timers.size + this.#coarseTimers.size > 0) return
     this.#stopPolling?.()
     this.#stopPolling = undefined
     this.#pollAt = Number.POSITIVE_INFINITY

@@ -2,7 +2,7 @@
 
 import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
 import type { Random } from '../model/random.js'
-import type { ClientClock } from './clock.js'
+import type { ClientClock, Clock } from './clock.js'
 
 type Timers = Pick<ClientClock, 'schedule' | 'waiting'>
 type Limit = 'timeout' | 'signal'
@@ -93,6 +93,15 @@ export function awaitUntilLimit<T>(
     throw new ZooKeeperError(code, `${what}: ${why}; it continues`, { cause: signal?.reason, outcome: 'unknown' })
   }
   return waitFor<T>(clock, { ms: timeout, signal }, atLimit, (resolve, reject) => void work.then(resolve, reject))
+}
+
+/** The timer of a periodic check: `scheduleCoarse`, or `schedule` on a clock without it. */
+export function scheduleCheck(
+  clock: Pick<Clock, 'schedule' | 'scheduleCoarse'>,
+  ms: number,
+  check: () => void,
+): () => void {
+  return clock.scheduleCoarse?.(ms, check) ?? clock.schedule(ms, check)
 }
 
 /** Resolves after `ms`, or when the signal aborts. */

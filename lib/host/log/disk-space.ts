@@ -10,6 +10,7 @@ import type { Input } from '../../core/input.js'
 import { causeFields } from '../../model/health-causes.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
+import { scheduleCheck } from '../../platform/waits.js'
 
 export const DISK_POLL_MS = 1000
 const RECOVERY_FACTOR = 1.1
@@ -22,7 +23,7 @@ interface DiskSpaceDependencies {
   readonly freeBytes: (() => Promise<number>) | undefined
   /** Undefined for a store that does not know its volume's size. The volume is then assumed to be large. */
   readonly volumeBytes?: (() => Promise<number>) | undefined
-  readonly clock: Pick<Clock, 'schedule'>
+  readonly clock: Pick<Clock, 'schedule' | 'scheduleCoarse'>
   readonly logger: Logger
   readonly input: (input: Input) => void
   readonly changed: () => void
@@ -74,7 +75,7 @@ export class DiskSpace {
   #poll(): Promise<void> {
     this.#polling = this.#measure().then(() => {
       if (this.#stopped) return
-      this.#cancelTimer = this.#dependencies.clock.schedule(DISK_POLL_MS, () => void this.#poll())
+      this.#cancelTimer = scheduleCheck(this.#dependencies.clock, DISK_POLL_MS, () => void this.#poll())
     })
     return this.#polling
   }
@@ -82,9 +83,8 @@ export class DiskSpace {
   async #measure(): Promise<void> {
     const { freeBytes, freeBytesMin, volumeBytes, logger } = this.#dependencies
     try {
-      const free = await freeBytes!()
-      // Measured each time, because a volume can grow.
-      const volume = freeBytesMin === undefined ? await volumeBytes?.() : undefined
+      // The volume is measured each time, because it can grow.
+      const [free, volume] = await Promise.all([freeBytes!(), freeBytesMin === undefined ? volumeBytes?.() : undefined])
       if (this.#stopped) return
       if (volume !== undefined) this.#freeBytesMin = Math.min(FREE_BYTES_MIN, Math.floor(volume * FREE_SHARE_MIN))
       this.#failing = false

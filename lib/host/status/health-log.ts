@@ -1,5 +1,5 @@
 /**
- * Checks the peer's health twice a second. Logs one line when a cause appears, and one when it clears.
+ * Checks the peer's health about twice a second. Logs one line when a cause appears, and one when it clears.
  *
  * - A cause must persist to be logged, and stay absent to count as cleared. A normal election logs nothing here.
  * - Only the leader logs a cause about another member. The connected voter with the lowest id logs about the leader.
@@ -9,6 +9,7 @@
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { Health, HealthCause, HealthCode } from '../../model/health-causes.js'
 import type { Logger } from '../../platform/logger.js'
+import { scheduleCheck } from '../../platform/waits.js'
 import type { Link } from '../links/link.js'
 import { healthCauses, silentAfterMs } from './health-report.js'
 import { type BriefStatus, briefStatus, type StatusSource } from './status-report.js'
@@ -124,7 +125,7 @@ export function healthLog(host: Host, options: Pick<StatusSource['options'], 'cl
   const log = new HealthLog(host.logger)
   let cancel: (() => void) | undefined
   const check = (): void => {
-    cancel = options.clock.schedule(CHECK_MS, check)
+    cancel = scheduleCheck(options.clock, CHECK_MS, check)
     const now = options.clock.now()
     probePeers(host.core.status, host.links.all, now, silentAfterMs(options) / 2)
     const status = briefStatus(host)
@@ -132,7 +133,7 @@ export function healthLog(host: Host, options: Pick<StatusSource['options'], 'cl
   }
   return {
     open: async () => {
-      cancel = options.clock.schedule(CHECK_MS, check)
+      cancel = scheduleCheck(options.clock, CHECK_MS, check)
     },
     close: async () => {
       if (cancel !== undefined && host.lifecycle.state === 'closing')

@@ -105,6 +105,19 @@ describe('the clock of a machine that sleeps', () => {
     expect(rung.map(([name]) => name).sort()).to.deep.equal(['first', 'second'])
     expect(machine.awake.pending).to.equal(0)
   })
+  it('R3: fires coarse timers with its poll, and keeps no timer for them', async () => {
+    const coarse = (name: string, afterMs: number) =>
+      machine.clock.scheduleCoarse(afterMs, () => rung.push([name, machine.awake.now()]))
+    coarse('one', 450)
+    coarse('two', 500)
+    coarse('cancelled', 100)()
+    expect(machine.awake.pending).to.equal(1)
+    await machine.awake.advance(600)
+    expect(rung.join(' ')).to.equal('one,600 two,600')
+    expect(machine.awake.pending).to.equal(0)
+    coarse('last', 100)()
+    expect(machine.awake.pending).to.equal(0)
+  })
   it('R3: leaves no timer behind when the last one has fired or was cancelled', async () => {
     const cancel = timer('one', 5000)
     timer('two', 10)
