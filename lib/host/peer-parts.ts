@@ -133,7 +133,7 @@ export class PeerParts implements EffectTargets {
       permits: ({ identities, address }) => this.rootAccess.refusalOf('backup', identities, address) === undefined,
       checkpoint: () => this.checkpointer.take().then(() => storage.readSnapshot()),
     })
-    const upgrade = () => reportUpgrade(options.id, core.status, this.links.state)
+    const upgrade = () => reportUpgrade(options.id, core.status, this.links)
     this.channels = new LocalChannels({
       peerReads: { backups, upgrade, inspect: host.inspect, afterLoop },
       followSubtree: (...feed) => this.feeds.follow(...feed),

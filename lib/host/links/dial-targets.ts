@@ -54,7 +54,7 @@ export function spacingMs(peers: number): number {
 
 /** The targets, keyed by address. */
 export function dialTargets(own: DiallingPeer, links: readonly Link[], search: Round): ReadonlyMap<string, DialTarget> {
-  const { options, known } = own
+  const { options, known, needed } = own
   const { id, config } = options
   const linked = new Set(links.map(({ peer }) => peer))
   if (known.isFixed) {
@@ -64,13 +64,14 @@ export function dialTargets(own: DiallingPeer, links: readonly Link[], search: R
   const targets = new Map<string, DialTarget>()
   const taken = new Set([known.own.address, ...links.map(({ address }) => address)])
   const reported = links.flatMap(({ view }) => view?.moved ?? [])
-  const given = new Map(config.members.map(member => [member.id, member]))
   const elsewhere = givenElsewhere(own)
-  for (const [peer, entries] of known.entries) {
-    if (peer === id || !(own.needed.has(peer) || elsewhere.has(peer))) continue
-    const sources = [known.lastSeen(peer), ...entries, given.get(peer), ...reported.filter(each => each.peer === peer)]
-    const addresses = [...new Set(sources.map(each => each?.address))].filter(
-      (each): each is string => each !== undefined && (taken.has(each) || canDial(options, each)),
+  const dialled = needed.all ? undefined : new Set([...needed.voters, ...elsewhere])
+  for (const peer of known.entries.keys()) {
+    if (peer === id || dialled?.has(peer) === false) continue
+    const candidates = known.addressesOf(peer)
+    for (const each of reported) if (each.peer === peer) candidates.push(each.address)
+    const addresses = candidates.filter(
+      (each, at) => candidates.indexOf(each) === at && (taken.has(each) || canDial(options, each)),
     )
     const waitMs = waitMsFor(peer, own)
     for (const address of addresses.slice(0, ADDRESSES_PER_MEMBER_MAX)) {
@@ -92,6 +93,9 @@ export function dialTargets(own: DiallingPeer, links: readonly Link[], search: R
 }
 
 function waitMsFor(peer: PeerId, { options: { id }, known, needed }: DiallingPeer): number {
+  // A member that has seen its own removal is most likely about to close.
+  if (!needed.all && known.status.serving && !known.status.list.members.some(member => member.id === id))
+    return SMALLER_WAITS_MS + spacingMs(known.entries.size)
   if (!known.entries.has(id)) return 0
   if (known.committed === undefined) return peer > id ? SMALLER_WAITS_UNLOGGED_MS : 0
   if (!needed.all) return 0
@@ -121,10 +125,10 @@ function givenElsewhere({ options, known, neighbours }: DiallingPeer): ReadonlyS
 function searched({ options, known, needed }: DiallingPeer, links: readonly Link[], search: Round): readonly string[] {
   const { id, config } = options
   const { seeds, round } = search
+  // A peer with a link most likely waits for an ordinary election.
+  if (!needed.all && round < (links.length === 0 ? 1 : 2)) return []
   const given = known.status.serving ? [] : config.members.filter(member => member.id !== id)
   if (needed.all) return [...given.map(({ address }) => address), ...seeds]
-  // A peer with a link most likely waits for an ordinary election.
-  if (round < (links.length === 0 ? 1 : 2)) return []
   const others = [...given, ...[...known.entries.values()].flat()].filter(member => member.id !== id)
   return [seeds.toSorted(), others.map(({ address }) => address)].flatMap(addresses => {
     const all = [...new Set(addresses)]

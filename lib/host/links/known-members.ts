@@ -43,6 +43,8 @@ export class KnownMembers {
   readonly #dependencies: KnownMembersDependencies
   readonly #writer: MemberMetadataWriter
   readonly #seen: Map<PeerId, LastSeenAddress>
+  /** The addresses in the options. */
+  readonly #given: ReadonlyMap<PeerId, string>
   #committed: DynamicConfig | undefined
   #status: ListStatus
   #own: OwnAddress | undefined
@@ -58,6 +60,7 @@ export class KnownMembers {
     const { committed, metadata, logged = dependencies.options.config } = dependencies.members
     this.#writer = new MemberMetadataWriter(dependencies.storage, dependencies.logger, metadata)
     this.#seen = new Map(metadata?.seen.map(each => [each.peer, each]))
+    this.#given = new Map(dependencies.options.config.members.map(({ id, address }) => [id, address]))
     this.#committed = committed
     this.#status = { list: logged, appliedList: logged, serving: false, epoch: 0, role: 'looking' }
     this.#index()
@@ -108,6 +111,15 @@ export class KnownMembers {
     return this.#entries.get(peer)?.[0]?.address
   }
 
+  /** Where a member may be, the likeliest address first. An address may occur several times. */
+  addressesOf(peer: PeerId): string[] {
+    const [seen, given] = [this.#seen.get(peer), this.#given.get(peer)]
+    const addresses = seen === undefined ? [] : [seen.address]
+    for (const { address } of this.#entries.get(peer) ?? []) addresses.push(address)
+    if (given !== undefined) addresses.push(given)
+    return addresses
+  }
+
   lastSeen(peer: PeerId): LastSeenAddress | undefined {
     return this.#seen.get(peer)
   }
@@ -155,10 +167,10 @@ export class KnownMembers {
     const base = this.#committed ?? this.#dependencies.options.config
     const current = isAfter(list.version, base.version) ? [list, base] : [base]
     const older = [list, appliedList].filter(each => !sameZxid(each.version, ZERO) && compareLists(each, base) < 0)
-    const members = current.flatMap(entriesIn)
+    const members = entriesIn(...current)
     this.#voters = votersOf({ members })
     this.#current = byId(members)
-    this.#entries = older.length === 0 ? this.#current : byId([...members, ...older.flatMap(entriesIn)])
+    this.#entries = older.length === 0 ? this.#current : byId(entriesIn(...current, ...older))
     if (this.#committed !== undefined && !this.#hasServed) this.#warnIfOptionsDiffer(this.#committed)
   }
 
@@ -191,7 +203,8 @@ export function newestOf(...lists: readonly (DynamicConfig | undefined)[]): Dyna
   return logged.sort((one, other) => compareLists(other, one))[0]
 }
 
-/** The entries of a list. In a joint configuration they include those of the former list. */
-export function entriesIn({ members, former = [] }: DynamicConfig): readonly Member[] {
-  return [...members, ...former]
+/** The entries of these lists. In a joint configuration they include those of the former list. */
+export function entriesIn(...lists: readonly DynamicConfig[]): readonly Member[] {
+  // `flatMap` copies element by element, and takes many times as long.
+  return lists.reduce<readonly Member[]>((all, { members, former = [] }) => all.concat(members, former), [])
 }

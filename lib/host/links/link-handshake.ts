@@ -22,7 +22,6 @@ import {
 } from '../../platform/transport/handshake.js'
 import { differenceOf, linesIn, memberLines } from '../../platform/transport/member-lines.js'
 import {
-  decodeMembershipView,
   encodeMembershipView,
   type MembershipView,
   VIEWS_FOLLOW,
@@ -63,7 +62,7 @@ export type JoinRequestHandler = (connection: Connection, frame: Uint8Array) => 
 interface LinkHandshakeDependencies {
   readonly options: Pick<ResolvedPeerOptions, 'id' | 'ensemble' | 'config' | 'clock' | 'protocol'>
   readonly incarnation: string
-  readonly views: Pick<MembershipViews, 'required' | 'to' | 'take'>
+  readonly views: Pick<MembershipViews, 'required' | 'to' | 'decode' | 'take'>
   /** Undefined on the accepting side. */
   readonly dialled: Dialled | undefined
   readonly joinRequests: () => JoinRequestHandler | undefined
@@ -128,12 +127,12 @@ export class LinkHandshake {
 
   #onFrame(bytes: Uint8Array): void {
     if (this.#over) return
-    const isFirst =
-      this.#dependencies.dialled === undefined && this.#result === undefined && this.#differing === undefined
+    const { dialled, views } = this.#dependencies
+    const isFirst = dialled === undefined && this.#result === undefined && this.#differing === undefined
     if (isFirst && handshakeKindOf(bytes) === handshakeKinds.joinRequest) return this.#onJoinRequest(bytes)
     let theirs: Hello | MembershipView
     try {
-      theirs = this.#result === undefined || isRefusal(bytes) ? decodeHello(bytes) : decodeMembershipView(bytes)
+      theirs = this.#result === undefined || isRefusal(bytes) ? decodeHello(bytes) : views.decode(bytes)
     } catch (error) {
       const failure = linkErrorOf(error, 'PROTOCOL_ERROR')
       if (!isRefusal(bytes)) this.#refuse(undefined, failure)

@@ -9,11 +9,11 @@
 import { decodeMessage } from '../../model/codec/message-codec.js'
 import { type HealthCode, silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
+import type { Member } from '../../model/members/ensemble-config.js'
 import type { Notification, PeerMessage } from '../../model/messages/messages.js'
 import { type AutopilotNotice, decodeNotice, isNotice } from '../../platform/transport/autopilot-notice.js'
 import { isRefusal, refusalIn } from '../../platform/transport/handshake.js'
 import {
-  decodeMembershipView,
   encodeMembershipView,
   isMembershipView,
   type MembershipView,
@@ -94,6 +94,17 @@ export class Links {
   /** One entry for each other member, and for each linked non-member. */
   get state(): readonly LinkState[] {
     return this.#neighbours.state
+  }
+
+  stateOf(peer: PeerId): LinkState | undefined {
+    return this.#neighbours.stateOf(peer)
+  }
+
+  /** Those members with which this peer has or needs a link, and this peer itself. */
+  neighboursAmong(members: readonly Member[]): readonly Member[] {
+    if (this.#needed.all) return members
+    const ids = new Set([this.#dependencies.options.id, ...this.#needed.voters, ...this.all.map(({ peer }) => peer)])
+    return members.filter(({ id }) => ids.has(id))
   }
 
   /** The health code of a member that has no link. */
@@ -257,7 +268,7 @@ export class Links {
     link.heard()
     let message: PeerMessage | MembershipView | AutopilotNotice
     try {
-      if (isMembershipView(bytes)) message = decodeMembershipView(bytes)
+      if (isMembershipView(bytes)) message = this.#views.decode(bytes)
       else message = isNotice(bytes) ? decodeNotice(bytes) : decodeMessage(bytes)
     } catch (error) {
       // The other side may still send a refusal after this side has accepted the link.

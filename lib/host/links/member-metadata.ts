@@ -6,7 +6,7 @@
  * - One write is in flight at a time, and the newest state is written last.
  */
 import { hasCode } from '../../model/errors.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
+import { type DynamicConfig, textOfList, textWithList } from '../../model/members/member-list.js'
 import type { Logger } from '../../platform/logger.js'
 import type { PeerAddress } from '../../platform/transport/membership-view.js'
 import type { Storage } from '../../storage/storage.js'
@@ -23,7 +23,10 @@ export interface LastSeenAddress extends PeerAddress {
   readonly left?: string | undefined
 }
 
-/** @param listed the address in the peer's entry */
+/**
+ * Returns `before` if nothing has changed.
+ * @param listed the address in the peer's entry
+ */
 export function updateLastSeen(
   now: PeerAddress,
   before: LastSeenAddress | undefined,
@@ -32,13 +35,9 @@ export function updateLastSeen(
   const isOther = before !== undefined && before.incarnation !== now.incarnation
   const hasLeft = listed !== now.address && (listed === before?.left || (isOther && listed === before.address))
   const { peer, incarnation, address } = now
-  return {
-    peer,
-    incarnation,
-    address,
-    replaced: isOther ? before.incarnation : before?.replaced,
-    left: hasLeft ? listed : undefined,
-  }
+  const left = hasLeft ? listed : undefined
+  if (!isOther && before?.address === address && before.left === left) return before
+  return { peer, incarnation, address, replaced: isOther ? before.incarnation : before?.replaced, left }
 }
 
 export interface MemberMetadata {
@@ -68,14 +67,14 @@ export async function readMemberMetadata(
 export class MemberMetadataWriter {
   readonly #storage: Pick<Storage, 'saveNote'>
   readonly #logger: Logger
-  #saved: string | undefined
+  #saved: MemberMetadata | undefined
   #wanted: MemberMetadata | undefined
   #writing: Promise<void> = Promise.resolve()
 
   constructor(storage: Pick<Storage, 'saveNote'>, logger: Logger, saved: MemberMetadata | undefined) {
     this.#storage = storage
     this.#logger = logger
-    this.#saved = JSON.stringify(saved)
+    this.#saved = saved
   }
 
   save(metadata: MemberMetadata): void {
@@ -89,15 +88,25 @@ export class MemberMetadataWriter {
   }
 
   async #write(): Promise<void> {
-    const text = JSON.stringify(this.#wanted)
+    const metadata = this.#wanted!
     this.#wanted = undefined
-    if (text === this.#saved) return
+    if (this.#saved !== undefined && isSame(metadata, this.#saved)) return
     try {
-      await this.#storage.saveNote?.('members', text)
-      this.#saved = text
+      await this.#storage.saveNote?.('members', textWithList(metadata))
+      this.#saved = metadata
     } catch (error) {
       this.#saved = undefined
       this.#logger.warn('the known members were not saved: after a restart this peer may dial old addresses', { error })
     }
   }
+}
+
+/** Runs at each change of a link, so it encodes nothing that grows with the fleet. */
+function isSame(one: MemberMetadata, other: MemberMetadata): boolean {
+  return (
+    (one.list && textOfList(one.list)) === (other.list && textOfList(other.list)) &&
+    JSON.stringify(one.own) === JSON.stringify(other.own) &&
+    one.seen.length === other.seen.length &&
+    one.seen.every((each, at) => each === other.seen[at])
+  )
 }

@@ -8,7 +8,12 @@
 import type { PeerId } from '../../model/ids.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { membersHash } from '../../platform/transport/handshake.js'
-import { type MembershipView, type PeerAddress, VIEWS_SINCE } from '../../platform/transport/membership-view.js'
+import {
+  decodeMembershipView,
+  type MembershipView,
+  type PeerAddress,
+  VIEWS_SINCE,
+} from '../../platform/transport/membership-view.js'
 import type { Connection } from '../../platform/transport/transport.js'
 import { entriesIn, type KnownMembers, type KnownMembersDependencies } from './known-members.js'
 import type { Link } from './link.js'
@@ -47,13 +52,14 @@ export class MembershipViews {
 
   /** The addresses that the linked peers advertise. */
   get addresses(): readonly PeerAddress[] {
-    // A peer that has not adopted the list may belong to another ensemble, and be about to refuse this link.
-    const ours = [...this.#links.values()].filter(
-      ({ view }) => view?.list?.founding === this.#known.committed?.founding,
-    )
-    return ours.flatMap(({ peer, view, address }) =>
-      view === undefined || address === undefined ? [] : [{ peer, incarnation: view.incarnation, address }],
-    )
+    const founding = this.#known.committed?.founding
+    const addresses: PeerAddress[] = []
+    for (const { peer, view, address } of this.#links.values()) {
+      // A peer that has not adopted the list may belong to another ensemble, and be about to refuse this link.
+      const isOurs = view !== undefined && view.list?.founding === founding
+      if (isOurs && address !== undefined) addresses.push({ peer, incarnation: view.incarnation, address })
+    }
+    return addresses
   }
 
   /** For this peer and the linked ones. A peer that listens on 0.0.0.0 takes its address from another's `members`. */
@@ -82,6 +88,11 @@ export class MembershipViews {
     const { incarnation } = this.#dependencies.members
     const { address } = this.#known.own
     return { incarnation, membersHash: this.#hash(peer), address, yours: this.#givenAddress(peer), ...current }
+  }
+
+  /** Throws PROTOCOL_ERROR. */
+  decode(frame: Uint8Array): MembershipView {
+    return decodeMembershipView(frame, this.#known.committed)
   }
 
   /** Adopts the list in the view if it is newer. Returns the reason to refuse the sender, if there is one. */

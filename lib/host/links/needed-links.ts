@@ -26,6 +26,11 @@ export class NeededLinks {
     return committed === undefined || voters.has(this.#self) || status.role === 'leading'
   }
 
+  /** The peers that this one needs if it has no vote. */
+  get voters(): readonly PeerId[] {
+    return [...this.#known.voters, ...this.#announced]
+  }
+
   has(peer: PeerId): boolean {
     return this.all || this.#known.voters.has(peer) || this.#announced.has(peer)
   }

@@ -62,6 +62,8 @@ export class Neighbours {
   readonly #known: KnownMembers
   readonly #needed: NeededLinks
   readonly #all = new Map<PeerId, Neighbour>()
+  /** The entries at the last `follow`. Undefined if a non-member has lost its link since. */
+  #followed: KnownMembers['entries'] | undefined
 
   constructor(dependencies: NeighboursDependencies, known: KnownMembers, needed: NeededLinks) {
     this.#dependencies = dependencies
@@ -71,20 +73,24 @@ export class Neighbours {
   }
 
   get state(): readonly LinkState[] {
-    const states: LinkState[] = []
-    for (const [peer, { link, errors, protocolHighest }] of this.#all) {
-      const needed = this.#needed.has(peer)
-      states.push({
-        peer,
-        connected: link !== undefined,
-        needed,
-        lastError: link === undefined && needed ? errors.at(-1)?.text : undefined,
-        address: link?.address ?? this.#known.listedAddress(peer),
-        protocolHighest,
-        encrypted: link?.encrypted,
-      })
+    return Array.from(this.#all.keys(), peer => this.stateOf(peer)!)
+  }
+
+  /** Undefined for this peer itself, and for a non-member without a link. */
+  stateOf(peer: PeerId): LinkState | undefined {
+    const neighbour = this.#all.get(peer)
+    if (neighbour === undefined) return undefined
+    const { link, errors, protocolHighest } = neighbour
+    const needed = this.#needed.has(peer)
+    return {
+      peer,
+      connected: link !== undefined,
+      needed,
+      lastError: link === undefined && needed ? errors.at(-1)?.text : undefined,
+      address: link?.address ?? this.#known.listedAddress(peer),
+      protocolHighest,
+      encrypted: link?.encrypted,
     }
-    return states
   }
 
   get lacksLinks(): boolean {
@@ -116,6 +122,8 @@ export class Neighbours {
   /** Adds new members, and forgets former ones that have no link. */
   follow(): void {
     const { entries } = this.#known
+    if (entries === this.#followed) return
+    this.#followed = entries
     for (const peer of entries.keys()) if (peer !== this.#dependencies.options.id) this.#of(peer)
     for (const [peer, { link }] of this.#all) if (link === undefined && !entries.has(peer)) this.#all.delete(peer)
   }
@@ -134,6 +142,7 @@ export class Neighbours {
 
   unlinked(peer: PeerId, error: LastError, level: 'debug' | 'warn'): void {
     this.#of(peer).link = undefined
+    if (!this.#known.entries.has(peer)) this.#followed = undefined
     this.recordError(peer, error, level)
   }
 

@@ -190,7 +190,8 @@ class Autopilot implements Departure {
   }
 
   #endTerm(): void {
-    this.#term?.ended.abort()
+    if (this.#term === undefined) return
+    this.#term.ended.abort()
     this.#term = undefined
     this.#publish({ failuresSurvived: undefined, waiting: [] })
   }

@@ -27,6 +27,8 @@ import { type BriefStatus, briefStatus, type StatusSource } from './status-repor
 /** A member counts as silent after four missed pings, with a minimum that allows for a busy machine. */
 const SILENT_TICKS = 2
 const SILENT_MS_MIN = 2000
+/** After a stall, the links to healthy members are back within this time. */
+const RELINK_MS = 1000
 /** The clocks of members may differ by this much without a warning. */
 const TIME_AHEAD_MS_MAX = 5000
 
@@ -89,11 +91,9 @@ function whyNotServing(
 function* voterWarnings(status: BriefStatus, host: StatusSource, isLost: boolean): Generator<HealthCause> {
   const { serving, firstStart, members, reconfiguring } = status
   const { damagedVoters, freshVoters } = host.core.status
-  const quorum = quorumOf(host.core.status.list)
-  const isLostWithout = (gone: readonly PeerId[]) =>
-    !quorum.isQuorum([...quorum.voters].filter(id => !gone.includes(id)))
   if (damagedVoters.length > 0) {
-    const lost = isLostWithout(damagedVoters)
+    const quorum = quorumOf(host.core.status.list)
+    const lost = !quorum.isQuorum([...quorum.voters].filter(id => !damagedVoters.includes(id)))
     const why = lost ? 'no quorum is left without them' : 'they do not vote until they are repaired'
     yield warningCause('voter-damaged', `damaged voters: ${damagedVoters.join(', ')}; ${why}`)
   }
@@ -117,10 +117,10 @@ function linkWarnings({ role, phase, leader, members }: BriefStatus, host: Statu
   const { options, links, monitors } = host
   const { notificationMaxMs } = options.protocol
   const pingTimeoutMs = silentAfterMs(options)
-  const learners = host.core.leadership?.learners ?? []
+  const syncing = new Set(host.core.leadership?.learners.filter(each => !each.caughtUp).map(({ peer }) => peer))
+  const [now, { awakeMs }] = [options.clock.now(), monitors.stalls]
   // A stall of this process does not count as silence: messages wait unread during it.
-  const silentMs = (member: PeerId) =>
-    Math.min(links.silenceOf(member)?.silentMs(options.clock.now()) ?? 0, monitors.stalls.awakeMs)
+  const silentMs = (member: PeerId) => Math.min(links.silenceOf(member)?.silentMs(now) ?? 0, awakeMs)
   const missesLeader = role === 'looking' || (leader !== undefined && silentMs(leader) >= pingTimeoutMs)
   const silenceLimitMs = (member: PeerId): number => {
     if (missesLeader && links.silenceOf(member)?.awaitsAnswer) return pingTimeoutMs
@@ -130,12 +130,16 @@ function linkWarnings({ role, phase, leader, members }: BriefStatus, host: Statu
       return links.silenceOf(member)?.hasAnswered ? Math.max(pingTimeoutMs, 2 * notificationMaxMs) : pingTimeoutMs
     }
     // A learner that receives a snapshot may be silent for a long time.
-    const sendsPings =
-      role === 'leading' ? learners.find(({ peer }) => peer === member)?.caughtUp !== false : member === leader
+    const sendsPings = role === 'leading' ? !syncing.has(member) : member === leader
     return sendsPings && phase === 'broadcast' ? pingTimeoutMs : Number.POSITIVE_INFINITY
   }
+  const causeOf = (member: PeerId): HealthCode => {
+    const code = links.causeOf(member)
+    // A peer that wakes up closes its links for their silence, which its own stall explains.
+    return code === 'member-silent' && awakeMs < RELINK_MS ? 'member-down' : code
+  }
   const needed = members.filter(({ linkNeeded }) => linkNeeded)
-  const causes = linkCauses({ members: needed, silenceLimitMs, silentMs, causeOf: member => links.causeOf(member) })
+  const causes = linkCauses({ members: needed, silenceLimitMs, silentMs, causeOf })
   return causes.map(cause => withSuccessor(cause, members, host))
 }
 

@@ -105,6 +105,7 @@ export class StallWatch {
 
   /** The longest stall of each kind in the last minute. */
   get causes(): HealthCause[] {
+    if (this.#recent.length === 0) return []
     const recent = this.#recentAt(this.#dependencies.clock.now())
     return stallCodes.flatMap(code => {
       const ms = longestOf(recent.filter(each => each.code === code))

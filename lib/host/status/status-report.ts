@@ -3,7 +3,7 @@ import type { FirstStartWait, ListChangeWait, PeerPhase, PeerStatus } from '../.
 import type { ZooKeeperError } from '../../model/errors.js'
 import type { HealthCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
-import type { MemberRole } from '../../model/members/ensemble-config.js'
+import type { Member, MemberRole } from '../../model/members/ensemble-config.js'
 import { type MemberList, toMemberList } from '../../model/members/member-entries.js'
 import type { RoleName } from '../../model/messages/messages.js'
 import { DYNAMIC_CONFIG_SINCE, PROTOCOL_HIGHEST } from '../../model/messages/peer-protocol.js'
@@ -135,7 +135,7 @@ export interface StatusSource {
   >
   readonly core: Omit<SteppedCore, 'step' | 'lookUp'>
   readonly lifecycle: Pick<Lifecycle, 'state' | 'error' | 'ended'>
-  readonly links: Pick<Links, 'state' | 'known' | 'silenceOf' | 'causeOf'>
+  readonly links: Pick<Links, 'state' | 'stateOf' | 'neighboursAmong' | 'known' | 'silenceOf' | 'causeOf'>
   readonly monitors: {
     readonly space: Pick<DiskSpace, 'low' | 'freeBytes' | 'freeBytesMin'>
     readonly commits: Omit<CommitWatch, 'begin'>
@@ -165,16 +165,32 @@ export interface StatusSource {
   lastCheckpoint(): Promise<{ readonly zxid: Zxid; readonly time: number } | undefined>
 }
 
-/** The status without its costliest part, for the checks that run twice a second. */
-export type BriefStatus = Omit<StatusReport, 'memberList'>
+type Details = 'logged' | 'committed' | 'applied' | 'memberList' | 'upgrade' | 'commits' | 'stalls'
+
+/** The part of the status that the health checks read twice a second. `members` omits those that need no link. */
+export type BriefStatus = Omit<StatusReport, Details>
 
 export function reportStatus(peer: StatusSource): StatusReport {
-  return { ...briefStatus(peer), memberList: toMemberList(peer.core.status.appliedList) }
+  const { options, core, monitors, links } = peer
+  const { logged, committed, applied, appliedList } = core.status
+  return {
+    ...briefStatus(peer, appliedList.members),
+    logged: zxidToBigint(logged),
+    committed: zxidToBigint(committed),
+    applied: zxidToBigint(applied),
+    upgrade: reportUpgrade(options.id, core.status, links),
+    commits: monitors.commits.times,
+    stalls: monitors.stalls.times,
+    memberList: toMemberList(appliedList),
+  }
 }
 
-export function briefStatus(peer: StatusSource): BriefStatus {
+export function briefStatus(
+  peer: StatusSource,
+  members = peer.links.neighboursAmong(peer.core.status.appliedList.members),
+): BriefStatus {
   const { options, core, monitors } = peer
-  const { role, phase, leader, epoch, diverged, repairing, logged, committed, applied } = core.status
+  const { role, phase, leader, epoch, diverged, repairing } = core.status
   const { firstStartWait, listChangeWait, list, appliedList } = core.status
   const { state, error } = peer.lifecycle
   const alive = state === 'running' || state === 'closing'
@@ -189,37 +205,30 @@ export function briefStatus(peer: StatusSource): BriefStatus {
     epoch,
     serving: alive && peer.isServing(),
     diverged,
-    logged: zxidToBigint(logged),
-    committed: zxidToBigint(committed),
-    applied: zxidToBigint(applied),
     firstStart: alive ? firstStartWait : undefined,
     listChange: alive ? listChangeWait : undefined,
-    members: reportMembers(peer),
+    members: reportMembers(peer, members),
     reconfiguring: appliedList.former !== undefined || !sameZxid(list.version, appliedList.version),
-    upgrade: reportUpgrade(options.id, core.status, peer.links.state),
     storageLow: alive && monitors.space.low,
-    commits: monitors.commits.times,
-    stalls: monitors.stalls.times,
     autopilot: peer.autopilot,
     clients: peer.clientCount,
   }
 }
 
-function reportMembers({ options, core, links: { state } }: StatusSource): MemberReport[] {
-  const links = new Map(state.map(link => [link.peer, link]))
-  return core.status.appliedList.members.map(({ id, address, role }) => {
+function reportMembers({ options, links }: StatusSource, members: readonly Member[]): MemberReport[] {
+  return members.map(({ id, address, role }) => {
     const self = id === options.id
-    const link = links.get(id)
+    const link = links.stateOf(id)
     const [connected, linkNeeded] = [self || link?.connected === true, link?.needed ?? true]
     const security = link?.encrypted !== undefined && { encrypted: link.encrypted }
     return { id, address, role, self, connected, linkNeeded, trouble: link?.lastError, ...security }
   })
 }
 
-export function reportUpgrade(self: PeerId, { appliedList }: PeerStatus, links: Links['state']): UpgradeReport {
+export function reportUpgrade(self: PeerId, { appliedList }: PeerStatus, links: Pick<Links, 'stateOf'>): UpgradeReport {
   const confirmed = !sameZxid(appliedList.version, ZERO)
   const heldBackBy = (confirmed ? [] : appliedList.members).flatMap(({ id }) => {
-    const { connected = false, protocolHighest: protocol } = links.find(({ peer }) => peer === id) ?? {}
+    const { connected = false, protocolHighest: protocol } = links.stateOf(id) ?? {}
     const isReady = id === self || (connected && protocol! >= DYNAMIC_CONFIG_SINCE)
     return isReady ? [] : [{ id, protocol, connected }]
   })

@@ -37,6 +37,9 @@ export interface MemberChange {
 
 /** Keeps the longest list within one frame. */
 const MEMBER_CHARACTERS_MAX = 2048
+/** The most characters that JSON needs for one character, and for a field's punctuation and number. */
+const ESCAPE_LENGTH = 6
+const FIELD_OVERHEAD = 32
 
 /** Negative if `one` is earlier in the log. A joint configuration and the list that ends it share one version. */
 export function compareLists(one: DynamicConfig, other: DynamicConfig): number {
@@ -49,6 +52,20 @@ const texts = new WeakMap<DynamicConfig, string>()
 export function textOfList(list: DynamicConfig): string {
   if (!texts.has(list)) texts.set(list, JSON.stringify(list))
   return texts.get(list)!
+}
+
+const asLastField = (list: DynamicConfig): string => `,"list":${textOfList(list)}}`
+
+/** The JSON of an object with a list and other fields. The list comes last, and is not encoded again. */
+export function textWithList({ list, ...others }: { readonly list?: DynamicConfig | undefined }): string {
+  const text = JSON.stringify(others)
+  return list === undefined ? text : text.slice(0, -1) + asLastField(list)
+}
+
+/** The JSON of the other fields, if `textWithList` has made the text with an equal list. Otherwise undefined. */
+export function textWithoutList(text: string, list: DynamicConfig): string | undefined {
+  const end = asLastField(list)
+  return text.slice(-end.length) === end ? `${text.slice(0, -end.length)}}` : undefined
 }
 
 export function bytesOfList(list: DynamicConfig): Uint8Array {
@@ -89,12 +106,23 @@ export function isMemberChange(value: unknown): value is MemberChange {
 }
 
 export function isMember(value: unknown): value is Member {
-  return hasShape(value, requiredOfMember, optionalOfMember) && JSON.stringify(value).length <= MEMBER_CHARACTERS_MAX
+  return hasShape(value, requiredOfMember, optionalOfMember) && isShortEntry(value as object)
+}
+
+/** Encodes only an entry that may be too long, because each member checks every entry of every list. */
+function isShortEntry(entry: object): boolean {
+  let most = 0
+  for (const name in entry) {
+    const field: unknown = entry[name as keyof object]
+    if (typeof field === 'object') most = Number.POSITIVE_INFINITY
+    else most += ESCAPE_LENGTH * (name.length + (typeof field === 'string' ? field.length : 0)) + FIELD_OVERHEAD
+  }
+  return most <= MEMBER_CHARACTERS_MAX || JSON.stringify(entry).length <= MEMBER_CHARACTERS_MAX
 }
 
 type Check = (value: unknown) => boolean
 
-export const isText: Check = value => typeof value === 'string' && /^\P{Cc}+$/u.test(value)
+export const isText: Check = value => typeof value === 'string' && value !== '' && !/\p{Cc}/u.test(value)
 const isCount: Check = value => typeof value === 'number' && value >>> 0 === value
 const requiredOfMember = { id: isPeerId, address: isText, role: oneOf('participant', 'observer') }
 const optionalOfMember = {

@@ -17,6 +17,8 @@ import {
   isText,
   listOf,
   parseAs,
+  textWithList,
+  textWithoutList,
 } from '../../model/members/member-list.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { HANDSHAKE_HEAD_BYTES, handshakeKindOf, handshakeKinds, writeHandshakeHead } from './handshake.js'
@@ -61,17 +63,22 @@ export function isMembershipView(frame: Uint8Array): boolean {
 }
 
 export function encodeMembershipView(view: MembershipView): Uint8Array {
-  const frame = new TextEncoder().encode(' '.repeat(HANDSHAKE_HEAD_BYTES) + JSON.stringify(view))
+  const frame = new TextEncoder().encode(' '.repeat(HANDSHAKE_HEAD_BYTES) + textWithList(view))
   writeHandshakeHead(frame, handshakeKinds.view)
   return frame
 }
 
-/** Throws PROTOCOL_ERROR. */
-export function decodeMembershipView(frame: Uint8Array): MembershipView {
+/**
+ * Throws PROTOCOL_ERROR.
+ * @param known the receiver's committed list. Most views have the same one, which is then not parsed again.
+ */
+export function decodeMembershipView(frame: Uint8Array, known?: DynamicConfig): MembershipView {
   const text = isMembershipView(frame) ? new TextDecoder().decode(frame.subarray(HANDSHAKE_HEAD_BYTES)) : ''
-  const view = parseAs(hasViewShape, text)
+  const rest = known && textWithoutList(text, known)
+  const view = parseAs(hasViewShape, rest ?? text)
   if (view === undefined) throw transportError('PROTOCOL_ERROR', 'malformed membership view')
-  const { incarnation, membersHash, list, address, yours, left, moved, unneeded } = view
+  const { incarnation, membersHash, address, yours, left, moved, unneeded } = view
+  const list = rest === undefined ? view.list : known
   return { incarnation, membersHash, list, address, yours, left, moved, ...(unneeded && { unneeded }) }
 }
 

@@ -54,6 +54,17 @@ function causes(probeTimeoutMs: number): void {
     expect(logged('resolved', 'member-down')).to.deep.equal([leader.id])
   })
 
+  it('do not call a leader cut off that wakes up after its timeout', async () => {
+    const seen: string[] = []
+    leader.process.pause()
+    await world.pass(15_000)
+    leader.host.onChange(() => seen.push(...causesOf(leader)))
+    leader.process.resume()
+    await world.pass(5000)
+    expect(seen).to.include('no-quorum').and.not.include('cut-off')
+    expect(logged('health', 'cut-off')).to.deep.equal([])
+  })
+
   it('name a frozen leader before its timeout, in one line, and the frozen peer blames no other', async () => {
     // The next leader reports it. Until there is one, the first follower does.
     const reporter = probeTimeoutMs > 0 ? two : one

@@ -74,15 +74,27 @@ describe('rosters', () => {
     expect(take(TWO, 'new.test')).to.equal(undefined)
   })
 
+  it("have the receiver's own list if theirs is equal, and otherwise their own", () => {
+    const frame = encodeMembershipView({ ...view, list })
+    const equal = structuredClone(list)
+    expect(decodeMembershipView(frame, equal).list).to.equal(equal)
+    expect(decodeMembershipView(frame, equal)).to.deep.equal(decodeMembershipView(frame))
+    expect(decodeMembershipView(frame, { ...list, founding: 'another' }).list).to.deep.equal(list)
+    expect(decodeMembershipView(encodeMembershipView({ ...view, list: undefined }), list).list).to.equal(undefined)
+  })
+
   it('are read with fields of a later release', () => {
     expect(decodeMembershipView(encodeMembershipView({ ...view, later: 1 } as MembershipView))).to.deep.include(view)
   })
 
+  const withEntry = (more: object) => ({ list: { ...list, members: [{ ...list.members[0], ...more }] } })
   for (const [what, wrong] of Object.entries({
     'a list that is not logged': { list: { ...list, version: ZERO } },
     'a list without a voter': { list: { ...list, members: [] } },
     'an id twice': { list: { ...list, members: [...list.members, ...list.members] } },
     'a list too long to be sent on': { list: { ...list, founding: 'f'.repeat(3 * 1024 * 1024) } },
+    'an entry that its escapes make too long': withEntry({ later: '\u0001'.repeat(340) }),
+    'an entry with a long field of a later release': withEntry({ later: ['a'.repeat(2048)] }),
     'a line feed in an address': { address: 'tcp://a\n:1' },
     'a long address': { left: ['a'.repeat(513)] },
     'null for a peer': { moved: [null] },
