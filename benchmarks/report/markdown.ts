@@ -11,6 +11,7 @@ import type { Report } from './page.js'
 import { cellsOf, figureText, UNSETTLED } from './table.js'
 
 const PLACE = /^<!-- (figures|cpu|sizes|ahead|run)(?:: (.*))? -->\n[\s\S]*?^<!-- end -->$/gm
+const COLUMNS = 120
 const NOT_MEASURED = 'Not measured in this run.'
 
 /**
@@ -40,10 +41,7 @@ const CONTENTS = {
       ),
     ),
   sizes: sizesTable,
-  ahead: (figures: readonly Figure[]) =>
-    rowsOf(figures)
-      .filter(({ ahead }) => ahead.length > 0)
-      .map(({ own, ahead }) => `- ${ahead.map(({ who }) => who).join(', ')}: ${own!.what}`),
+  ahead: aheadList,
   run: (_: readonly Figure[], reports: readonly Report[]) =>
     reports.flatMap(({ command, at, machine, programs, absent, elections }) => [
       `- One run of \`${command}\` on ${at.slice(0, 10)}`,
@@ -59,13 +57,28 @@ function table(figures: readonly Figure[]): string[] {
   return figures.some(({ isSettled }) => isSettled === false) ? [...lines, '', UNSETTLED] : lines
 }
 
+/** One item for each peer, wrapped between its rows. */
+function aheadList(figures: readonly Figure[]): string[] {
+  const leads = rowsOf(figures).flatMap(({ own, ahead }) => ahead.map(({ who }) => ({ who, what: own!.what })))
+  return [...new Set(leads.map(({ who }) => who))].flatMap(peer => {
+    const [first, ...others] = leads.filter(({ who }) => who === peer).map(({ what }) => what)
+    const lines = [`- ${peer}: ${first}`]
+    for (const what of others) {
+      const last = `${lines.pop()};`
+      lines.push(...(`${last} ${what};`.length > COLUMNS ? [last, `  ${what}`] : [`${last} ${what}`]))
+    }
+    return lines
+  })
+}
+
 function sizesTable(figures: readonly Figure[]): string[] {
   const own = figures.filter(({ who, at }) => who === 'vivarium' && at !== undefined)
   const curves = [...new Set(own.map(({ at }) => at!.curve))].map(curve => own.filter(({ at }) => at!.curve === curve))
   if (curves.length === 0) return [NOT_MEASURED]
   const rows = curves.map(points => {
     const [first, last] = [points[0]!, points.at(-1)!]
-    return [`${first.at!.curve} (${first.unit})`, ...points.map(figureText), (shown(last) / shown(first)).toFixed(1)]
+    const label = first.at!.curve.endsWith(first.unit) ? first.at!.curve : `${first.at!.curve} (${first.unit})`
+    return [label, ...points.map(figureText), (shown(last) / shown(first)).toFixed(1)]
   })
   return linesOf([['', ...curves[0]!.map(({ at }) => `${at!.x} ${at!.axis}`), 'growth'], ...rows])
 }

@@ -87,6 +87,14 @@ describe('a page with places for figures', () => {
     )
   })
 
+  it('puts all rows of a peer into one item, within 120 columns', () => {
+    const many = [...'abcdefgh'].flatMap(id => report.figures.map(each => ({ ...each, id: id + each.id })))
+    const lines = filledPage('<!-- ahead -->\n<!-- end -->', [reportOf(...many)])
+      .split('\n')
+      .slice(2, -2)
+    expect(lines).to.deep.equal([`- etcd:${' set of 100 bytes;'.repeat(6)}`, '  set of 100 bytes; set of 100 bytes'])
+  })
+
   it('lists the rows that a peer leads', () => {
     expect(filledPage('<!-- ahead -->\n<!-- end -->', [report])).to.include('\n\n- etcd: set of 100 bytes\n\n')
   })
