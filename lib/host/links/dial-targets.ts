@@ -93,9 +93,6 @@ export function dialTargets(own: DiallingPeer, links: readonly Link[], search: R
 }
 
 function waitMsFor(peer: PeerId, { options: { id }, known, needed }: DiallingPeer): number {
-  // A member that has seen its own removal is most likely about to close.
-  if (!needed.all && known.status.serving && !known.status.list.members.some(member => member.id === id))
-    return SMALLER_WAITS_MS + spacingMs(known.entries.size)
   if (!known.entries.has(id)) return 0
   if (known.committed === undefined) return peer > id ? SMALLER_WAITS_UNLOGGED_MS : 0
   if (!needed.all) return 0

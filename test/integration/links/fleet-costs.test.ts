@@ -2,9 +2,11 @@
 import { expect } from 'chai'
 import { numbered } from '../../../benchmarks/questions/fleet/rollouts.js'
 import { VirtualFleet } from '../../../benchmarks/questions/fleet/virtual-fleet.js'
+import { Liveness } from '../../../lib/core/zab/liveness.js'
 import { resolvePeerOptions } from '../../../lib/host/options/peer-options.js'
 import { isAtMost } from '../../../lib/model/zxid.js'
 import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
+import { replaceMethod } from '../../simulation/mutants/mutant.js'
 
 const SIZE = 12
 const VOTERS = 3
@@ -127,5 +129,42 @@ describe('a peer that joins a large fleet', () => {
     await fleet.start([LARGE + 2])
     const { log, status } = fleet.machine(LARGE + 2).host!.core
     expect(isAtMost(status.appliedList.version, log.base)).to.equal(true)
+  })
+})
+
+describe('a rollout of a large fleet', () => {
+  const LARGE = 30
+  let fleet: VirtualFleet
+  const withRole = (role: string) =>
+    numbered(LARGE).filter(machine => fleet.machine(machine).opened!.status.role === role)
+
+  before(async () => {
+    fleet = new VirtualFleet({ machines: LARGE, inMemory: false })
+    await fleet.start(numbered(LARGE))
+    await fleet.pass(3000)
+  })
+
+  it('makes the leader ping all members at most about five times a second', async () => {
+    const began = fleet.now()
+    let rounds = 0
+    const restore = replaceMethod(
+      Liveness.prototype,
+      'ping',
+      ping =>
+        function (this: Liveness, now) {
+          rounds++
+          return ping.call(this, now)
+        },
+    )
+    try {
+      for (const machine of withRole('observing').slice(0, 10)) {
+        await fleet.stop([machine])
+        await fleet.start([machine])
+        await fleet.pass(100)
+      }
+    } finally {
+      restore()
+    }
+    expect((1000 * rounds) / (fleet.now() - began)).to.be.below(6)
   })
 })
