@@ -86,13 +86,19 @@ describe('a backup file', () => {
     const records = partsOf(plain)
       .slice(1)
       .map(frame => frame.subarray(8, -16))
-    const resealed = async (order: string) => {
+    const resealed = async (changed: readonly Buffer[]) => {
       const { header, frames } = await newHeader(undefined)
-      return codeOf(znodesIn(Buffer.concat([header, ...[...order].map(at => frames.seal(records[Number(at)]!))])))
+      return codeOf(znodesIn(Buffer.concat([header, ...changed.map(record => frames.seal(record))])))
     }
-    expect(await resealed('01234')).to.equal('OK')
-    for (const order of ['0134', '01324', '1234', '001234'])
-      expect(await resealed(order), order).to.equal('BACKUP_DAMAGED')
+    expect(await resealed(records)).to.equal('OK')
+    const wrong = {
+      'a chunk is missing': records.toSpliced(2, 1),
+      'two chunks are swapped': records.toSpliced(2, 2, records[3]!, records[2]!),
+      'no head': records.slice(1),
+      'two heads': [records[0]!, ...records],
+    }
+    for (const [what, changed] of Object.entries(wrong))
+      expect(await resealed(changed), what).to.equal('BACKUP_DAMAGED')
   })
 
   it('is refused if it has a later format', async () => {
