@@ -4,6 +4,7 @@
  * - An empty peer answers at its address.
  * - It was in memory, and its address refuses connections.
  * - Discovery lists an empty peer for each missing voter, and no address at which such a voter could be starting.
+ *   A temporary peer does not replace a permanent voter: a fleet that grows has such peers, too.
  */
 import type { HealthCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
@@ -35,7 +36,11 @@ export function lostVoters(view: ProbeResult, discovered: readonly string[]): Pe
   const addressesOf = ({ at, self }: (typeof empty)[number]) => [at, self.address]
   const answered = new Set([...members.map(({ at }) => at), ...joiningPeers.flatMap(addressesOf)])
   const successors = empty.filter(peer => addressesOf(peer).some(address => discovered.includes(address)))
-  const areAllReplaced = discovered.every(address => answered.has(address)) && successors.length >= missing.length
+  const areAllReplaced =
+    discovered.every(address => answered.has(address)) &&
+    successors.length >= missing.length &&
+    successors.filter(({ self }) => self.stay !== 'temporary').length >=
+      missing.filter(({ stay }) => stay === 'permanent').length
   const taken = new Set(empty.flatMap(addressesOf))
   return missing
     .filter(
