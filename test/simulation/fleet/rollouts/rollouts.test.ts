@@ -16,6 +16,14 @@ describe('simulated rollouts', function () {
     expect(await run()).to.deep.equal(first)
   })
 
+  it('O6: take no temporary pod for the successor of a permanent voter that starts late', async () => {
+    expect((await rolloutRun(251422864, {})).violation).to.equal(undefined)
+  })
+
+  it('P11: stop none of the three pods that are left of five voters', async () => {
+    expect((await rolloutRun(251422842, {})).violation).to.equal(undefined)
+  })
+
   for (const { name, row, seed: first, aim, apply } of rolloutMutants) {
     it(`keep ${row}, and break it if ${name}`, async () => {
       for (let seed = first; seed < first + SEEDS_TRIED; seed++) {

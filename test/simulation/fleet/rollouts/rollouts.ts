@@ -123,7 +123,7 @@ export class Rollouts implements Record<StepName, () => Promise<void>> {
     await service.settle()
     const before = service.wanted
     const isSafe = (pod: Pod) => pod.isSafeToStop
-    await cluster.until('P11', () => !before.some(isSafe) && 'no pod is ever safe to stop')
+    await cluster.until('P11', () => !before.some(isSafe) && !service.isBareMajority && 'no pod is ever safe to stop')
     if (service.hasVolumes && service.hasAllVoters && random.chance(0.5)) {
       await random.pick(before).stop(0, 'loss of power')
       await cluster.pass(NOTICED_MS)

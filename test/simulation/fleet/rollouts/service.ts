@@ -43,6 +43,12 @@ export class Service {
     return voters.length >= 3 && voters.every(id => this.wanted.some(({ machine }) => machine.opened?.id === id))
   }
 
+  /** Voters are gone for good, and the pods are just enough for a majority. None of them can stop safely. */
+  get isBareMajority(): boolean {
+    const { size } = votersOf(this.generations.all.at(-1)!.history.committed!)
+    return this.wanted.length < size && this.wanted.length - 1 <= size / 2
+  }
+
   discover(): string[] {
     return this.#cluster.discover(this.sharesName ? undefined : this)
   }

@@ -12,6 +12,8 @@ const PATH = '/recipes/schedule'
 const STATE = `${PATH}/state`
 const LEADER = `${PATH}/leader`
 const EVERY_SECOND = '* * * * * *'
+/** K10 lets runs begin again after the time has stepped back by more than this. */
+const STEP_BACK_MS = 60_000
 
 export const scheduleTrial: MakeTrial = ({ chain, random }) => {
   const done = new Set<number>()
@@ -39,8 +41,9 @@ export const scheduleTrial: MakeTrial = ({ chain, random }) => {
     },
     committed({ changes, session }) {
       if (!changes.some(({ path }) => path === STATE)) return
-      const { last } = JSON.parse(chain.now(STATE)!.value) as SavedState
+      const { last, since } = JSON.parse(chain.now(STATE)!.value) as SavedState
       if (last?.outcome === 'done') done.add(last.due)
+      for (const due of done) if (due > since + STEP_BACK_MS) done.delete(due)
       const [leader] = contenders().sort((a, b) => (a.stat.czxid < b.stat.czxid ? -1 : 1))
       if (leader?.owner !== session) throw new Violation('K10', 'a process that does not lead writes the state')
     },
