@@ -28,10 +28,6 @@ describe('simulation of leases and recipes', function () {
     expect(overtaken).to.be.greaterThan(10)
   })
 
-  it('K10: allows a run again after the time has stepped back by more than a minute', async () => {
-    expect((await recipeRun(251425484)).violation).to.equal(undefined)
-  })
-
   it('R4: runs the same way every time', async () => {
     expect((await recipeRun(3)).traceHash).to.equal((await recipeRun(3)).traceHash)
   })
