@@ -322,7 +322,7 @@ export class OpenedPeer extends PeerClass {
    * closes it. With `autopilot` a standby takes over its vote. The last voter only closes. To restart, use `close()`.
    *
    * @example await peer.leave({ timeout: 10_000 })
-   * @param options.timeout milliseconds. @default closeTimeoutMs
+   * @param options.timeout milliseconds until the peer begins to close. @default closeTimeoutMs
    * @throws BAD_ARGUMENTS, RECONFIG_DISABLED, CLOSED; OPERATION_TIMEOUT: the peer is closed, but may still be a member;
    * ABORTED: with the outcome `unknown`, the peer still leaves and closes
    */

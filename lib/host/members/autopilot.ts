@@ -17,6 +17,7 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { AutopilotReport } from '../status/status-report.js'
 import { decide, mayNeed, type Step, stayCorrection } from './decide.js'
 import { Goodbyes } from './goodbyes.js'
+import { hasLeft } from './graceful-leave.js'
 import { released, type Stop } from './graceful-stop.js'
 import { type ChangeOptions, committedList, type Departure, type MemberHost, submitChange } from './member-changes.js'
 import { Term } from './term.js'
@@ -102,9 +103,12 @@ class Autopilot implements Departure {
   }
 
   async stop(sessionsEnded: Promise<unknown>, limitMs: number): Promise<void> {
-    if (this.isLeaving) return this.close()
-    const { clock } = this.#peer
+    const { id, clock } = this.#peer
     const deadline = clock.now() + limitMs
+    if (this.isLeaving) {
+      await released(this.#host, clock, deadline, () => (hasLeft(id, this.#host) ? undefined : this.#stop()))
+      return this.close()
+    }
     this.announce('stopping', limitMs)
     await sessionsEnded
     this.#isEndingSessions = false
@@ -122,6 +126,7 @@ class Autopilot implements Departure {
     const { list, serving, confirming, leader } = this.#host.core.status
     return {
       self: id,
+      isLeaving: this.isLeaving,
       lists: [committedList(this.#host), list],
       notices,
       linked,

@@ -10,7 +10,6 @@ import { type CallOptions, callNames, checkCallOptions } from '../../client/valu
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { awaitUntilLimit } from '../../platform/waits.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -70,7 +69,7 @@ export async function leaveGracefully(host: MemberHost, options: LeaveOptions, t
     const { appliedList: list, serving } = host.core.status
     // Until this peer serves, its list may predate its own admission.
     hasServed ||= serving
-    if (hasServed && mayStop(id, committedList(host), host)) return
+    if (hasServed && hasLeft(id, host)) return
     const refusal = host.lifecycle.refusal()
     if (refusal !== undefined) throw refusal
     if (leftMs() <= 0) throw timedOut(host, timeoutMs, cause)
@@ -87,12 +86,14 @@ export async function leaveGracefully(host: MemberHost, options: LeaveOptions, t
   }
 }
 
-function mayStop(id: PeerId, list: DynamicConfig, { departure }: MemberHost): boolean {
+/** Whether its removal is complete, or it is the last voter. */
+export function hasLeft(id: PeerId, host: MemberHost): boolean {
+  const list = committedList(host)
   if (list.former !== undefined) return false
   const voters = votersOf(list)
   const others = list.members.filter(member => member.id !== id)
   const isLast = !others.some(
-    ({ id, standby, leaving }) => voters.has(id) || standby || leaving || departure?.leaves(id),
+    ({ id, standby, leaving }) => voters.has(id) || standby || leaving || host.departure?.leaves(id),
   )
   return isLast || others.length === list.members.length
 }

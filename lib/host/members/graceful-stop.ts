@@ -3,7 +3,8 @@
  *
  * - A voter does not wait at all if the list has no standby, and no other change needs it.
  * - A standby waits for the leader's answer, so no change that is in flight can give it a vote after it has closed.
- * - A leader of an earlier release, or one without autopilot, sends no notices. No member waits for it.
+ * - A voter whose leave is unfinished waits while it has links to a quorum, because its vote would be lost for good.
+ * - A leader of release 0.2, or one without autopilot, sends no notices. A member that only stops does not wait for it.
  */
 import { quorumAmong } from '../../core/quorum/quorum.js'
 import type { PeerId } from '../../model/ids.js'
@@ -17,6 +18,7 @@ import { isStandby } from './voter-safety.js'
 
 export interface Stop {
   readonly self: PeerId
+  readonly isLeaving: boolean
   /** The newest committed list, and the last one in the log. */
   readonly lists: readonly [committed: DynamicConfig, logged: DynamicConfig]
   readonly notices: Goodbyes['notices']
@@ -51,12 +53,14 @@ export async function released(
 
 /** For how long a stopping member waits while its state stays the same. Zero means that it closes. */
 function waitMsIn(stop: Stop): number {
-  const { self, lists, notices, leader, answer } = stop
+  const { self, isLeaving, lists, notices, leader, answer } = stop
   const [, list] = lists
   const own = list.members.find(({ id }) => id === self)
   const isChanging = lists.some(({ former }) => former !== undefined)
   const votes = isChanging ? lists.some(each => hasVote(each, self)) : votersOf(list).has(self)
-  if (own === undefined || sameZxid(list.version, ZERO) || !(votes || own.standby)) return 0
+  if (sameZxid(list.version, ZERO)) return 0
+  if (isLeaving) return votes && mayElect(list, stop) ? Number.POSITIVE_INFINITY : 0
+  if (own === undefined || !(votes || own.standby)) return 0
   const isNeeded = votes && (isChanging || mayBeNeeded(list, stop))
   // A standby may follow the leader before it has a link to this voter.
   if (!isNeeded && !list.members.some(isStandby)) return 0

@@ -1,6 +1,7 @@
 /** Autopilot and graceful leaves, scripted on virtual time with the default timeouts. */
 import { expect } from 'chai'
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
+import type { Peer } from '../../../lib/host/peer.js'
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'
 import { at, Machines } from '../join/machines.js'
 
@@ -147,6 +148,30 @@ describe('a fleet with autopilot', function () {
     fleet.isolate(1)
     expect(await fleet.leave(1).catch(error => error.code)).to.equal('OPERATION_TIMEOUT')
     expect(peer.status.state).to.equal('closed')
+  })
+
+  for (const [when, stop] of [
+    ['their leaves time out', (peer: Peer) => peer.leave({ timeout: 10 }).catch(error => error.code)],
+    ['close() interrupts their leaves', (peer: Peer) => Promise.allSettled([peer.leave(), peer.close()])],
+  ] as const)
+    it(`takes the votes of all voters before they close, although ${when}`, async () => {
+      const fleet = await Piloted.of(6)
+      const voters = [1, 2, 3].map(number => fleet.machine(number).opened!)
+      await fleet.settled(Promise.all(voters.map(peer => stop(peer))))
+      await fleet.pass(1000)
+      expect(voters.map(({ status }) => status.state)).to.deep.equal(['closed', 'closed', 'closed'])
+      expect(fleet.machine(4).opened!.status.serving).to.equal(true)
+      expect(fleet.voters).to.have.members([4, 5, 6])
+    })
+
+  it('closes a voter at the timeout of its leave if the other voters are down', async () => {
+    const fleet = await Piloted.of(4)
+    for (const number of [2, 3]) fleet.crash(number)
+    const peer = fleet.machine(1).opened!
+    const code = peer.leave({ timeout: 500 }).catch(error => error.code)
+    await fleet.pass(600)
+    expect(peer.status.state).to.equal('closed')
+    expect(await code).to.equal('OPERATION_TIMEOUT')
   })
 
   it('changes nothing unless enabled: a member that leaves removes only itself', async () => {
