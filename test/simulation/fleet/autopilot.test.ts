@@ -1,7 +1,7 @@
 /** Autopilot and graceful leaves, scripted on virtual time with the default timeouts. */
 import { expect } from 'chai'
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
-import type { Peer } from '../../../lib/host/peer.js'
+import type { Peer } from '../../../lib/index.js'
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'
 import { at, Machines } from '../join/machines.js'
 
