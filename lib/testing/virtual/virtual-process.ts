@@ -75,8 +75,8 @@ export class VirtualProcess {
       ? new SuspendAwareClock({ monotonic, wall, up, schedule })
       : { now: up, schedule, takeStall: () => this.#takePause() }
     this.clock = {
-      // Only a test reads the clock of a suspended machine. The clock must not mistake that for a brief wake-up.
-      now: () => (this.#asleepSince === undefined ? clock.now() : up()),
+      // Only a test reads the clock of a paused process. The clock would take that for a wake-up, and run its listeners.
+      now: () => (this.#paused ? up() : clock.now()),
       wall,
       schedule: (afterMs, callback) => clock.schedule(afterMs, callback),
       afterLoop: callback => {

@@ -114,6 +114,22 @@ describe('virtual process', () => {
     expect(process.timers).to.equal(0)
   })
 
+  it('runs no listener of stalls when a test reads its clock during a pause', async () => {
+    const time = new VirtualTime()
+    const process = new VirtualProcess(time, { sleeps: true })
+    let stalls = 0
+    process.clock.onStall!(() => stalls++)
+    process.clock.schedule(5000, () => undefined)
+    process.pause()
+    await time.run(1000)
+    expect(process.clock.now()).to.equal(1000)
+    await time.run(1001)
+    expect(stalls).to.equal(0)
+    process.resume()
+    await time.run(1002)
+    expect(stalls).to.be.above(0)
+  })
+
   it('leaves no timer when it ends, and starts none', async () => {
     const time = new VirtualTime()
     const process = new VirtualProcess(time)
