@@ -9,7 +9,7 @@ const CALL = { timeout: 15_000 }
 
 /** Resolves when `zk.signal` has aborted, and the last request is answered. */
 export async function serve(zk: StartedClient, port: number, host: string): Promise<void> {
-  const probes = healthHandler(zk, { readyWhenSafeToStop: true })
+  const probes = healthHandler(zk, { stayReadyWithoutQuorum: true })
   const server = createServer((request, response) => {
     response.once('finish', () => server.listening || server.closeIdleConnections())
     probes(request, response, async () => {

@@ -118,9 +118,15 @@ export function healthOf(causes: readonly HealthCause[], stop: StopSafety = {}):
   return { ok, reasons, causes, safeToStop: stop.whyNotSafeToStop === undefined, ...stop }
 }
 
-/** The same health with one more cause. A blocking one must be the only one of its kind. */
+/** The same health with one more cause. A blocking one turns the former blocking cause into a warning. */
 export function withCause({ ok, reasons, causes, safeToStop, ...stop }: Health, cause: HealthCause): Health {
-  return healthOf(cause.blocking ? [cause, ...causes] : [...causes, cause], stop)
+  if (!cause.blocking) return healthOf([...causes, cause], stop)
+  return healthOf([cause, ...causes.map(each => ({ ...each, blocking: false }))], stop)
+}
+
+/** Whether all members can have this cause while each is sound. One that is cut off cannot tell. */
+export function isOfEnsemble({ code }: HealthCause): boolean {
+  return code === 'no-quorum' || code === 'majority-lost' || code === 'catching-up' || code === 'cut-off'
 }
 
 /** The health of a peer whose part in the quorum is unknown, so that it does not count as safe to stop. */

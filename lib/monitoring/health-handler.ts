@@ -6,18 +6,10 @@
  */
 import { WAITS_FOR } from '../host/peer-class.js'
 import { ZooKeeperError } from '../model/errors.js'
-import {
-  blockingCause,
-  FAILED,
-  failure,
-  type Health,
-  type HealthCause,
-  healthOf,
-  unknownHealth,
-  withCause,
-} from '../model/health-causes.js'
-import { aFunction, checkOptions, trueOrFalse, withInherited } from '../platform/option-checks.js'
+import { FAILED, failure, type Health, type HealthCause, healthOf, unknownHealth } from '../model/health-causes.js'
+import { checkOptions, trueOrFalse, withInherited } from '../platform/option-checks.js'
 import { type HttpResponse, isRead, respond } from './http-adapter.js'
+import { Readiness, type ReadinessOptions, readinessChecks } from './readiness.js'
 
 /** The paths that `healthHandler` answers. */
 export const healthPaths = Object.freeze(['/livez', '/readyz', '/startupz', '/stopz'] as const)
@@ -27,8 +19,6 @@ interface Probed {
   readonly health: Health
   /** `Peer.open` has resolved. */
   readonly isOpen: boolean
-  /** Why a peer that serves is not ready, by the options of the handler. */
-  readonly whyNotReady: (health: Health) => HealthCause | undefined
 }
 
 const OPENING: Health = unknownHealth('not-running', 'the peer is opening')
@@ -38,7 +28,7 @@ const OPENING: Health = unknownHealth('not-running', 'the peer is opening')
  * - Liveness fails only if a restart helps. A restart does not restore a majority, and it destroys data in memory.
  * - Start-up does not wait for a majority either, since an orchestrator restarts what starts too slowly.
  */
-export function probe(path: HealthPath, { health, isOpen, whyNotReady }: Probed): Health {
+export function probe(path: Exclude<HealthPath, '/readyz'>, { health, isOpen }: Probed): Health {
   switch (path) {
     case '/livez':
       return { ...health, ok: !hasFailed(health) }
@@ -46,13 +36,6 @@ export function probe(path: HealthPath, { health, isOpen, whyNotReady }: Probed)
       return { ...health, ok: isOpen && !hasFailed(health) }
     case '/stopz':
       return { ...health, ok: health.safeToStop }
-    case '/readyz': {
-      if (!health.ok) return health
-      // A partitioned leader has no quorum, although it steps down only after syncLimitTicks.
-      if (health.causes.some(({ code }) => code === 'cut-off')) return { ...health, ok: false }
-      const cause = whyNotReady(health)
-      return cause === undefined ? health : withCause(health, cause)
-    }
   }
 }
 
@@ -70,15 +53,7 @@ export interface HasHealth {
 export type HealthSource = HasHealth | PromiseLike<HasHealth> | (() => HasHealth | undefined)
 
 /** Options of `healthHandler`. */
-export interface HealthHandlerOptions {
-  /** The application's own condition for /readyz, such as a warm cache. @default always true */
-  readonly ready?: (() => boolean) | undefined
-  /**
-   * After a start, /readyz also waits until the quorum would survive the stop of the next member. It waits only once,
-   * and at most `syncLimitTicks` ticks. A standby waits `replaceAfterMs` and `promoteAfterMs` longer for a vote.
-   * @default false
-   */
-  readonly readyWhenSafeToStop?: boolean | undefined
+export interface HealthHandlerOptions extends ReadinessOptions {
   /** False answers only `ok`, for a public port: the reasons name addresses and certificates. @default true */
   readonly details?: boolean | undefined
 }
@@ -93,13 +68,12 @@ export interface HealthRequest {
 export type HealthHandler = (request: HealthRequest, response: HttpResponse, next?: () => void) => void
 
 const JSON_TYPE = 'application/json; charset=utf-8'
-const APPLICATION_STEP = 'Wait until the option ready of healthHandler returns true'
-const checks = { ready: aFunction(), readyWhenSafeToStop: trueOrFalse, details: trueOrFalse }
+const checks = { ...readinessChecks, details: trueOrFalse }
 
 /**
  * Probes for Kubernetes and load balancers. Each answers 200 or 503, with `peer.health()` as JSON.
  * - `/livez`: the peer has not failed. It does not depend on the other members.
- * - `/readyz`: the peer serves, with a quorum.
+ * - `/readyz`: the peer serves, with a quorum. With `stayReadyWithoutQuorum`, it has done so and is still sound.
  * - `/startupz`: `start()` or `Peer.open` has resolved, and the peer has not failed.
  * - `/stopz`: this member can stop now without costing the quorum.
  *
@@ -113,17 +87,12 @@ const checks = { ready: aFunction(), readyWhenSafeToStop: trueOrFalse, details: 
  */
 export function healthHandler(source: HealthSource, options: HealthHandlerOptions = {}): HealthHandler {
   checkOptions('healthHandler', withInherited(options, checks), checks)
-  const { ready = () => true, readyWhenSafeToStop = false, details = true } = options
-  const current = follow(source)
-  let hasSettled = !readyWhenSafeToStop
-  const whyNotReady = ({ settling }: Health): HealthCause | undefined => {
-    hasSettled ||= settling === undefined
-    if (!hasSettled) return blockingCause('settling', `not ready: ${settling}`)
-    return ready() === true ? undefined : blockingCause('not-running', 'the application is not ready', APPLICATION_STEP)
-  }
+  const { details = true, ready, readyWhenSafeToStop, stayReadyWithoutQuorum } = options
+  const conditions = { ready, readyWhenSafeToStop, stayReadyWithoutQuorum }
+  const [current, readiness] = [follow(source), new Readiness()]
   const answer = (path: HealthPath): Health => {
     try {
-      return probe(path, { ...current(), whyNotReady })
+      return path === '/readyz' ? readiness.of(current().health, conditions) : probe(path, current())
     } catch (error) {
       // An application function threw. A probe must not crash the process.
       return { ...failedWith(error), safeToStop: false }

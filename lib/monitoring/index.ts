@@ -14,3 +14,4 @@ export {
 } from './health-handler.js'
 export type { HttpResponse, RawRequest, RawResponse } from './http-adapter.js'
 export { type MetricsHandler, type MetricsHandlerOptions, metricsHandler } from './metrics-handler.js'
+export type { ReadinessOptions } from './readiness.js'

@@ -13,7 +13,7 @@ import type { Codec } from '../client/values/codec.js'
 import type { MetricsOptions } from '../host/metrics/metrics-options.js'
 import { healthMetrics } from '../host/metrics/metrics-reader.js'
 import { hasCode, ZooKeeperError } from '../model/errors.js'
-import { blockingCause, failure, type Health, healthOf, withCause } from '../model/health-causes.js'
+import { blockingCause, failure, type Health, healthOf, isOfEnsemble, withCause } from '../model/health-causes.js'
 import { systemClock } from '../platform/clock.js'
 import { limitsIn } from '../platform/ignored-options.js'
 import { consoleLogger, guardLogger, type Logger, type LogLevel, logLevels } from '../platform/logger.js'
@@ -192,9 +192,9 @@ class Instance {
     const health = backend.health()
     if (!this.#shutdown.signal.aborted) return health
     const stopping = blockingCause('not-running', 'the client is stopping')
-    if (health.ok) return withCause(health, stopping)
     // Only a peer knows whether it is safe to stop.
-    return backend.peer === undefined ? healthOf([stopping]) : health
+    if (backend.peer === undefined) return healthOf([stopping])
+    return health.ok || isOfEnsemble(health.causes[0]!) ? withCause(health, stopping) : health
   }
 
   #ended(error: ZooKeeperError | undefined): void {

@@ -1,6 +1,8 @@
 /** The indicator for Terminus. Its results are plain data, so it does not import that package. */
-import type { HealthCode } from '../../model/health-causes.js'
+import type { Health, HealthCode } from '../../model/health-causes.js'
 import { probe } from '../../monitoring/health-handler.js'
+import { Readiness, type ReadinessOptions, readinessChecks } from '../../monitoring/readiness.js'
+import { checkOptions } from '../../platform/option-checks.js'
 import type { StartedClient } from '../../start/started-client.js'
 
 /** Terminus's `HealthIndicatorResult`. `causes` has warnings too. It omits the messages, which name addresses. */
@@ -13,29 +15,34 @@ export type IndicatorResult<Key extends string> = Record<Key, { status: 'up' | '
  * \@Get('readyz')
  * \@HealthCheck()
  * ready() {
- *   return this.health.check([() => this.vivarium.isReady('vivarium')])
+ *   return this.health.check([() => this.vivarium.isReady('vivarium', { stayReadyWithoutQuorum: true })])
  * }
  */
 export class VivariumHealthIndicator {
   readonly #zk: StartedClient
+  readonly #readiness = new Readiness()
 
   /** @internal */
   constructor(zk: StartedClient) {
     this.#zk = zk
   }
 
-  /** Up while the peer serves with a quorum, or a remote server is connected. @example indicator.isReady('vivarium') */
-  isReady<Key extends string>(key: Key): IndicatorResult<Key> {
-    return this.#result(key, '/readyz')
+  /**
+   * Up while the peer serves with a quorum, or a remote server is connected. The options are those of `healthHandler`.
+   * @example indicator.isReady('vivarium', { stayReadyWithoutQuorum: true })
+   * @throws BAD_OPTIONS
+   */
+  isReady<Key extends string>(key: Key, options: ReadinessOptions = {}): IndicatorResult<Key> {
+    checkOptions('isReady', options, readinessChecks)
+    return resultOf(key, this.#readiness.of(this.#zk.health(), options))
   }
 
   /** Down only if the peer has failed, so that a restart helps. @example indicator.isLive('vivarium') */
   isLive<Key extends string>(key: Key): IndicatorResult<Key> {
-    return this.#result(key, '/livez')
+    return resultOf(key, probe('/livez', { health: this.#zk.health(), isOpen: true }))
   }
+}
 
-  #result<Key extends string>(key: Key, path: '/readyz' | '/livez'): IndicatorResult<Key> {
-    const { ok, causes } = probe(path, { health: this.#zk.health(), isOpen: true, whyNotReady: () => undefined })
-    return { [key]: { status: ok ? 'up' : 'down', causes: causes.map(({ code }) => code) } } as IndicatorResult<Key>
-  }
+function resultOf<Key extends string>(key: Key, { ok, causes }: Health): IndicatorResult<Key> {
+  return { [key]: { status: ok ? 'up' : 'down', causes: causes.map(({ code }) => code) } } as IndicatorResult<Key>
 }

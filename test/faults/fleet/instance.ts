@@ -6,6 +6,7 @@ import { type IncomingMessage, request } from 'node:http'
 import { createInterface } from 'node:readline'
 import { json } from 'node:stream/consumers'
 import type { StatusReport } from '../../../lib/index.js'
+import { type Health, isOfEnsemble } from '../../../lib/model/health-causes.js'
 import { hasUsers, localized, type Machine } from './site.js'
 
 export const HTTP_PORT = 8080
@@ -68,9 +69,10 @@ export class Instance {
     return body
   }
 
-  /** Rejects with the reasons if the instance is not ready. Zxids arrive as text. */
+  /** Rejects with the reasons if the instance is not ready, or stays ready without a quorum. Zxids arrive as text. */
   async status(): Promise<StatusReport> {
-    await this.ask('GET', '/readyz')
+    const { causes, reasons } = (await this.ask('GET', '/readyz')) as Health
+    if (causes.some(isOfEnsemble)) throw new Error(`${this.launch.name}: ${reasons.join('; ')}`)
     return (await this.ask('GET', '/status')) as StatusReport
   }
 

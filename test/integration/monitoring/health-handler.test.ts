@@ -1,14 +1,35 @@
 import { EventEmitter, once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type RequestListener, type Server, type ServerResponse } from 'node:http'
 import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect } from 'chai'
 import { fastify } from 'fastify'
+import { start } from '../../../lib/index.js'
 import { ZooKeeperError } from '../../../lib/model/errors.js'
-import { blockingCause, failure, type Health, healthOf, warningCause } from '../../../lib/model/health-causes.js'
-import { type HealthHandler, type HealthSource, healthHandler, healthPaths } from '../../../lib/monitoring/index.js'
+import {
+  blockingCause,
+  failure,
+  type Health,
+  type HealthCode,
+  healthCodes,
+  healthOf,
+  warningCause,
+} from '../../../lib/model/health-causes.js'
+import {
+  type HealthHandler,
+  type HealthHandlerOptions,
+  type HealthSource,
+  healthHandler,
+  healthPaths,
+} from '../../../lib/monitoring/index.js'
 import { Peer } from '../../../lib/peer.js'
+import { untilShutdown } from '../../../lib/recipes/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
+import { eventually } from '../../faults/breakdowns/eventually.js'
+import { freePorts } from '../../support/free-ports.js'
 
 describe('healthHandler', function () {
   this.timeout(60_000)
@@ -88,6 +109,74 @@ describe('healthHandler', function () {
     for (health of [lonely.health(), unsettled, healthOf([]), unsettled, lonely.health()])
       seen.push([...(await waiting.statuses(['/readyz'])), ...(await plain.statuses(['/readyz']))])
     expect(seen.map(String)).to.deep.equal(['503,503', '503,200', '200,200', '200,200', '503,503'])
+  })
+
+  describe('with stayReadyWithoutQuorum (O7)', () => {
+    const unsettled = healthOf([], { whyNotSafeToStop: 'needed', settling: 'it lacks voter 3' })
+    const blocked = (code: HealthCode) => healthOf([blockingCause(code, code)])
+    async function answers(states: readonly Health[], options: HealthHandlerOptions = {}): Promise<string> {
+      let health = states[0]!
+      const probes = healthHandler({ health: () => health }, { stayReadyWithoutQuorum: true, ...options })
+      const { statuses } = await listening(probes)
+      const seen: number[] = []
+      for (health of states) seen.push(...(await statuses(['/readyz'])))
+      return seen.join(' ')
+    }
+
+    it('holds a rollout back until the quorum has settled', async () => {
+      const states = [blocked('no-quorum'), unsettled, blocked('no-quorum'), healthOf([]), blocked('no-quorum')]
+      expect(await answers(states)).to.equal('503 503 503 200 200')
+      expect(await answers(states, { readyWhenSafeToStop: false })).to.equal('503 200 200 200 200')
+    })
+
+    it('stays ready only for the causes that sound members share', async () => {
+      const all = (await answers([healthOf([]), ...healthCodes.map(blocked)])).split(' ').slice(1)
+      const passed = healthCodes.filter((_, index) => all[index] === '200')
+      expect(passed).to.have.members(['no-quorum', 'majority-lost', 'catching-up', 'cut-off'])
+      const cutOff = warningCause('cut-off', 'cut off')
+      const closing = healthOf([blockingCause('not-running', 'closing'), cutOff])
+      expect(await answers([healthOf([]), healthOf([cutOff]), closing])).to.equal('200 200 503')
+    })
+
+    it("keeps the application's condition", async () => {
+      const inTurn = (...verdicts: boolean[]) => ({ ready: () => verdicts.shift() ?? true })
+      const states = [healthOf([]), blocked('no-quorum'), blocked('no-quorum')]
+      expect(await answers(states, inTurn(true, false))).to.equal('200 503 200')
+      expect(await answers(states, inTurn(false))).to.equal('503 503 503')
+    })
+
+    it('keeps the last member of start() ready until it stops', async () => {
+      const ports = await freePorts(3)
+      const folder = mkdtempSync(join(tmpdir(), 'vivarium-readiness-'))
+      const member = (port: number) => ({
+        VIVARIUM_JOIN: ports.map(port => `127.0.0.1:${port}`).join(),
+        VIVARIUM_SECRET: 'only for this small test',
+        VIVARIUM_PEER_PORT: String(port),
+        VIVARIUM_DATA_DIR: join(folder, String(port)),
+        VIVARIUM_LOG_LEVEL: 'error',
+      })
+      const members = await Promise.all(
+        ports.map(port => start({ wait: true, env: member(port), peer: { closeTimeoutMs: 500 } })),
+      )
+      const zk = members[0]!
+      try {
+        const { ask, statuses } = await listening(healthHandler(zk, { stayReadyWithoutQuorum: true }))
+        await eventually('readiness', 30_000, async () => (await ask('/readyz')).ok)
+        for (const other of members.slice(1)) await other.close()
+        await eventually('no quorum', 30_000, async () => zk.health().causes[0]?.code === 'no-quorum')
+        expect(await (await ask('/readyz')).json()).to.nested.include({ ok: true, 'causes[0].code': 'no-quorum' })
+        await untilShutdown(zk, async () => {
+          void zk.close()
+          expect(zk.health().causes.filter(({ blocking }) => blocking)).to.have.length(1)
+          expect(await statuses()).to.deep.equal([200, 503, 200])
+        })
+      } finally {
+        // Without a quorum, the client would wait for the end of its session.
+        await zk.peer!.close()
+        await Promise.all(members.map(each => each.close()))
+        rmSync(folder, { recursive: true })
+      }
+    })
   })
 
   for (const thread of [false, true])

@@ -37,7 +37,7 @@ export const recoverByVariable = (loss: Loss) => async (cluster: Cluster) => {
   await cluster.replaced(pods)
 }
 
-/** Resolves when the survivor has logged the way out, and no pod is ready. */
+/** Resolves when the survivor has logged the way out, and is the only pod that is ready. */
 async function loseMajority(cluster: Cluster, loss: Loss): Promise<{ survivor: Pod; token: string }> {
   const { trial, kubelet, leader: survivor } = cluster
   const { lines } = survivor.instance
@@ -46,10 +46,15 @@ async function loseMajority(cluster: Cluster, loss: Loss): Promise<{ survivor: P
     cluster,
     kubelet.pods.filter(pod => pod !== survivor),
   )
-  return trial.eventually(() => {
+  return trial.eventually(async () => {
+    await survivor.instance.ask('GET', '/readyz')
     const token = TOKEN.exec(lines.slice(earlier).findLast(line => TOKEN.test(line)) ?? '')?.[1]
     ok(token !== undefined, `${survivor.name} does not say how to recover`)
-    ok(kubelet.pods.length === 3 && !kubelet.pods.some(pod => pod.ready), 'a pod is missing or ready')
+    ok(kubelet.pods.length === 3, 'a pod is missing')
+    ok(
+      kubelet.pods.every(pod => pod.ready === (pod === survivor)),
+      'the survivor is not the one ready pod',
+    )
     return { survivor, token }
   })
 }

@@ -2,6 +2,7 @@
 import type { PeerOptions } from '../../../../lib/host/options/peer-options.js'
 import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { HealthCause } from '../../../../lib/model/health-causes.js'
+import { Readiness } from '../../../../lib/monitoring/readiness.js'
 import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
 import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
 import type { Cluster } from './cluster.js'
@@ -21,6 +22,7 @@ export class Pod {
   readonly #cluster: Cluster
   readonly #service: Service
   readonly #isTemporary: boolean
+  #readiness = new Readiness()
   #unpublish: (() => void) | undefined
 
   constructor(cluster: Cluster, service: Service, isTemporary: boolean) {
@@ -48,8 +50,11 @@ export class Pod {
   get whyNotReady(): string | undefined {
     const health = this.machine.opened?.health()
     if (this.isStopping) return `${this} stops`
-    if (!health?.ok) return `${this} is not ready: ${this.causes.map(({ message }) => message).join('; ')}`
-    return this.#cluster.scenario.readyWhenSafeToStop && health.settling ? `${this}: ${health.settling}` : undefined
+    const { stayReadyWithoutQuorum } = this.#cluster.scenario
+    const { ok, causes } = health
+      ? this.#readiness.of(health, { stayReadyWithoutQuorum })
+      : { ok: false, causes: this.causes }
+    return ok ? undefined : `${this} is not ready: ${causes.map(({ message }) => message).join('; ')}`
   }
 
   get isSafeToStop(): boolean {
@@ -98,6 +103,7 @@ export class Pod {
   }
 
   #run(): void {
+    this.#readiness = new Readiness()
     this.#unpublish = this.#cluster.publish(this.machine, this.#service)
     this.#cluster.note(`${this} starts at ${this.address}${this.#isTemporary ? ', temporary' : ''}`)
     this.#open()

@@ -8,6 +8,7 @@ import { EnsembleHealth, isStandby } from '../../../../lib/host/members/voter-sa
 import { LocalPeer } from '../../../../lib/host/running-peer.js'
 import type { Health } from '../../../../lib/model/health-causes.js'
 import type { Member } from '../../../../lib/model/members/ensemble-config.js'
+import { Readiness } from '../../../../lib/monitoring/readiness.js'
 import { replaceGetter, replaceMethod } from '../../mutants/mutant.js'
 import type { FleetMutant } from '../fleet-mutants.js'
 import type { RolloutScenario } from './rollout-scenario.js'
@@ -24,7 +25,7 @@ const SMALL = {
   voters: 3,
   discoveryLagMs: 0,
   freeAddressesAreSilent: false,
-  readyWhenSafeToStop: false,
+  stayReadyWithoutQuorum: false,
   replaceAfterMs: 60_000,
   stuckMs: 15_000,
 } as const
@@ -134,6 +135,14 @@ export const rolloutMutants: readonly RolloutMutant[] = [
         )
         return { ...health, causes }
       }),
+  },
+  {
+    name: 'the readiness probe forgets that a pod has served',
+    row: 'O7',
+    seed: 1,
+    aim: { ...SMALL, kind: 'statefulset', stayReadyWithoutQuorum: true, steps: ['lostMajority'] },
+    apply: () =>
+      replaceMethod(Readiness.prototype, 'of', of => (health, options) => of.call(new Readiness(), health, options)),
   },
   {
     name: 'a recovery takes the oldest copy',

@@ -36,8 +36,8 @@ export interface RolloutScenario {
   readonly freeAddressesAreSilent: boolean
   /** An answer of discovery is at most this old. */
   readonly discoveryLagMs: number
-  /** The readiness probe has `readyWhenSafeToStop`. */
-  readonly readyWhenSafeToStop: boolean
+  /** The readiness probe has `stayReadyWithoutQuorum`, as in the manifests. Otherwise it has no option. */
+  readonly stayReadyWithoutQuorum: boolean
   readonly replaceAfterMs: number
   /** A wait of this length counts as one for ever. */
   readonly stuckMs: number
@@ -58,7 +58,7 @@ export function rolloutScenarioOf(seed: number): RolloutScenario {
     addresses: random.pick(['own', 'pool', 'new'] as const),
     freeAddressesAreSilent: random.chance(0.5),
     discoveryLagMs: random.pick([0, 1000, 1000, 5000, 5000, 30_000]),
-    readyWhenSafeToStop: random.chance(0.3),
+    stayReadyWithoutQuorum: random.chance(0.3),
     replaceAfterMs: random.pick([15_000, 60_000]),
     // Longer than `replaceAfterMs` and the lag of discovery together.
     stuckMs: 120_000,

@@ -159,6 +159,9 @@ export class Rollouts implements Record<StepName, () => Promise<void>> {
     const emptied = lost.slice(service.hasVolumes && lost.length > 1 && random.chance(0.5) ? 1 : 0)
     for (const pod of emptied) pod.wipe()
     for (const pod of [...emptied, ...survivors]) pod.start()
+    const stayed = survivors.filter(pod => pod !== outdated)
+    await cluster.pass(OPERATOR_MS + cluster.scenario.discoveryLagMs)
+    if (cluster.scenario.stayReadyWithoutQuorum) this.#checkReadiness(stayed, emptied)
     await this.#recover(generation, survivors, random.pick(emptied), emptied.length === lost.length)
     await service.settle('P12')
     for (const pod of lost) pod.start()
@@ -166,10 +169,17 @@ export class Rollouts implements Record<StepName, () => Promise<void>> {
     service.mayLackMajority = false
   }
 
+  /** Without a quorum, the pods that have served stay ready, and new ones hold a rollout back (O7). */
+  #checkReadiness(served: readonly Pod[], fresh: readonly Pod[]): void {
+    const { verdict } = this.#cluster
+    if (served.some(({ machine }) => machine.host?.isServing())) return
+    for (const { whyNotReady } of served) if (whyNotReady !== undefined) verdict.report('O7', whyNotReady)
+    for (const pod of fresh) if (pod.whyNotReady === undefined) verdict.report('O7', `${pod} is ready without a quorum`)
+  }
+
   /** Starts one pod with the consent. Only the writes that no survivor has may be lost. */
   async #recover(generation: Generation, survivors: readonly Pod[], told: Pod, areAllBack: boolean): Promise<void> {
     const cluster = this.#cluster
-    await cluster.pass(OPERATOR_MS + cluster.scenario.discoveryLagMs)
     const tokens = () => [...new Set(survivors.map(tokenAt))]
     // A change of the voters that was in flight may have saved the quorum.
     const serves = () => survivors.some(({ machine }) => machine.host?.isServing())

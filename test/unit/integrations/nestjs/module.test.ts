@@ -135,12 +135,16 @@ describe('VivariumModule', () => {
     const [health, indicator] = [app.get(HealthCheckService), app.get(VivariumHealthIndicator)]
     const { info } = await health.check([() => indicator.isReady('vivarium')])
     expect(info).to.deep.equal({ vivarium: { status: 'up', causes: [] } })
+    await ensemble.advance(3000)
+    expect(indicator.isReady('ready', { stayReadyWithoutQuorum: true }).ready.status).to.equal('up')
     ensemble.kill(2)
     ensemble.kill(3)
     await ensemble.advance(30_000)
     const failed = await health.check([() => indicator.isReady('ready'), () => indicator.isLive('live')]).catch(e => e)
     expect(failed.getStatus()).to.equal(503)
     expect(failed.getResponse()).to.nested.include({ 'error.ready.causes[0]': 'no-quorum', 'info.live.status': 'up' })
+    const { ready } = indicator.isReady('ready', { stayReadyWithoutQuorum: true })
+    expect(ready).to.nested.include({ status: 'up', 'causes[0]': 'no-quorum' })
   })
 
   describe('for tests', () => {
