@@ -16,7 +16,7 @@ import { internalsOf, type LeaseLoss } from '../client/session/client-internals.
 import { rxjs } from '../client/streams/rxjs.js'
 import { type CallOptions, type ClientOptions, callNames, checkCallOptions } from '../client/values/client-options.js'
 import { ZooKeeperError } from '../model/errors.js'
-import type { Health } from '../model/health-causes.js'
+import { type Health, type HealthCause, withCause } from '../model/health-causes.js'
 import type { PeerId } from '../model/ids.js'
 import { withJsonForm } from '../model/json-form.js'
 import { type MemberList, toMemberList } from '../model/members/member-entries.js'
@@ -47,6 +47,8 @@ type Options = Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport' | 'pro
 export interface ClientAccess {
   channel(): Channel
   leaseLost(reason: LeaseLoss): void
+  /** Adds a lasting warning to the peer's health, and so to its metrics. */
+  addWarning(cause: HealthCause): void
   /** Calls back once, with the last status. Unlike `status$` it does not load RxJS. */
   onEnded(listener: (status: StatusReport) => void): void
 }
@@ -65,6 +67,7 @@ export class OpenedPeer extends PeerClass {
   readonly #peer: RunningPeer
   readonly #options: Options
   readonly #id: PeerId
+  readonly #warnings: HealthCause[] = []
   #status: Subject<StatusReport> | undefined
   readonly #onEnded: ((status: StatusReport) => void)[] = []
   readonly #metrics: MetricsReader
@@ -77,10 +80,11 @@ export class OpenedPeer extends PeerClass {
     this.view = peer.view
     offerInspection(this, question => peer.inspect(question))
     this.#id = peer.reported().id
-    this.#metrics = new MetricsReader(peer, options.clock)
+    this.#metrics = new MetricsReader(peer, options.clock, () => this.health())
     clientAccess.set(this, {
       channel: () => peer.channel(undefined),
       leaseLost: this.#metrics.leaseLost,
+      addWarning: cause => void this.#warnings.push(cause),
       onEnded: listener => (peer.lifecycle.ended ? listener(this.status) : void this.#onEnded.push(listener)),
     })
     peer.onChange(() => {
@@ -300,7 +304,7 @@ export class OpenedPeer extends PeerClass {
    * @example response.writeHead(peer.health().ok ? 200 : 503).end(peer.health().reasons.join('; '))
    */
   health(): Health {
-    return this.#peer.health()
+    return this.#warnings.reduce(withCause, this.#peer.health())
   }
 
   /**

@@ -57,6 +57,7 @@ const nextSteps = {
   'time-ahead': 'Compare the clocks of all members. If they are right, wait until they reach that time',
   'too-many-watches': 'Find the sessions with the most watches. One recursive watch can replace many',
   'too-many-clients': 'Look for a client that leaks connections, or raise the limit',
+  alone: 'Set VIVARIUM_JOIN or VIVARIUM_CONNECT. If this process is meant to be alone, set VIVARIUM_ALONE=1',
   'logger-failed': 'Fix the logger that the option logger names',
 } as const
 

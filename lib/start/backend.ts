@@ -9,7 +9,7 @@ import type { Health, HealthCause } from '../model/health-causes.js'
 import type { Logger } from '../platform/logger.js'
 import type { StartOptions } from './start-options.js'
 import type { Remote } from './started-client.js'
-import type { Variables } from './variables.js'
+import type { Environment, Variables } from './variables.js'
 
 export interface Backend {
   readonly client: Client<unknown>
@@ -25,6 +25,9 @@ export type OpenPeer = (options: PeerOptions, waiting: (cause: HealthCause) => v
 
 export interface BackendDependencies {
   readonly variables: Variables
+  readonly env: Environment
+  readonly bootstrap: boolean
+  readonly whyAlone: string | undefined
   readonly client: ClientOptions<unknown>
   readonly peer: StartOptions['peer']
   readonly logger: Logger

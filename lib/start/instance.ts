@@ -21,20 +21,13 @@ import { oneOf, wholeNumber } from '../platform/option-checks.js'
 import { exitSoon, SHUTDOWN, Shutdown, STOP_SIGNALS } from '../platform/shutdown.js'
 import { waitFor } from '../platform/waits.js'
 import type { Backend, OpenPeer } from './backend.js'
-import { checkStartOptions, clientOptionsOf, type StartOptions } from './start-options.js'
+import { checkStartOptions, clientOptionsOf, type StartOptions, WHY_ALONE } from './start-options.js'
 import { REMOTE, type StartedClient } from './started-client.js'
 import { Variables } from './variables.js'
 
 /** An ensemble that works answers within this time, so the application begins with its real settings. */
 const FIRST_SESSION_MS = 1000
 const WAIT_MS = 30_000
-
-const ALONE_IN_PRODUCTION =
-  'NODE_ENV is production, and neither VIVARIUM_JOIN nor VIVARIUM_CONNECT is set. This process is alone: it shares ' +
-  'no locks and no data with other instances, and keeps nothing. If that is intended, set VIVARIUM_DATA_DIR'
-const ALONE_BESIDE_SERVER =
-  'VIVARIUM_SERVER is only for the command vivarium, so this process is alone and shares no locks and no data. ' +
-  'To use that server, set VIVARIUM_CONNECT'
 
 const INSTANCES = Symbol.for('vivarium.instances')
 
@@ -118,16 +111,18 @@ class Instance {
 
   async #open(options: StartOptions, logger: Logger, openPeer: OpenPeer): Promise<Backend> {
     const variables = this.#variables
-    for (const { name, meant } of variables.unknown)
-      this.#logger.warn(`the variable ${name} is unknown, and has no effect${meant ? `. Did you mean ${meant}?` : ''}`)
+    for (const warning of variables.warnings) this.#logger.warn(warning)
     variables.checkMode()
     const sessionTimeoutMs = variables.number('VIVARIUM_SESSION_TIMEOUT', wholeNumber({ min: 1, max: 3_600_000 }))
     const open =
       variables.mode === 'remote'
         ? (await import('./remote-ensemble.js')).openRemote
         : (await import('./own-peer.js')).openOwnPeer
-    const backend = await open({
+    return open({
       variables,
+      env: options.env ?? process.env,
+      bootstrap: options.bootstrap ?? true,
+      whyAlone: (options as { readonly [WHY_ALONE]?: string })[WHY_ALONE],
       client: clientOptionsOf(options, sessionTimeoutMs),
       peer: options.peer,
       logger,
@@ -135,12 +130,6 @@ class Instance {
       signal: this.#shutdown.signal,
       ended: error => this.#ended(error),
     })
-    if (variables.mode !== 'lone' || variables.has('VIVARIUM_DATA_DIR')) return backend
-    if (variables.text('NODE_ENV') === 'production') this.#logger.warn(ALONE_IN_PRODUCTION)
-    // `vivarium dev` prints that variable.
-    else if (variables.has('VIVARIUM_SERVER') && !variables.has('VIVARIUM_CLIENT_PORT'))
-      this.#logger.warn(ALONE_BESIDE_SERVER)
-    return backend
   }
 
   /** @param timeout undefined waits only briefly, and goes on without a session */

@@ -4,12 +4,14 @@ import { internalsOf } from '../client/session/client-internals.js'
 import { type PeerOptions, resolvePeerOptions } from '../host/options/peer-options.js'
 import { clientAccess, type OpenedPeer } from '../host/peer.js'
 import { ZooKeeperError } from '../model/errors.js'
-import { blockingCause, type Health, healthOf, withCause } from '../model/health-causes.js'
+import { blockingCause, type Health, type HealthCause, healthOf, withCause } from '../model/health-causes.js'
 import { guardLogger } from '../platform/logger.js'
 import { defined } from '../platform/option-checks.js'
 import { whyUnreadable } from '../platform/secret-files.js'
+import { aloneByMistake } from './alone.js'
 import { type Backend, type BackendDependencies, onEnd } from './backend.js'
 import { OpeningChannel } from './opening-channel.js'
+import { reachableHost } from './own-name.js'
 import { loneOptions, memberOptions } from './peer-variables.js'
 
 /** Without a quorum the session cannot be closed. The peer then closes after this time. */
@@ -17,29 +19,37 @@ const SESSION_CLOSE_MS = 3000
 
 /** Resolves when the peer has opened, or has locked its directory, listens, and looks for the others. */
 export async function openOwnPeer(dependencies: BackendDependencies): Promise<Backend> {
+  const alone = aloneByMistake(dependencies.variables, dependencies.env, dependencies.whyAlone)
   const options = await peerOptionsOf(dependencies)
   const { clock, random, protocol, historyKept } = resolvePeerOptions(options)
   const { warn } = guardLogger(dependencies.logger, {}, () => undefined)
   const channel = new OpeningChannel({ clock, dataBytesMax: protocol.dataBytesMax, warn }, historyKept !== undefined)
   const client = await openClient(channel, dependencies.client, random)
-  const backend = new OwnPeer(client, channel, dependencies)
+  const backend = new OwnPeer(client, channel, dependencies, alone)
+  if (alone !== undefined) warn(`${alone.message}. ${alone.next}`, { health: alone.code })
   await backend.open(options.thread ? options : { ...options, clock })
   return backend
 }
 
-async function peerOptionsOf({ variables, peer = {}, logger, signal }: BackendDependencies): Promise<PeerOptions> {
+async function peerOptionsOf(dependencies: BackendDependencies): Promise<PeerOptions> {
+  const { variables, peer = {}, logger, signal } = dependencies
   const common = { ...defined(peer), logger, signal }
   if (variables.mode === 'lone') {
     const options = loneOptions(variables)
     variables.throwIfRefused()
     return { ...options, ...common }
   }
-  const options = memberOptions(variables)
+  const host = await reachableHost(
+    variables,
+    guardLogger(logger, {}, () => undefined),
+  )
+  const options = memberOptions(variables, undefined, host)
   const unreadable = options.tcp.secretFile && whyUnreadable(options.tcp.secretFile)
   if (unreadable) variables.refuse(`VIVARIUM_SECRET_FILE ${unreadable}`)
   variables.throwIfRefused()
   const { tcp } = await import('../../transports/tcp/tcp-transport.js')
-  return { ...options.peer, ...common, transport: tcp(options.tcp) }
+  const bootstrap = dependencies.bootstrap ? options.peer.bootstrap : undefined
+  return { ...options.peer, ...common, bootstrap, transport: tcp(options.tcp) }
 }
 
 class OwnPeer implements Backend {
@@ -47,12 +57,19 @@ class OwnPeer implements Backend {
   peer: OpenedPeer | undefined
   readonly #channel: OpeningChannel
   readonly #dependencies: BackendDependencies
+  readonly #warning: HealthCause | undefined
   #waitsFor = blockingCause('not-running', 'the peer is opening')
   /** Resolves when `Peer.open` has settled. */
   #opening: Promise<void> | undefined
 
-  constructor(client: Client<unknown>, channel: OpeningChannel, dependencies: BackendDependencies) {
+  constructor(
+    client: Client<unknown>,
+    channel: OpeningChannel,
+    dependencies: BackendDependencies,
+    warning?: HealthCause,
+  ) {
     this.client = client
+    this.#warning = warning
     this.#channel = channel
     this.#dependencies = dependencies
     onEnd(client, failure => {
@@ -93,7 +110,8 @@ class OwnPeer implements Backend {
   }
 
   #opened(peer: OpenedPeer): void {
-    const { channel, leaseLost, onEnded } = clientAccess.get(peer)!
+    const { channel, leaseLost, onEnded, addWarning } = clientAccess.get(peer)!
+    if (this.#warning !== undefined) addWarning(this.#warning)
     this.peer = peer
     internalsOf(this.client).leaseLost = leaseLost
     this.#channel.settle(channel())

@@ -15,9 +15,8 @@ import { autopilotChecks, autopilotNumbers } from '../host/options/autopilot-opt
 import { joinChecks, nameIn } from '../host/options/join-options.js'
 import type { PeerOptions } from '../host/options/peer-options.js'
 import { must, wholeNumber } from '../platform/option-checks.js'
-import type { Variables } from './variables.js'
+import { MEMORY, type Variables } from './variables.js'
 
-const MEMORY = ':memory:'
 const LOOPBACK = '127.0.0.1'
 const PEER_PORT = 2888
 const CLIENT_PORT = 2181
@@ -44,16 +43,20 @@ export function loneOptions(variables: Variables): PeerOptions {
   }
 }
 
-/** @param ownAddresses the addresses of this machine that others can reach */
+/**
+ * @param ownAddresses the addresses of this machine that others can reach
+ * @param defaultHost the interface without `VIVARIUM_LISTEN`, if that is not the member's address
+ */
 export function memberOptions(
   variables: Variables,
   ownAddresses: () => readonly string[] = systemAddresses,
+  defaultHost?: string,
 ): { readonly peer: PeerOptions; readonly tcp: TcpOptions } {
   const seeds = seedsOf(variables)
   const address = variables.text('VIVARIUM_ADDRESS', anAddress) ?? defaultAddress(variables, seeds, ownAddresses)
-  const host = variables.text('VIVARIUM_LISTEN', aHost) ?? address
+  const host = variables.text('VIVARIUM_LISTEN', aHost) ?? defaultHost ?? address
   // The instances of PM2 share their variables. Each needs its own ports and directory.
-  const instance = variables.number('NODE_APP_INSTANCE', anIndex)
+  const instance = instanceOf(variables)
   const port = (variables.number('VIVARIUM_PEER_PORT', aPort) ?? defaultPort(seeds)) + (instance ?? 0)
   const clientPort = (variables.number('VIVARIUM_CLIENT_PORT', aPort) ?? CLIENT_PORT) + (instance ?? 0)
   const hasClientPort = (['VIVARIUM_CLIENT_PORT', 'VIVARIUM_SASL', 'VIVARIUM_SASL_FILE'] as const).some(name =>
@@ -65,6 +68,7 @@ export function memberOptions(
   const voters = (variables.number('VIVARIUM_VOTERS', autopilotChecks.voters) ?? 3) as 3 | 5 | 7
   const index = variables.number('VIVARIUM_INDEX', anIndex) ?? instance ?? 0
   const replaceAfterMs = variables.number('VIVARIUM_REPLACE_AFTER_MS', wholeNumber(autopilotNumbers.replaceAfterMs))
+  const mayBootstrap = !variables.has('VIVARIUM_BOOTSTRAP') || variables.isOn('VIVARIUM_BOOTSTRAP')
   const zone = variables.text('VIVARIUM_ZONE', joinChecks.zone)
   return {
     tcp: { host, port, advertise: formatTcpAddress(address, port), ...secretOf(variables) },
@@ -72,7 +76,7 @@ export function memberOptions(
       ...ensembleOf(variables),
       dataDir: dataDir === MEMORY || instance === undefined ? dataDir : join(dataDir, String(instance)),
       join: seeds.map(({ seed }) => seed),
-      bootstrap: { expect: voters },
+      ...(mayBootstrap && { bootstrap: { expect: voters } }),
       autopilot: {
         voters,
         // A signal does not say whether the process comes back. The first voters with a disk always do.
@@ -85,6 +89,12 @@ export function memberOptions(
       ...(hasClientPort && clientPortOf(variables, host, clientPort)),
     },
   }
+}
+
+/** node-config has a name in the same variable. */
+export function instanceOf(variables: Variables): number | undefined {
+  const text = variables.text('NODE_APP_INSTANCE') ?? ''
+  return /^\d+$/.test(text) && anIndex(Number(text)) === undefined ? Number(text) : undefined
 }
 
 function ensembleOf(variables: Variables): Pick<PeerOptions, 'ensemble'> {
@@ -127,15 +137,21 @@ interface Seed {
   readonly port: number | undefined
 }
 
-function seedsOf(variables: Variables): Seed[] {
+/** Undefined for an entry that is invalid. */
+export function parseSeeds(variables: Variables): (Seed | undefined)[] {
   const entries = (variables.text('VIVARIUM_JOIN') ?? '').split(/[\s,]+/).filter(entry => entry !== '')
-  const seeds = entries.flatMap((entry): Seed[] => {
+  return entries.map(entry => {
     const seed = entry.includes('://') ? entry : `tcp://${entry}`
     const named = nameIn(seed)
-    if (named !== undefined) return [{ seed, host: named.name, port: named.port }]
+    if (named !== undefined) return { seed, host: named.name, port: named.port }
     const address = parseTcpAddress(seed)
-    return address === undefined ? [] : [{ seed, ...address }]
+    return address && { seed, ...address }
   })
+}
+
+function seedsOf(variables: Variables): Seed[] {
+  const entries = parseSeeds(variables)
+  const seeds = entries.filter(seed => seed !== undefined)
   if (seeds.length === 0 || seeds.length < entries.length)
     variables.refuse('VIVARIUM_JOIN must be a list of HOST:PORT, dns://NAME:PORT or srv://NAME, separated by commas')
   return seeds

@@ -32,6 +32,9 @@ const DECIDED = [
   'signal',
 ] as const
 
+/** The key of an option for integrations: a reason to think that a lone peer is alone by mistake. */
+export const WHY_ALONE = Symbol.for('vivarium.whyAlone')
+
 /** Options of `start`. */
 // biome-ignore lint/suspicious/noExplicitAny: the type of the codec json
 export interface StartOptions<T = any> extends Pick<ClientOptions, 'sessionTimeoutMs' | 'acl'> {
@@ -50,6 +53,11 @@ export interface StartOptions<T = any> extends Pick<ClientOptions, 'sessionTimeo
    * @default false: the application calls `close()`
    */
   readonly stopOnSignal?: boolean | undefined
+  /**
+   * With false a member only joins, and never begins a new ensemble, as with `VIVARIUM_BOOTSTRAP=0`. A lone peer is not
+   * affected. @default true
+   */
+  readonly bootstrap?: boolean | undefined
   /** @default the console, from the level in `VIVARIUM_LOG_LEVEL`: `info` for a member, and otherwise `warn` */
   readonly logger?: Logger | undefined
   /** The environment variables. @default process.env */
@@ -70,6 +78,7 @@ const checks: Checks<StartOptions> = {
   sessionTimeoutMs: anyValue,
   acl: anyValue,
   stopOnSignal: trueOrFalse,
+  bootstrap: trueOrFalse,
   logger: methods(...logLevels),
   env: must(isRecord, 'an object with variables, such as process.env'),
   peer: value => {

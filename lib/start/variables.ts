@@ -1,15 +1,18 @@
 /**
- * Reads the `VIVARIUM_` variables of `start`, and collects all that is wrong with them.
+ * Reads the `VIVARIUM_` variables of `start` and of the command, and collects all that is wrong with them.
  *
  * - A variable without a value counts as missing.
- * - A variable that the command `vivarium` reads too has the same meaning here.
+ * - Quotes around a value are dropped, unless a running fleet may depend on them. Then they get a warning.
  * - No message shows a value that may be a secret.
  */
+import { homedir } from 'node:os'
 import { nearest } from '../platform/nearest.js'
 import { type Check, must, throwIfAny } from '../platform/option-checks.js'
 import { readSecretText } from '../platform/secret-files.js'
+import { hasContent } from './files.js'
 
 const PREFIX = 'VIVARIUM_'
+export const MEMORY = ':memory:'
 
 const OF_MEMBER = [
   'VIVARIUM_JOIN',
@@ -22,11 +25,13 @@ const OF_MEMBER = [
   'VIVARIUM_ZONE',
   'VIVARIUM_REPLACE_AFTER_MS',
   'VIVARIUM_RECOVER',
+  'VIVARIUM_BOOTSTRAP',
 ] as const
 const OF_PEER = ['VIVARIUM_DATA_DIR', 'VIVARIUM_ENSEMBLE', 'VIVARIUM_LISTEN', 'VIVARIUM_CLIENT_PORT'] as const
 /** They may be set for the command alone, so they contradict nothing. */
 const OF_CLIENT = [
   'VIVARIUM_CONNECT',
+  'VIVARIUM_ALONE',
   'VIVARIUM_LOG_LEVEL',
   'VIVARIUM_SESSION_TIMEOUT',
   'VIVARIUM_READ_ONLY',
@@ -52,14 +57,35 @@ const OF_COMMAND = [
   'VIVARIUM_BACKUP_KEY_FILE',
   'VIVARIUM_FENCE',
   'VIVARIUM_LEASE',
-]
+] as const
 
 /** The variables that `start` reads. */
 export const variableNames = [...OF_MEMBER, ...OF_PEER, ...OF_CLIENT] as const
 const known: readonly string[] = [...variableNames, ...OF_COMMAND]
 
+const SECRETS: readonly string[] = [
+  'VIVARIUM_SECRET',
+  'VIVARIUM_SASL',
+  'VIVARIUM_AUTH',
+  'VIVARIUM_TLS_PASSPHRASE',
+  'VIVARIUM_ADMIN_TOKEN',
+  'VIVARIUM_BACKUP_KEY',
+]
+/** Members compare these values, and data directories store them. */
+const VERBATIM = [...SECRETS, 'VIVARIUM_ENSEMBLE', 'VIVARIUM_ZONE']
+const PATH = /_(?:FILE|DIR|CA|CERT|TLS_KEY|PFX|HISTORY)$/
+
+/** `${NAME}`, `$(NAME)`, `{{ name }}`, or `$NAME` or `%NAME%` as a whole part of the value. */
+const UNEXPANDED =
+  /\$\{\w[^${}]*\}|\$\(\w[^$()]*\)|\{\{[^{}]+\}\}|(?:^|[\s"':,/])(?:\$[A-Z_]+|%[A-Z_]+%)(?:$|[\s"':,./\\])/
+
 /** PM2 numbers the instances of one host in `NODE_APP_INSTANCE`. */
-export type VariableName = (typeof variableNames)[number] | 'VIVARIUM_SERVER' | 'NODE_ENV' | 'NODE_APP_INSTANCE'
+export type VariableName =
+  | (typeof variableNames)[number]
+  | (typeof OF_COMMAND)[number]
+  | 'NODE_ENV'
+  | 'NODE_APP_INSTANCE'
+export type Environment = Readonly<Record<string, string | undefined>>
 type SecretName = 'VIVARIUM_SECRET' | 'VIVARIUM_SASL' | 'VIVARIUM_AUTH' | 'VIVARIUM_TLS_PASSPHRASE'
 
 export type Mode = 'lone' | 'member' | 'remote'
@@ -71,18 +97,56 @@ function isOfService(name: string, text: string): boolean {
 
 const isSwitch = must(value => ['1', 'true', '0', 'false'].includes(value as string), '1, true, 0 or false')
 
+const isRead = (name: string) => known.includes(name) || name === 'NODE_ENV' || name === 'NODE_APP_INSTANCE'
+
+/** `docker run --env-file` and `set` of Windows keep the quotes. */
+function unquoted(text: string): string {
+  return (/^(["'])(.*)\1$/s.exec(text.trim())?.[2] ?? text).trim()
+}
+
+/** `node --env-file` makes blanks, and earlier lines without a value, a part of the next name. */
+function withoutStrayText(name: string): string {
+  return unquoted(
+    name
+      .trim()
+      .split(/[\r\n]/)
+      .at(-1)!,
+  ).replace(/^(?:export|set)\s+/, '')
+}
+
+/** Undefined unless the name looks like one of ours. `meant` is the known name that it resembles. */
+function misspelt(name: string): { readonly meant: string | undefined } | undefined {
+  const [, prefix = '', suffix = ''] = /^([a-z]{6,10})[_.-](\w[\w.-]*)/.exec(name.toLowerCase()) ?? []
+  if (prefix !== 'vivarium' && nearest(prefix, ['vivarium']) === undefined) return undefined
+  const suffixes = known.map(each => each.slice(PREFIX.length).toLowerCase())
+  const meant = suffixes.includes(suffix) ? suffix : nearest(suffix, suffixes)
+  return meant === undefined && prefix !== 'vivarium' ? undefined : { meant: meant && PREFIX + meant.toUpperCase() }
+}
+
 export class Variables {
+  /** Each variable that looks like one of ours and has no effect, with the known one that it resembles. */
+  readonly unknown: { readonly name: string; readonly meant: string | undefined }[] = []
+  /** What is accepted, and is probably a mistake. */
+  readonly warnings: string[] = []
   readonly #values = new Map<string, string>()
   readonly #errors: string[] = []
 
-  constructor(env: Readonly<Record<string, string | undefined>>) {
-    const isRead = (name: string) => name.startsWith(PREFIX) || name === 'NODE_ENV' || name === 'NODE_APP_INSTANCE'
-    for (const given of Object.keys(env).sort()) {
-      // `node --env-file` takes the byte order mark of a file for a part of its first name.
-      const name = given.replace(/^\ufeff/, '')
-      if (!isRead(name) || this.#values.has(name)) continue
-      const text = String(env[given] ?? '')
-      if (text.trim() !== '' && !isOfService(name, text)) this.#values.set(name, text)
+  constructor(env: Environment) {
+    const given = Object.keys(env)
+      .sort()
+      .map(key => ({ key, name: withoutStrayText(key), text: String(env[key] ?? '') }))
+      .filter(({ name, text }) => text.trim() !== '' && !isOfService(name, text))
+    // A byte order mark comes before the first name of a file.
+    const isPlain = ({ key, name }: (typeof given)[number]) => key === name || key === `\ufeff${name}`
+    for (const { name, text } of given.filter(isPlain)) this.#take(name, text)
+    // A process that runs without the other variables must not get another ensemble name, directory or login.
+    const mayChange = this.mode === 'lone' && (this.#setOf(OF_PEER) === '' || this.#setOf(OF_MEMBER) !== '')
+    for (const { name, text } of given.filter(each => !isPlain(each))) {
+      if (mayChange || !known.includes(name)) this.#take(name, text)
+      else if (!this.#values.has(name)) {
+        this.unknown.push({ name, meant: name })
+        this.warnings.push(`the variable ${name} has no effect. Remove the blanks or other text around its name`)
+      }
     }
   }
 
@@ -96,24 +160,13 @@ export class Variables {
     return JSON.stringify([...variableNames, 'NODE_APP_INSTANCE'].map(name => this.#values.get(name)))
   }
 
-  /** Each unknown `VIVARIUM_` variable, with the known one that it resembles. */
-  get unknown(): { readonly name: string; readonly meant: string | undefined }[] {
-    const suffixOf = (name: string) => name.slice(PREFIX.length).toLowerCase()
-    const names = [...this.#values.keys()].filter(name => name.startsWith(PREFIX) && !known.includes(name))
-    return names.map(name => {
-      const meant = nearest(suffixOf(name), known.map(suffixOf))
-      return { name, meant: meant && PREFIX + meant.toUpperCase() }
-    })
-  }
-
   /** Refuses the variables that belong to another mode. */
   checkMode(): void {
-    const setOf = (names: readonly VariableName[]) => names.filter(name => this.has(name)).join(', ')
-    const ofPeer = setOf([...OF_MEMBER, ...OF_PEER])
+    const ofPeer = this.#setOf([...OF_MEMBER, ...OF_PEER])
     if (this.mode === 'remote' && ofPeer !== '')
       this.refuse(`VIVARIUM_CONNECT starts no peer, and cannot be used with ${ofPeer}`)
-    if (this.mode === 'lone' && setOf(OF_MEMBER) !== '')
-      this.refuse(`VIVARIUM_JOIN is missing: only a member takes ${setOf(OF_MEMBER)}`)
+    if (this.mode === 'lone' && this.#setOf(OF_MEMBER) !== '')
+      this.refuse(`VIVARIUM_JOIN is missing: only a member takes ${this.#setOf(OF_MEMBER)}`)
   }
 
   has(name: VariableName): boolean {
@@ -138,7 +191,10 @@ export class Variables {
   secrets(name: SecretName): string[] {
     this.checkOneSource(name)
     const text = this.#values.get(name) ?? this.#read(`${name}_FILE`) ?? ''
-    return text.split(/\r?\n/).filter(line => line.trim() !== '')
+    return text
+      .replace(/^\ufeff/, '')
+      .split(/\r?\n|\r$/)
+      .filter(line => line.trim() !== '')
   }
 
   checkOneSource(name: SecretName): void {
@@ -166,6 +222,45 @@ export class Variables {
   /** @throws BAD_OPTIONS with all that was refused so far */
   throwIfRefused(): void {
     throwIfAny('start', this.#errors)
+  }
+
+  #setOf(names: readonly VariableName[]): string {
+    return names.filter(name => this.has(name)).join(', ')
+  }
+
+  #take(name: string, text: string): void {
+    if (this.#values.has(name)) return
+    if (!isRead(name)) {
+      const typo = misspelt(name)
+      if (typo === undefined) return
+      // The rest of a mangled name may be a value.
+      const [shown] = /^[\w.-]+/.exec(name)!
+      const advice = typo.meant === undefined ? '' : `. Did you mean ${typo.meant}${shown === name ? '' : '=VALUE'}?`
+      this.unknown.push({ name: shown, ...typo })
+      this.warnings.push(`the variable ${shown} is unknown, and has no effect${advice}`)
+      return
+    }
+    const value = VERBATIM.includes(name) ? text : PATH.test(name) ? this.#path(name, text.trim()) : unquoted(text)
+    if (value !== '') this.#values.set(name, value)
+    if (VERBATIM.includes(name) && unquoted(text) !== text.trim())
+      this.warnings.push(`${name} is in quotes, which count as a part of its value`)
+    if (name.startsWith(PREFIX) && UNEXPANDED.test(text)) {
+      const risk = SECRETS.includes(name) ? ', so it is easy to guess' : ''
+      this.warnings.push(`${name} has a placeholder that was not expanded. That text counts as its value${risk}`)
+    }
+  }
+
+  /** As a shell would read it, unless the path has content as it stands. */
+  #path(name: string, given: string): string {
+    const bare = unquoted(given)
+    const meant = bare.toLowerCase() === MEMORY ? MEMORY : bare.replace(/^~(?=$|[/\\])/, () => homedir())
+    if (meant !== given && hasContent(given)) {
+      this.warnings.push(`${name} stays in use as it stands, below the working directory, because it has data there`)
+      return given
+    }
+    if (meant !== MEMORY && /^["'`~]|["'`;]$|\s#|^:memory|^memory:?$/i.test(meant))
+      this.warnings.push(`${name} is taken as a path, with any quotes, "~", ":" and comment in it`)
+    return meant
   }
 
   #checked<Value>(name: string, value: Value | undefined, check: Check | undefined): Value | undefined {

@@ -21,11 +21,13 @@ const ROLES = ['looking', 'following', 'leading', 'observing'] as const
 
 export class MetricsReader {
   readonly #peer: Source
+  readonly #health: () => Health
   readonly #runtime: RuntimeMeter
   readonly #leasesLost: Record<LeaseLoss, number> = { session: 0, deadline: 0, deleted: 0, unwatched: 0 }
 
-  constructor(peer: Source, clock: Pick<Clock, 'now' | 'schedule'>) {
+  constructor(peer: Source, clock: Pick<Clock, 'now' | 'schedule'>, health = () => peer.health()) {
     this.#peer = peer
+    this.#health = health
     this.#runtime = new RuntimeMeter(clock, 'application')
     const stopAtEnd = () => peer.lifecycle.ended && this.#runtime.stop()
     stopAtEnd()
@@ -44,7 +46,7 @@ export class MetricsReader {
     const ofStatus =
       ofPeer === undefined
         ? statusReadings({ ...this.#peer.reported(), serving: false }, unknownHealth('thread-silent', ''))
-        : statusReadings(this.#peer.status(), this.#peer.health())
+        : statusReadings(this.#peer.status(), this.#health())
     const lost = Object.entries(this.#leasesLost).map(([reason, count]) =>
       value('vivarium_leases_lost_total', count, { reason }),
     )

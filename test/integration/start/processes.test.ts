@@ -1,5 +1,5 @@
 /** Real processes that begin with `start()`, and differ only in their environment. Needs a build. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
@@ -85,6 +85,21 @@ describe('processes that call start', function () {
     expect(await stop(b, 'SIGTERM')).to.deep.equal(['work ended', 'session closed', 'peer closed'])
     await a.line(/^services: a$/, from)
     expect(a.lines.findLast(line => line.startsWith('members'))).to.equal('members: 2')
+  })
+
+  it('keep using a directory whose name is in quotes if it has data, and warn', async () => {
+    mkdirSync(join(cwd, '"data"'))
+    writeFileSync(join(cwd, '"data"', 'first-start'), '')
+    const program = await service('a', { VIVARIUM_DATA_DIR: '"data"' })
+    await Promise.all([program.line(/VIVARIUM_DATA_DIR stays in use/), program.line(/^working$/)])
+    expect(['"data"/identity', 'data'].map(name => existsSync(join(cwd, name)))).to.deep.equal([true, false])
+  })
+
+  it('are alone by mistake if a variable of .env has not reached them', async () => {
+    writeFileSync(join(cwd, '.env'), '\ufeffVIVARIUM_CONNECT="127.0.0.1:1"\r\n', 'utf16le')
+    const program = await service('a', {})
+    await program.line(/^working$/)
+    expect(await program.ask('/readyz')).to.match(/^200 .*VIVARIUM_CONNECT is in .env/)
   })
 
   it('exit with 1 when their client fails', async () => {

@@ -12,6 +12,7 @@ import { Lock } from '../../../lib/recipes/index.js'
 import { makeAuthority } from '../../support/certificates.js'
 import { freePorts } from '../../support/free-ports.js'
 import { Heard, leavesNothing, refused } from '../../support/refusal.js'
+import { until } from './until.js'
 
 describe('start', () => {
   leavesNothing()
@@ -113,6 +114,12 @@ describe('start', () => {
       void first.close()
       const zk = await started(env, { peer: { thread: true } })
       expect(await new Lock(zk, '/lock').run(async () => (await zk.get('/a')).value)).to.equal(1)
+    })
+
+    it('never begins an ensemble if it is told not to', async () => {
+      const all = await Promise.all([0, 1, 2].map(index => started(member(index), { bootstrap: false })))
+      const codes = () => all.map(zk => zk.health().causes[0]?.code)
+      await until(() => codes().every(code => code === 'no-ensemble'))
     })
 
     it('connects with a password from a file as an editor saves it, and refuses a wrong one', async () => {

@@ -109,6 +109,15 @@ describe('start', () => {
     expect((await warningsOf({ VIVARIUM_SERVER: '127.0.0.1:2181' })).join()).to.include('set VIVARIUM_CONNECT')
   })
 
+  it('says in health and metrics, also of its peer, that it is alone by mistake', async () => {
+    await using zk = await start({ env: { KUBERNETES_SERVICE_HOST: '127.0.0.1' }, logger: new Heard() })
+    for (const source of [zk, zk.peer!]) {
+      const { ok, causes } = source.health()
+      expect([ok, causes.map(({ code }) => code)]).to.deep.equal([true, ['alone']])
+      expect(await source.metrics({ format: 'prometheus' })).to.include('vivarium_health_cause{cause="alone"} 1')
+    }
+  })
+
   it('refuses wrong options, and leaves a running client as it is', async () => {
     await using zk = await start({ env })
     const options = { env, wiat: true, timeout: 0, peer: { dataDir: 'data' } }

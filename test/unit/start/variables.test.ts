@@ -1,11 +1,14 @@
 /** What `start` makes of the variables, before anything is opened. */
+import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { connectionFlags, connectionOf, variableOf } from '../../../lib/cli/server-flags.js'
+import { aloneByMistake } from '../../../lib/start/alone.js'
+import { reachableHost } from '../../../lib/start/own-name.js'
 import { loneOptions, memberOptions } from '../../../lib/start/peer-variables.js'
 import { remoteOptions } from '../../../lib/start/remote-ensemble.js'
 import { Variables } from '../../../lib/start/variables.js'
-import { refused } from '../../support/refusal.js'
+import { Heard, refused } from '../../support/refusal.js'
 
 type Env = Record<string, string>
 
@@ -30,6 +33,117 @@ describe('the variables of start', () => {
     expect(new Variables({ '\ufeffVIVARIUM_ZONE': 'file', VIVARIUM_ZONE: 'shell' }).text('VIVARIUM_ZONE')).to.equal(
       'shell',
     )
+  })
+
+  it('count also behind what else `node --env-file` leaves in a name', () => {
+    const names = [
+      '  \nVIVARIUM_CONNECT',
+      '\tVIVARIUM_CONNECT',
+      'DEBUG\r\nVIVARIUM_CONNECT',
+      ' export VIVARIUM_CONNECT ',
+    ]
+    for (const name of names) expect(new Variables({ [name]: 'zk:2181' }).mode, name).to.equal('remote')
+    expect(new Variables({ ' \n# VIVARIUM_CONNECT': 'zk:2181' })).to.deep.include({ mode: 'lone', warnings: [] })
+  })
+
+  it('only warn of such a name where a fleet runs without that variable', () => {
+    const variables = new Variables({ ...MEMBER, '\tVIVARIUM_ENSEMBLE': 'shop' })
+    expect(variables.has('VIVARIUM_ENSEMBLE')).to.equal(false)
+    expect(variables.warnings.join()).to.include('VIVARIUM_ENSEMBLE has no effect')
+  })
+
+  it('mean the same in quotes, with blanks, a carriage return or a byte order mark', () => {
+    const env = {
+      ...MEMBER,
+      VIVARIUM_VOTERS: '5',
+      VIVARIUM_ADDRESS: 'a',
+      VIVARIUM_BOOTSTRAP: '0',
+      NODE_APP_INSTANCE: '1',
+    }
+    for (const form of ['"…"', "'…'", ' "…"\r', '\ufeff… ']) {
+      const written = Object.fromEntries(Object.entries(env).map(([name, text]) => [name, form.replace('…', text)]))
+      expect(member({ ...written, VIVARIUM_SECRET: `${SECRET}\r` }), form).to.deep.equal(member(env))
+    }
+    expect(new Variables({ VIVARIUM_SASL: '\ufeffada:a\r' }).login()).to.deep.equal({ username: 'ada', password: 'a' })
+    expect(new Variables({ VIVARIUM_JOIN: '""' }).mode).to.equal('lone')
+  })
+
+  it('name the directory that a shell would name', () => {
+    const given = ['~/data', '"~"', '":memory:"', ':MEMORY:', 'a~b']
+    const read = given.map(VIVARIUM_DATA_DIR => loneOptions(new Variables({ VIVARIUM_DATA_DIR })).dataDir)
+    expect(read).to.deep.equal([`${homedir()}/data`, homedir(), ':memory:', ':memory:', 'a~b'])
+  })
+
+  it('keep, with a warning that does not show it, a value that a running fleet may depend on', () => {
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: the text of an env file
+    const placeholders = ['${HIDDEN}', '${HIDDEN:-a}', '$(cat HIDDEN)', '$HIDDEN', '%HIDDEN%', '{{ HIDDEN }}']
+    const values = {
+      VIVARIUM_SECRET: ['"HIDDEN"', ...placeholders],
+      VIVARIUM_SASL: ["'ada:HIDDEN'", ...placeholders.map(each => `ada:${each}`)],
+      VIVARIUM_ENSEMBLE: ['"HIDDEN"', ...placeholders],
+      VIVARIUM_DATA_DIR: ['"/HIDDEN', '/HIDDEN # a', '~HIDDEN/a', 'memory', ...placeholders.map(each => `${each}/a`)],
+    }
+    for (const [name, all] of Object.entries(values))
+      for (const value of all) {
+        const variables = new Variables({ [name]: value })
+        expect(variables.text(name as keyof typeof values)).to.equal(value)
+        expect(variables.warnings.join(), value).to.include(name).and.not.include('HIDDEN')
+      }
+    expect(new Variables({ VIVARIUM_SASL: 'ada:pa$SWORD%A%', npm_config_x: '$A' }).warnings).to.deep.equal([])
+  })
+
+  it('take a name in NODE_APP_INSTANCE for no instance', () => {
+    for (const NODE_APP_INSTANCE of ['eu', '-1', '1.5', '20240101'])
+      expect(member({ NODE_APP_INSTANCE })).to.deep.equal(member({}))
+  })
+
+  it('tell a member never to bootstrap', () => {
+    expect(member({ VIVARIUM_BOOTSTRAP: '0' }).peer).to.not.have.property('bootstrap')
+    expect(member({ VIVARIUM_BOOTSTRAP: '1' }).peer.bootstrap).to.deep.equal({ expect: 3 })
+  })
+
+  it('show that a process is alone by mistake, unless one says that it is meant', () => {
+    const codeOf = (env: Env) => aloneByMistake(new Variables(env), env)?.code
+    const mistakes: Env[] = [
+      { NODE_ENV: '"production"' },
+      { KUBERNETES_SERVICE_HOST: '127.0.0.1', VIVARIUM_DATA_DIR: '/data' },
+      { DYNO: 'web.1' },
+      { NODE_APP_INSTANCE: '1' },
+      { NODE_APP_INSTANCE: '0', pm_id: '0', instances: '2' },
+      { VIVARIUM_DATA_DIR: '/data', '\tVIVARIUM_CONNECT': 'a:1' },
+      ...['VIVARIUM_JION', 'VIVARUM_JOIN', 'vivarium_connect', 'VIVARIUM_PEERS', 'VIVARIUM_JOIN: a\nVIVARIUM-JOIN'].map(
+        name => ({ [name]: 'a:1' }),
+      ),
+    ]
+    for (const env of mistakes)
+      expect([codeOf(env), codeOf({ ...env, VIVARIUM_ALONE: '1' })], JSON.stringify(env)).to.deep.equal([
+        'alone',
+        undefined,
+      ])
+    const sound: Env[] = [
+      {},
+      { ...MEMBER, NODE_ENV: 'production' },
+      { NODE_ENV: 'test', KUBERNETES_SERVICE_HOST: '127.0.0.1' },
+      { NODE_APP_INSTANCE: '0', pm_id: '0', instances: '1' },
+      { VIVARIUM_LOGLEVEL: 'info' },
+    ]
+    expect(sound.filter(codeOf)).to.deep.equal([])
+  })
+
+  it('let a member listen everywhere if its name is loopback only on its own machine', async () => {
+    const hosts = new Map(Object.entries({ own: '127.0.1.1', near: '127.0.0.2', far: '192.0.2.2', real: '192.0.2.1' }))
+    const outcome = async (VIVARIUM_ADDRESS: string, VIVARIUM_JOIN: string, more = {}) => {
+      const logger = new Heard()
+      const resolve = async (host: string) => (host === 'unknown' ? [] : [hosts.get(host) ?? host])
+      const host = await reachableHost(new Variables({ VIVARIUM_ADDRESS, VIVARIUM_JOIN, ...more }), logger, resolve)
+      return `${host} ${logger.lines.length}`
+    }
+    expect(await outcome('own', 'own:1,far:1')).to.equal(':: 1')
+    expect(await outcome('own', 'dns://unknown:1')).to.equal(':: 1')
+    expect(await outcome('127.0.1.1', 'far:1')).to.equal('undefined 1')
+    expect(await outcome('own', 'own:1,near:1')).to.equal('undefined 0')
+    expect(await outcome('real', 'far:1')).to.equal('undefined 0')
+    expect(await outcome('own', 'far:1', { VIVARIUM_LISTEN: '192.0.2.1' })).to.equal('undefined 0')
   })
 
   it('open no port at a lone peer for a password that is meant for the command', () => {
