@@ -26,6 +26,8 @@ import { WriteBatch } from './write-batch.js'
 const HIGH_WATER_BYTES = 1024 * 1024
 /** How long `close` waits for the other side to receive the rest. */
 const LINGER_MS = 5_000
+/** A frozen member or a broken network causes these errors, although their codes are those of a refusal. */
+const SILENT = { health: 'member-silent' } as const
 const FRAME_MS = 10_000
 
 /** Options of a `StreamLink`. */
@@ -162,7 +164,9 @@ export class StreamLink implements Connection {
     const buffered = this.bufferedBytes
     if (buffered <= HIGH_WATER_BYTES) return true
     if (buffered > SEND_BYTES_MAX) {
-      this.#fail(transportError('OVERLOADED', `${this.remote} does not read: ${buffered} bytes wait to be sent`))
+      this.#fail(
+        transportError('OVERLOADED', `${this.remote} does not read: ${buffered} bytes wait to be sent`, SILENT),
+      )
       return false
     }
     this.#awaitsDrain = true
@@ -261,7 +265,7 @@ export class StreamLink implements Connection {
       this.#frameTimer = undefined
       if (this.#ending || this.#socketClosed || !this.#decoder.midFrame) return
       if (this.#pausedWithin || this.#decoder.completed !== begun) this.#watchFrame()
-      else this.#fail(transportError('PROTOCOL_ERROR', `a frame of ${this.remote} stays incomplete`))
+      else this.#fail(transportError('PROTOCOL_ERROR', `a frame of ${this.remote} stays incomplete`, SILENT))
     }, this.#options.frameMs ?? FRAME_MS)
     this.#frameTimer.unref()
   }

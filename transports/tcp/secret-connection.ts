@@ -247,9 +247,8 @@ export class SecretConnection implements Connection {
     else {
       const why = error?.message ?? 'this side closed the connection'
       const code = error instanceof ZooKeeperError ? error.code : 'TRANSPORT_FAILED'
-      // Once both sides have named the same secret, a lost connection is no sign of a wrong one.
-      const found = healthCodeOf(error)
-      const health = found === 'member-silent' || this.#secret !== undefined ? found : 'wrong-secret'
+      // A peer with another secret says so. A proxy closes without a word if its peer is down.
+      const health = healthCodeOf(error)
       this.#error = transportError(code, `before the shared secret was proven: ${why}`, { health, cause: error })
       this.#closedWith = { error: this.#error }
       this.#settle(this.#error)

@@ -29,7 +29,7 @@ import { SecretGuard } from './secret-guard.js'
 import { formatTcpAddress, parseTcpAddress } from './tcp-address.js'
 import { type ResolvedTcpOptions, resolveTcpOptions, type TcpOptions, type TlsOptions } from './tcp-options.js'
 import { caError, warningsAboutCertificate } from './tls-material.js'
-import { refuse, verifyCertificate } from './tls-verdict.js'
+import { handshakeHealthCode, refuse, verifyCertificate } from './tls-verdict.js'
 
 /**
  * The link between two followers can be idle for hours. If the other machine restarts after a crash and cannot dial,
@@ -244,12 +244,12 @@ export class TcpTransport implements Transport {
       const { remoteAddress = '' } = socket
       socket.destroy()
       // A connection that closes without sending anything is a health check, or a cancelled dial.
-      if (error.code === 'ECONNRESET') return
+      if (error.code === 'ECONNRESET' || error.syscall !== undefined) return
       const why = `the TLS handshake failed: ${error.message}`
       refused({
         remote: remoteAddress,
         names: [],
-        error: transportError('HANDSHAKE_REFUSED', why, { health: 'wrong-certificate', cause: error }),
+        error: transportError('HANDSHAKE_REFUSED', why, { health: handshakeHealthCode(error), cause: error }),
       })
     })
     return server
@@ -272,9 +272,15 @@ export class TcpTransport implements Transport {
     // The TLS socket reports the error too.
     raw.on('error', () => undefined)
     const deadline = setTimeout(() => {
-      socket.destroy(withHealthCode(new Error('the TLS handshake took too long'), 'member-down'))
+      socket.destroy(withHealthCode(new Error('the TLS handshake took too long'), 'member-silent'))
     }, TLS_HANDSHAKE_MS)
-    const settled = () => clearTimeout(deadline)
+    const classify = (error: NodeJS.ErrnoException) =>
+      error.code?.startsWith('ERR_SSL_') && withHealthCode(error, handshakeHealthCode(error))
+    const settled = () => {
+      clearTimeout(deadline)
+      socket.off('error', classify)
+    }
+    socket.once('error', classify)
     socket.once('secureConnect', settled)
     socket.once('close', settled)
     return socket

@@ -7,6 +7,7 @@
  */
 import { isIP, type Socket } from 'node:net'
 import type { PeerCertificate, TLSSocket } from 'node:tls'
+import type { HealthCode } from '../../lib/model/health-causes.js'
 import { clearTimeout, setTimeout } from '../../lib/platform/timers.js'
 import { frameHeader } from '../../lib/platform/transport/frame.js'
 import { encodeRefusal } from '../../lib/platform/transport/handshake.js'
@@ -88,6 +89,13 @@ function causeOf(code: string, { issuer, valid_from, valid_to }: PeerCertificate
     default:
       return `was not verified: ${code}`
   }
+}
+
+/** The health code of a failed handshake. OpenSSL names the certificate in each error that is about one. */
+export function handshakeHealthCode({ code = '' }: NodeJS.ErrnoException): HealthCode {
+  if (code === 'ERR_TLS_HANDSHAKE_TIMEOUT') return 'member-silent'
+  if (code.includes('UNEXPECTED_EOF')) return 'member-down'
+  return /CERT|UNKNOWN_CA|SIGNATURE|KEY/.test(code) ? 'wrong-certificate' : 'link-refused'
 }
 
 /** How long the other side has to read the reason and close. */

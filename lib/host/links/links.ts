@@ -112,6 +112,11 @@ export class Links {
     return this.#neighbours.causeOf(peer)
   }
 
+  /** Whether a member has no link because it has stopped gracefully. */
+  hasStopped(peer: PeerId): boolean {
+    return this.#neighbours.hasStopped(peer)
+  }
+
   /** Undefined without a link. */
   silenceOf(peer: PeerId): Pick<Link, 'silentMs' | 'hasAnswered' | 'awaitsAnswer'> | undefined {
     return this.#neighbours.linkTo(peer)

@@ -50,6 +50,8 @@ class Neighbour {
   /** Of its last link. */
   encrypted: boolean | undefined
   protocolHighest: number | undefined
+  /** It announced its stop on its last link. */
+  hasStopped = false
   /** The errors since the last link, newest last. */
   errors: readonly LastError[] = []
 }
@@ -103,7 +105,13 @@ export class Neighbours {
   }
 
   causeOf(peer: PeerId): HealthCode {
-    return this.#all.get(peer)?.errors.at(-1)?.health ?? 'member-down'
+    return this.hasStopped(peer) ? 'member-down' : (this.#all.get(peer)?.errors.at(-1)?.health ?? 'member-down')
+  }
+
+  /** Whether the peer has stopped gracefully, and has not been heard of since. Its address may have gone silent. */
+  hasStopped(peer: PeerId): boolean {
+    const neighbour = this.#all.get(peer)
+    return neighbour?.hasStopped === true && !neighbour.errors.some(({ health }) => isMisconfigured(health))
   }
 
   has(peer: PeerId): boolean {
@@ -138,10 +146,13 @@ export class Neighbours {
     }
     neighbour.encrypted = link.encrypted
     neighbour.errors = []
+    neighbour.hasStopped = false
   }
 
   unlinked(peer: PeerId, error: LastError, level: 'debug' | 'warn'): void {
-    this.#of(peer).link = undefined
+    const neighbour = this.#of(peer)
+    neighbour.hasStopped = neighbour.link?.notice?.intent !== undefined
+    neighbour.link = undefined
     if (!this.#known.entries.has(peer)) this.#followed = undefined
     this.recordError(peer, error, level)
   }

@@ -4,11 +4,14 @@
  * - A cause must persist to be logged, and stay absent to count as cleared. A normal election logs nothing here.
  * - Only the leader logs a cause about another member. The connected voter with the lowest id logs about the leader.
  * - A cause that another part logs at once is skipped.
+ * - A member that has stopped gracefully gets a warning only if it stays away for a minute.
  */
 
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { Health, HealthCause, HealthCode } from '../../model/health-causes.js'
+import type { PeerId } from '../../model/ids.js'
 import type { Logger } from '../../platform/logger.js'
+import { encodeNotice, NOTICES_SINCE } from '../../platform/transport/autopilot-notice.js'
 import { scheduleCheck } from '../../platform/waits.js'
 import type { Link } from '../links/link.js'
 import { healthCauses, silentAfterMs } from './health-report.js'
@@ -16,6 +19,8 @@ import { type BriefStatus, briefStatus, type StatusSource } from './status-repor
 
 const CHECK_MS = 500
 const CLEARED_AFTER_MS = 1000
+/** A restart may take this long. */
+const RESTART_MS = 60_000
 
 interface Rule {
   /** How long the cause must persist. Undefined if another part logs it. */
@@ -55,12 +60,15 @@ interface Tracked {
   readonly seenAt: number
   /** The code under which it was logged. */
   readonly loggedAs: HealthCode | undefined
+  /** The member has stopped gracefully, and may be restarting. */
+  readonly isExpected: boolean
 }
 
 interface HealthCheck extends Pick<Health, 'causes'> {
   readonly status: BriefStatus
   /** Codes that other parts have already logged. */
   readonly logged: readonly HealthCode[]
+  readonly hasStopped: (member: PeerId) => boolean
 }
 
 class HealthLog {
@@ -77,9 +85,10 @@ class HealthLog {
       const key = cause.member ?? cause.code
       const before = this.#tracked.get(key)
       const since = before?.cause.code === cause.code ? before.since : now
-      const loggedAs =
-        before?.loggedAs === cause.code || this.#log(cause, now - since, check) ? cause.code : before?.loggedAs
-      this.#tracked.set(key, { cause, since, seenAt: now, loggedAs })
+      const isExpected = cause.member !== undefined && check.hasStopped(cause.member) && now - since < RESTART_MS
+      const isLogged = before?.loggedAs === cause.code && (isExpected || !before.isExpected)
+      const loggedAs = isLogged || this.#log(cause, now - since, check, isExpected) ? cause.code : before?.loggedAs
+      this.#tracked.set(key, { cause, since, seenAt: now, loggedAs, isExpected })
     }
     for (const [key, { cause, seenAt, loggedAs }] of this.#tracked) {
       if (seenAt === now || (loggedAs !== undefined && now - seenAt < CLEARED_AFTER_MS)) continue
@@ -89,7 +98,12 @@ class HealthLog {
   }
 
   /** Returns true if the cause has been logged, here or by another part. */
-  #log({ code, message, next, member }: HealthCause, lastedMs: number, check: HealthCheck): boolean {
+  #log(
+    { code, message, next, member }: HealthCause,
+    lastedMs: number,
+    check: HealthCheck,
+    isExpected: boolean,
+  ): boolean {
     const { afterMs, level = 'warn', isShared = false } = rules[code] ?? {}
     const { id, leader, members } = check.status
     if (member !== undefined && reporterOf(member, check) !== id) return false
@@ -98,7 +112,7 @@ class HealthLog {
     if (lastedMs < afterMs || (isShared && leader !== undefined && leader !== id)) return false
     const missing = members.filter(each => check.causes.some(({ member }) => member === each.id)).map(({ id }) => id)
     const about = member !== undefined ? { member } : code === 'no-quorum' ? { missing: missing.join(',') } : {}
-    this.#logger[level](message, { ...about, health: code, next })
+    this.#logger[isExpected ? 'info' : level](message, { ...about, health: code, next })
     return true
   }
 
@@ -123,25 +137,38 @@ type Host = StatusSource & { readonly logger: Logger; readonly links: { readonly
 /** The endpoint that runs the checks until the peer starts to close, which is the last line that it logs. */
 export function healthLog(host: Host, options: Pick<StatusSource['options'], 'clock' | 'protocol'>) {
   const log = new HealthLog(host.logger)
+  const hasStopped = (member: PeerId) => host.links.hasStopped(member)
   let cancel: (() => void) | undefined
   const check = (): void => {
     cancel = scheduleCheck(options.clock, CHECK_MS, check)
     const now = options.clock.now()
     probePeers(host.core.status, host.links.all, now, silentAfterMs(options) / 2)
     const status = briefStatus(host)
-    log.check(now, { causes: healthCauses(host, status), status, logged: host.monitors.commits.warned })
+    log.check(now, { causes: healthCauses(host, status), status, logged: host.monitors.commits.warned, hasStopped })
   }
   return {
     open: async () => {
       cancel = scheduleCheck(options.clock, CHECK_MS, check)
     },
     close: async () => {
-      if (cancel !== undefined && host.lifecycle.state === 'closing')
+      if (cancel !== undefined && host.lifecycle.state === 'closing') {
         host.logger.info('closing: this peer stops serving')
+        if (host.departure === undefined) announceStop(host.links.all)
+      }
       cancel?.()
       cancel = undefined
     },
   }
+}
+
+/**
+ * Autopilot announces its own stop. Without it, the notice is only for the logs of the others.
+ * So a member that has sent a notice gets none: its autopilot would act on it.
+ */
+function announceStop(links: readonly Link[]): void {
+  const frame = encodeNotice({ stay: 'permanent', intent: 'closing' })
+  for (const link of links)
+    if (link.protocolHighest >= NOTICES_SINCE && link.notice === undefined) link.sendFrame(frame)
 }
 
 const REPLIES_SINCE_PROTOCOL = 5

@@ -138,7 +138,11 @@ function linkWarnings({ role, phase, leader, members }: BriefStatus, host: Statu
     // A peer that wakes up closes its links for their silence, which its own stall explains.
     return code === 'member-silent' && awakeMs < RELINK_MS ? 'member-down' : code
   }
-  const needed = members.filter(({ linkNeeded }) => linkNeeded)
+  const needed = members
+    .filter(({ linkNeeded }) => linkNeeded)
+    .map(each =>
+      links.hasStopped(each.id) ? { ...each, trouble: `it has stopped gracefully; ${each.trouble}` } : each,
+    )
   const causes = linkCauses({ members: needed, silenceLimitMs, silentMs, causeOf })
   return causes.map(cause => withSuccessor(cause, members, host))
 }

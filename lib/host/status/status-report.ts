@@ -135,7 +135,10 @@ export interface StatusSource {
   >
   readonly core: Omit<SteppedCore, 'step' | 'lookUp'>
   readonly lifecycle: Pick<Lifecycle, 'state' | 'error' | 'ended'>
-  readonly links: Pick<Links, 'state' | 'stateOf' | 'neighboursAmong' | 'known' | 'silenceOf' | 'causeOf'>
+  readonly links: Pick<
+    Links,
+    'state' | 'stateOf' | 'neighboursAmong' | 'known' | 'silenceOf' | 'causeOf' | 'hasStopped'
+  >
   readonly monitors: {
     readonly space: Pick<DiskSpace, 'low' | 'freeBytes' | 'freeBytesMin'>
     readonly commits: Omit<CommitWatch, 'begin'>
