@@ -4,7 +4,7 @@
  * - All frames of an event-loop turn are sent in one write. Back-pressure works in both directions.
  * - `closed` is called exactly once, after the last frame, and never from within a call of the owner.
  * - After `close` or `destroy` no frame is delivered.
- * - A frame that stays incomplete for 10 s (slowloris) ends the connection.
+ * - An incomplete frame that gains less than 16 KiB in 10 s (slowloris) ends the connection.
  */
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -17,6 +17,8 @@ import {
   type ConnectionHandlers,
   FIRST_FRAME_BYTES_MAX,
   FRAME_BYTES_MAX,
+  FRAME_GAIN_BYTES_MIN,
+  FRAME_MS,
   SEND_BYTES_MAX,
 } from '../lib/platform/transport/transport.js'
 import { transportError, withHealthCode, wrapError } from '../lib/platform/transport/transport-errors.js'
@@ -28,14 +30,13 @@ const HIGH_WATER_BYTES = 1024 * 1024
 const LINGER_MS = 5_000
 /** A frozen member or a broken network causes these errors, although their codes are those of a refusal. */
 const SILENT = { health: 'member-silent' } as const
-const FRAME_MS = 10_000
 
 /** Options of a `StreamLink`. */
 export interface StreamLinkOptions {
   readonly remote: string
   /** The names that the other side has proven by TLS. See `Connection.identity`. */
   readonly identity?: readonly string[] | undefined
-  /** Limit for the time from a frame's first byte to its last. @default 10000 */
+  /** The time in which a frame must end, or gain 16 KiB. @default 10000 */
   readonly frameMs?: number | undefined
   /** How many initial frames of the unidentified other side are limited to FIRST_FRAME_BYTES_MAX. @default 1 */
   readonly greetingFrames?: number | undefined
@@ -67,6 +68,7 @@ export class StreamLink implements Connection {
   #frameTimer: NodeJS.Timeout | undefined
   /** Whether this side has paused since the timer was set. If so, the delay is not the other side's fault. */
   #pausedWithin = false
+  #receivedBytes = 0
 
   // Sending
   readonly #batch = new WriteBatch()
@@ -217,8 +219,10 @@ export class StreamLink implements Connection {
 
   readonly #onData = (chunk: Uint8Array): void => {
     if (this.#ending) return
+    this.#receivedBytes += chunk.length
     this.#decoder.push(chunk)
     this.#deliver()
+    if (this.#decoder.midFrame && !this.#paused && !this.#ending) this.#handlers?.receiving?.(chunk.length)
   }
 
   #deliver(): void {
@@ -260,11 +264,12 @@ export class StreamLink implements Connection {
   #watchFrame(): void {
     if (this.#frameTimer !== undefined) return
     const begun = this.#decoder.completed
+    const dueBytes = this.#receivedBytes + FRAME_GAIN_BYTES_MIN
     this.#pausedWithin = this.#paused
     this.#frameTimer = setTimeout(() => {
       this.#frameTimer = undefined
       if (this.#ending || this.#socketClosed || !this.#decoder.midFrame) return
-      if (this.#pausedWithin || this.#decoder.completed !== begun) this.#watchFrame()
+      if (this.#pausedWithin || this.#decoder.completed !== begun || this.#receivedBytes >= dueBytes) this.#watchFrame()
       else this.#fail(transportError('PROTOCOL_ERROR', `a frame of ${this.remote} stays incomplete`, SILENT))
     }, this.#options.frameMs ?? FRAME_MS)
     this.#frameTimer.unref()

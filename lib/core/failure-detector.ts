@@ -5,7 +5,7 @@
  * 2. **Suspicion.** If the silence lasts (probe-timeout.ts), it says in its notification that it suspects the leader.
  *    It goes on following, and takes the suspicion back when it hears from the leader.
  * 3. **Pre-vote.** It leaves only when a quorum of voters has given up on the leader. So one bad link is harmless.
- * 4. **Local health.** Only time in which this peer ran and read its links counts as silence.
+ * 4. **Local health.** Only time in which this peer ran and read its links counts as silence. A transfer does not.
  *
  * Safety does not depend on any of this: a peer may leave its leader at any moment (docs/internals/design.md).
  */
@@ -54,10 +54,14 @@ interface Probe {
   /** Since the last message which shows that the leader hears a quorum. */
   stuckMs: number
   checkedAt: number
+  /** It or its answer has waited behind a transfer, so its age is no round trip. */
+  wasQueued: boolean
 }
 
-/** The silence before a probe, and the time between two looks at the clock, are this fraction of `probeTimeoutMs`. */
-const INTERVALS_PER_TIMEOUT = 6
+/** The silence before a probe, and the time between two looks at the clock. */
+export function probeIntervalMs({ probeTimeoutMs }: Pick<ProtocolOptions, 'probeTimeoutMs'>): number {
+  return Math.ceil(probeTimeoutMs / 6)
+}
 
 export class FailureDetector {
   readonly #deps: DetectorDependencies
@@ -76,7 +80,7 @@ export class FailureDetector {
     const { options, links } = deps
     this.#deps = deps
     this.#learner = learner
-    this.#intervalMs = Math.ceil(options.probeTimeoutMs / INTERVALS_PER_TIMEOUT)
+    this.#intervalMs = probeIntervalMs(options)
     this.#isOn = options.probeTimeoutMs > 0 && links.protocolWith(learner.leader) >= PROBES_SINCE
     this.#heardAt = now
   }
@@ -86,18 +90,32 @@ export class FailureDetector {
   }
 
   onLeaderMessage(message: PeerMessage, now: number): void {
-    this.#heardAt = now
+    // The leader repeats its notification while a transfer of this peer arrives (host/links/link.ts).
+    if (message.kind === 'notification' && !message.suspects) return this.onTransfer(now)
     // The leader has no quorum for its last ping, or lacks this peer's answer. Perhaps it only sends.
     if (message.kind === 'ping' && message.heard < message.number - 1) this.#isProbeWanted = true
+    this.#heard(now)
+    const probe = this.#probe
+    if (probe === undefined) return
+    if (message.kind === 'commit' || message.kind === 'inform') probe.stuckMs = 0
+    if (message.kind !== 'probeAck') return
+    if (!probe.wasQueued) this.#deps.timeout.measured(probe.ageMs)
+    this.#probe = undefined
+  }
+
+  /** Bytes move between this peer and the leader. A probe or its answer may wait behind them. */
+  onTransfer(now: number): void {
+    this.#heard(now)
+    if (this.#probe !== undefined) this.#probe = { ...this.#probe, stuckMs: 0, wasQueued: true }
+  }
+
+  #heard(now: number): void {
+    this.#heardAt = now
     const probe = this.#probe
     if (probe === undefined) return
     this.#count(probe, now)
     if (this.#learner.established) this.#deps.timeout.heardAfter(probe.silentMs, now)
     probe.silentMs = 0
-    if (message.kind === 'commit' || message.kind === 'inform') probe.stuckMs = 0
-    if (message.kind !== 'probeAck') return
-    this.#deps.timeout.measured(probe.ageMs)
-    this.#probe = undefined
   }
 
   /** Another learner misses this leader. */
@@ -122,7 +140,7 @@ export class FailureDetector {
     else if (now >= this.#probeAt || this.#isProbeWanted) this.#sendProbe(now)
     this.#isProbeWanted = false
     this.#setSuspicion(this.#probe !== undefined && this.#isOverdue(this.#probe, now))
-    if (this.#suspects && this.#quorumHasGivenUp()) this.#leave(now)
+    if (this.#suspects && this.#quorumHasGivenUp()) this.#leave(this.#probe!, now)
   }
 
   get nextAt(): number {
@@ -141,7 +159,7 @@ export class FailureDetector {
   #sendProbe(now: number): void {
     const { outbox, links, members } = this.#deps
     const { leader, link } = this.#learner
-    this.#probe = { ageMs: 0, silentMs: 0, stuckMs: 0, checkedAt: now }
+    this.#probe = { ageMs: 0, silentMs: 0, stuckMs: 0, checkedAt: now, wasQueued: false }
     outbox.send(link!, { kind: 'probe' })
     if (now < this.#probeAt) return
     // The voters begin to count now, so the pre-vote takes no second timeout.
@@ -164,7 +182,7 @@ export class FailureDetector {
   #isOverdue({ silentMs, stuckMs }: Probe, now: number): boolean {
     const { timeout, log, options } = this.#deps
     const timeoutMs = timeout.ms(now)
-    // The core does not see the chunks of a snapshot, only the heartbeats between them.
+    // The leader may wait for its disk between two chunks, and a new leader would begin the snapshot again.
     if (log.installing) return silentMs >= timeoutMs + options.tickMs
     return silentMs >= timeoutMs || (this.#learner.established && stuckMs >= timeoutMs + options.tickMs)
   }
@@ -186,9 +204,10 @@ export class FailureDetector {
     return members.quorum.isQuorum(voters)
   }
 
-  #leave(now: number): void {
+  #leave({ silentMs }: Probe, now: number): void {
     const { timeout, requests } = this.#deps
     timeout.deposed(this.#learner.established, requests.firstRequests(), now)
+    timeout.left(this.#learner.leader, silentMs, now)
     this.#learner.leave(silenceReasons.suspected)
   }
 }

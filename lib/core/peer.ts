@@ -256,10 +256,12 @@ export class PeerCore {
         if (peer !== undefined) this.#roles.onUnlinked(peer, input.link, now.monotonic)
         return
       }
+      case 'receiving':
       case 'message': {
         const peer = this.#links.peerOf(input.link)
-        if (peer !== undefined) this.#roles.onMessage(peer, input.link, input.message, now.monotonic)
-        return
+        if (peer === undefined) return
+        if (input.kind === 'receiving') return this.#roles.onReceiving(peer, input.link, now.monotonic)
+        return this.#roles.onMessage(peer, input.link, input.message, now.monotonic)
       }
       case 'logged':
         this.#outbox.completed(input.op)

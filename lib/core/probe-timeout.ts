@@ -4,15 +4,20 @@
  * - A late answer lengthens it, because the leader was alive after all.
  * - So does deposing a leader to no avail. Otherwise a slow link, or a request that blocks every leader, would cause
  *   one election after the other.
+ * - So does the second deposed leader that soon returns: the wait then outlasts such pauses for as long as they recur.
+ *   The first one proves little, since the next leader may have no pauses.
  */
+import type { PeerId } from '../model/ids.js'
 import type { ProtocolOptions } from './protocol-options.js'
 import { DecayingTime } from './zab/decaying-time.js'
 
-type Timing = Pick<ProtocolOptions, 'probeTimeoutMs' | 'tickMs' | 'initLimitTicks'>
+type Timing = Pick<ProtocolOptions, 'probeTimeoutMs' | 'tickMs' | 'initLimitTicks' | 'syncLimitTicks'>
 
 const ROUND_TRIPS_KEPT = 3
 /** Late answers raise the timeout to this many times its usual length at most: a bad link must not delay a failover. */
 const LATE_FACTOR_MAX = 4
+/** Two returns within this many ticks lengthen the wait. It is two minutes by default. */
+const RETURNS_WITHIN_TICKS = 60
 
 export class ProbeTimeout {
   readonly #options: Timing
@@ -21,6 +26,11 @@ export class ProbeTimeout {
   #usualMs: number
   /** The requests that were waiting when the last leader was deposed. */
   #waited = new WeakSet<object>()
+  /** Since when each recently deposed leader is silent. */
+  readonly #silentSince = new Map<PeerId, number>()
+  #returnedAt = Number.NEGATIVE_INFINITY
+  /** The wait that such returns have asked for. Late answers may renew it until it has decayed. */
+  #neededMs = 0
 
   constructor(options: Timing) {
     this.#options = options
@@ -39,7 +49,32 @@ export class ProbeTimeout {
 
   /** The leader has spoken again after this much silence. */
   heardAfter(silentMs: number, now: number): void {
-    this.#raise(Math.min(2 * silentMs, 2 * this.ms(now), LATE_FACTOR_MAX * this.#usualMs), now)
+    if (this.ms(now) === this.#usualMs) this.#neededMs = 0
+    const mostMs = Math.max(LATE_FACTOR_MAX * this.#usualMs, this.#neededMs)
+    this.#raise(Math.min(2 * silentMs, 2 * this.ms(now), mostMs), now)
+  }
+
+  /** The leader that this peer leaves has been silent for this long. */
+  left(leader: PeerId, silentMs: number, now: number): void {
+    for (const [peer, since] of this.#silentSince) if (now - since > this.#pauseMsMax) this.#silentSince.delete(peer)
+    this.#silentSince.set(leader, now - silentMs)
+  }
+
+  /** A handshake with this peer shows that it runs. */
+  linked(peer: PeerId, now: number): void {
+    const pauseMs = now - (this.#silentSince.get(peer) ?? Number.NEGATIVE_INFINITY)
+    this.#silentSince.delete(peer)
+    if (pauseMs > this.#pauseMsMax) return
+    if (now - this.#returnedAt <= RETURNS_WITHIN_TICKS * this.#options.tickMs) {
+      this.#neededMs = Math.max(this.#neededMs, Math.min(2 * pauseMs, this.#pauseMsMax))
+      this.#raise(this.#neededMs, now)
+    }
+    this.#returnedAt = now
+  }
+
+  /** The longest pause that is worth a wait. Sessions with the default timeout survive a failover after it. */
+  get #pauseMsMax(): number {
+    return (this.#options.syncLimitTicks * this.#options.tickMs) / 2
   }
 
   /**

@@ -163,7 +163,16 @@ export class Roles {
     this.#detector?.stalled(now)
   }
 
+  /** Bytes of this peer arrive, and make no message yet. */
+  onReceiving(peer: PeerId, link: LinkId, now: number): void {
+    this.leader?.onTransfer(peer, now)
+    if (link !== this.learner?.link) return
+    this.learner.onReceiving(now)
+    this.#detector?.onTransfer(now)
+  }
+
   onLinked(peer: PeerId, link: LinkId, now: number): void {
+    this.#detection.timeout.linked(peer, now)
     const role = this.#role
     if (role.kind === 'looking') this.#decided(role.election?.onLinked(peer, now), now)
     else this.#deps.outbox.send(link, this.#notification())
@@ -344,6 +353,8 @@ export class Roles {
       return
     }
     if (heard.role === 'looking' || heard.role === 'repairing') this.#deps.outbox.send(link, this.#notification())
+    // A learner repeats its notification while a transfer of this peer arrives (host/links/link.ts).
+    else if (!heard.suspects) this.leader?.onTransfer(peer, now)
     if (
       role.kind === 'learning' &&
       peer === role.learner.leader &&

@@ -37,6 +37,7 @@ import { accessOf, schemesOf } from './options/auth-options.js'
 import type { ResolvedPeerOptions } from './options/peer-options.js'
 import type { EffectTargets } from './perform.js'
 import { CommitWatch } from './status/commit-watch.js'
+import { ElectionWatch } from './status/election-watch.js'
 import { MemberReports } from './status/member-reports.js'
 import type { Inspect } from './status/peer-inspection.js'
 import { ProposalSizes } from './status/proposal-sizes.js'
@@ -82,6 +83,7 @@ export class PeerParts implements EffectTargets {
   readonly proposalSizes = new ProposalSizes()
   readonly recentEvents: RecentEvents
   readonly roles: RoleHistory
+  readonly elections: ElectionWatch
   readonly reports: MemberReports
   readonly spans = new LeaderSpans()
   readonly meters: Meters | undefined
@@ -105,6 +107,7 @@ export class PeerParts implements EffectTargets {
     this.#leaderLog = new LeaderLog(logger)
     this.recentEvents = new RecentEvents(clock)
     this.roles = new RoleHistory(clock)
+    this.elections = new ElectionWatch(clock, member => this.links.causeOf(member))
     const meters = options.metrics ? new Meters(clock) : undefined
     this.meters = meters
     const audit = new Audit({ peer: options.id, access, listener: options.audit, wall: () => clock.wall(), logger })
@@ -176,6 +179,7 @@ export class PeerParts implements EffectTargets {
         push({ kind: 'unlinked', peer, link })
       },
       message: (link, message) => push({ kind: 'message', link, message }),
+      receiving: link => push({ kind: 'receiving', link }),
       reportFrame: (link, frame) => this.reports.received(link, frame),
       snapshots: {
         begin: link => this.snapshots.begin(link),
@@ -237,6 +241,7 @@ export class PeerParts implements EffectTargets {
     this.feeds.serving(status.serving)
     if (status.serving) this.checkpointer.review()
     this.links.follow(status)
+    this.elections.statusChanged(status)
     this.#leaderLog.statusChanged(status)
     this.roles.statusChanged(status)
     this.#onStatusChanged()

@@ -42,6 +42,9 @@ const nextSteps = {
   'voter-damaged': 'Keep the other voters running until the leader has repaired it',
   'voter-empty': 'Keep the other voters running until it has the history',
   reconfiguring: 'Keep the former and the new voters running',
+  'repeated-elections':
+    'If applications block their event loop, open all peers with thread: true. Otherwise check CPU limits and the ' +
+    'network, or raise probeTimeoutMs on all members',
   'not-member': 'Stop this peer, or add it to the ensemble',
 
   'disk-full': 'Free space on the volume of dataDir, or enlarge it. Start the peer again if it has stopped',

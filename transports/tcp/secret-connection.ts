@@ -82,6 +82,7 @@ export class SecretConnection implements Connection {
     link.start({
       frame: bytes => this.#onFrame(bytes),
       drained: () => this.#handlers?.drained(),
+      receiving: bytes => this.#handlers?.receiving?.(bytes),
       closed: error => this.#onClosed(error),
     })
     const opening = this.#exchange.opening()

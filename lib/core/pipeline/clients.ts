@@ -3,11 +3,11 @@
 import type { RefusalCode } from '../../model/errors.js'
 import type { ClientId, SessionId } from '../../model/ids.js'
 import type { Request } from '../../model/messages/request.js'
-import { requestBytes } from '../../model/messages/request-check.js'
 import { type Identities, joinedIdentities } from '../../model/tree/acl.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { Attachment } from '../input.js'
 import { isRead } from '../operations/operations.js'
+import { InFlightBytes } from './in-flight-bytes.js'
 
 export interface Outstanding {
   /** 0 for the createSession that a peer makes itself. */
@@ -142,7 +142,7 @@ export class ClientTable {
   readonly syncing = new Set<AttachedClient>()
   /** Outstanding requests of all clients, bounded by `outstandingMax`. */
   outstanding = 0
-  readonly inFlight = new InFlightBytes()
+  readonly inFlight = new InFlightBytes<AttachedClient>()
 
   add(client: AttachedClient): void {
     this.#byClient.set(client.client, client)
@@ -182,7 +182,7 @@ export class ClientTable {
 
   /** Removes the client's first request, which is complete. */
   shift(client: AttachedClient): void {
-    if (client.first !== undefined) this.inFlight.ended(client.first)
+    if (client.first !== undefined) this.inFlight.answered(client.first)
     client.shift()
     this.outstanding -= 1
   }
@@ -193,7 +193,7 @@ export class ClientTable {
     client.gone = true
     if (this.#bySession.get(client.session) === client) this.#bySession.delete(client.session)
     this.outstanding -= client.outstandingCount
-    this.inFlight.left(client)
+    this.inFlight.left(client, client.outstanding())
   }
 
   /** The oldest outstanding request of each client. */
@@ -207,55 +207,5 @@ export class ClientTable {
 
   get size(): number {
     return this.#byClient.size
-  }
-}
-
-/** Requests up to this fraction of the limit, 1 KiB by default, never wait. `outstandingMax` bounds their number. */
-const SMALL_PART = 1 / 8192
-
-/**
- * Flow control: limits the bytes of requests that this peer has in flight to its leader.
- * - Past the limit no large request is submitted, so one client's writes cannot fill the links between the peers. A
- *   peer closes a full link, which would cost it its leader, or a leader its quorum.
- * - A waiting client submits nothing else meanwhile (C2). Waiting clients resume in FIFO order.
- */
-class InFlightBytes {
-  #bytes = 0
-  readonly #waiting = new Set<AttachedClient>()
-
-  /** Counts the request as in flight. Returns false if the client has to wait. */
-  begins(client: AttachedClient, entry: Outstanding, bytesMax: number): boolean {
-    if (this.#waiting.has(client)) return false
-    const bytes = requestBytes(entry.request)
-    if (bytes > bytesMax * SMALL_PART && !this.#isHalfFree(bytesMax) && this.#bytes + bytes > bytesMax) {
-      this.#waiting.add(client)
-      return false
-    }
-    entry.bytesInFlight = bytes
-    this.#bytes += bytes
-    return true
-  }
-
-  ended(entry: Outstanding): void {
-    this.#bytes -= entry.bytesInFlight
-    entry.bytesInFlight = 0
-  }
-
-  left(client: AttachedClient): void {
-    this.#waiting.delete(client)
-    for (const entry of client.outstanding()) this.ended(entry)
-  }
-
-  /** The next waiting client that may continue. Its next request is sure to fit, so the caller's loop ends. */
-  next(bytesMax: number): AttachedClient | undefined {
-    if (this.#waiting.size === 0 || !this.#isHalfFree(bytesMax)) return undefined
-    const [first] = this.#waiting
-    this.#waiting.delete(first!)
-    return first
-  }
-
-  /** If so, one more request may begin, whatever its size. */
-  #isHalfFree(bytesMax: number): boolean {
-    return this.#bytes * 2 <= bytesMax
   }
 }

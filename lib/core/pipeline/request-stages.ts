@@ -112,8 +112,8 @@ export class RequestStages {
   /** Resumes the clients that waited for the bytes in flight to drop. */
   resumeWaiting(now: Now): void {
     const { inFlight } = this.#clients
-    const { inFlightBytesMax } = this.#deps.options
-    for (let next = inFlight.next(inFlightBytesMax); next !== undefined; next = inFlight.next(inFlightBytesMax))
+    const { options } = this.#deps
+    for (let next = inFlight.next(options, now.monotonic); next; next = inFlight.next(options, now.monotonic))
       this.submitAll(next, now)
   }
 
@@ -131,7 +131,7 @@ export class RequestStages {
       return
     }
     if (this.#attachments.isBeingResumed(client) || this.#refuseEagerly(client, entry)) return
-    if (!this.#clients.inFlight.begins(client, entry, this.#deps.options.inFlightBytesMax)) return
+    if (!this.#clients.inFlight.begins(client, entry, this.#deps.options, now.monotonic)) return
     entry.submitted = true
     if (entry.cxid === 0) this.#attachments.sessionRequested(client, now)
     if (entry.request.kind === 'sync') client.syncSubmitted(entry)

@@ -119,6 +119,15 @@ export class Leader implements Leadership {
       this.drop(learner, `unexpected ${message.kind} from a learner that is ${learner.stage}`)
   }
 
+  /** Bytes move between this peer and the learner. Its answers may wait behind them. */
+  onTransfer(peer: PeerId, now: number): void {
+    const learner = this.learners.get(peer)
+    if (learner === undefined) return
+    learner.heardAt = now
+    const { initLimitTicks, tickMs } = this.#deps.options
+    if (learner.counts && learner.stage === 'streamed') this.#establishBy = now + initLimitTicks * tickMs
+  }
+
   #dispatch(learner: LearnerProgress, message: PeerMessage, now: number): boolean {
     switch (message.kind) {
       case 'ackEpoch':

@@ -132,6 +132,11 @@ export class Learner {
     if (!this.#dispatch(message)) this.leave(`unexpected ${message.kind} from the leader while ${this.#stage}`)
   }
 
+  /** A part of a message or of a snapshot has arrived. */
+  onReceiving(now: number): void {
+    this.#heardAt = now
+  }
+
   #dispatch(message: PeerMessage): boolean {
     switch (message.kind) {
       case 'leaderInfo':

@@ -112,6 +112,7 @@ export class LinkHandshake {
       frame: bytes => this.#stage.frame(bytes),
       closed: error => this.#stage.closed(error),
       drained: () => this.#stage.drained(),
+      receiving: bytes => this.#stage.receiving?.(bytes),
     })
     const { dialled, views, options } = this.#dependencies
     if (dialled === undefined || this.#over) return

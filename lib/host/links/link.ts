@@ -27,6 +27,9 @@ interface LinkOptions {
 
 type PauseReason = 'congestion' | 'snapshot'
 
+/** Fewer bytes are no transfer: a small message that came in two parts, or heartbeats behind a wrong length. */
+const TRANSFER_BYTES_MIN = 1024
+
 export class Link {
   readonly id: LinkId
   readonly peer: PeerId
@@ -57,6 +60,8 @@ export class Link {
   #isProbed = false
   #silentSince: number
   #notification: Notification | undefined
+  #transferredBytes = 0
+  #transferReportedAt = Number.NEGATIVE_INFINITY
 
   constructor(connection: Connection, options: LinkOptions) {
     const { id, peer, incarnation, protocol, protocolHighest = protocol, openedAt, queueBytesMax } = options
@@ -112,6 +117,21 @@ export class Link {
   heard(): void {
     this.#isHeard = true
     this.#hasAnswered = true
+  }
+
+  /**
+   * Bytes have arrived that are no message for the core yet. True if the core should hear of that, which is at most
+   * once in `everyMs`. The other side then gets the last notification again, a no-op for the cores of all releases.
+   * That is a sign of life for it, whose pings and probes wait behind its own bytes.
+   */
+  receiving(bytes: number, now: number, everyMs: number): boolean {
+    this.#transferredBytes += bytes
+    if (this.#transferredBytes < TRANSFER_BYTES_MIN || now - this.#transferReportedAt < everyMs) return false
+    this.#transferredBytes = 0
+    this.#transferReportedAt = now
+    this.heard()
+    this.repeatNotification(now)
+    return true
   }
 
   heardNotification({ role, electorates = [] }: Notification): void {

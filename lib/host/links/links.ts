@@ -6,6 +6,7 @@
  * - A link closes when neither side needs it. So a peer that still needs it never has to redial.
  * - Snapshot chunks go to the store, never to the core.
  */
+import { probeIntervalMs } from '../../core/failure-detector.js'
 import { decodeMessage } from '../../model/codec/message-codec.js'
 import { type HealthCode, silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
@@ -40,6 +41,8 @@ export interface LinksDependencies extends KnownMembersDependencies {
   readonly linked: (peer: PeerId, link: LinkId, protocol: number) => void
   readonly unlinked: (peer: PeerId, link: LinkId) => void
   readonly message: (link: LinkId, message: PeerMessage) => void
+  /** Bytes arrive that are no message yet. */
+  readonly receiving?: (link: LinkId) => void
   readonly snapshots: {
     readonly begin: (link: LinkId) => void
     readonly chunk: (link: LinkId, bytes: Uint8Array) => boolean
@@ -260,11 +263,18 @@ export class Links {
     return {
       frame: bytes => this.#frame(link, bytes),
       drained: () => link.onDrained(),
+      receiving: bytes => this.#receiving(link, bytes),
       closed: error => {
         const text = error?.message ?? 'the other side closed it'
         this.#drop(link, { text, health: healthCodeOf(error) }, 'destroy')
       },
     }
+  }
+
+  #receiving(link: Link, bytes: number): void {
+    const { clock, protocol } = this.#dependencies.options
+    const everyMs = Math.min(probeIntervalMs(protocol) || protocol.tickMs, protocol.tickMs / 4)
+    if (link.open && link.receiving(bytes, clock.now(), everyMs)) this.#dependencies.receiving?.(link.id)
   }
 
   #frame(link: Link, bytes: Uint8Array): void {
@@ -289,7 +299,7 @@ export class Links {
       case 'snapshotChunk':
         if (!this.#dependencies.snapshots.chunk(link.id, message.bytes))
           this.#drop(link, down('unexpected snapshot chunk'), 'destroy')
-        return
+        return this.#receiving(link, bytes.length)
       case 'snapshotEnd':
         if (!this.#dependencies.snapshots.end(link.id))
           this.#drop(link, down('unexpected end of a snapshot'), 'destroy')

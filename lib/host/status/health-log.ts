@@ -46,6 +46,7 @@ const rules: Readonly<Partial<Record<HealthCode, Rule>>> = {
   'voter-empty': { afterMs: 10_000, isShared: true, end: 'all voters have synchronized with a leader' },
   reconfiguring: { afterMs: 10_000, isShared: true, end: 'the change of members is complete' },
   'not-member': { afterMs: 10_000, level: 'info' },
+  'repeated-elections': { afterMs: 0, end: 'the leader has stopped changing' },
   'disk-slow': { afterMs: 0, end: 'the disk is no longer slow' },
   'pool-busy': { afterMs: 0, end: "commits no longer wait for libuv's pool" },
   'clock-set': { afterMs: 0 },

@@ -170,7 +170,7 @@ const handoverReasons = {
 } as const
 
 function* peerWarnings({ state }: BriefStatus, host: StatusSource): Generator<HealthCause> {
-  const { space, commits, stalls, recentEvents } = host.monitors
+  const { space, commits, stalls, elections, recentEvents } = host.monitors
   const { watchesWarnAbove } = host.options
   if (space.low) {
     const [free, least] = [space.freeBytes ?? 0, space.freeBytesMin].map(mebibytes)
@@ -181,6 +181,7 @@ function* peerWarnings({ state }: BriefStatus, host: StatusSource): Generator<He
     const slow = commits.cause ?? commits.stuck(stalls.awakeMs)
     if (slow !== undefined) yield slow
     yield* stalls.causes
+    yield* elections.causes
     yield* recentEvents.causes
     const aheadMs = host.core.replica.time - host.options.clock.wall()
     if (aheadMs > TIME_AHEAD_MS_MAX) {

@@ -17,6 +17,7 @@ import type { Meters } from '../metrics/meters.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { SteppedCore } from '../stepped-core.js'
 import type { CommitTimes, CommitWatch } from './commit-watch.js'
+import type { ElectionWatch } from './election-watch.js'
 import type { ProposalSizes } from './proposal-sizes.js'
 import type { RecentEvents } from './recent-events.js'
 import type { RoleHistory } from './role-history.js'
@@ -145,6 +146,7 @@ export interface StatusSource {
     readonly stalls: Pick<StallWatch, 'times' | 'causes' | 'awakeMs'>
     readonly recentEvents: Pick<RecentEvents, 'causes'>
     readonly roles: Pick<RoleHistory, 'changes'>
+    readonly elections: Pick<ElectionWatch, 'causes'>
     readonly proposalSizes: Pick<ProposalSizes, 'of'>
     readonly meters: Pick<Meters, 'read' | 'activity'> | undefined
   }

@@ -55,6 +55,11 @@ export interface ConnectionHandlers {
   closed(error: Error | undefined): void
   /** `send` had returned false, and the send buffer has room again. */
   drained(): void
+  /**
+   * This many bytes have arrived, and the last of them are of an incomplete frame. A transport need not call it.
+   * Without it, a peer seems silent for as long as one of its frames takes.
+   */
+  receiving?(bytes: number): void
 }
 
 /** An ordered stream of frames between two peers. */
@@ -100,6 +105,10 @@ export const FIRST_FRAME_BYTES_MAX = 4 * 1024
  * exceeds this one, the connection closes with OVERLOADED, so the process does not run out of memory.
  */
 export const SEND_BYTES_MAX = 128 * 1024 * 1024
+
+/** A connection closes if a frame stays incomplete for this long, and gains less than FRAME_GAIN_BYTES_MIN in it. */
+export const FRAME_MS = 10_000
+export const FRAME_GAIN_BYTES_MIN = 16 * 1024
 
 const taken = new WeakSet<Transport>()
 

@@ -14,14 +14,14 @@ import {
   type ConnectionHandlers,
   FIRST_FRAME_BYTES_MAX,
   FRAME_BYTES_MAX,
+  FRAME_GAIN_BYTES_MIN,
+  FRAME_MS,
   SEND_BYTES_MAX,
 } from '../../platform/transport/transport.js'
 import type { SeededRandom } from '../seeded-random.js'
 import type { VirtualProcess } from './virtual-process.js'
 
 const HIGH_WATER_BYTES = 1024 * 1024
-/** The same limit as in transports/stream-link.ts. */
-const FRAME_MS = 10_000
 
 /** After this time an idle end probes whether the other end still exists. */
 export const KEEPALIVE_MS = 4000
@@ -72,6 +72,7 @@ export class Wire implements Connection {
   #paused = false
   #delivering = false
   #watching = false
+  #receivedBytes = 0
   /** Nothing more is delivered here: this side has closed, or the connection is lost. */
   #ended = false
   /** Closed gracefully: bytes that still arrive are dropped without a reset. */
@@ -242,8 +243,10 @@ export class Wire implements Connection {
     const arrived = bytes.subarray(0, first)
     this.#credit(arrived.length)
     this.#network.arrived(other, arrived)
+    other.#receivedBytes += first
     other.#decoder.push(arrived)
     other.#deliver()
+    if (other.#decoder.midFrame && !other.#paused && !other.#ended) other.#handlers?.receiving?.(first)
     // Simulates the reuse of the buffer, which reveals a receiver that keeps a view.
     if (!other.#paused) arrived.fill(0xa5)
     return true
@@ -283,15 +286,17 @@ export class Wire implements Connection {
     this.#other.#pump()
   }
 
-  /** A frame that stays incomplete for FRAME_MS ends the connection. Its length is wrong, or its sender is stuck. */
+  /** A frame that hardly grows for FRAME_MS ends the connection. Its length is wrong, or its sender is stuck. */
   #watchFrame(): void {
     if (this.#watching) return
     this.#watching = true
     const begun = this.#decoder.completed
+    const dueBytes = this.#receivedBytes + FRAME_GAIN_BYTES_MIN
     this.#network.after(FRAME_MS, () => {
       this.#watching = false
       if (this.#ended || !this.#decoder.midFrame) return
-      if (this.#paused || this.#decoder.completed !== begun) return this.#watchFrame()
+      if (this.#paused || this.#decoder.completed !== begun || this.#receivedBytes >= dueBytes)
+        return this.#watchFrame()
       const error = new ZooKeeperError('PROTOCOL_ERROR', `a frame of ${this.remote} stays incomplete`)
       this.process.enter(() => this.#break(error))
     })

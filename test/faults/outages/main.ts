@@ -84,9 +84,15 @@ async function run({ name, row, thread, rounds, violations }: Trial): Promise<vo
   const setting = { thread, release, random: new SeededRandom(seed, rows.indexOf(row), Number(thread)) }
   let ensemble: Ensemble | undefined
   try {
-    ensemble = await Ensemble.open(row, setting)
-    while (rounds.length < Math.min(row.rounds ?? 1, roundsMax))
+    while (rounds.length < Math.min(row.rounds ?? 1, roundsMax)) {
+      // The second leader that soon returns lengthens the wait, and the bounds are those of a calm ensemble.
+      if (rounds.length % 2 === 0) {
+        await ensemble?.close()
+        ensemble = undefined
+      }
+      ensemble ??= await Ensemble.open(row, setting)
       rounds.push(await runRound(row, ensemble, setting, noiseMs))
+    }
   } catch (error) {
     violations.push((error as Error).message)
   }

@@ -160,6 +160,17 @@ describe('stream link', () => {
     expect(hasCode(end.closings[0], 'PROTOCOL_ERROR')).to.equal(true)
   })
 
+  it('waits for a frame that keeps growing', async () => {
+    const { wire, end } = wired(60)
+    const part = Buffer.alloc(16 * 1024)
+    wire.push(Buffer.concat([frameHeader(3), Buffer.from('one'), frameHeader(40 * part.length)]))
+    // Due before each check of the link, however late the timers run.
+    const feed = setInterval(() => wire.push(part), 5)
+    await end.until(() => end.frames.length + end.closings.length >= 2).finally(() => clearInterval(feed))
+    expect(end.closings).to.deep.equal([])
+    end.connection.destroy()
+  })
+
   it('mistakes neither a run of split frames nor its own pause for a slow frame', async () => {
     const { wire, end } = wired(250)
     const bytes = Buffer.concat([frameHeader(4), Buffer.from('full')])

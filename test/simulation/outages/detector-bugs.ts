@@ -1,8 +1,10 @@
 /** Mutants of the failure detector. They cost elections, and break no promise of safety. */
 
 import { FailureDetector } from '../../../lib/core/failure-detector.js'
+import { InFlightBytes } from '../../../lib/core/pipeline/in-flight-bytes.js'
 import { ProbeTimeout } from '../../../lib/core/probe-timeout.js'
 import { Roles } from '../../../lib/core/roles.js'
+import { Link } from '../../../lib/host/links/link.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { replaceMethod } from '../mutants/mutant.js'
 import type { Bug } from '../scripted/played.js'
@@ -58,6 +60,30 @@ export const stalledPeerAccuses: Bug = {
   },
 }
 
+export const returnsTeachNothing: Bug = {
+  name: 'a deposed leader that returns does not lengthen the wait',
+  rows: ['L16'],
+  apply: () => replaceMethod(ProbeTimeout.prototype, 'linked', () => () => {}),
+}
+
+export const onlyMessagesCount: Bug = {
+  name: 'only a whole message is a sign of life',
+  rows: ['L12', 'L1'],
+  apply: () => replaceMethod(Roles.prototype, 'onReceiving', () => () => {}),
+}
+
+export const receiverSaysNothing: Bug = {
+  name: 'the receiver of a transfer sends no sign of life',
+  rows: ['L12', 'L1'],
+  apply: () => replaceMethod(Link.prototype, 'repeatNotification', () => () => {}),
+}
+
+export const limitIgnoresTheLink: Bug = {
+  name: 'the bytes in flight do not follow the speed of the link',
+  rows: ['L12'],
+  apply: () => replaceMethod(InFlightBytes.prototype, 'begins', () => () => true),
+}
+
 export const noLengthening: Bug = {
   name: 'a false suspicion does not lengthen the wait',
   rows: ['L12', 'L10'],
@@ -65,6 +91,7 @@ export const noLengthening: Bug = {
     together(
       replaceMethod(ProbeTimeout.prototype, 'heardAfter', () => () => {}),
       replaceMethod(ProbeTimeout.prototype, 'deposed', () => () => {}),
+      returnsTeachNothing.apply(),
     ),
 }
 

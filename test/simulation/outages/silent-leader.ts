@@ -36,7 +36,8 @@ export function silentLeader(size: Size): void {
           const { leader } = outage
           const wake = frozen(outage, leader)
           times.push(await outage.msUntilWrites(leader))
-          await script.pass(random.between(0, 400))
+          // Leaders that return sooner lengthen the wait (L16).
+          await script.pass(random.between(5000, 5400))
           wake()
           await outage.caughtUp(WORST_MS)
           await script.pass(random.between(100, 500))

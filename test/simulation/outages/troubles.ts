@@ -41,6 +41,13 @@ export function cut(
   }
 }
 
+/** Limits both directions of every link to this many Mbit/s. */
+export function slowLinks({ script }: Outage, megabits: number): void {
+  const throttle = { bytes: Math.round(megabits * 2500), everyMs: 20 }
+  for (const from of script.peers)
+    for (const to of script.peers) script.ensemble.network.narrow(from.id, to.id, throttle)
+}
+
 export interface Rhythm {
   readonly lastsMs: () => number
   readonly restsMs: () => number

@@ -1,6 +1,7 @@
 import { expect } from 'chai'
 import { ProbeTimeout } from '../../../lib/core/probe-timeout.js'
 import { defaultProtocolOptions } from '../../../lib/core/protocol-options.js'
+import type { PeerId } from '../../../lib/model/ids.js'
 import type { PeerMessage } from '../../../lib/model/messages/messages.js'
 import { Bench } from './core-bench.js'
 import { create } from './pipeline/pipeline-world.js'
@@ -171,6 +172,37 @@ describe('the timeout of a probe', () => {
     }
     expect([100, 200, 5000, 5000, 5000].map(next)).to.deep.equal([300, 400, 800, 1200, 1200])
     expect([30_000, 90_000].map(now => timeout.ms(now))).to.deep.equal([600, 300])
+  })
+
+  describe('when deposed leaders return', () => {
+    /** The timeout after each pause. A pause begins every `everyMs`, and is cut short by an election after 300 ms. */
+    function timeoutsAfter(pausesMs: number[], everyMs = 10_000, timeout = timeoutOf()): number[] {
+      return pausesMs.map((pauseMs, index) => {
+        const [leader, at] = [(index + 1) as PeerId, index * everyMs]
+        timeout.left(leader, 300, at + 300)
+        timeout.linked(leader, at + pauseMs)
+        return timeout.ms(at + pauseMs)
+      })
+    }
+
+    it('is twice their pause from the second one on, and half of syncLimitTicks at most', () => {
+      expect(timeoutsAfter([1000, 1000, 2000, 4000])).to.deep.equal([300, 2000, 4000, 5000])
+    })
+
+    it('stays if they return late, or rarely', () => {
+      expect(timeoutsAfter([5001, 5001, 5001])).to.deep.equal([300, 300, 300])
+      expect(timeoutsAfter([1000, 1000, 1000], 121_000)).to.deep.equal([300, 300, 300])
+    })
+
+    it('is renewed by late answers, until it has decayed once', () => {
+      const timeout = timeoutOf()
+      timeoutsAfter([2000, 2000], 10_000, timeout)
+      const next = (now: number) => {
+        for (const _ of [1, 2, 3, 4]) timeout.heardAfter(3000, now)
+        return timeout.ms(now)
+      }
+      expect([30_000, 50_000, 200_000].map(next)).to.deep.equal([4000, 4000, 1200])
+    })
   })
 
   it('doubles when a leader is deposed before it has served, or has answered the same request', () => {

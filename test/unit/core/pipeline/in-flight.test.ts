@@ -42,6 +42,16 @@ describe('requests in flight to the leader', () => {
     expect(submitted()).to.deep.equal(['1: 1', '2: 1', '2: 2', '1: 2'])
   })
 
+  it('L12: grow with the answers of a fast link', () => {
+    for (let cxid = 1; cxid <= 20; cxid++)
+      world.ask(1, cxid, { ...create(`/n${10 + cxid}`).request, data: new Uint8Array(60_000) } as Request)
+    const inFlight = [0, 2, 4, 6, 8].map(answered => {
+      for (const cxid of answered === 0 ? [] : [answered - 1, answered]) apply(1, cxid, `/n${10 + cxid}`)
+      return world.submitted.length - answered
+    })
+    expect(inFlight).to.deep.equal([2, 2, 4, 6, 8])
+  })
+
   it('are always at least one, however large, also behind a small one', () => {
     const huge = (path: string) => ({ ...large(path), data: new Uint8Array(2 * inFlightBytesMax) }) as Request
     world.ask(1, 1, { kind: 'delete', path: '/x', version: -1 })
