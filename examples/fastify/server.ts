@@ -5,7 +5,7 @@ import { fastifyVivarium } from 'vivarium/fastify'
 import { type DueRun, RateLimiter, Schedule, untilShutdown } from 'vivarium/recipes'
 
 const { PORT = '3000', HOST = '127.0.0.1', ADMIN_TOKEN: token } = process.env
-const app = Fastify({ logger: true })
+const app = Fastify({ logger: true, return503OnClosing: false })
 
 await app.register(fastifyVivarium, { stopOnSignal: true, metrics: true, admin: token ? { token } : false })
 const flags = await settings(app.zk, '/config/shop', { defaults: { newCheckout: false } })

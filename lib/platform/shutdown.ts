@@ -3,16 +3,24 @@
  * `untilShutdown` and `start` share one for each target, so none of them closes it under another.
  */
 import { ZooKeeperError } from '../model/errors.js'
+import { HttpDrain } from './stopping/http-drain.js'
+import { hasOtherListener, isUnderNodemon, LEAVE_SIGNAL } from './stopping/leave-signal.js'
 import { clearTimeout, setTimeout } from './timers.js'
 
 /** The key of a started client's own `Shutdown`. It is registered, so another copy of this package finds it too. */
 export const SHUTDOWN = Symbol.for('vivarium.shutdown')
 
-export const STOP_SIGNALS: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT']
+const STOP_SIGNALS: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT']
+
+const OTHER_LISTENER = `${LEAVE_SIGNAL} has another listener in this process, so the member does not leave by it`
 
 /** A piece of work. It may take `timeout` ms after stopping has begun. */
 interface Work {
   readonly timeout: number
+}
+
+interface Member {
+  warn(message: string): void
 }
 
 export class Shutdown {
@@ -20,7 +28,12 @@ export class Shutdown {
   readonly signal = this.#controller.signal
   /** The first signal of the process. */
   received: NodeJS.Signals | undefined
+  /** That signal asks a member to leave for good. */
+  leaves = false
+  readonly http = new HttpDrain()
   readonly #close: () => Promise<void>
+  readonly #member: Member | undefined
+  readonly #isUnderNodemon: boolean
   readonly #signals: readonly NodeJS.Signals[]
   readonly #works = new Set<Work>()
   /** Set when stopping begins. */
@@ -28,10 +41,26 @@ export class Shutdown {
   #closeNow = (): void => undefined
   #isListening = false
   #listensWithoutWork = false
+  #isHeld = false
+  #hasOwner = false
+  #markEnded = (): void => undefined
+  /** Resolves when the target is closed. */
+  readonly ended = new Promise<void>(resolve => {
+    this.#markEnded = resolve
+  })
 
-  constructor(close: () => Promise<void>, signals = STOP_SIGNALS) {
+  /** @param member if the target is a member, which can leave */
+  constructor(close: () => Promise<void>, member?: Member) {
     this.#close = close
-    this.#signals = signals
+    this.#member = member
+    this.#isUnderNodemon = member !== undefined && isUnderNodemon()
+    this.#signals = member === undefined ? STOP_SIGNALS : [...STOP_SIGNALS, LEAVE_SIGNAL]
+  }
+
+  /** For a framework that has its own listeners for the signals, and calls `begin` or `hold`. */
+  adopt(): void {
+    this.#hasOwner = true
+    this.http.watch()
   }
 
   /** Listens for the signals from now on, also while there is no work. */
@@ -50,7 +79,10 @@ export class Shutdown {
     this.#works.delete(work)
     if (this.#works.size > 0) return this.#closed
     if (this.#closed !== undefined) this.#closeNow()
-    else if (!this.#listensWithoutWork) this.stopListening()
+    else if (!this.#listensWithoutWork) {
+      this.#stopListening()
+      if (!this.#hasOwner) this.http.end()
+    }
     return this.#closed
   }
 
@@ -62,33 +94,79 @@ export class Shutdown {
       const timer = setTimeout(resolve, timeout)
       this.#closeNow = () => {
         clearTimeout(timer)
-        resolve()
+        // The framework may have got the same signal, and be about to call `hold`.
+        if (this.#hasOwner) setTimeout(resolve, 0)
+        else resolve()
       }
-    })
-      .then(() => this.#close())
-      .finally(() => this.stopListening())
+    }).then(() => (this.#isHeld ? undefined : this.#close().finally(() => this.end())))
     // Each piece of work reports a failure when it has ended.
     this.#closed.catch(() => undefined)
+    this.http.begin()
     this.#controller.abort(reason)
   }
 
-  /** Gives the signals their default effect again. */
-  stopListening(): void {
+  /** Like `begin`, but the caller closes the target. Resolves when the work has ended. */
+  async hold(reason: ZooKeeperError): Promise<void> {
+    this.#isHeld = true
+    this.begin(reason)
+    await Promise.allSettled([this.#closed])
+  }
+
+  /** Whether a member leaves for good at this signal of the process. */
+  leavesAt(name: string | undefined): boolean {
+    return name === LEAVE_SIGNAL && !this.#isForOthers(name) && this.#member !== undefined && !this.#isUnderNodemon
+  }
+
+  /** The target is closed. Gives the signals their default effect again. */
+  end(): void {
+    this.#stopListening()
+    this.http.end()
+    this.#markEnded()
+  }
+
+  #isForOthers(name: string): boolean {
+    if (name !== LEAVE_SIGNAL || !hasOtherListener()) return false
+    this.#member?.warn(OTHER_LISTENER)
+    return true
+  }
+
+  #stopListening(): void {
     this.#isListening = false
     for (const name of this.#signals) process.off(name, this.#onSignal)
   }
 
   /** Further signals are ignored until the target is closed, because npm repeats the one from the terminal. */
   readonly #onSignal = (name: NodeJS.Signals): void => {
-    this.received ??= name
+    if (this.received !== undefined || this.#isForOthers(name)) return
+    this.received = name
+    this.leaves = this.leavesAt(name)
     this.begin(new ZooKeeperError('ABORTED', `the process has received ${name}`))
   }
 
   #startListening(): void {
     if (this.signal.aborted || this.#isListening) return
     this.#isListening = true
-    for (const name of this.#signals) process.on(name, this.#onSignal)
+    this.http.watch()
+    // First, because another listener may close a server, or remove itself.
+    for (const name of this.#signals) process.prependListener(name, this.#onSignal)
   }
+}
+
+/** How long a new application waits for the former one to close the client. */
+const FORMER_APPLICATION_MS = 5000
+
+/** Calls `start` for an application. At a hot reload the former one may still be closing the client that they share. */
+export async function startAfresh<Client extends { readonly signal: AbortSignal; close(): Promise<void> }>(
+  start: () => Promise<Client>,
+): Promise<Client> {
+  const client = await start()
+  if (!client.signal.aborted) return client
+  const shutdown: Shutdown = Reflect.get(client, SHUTDOWN) as Shutdown
+  // A failure to close is logged.
+  const timer = setTimeout(() => client.close().catch(() => undefined), FORMER_APPLICATION_MS)
+  await shutdown.ended
+  clearTimeout(timer)
+  return start()
 }
 
 /** How long the application's own code may run after a shutdown, before the process is ended. */

@@ -18,7 +18,8 @@ import { systemClock } from '../platform/clock.js'
 import { limitsIn } from '../platform/ignored-options.js'
 import { consoleLogger, guardLogger, type Logger, type LogLevel, logLevels } from '../platform/logger.js'
 import { oneOf, wholeNumber } from '../platform/option-checks.js'
-import { exitSoon, SHUTDOWN, Shutdown, STOP_SIGNALS } from '../platform/shutdown.js'
+import { exitSoon, SHUTDOWN, Shutdown } from '../platform/shutdown.js'
+import { stopNextServer } from '../platform/stopping/next-server.js'
 import { waitFor } from '../platform/waits.js'
 import type { Backend, OpenPeer } from './backend.js'
 import { checkStartOptions, clientOptionsOf, type StartOptions, WHY_ALONE } from './start-options.js'
@@ -75,7 +76,7 @@ class Instance {
       await this.#close()
       if (this.#failure !== undefined) throw this.#failure
     }
-    this.#shutdown = new Shutdown(close, mode === 'member' ? [...STOP_SIGNALS, 'SIGUSR2'] : STOP_SIGNALS)
+    this.#shutdown = new Shutdown(close, mode === 'member' ? this.#logger : undefined)
     this.#opening = this.#open(options, logger, openPeer)
   }
 
@@ -91,9 +92,10 @@ class Instance {
 
   async take<T>({ codec, wait, stopOnSignal, signal, timeout = WAIT_MS }: StartOptions<T>): Promise<StartedClient<T>> {
     this.#takers++
-    if (stopOnSignal) {
+    if (stopOnSignal && !this.#stopsOnSignal) {
       this.#stopsOnSignal = true
       this.#shutdown.listen()
+      stopNextServer(this.#shutdown, () => this.#endsProcess, this.#logger)
     }
     try {
       const backend = await unlessAborted(this.#opening, signal)
@@ -212,7 +214,7 @@ class Instance {
     const backend = await this.#opening.catch(() => undefined)
     let hasFailed = this.#failure !== undefined
     try {
-      await backend?.close(this.#leaves || this.#shutdown.received === 'SIGUSR2')
+      await backend?.close(this.#leaves || this.#shutdown.leaves)
     } catch (error) {
       hasFailed = true
       this.#logger.error('the peer did not close cleanly', { error })
@@ -220,7 +222,7 @@ class Instance {
     } finally {
       if (this.#endsProcess) exitSoon(hasFailed)
       else this.#forget()
-      this.#shutdown.stopListening()
+      this.#shutdown.end()
     }
   }
 

@@ -65,6 +65,13 @@ export const layers: readonly Layer[] = [
     may: ['platform', 'node:crypto', 'node:fs/promises', 'node:os', 'node:perf_hooks'],
     reason: 'the time, randomness and facts of the real machine',
   },
+  {
+    name: 'platform/stopping',
+    files: ['lib/platform/shutdown.ts', 'lib/platform/stopping/'],
+    may: ['platform', 'node:diagnostics_channel', 'node:fs'],
+    mayAsType: ['node:http'],
+    reason: 'the signals and the HTTP servers of the process',
+  },
   { name: 'platform/auth', may: ['platform', 'node:crypto'] },
   {
     name: 'platform/package',
@@ -158,7 +165,7 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'recipes',
-    may: ['platform', 'client', 'recipes/cron', 'rxjs', 'node:crypto', 'node:os'],
+    may: ['platform', 'platform/stopping', 'client', 'recipes/cron', 'rxjs', 'node:crypto', 'node:os'],
     mayAsType: ['platform/system'],
     reason: 'node:crypto: the znode of a key is named by a hash; node:os: a contender is named after its host',
   },
@@ -277,14 +284,28 @@ export const layers: readonly Layer[] = [
   { name: 'integrations/nestjs/throttler', may: ['recipes'], mayAsType: ['@nestjs/throttler'] },
   {
     name: 'integrations/nestjs',
-    may: ['platform', 'platform/system', 'client', 'recipes', 'monitoring', 'entry', '@nestjs/common', '@nestjs/core'],
+    may: [
+      'platform',
+      'platform/*',
+      'client',
+      'recipes',
+      'recipes/cron',
+      'monitoring',
+      'entry',
+      '@nestjs/common',
+      '@nestjs/core',
+    ],
     mayAsType: ['start'],
   },
   {
     name: 'integrations/nestjs/testing',
-    may: ['platform', 'start', 'testing', 'integrations/nestjs', '@nestjs/common'],
+    may: ['platform', 'platform/stopping', 'start', 'testing', 'integrations/nestjs', '@nestjs/common'],
   },
-  { name: 'integrations/fastify', may: ['platform', 'monitoring', 'entry'], mayAsType: ['start', 'fastify'] },
+  {
+    name: 'integrations/fastify',
+    may: ['platform', 'platform/stopping', 'monitoring', 'entry'],
+    mayAsType: ['start', 'fastify'],
+  },
   {
     name: 'integrations/openfeature',
     may: ['platform', 'client', 'recipes', 'rxjs', '@openfeature/flagd-core', '@openfeature/server-sdk'],
@@ -346,6 +367,7 @@ export const mayUseClockAndRandom: ReadonlyMap<string, string> = new Map([
   ['lib/platform/timers.ts', 'the timers of Node.js, which the clock uses'],
   ['lib/platform/random.ts', 'randomness'],
   ['lib/platform/shutdown.ts', 'a signal of the process comes on real time'],
+  ['lib/platform/stopping/http-drain.ts', 'so do the requests of the application'],
   ['lib/cli/', 'the simulation does not run it'],
   ['lib/monitoring/admin/page/', 'it runs in a browser'],
   ['lib/storage/level/directory/durable-file.ts', 'waits for a file that is in use on Windows'],

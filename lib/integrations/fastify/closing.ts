@@ -26,6 +26,7 @@ export function closeTogether(
   const shutdown = Reflect.get(zk, SHUTDOWN) as Shutdown
   const open = applications.get(shutdown) ?? new Set()
   applications.set(shutdown, open.add(app))
+  shutdown.adopt()
   const work = { timeout }
 
   const beginClosing = async (): Promise<void> => {

@@ -3,6 +3,7 @@ import type { FastifyInstance } from 'fastify'
 import { type StartedClient, type StartOptions, start } from '../../index.js'
 import { pinoLogger } from '../../platform/logger.js'
 import { checkOptions, wholeNumber } from '../../platform/option-checks.js'
+import { startAfresh } from '../../platform/shutdown.js'
 import { closeTogether } from './closing.js'
 import { addRoutes, type FastifyRouteOptions, routeChecks } from './routes.js'
 
@@ -45,7 +46,7 @@ export async function fastifyVivarium(app: FastifyInstance, options: FastifyViva
   checkOptions('fastifyVivarium', { probes, metrics, admin, closeTimeoutMs }, checks)
   // The logger of an application without logging has no level.
   const logger = others.logger ?? (app.log.level === undefined ? undefined : pinoLogger(app.log))
-  const zk = await start({ ...others, logger })
+  const zk = await startAfresh(() => start({ ...others, logger }))
   const release = closeTogether(app, zk, others.stopOnSignal === true, closeTimeoutMs)
   try {
     app.decorate('zk', zk)

@@ -9,8 +9,8 @@ import type { Lease } from '../../recipes/lease/lease.js'
 import type { LeadOptions } from '../../recipes/locks/lead.js'
 import type { QueueOptions } from '../../recipes/queue/queue.js'
 import type { QueueItem } from '../../recipes/queue/queue-item.js'
-import type { ScheduleOptions } from '../../recipes/schedule/schedule.js'
 import type { DueRun } from '../../recipes/schedule/schedule-leader.js'
+import type { CronTime, FleetCronOptions } from './cron-options.js'
 
 /** A decorator for a method that takes `Argument`, or nothing. It needs TypeScript's `experimentalDecorators`. */
 export type JobDecorator<Argument> = <Method extends (argument: Argument) => unknown>(
@@ -32,7 +32,7 @@ export interface QueueWorkerOptions<T = unknown> extends QueueOptions {
 
 /** What a decorator was called with. */
 export type Declaration = { readonly path: string } & (
-  | { readonly kind: 'FleetCron'; readonly cron: string; readonly options: ScheduleOptions }
+  | { readonly kind: 'FleetCron'; readonly cron: CronTime; readonly options: FleetCronOptions }
   | { readonly kind: 'OnLeader'; readonly options: OnLeaderOptions }
   // biome-ignore lint/suspicious/noExplicitAny: a queue of any items
   | { readonly kind: 'QueueWorker'; readonly options: QueueWorkerOptions<any> }
@@ -49,9 +49,9 @@ const declared = new WeakMap<object, Map<string | symbol, readonly Declaration[]
  * \@FleetCron('/schedules/report', '0 2 * * *', { timeZone: 'Europe/Berlin' })
  * async report({ due, lease }: DueRun) {}
  * @param path names the job for the whole ensemble
- * @param cron five fields, or six that begin with the second, as in `CronExpression` of `@nestjs/schedule`
+ * @param cron as for `@Cron` of `@nestjs/schedule`: five fields, six that begin with the second, or a date
  */
-export function FleetCron(path: string, cron: string, options: ScheduleOptions = {}): JobDecorator<DueRun> {
+export function FleetCron(path: string, cron: CronTime, options: FleetCronOptions = {}): JobDecorator<DueRun> {
   return declare({ kind: 'FleetCron', path, cron, options })
 }
 

@@ -1,5 +1,6 @@
 /** The entry point `vivarium/nestjs`. Exports only. */
 
+export type { CronTime, FleetCronOptions } from './cron-options.js'
 export {
   FleetCron,
   type JobDecorator,

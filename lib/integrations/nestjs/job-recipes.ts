@@ -1,10 +1,11 @@
 /** Connects a decorated method to its recipe: `Schedule`, `lead` or `Queue`. */
 import type { Client } from '../../client/client.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Logger } from '../../platform/logger.js'
 import { isObject } from '../../platform/option-checks.js'
-import { aborted } from '../../platform/waits.js'
+import { aborted, pause } from '../../platform/waits.js'
 import type { Lease } from '../../recipes/lease/lease.js'
 import { checkNames } from '../../recipes/lease/recipe-options.js'
 import type { ScopeOptions, WaitOptions } from '../../recipes/lease/scope.js'
@@ -12,6 +13,7 @@ import { lead } from '../../recipes/locks/lead.js'
 import { Queue } from '../../recipes/queue/queue.js'
 import type { QueueItem } from '../../recipes/queue/queue-item.js'
 import { Schedule } from '../../recipes/schedule/schedule.js'
+import { scheduleArguments } from './cron-options.js'
 import type { FoundJob } from './find-jobs.js'
 
 /** Runs a job until the signal aborts. Rejects if its recipe fails, or if the method of a leader throws. */
@@ -48,8 +50,13 @@ async function recipeOf(zk: Client<unknown>, { name, declaration, call }: FoundJ
   }
   switch (declaration.kind) {
     case 'FleetCron': {
-      const schedule = await Schedule.open(zk, path, declaration.cron, declaration.options)
-      return signal => schedule.run(logged, { signal })
+      const schedule = await Schedule.open(zk, path, ...scheduleArguments(declaration.cron, declaration.options))
+      const { disabled, initialDelay } = declaration.options
+      if (disabled) return aborted
+      return async signal => {
+        if (initialDelay) await pause(internalsOf(zk).clock, initialDelay, signal)
+        await schedule.run(logged, { signal })
+      }
     }
     case 'OnLeader': {
       checkNames('lead', declaration.options, ['name', 'acl', 'layout'])

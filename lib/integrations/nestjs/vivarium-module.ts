@@ -1,10 +1,16 @@
 /** The module that an application imports. It provides the options; core-module.ts acts on them. */
-import { ConfigurableModuleBuilder, type DynamicModule, Module } from '@nestjs/common'
+import * as nest from '@nestjs/common'
+import { type DynamicModule, Module } from '@nestjs/common'
+import { ZooKeeperError } from '../../model/errors.js'
 import { CoreModule, OPTIONS } from './core-module.js'
 import type { VivariumModuleAsyncOptions, VivariumModuleOptions } from './module-options.js'
 import { type RegisteredSettingsOptions, settingsModule } from './settings-module.js'
 
-const { ConfigurableModuleClass } = new ConfigurableModuleBuilder<VivariumModuleOptions>({
+// A named import would fail in an older Nest, with an error that does not say why.
+if (nest.ConfigurableModuleBuilder === undefined)
+  throw new ZooKeeperError('BAD_OPTIONS', 'vivarium/nestjs cannot run on Nest 8 or older. Upgrade to Nest 11 or later')
+
+const { ConfigurableModuleClass } = new nest.ConfigurableModuleBuilder<VivariumModuleOptions>({
   optionsInjectionToken: OPTIONS,
 })
   .setFactoryMethodName('createVivariumOptions')
@@ -14,7 +20,7 @@ const { ConfigurableModuleClass } = new ConfigurableModuleBuilder<VivariumModule
  * Calls `start()` at boot, and runs the methods with `@FleetCron`, `@OnLeader` and `@QueueWorker`. Every module can
  * inject `Client` and `VivariumHealthIndicator`.
  *
- * At `app.close()` the jobs end, then the HTTP server drains, then the session ends, and then the peer closes.
+ * At `app.close()`, `zk.signal` aborts and the jobs end. Then the HTTP server drains, and the session and the peer close.
  *
  * @example
  * \@Module({ imports: [VivariumModule.forRoot()] })

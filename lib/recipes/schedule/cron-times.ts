@@ -14,13 +14,12 @@ export interface CronTimes {
 
 /** Throws BAD_ARGUMENTS for an invalid expression or time zone, and for an expression that is never due. */
 export function cronTimes(expression: string, timeZone: string): CronTimes {
-  if (!isTimeZone(timeZone))
-    throw badArguments(`Schedule: timeZone must be a name such as 'Europe/Berlin', not '${timeZone}'`)
+  const zone = zoneOf(timeZone)
   // An `import()` would let virtual time advance while the file loads.
   const { Cron } = requirePackage('croner')
   const read = () => {
     try {
-      return new Cron(expression, { timezone: timeZone, paused: true })
+      return new Cron(standardForm(expression), { ...zone, paused: true })
     } catch (error) {
       const why = error instanceof Error ? error.message.replace(/^\w+: /, '') : error
       throw badArguments(`Schedule: '${expression}' is not a cron expression: ${why}`)
@@ -39,6 +38,48 @@ export function cronTimes(expression: string, timeZone: string): CronTimes {
       return Math.max(first, last)
     },
   }
+}
+
+/** The package `cron`, and so `@Cron` of NestJS, has these beside those of croner. */
+const NICKNAMES = new Map([
+  ['@secondly', '* * * * * *'],
+  ['@minutely', '* * * * *'],
+  ['@weekdays', '0 0 * * 1-5'],
+  ['@weekends', '0 0 * * 0,6'],
+])
+
+/** The lowest and the highest value of each field, from the second to the day of the week. */
+const BOUNDS = [
+  [0, 59],
+  [0, 59],
+  [0, 23],
+  [1, 31],
+  [1, 12],
+  [0, 7],
+] as const
+
+/** Rewrites what that package takes and croner refuses: a step from a value, and a step beyond the field's range. */
+function standardForm(expression: string): string {
+  if (typeof expression !== 'string') return expression
+  const fields = expression.trim().split(/\s+/)
+  if (fields.length < 5) return NICKNAMES.get(fields.join().toLowerCase()) ?? expression
+  const bounds = BOUNDS.slice(fields.length === 5 ? 1 : 0)
+  const rewrite = (part: string, [lowest, highest]: readonly [number, number]): string => {
+    const [, from, to, step] = /^(\*|\d+|[a-z]{3})(-\w+)?\/(\d+)$/i.exec(part) ?? []
+    if (from === undefined) return part
+    if (Number(step) > highest) return from === '*' ? `${lowest}` : from
+    return from === '*' || to !== undefined ? part : `${from}-${highest}/${step}`
+  }
+  return fields
+    .map((field, index) => field.replace(/[^,]+/g, part => (bounds[index] ? rewrite(part, bounds[index]) : part)))
+    .join(' ')
+}
+
+function zoneOf(name: string): { readonly timezone: string } | { readonly utcOffset: number } {
+  if (isTimeZone(name)) return { timezone: name }
+  const [, sign, hours, minutes = 0] = /^UTC([+-])(0?\d|1[0-4])(?::([0-5]\d))?$/i.exec(name) ?? []
+  if (sign !== undefined) return { utcOffset: Number(`${sign}1`) * (Number(hours) * 60 + Number(minutes)) }
+  throw badArguments(`Schedule: timeZone must be a name such as 'Europe/Berlin' or 'UTC+5:30', not '${name}'`)
 }
 
 function isTimeZone(name: string): boolean {

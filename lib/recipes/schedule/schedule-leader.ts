@@ -88,20 +88,26 @@ export class ScheduleLeader {
   async #run(lease: Lease, job: ScheduledJob, before: SavedState, running: SavedRun): Promise<SavedState> {
     const { due, attempt, began } = running
     const { clock } = this.#internals
+    const { limits } = this.#context
     const begun = { ...(before.running?.due === due ? before : interrupted(before, began)), since: due, running }
     await this.#save(lease, begun)
+    const isStopped = (): boolean => lease.signal.aborted && !hasCode(lease.signal.reason, 'LEASE_LOST')
+    // A run whose job was never called uses no attempt.
+    if (lease.signal.aborted) return isStopped() ? this.#save(lease, before) : begun
     const start = clock.now()
+    const now = (): number => Math.round(began + clock.now() - start)
     let failure: { readonly error: string } | undefined
     try {
-      lease.signal.throwIfAborted()
       await job({ due: new Date(due), attempt, lease })
     } catch (error) {
-      // A graceful stop restores the state before the run, so the next leader starts the run afresh.
-      if (lease.signal.aborted) return hasCode(lease.signal.reason, 'LEASE_LOST') ? begun : this.#save(lease, before)
+      if (isStopped() && attempt >= limits.attempts) {
+        // The last attempt begins again from the earlier state. Otherwise record the end, as no successor may come.
+        return this.#save(lease, limits.survivesStops ? before : interrupted(begun, now()))
+      }
+      if (lease.signal.aborted) return begun
       failure = { error: String(error instanceof Error ? error.message : error).slice(0, ERROR_LENGTH_MAX) }
     }
-    const ended = Math.round(began + clock.now() - start)
-    const last = { ...running, ended, outcome: failure ? 'failed' : 'done', ...failure } as const
+    const last = { ...running, ended: now(), outcome: failure ? 'failed' : 'done', ...failure } as const
     return this.#save(lease, { ...begun, running: undefined, last })
   }
 

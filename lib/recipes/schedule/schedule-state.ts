@@ -20,7 +20,7 @@ export interface ScheduledRun {
 /** A run of a `Schedule` that has ended, with its outcome. */
 export interface EndedRun extends ScheduledRun {
   readonly ended: Date
-  /** `interrupted`: its process died or lost its lease, and no attempt is left or the next run is due. */
+  /** `interrupted`: its process stopped, died or lost its lease, and no attempt is left or the next run is due. */
   readonly outcome: 'done' | 'failed' | 'interrupted'
   /** The first 1000 characters of what the job threw. */
   readonly error?: string | undefined
@@ -56,6 +56,9 @@ export interface SavedState {
 export interface RunLimits {
   readonly startWithin: number
   readonly attempts: number
+  /** A graceful stop does not use up the last attempt. */
+  readonly survivesStops: boolean
+  readonly waitForCompletion: boolean
 }
 
 /** `settle` is a state to save first. `wait` is a time, or undefined if no further run is due. */
@@ -72,9 +75,15 @@ export function nextStep(state: SavedState, times: CronTimes, now: number, limit
   const { since, running, last } = state
   if (since > now + STEP_BACK_MS_MAX) return { settle: { ...interrupted(state, now), since: now } }
   const inTime = (due: number): boolean => now - due <= limits.startWithin
+  const fellInLastRun = (due: number): boolean =>
+    limits.waitForCompletion &&
+    last !== undefined &&
+    last.outcome !== 'interrupted' &&
+    due > last.due &&
+    due < last.ended
   const due = times.latest(since, now)
   // The last run can be due again only if it began early, by a clock that was ahead.
-  if (due !== undefined && due !== last?.due && inTime(due)) return { run: { due, attempt: 1 } }
+  if (due !== undefined && due !== last?.due && inTime(due) && !fellInLastRun(due)) return { run: { due, attempt: 1 } }
   if (running === undefined) return { wait: times.next(now) }
   if (due === undefined && running.attempt < limits.attempts && inTime(running.due))
     return { run: { due: running.due, attempt: running.attempt + 1 } }

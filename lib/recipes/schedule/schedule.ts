@@ -20,7 +20,7 @@ import { readState, type ScheduleState, shownState } from './schedule-state.js'
 
 /** Options of `Schedule.open`. */
 export interface ScheduleOptions extends RecipeOptions {
-  /** The time zone of the expression, such as `Europe/Berlin`. @default 'UTC' */
+  /** The time zone of the expression, such as `Europe/Berlin` or `UTC+5:30`. @default 'UTC' */
   readonly timeZone?: string | undefined
   /**
    * In ms, from 0. A run that was missed because no process was up starts late, or is skipped after this time.
@@ -29,10 +29,12 @@ export interface ScheduleOptions extends RecipeOptions {
    */
   readonly startWithin?: number | undefined
   /**
-   * How many times a run may start if its process dies or is disconnected, at least 1. A graceful stop does not count.
-   * With 1, no run is repeated after a crash. @default 3
+   * How many times a run may begin if its process stops, dies or is disconnected. With 1, no run is repeated.
+   * @default 3, and a graceful stop does not use up the last one, so a rollout cannot drop a run
    */
   readonly attempts?: number | undefined
+  /** Skips the runs that are due while the job runs. @default false: the latest of them follows at once */
+  readonly waitForCompletion?: boolean | undefined
 }
 
 /**
@@ -66,15 +68,22 @@ export class Schedule {
    * like. A changed expression takes effect when a process that has it becomes the leader.
    */
   static async open(zk: AnyClient, path: string, cron: string, options: ScheduleOptions = {}): Promise<Schedule> {
-    const name = contenderName('Schedule', path, options, ['timeZone', 'startWithin', 'attempts'])
-    const { timeZone = 'UTC', startWithin = Number.POSITIVE_INFINITY, attempts = 3 } = options
+    const name = contenderName('Schedule', path, options, ['timeZone', 'startWithin', 'attempts', 'waitForCompletion'])
+    const {
+      timeZone = 'UTC',
+      startWithin = Number.POSITIVE_INFINITY,
+      attempts = 3,
+      waitForCompletion = false,
+    } = options
     if (typeof startWithin !== 'number' || !(startWithin >= 0))
       throw badArguments('Schedule: startWithin must be a number of ms from 0', path)
     if (!Number.isInteger(attempts) || attempts < 1)
       throw badArguments('Schedule: attempts must be a whole number from 1', path)
+    if (typeof waitForCompletion !== 'boolean')
+      throw badArguments('Schedule: waitForCompletion must be true or false', path)
     const acl = aclOption('Schedule', options)
     const times = cronTimes(cron, timeZone)
-    const limits = { startWithin, attempts }
+    const limits = { startWithin, attempts, survivesStops: options.attempts === undefined, waitForCompletion }
     const leader = new ScheduleLeader({ zk, path, name, acl, cron, timeZone, times, limits })
     return new Schedule(zk, path, { name, acl }, leader)
   }
@@ -82,7 +91,7 @@ export class Schedule {
   /**
    * Runs the job whenever it is due and this process leads. An error that the job throws is kept as the outcome.
    * Resolves when `signal` has aborted and the running job has ended. If the job throws after the abort, another
-   * process reruns it. Rejects when the client has ended, with SESSION_EXPIRED or CLOSED, and with NO_AUTH.
+   * process makes the next attempt. Rejects when the client has ended, with SESSION_EXPIRED or CLOSED, and with NO_AUTH.
    * `timeout` limits each wait for the leadership, as in `lead`.
    *
    * @example await nightly.run(({ due }) => report(due), { signal })

@@ -1,11 +1,12 @@
 /** `VivariumModule` on `start()`, with a real peer and a real HTTP server. */
-import { get } from 'node:http'
+import { get, type ServerResponse } from 'node:http'
 import { Global, Module } from '@nestjs/common'
 import { NestFactory } from '@nestjs/core'
 import { expect } from 'chai'
 import { Client, type StartedClient } from '../../../lib/index.js'
 import { OnLeader, VivariumModule } from '../../../lib/integrations/nestjs/index.js'
 import { aborted } from '../../../lib/platform/waits.js'
+import { untilShutdown } from '../../../lib/recipes/index.js'
 import { jobClass, RecordedLog } from '../../unit/integrations/nestjs/application.js'
 
 /** A promise and the function that resolves it. */
@@ -67,6 +68,56 @@ describe('a Nest application', () => {
     expect(events).to.deep.equal(['job', 'request', 'hook', 'session', 'peer'])
     expect(log.lines).to.not.deep.equal([])
     expect(log.lines.filter(line => !line.startsWith('log [Vivarium] '))).to.deep.equal([])
+  })
+
+  it('aborts zk.signal before HTTP drains, so that a stream ends', async () => {
+    class App {}
+    Module({ imports: [VivariumModule.forRoot({ env: {} })] })(App)
+    const app = await NestFactory.create(App, { logger: false, abortOnError: false })
+    const zk = app.get<StartedClient>(Client)
+    app.use(async (_: unknown, response: ServerResponse) => {
+      response.flushHeaders()
+      await aborted(zk.signal)
+      response.end(`ready: ${zk.health().ok}, created: ${await zk.create('/last', 1).then(Boolean, String)}`)
+    })
+    await app.listen(0, '127.0.0.1')
+    const stream = await fetch(await app.getUrl())
+    await app.close()
+    expect(await stream.text()).to.equal('ready: false, created: true')
+  })
+
+  it('waits for the work of untilShutdown, which does not close the client under it', async () => {
+    const events: unknown[] = []
+    const hooks = { onApplicationShutdown: async () => events.push(await zk.create('/by-hook', 1).then(() => 'hook')) }
+    class App {}
+    Module({ imports: [VivariumModule.forRoot({ env: {} })], providers: [{ provide: 'hook', useValue: hooks }] })(App)
+    const app = await NestFactory.createApplicationContext(App, { logger: false, abortOnError: false })
+    const zk = app.get<StartedClient>(Client)
+    const others = process.listeners('SIGTERM')
+    const work = untilShutdown(zk, signal => aborted(signal).then(() => events.push('work')))
+    for (const listener of process.listeners('SIGTERM')) if (!others.includes(listener)) listener('SIGTERM')
+    await Promise.all([app.close(), work])
+    expect(events).to.deep.equal(['work', 'hook'])
+  })
+
+  it('gets a new client if the former application is still closing', async () => {
+    const [destroying, booting] = [event(), event()]
+    const onModuleDestroy = () => {
+      destroying.happen()
+      return booting.happened
+    }
+    class App {}
+    const providers = [{ provide: 'hook', useValue: { onModuleDestroy } }]
+    Module({ imports: [VivariumModule.forRoot({ env: {} })], providers })(App)
+    const boot = () => NestFactory.createApplicationContext(App, { logger: false, abortOnError: false })
+    const closing = (await boot()).close()
+    await destroying.happened
+    const next = boot()
+    setImmediate(booting.happen)
+    await closing
+    const { ok } = (await next).get<StartedClient>(Client).health()
+    await (await next).close()
+    expect(ok).to.equal(true)
   })
 
   it('shares the client with another one in its process, and the last one closes it', async () => {

@@ -65,7 +65,7 @@ async function startOn(
   const shutdown = new Shutdown(() => client.close())
   const close = async (): Promise<void> => {
     shutdown.begin(new ZooKeeperError('ABORTED', 'the client is closed'))
-    await client.close()
+    await client.close().finally(() => shutdown.end())
     if (closesEnsemble) await ensemble.close()
   }
   const own = {

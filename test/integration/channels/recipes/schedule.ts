@@ -109,15 +109,28 @@ export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEa
     expect(runs).to.have.length(2)
   })
 
-  simulated('hands a run over at a graceful stop, as if it had never begun', async () => {
+  /** A rollout stops each process during the run, and then one comes that finishes it. Resolves with the attempts. */
+  const rollOut = async (options: ScheduleOptions) => {
     await observe(3)
-    const first = await start(1, endless, '15 22 * * *', { attempts: 1 })
-    await start(2, undefined, '15 22 * * *', { attempts: 1 })
-    await until('1 22:15:00 1')
-    first.stop()
-    expect(await bench.run(first.ended)).to.equal('undefined')
-    await until('2 22:15:00 1')
-    await bench.advance(100)
+    for (let count = 0; count < 4; count++) {
+      const process = await start(1, endless, '15 22 * * *', options)
+      await (count === 0 ? until('1 22:15:00 1') : bench.advance(1_000))
+      process.stop()
+      expect(await bench.run(process.ended)).to.equal('undefined')
+    }
+    await start(2, undefined, '15 22 * * *', options)
+    await bench.advance(1_000)
+    return runs.map(run => Number(run.at(-1)))
+  }
+
+  for (const attempts of [1, 2])
+    simulated(`counts a graceful stop as one of ${attempts} attempts`, async () => {
+      expect(await rollOut({ attempts })).to.deep.equal([1, 2].slice(0, attempts))
+      expect(last()).to.include({ outcome: 'interrupted', by: '1', attempt: attempts })
+    })
+
+  simulated('drops no run in a rollout, unless it has the option attempts', async () => {
+    expect(await rollOut({})).to.deep.equal([1, 2, 3, 3, 3])
     expect(last()).to.include({ outcome: 'done', by: '2' })
   })
 
@@ -179,6 +192,14 @@ export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEa
     expect(runs).to.deep.equal(['1 22:13:30 1', '1 22:14:30 1'])
   })
 
+  simulated('skips what is due during a run, with waitForCompletion', async () => {
+    const clock = bench.clockOf(1)
+    const slow = () => new Promise<void>(resolve => clock.schedule(70_000, resolve))
+    await start(1, slow, HALF_MINUTES, { waitForCompletion: true })
+    await bench.until(() => runs.length === 2)
+    expect(runs).to.deep.equal(['1 22:13:30 1', '1 22:15:00 1'])
+  })
+
   simulated('counts a changed expression from now on, and survives the loss of its state', async () => {
     const first = await start(1)
     await until('1 22:13:30 1')
@@ -224,6 +245,10 @@ export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEa
       ['@daily', { startWithin: '1 h' }],
       ['@daily', { attempts: 0 }],
       ['@daily', { name: 7 }],
+      ['@daily', { waitForCompletion: 1 }],
+      ['@daily', { timeZone: 'UTC+15' }],
+      ['0/0 * * * *'],
+      ['60/5 * * * *'],
     ]
     for (const [cron, options] of wrong)
       expect(await codeOf(Schedule.open(zk, '/a', cron as string, options)), `${cron}`).to.equal('BAD_ARGUMENTS')

@@ -1,15 +1,26 @@
 import { Controller, Inject, Injectable, Module, type ModuleMetadata, type Provider, Scope } from '@nestjs/common'
 import { expect } from 'chai'
 import { Client, json, type StartedClient, text } from '../../../../lib/index.js'
-import { FleetCron, OnLeader, QueueWorker, VivariumModule } from '../../../../lib/integrations/nestjs/index.js'
+import { scheduleArguments } from '../../../../lib/integrations/nestjs/cron-options.js'
+import {
+  type CronTime,
+  FleetCron,
+  type FleetCronOptions,
+  OnLeader,
+  QueueWorker,
+  VivariumModule,
+} from '../../../../lib/integrations/nestjs/index.js'
 import { type Ensemble, VivariumTestingModule } from '../../../../lib/integrations/nestjs/testing/index.js'
 import { aborted } from '../../../../lib/platform/waits.js'
 import { Queue } from '../../../../lib/recipes/index.js'
+import { cronTimes } from '../../../../lib/recipes/schedule/cron-times.js'
 import { openEnsemble } from '../../../../lib/testing/index.js'
 import { refused } from '../../../support/refusal.js'
 import { applications, decorate, jobClass } from './application.js'
 
 const EACH_SECOND = '* * * * * *'
+/** A Tuesday. */
+const NOW = Date.parse('2023-11-14T22:13:20Z')
 
 describe('the jobs of a Nest application', () => {
   const { boot, log } = applications()
@@ -45,6 +56,54 @@ describe('the jobs of a Nest application', () => {
       expect(new Set(runs.map(({ member }) => member)).size).to.equal(3)
       expect(log.lines).to.have.length(1)
       expect(log.lines[0]).to.match(/^warn \[Vivarium\] Jobs.run stops, because the client has ended/)
+    })
+
+    /** The due times within ten days. */
+    const dueTimes = (time: CronTime, options: FleetCronOptions) => {
+      const times: string[] = []
+      const [cron, given] = scheduleArguments(time, options)
+      const { next } = cronTimes(cron, given.timeZone ?? 'UTC')
+      for (let due = next(NOW); due !== undefined && due < NOW + 10 * 86_400_000; due = next(due))
+        times.push(new Date(due).toISOString().slice(8, 19))
+      return times
+    }
+
+    it('reads the days, the offset and a date as @Cron does', () => {
+      expect(dueTimes('0 0 */1 * 5', {})).to.deep.equal(['17T00:00:00', '24T00:00:00'])
+      expect(dueTimes('0 0 0 20 * 1-7', {})).to.deep.equal(['20T00:00:00'])
+      expect(dueTimes('0 0 20 * SAT', {})).to.deep.equal(['18T00:00:00', '20T00:00:00'])
+      expect(dueTimes('0 0 20 * *', { utcOffset: -210 })).to.deep.equal(['20T03:30:00'])
+      const date = new Date('2023-11-16T01:02:02.5Z')
+      for (const time of [date, { toJSDate: () => date }])
+        expect(dueTimes(time, { timeZone: 'Asia/Tokyo' })).to.deep.equal(['16T01:02:03'])
+    })
+
+    it('takes the options of @Cron', async () => {
+      const ran = new Set<string>()
+      const job = (name: string, options: FleetCronOptions) =>
+        jobClass(FleetCron(`/schedules/${name}`, '0/1 * * * * *', options), () => ran.add(name))
+      await bootOn(1, [
+        job('plain', { name: 'a', utcOffset: 60, unrefTimeout: true, waitForCompletion: true, threshold: 250 }),
+        job('disabled', { disabled: true }),
+        job('delayed', { initialDelay: 10_000, timeZone: 'local' }),
+      ])
+      await sleep(9_000)
+      expect([...ran]).to.deep.equal(['plain'])
+      await sleep(3_000)
+      expect([...ran]).to.deep.equal(['plain', 'delayed'])
+    })
+
+    it('refuses what @Cron cannot mean', async () => {
+      const wrong: [CronTime, object][] = [
+        ['@daily', { utcOffset: 60, timeZone: 'UTC' }],
+        ['@daily', { utcOffset: 1440 }],
+        ['@daily', { disabled: 'false' }],
+        ['@daily', { initialDelay: -1 }],
+        [new Date(Number.NaN), {}],
+        [{} as Date, {}],
+      ]
+      for (const [time, options] of wrong)
+        await refused(bootOn(1, [jobClass(FleetCron('/a', time, options))]), 'BAD_ARGUMENTS')
     })
 
     it('logs an error on one line with its stack, keeps it as the outcome, and runs again', async () => {
