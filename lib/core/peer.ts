@@ -22,6 +22,7 @@ import { isAfter, type Zxid } from '../model/zxid.js'
 import { Checkpoints } from './checkpoints.js'
 import { leadershipOf, type StatusParts, statusOf } from './current-status.js'
 import type { Effect } from './effect.js'
+import { epochFloor } from './epoch-floor.js'
 import { GracefulClose } from './graceful-close.js'
 import type { Input, Now } from './input.js'
 import { LinkTable } from './link-table.js'
@@ -115,7 +116,8 @@ export class PeerCore {
     const parts = { self: peer, options, outbox, links: this.#links, log: this.#log, members: this.#members }
     const { lockId } = recovered
     this.#service = new Service({ random, access, lockId, state: this.#state, now: () => this.#now, ...parts })
-    this.#epochs = new EpochKeeper(outbox, recovered.epochs, voterSetOf(config))
+    const floor = () => epochFloor(this.#epochs, parts, this.#now.wall)
+    this.#epochs = new EpochKeeper(outbox, recovered.epochs, voterSetOf(config), floor)
     this.#roles = new Roles({
       events: this.#events(),
       epochs: this.#epochs,

@@ -113,8 +113,8 @@ export interface ProtocolOptions extends ProtocolChoices {
   readonly readOnlyAfterMs: number
   /** The peer has its own thread and outlives a blocked application. `heartbeat` then keeps embedded sessions alive. */
   readonly ownThread: boolean
-  /** The epoch in which this peer, as the leader, starts a new ensemble. */
-  readonly firstEpoch: number
+  /** The epoch in which this peer, as the leader, starts a new ensemble (epoch-floor.ts). */
+  readonly firstEpoch: number | 'clock'
 }
 
 /** The default of a number, which may be in ticks. */

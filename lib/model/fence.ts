@@ -4,13 +4,15 @@
  * - A *high epoch* has only 2¹⁸ tokens of its own. If it has more txns, it takes the tokens of the following epochs,
  *   and the next leader skips those epochs.
  *
- * An ensemble gets high epochs from the clock: by the restore of an old backup, or by the option `epochFromClock`.
+ * An ensemble that begins takes a high epoch from the clock, and none runs ahead of it. So a later one passes it (J6).
  */
 import { MAX_COUNTER, MAX_EPOCH, type Zxid, zxid } from './zxid.js'
 
 export const HIGH_EPOCH_MIN = 2 ** 21
 /** From this epoch on a token is no safe integer, and ZooKeeper's clients see negative zxids. */
 export const EPOCHS_END = 2 ** 31
+/** Members of an earlier protocol version are of release 0.2 or before. They give no leases in a high epoch. */
+export const HIGH_EPOCHS_SINCE = 6
 
 const TOKENS_PER_HIGH_EPOCH = 2 ** 18
 /** High epochs have the last safe integers, so that their tokens pass those of all low epochs up to 1,966,080. */
@@ -35,19 +37,33 @@ const EPOCHS_SKIPPED_MIN = 1000
 const LOW_START_MAX = 1_800_000
 
 /**
- * The epoch in which a new ensemble continues the data of an old one, with tokens above all of the old one.
+ * The epoch that a copy of an old ensemble gets, with tokens above all of that ensemble. Its leader takes the next one.
+ * A low epoch stays low while it can, because only that leader knows whether members of release 0.2 run.
  * @param last the last zxid of the old ensemble that is known
+ * @param wall milliseconds since 1970
  * @param elections how many the old ensemble may have held since
- * @example successorEpoch(zxid(7, 5), 60) // 1067
+ * @example successorEpoch(zxid(7, 5), Date.now(), 60) // 1067
  */
-export function successorEpoch(last: Zxid, elections = 0): number {
+export function successorEpoch(last: Zxid, wall: number, elections = 0): number {
   const skipped = elections + EPOCHS_SKIPPED_MIN
   if (last.epoch + skipped <= LOW_START_MAX) return last.epoch + skipped
   const lowEpoch = Math.min(last.epoch + EPOCHS_SKIPPED_MIN, HIGH_EPOCH_MIN - 1)
-  const first = nextEpoch(HIGH_EPOCH_MIN - 1, zxid(Math.max(last.epoch, lowEpoch), last.counter))
+  const first = highEpochAfter(zxid(Math.max(last.epoch, lowEpoch), last.counter))
+  const byClock = epochAt(wall) - 1
+  if (first <= byClock + EPOCHS_SKIPPED_MIN) return Math.max(first, byClock)
+  // The copy is far ahead of this clock, so the clock says nothing about the old ensemble.
   const wanted = skipped + Math.ceil(MAX_COUNTER / TOKENS_PER_HIGH_EPOCH)
   // Half of the remaining epochs stay for the new ensemble.
   return first + Math.min(wanted, Math.max(0, Math.floor((EPOCHS_END - first) / 2)))
+}
+
+/** An epoch whose tokens pass this one, which is a zxid or a fence. */
+export function epochPassing(token: Zxid): number {
+  return token.epoch > LOW_START_MAX ? highEpochAfter(token) : successorEpoch(token, 0)
+}
+
+function highEpochAfter(last: Zxid): number {
+  return nextEpoch(Math.max(last.epoch, HIGH_EPOCH_MIN - 1), last)
 }
 
 const START_OF_2020 = Date.UTC(2020, 0)

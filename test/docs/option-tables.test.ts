@@ -84,7 +84,7 @@ describe('the tables of docs/reference/options.md: Peer.open', () => {
     } = protocol
     expect([emptyDiffMax, emptyDiffMembersMax]).to.deep.equal([10_000, 500])
     expect([digestEvery, applyAtOnce, readOnlyAfterMs, inFlightBytesMax]).to.deep.equal([128, 1000, 2000, 2 ** 23])
-    const derived = { thread, epochFromClock: firstEpoch > 1 }
+    const derived = { thread, epochFromClock: firstEpoch === 'clock' }
     const known = [...Object.keys(resolved), ...Object.keys({ ...chosen, ...derived }), 'dataDir', 'members']
     const partsOfJoin = ['bootstrap', 'zone', 'recover', 'joinTimeoutMs', 'signal']
     expect(named.sort()).to.deep.equal([...known, ...partsOfJoin].sort())

@@ -9,7 +9,7 @@
 import { DataTree } from '../../core/tree/data-tree.js'
 import type { BackupSummary } from '../../host/backup/backup-check.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import { EPOCHS_END, successorEpoch } from '../../model/fence.js'
+import { EPOCHS_END, epochPassing, successorEpoch } from '../../model/fence.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { formatZxid, ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.js'
 import { type Call, refuse } from '../command.js'
@@ -48,15 +48,15 @@ function parseToken(text: string): Zxid {
 const AGE_SECONDS_MAX = 5 * 365 * 86_400
 
 /**
- * Skips one epoch for each second since the backup. An ensemble holds fewer elections than that, and a later restore
- * of the same backup starts above an earlier one.
+ * Skips one epoch for each second since the backup, or takes the epoch of the clock. An ensemble holds fewer elections
+ * than that, and a later restore of the same backup starts above an earlier one.
  * @param now milliseconds since 1970
  * @param after a zxid or a fence that the old ensemble is known to have issued
  * @throws BAD_ARGUMENTS if no epoch is left
  */
 export function restoredZxid(backup: Pick<BackupSummary, 'zxid' | 'takenAt'>, now: number, after = ZERO): Zxid {
   const seconds = Math.min(AGE_SECONDS_MAX, Math.max(0, Math.ceil((now - backup.takenAt) / 1000)))
-  const epoch = Math.max(successorEpoch(zxidFromBigint(backup.zxid), seconds), successorEpoch(after))
+  const epoch = Math.max(successorEpoch(zxidFromBigint(backup.zxid), now, seconds), epochPassing(after))
   if (epoch < EPOCHS_END) return zxid(epoch, 1)
   const why = `the new ensemble would begin in epoch ${epoch}; the last is ${EPOCHS_END - 1}`
   throw new ZooKeeperError('BAD_ARGUMENTS', why)

@@ -72,6 +72,7 @@ export async function* recover(
     const from = `${formatZxid(accepted)}, of ${set.lastIntact!.from === 'checkpoint' ? set.tree.join('/') : 'an empty tree'} and ${set.log.join('/')}`
     yield `peer ${identity.peer} of the ensemble ${JSON.stringify(identity.ensemble)}: everything up to ${from}, begins the ensemble ${JSON.stringify(options.ensemble)}`
     yield `transactions acknowledged after ${formatZxid(accepted)} are given up, and so is the ensemble ${JSON.stringify(identity.ensemble)}`
+    yield 'stop its other members first: if they still run, a lock has two holders'
     if (!options.yes) return yield 'nothing has been changed: --yes performs the recovery'
     yield* replace(taken, examination, identity, set, options)
   } finally {
@@ -177,7 +178,8 @@ function epochsOf({ mark }: Examination, { examinedLog, lastIntact }: DataSet): 
   const logged = 'epochs' in examinedLog ? (examinedLog.epochs?.accepted ?? 0) : 0
   const marked = 'fault' in mark ? 0 : mark.mark.epochs.accepted
   const { epoch, counter } = lastIntact!.zxid
-  return { accepted: successorEpoch(zxid(Math.max(logged, marked, epoch), counter)), current: 0, origin: true }
+  const accepted = successorEpoch(zxid(Math.max(logged, marked, epoch), counter), Date.now())
+  return { accepted, current: 0, origin: true }
 }
 
 function recordOf(

@@ -18,6 +18,8 @@ const NONE: readonly VoterSet[] = []
 export class EpochKeeper {
   readonly #outbox: Outbox
   readonly #present: VoterSet
+  readonly #currentAtStart: number
+  readonly #floor: () => number
   #epochs: Epochs
   /** Undefined when the store has no voter sets: an earlier release wrote none, or a damaged disk has lost them. */
   #former: readonly VoterSet[] | undefined
@@ -25,9 +27,11 @@ export class EpochKeeper {
   #savingMarker: OperationNumber | undefined
 
   /** @param present the voter set of this peer's static configuration. */
-  constructor(outbox: Outbox, epochs: Epochs, present: VoterSet) {
+  constructor(outbox: Outbox, epochs: Epochs, present: VoterSet, floor = () => 1) {
     this.#outbox = outbox
     this.#present = present
+    this.#currentAtStart = epochs.current
+    this.#floor = floor
     this.#epochs = epochs
     this.#former = epochs.electorates?.filter(each => !sameVoterSet(each, present))
   }
@@ -37,6 +41,16 @@ export class EpochKeeper {
   }
   get current(): number {
     return this.#epochs.current
+  }
+
+  /** The lowest epoch that this peer chooses as the leader. */
+  get floor(): number {
+    return this.#floor()
+  }
+
+  /** This peer has led or followed since its process began. */
+  get hasSynced(): boolean {
+    return this.current > this.#currentAtStart
   }
 
   /** An operator has declared that the ensemble starts again from this peer's data (Z29). */

@@ -9,7 +9,7 @@
 import { nextEpoch } from '../../model/fence.js'
 import type { OperationNumber, PeerId } from '../../model/ids.js'
 import type { AckEpoch } from '../../model/messages/messages.js'
-import { compareZxid, formatZxid, MAX_EPOCH, sameZxid, ZERO } from '../../model/zxid.js'
+import { compareZxid, formatZxid, MAX_EPOCH } from '../../model/zxid.js'
 import type { Leadership } from './leadership.js'
 import type { LearnerProgress } from './learner-progress.js'
 import type { Liveness } from './liveness.js'
@@ -19,8 +19,6 @@ export class LeaderDiscovery {
   /** The accepted epochs from which the new epoch is computed. */
   readonly #accepted = new Map<PeerId, number>()
   readonly #liveness: Liveness
-  /** The lowest epoch to choose while the log is empty. */
-  readonly #firstEpoch: number
   /** The current epoch when this leadership began. */
   readonly #currentEpoch: number
   /** The ping that a quorum of the promising voters has to answer. */
@@ -29,10 +27,9 @@ export class LeaderDiscovery {
   #epochDurable = false
   #done = false
 
-  constructor(leadership: Leadership, liveness: Liveness, firstEpoch: number) {
+  constructor(leadership: Leadership, liveness: Liveness) {
     this.#leadership = leadership
     this.#liveness = liveness
-    this.#firstEpoch = firstEpoch
     this.#currentEpoch = leadership.epochs.current
   }
 
@@ -109,8 +106,7 @@ export class LeaderDiscovery {
     if (this.#saving !== undefined || !quorum.isQuorum(this.#accepted.keys())) return
     const latest = Math.max(...this.#accepted.values())
     if (latest === MAX_EPOCH) return this.#leadership.stepDown('the highest possible epoch is already accepted')
-    const next = nextEpoch(latest, log.last)
-    this.#leadership.epoch = sameZxid(log.last, ZERO) ? Math.max(next, this.#firstEpoch) : next
+    this.#leadership.epoch = nextEpoch(Math.max(latest, epochs.floor - 1), log.last)
     this.#saving = epochs.accept(this.#leadership.epoch)
   }
 

@@ -82,7 +82,7 @@ export class Leader implements Leadership {
     this.#liveness = new Liveness(this, deps.options, now)
     this.#silence = new Silence(this, deps.options, now)
     this.#handover = new Handover(this, deps.handoverPause, deps.health, deps.options)
-    this.#discovery = new LeaderDiscovery(this, this.#liveness, deps.options.firstEpoch)
+    this.#discovery = new LeaderDiscovery(this, this.#liveness)
     this.#divergence = new Divergence(this)
     this.#synchronization = new LeaderSynchronization(this, this.#liveness, this.#divergence, deps.options)
     this.#broadcast = new LeaderBroadcast(this)

@@ -24,7 +24,7 @@ import { ReturningMember, type Stale } from './returning-member.js'
 import { waitLog } from './wait-log.js'
 
 interface MembershipSearchDependencies {
-  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random' | 'autopilot'>
+  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random' | 'autopilot' | 'protocol'>
   readonly location: DataLocation
   readonly listener: JoinListener
   readonly discover: Discover

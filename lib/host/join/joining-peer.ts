@@ -48,7 +48,7 @@ import { takeOver } from './recovery/takeover.js'
 import { foreignData } from './returning-member.js'
 
 interface JoiningPeerDependencies {
-  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random' | 'autopilot'>
+  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random' | 'autopilot' | 'protocol'>
   readonly discover: Discover
   readonly state: JoinState
   readonly location: DataLocation
@@ -271,13 +271,8 @@ export class JoiningPeer {
     const { options, state, data, logger, location } = this.#dependencies
     const serving = view.members.filter(each => each.serving)
     if (data !== undefined) {
-      const seat = await takeOver(view.members, {
-        location,
-        data,
-        self: this.#self,
-        sendRequest: this.#sendRequest,
-        signal,
-      })
+      const dependencies = { location, data, options, self: this.#self, sendRequest: this.#sendRequest, signal }
+      const seat = await takeOver(view.members, dependencies)
       return 'list' in seat ? this.#saveMembership(seat) : seat
     }
     // This also saves the incarnation, by which the ensemble recognises a repeated request.

@@ -5,6 +5,7 @@
  * - A repeated error is logged once, because a peer that is down may be dialled for hours.
  * - Only a refusal is a warning here. health-log.ts reports a member that is down or silent, at one peer.
  */
+import { HIGH_EPOCH_MIN, HIGH_EPOCHS_SINCE } from '../../model/fence.js'
 import { causeFields, type HealthCode } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Logger } from '../../platform/logger.js'
@@ -138,6 +139,11 @@ export class Neighbours {
 
   linked(link: Link): void {
     const neighbour = this.#of(link.peer)
+    const isOld = link.protocolHighest < HIGH_EPOCHS_SINCE && link.protocolHighest !== neighbour.protocolHighest
+    if (isOld && this.#known.status.epoch >= HIGH_EPOCH_MIN) {
+      const message = 'a member of release 0.2 gives no leases in the epochs of this ensemble; upgrade it'
+      this.#dependencies.logger.warn(message, { member: link.peer })
+    }
     neighbour.link = link
     neighbour.protocolHighest = link.protocolHighest
     if (link.encrypted === false && neighbour.encrypted !== false) {

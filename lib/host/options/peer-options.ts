@@ -6,7 +6,6 @@ import {
   protocolSwitches,
 } from '../../core/protocol-options.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import { epochAt } from '../../model/fence.js'
 import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.js'
 import {
   type EnsembleConfig,
@@ -102,9 +101,9 @@ export interface PeerOptions
    */
   readonly autopilot?: boolean | AutopilotOptions | undefined
   /**
-   * A new ensemble takes its first epoch from the wall clock. Its fences then pass those of an earlier ensemble whose
-   * data are gone. It has no effect on an ensemble that has data. The same on all members.
-   * @default true with `join` and ':memory:', otherwise false
+   * A new, restored or recovered ensemble takes its first epoch from the wall clock, so that its fences pass those of
+   * every earlier one. Turn it off if members of release 0.2 will join later. The same on all members.
+   * @default true
    */
   readonly epochFromClock?: boolean | undefined
   /** Whether the peer records counters and timings for `peer.metrics()`. Gauges work without it. @default true */
@@ -261,7 +260,7 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
   // A standalone peer has no address to put into a dynamic configuration.
   const isStandalone = join === undefined && (options.members === undefined || options.transport === undefined)
   const host = chosen(hostNumbers, options)
-  const { clock = systemClock(), epochFromClock = join !== undefined && options.dataDir === ':memory:' } = options
+  const { clock = systemClock(), epochFromClock = true } = options
   return {
     id,
     join,
@@ -277,7 +276,7 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
       // A new member builds its znode history from the log, so rollouts alone must not cause a snapshot.
       ...(options.historyKept !== undefined && { emptyDiffMembersMax: Number.POSITIVE_INFINITY }),
       ownThread: options.thread === true,
-      firstEpoch: epochFromClock ? epochAt(clock.wall()) : protocol.firstEpoch,
+      firstEpoch: epochFromClock ? 'clock' : protocol.firstEpoch,
       reconfigEnabled: protocol.reconfigEnabled && !isStandalone,
     },
     reconfigRequested: protocol.reconfigEnabled,

@@ -113,7 +113,8 @@ export class VirtualPeer {
     this.#starting = new AbortController()
     const joins = (options.join ?? options.bootstrap) !== undefined && options.id === undefined
     const resolved = resolvePeerOptions({
-      ...(joins && { dataDir: 'virtual', signal: this.#starting.signal }),
+      // Tests of applications may name zxids and fences, so those of a fixed list begin in epoch 1.
+      ...(joins ? { dataDir: 'virtual', signal: this.#starting.signal } : { epochFromClock: false }),
       ...options,
       ...(!joins && { members: members(), id: this.id, storage: this.disk.storage(process) }),
       transport: network.transport(this.addressNumber, process),

@@ -7,7 +7,8 @@ import { HEADER_BYTES, newHeader, secretOf } from '../../../lib/host/backup/back
 import { readBackup } from '../../../lib/host/backup/read-backup.js'
 import { Peer, text } from '../../../lib/index.js'
 import { crc32 } from '../../../lib/model/codec/checksum.js'
-import { zxid } from '../../../lib/model/zxid.js'
+import { EPOCHS_END, epochAt, fenceOf } from '../../../lib/model/fence.js'
+import { zxid, zxidFromBigint, zxidToBigint } from '../../../lib/model/zxid.js'
 import { inPathOrder } from '../../../lib/storage/memory/memory-snapshot.js'
 import { contentsOf } from '../../release/golden/contents.js'
 import { addLarge, backupOf, codeOf, KEY, znodesIn } from './backups.js'
@@ -140,10 +141,16 @@ describe('the key of a backup', () => {
 
 describe('the zxid of a restored ensemble', () => {
   const backup = { zxid: 0x700000005n, takenAt: 1_000_000 }
-  it('skips an epoch for each second of age, and does not trust the clock', () => {
+  it('skips an epoch for each second of age, and leaves epochs whatever the clock shows', () => {
     expect(restoredZxid(backup, 1_060_000).epoch).to.equal(1067)
     expect(restoredZxid(backup, 0).epoch).to.equal(1007)
-    expect(restoredZxid(backup, 1e15).epoch).to.be.below(2 ** 28)
+    expect(restoredZxid(backup, 1e15).epoch).to.be.below(EPOCHS_END - 1e8)
+  })
+  it('J6: is that of the clock for a backup in high epochs, also after a named fence', () => {
+    const [takenAt, now] = [1_800_000_000_000, 1_800_000_060_000]
+    const last = zxid(epochAt(takenAt), 5)
+    for (const after of [undefined, last, zxidFromBigint(BigInt(fenceOf(last)))])
+      expect(restoredZxid({ zxid: zxidToBigint(last), takenAt }, now, after).epoch).to.equal(epochAt(now) - 1)
   })
   it('passes a named zxid, and stays positive for Java', () => {
     expect(restoredZxid(backup, 0, zxid(5000, 9)).epoch).to.equal(6000)

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
 import { type Client, digestOf, Peer, type PeerOptions, Permission, text } from '../../../lib/index.js'
+import { epochAt } from '../../../lib/model/fence.js'
 import { MEMBERS_PATH } from '../../../lib/model/members/member-list.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { type Surroundings, vivarium } from '../../support/command-line.js'
@@ -146,6 +147,7 @@ describe('from an ensemble with a logged list to a new one', function () {
   })
 
   it('B4: restore keeps Stats, ACLs and quotas, drops sessions and members, and passes every old zxid', async () => {
+    const restoredAt = Date.now()
     await ends(0, 'restore @saved --key-file @key --data-dir @fixed --ensemble fixed', /left out: 1/)
     const peers = await start('fixed')
     const client = await expectNew(peers)
@@ -154,7 +156,7 @@ describe('from an ensemble with a logged list to a new one', function () {
     expect([view.get('/app/alive'), view.get(MEMBERS_PATH)]).to.deep.equal([undefined, undefined])
     expect((await client.get('/zookeeper/quota/app/zookeeper_stats')).value).to.equal('count=3,bytes=4')
     expect((await client.getAcl('/zookeeper/config')).acl).to.deep.equal((await zk.getAcl('/zookeeper/config')).acl)
-    expect(peers[2]!.status.epoch).to.be.above(old[0]!.status.epoch + 900)
+    expect(peers[2]!.status.epoch).to.be.at.least(Math.max(old[0]!.status.epoch + 2, epochAt(restoredAt)))
   })
 
   it('a restored directory bootstraps a fleet without a list', async () => {

@@ -53,7 +53,7 @@ export async function makeUsed(dataDir: string, ensemble = 'shop'): Promise<void
 }
 
 export async function write(dataDir: string, ensemble: string, prefix: string): Promise<void> {
-  const peer = await Peer.open({ id: 1, ensemble, dataDir })
+  const peer = await Peer.open({ id: 1, ensemble, dataDir, epochFromClock: false })
   const zk = await peer.client({ codec: text, sessionTimeoutMs: 4000 })
   for (let n = 0; n < 10; n++) await zk.create(`/${prefix}${n}`, `${prefix} ${n}`)
   await zk.close()

@@ -32,7 +32,7 @@ describe('vivarium inspect', () => {
   afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
   it('prints the identity, the checkpoint and the log, with every kind of transaction', async () => {
-    const peer = await Peer.open({ id: 7, ensemble: 'shop', dataDir: directory })
+    const peer = await Peer.open({ id: 7, ensemble: 'shop', dataDir: directory, epochFromClock: false })
     const zk = await peer.client({ codec: json, sessionTimeoutMs: 5000 })
     await zk.create('/a', { size: 1 })
     await zk.set('/a', undefined)

@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from 'node:fs/promises'
+import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
@@ -9,6 +9,7 @@ import { systemClock } from '../../../lib/platform/clock.js'
 import { Lock } from '../../../lib/recipes/index.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { vivarium } from '../../support/command-line.js'
 
 /** Takes a lock twice at the first peer, and closes all. */
 async function fencesOf(options: readonly PeerOptions[]): Promise<number[]> {
@@ -19,6 +20,11 @@ async function fencesOf(options: readonly PeerOptions[]): Promise<number[]> {
   } finally {
     await Promise.all(peers.map(peer => peer.close()))
   }
+}
+
+async function succeeds(...words: string[]): Promise<void> {
+  const { code, stderr } = await vivarium(words)
+  expect(code, stderr).to.equal(0)
 }
 
 function expectGrowing(fences: readonly number[]): void {
@@ -39,21 +45,12 @@ describe('fences', function () {
   this.timeout(30_000)
   const [before, later] = [clockAt(1_800_000_000_000), clockAt(1_800_000_002_000)]
 
-  it('K1: grow when a fleet in memory starts again', async () => {
-    const fleet = (clock: typeof before): PeerOptions[] => {
-      const [network, names] = [memoryNetwork(), ['a', 'b', 'c']]
-      const common = { dataDir: ':memory:', join: names.map(name => `memory://${name}`), bootstrap: { expect: 3 } }
-      return names.map(name => ({ ...common, clock, transport: memory({ network, name }) }))
-    }
-    expectGrowing([...(await fencesOf(fleet(before))), ...(await fencesOf(fleet(later)))])
-  })
-
-  it('K1: grow when any other ensemble starts again with epochFromClock', async () => {
+  it('J6: grow when a lone peer in memory starts again', async () => {
     const lone = { id: 1, dataDir: ':memory:' }
-    const plain = await fencesOf([lone])
+    const plain = await fencesOf([{ ...lone, epochFromClock: false }])
     expect(plain[0]).to.be.within(2 ** 32, 2 ** 33)
-    const first = await fencesOf([{ ...lone, epochFromClock: true, clock: before }])
-    expectGrowing([...plain, ...first, ...(await fencesOf([{ ...lone, epochFromClock: true, clock: later }]))])
+    const first = await fencesOf([{ ...lone, clock: before }])
+    expectGrowing([...plain, ...first, ...(await fencesOf([{ ...lone, clock: later }]))])
   })
 
   describe('of a directory', () => {
@@ -63,13 +60,82 @@ describe('fences', function () {
     })
     afterEach(() => rm(dataDir, { recursive: true }))
 
+    const ids = [1, 2, 3]
+    const members = Object.fromEntries(ids.map(id => [id, `memory://${id}`]))
+    const joining = { join: Object.values(members), bootstrap: { expect: 3 } }
+    const fleets: Record<string, (id: number) => PeerOptions> = {
+      'a fixed list': id => ({ id, members }),
+      join: () => joining,
+      'join, in memory': () => ({ ...joining, dataDir: ':memory:' }),
+    }
+    for (const [name, optionsOf] of Object.entries(fleets))
+      it(`J6: grow when all members start empty with ${name}`, async () => {
+        const fences: number[] = []
+        for (const clock of [before, clockAt(1_800_000_010_000)]) {
+          const network = memoryNetwork()
+          const own = (id: number) => ({
+            dataDir: join(dataDir, `${clock.wall()}-${id}`),
+            transport: memory({ network, name: `${id}` }),
+          })
+          fences.push(...(await fencesOf(ids.map(id => ({ ...own(id), clock, ...optionsOf(id) })))))
+        }
+        expectGrowing(fences)
+      })
+
+    /** Each makes a directory from a copy of the ensemble `shop`, and says how to open it. */
+    const beginnings: Record<string, (copy: string, target: string) => Promise<Partial<PeerOptions>>> = {
+      'a recovery': async (copy, target) => {
+        await cp(copy, target, { recursive: true })
+        const last = /last intact: (\w+)/.exec((await vivarium(['fsck', target])).stdout)![1]!
+        await succeeds('recover', target, '--accept-loss-after', last, '--ensemble', 'new', '--yes')
+        return { ensemble: 'new' }
+      },
+      'a restore': async (copy, target) => {
+        await succeeds('restore', `${copy}.backup`, '--data-dir', target, '--ensemble', 'new')
+        return { ensemble: 'new' }
+      },
+      'an import': async (copy, target) => {
+        await succeeds('import', `${copy}.export`, '--data-dir', target, '--ensemble', 'new', '--yes')
+        return { ensemble: 'new' }
+      },
+      'a plain start': async (copy, target) => {
+        await cp(copy, target, { recursive: true })
+        return { ensemble: 'shop' }
+      },
+    }
+    for (const epochFromClock of [true, false])
+      it(`J6: grow from a copy in ${epochFromClock ? 'high' : 'low'} epochs that other ensembles have followed`, async () => {
+        const copy = join(dataDir, 'copy')
+        const options = { id: 1, ensemble: 'shop', dataDir: copy, epochFromClock }
+        const fences = await fencesOf([{ ...options, clock: clockAt(1_600_000_000_000) }])
+        const peer = await Peer.open({ ...options, epochFromClock: false, clientPort: { port: 0 } })
+        await peer.serving()
+        const server = `127.0.0.1:${peer.clientPort!.port}`
+        await succeeds('backup', `${copy}.backup`, '--server', server)
+        await succeeds('export', '/', `${copy}.export`, '--server', server)
+        await peer.close()
+        // A peer cannot tell an old copy in low epochs from its own directory.
+        const ways = Object.entries(beginnings).slice(0, epochFromClock ? undefined : -1)
+        let wall = Date.now() + 60_000
+        const next = () => {
+          wall += 2000
+          return clockAt(wall)
+        }
+        for (const [name, begin] of ways) {
+          fences.push(...(await fencesOf([{ id: 1, dataDir: ':memory:', clock: next() }])))
+          const target = join(dataDir, name)
+          fences.push(...(await fencesOf([{ id: 1, dataDir: target, ...(await begin(copy, target)), clock: next() }])))
+        }
+        expectGrowing(fences)
+      })
+
     // Release 0.2 left such epochs when it restored a backup of that age.
     for (const [age, accepted] of [
       ['24 days', HIGH_EPOCH_MIN - 2],
       ['five years', 5 * 365 * 86_400],
     ] as const) {
       it(`K1: grow across restarts in the epochs of a restore after ${age}`, async () => {
-        const fences = await fencesOf([{ id: 1, dataDir }])
+        const fences = await fencesOf([{ id: 1, dataDir, epochFromClock: false }])
         const storage = new LevelStorage({ dataDir, ensemble: 'vivarium', peer: 1 as PeerId })
         await storage.saveEpochs({ ...(await storage.open()).epochs, accepted })
         await storage.close()
@@ -79,8 +145,8 @@ describe('fences', function () {
     }
 
     it('stay zxids when epochFromClock is set later', async () => {
-      await fencesOf([{ id: 1, dataDir }])
-      expect((await fencesOf([{ id: 1, dataDir, epochFromClock: true }]))[0]).to.be.within(2 ** 33, 3 * 2 ** 32)
+      await fencesOf([{ id: 1, dataDir, epochFromClock: false }])
+      expect((await fencesOf([{ id: 1, dataDir }]))[0]).to.be.within(2 ** 33, 3 * 2 ** 32)
     })
   })
 })

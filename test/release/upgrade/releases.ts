@@ -1,16 +1,18 @@
 /** Builds the code of an earlier commit from the history of this repository, and loads it beside the present code. */
 import { execFileSync, spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { mkdir, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
-import { Peer, text } from '../../../lib/index.js'
+import { connect, Peer, text } from '../../../lib/index.js'
+import { Lock } from '../../../lib/recipes/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
 export const LAST_RELEASE = '2a8db0b9'
-export const present = { Peer, text, tcp }
+export const present = { Peer, text, tcp, connect, Lock }
 export type Release = typeof present
 
 export function hasCommit(commit: string): boolean {
@@ -24,7 +26,8 @@ export async function buildRelease(commit: string, folder: string): Promise<Rele
   })
   execFileSync('tar', ['-x', '-C', folder], { input })
   await symlink(join(root, 'node_modules'), join(folder, 'node_modules'))
-  const contents = "export * from './lib/index.js'\nexport * from './transports/tcp/index.js'"
+  const recipes = existsSync(join(folder, 'lib/recipes')) ? ['lib/recipes'] : []
+  const contents = ['lib', 'transports/tcp', ...recipes].map(each => `export * from './${each}/index.js'`).join('\n')
   const outfile = join(folder, 'release.mjs')
   await build({
     stdin: { contents, resolveDir: folder },

@@ -98,6 +98,26 @@ describe('the recovery from a lost majority', function () {
     })
   }
 
+  it('tells a member that is only cut off that the others may still run', async () => {
+    const fleet = await new Fleet().found()
+    fleet.isolate(1)
+    await fleet.tokenAt(1)
+    expect(fleet.machine(1).host!.loss!.next).to.match(/may still run.*two holders.*stopped.*VIVARIUM_RECOVER/)
+  })
+
+  it('J6: passes an ensemble that began after the copy, which is in low epochs', async () => {
+    const fleet = await new Fleet({ epochFromClock: false }).found()
+    fleet.crash(1)
+    fleet.lose(2, 3)
+    await fleet.settled(fleet.machine(4).start({ join: undefined, bootstrap: 'single', epochFromClock: true }))
+    const between = await fleet.write(4, '/between')
+    fleet.lose(4)
+    await fleet.settled(fleet.machine(1).start({ epochFromClock: true }))
+    fleet.restartWith(await fleet.tokenAt(1), 2)
+    await fleet.join(1, 2)
+    expect(await fleet.write(1, '/new')).to.be.above(between)
+  })
+
   it('takes the best copy, which an observer has, and keeps the other survivors running', async () => {
     const fleet = await new Fleet().found(4, 5)
     fleet.isolate(1, 4)

@@ -4,6 +4,7 @@ import { EPOCHS_END, epochAt, fenceOf, HIGH_EPOCH_MIN, nextEpoch, successorEpoch
 import { MAX_COUNTER, zxid, zxidToBigint } from '../../../lib/model/zxid.js'
 
 const DAY = 86_400
+const NOW = 1_800_000_000_000
 const seeded = { seed: 1, numRuns: 2000 }
 const near = (number: number, by: number) => fc.integer({ min: Math.max(0, number - by), max: number + by })
 const epochs = fc.oneof(near(0, 5000), near(1_900_000, 200_000), near(HIGH_EPOCH_MIN, 3), near(2 ** 30, 2 ** 29))
@@ -43,7 +44,7 @@ describe('the first epoch of an ensemble that continues another one', () => {
     const old = zxids.filter(({ epoch }) => epoch < HIGH_EPOCH_MIN - 1100 || epoch >= HIGH_EPOCH_MIN)
     fc.assert(
       fc.property(old, fc.nat(400 * DAY), (last, seconds) => {
-        const fence = fenceOf(zxid(successorEpoch(last, seconds), 1))
+        const fence = fenceOf(zxid(successorEpoch(last, NOW, seconds), 1))
         expect(fence).to.be.above(fenceOf(zxid(last.epoch + 999, MAX_COUNTER)))
         expect(fence).to.satisfy(Number.isSafeInteger)
       }),
@@ -52,13 +53,19 @@ describe('the first epoch of an ensemble that continues another one', () => {
   })
 
   it('K1: has higher fences the later it starts', () => {
-    const fences = Array.from({ length: 2000 }, (_, days) => fenceOf(zxid(successorEpoch(zxid(7, 5), days * DAY), 1)))
+    const after = (seconds: number) => successorEpoch(zxid(7, 5), NOW + 1000 * seconds, seconds)
+    const fences = Array.from({ length: 2000 }, (_, days) => fenceOf(zxid(after(days * DAY), 1)))
     expect(fences.filter((fence, index) => fence <= fences[index - 1]!)).to.deep.equal([])
+  })
+
+  it('J6: lets its leader take the epoch of the clock, whatever the age of a copy in high epochs', () => {
+    for (const seconds of [2, 999, 1001, 400 * DAY])
+      expect(successorEpoch(zxid(epochAt(NOW) - seconds, 5), NOW) + 1).to.equal(epochAt(NOW))
   })
 
   it('exists also for an ensemble near the end of the low epochs or of all', () => {
     for (const epoch of [HIGH_EPOCH_MIN - 2, EPOCHS_END - 10_000]) {
-      const successor = successorEpoch(zxid(epoch, 5), 400 * DAY)
+      const successor = successorEpoch(zxid(epoch, 5), NOW, 400 * DAY)
       expect(successor).to.be.within(epoch + 1, EPOCHS_END - 1000)
       expect(fenceOf(zxid(successor, 1))).to.be.above(fenceOf(zxid(epoch, 5)))
     }

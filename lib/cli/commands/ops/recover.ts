@@ -70,6 +70,7 @@ function describe(answer: JoinResponse, consent: string | undefined): readonly s
   return [
     ...(consent === undefined ? [] : [`not recovered: ${consent} does not name the present loss`]),
     message,
-    `nothing has been changed. If the data of those voters are lost for good, add: --consent ${token}`,
+    'those voters may still run and serve, if these members are only cut off. A lock would then have two holders',
+    `nothing has been changed. If the data of those voters are lost for good, stop them, and add: --consent ${token}`,
   ]
 }

@@ -62,9 +62,10 @@ function lossOf(best: Survivor, missing: readonly PeerId[], faulty: readonly Pee
     `up to zxid ${formatZxid(zxid)} (${new Date(time).toISOString()}). A recovery loses every later write` +
     (faulty.length === 0 ? '' : `, also from the damaged data of ${namedIds('member', faulty)}`)
   const next =
-    `Bring the voters back. If their data are lost for good, start any one instance with VIVARIUM_RECOVER=${token} ` +
-    `(the option recover), or run: vivarium recover --peer ${address} --ensemble ${quoted(ensemble)} ` +
-    `--secret-file FILE --consent ${token}`
+    'Bring the voters back. They may still run and serve, if this member is only cut off: a lock would then have two ' +
+    'holders after a recovery. If their data are lost for good, make sure that they are stopped. Then start any one ' +
+    `instance with VIVARIUM_RECOVER=${token} (the option recover), or run: vivarium recover --peer ${address} ` +
+    `--ensemble ${quoted(ensemble)} --secret-file FILE --consent ${token}`
   return { token, address, missing, message, next }
 }
 

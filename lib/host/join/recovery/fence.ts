@@ -62,8 +62,9 @@ export class Fence {
     // Only the leader's log has every write, and only its tree shows whether an entry is one.
     if (ifUnused && !(unused && role === 'leading' && host.isServing() && sameZxid(logged, applied)))
       return refused('it does not lead, or has taken a write')
+    // In the epochs of the successor, a zxid of this log could name another txn.
     const isKept =
-      unused ||
+      (unused && logged.epoch < list.version.epoch - 1) ||
       (!repairing &&
         recoveriesOf(list)
           .slice(0, 1)

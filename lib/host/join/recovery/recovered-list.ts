@@ -1,10 +1,9 @@
 /** The first list of a recovered ensemble: one voter, and as standbys the members that keep their ids. */
-import { epochAt, HIGH_EPOCH_MIN, nextEpoch, successorEpoch } from '../../../model/fence.js'
+import { epochAt, successorEpoch } from '../../../model/fence.js'
 import type { Member } from '../../../model/members/ensemble-config.js'
 import { successorOf } from '../../../model/members/lineage.js'
 import type { DynamicConfig } from '../../../model/members/member-list.js'
 import { type Zxid, zxid } from '../../../model/zxid.js'
-import type { ResolvedPeerOptions } from '../../options/peer-options.js'
 
 interface Recovered {
   readonly recoveryId: string
@@ -34,10 +33,11 @@ function withoutVote({ weight: _, group: __, standby: ___, leaving: ____, ...ent
 }
 
 /**
- * An epoch whose zxids and fences pass those that the lost members may have given out after `last`.
- * An ensemble that takes its epochs from the clock does not run ahead of it, so that a later one still passes it.
+ * An epoch whose zxids and fences pass those that the lost members may have given out, and those of any ensemble since.
+ * @param last the newest zxid or epoch of the copy
+ * @param takesClock false keeps an ensemble in low epochs there, unless the copy is very old
  */
-export function epochAfter(last: Zxid, { protocol, clock }: Pick<ResolvedPeerOptions, 'protocol' | 'clock'>): number {
-  const byClock = protocol.firstEpoch >= HIGH_EPOCH_MIN ? epochAt(clock.wall()) : 0
-  return byClock > nextEpoch(last.epoch, last) ? byClock : successorEpoch(last)
+export function epochAfter(last: Zxid, copiedAt: number, wall: number, takesClock: boolean): number {
+  const seconds = Math.max(0, Math.ceil((wall - copiedAt) / 1000))
+  return Math.max(successorEpoch(last, wall, seconds), takesClock ? epochAt(wall) - 1 : 0)
 }

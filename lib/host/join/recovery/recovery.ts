@@ -4,7 +4,8 @@
  * - The member with the best copy recovers when it gets that token, and after a survey of its own has confirmed it.
  * - A leader looks for the other side of a recovery if it misses a voter, or if its ensemble is a recovered one.
  */
-import { votersOf } from '../../../model/members/ensemble-config.js'
+import { HIGH_EPOCHS_SINCE } from '../../../model/fence.js'
+import { type Member, votersOf } from '../../../model/members/ensemble-config.js'
 import { recoveriesOf, zxidIn } from '../../../model/members/lineage.js'
 import { formatZxid, later, sameZxid, zxid } from '../../../model/zxid.js'
 import { aborted, pause } from '../../../platform/waits.js'
@@ -185,7 +186,9 @@ export class Recovery {
       return { ...entry, incarnation, address }
     })
     const [voter, ...standbys] = entries.filter(({ id }, index) => entries.findIndex(each => each.id === id) === index)
-    const epoch = epochAfter([copy.zxid, zxid(copy.epoch, 0), replaced.version].reduce(later), options)
+    const last = [copy.zxid, zxid(copy.epoch, 0), replaced.version].reduce(later)
+    const takesClock = options.protocol.firstEpoch === 'clock' && !newest.members.some(each => this.#isOld(each))
+    const epoch = epochAfter(last, copy.time, options.clock.wall(), takesClock)
     const ids = { ...replaced, lastId: newest.lastId ?? voter!.id }
     const list = recoveredList(ids, { recoveryId: loss.token, epoch, voter: voter!, standbys })
     const fields = { kept: formatZxid(copy.zxid), without: loss.missing.join(), token: loss.token }
@@ -194,6 +197,14 @@ export class Recovery {
     await this.#fence.found(list)
     for (const { address } of standbys) void this.#fence.tell(address)
     return { kind: 'recovered' }
+  }
+
+  /** Whether a member has run release 0.2, which states no stay. */
+  #isOld({ id, stay }: Member): boolean {
+    const { host, options } = this.#dependencies
+    const protocol = host.links.stateOf(id)?.protocolHighest
+    if (protocol !== undefined) return protocol < HIGH_EPOCHS_SINCE
+    return id !== options.id && options.autopilot !== undefined && stay === undefined
   }
 
   /** Warns only of a loss that lasts, because voters that restart cause one for a short time. */

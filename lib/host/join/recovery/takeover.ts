@@ -6,14 +6,14 @@
 import { applyTxn } from '../../../core/operations/apply-txn.js'
 import { Replica } from '../../../core/replica.js'
 import { ZooKeeperError } from '../../../model/errors.js'
-import { successorEpoch } from '../../../model/fence.js'
 import { blockingCause, type HealthCause } from '../../../model/health-causes.js'
 import { isAfter, later, type Zxid, zxid } from '../../../model/zxid.js'
 import type { DataLocation, Storage } from '../../../storage/storage.js'
+import type { ResolvedPeerOptions } from '../../options/peer-options.js'
 import { type EarlierData, entryFor } from '../entries.js'
 import { type MemberState, type Membership, type PeerDescription, type SendRequest, whyNot } from '../messages.js'
 import type { Found } from '../probe.js'
-import { recoveredList } from './recovered-list.js'
+import { epochAfter, recoveredList } from './recovered-list.js'
 
 interface TakeoverDependencies {
   readonly location: DataLocation
@@ -21,6 +21,7 @@ interface TakeoverDependencies {
   readonly self: PeerDescription
   readonly sendRequest: SendRequest
   readonly signal: AbortSignal
+  readonly options: Pick<ResolvedPeerOptions, 'clock' | 'protocol'>
 }
 
 /**
@@ -59,7 +60,7 @@ function recoveryIdOf(incarnation: string): string {
 
 async function persuade(
   found: readonly Found<MemberState>[],
-  { data, self, sendRequest, signal }: TakeoverDependencies,
+  { data, self, sendRequest, signal, options }: TakeoverDependencies,
 ): Promise<Membership | HealthCause> {
   const known = found[0]!.list
   const voters = known.members.filter(({ role, address }) => role === 'participant' && address !== self.address)
@@ -76,7 +77,11 @@ async function persuade(
   const { list: replaced, copy, at } = leader
   const entry = entryFor(replaced, { ...self, id: undefined })
   if (typeof entry === 'string') return waits('it has no id left', 'Remove one of its members')
-  const epoch = successorEpoch(later(copy!.zxid, zxid(data.epochs.accepted, 0)))
+  // The data move to the epoch before the list's. That must pass the empty ensemble, even after one more election.
+  const last = later(zxid(copy!.zxid.epoch + 2, copy!.zxid.counter), zxid(data.epochs.accepted, 0))
+  const wall = options.clock.wall()
+  const takesClock = options.protocol.firstEpoch === 'clock'
+  const epoch = epochAfter(last, wall, wall, takesClock)
   const standbys = replaced.members.filter(({ address }) => address !== self.address)
   const ids = { ...replaced, lastId: entry.id }
   const list = recoveredList(ids, { recoveryId: recoveryIdOf(data.incarnation), epoch, voter: entry, standbys })

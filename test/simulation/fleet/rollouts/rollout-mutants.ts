@@ -1,4 +1,5 @@
 /** Mutants of the rules that rollouts rely on. Each has the row that it breaks, and the rollouts that show it. */
+import { EpochKeeper } from '../../../../lib/core/zab/epochs.js'
 import { Probe, type ProbeResult } from '../../../../lib/host/join/probe.js'
 import { Fence } from '../../../../lib/host/join/recovery/fence.js'
 import { Recovery } from '../../../../lib/host/join/recovery/recovery.js'
@@ -163,5 +164,24 @@ export const rolloutMutants: readonly RolloutMutant[] = [
     seed: 1,
     aim: { ...SMALL, kind: 'memory', steps: ['lostMajority'] },
     apply: () => replaceMethod(Fence.prototype, 'supersede', () => async () => ({ kind: 'recovered' }) as const),
+  },
+  {
+    name: 'an ensemble on empty disks begins in epoch 1',
+    row: 'J6',
+    seed: 1,
+    aim: { ...SMALL, kind: 'scratch', steps: ['toZero'] },
+    apply: () => replaceGetter(EpochKeeper.prototype, 'floor', () => () => 1),
+  },
+  {
+    name: 'a recovery skips a thousand epochs, and runs ahead of the clock',
+    row: 'J6',
+    seed: 1,
+    aim: { ...SMALL, kind: 'memory', steps: ['lostMajority', 'toZero'] },
+    apply: () =>
+      replaceMethod(Fence.prototype, 'found', found => {
+        return function (this: Fence, list) {
+          return found.call(this, { ...list, version: { ...list.version, epoch: list.version.epoch + 1000 } })
+        }
+      }),
   },
 ]

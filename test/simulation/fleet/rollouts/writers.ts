@@ -1,15 +1,24 @@
-/** The application of a service: its pods create znodes, and note each acknowledged one for their ensemble. */
+/**
+ * The application of a service: its pods create znodes, and note each acknowledged one for their ensemble.
+ * The fence of a write passes those of all earlier ones, also of an ensemble that is gone (J6).
+ */
 import type { Client } from '../../../../lib/client/client.js'
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
+import { epochAt, fenceOf } from '../../../../lib/model/fence.js'
+import { zxidFromBigint } from '../../../../lib/model/zxid.js'
 import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
 import type { Cluster } from './cluster.js'
 import type { Generations } from './generations.js'
+
+/** A burst of elections takes an ensemble ahead of the clock by less. J6 promises nothing for it. */
+const BURST_EPOCHS = 30
 
 export class Writers {
   readonly #cluster: Cluster
   readonly #generations: Generations
   readonly #clients = new WeakMap<object, Promise<Client>>()
   #sent = 0
+  #highestFence = 0
 
   constructor(cluster: Cluster, generations: Generations) {
     this.#cluster = cluster
@@ -21,6 +30,7 @@ export class Writers {
     const { host, id } = machine
     if (host?.lifecycle.state !== 'running' || !host.isServing()) return undefined
     const [generation, path] = [this.#generations.of(id), `/write-${++this.#sent}`]
+    const highest = this.#highestFence
     try {
       const client = this.#clients.get(host) ?? machine.client<Uint8Array>({ timeout: 5000, onExpiry: 'renew' })
       this.#clients.set(host, client)
@@ -32,7 +42,17 @@ export class Writers {
       return undefined
     }
     generation.acknowledged.push(path)
+    this.#checkFence(machine, path, highest)
     this.#cluster.count('writes')
     return path
+  }
+
+  #checkFence({ opened, process }: VirtualPeer, path: string, highest: number): void {
+    const stat = opened?.view.get(path)?.stat
+    if (stat === undefined || process === undefined) return
+    const czxid = zxidFromBigint(stat.czxid)
+    const [fence, ahead] = [fenceOf(czxid), czxid.epoch - epochAt(process.clock.wall())]
+    if (fence <= highest) this.#cluster.verdict.report('J6', `${path} has the fence ${fence}, after ${highest}`)
+    if (ahead <= 0 || ahead > BURST_EPOCHS) this.#highestFence = Math.max(this.#highestFence, fence)
   }
 }

@@ -41,10 +41,10 @@ describe('the log', () => {
     )
     try {
       await Promise.all(peers.map(peer => peer.serving({ timeout: 8000 })))
-      const { leader } = peers[0]!.status
+      const { leader, epoch } = peers[0]!.status
       for (const [at, { lines }] of logs.entries()) {
         const reported = lines.filter(line => line.startsWith('serving: '))
-        const who = leader === at + 1 ? 'this peer leads 1 leading' : `peer ${leader} leads 1 following`
+        const who = leader === at + 1 ? `this peer leads ${epoch} leading` : `peer ${leader} leads ${epoch} following`
         expect(reported).to.deep.equal([`serving: ${who}`])
       }
     } finally {
