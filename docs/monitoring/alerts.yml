@@ -19,13 +19,38 @@ groups:
           summary: "{{ $labels.instance }} answers no reads and takes no writes."
           runbook_url: docs/troubleshooting.md#the-peer-does-not-serve
 
+      # It needs no present series, so it also fires when all targets have left discovery. It ends after a day.
+      - alert: VivariumEnsembleDown
+        expr: |
+          count by (job, namespace, ensemble) (last_over_time(vivarium_info[1d]))
+          unless count by (job, namespace, ensemble) (vivarium_info and ignoring (ensemble, id) vivarium_serving == 1)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "No member of the ensemble {{ $labels.ensemble }} in {{ $labels.job }} serves and answers scrapes."
+          runbook_url: docs/troubleshooting.md#no-quorum
+
+      # One alert for all members, and one minute of memory: neither an election nor a crash loop restarts the wait.
+      # The last line is for members of the releases up to 0.3.
       - alert: VivariumQuorumAtRisk
-        expr: zk_synced_followers + 1 < zk_quorum_size and zk_synced_followers <= floor(zk_quorum_size / 2)
+        expr: |
+          count by (job, namespace) (
+            vivarium_quorum_at_risk == 1 or max_over_time(vivarium_quorum_at_risk[1m]) == 1
+            or (zk_synced_followers <= floor(zk_quorum_size / 2) and zk_quorum_size > 1)
+          )
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "The ensemble of {{ $labels.instance }} stops if one more voter fails."
+          summary: "The ensemble of {{ $labels.job }} stops if one more voter fails."
           runbook_url: docs/troubleshooting.md#member-down
+
+      # Each side grants the same locks.
+      - alert: VivariumSplit
+        expr: vivarium_health_cause{cause=~"alone|two-ensembles"} == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.cause }}: a lock can have two holders."
+          runbook_url: docs/troubleshooting.md#{{ $labels.cause }}
 
       # These do not pass by themselves.
       - alert: VivariumBroken
@@ -38,9 +63,9 @@ groups:
           summary: "{{ $labels.instance }} reports {{ $labels.cause }}."
           runbook_url: docs/troubleshooting.md#{{ $labels.cause }}
 
-      # health() names these for one minute after the event.
+      # health() names these only for a short time after the event.
       - alert: VivariumDisturbed
-        expr: vivarium_health_cause{cause=~"clock-set|process-frozen|too-many-clients"} == 1
+        expr: vivarium_health_cause{cause=~"clock-set|process-frozen|too-many-clients|repeated-elections"} == 1
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.cause }}."
@@ -51,7 +76,7 @@ groups:
         expr: |
           vivarium_health_cause{
             cause!~"peer-failed|disk-full|disk-failed|disk-damaged|diverged|duplicate-id|majority-lost",
-            cause!~"clock-set|process-frozen|too-many-clients"
+            cause!~"alone|two-ensembles|clock-set|process-frozen|too-many-clients|repeated-elections"
           } == 1
         for: 3m
         labels: { severity: warning }
@@ -59,8 +84,9 @@ groups:
           summary: "{{ $labels.instance }} has reported {{ $labels.cause }} for 3 minutes."
           runbook_url: docs/troubleshooting.md#{{ $labels.cause }}
 
+      # A rollout may stop one leader after the other.
       - alert: VivariumFrequentElections
-        expr: increase(vivarium_elections_total[15m]) > 5
+        expr: increase(vivarium_elections_total[15m]) > 5 unless on (job, namespace) zk_uptime < 15 * 60 * 1000
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has looked for a leader more than 5 times in 15 minutes."

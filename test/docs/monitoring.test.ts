@@ -8,6 +8,8 @@ import { parse } from 'yaml'
 import { catalog, OWN_LABELS } from '../../lib/host/metrics/catalog.js'
 import { Peer } from '../../lib/index.js'
 import { healthCodes } from '../../lib/model/health-causes.js'
+import { at, listOf } from '../integration/members/movable-peers.js'
+import { fixed, joining, type Options, Pods } from '../integration/monitoring/pods.js'
 import { root } from '../support/built.js'
 import { anchorsOf } from './markdown.js'
 
@@ -34,7 +36,7 @@ describe('the dashboard and the alert rules', () => {
     const grouped = expressions.flatMap(each =>
       [...each.matchAll(/by \(([^)]*)\)/g)].flatMap(([, all]) => all!.split(', ')),
     )
-    expect([...OWN_LABELS, 'job', 'instance']).to.include.members([...new Set([...matched, ...grouped])])
+    expect([...OWN_LABELS, 'job', 'namespace', 'instance']).to.include.members([...new Set([...matched, ...grouped])])
   })
 
   it("show every metric of vivarium's own", () => {
@@ -83,6 +85,8 @@ describe('promtool', function () {
     writeFileSync(join(folder!, name), JSON.stringify(content))
     return join(folder!, name)
   }
+  const testRules = (tests: readonly object[]): void =>
+    promtool(['test', 'rules', written('tests.yml', { rule_files: [join(root, 'docs/monitoring/alerts.yml')], tests })])
 
   before(function () {
     if (spawnSync('promtool', ['--version']).error !== undefined) {
@@ -119,10 +123,16 @@ describe('promtool', function () {
       [`${name}_bucket{le="+Inf"}`]: '0+9x60',
     })
     const cause = (code: string) => ({ [`vivarium_health_cause{cause="${code}"}`]: '1x60' })
+    const serving = (instance: string) => ({
+      [`vivarium_info{instance="${instance}"}`]: '1x60',
+      [`vivarium_serving{instance="${instance}"}`]: '1x60',
+    })
     const cases: Record<string, Record<string, string>> = {
-      VivariumPeerDown: { up: '1 0x60', vivarium_info: '1 stale' },
+      VivariumPeerDown: { up: '1 0x60', vivarium_info: '1 stale', ...serving('b') },
       VivariumNotServing: { vivarium_healthy: '0x60' },
+      VivariumEnsembleDown: { vivarium_info: '1 stale', vivarium_serving: '1 stale' },
       VivariumQuorumAtRisk: { zk_synced_followers: '2x60', zk_quorum_size: '5x60' },
+      VivariumSplit: cause('two-ensembles'),
       VivariumBroken: cause('disk-full'),
       VivariumDisturbed: cause('clock-set'),
       VivariumTroubled: cause('wrong-list'),
@@ -137,6 +147,8 @@ describe('promtool', function () {
     expect(Object.keys(cases)).to.have.members(rules.map(({ alert }) => alert))
     const quiet = [
       { up: '0x60', vivarium_healthy: '1x60', vivarium_elections_total: '1x60', vivarium_health_cause: '0x60' },
+      { vivarium_elections_total: '1+1x60', 'zk_uptime{instance="b"}': '60000x60' },
+      { vivarium_quorum_at_risk: '0x45 1x2 0x15' },
       ...[
         [0, 1],
         [2, 3],
@@ -157,7 +169,98 @@ describe('promtool', function () {
     const tests = [
       ...Object.entries(cases).map(([alert, input]) => test(input, [alert])),
       ...quiet.map(input => test(input, [])),
+      test(cause('alone'), ['VivariumSplit']),
+      test(cause('repeated-elections'), ['VivariumDisturbed']),
+      test({ zk_synced_followers: '1x60', zk_quorum_size: '2x60' }, ['VivariumQuorumAtRisk']),
+      // A voter in a crash loop is back for one scrape in four.
+      test({ vivarium_quorum_at_risk: '1 1 1 0 '.repeat(15).trim() }, ['VivariumQuorumAtRisk']),
     ]
-    promtool(['test', 'rules', written('tests.yml', { rule_files: [join(root, 'docs/monitoring/alerts.yml')], tests })])
+    testRules(tests)
+  })
+
+  describe('with the metrics of ensembles (O8)', () => {
+    /** The numbers of the pods whose scrapes fail, or that have left discovery, from minute 10 on. */
+    type Strike = (pods: Pods) => Promise<number[]> | number[]
+    const [RISK, DOWN, NOT_SERVING] = ['VivariumQuorumAtRisk', 'VivariumEnsembleDown', 'VivariumNotServing']
+    const weighted = { 1: { address: at(1), weight: 3 }, 2: at(2), 3: at(3) }
+    const some = (pods: Pods, role: string, count = 1) => pods.inRole(role).slice(0, count)
+    const kill = (pods: Pods, numbers: number[]) => {
+      pods.kill(...numbers)
+      return numbers
+    }
+    const stop = async (pods: Pods, numbers: number[]) => {
+      for (const number of numbers) await pods.of(pods.pod(number).opened!.close())
+      return kill(pods, numbers)
+    }
+    const inMemory = joining({ dataDir: ':memory:' })
+    const states: [string, number, Options, Strike, string[]][] = [
+      ['all run', 3, fixed(), () => [], []],
+      ['all run, with standbys', 5, joining(), () => [], []],
+      ['a lone peer runs', 1, fixed(listOf(1)), () => [], []],
+      ['one of five is down', 5, fixed(listOf(1, 2, 3, 4, 5)), pods => kill(pods, [1]), []],
+      ['a standby has replaced a voter', 4, joining(), pods => kill(pods, some(pods, 'following')), []],
+      ['five are scaled to three', 5, inMemory, pods => stop(pods, [1, 2]), []],
+      ['one of three is down', 3, fixed(), pods => kill(pods, [1]), [RISK]],
+      [
+        'one of three is down, and the leader is not scraped',
+        3,
+        fixed(),
+        pods => [...some(pods, 'leading'), ...kill(pods, some(pods, 'following'))],
+        [RISK],
+      ],
+      ['two of five are down', 5, fixed(listOf(1, 2, 3, 4, 5)), pods => kill(pods, [1, 2]), [RISK]],
+      ['two of three are left in memory', 3, inMemory, pods => stop(pods, [1]), [RISK]],
+      ['one of three is left in memory', 3, inMemory, pods => stop(pods, [1, 2]), [RISK]],
+      ['one voter has most of the weight', 3, fixed(weighted), () => [], [RISK]],
+      [
+        'the followers cannot reach each other',
+        3,
+        fixed(),
+        pods => {
+          const [one, other] = pods.inRole('following')
+          pods.cut([one!], [other!])
+          pods.kill(one!)
+          pods.start(one!)
+          return []
+        },
+        [RISK],
+      ],
+      ['two of three are down', 3, fixed(), pods => kill(pods, [1, 2]), [DOWN, NOT_SERVING]],
+      ['all are down', 3, fixed(), pods => kill(pods, [1, 2, 3]), [DOWN]],
+    ]
+
+    async function scrape(pods: Pods, numbers: readonly number[]): Promise<Map<string, string>> {
+      const texts = numbers.map(number => {
+        const labels = { job: 'shop', instance: `pod-${number}` }
+        return pods.pod(number).opened!.metrics({ format: 'prometheus', labels })
+      })
+      const lines = (await pods.of(Promise.all(texts))).join('').split('\n')
+      const samples = lines.filter(line => /^(vivarium_(info|serving|healthy|quorum)|zk_(synced|quorum))/.test(line))
+      return new Map(samples.map(line => line.split(/ (?=\S+$)/) as [string, string]))
+    }
+
+    for (const [state, size, options, strike, alerts] of states)
+      it(`pages with [${alerts}] if ${state}`, async () => {
+        const [pods, numbers] = [new Pods(), Array.from({ length: size }, (_, index) => index + 1)]
+        await pods.run(numbers, options)
+        await pods.pass(5000)
+        const before = await scrape(pods, numbers)
+        const gone = await strike(pods)
+        await pods.pass(90_000)
+        const after = await scrape(
+          pods,
+          numbers.filter(each => !gone.includes(each)),
+        )
+        pods.end()
+        const values = (series: string) =>
+          `${before.has(series) ? `${before.get(series)}x9` : '_x10'} ${after.has(series) ? `${after.get(series)}x20` : 'stale'}`
+        const input_series = [...new Set([...before.keys(), ...after.keys()])].map(series => ({
+          series,
+          values: values(series),
+        }))
+        const expr = 'group by (alertname) (ALERTS{alertstate="firing", severity="critical"})'
+        const exp_samples = alerts.map(name => ({ labels: `{alertname="${name}"}`, value: 1 }))
+        testRules([{ interval: '1m', input_series, promql_expr_test: [{ expr, eval_time: '20m', exp_samples }] }])
+      })
   })
 })

@@ -10,6 +10,7 @@ export const catalog = {
   vivarium_info: ['gauge', 'Always 1. Its labels name the ensemble and this peer.'],
   vivarium_healthy: ['gauge', '1 while health() is ok.'],
   vivarium_safe_to_stop: ['gauge', '1 while this member can stop without costing the quorum.'],
+  vivarium_quorum_at_risk: ['gauge', '1 while the crash of one more voter could stop writes. 0 for a lone peer.'],
   vivarium_health_cause: ['gauge', '1 while health() reports this cause.'],
   vivarium_serving: ['gauge', '1 while reads are current and writes are accepted.'],
   vivarium_role: ['gauge', '1 for the role of this peer.'],

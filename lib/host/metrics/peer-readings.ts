@@ -11,8 +11,10 @@ import type { HistorySummary } from '../../model/messages/log-summary.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
+import { healthCauses } from '../status/health-report.js'
 import { type LeaderGauges, leaderGauges, type PeerGauges, peerGauges } from '../status/peer-figures.js'
-import type { StatusSource } from '../status/status-report.js'
+import { inspectQuorum } from '../status/safe-to-stop.js'
+import { briefStatus, type StatusSource } from '../status/status-report.js'
 import { type Reading, value } from './readings.js'
 import { TimedRead } from './timed-read.js'
 
@@ -75,6 +77,7 @@ export class PeerReadings {
     yield value('zk_num_alive_connections', counts.clients)
     yield value('zk_outstanding_requests', counts.outstanding)
     yield value('zk_quorum_size', votersOf(status.appliedList).size)
+    if (status.serving) yield value('vivarium_quorum_at_risk', isQuorumAtRisk(host))
     if (space.freeBytes !== undefined) {
       yield value('vivarium_disk_free_bytes', space.freeBytes)
       yield value('vivarium_disk_free_min_bytes', space.freeBytesMin)
@@ -96,6 +99,13 @@ export class PeerReadings {
       if (voters.has(peer))
         yield value('vivarium_member_lag_transactions', entriesAfter(acked, log), { member: String(peer) })
   }
+}
+
+/** A peer that is meant to be the only member has nothing to lose beside itself. */
+function isQuorumAtRisk(host: StatusSource): boolean {
+  if (host.core.status.list.members.length === 1 && (host.options.autopilot?.voters ?? 1) === 1) return false
+  const quorum = inspectQuorum(host, healthCauses(host, briefStatus(host)))
+  return quorum === undefined || quorum.needed.length > 0
 }
 
 function zookeeperGauges(gauges: PeerGauges | LeaderGauges): Reading[] {
