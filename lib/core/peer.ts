@@ -122,6 +122,7 @@ export class PeerCore {
       events: this.#events(),
       epochs: this.#epochs,
       checksums: this.#state.checksums,
+      sessionAges: this.#service.sessionAges,
       damaged: recovered.damage !== undefined,
       requests: this.#service.clients.table,
       ...parts,
@@ -377,6 +378,7 @@ export class PeerCore {
   #onRecovered(list: DynamicConfig): void {
     const reason = 'a recovery has replaced the ensemble'
     this.#members.hearOfRecovery(list)
+    this.#service.sessionAges.forget()
     for (const [, link] of [...this.#links.entries()]) this.#outbox.disconnect(link, reason)
     const parts = { outbox: this.#outbox, epochs: this.#epochs, log: this.#log, replica: this.replica }
     if (votersOf(list).has(this.#self)) logRecovery(list, parts, this.#now.wall)

@@ -21,10 +21,12 @@ import { HandoverPause } from './zab/handover.js'
 import { Leader } from './zab/leader.js'
 import { Learner } from './zab/learner.js'
 import { LocalHealth } from './zab/local-health.js'
+import type { SessionAges } from './zab/session-ages.js'
 import type { ZabEvents } from './zab/zab-events.js'
 
 interface RolesDependencies extends CandidacyDependencies {
   readonly events: ZabEvents
+  readonly sessionAges: SessionAges
   readonly requests: WaitingRequests
 }
 
@@ -407,6 +409,7 @@ export class Roles {
           checksums,
           handoverPause: this.#handoverPause,
           health: this.health,
+          sessionAges: this.#deps.sessionAges,
           options,
           firstStart,
           isUnsynced: voter => this.#heard.get(voter)?.fresh === true,
@@ -428,7 +431,9 @@ export class Roles {
           events,
           epochs,
           checksums,
+          sessionAges: this.#deps.sessionAges,
           options,
+          protocol: links.protocolOf(link),
           repairing: this.candidacy.repairing,
           firstStart: firstStart && this.candidacy.voterStates.firstStart.origins.length > 0,
         },

@@ -27,6 +27,7 @@ import { quorumOf } from './quorum/quorum.js'
 import type { StateMachine } from './state-machine.js'
 import type { Access } from './tree/access.js'
 import type { Leader } from './zab/leader.js'
+import { SessionAges } from './zab/session-ages.js'
 import type { ZabLog } from './zab/zab-log.js'
 
 interface ServiceDependencies {
@@ -46,6 +47,7 @@ interface ServiceDependencies {
 
 export class Service {
   readonly clients: RequestPipeline
+  readonly sessionAges = new SessionAges()
   /** Disk space is low, so requests that need more are refused. */
   storageLow = false
   /** Set while this peer leads and serves. */
@@ -71,6 +73,7 @@ export class Service {
   lead(leader: Leader): void {
     const { self, options, access, outbox, links, log, state, members, random, now } = this.#deps
     invariant(sameZxid(log.applied, log.last), 'a leader applies its whole log before it serves')
+    leader.serve(state.replica.sessions, now().monotonic)
     this.leaderRequests = new LeaderRequests(
       {
         self,
@@ -130,6 +133,7 @@ export class Service {
   }
 
   applied(proposal: Proposal, applied: Applied): void {
+    if (applied.closedSession !== undefined) this.sessionAges.closed(applied.closedSession)
     this.leaderRequests?.applied(proposal, applied.closedSession)
     if (proposal.txn.kind === 'reconfig') this.leaderRequests?.endChange(this.#deps.now())
     this.clients.stages.applied(proposal, applied, this.#deps.now())

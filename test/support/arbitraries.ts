@@ -216,6 +216,18 @@ export const peerMessages: ByKind<PeerMessage> = {
   probe: fc.record({ kind: kind('probe') }),
   probeAck: fc.record({ kind: kind('probeAck'), stalledMs: uint32, diskLow: fc.boolean() }),
   probeRequest: fc.record({ kind: kind('probeRequest'), leader: peerId }),
+  sessionAges: fc.record({
+    kind: kind('sessionAges'),
+    epoch: uint32,
+    ping: uint32,
+    ages: fc.array(fc.tuple(sessionId, uint32), { maxLength: 5 }),
+  }),
+  sessionsTouched: fc.record({
+    kind: kind('sessionsTouched'),
+    ping: uint32,
+    elapsedMs: uint32,
+    sessions: fc.array(sessionId, { maxLength: 5 }),
+  }),
   leaderInfo: fc.record({ kind: kind('leaderInfo'), epoch: uint32 }),
   ackEpoch: fc.record(
     {

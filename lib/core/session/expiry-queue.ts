@@ -4,8 +4,7 @@
  * - A session expires no earlier than its timeout after its last touch (S2), and at most one tick later (S3), if
  *   `expired` is called at least once a tick.
  * - A session is reported once, and then forgotten until it is tracked again.
- * - Each new leader restarts every timeout, since touches sent to its predecessor are lost. So an election expires no
- *   session (S2, S9).
+ * - Each new leader has a new queue. It shortens a timeout by the silence that it inherits (zab/age-relay.ts).
  * ZooKeeper: ExpiryQueue.
  */
 import type { SessionId } from '../../model/ids.js'
@@ -33,11 +32,11 @@ export class ExpiryQueue {
     this.#tickMs = tickMs
   }
 
-  /** Starts or restarts the deadline of this session, with its full timeout, and once `graceMs` more. */
-  track(session: SessionId, timeoutMs: number, now: number, graceMs = 0): void {
+  /** Starts or restarts the deadline of this session, with its timeout, and once `extraMs` more or less. */
+  track(session: SessionId, timeoutMs: number, now: number, extraMs = 0): void {
     this.remove(session)
     this.#checkedAt ??= now
-    const deadline = this.#roundUp(now + timeoutMs + graceMs)
+    const deadline = this.#roundUp(now + timeoutMs + extraMs)
     this.#tracked.set(session, { timeoutMs, deadline })
     this.#enter(session, deadline)
   }

@@ -14,6 +14,7 @@ import type { Outbox } from '../outbox.js'
 import type { PeerPhase } from '../peer-status.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { Quorum } from '../quorum/quorum.js'
+import { AgeRelay, type KnownSessions } from './age-relay.js'
 import { Divergence } from './divergence.js'
 import type { EpochKeeper } from './epochs.js'
 import { Handover, type HandoverPause } from './handover.js'
@@ -24,6 +25,7 @@ import type { Leadership, LeadershipDependencies } from './leadership.js'
 import { LearnerProgress } from './learner-progress.js'
 import { Liveness, PING_NUMBER_MAX, Silence } from './liveness.js'
 import type { LocalHealth } from './local-health.js'
+import type { SessionAges } from './session-ages.js'
 import type { StateChecksums } from './state-checksums.js'
 import type { ZabEvents } from './zab-events.js'
 import type { ZabLog } from './zab-log.js'
@@ -31,6 +33,7 @@ import type { ZabLog } from './zab-log.js'
 interface LeaderDependencies extends LeadershipDependencies {
   readonly handoverPause: HandoverPause
   readonly health: LocalHealth
+  readonly sessionAges: SessionAges
   readonly options: ProtocolOptions
 }
 
@@ -45,6 +48,7 @@ export class Leader implements Leadership {
   readonly reconfigurable: boolean
   readonly isUnsynced: (voter: PeerId) => boolean
   readonly learners = new Map<PeerId, LearnerProgress>()
+  readonly ageRelay: AgeRelay
   epoch = 0
   phase: PeerPhase = 'discovery'
   established = false
@@ -79,7 +83,8 @@ export class Leader implements Leadership {
     this.reconfigurable = deps.reconfigurable
     this.isUnsynced = deps.isUnsynced
     this.#establishBy = now + deps.options.initLimitTicks * deps.options.tickMs
-    this.#liveness = new Liveness(this, deps.options, now)
+    this.ageRelay = new AgeRelay(this, deps.sessionAges, deps.options.tickMs)
+    this.#liveness = new Liveness(this, this.ageRelay, deps.options, now)
     this.#silence = new Silence(this, deps.options, now)
     this.#handover = new Handover(this, deps.handoverPause, deps.health, deps.options)
     this.#discovery = new LeaderDiscovery(this, this.#liveness)
@@ -103,10 +108,17 @@ export class Leader implements Leadership {
     this.#discovery.start()
   }
 
+  /** This leader has applied its whole log, and takes over these sessions. */
+  serve(sessions: KnownSessions, now: number): void {
+    this.ageRelay.start(sessions, this.#liveness.number, now)
+    this.#liveness.serve(now)
+  }
+
   /** Handles LEARNERINFO, which may have arrived while this peer was still looking. */
   join(peer: PeerId, link: LinkId, info: LearnerInfo, now: number): void {
     const learner = new LearnerProgress(peer, link, info.role, info.acceptedEpoch, now)
     this.learners.set(peer, learner)
+    this.ageRelay.sendCopy(learner)
     this.#discovery.onLearnerInfo(learner)
   }
 
@@ -149,14 +161,14 @@ export class Leader implements Leadership {
         this.#activateObservers()
         return true
       case 'pong':
-        if (learner.pong === 0) this.#liveness.pingSoon(now)
-        if (message.number > learner.pong) learner.pong = message.number
-        learner.pongAt = now
-        this.events.touched(message.touched)
-        this.#liveness.onPong(now)
+        this.#liveness.onPong(learner, message, now)
         this.#discovery.onPong(now)
         this.#advance()
         if (message.mark !== undefined) this.#divergence.onChecksum(learner, message.mark)
+        return true
+      case 'sessionAges':
+        if (learner.stage !== 'invited') return false
+        this.ageRelay.onReport(learner.peer, message)
         return true
       case 'probeAck':
         if (!this.established) return false
@@ -270,6 +282,7 @@ export class Leader implements Leadership {
     this.#ended = true
     for (const learner of this.learners.values()) this.outbox.disconnect(learner.link, reason)
     this.learners.clear()
+    this.ageRelay.end()
     this.log.keepsLongTail = false
   }
 

@@ -17,6 +17,12 @@ type LearnerStage = 'joined' | 'invited' | 'accepted' | 'streaming' | 'streamed'
 
 const order: readonly LearnerStage[] = ['joined', 'invited', 'accepted', 'streaming', 'streamed', 'synced', 'active']
 
+export interface ReceivedPong {
+  readonly number: number
+  readonly at: number
+  readonly relayedBy: number
+}
+
 /** The leader's state for one learner on one link. ZooKeeper: LearnerHandler; etcd's Raft: Progress. */
 export class LearnerProgress {
   readonly peer: PeerId
@@ -40,9 +46,13 @@ export class LearnerProgress {
   pong = 0
   /** Monotonic time at which that answer arrived. */
   pongAt = 0
+  /** The ping that a quorum must answer before that pong renews leases. It relays the touches (age-relay.ts). */
+  relayedBy = 0
   /** The last pong from which it may renew its leases, and a later one that arrived too late for that (liveness.ts). */
   timelyPong = 0
-  latePong: { readonly number: number; readonly at: number } | undefined
+  latePong: ReceivedPong | undefined
+  /** Whether it has a copy of the ages of the sessions. Undefined until this leader has sent one, or withdrawn it. */
+  hasAges: boolean | undefined
   /** Its local health, as it answered this leader's last probe. */
   health: ProbeAck | undefined
   /** The last zxid at which its digest matched the leader's, and the first at which it did not (Z31). */

@@ -13,12 +13,14 @@ import { silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, OperationNumber, PeerId } from '../../model/ids.js'
 import type { MemberRole } from '../../model/members/ensemble-config.js'
 import type { NewLeader, PeerMessage, SnapshotBegin } from '../../model/messages/messages.js'
+import { SESSION_AGES_SINCE } from '../../model/messages/peer-protocol.js'
 import type { Proposal } from '../../model/messages/txn.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../model/zxid.js'
 import type { Outbox } from '../outbox.js'
 import type { PeerPhase } from '../peer-status.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { EpochKeeper } from './epochs.js'
+import type { SessionAges } from './session-ages.js'
 import type { StateChecksums } from './state-checksums.js'
 import type { ZabEvents } from './zab-events.js'
 import type { ZabLog } from './zab-log.js'
@@ -43,7 +45,10 @@ interface LearnerDependencies {
   readonly events: ZabEvents
   readonly epochs: EpochKeeper
   readonly checksums: StateChecksums
+  readonly sessionAges: SessionAges
   readonly options: ProtocolOptions
+  /** The version of the peer protocol on the link. */
+  readonly protocol: number
   /** This peer's log is damaged. It syncs as an observer, then rejoins in its own role (election/vote.ts). */
   readonly repairing?: boolean
   /** The ensemble bootstraps from the data of an origin, so the promise of an unsynced voter counts (Z29). */
@@ -59,6 +64,7 @@ export class Learner {
   readonly #events: ZabEvents
   readonly #epochs: EpochKeeper
   readonly #checksums: StateChecksums
+  readonly #ages: SessionAges
   readonly #options: ProtocolOptions
   readonly #repairing: boolean
   readonly #firstStart: boolean
@@ -72,6 +78,8 @@ export class Learner {
   #acked: Zxid | undefined
   /** The commit point at UPTODATE. */
   #upToDate: Zxid | undefined
+  /** The copy of the ages of the sessions is from this leader. */
+  #hasAges = false
   #caughtUp = false
   #suspended = false
   #ended = false
@@ -89,6 +97,9 @@ export class Learner {
     this.#log = log
     this.#link = link
     this.#heardAt = now
+    this.#ages = deps.sessionAges
+    // An older leader renews leases and relays no touches. An unsynced voter may have its copy from a deposed leader.
+    if (deps.protocol < SESSION_AGES_SINCE || deps.epochs.fresh) this.#ages.forget()
   }
 
   get epoch(): number {
@@ -160,6 +171,14 @@ export class Learner {
       case 'ping':
         this.lagging = message.lagging
         this.#onPing(message.number, message.heard)
+        return true
+      case 'sessionAges':
+        // The leader of an earlier epoch is refused at LEADERINFO. Its copy must not replace a later one.
+        this.#hasAges = message.epoch > 0 && message.epoch >= this.#epochs.accepted
+        if (this.#hasAges || message.epoch === 0) this.#ages.replace(message)
+        return true
+      case 'sessionsTouched':
+        if (this.#hasAges) this.#ages.update(message)
         return true
       case 'diverged':
         return this.#onDiverged(message.judged)
@@ -244,6 +263,7 @@ export class Learner {
   }
 
   #ackEpoch(counted: boolean): void {
+    if (counted && !this.#hasAges && this.#ages.epoch > 0) this.#outbox.send(this.#link!, this.#ages.toMessage())
     this.#outbox.send(this.#link!, {
       kind: 'ackEpoch',
       currentEpoch: this.#epochs.current,

@@ -6,15 +6,18 @@
  * - A ping tells a learner from which of its pongs it may renew its leases. That pong has arrived at most
  *   `pongDelayMsMax` after this peer provably still led. The next leader adds that time to every session's timeout, so
  *   those leases end before it can expire their sessions (S15).
- * - Only an established leader renews leases. Until then, the log of its predecessor may still win, with their expiry.
+ * - Only a leader that serves renews leases. Until then, the log of its predecessor may still win, with their expiry.
+ * - A touch after a long silence renews a lease only once a quorum knows of it (age-relay.ts).
  */
 import { silenceReasons } from '../../model/health-causes.js'
-import type { PeerId } from '../../model/ids.js'
+import type { PeerId, SessionId } from '../../model/ids.js'
+import type { Pong } from '../../model/messages/messages.js'
 import { pongDelayMsMax } from '../../model/tree/session-record.js'
 import type { ProtocolOptions } from '../protocol-options.js'
+import type { AgeRelay } from './age-relay.js'
 import { LaggingMembers } from './lagging-members.js'
 import type { Leadership } from './leadership.js'
-import type { LearnerProgress } from './learner-progress.js'
+import type { LearnerProgress, ReceivedPong } from './learner-progress.js'
 
 /**
  * A ping's number has 32 bits on the wire, and constant syncs use them up in days. The leader steps down at this
@@ -27,6 +30,7 @@ const NO_EARLY_PINGS_FROM = 150
 export class Liveness {
   readonly #lagging: LaggingMembers
   readonly #leadership: Leadership
+  readonly #relay: AgeRelay
   readonly #intervalMs: number
   readonly #soonMs: number
   /** A tick after the election. */
@@ -35,6 +39,10 @@ export class Liveness {
   #number = 0
   #nextAt: number
   #confirmed = 0
+  /** The first ping since this leader serves. No lease is renewed before a quorum has answered it. */
+  #servesFrom = Number.POSITIVE_INFINITY
+  /** When a touch last caused an early ping. */
+  #hurriedAt = Number.NEGATIVE_INFINITY
   /** A sync waits for the round after the one in flight. */
   #wanted = false
   /** The time at which the last ping that a quorum has answered was sent. */
@@ -42,7 +50,8 @@ export class Liveness {
   /** The send time of each ping that no quorum has answered yet. */
   readonly #sentAt = new Map<number, number>()
 
-  constructor(leadership: Leadership, { tickMs, probeTimeoutMs }: ProtocolOptions, now: number) {
+  constructor(leadership: Leadership, relay: AgeRelay, { tickMs, probeTimeoutMs }: ProtocolOptions, now: number) {
+    this.#relay = relay
     this.#leadership = leadership
     this.#lagging = new LaggingMembers(leadership, tickMs)
     this.#intervalMs = tickMs / 2
@@ -94,8 +103,28 @@ export class Liveness {
     this.#nextAt = Math.min(this.#nextAt, now + Math.max(this.#soonMs, Math.ceil(spacingMs)))
   }
 
-  onPong(now: number): void {
+  /** This leader serves, and relays touches from its next ping on. */
+  serve(now: number): void {
+    this.#servesFrom = this.#number + 1
+    this.pingSoon(now)
+  }
+
+  onPong(learner: LearnerProgress, { number, touched }: Pong, now: number): void {
+    const needsRelay = touched.some(session => this.#relay.needsRelay(session, now))
+    const mayHurry = needsRelay && now >= this.#hurriedAt + this.#intervalMs
+    if (mayHurry) this.#hurriedAt = now
+    const awaitsFirstRenewal = learner.timelyPong === 0 && this.#number >= this.#servesFrom
+    if (mayHurry || awaitsFirstRenewal || learner.pong === 0) this.pingSoon(now)
+    learner.pong = Math.max(learner.pong, number)
+    learner.pongAt = now
+    learner.relayedBy = Math.max(learner.relayedBy, this.#number + (needsRelay ? 1 : 0))
+    this.#touch(touched)
     this.#count(now)
+  }
+
+  #touch(sessions: readonly SessionId[]): void {
+    for (const session of sessions) this.#relay.touch(session)
+    this.#leadership.events.touched(sessions)
   }
 
   /**
@@ -114,7 +143,8 @@ export class Liveness {
     this.#wanted = false
     this.#nextAt = now + this.#intervalMs
     const { learners, outbox, events } = this.#leadership
-    events.touched(events.takeTouches(this.#number))
+    this.#touch(events.takeTouches(this.#number))
+    this.#relay.relay(this.#number, now)
     this.#lagging.review(now)
     const { lagging } = this
     for (const learner of learners.values()) {
@@ -128,14 +158,16 @@ export class Liveness {
 
   /** The last pong from which the learner may renew its leases. A late one waits until a later ping is confirmed. */
   heardFrom(learner: LearnerProgress): number {
-    if (!this.#leadership.established) return 0
-    const timelyUntil = this.#quorumAt + this.#pongDelayMsMax
-    if (learner.latePong !== undefined && learner.latePong.at <= timelyUntil) {
+    if (this.#confirmed < this.#servesFrom) return 0
+    const renews = ({ at, relayedBy }: ReceivedPong): boolean =>
+      at <= this.#quorumAt + this.#pongDelayMsMax && relayedBy <= this.#confirmed
+    if (learner.latePong !== undefined && renews(learner.latePong)) {
       learner.timelyPong = learner.latePong.number
       learner.latePong = undefined
     }
-    if (learner.pongAt <= timelyUntil) learner.timelyPong = learner.pong
-    else learner.latePong ??= { number: learner.pong, at: learner.pongAt }
+    const last = { number: learner.pong, at: learner.pongAt, relayedBy: learner.relayedBy }
+    if (renews(last)) learner.timelyPong = last.number
+    else learner.latePong ??= last
     return Math.min(learner.timelyPong, this.#confirmed)
   }
 
@@ -158,7 +190,8 @@ export class Liveness {
         this.#quorumAt = at
         this.#sentAt.delete(sent)
       }
-      if (this.#leadership.established) events.pinged(number)
+      this.#relay.confirmed(number)
+      if (number >= this.#servesFrom) events.pinged(number)
       if (this.#wanted && this.#confirmed === this.#number) this.ping(now)
       return
     }

@@ -19,6 +19,7 @@ import { asBuffer, CborReader } from './cbor-reader.js'
 import { CborWriter } from './cbor-writer.js'
 import {
   readChoice,
+  readGroups,
   readIdentities,
   readPeerId,
   readRefusalCode,
@@ -377,6 +378,40 @@ const messages = new UnionCodec<PeerMessage>({
     items: 1,
     write: (writer, message) => writer.uint(message.leader),
     read: reader => ({ kind: 'probeRequest', leader: readPeerId(reader) }),
+  },
+  sessionAges: {
+    type: 28,
+    items: 3,
+    write(writer, message) {
+      writer.uint(message.epoch)
+      writer.uint(message.ping)
+      writer.array(3 * message.ages.length)
+      for (const [session, ms] of message.ages) {
+        writeSession(writer, session)
+        writer.uint(ms)
+      }
+    },
+    read: reader => ({
+      kind: 'sessionAges',
+      epoch: reader.uint(),
+      ping: reader.uint(),
+      ages: readGroups(reader, 3, () => [readSession(reader), reader.uint()] as const),
+    }),
+  },
+  sessionsTouched: {
+    type: 29,
+    items: 3,
+    write(writer, message) {
+      writer.uint(message.ping)
+      writer.uint(message.elapsedMs)
+      writeSessions(writer, message.sessions)
+    },
+    read: reader => ({
+      kind: 'sessionsTouched',
+      ping: reader.uint(),
+      elapsedMs: reader.uint(),
+      sessions: readSessions(reader),
+    }),
   },
 })
 

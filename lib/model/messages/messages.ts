@@ -152,6 +152,24 @@ export interface Pong {
   /** This learner's latest state checksum (Z31). */
   readonly mark?: StateChecksum
 }
+/**
+ * How long each session has been silent under a leader (zab/session-ages.ts).
+ * learner → leader, before ACKEPOCH: my copy. leader → learner: replace your copy.
+ */
+export interface SessionAgesMessage {
+  readonly kind: 'sessionAges'
+  /** The leader that wrote the copy, and its ping at the last change. Epoch 0: there is no copy. */
+  readonly epoch: number
+  readonly ping: number
+  readonly ages: readonly (readonly [session: SessionId, ms: number])[]
+}
+/** leader → voter, before a ping: all sessions are older by `elapsedMs`, and then these were touched. */
+export interface SessionsTouched {
+  readonly kind: 'sessionsTouched'
+  readonly ping: number
+  readonly elapsedMs: number
+  readonly sessions: readonly SessionId[]
+}
 /** learner → leader: are you alive? leader → voter: how would you do as the leader? */
 export interface Probe {
   readonly kind: 'probe'
@@ -235,6 +253,8 @@ export type PeerMessage =
   | Commit
   | Ping
   | Pong
+  | SessionAgesMessage
+  | SessionsTouched
   | Probe
   | ProbeAck
   | ProbeRequest

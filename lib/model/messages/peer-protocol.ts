@@ -9,13 +9,16 @@ import type { ForwardableRequest } from './request.js'
 import type { Txn } from './txn.js'
 
 export const PROTOCOL_LOWEST = 1
-export const PROTOCOL_HIGHEST = 6
+export const PROTOCOL_HIGHEST = 7
 
 /** The first version that supports dynamic configuration. */
 export const DYNAMIC_CONFIG_SINCE = 5
 
 /** The first version whose peers answer probes. */
 export const PROBES_SINCE = 6
+
+/** The first version whose leaders relay the touches of sessions to the voters. */
+export const SESSION_AGES_SINCE = 7
 
 /** The version for each kind. It is a function where the value's fields decide. */
 type Since<U extends { readonly kind: string }> = {
@@ -86,6 +89,8 @@ export const messageVersions = {
   probe: { since: PROBES_SINCE },
   probeAck: { since: PROBES_SINCE },
   probeRequest: { since: PROBES_SINCE },
+  sessionAges: { since: SESSION_AGES_SINCE },
+  sessionsTouched: { since: SESSION_AGES_SINCE },
 } as const
 
 /** Leaders of this version and later accept the writes of local sessions, which only the client's own peer knows. */

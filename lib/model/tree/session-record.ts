@@ -18,6 +18,11 @@ export function leaseMs(timeoutMs: number): number {
   return timeoutMs * (1 - CLOCK_DRIFT_MAX)
 }
 
+/** The usual time between two heartbeats of a client. A new leader does not count that much of a session's silence. */
+export function heartbeatMs(timeoutMs: number): number {
+  return timeoutMs / 3
+}
+
 /** How late a pong may be and still renew leases at once. A new leader gives each session that much more time. */
 export function pongDelayMsMax(tickMs: number): number {
   return tickMs / 4

@@ -19,6 +19,7 @@ import { OwnerChecker } from './owners.js'
 import { ReconfigurationChecker } from './reconfiguration.js'
 import { RecoveryChecker } from './recovery.js'
 import { SessionChecker } from './sessions.js'
+import { Silences } from './silences.js'
 import { StallChecker } from './stalls.js'
 import { StateChecker } from './state.js'
 
@@ -33,6 +34,7 @@ export function makeCheckers(world: World): { readonly all: readonly Check[]; re
   const ledger = new Ledger(world)
   world.observe(ledger)
   const calls = new CallChecker(ledger)
+  const silences = new Silences(ledger)
   const all: Check[] = [
     calls,
     calls.lifetimes,
@@ -46,9 +48,9 @@ export function makeCheckers(world: World): { readonly all: readonly Check[]; re
     new LinkChecker(ledger),
     new StateChecker(ledger),
     new AttachmentChecker(ledger, calls.model),
-    new SessionChecker(ledger),
+    new SessionChecker(ledger, silences),
     new OwnerChecker(ledger),
-    new LeaseChecker(ledger),
+    new LeaseChecker(ledger, silences),
     new DeposedChecker(ledger),
     new StatChecker(ledger),
     new StallChecker(ledger),

@@ -2,16 +2,18 @@
  * S15: a lease ends before its session can expire, however soon the leader is replaced. Two bounds meet at a quarter
  * of a tick after a leader was established:
  * - No earlier leader renews a lease from a later time.
- * - That leader counts the timeout of no inherited session from an earlier time.
+ * - That leader counts the timeout of no inherited session from an earlier time, less the silence that it may inherit.
+ *   That is no more than the time since the lease was renewed, and a heartbeat less than silences.ts allows.
  * owners.ts checks the result (C16). Timeouts are rounded up to a tick, so most breaches of a bound do not show there.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
 import type { PeerId, SessionId } from '../../../lib/model/ids.js'
-import { leaseMs } from '../../../lib/model/tree/session-record.js'
+import { heartbeatMs, leaseMs, type SessionRecord } from '../../../lib/model/tree/session-record.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { WorldObserver } from '../world/world.js'
 import type { Leadership, Ledger, LedgerListener } from './ledger.js'
+import type { Silences } from './silences.js'
 import { Violation } from './violation.js'
 
 /** How many times faster than another a clock may run (faults/clock-faults.ts). */
@@ -23,12 +25,13 @@ interface Takeover {
   readonly epoch: number
   /** The clock of each peer when the leader was established. */
   readonly clocks: ReadonlyMap<PeerId, number>
-  /** The timeouts of the sessions that it has inherited. */
+  /** For each session that it has inherited, the part of the timeout that must pass under this leader. */
   readonly inherited: ReadonlyMap<SessionId, number>
 }
 
 export class LeaseChecker implements WorldObserver, LedgerListener {
   readonly #ledger: Ledger
+  readonly #silences: Silences
   readonly #marginMs: number
   /** The oldest first. */
   readonly #takeovers: Takeover[] = []
@@ -36,7 +39,8 @@ export class LeaseChecker implements WorldObserver, LedgerListener {
   readonly #joined = new Map<PeerId, number>()
   #hasDrifted = false
 
-  constructor(ledger: Ledger) {
+  constructor(ledger: Ledger, silences: Silences) {
+    this.#silences = silences
     this.#ledger = ledger
     this.#marginMs = ledger.world.protocol.tickMs / 4
     ledger.world.observe(this)
@@ -48,8 +52,21 @@ export class LeaseChecker implements WorldObserver, LedgerListener {
     this.#takeovers.push({
       epoch,
       clocks: new Map([...world.peers.values()].map(({ id, clock }) => [id, clock.monotonic(world.now)])),
-      inherited: new Map([...ref.sessions.all()].map(({ session, timeoutMs }) => [session, timeoutMs])),
+      inherited: new Map([...ref.sessions.all()].map(each => [each.session, each.timeoutMs - this.#silentMs(each)])),
     })
+  }
+
+  #silentMs({ session, timeoutMs }: SessionRecord): number {
+    const { world } = this.#ledger
+    // A touch that follows a relayed one within the margin is not relayed.
+    let silentMs = this.#silences.of(session) + this.#marginMs - heartbeatMs(timeoutMs)
+    for (const { embedded, attached, session: held, peer } of world.clients.all) {
+      if (!embedded || !attached || held?.id !== session || !peer?.core?.replica.sessions.has(session)) continue
+      const now = peer.clock.monotonic(world.now)
+      const renewedAt = (peer.core.heldUntil(session, now) ?? Number.NEGATIVE_INFINITY) - leaseMs(held.timeoutMs)
+      silentMs = Math.min(silentMs, (now - renewedAt + ROUNDING_MS) * (this.#hasDrifted ? DRIFT_RATIO_MAX : 1))
+    }
+    return Math.max(0, silentMs)
   }
 
   stepped(peer: SimulatedPeer, _input: Input, { monotonic }: Now, effects: readonly Effect[]): void {
@@ -86,13 +103,13 @@ export class LeaseChecker implements WorldObserver, LedgerListener {
 
   #expires(leader: PeerId, epoch: number, session: SessionId, monotonic: number): void {
     const takeover = this.#takeovers.findLast(each => each.epoch === epoch)
-    const timeoutMs = takeover?.inherited.get(session)
-    if (timeoutMs === undefined) return
+    const leftMs = takeover?.inherited.get(session)
+    if (leftMs === undefined) return
     const ledMs = monotonic - takeover!.clocks.get(leader)!
-    if (ledMs < timeoutMs + this.#marginMs)
+    if (ledMs < leftMs + this.#marginMs)
       throw new Violation(
         'S15',
-        `peer ${leader} expires session ${session} of ${timeoutMs} ms after leading ${ledMs} ms`,
+        `peer ${leader} expires session ${session} with ${leftMs} ms left after leading ${ledMs} ms`,
       )
   }
 }

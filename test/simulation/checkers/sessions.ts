@@ -1,20 +1,22 @@
-/** S2: a leader expires no session early, by its own clock. */
+/** S2: a leader expires no session early, by its own clock and those of its predecessors. */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
 import type { PeerId, SessionId } from '../../../lib/model/ids.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { WorldObserver } from '../world/world.js'
 import { type Committed, type Ledger, type LedgerListener, leads } from './ledger.js'
+import type { Silences } from './silences.js'
 import { Violation } from './violation.js'
 
 export class SessionChecker implements WorldObserver, LedgerListener {
   readonly #ledger: Ledger
   readonly #timeouts = new Map<SessionId, number>()
-  /** When each leader was established, and when it last heard of each session, by its own clock. */
-  readonly #ledSince = new Map<PeerId, number>()
+  readonly #silences: Silences
+  /** When each leader last heard of each session, by its own clock. */
   readonly #heard = new Map<PeerId, Map<SessionId, number>>()
 
-  constructor(ledger: Ledger) {
+  constructor(ledger: Ledger, silences: Silences) {
+    this.#silences = silences
     this.#ledger = ledger
     ledger.world.observe(this)
     ledger.listen(this)
@@ -34,13 +36,10 @@ export class SessionChecker implements WorldObserver, LedgerListener {
       }
     }
     if (!leads(status)) {
-      this.#ledSince.delete(peer.id)
+      this.#heard.delete(peer.id)
       return
     }
-    if (!this.#ledSince.has(peer.id)) {
-      this.#ledSince.set(peer.id, monotonic)
-      this.#heard.set(peer.id, new Map())
-    }
+    if (!this.#heard.has(peer.id)) this.#heard.set(peer.id, new Map())
     const heard = this.#heard.get(peer.id)!
     if (input.kind !== 'message') return
     const { message } = input
@@ -50,9 +49,9 @@ export class SessionChecker implements WorldObserver, LedgerListener {
 
   #expires(peer: PeerId, session: SessionId, monotonic: number): void {
     const timeoutMs = this.#timeouts.get(session) ?? 0
-    const since = this.#ledSince.get(peer) ?? monotonic
-    const heardAt = Math.max(since, this.#heard.get(peer)?.get(session) ?? 0)
-    if (monotonic - heardAt >= timeoutMs) return
-    throw new Violation('S2', `peer ${peer} expires session ${session} after ${monotonic - heardAt} ms of ${timeoutMs}`)
+    const heardAt = this.#heard.get(peer)?.get(session)
+    const silentMs = heardAt === undefined ? this.#silences.of(session) : monotonic - heardAt
+    if (silentMs >= timeoutMs) return
+    throw new Violation('S2', `peer ${peer} expires session ${session} after ${silentMs} ms of ${timeoutMs}`)
   }
 }

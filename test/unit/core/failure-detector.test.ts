@@ -70,6 +70,8 @@ describe('the failure detector', () => {
 
   it('sends nothing at rest, and wakes no learner', () => {
     const ensemble = new Ensemble()
+    // The early pings of a new leader move the heartbeat.
+    ensemble.pass(1000)
     for (let seconds = 0; seconds < 30; seconds++) {
       const wakeAt = ensemble.peer(1).wakeAt
       ensemble.pass(wakeAt - ensemble.time - 1)

@@ -36,6 +36,8 @@ interface LeaderHandle extends Proposer {
   readonly confirmedPing: number
   readonly lastProposed: Zxid
   readonly committed: Zxid
+  /** Carries the silence of sessions from one leader to the next. */
+  readonly ageRelay: { touch(session: SessionId): void; inheritedMs(session: SessionRecord): number }
 }
 
 interface LeaderRequestsDependencies extends Omit<PrepareDependencies, 'proposer'> {
@@ -74,8 +76,10 @@ export class LeaderRequests implements Submission {
     this.#prepare = new PrepareStage({ ...deps, proposer: deps.leader }, now)
     this.#expiry = new ExpiryQueue(deps.options.tickMs)
     const graceMs = pongDelayMsMax(deps.options.tickMs)
-    for (const { session, timeoutMs } of deps.replica.sessions.all())
-      this.#expiry.track(session, timeoutMs, now.monotonic, graceMs)
+    for (const record of deps.replica.sessions.all()) {
+      const extraMs = graceMs - deps.leader.ageRelay.inheritedMs(record)
+      this.#expiry.track(record.session, record.timeoutMs, now.monotonic, extraMs)
+    }
     this.#reaper = new Reaper(deps.replica.tree, deps.ages, deps.options, now.monotonic)
     this.#members = deps.members
     // An ensemble with data waits for its operator, because no earlier release can read a log with a configuration.
@@ -112,7 +116,7 @@ export class LeaderRequests implements Submission {
     const { session, cxid } = request
     const span = this.#spans.begin(from, request)
     if (this.#denied.refuses(from, request)) return this.#refuse(from, request, span, 'SESSION_MOVED')
-    this.#expiry.touch(session, now.monotonic)
+    this.touch(session, now)
     if (request.request.kind !== 'sync') {
       const before = this.#leader.lastProposed
       const code = this.#prepare.take(from, request as ForwardedWrite, now)
@@ -151,7 +155,7 @@ export class LeaderRequests implements Submission {
   }
 
   revalidateFor(from: PeerId, revalidate: Revalidate, now: Now): void {
-    if (this.#recordOf(revalidate) !== undefined) this.#expiry.touch(revalidate.session, now.monotonic)
+    if (this.#recordOf(revalidate) !== undefined) this.touch(revalidate.session, now)
     this.#revalidations.push({ from, revalidate, proof: this.#leader.proof(now.monotonic) })
     this.advanced()
   }
@@ -166,6 +170,7 @@ export class LeaderRequests implements Submission {
 
   touch(session: SessionId, now: Now): void {
     this.#expiry.touch(session, now.monotonic)
+    this.#leader.ageRelay.touch(session)
   }
 
   /** Called in every step, so at least once per heartbeat, as the expiry queue requires. */
@@ -197,7 +202,10 @@ export class LeaderRequests implements Submission {
     this.#prepare.committed(proposal.zxid)
     this.#spans.applied(proposal)
     const { txn } = proposal
-    if (txn.kind === 'createSession') this.#prepare.opened(txn.session)
+    if (txn.kind === 'createSession') {
+      this.#prepare.opened(txn.session)
+      this.#leader.ageRelay.touch(txn.session)
+    }
     if (closed !== undefined) {
       this.#expiry.remove(closed)
       this.#prepare.closed(closed)

@@ -8,12 +8,14 @@ import { HandoverPause } from '../../../../lib/core/zab/handover.js'
 import { Leader } from '../../../../lib/core/zab/leader.js'
 import { Learner } from '../../../../lib/core/zab/learner.js'
 import { LocalHealth } from '../../../../lib/core/zab/local-health.js'
+import { SessionAges } from '../../../../lib/core/zab/session-ages.js'
 import { StateChecksums } from '../../../../lib/core/zab/state-checksums.js'
 import type { ZabEvents } from '../../../../lib/core/zab/zab-events.js'
 import { ZabLog } from '../../../../lib/core/zab/zab-log.js'
 import type { LinkId, OperationNumber, PeerId, SessionId } from '../../../../lib/model/ids.js'
 import type { MemberRole } from '../../../../lib/model/members/ensemble-config.js'
 import type { PeerMessage } from '../../../../lib/model/messages/messages.js'
+import { PROTOCOL_HIGHEST } from '../../../../lib/model/messages/peer-protocol.js'
 import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import { EMPTY_DIGEST, type StateDigest } from '../../../../lib/model/tree/digest.js'
 import { ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.js'
@@ -52,6 +54,7 @@ export class ZabWorld {
   readonly reported: string[] = []
   readonly log: ZabLog
   readonly epochs: EpochKeeper
+  readonly sessionAges = new SessionAges()
   readonly checksums = new StateChecksums(4)
   /** If false, the log is too long to be applied at once. */
   applies = true
@@ -102,7 +105,7 @@ export class ZabWorld {
     }
   }
 
-  learner(role: MemberRole = 'participant', of: { leader: number; link: number; firstStart?: boolean } = BY): Learner {
+  learner(role: MemberRole = 'participant', of: { leader: number; link: number; firstStart?: boolean; protocol?: number } = BY): Learner {
     const setup = {
       leader: peer(of.leader),
       role,
@@ -110,7 +113,9 @@ export class ZabWorld {
       events: this.events,
       epochs: this.epochs,
       checksums: this.checksums,
+      sessionAges: this.sessionAges,
       options: defaultProtocolOptions,
+      protocol: of.protocol ?? PROTOCOL_HIGHEST,
       firstStart: of.firstStart ?? true,
     }
     return new Learner(setup, this.log, link(of.link), 0)
@@ -135,6 +140,7 @@ export class ZabWorld {
         checksums,
         handoverPause,
         health: this.health,
+        sessionAges: this.sessionAges,
         options: defaultProtocolOptions,
         firstStart,
         reconfigurable: false,

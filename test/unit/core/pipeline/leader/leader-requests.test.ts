@@ -45,6 +45,7 @@ class World {
         void proposals.push({ zxid: at, previous: last(), session: by, cxid, time, txn }),
       proof: () => world.confirmedPing + 1,
       stepDown() {},
+      ageRelay: { touch() {}, inheritedMs: () => 0 },
       get confirmedPing() {
         return world.confirmedPing
       },
