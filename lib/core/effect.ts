@@ -60,8 +60,10 @@ export type Effect =
       readonly upTo: Zxid
       readonly as: 'proposal' | 'inform'
     }
-  /** Send the last checkpoint (`snapshotBegin`, chunks, `snapshotEnd`), then the log after it as in `sendHistory`. */
-  | { readonly kind: 'sendSnapshot'; readonly link: LinkId; readonly upTo: Zxid; readonly as: 'proposal' | 'inform' }
+  /** Send no more of that log on a link that stays open. */
+  | { readonly kind: 'stopHistory'; readonly link: LinkId }
+  /** Send the last checkpoint (`snapshotBegin`, chunks, `snapshotEnd`). `syncStreamEnded` reports its zxid. */
+  | { readonly kind: 'sendSnapshot'; readonly link: LinkId }
   /** Store the chunks that follow `begin` on `link`. Switch to them at `snapshotEnd`. */
   | {
       readonly kind: 'installSnapshot'

@@ -1,6 +1,7 @@
 /**
  * The role state machine: looking → leading | following | observing → looking. ZooKeeper: QuorumPeer.run.
- * - A role inherits nothing from the previous one, whose links are closed and whose storage operations have completed.
+ * - A role inherits nothing from the previous one, whose storage operations have completed. Its links are closed, by
+ *   the learner if that is receiving a snapshot.
  * - A peer casts its vote only when its storage queue is empty (E6).
  * - Every change is announced to all linked members, so the last notification on a live link is always current.
  */
@@ -364,7 +365,7 @@ export class Roles {
       this.#willNotLead(heard)
     ) {
       this.#wasOutvoted = true
-      role.learner.leave(`peer ${peer} is not going to lead`)
+      role.learner.leaveAfterSnapshot(`peer ${peer} is not going to lead`)
     }
     if (this.#isOvertakenBy(heard)) {
       const reason = `peer ${heard.leader} leads a later epoch`

@@ -175,7 +175,7 @@ export class PeerParts implements EffectTargets {
       linked: (peer, link, protocol) => push({ kind: 'linked', peer, link, protocol }),
       unlinked: (peer, link) => {
         this.snapshots.linkClosed(link)
-        this.logSender.linkClosed(link)
+        this.logSender.stop(link)
         push({ kind: 'unlinked', peer, link })
       },
       message: (link, message) => push({ kind: 'message', link, message }),

@@ -21,7 +21,7 @@ export interface EffectTargets {
   readonly links: Pick<Links, 'send' | 'disconnect'>
   readonly log: Pick<LogWriter, 'submit'>
   readonly checkpointer: Pick<Checkpointer, 'submit'>
-  readonly logSender: Pick<LogSender, 'sendHistory' | 'sendSnapshot'>
+  readonly logSender: Pick<LogSender, 'sendHistory' | 'sendSnapshot' | 'stop'>
   readonly channels: Pick<LocalChannels, 'perform'>
   readonly feeds: Pick<SubtreeFeeds, 'followed' | 'applied'>
   /** Undefined without `historyKept`. */
@@ -81,6 +81,9 @@ export function perform(effect: Effect, targets: EffectTargets): void {
       return
     case 'sendHistory':
       targets.logSender.sendHistory(effect)
+      return
+    case 'stopHistory':
+      targets.logSender.stop(effect.link)
       return
     case 'sendSnapshot':
       meters?.roles.sending('snapshot')

@@ -112,6 +112,7 @@ export class LeaderSynchronization {
 
   onSyncStreamEnded(learner: LearnerProgress, reached: Zxid): void {
     if (learner.stage !== 'streaming') return
+    learner.snapshot &&= 'sent'
     learner.sent = reached
     this.#join(learner)
   }
@@ -160,8 +161,19 @@ export class LeaderSynchronization {
 
   #sendSnapshot(learner: LearnerProgress): void {
     learner.stage = 'streaming'
-    const as = learner.votes ? 'proposal' : 'inform'
-    this.#leadership.outbox.put({ kind: 'sendSnapshot', link: learner.link, upTo: this.#target(learner), as })
+    learner.snapshot = 'sending'
+    this.#leadership.outbox.put({ kind: 'sendSnapshot', link: learner.link })
+  }
+
+  /**
+   * The leadership has ended. A checkpoint is committed whichever peer leads, so a learner still gets the rest of its
+   * snapshot, and then closes the link. Otherwise frequent elections would begin a long transfer again and again.
+   */
+  dismiss(learner: LearnerProgress, reason: string): void {
+    const { outbox } = this.#leadership
+    const { link, snapshot, stage } = learner
+    if (snapshot === undefined || learner.has('synced')) outbox.disconnect(link, reason)
+    else if (snapshot === 'sent' && stage === 'streaming') outbox.put({ kind: 'stopHistory', link })
   }
 
   onAckNewLeader(learner: LearnerProgress): void {

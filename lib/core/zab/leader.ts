@@ -277,10 +277,10 @@ export class Leader implements Leadership {
     this.events.roleEnded(reason)
   }
 
-  /** Disconnects all learners. Called by roles.ts when the role ends. */
+  /** Dismisses all learners. Called by roles.ts when the role ends. */
   end(reason: string): void {
     this.#ended = true
-    for (const learner of this.learners.values()) this.outbox.disconnect(learner.link, reason)
+    for (const learner of this.learners.values()) this.#synchronization.dismiss(learner, reason)
     this.learners.clear()
     this.ageRelay.end()
     this.log.keepsLongTail = false

@@ -30,6 +30,8 @@ export class LearnerProgress {
   readonly role: MemberRole
   readonly acceptedEpoch: number
   stage: LearnerStage = 'joined'
+  /** The state of its snapshot, if it gets one. `sent`: the host has handed the last chunk to the link. */
+  snapshot: 'sending' | 'sent' | undefined
   /** The end of its log as the leader knows it: first what the learner reported, then what was sent to it. */
   sent: Zxid = ZERO
   /** The end of its durable log, as it has acknowledged. Meaningful from `synced` on. */

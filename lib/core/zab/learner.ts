@@ -82,6 +82,8 @@ export class Learner {
   #hasAges = false
   #caughtUp = false
   #suspended = false
+  /** Why this peer leaves when its snapshot is complete. */
+  #leavesFor: string | undefined
   #ended = false
 
   constructor(deps: LearnerDependencies, log: ZabLog, link: LinkId, now: number) {
@@ -227,6 +229,7 @@ export class Learner {
   tick(now: number): void {
     const limit = this.established ? this.#options.syncLimitTicks : this.#options.initLimitTicks
     if (now - this.#heardAt > limit * this.#options.tickMs) this.leave(silenceReasons.leader)
+    if (this.#leavesFor !== undefined && !this.#log.installing) this.leave(this.#leavesFor)
     this.#catchUp()
   }
 
@@ -239,6 +242,12 @@ export class Learner {
     if (this.#ended) return
     this.#ended = true
     this.#events.roleEnded(reason)
+  }
+
+  /** The other peer does not lead. It still sends the rest of a snapshot, which is as good as its successor's. */
+  leaveAfterSnapshot(reason: string): void {
+    if (this.#log.installing && this.#stage === 'syncing') this.#leavesFor = reason
+    else this.leave(reason)
   }
 
   /** Disconnects from the leader. Called by roles.ts when the role ends. */

@@ -1,9 +1,9 @@
 /**
- * Streams the log, or the last checkpoint and then the log, to a learner: effects sendHistory and sendSnapshot.
+ * Streams the log or the last checkpoint to a learner: effects sendHistory and sendSnapshot.
  *
  * - Memory is bounded by the connection's buffer, because the stream waits for `drained`. It ends with its link.
  * - A voter's stream continues to the end of the durable log. An observer's stream never passes `upTo`.
- * - At the end the core gets the last zxid sent. It joins the learner to the broadcast in that same step.
+ * - At the end the core gets the last zxid sent. It asks for the rest, or joins the learner to the broadcast.
  */
 import type { Effect } from '../../core/effect.js'
 import type { Input } from '../../core/input.js'
@@ -39,18 +39,15 @@ export class LogSender {
   }
 
   sendHistory(effect: HistoryEffect): void {
-    this.#start(effect.link, () => this.#history(effect, effect.after))
+    this.#start(effect.link, () => this.#history(effect))
   }
 
   sendSnapshot(effect: SnapshotEffect): void {
-    this.#start(effect.link, async () => {
-      const base = await this.#snapshot(effect.link)
-      return base === undefined ? undefined : this.#history(effect, base)
-    })
+    this.#start(effect.link, () => this.#snapshot(effect.link))
   }
 
   /** Ends the stream to this link, if there is one, before its next message. */
-  linkClosed(link: LinkId): void {
+  stop(link: LinkId): void {
     this.#streaming.delete(link)
   }
 
@@ -97,7 +94,7 @@ export class LogSender {
     }
   }
 
-  async #history({ link, upTo, as }: Omit<HistoryEffect, 'kind' | 'after'>, after: Zxid): Promise<Zxid | undefined> {
+  async #history({ link, after, upTo, as }: HistoryEffect): Promise<Zxid | undefined> {
     let reached = after
     for (;;) {
       // Requested before reading. Otherwise a group commit during the reading would be missed.

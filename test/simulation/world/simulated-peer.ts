@@ -266,7 +266,9 @@ export class SimulatedPeer {
       case 'checkpoint':
         return this.disk.submitCheckpoint(effect)
       case 'sendHistory':
-        return this.#streams.sendHistory(effect, effect.after)
+        return this.#streams.sendHistory(effect)
+      case 'stopHistory':
+        return this.#streams.end(effect.link)
       case 'sendSnapshot':
         return this.#streams.sendSnapshot(effect)
       case 'attached':

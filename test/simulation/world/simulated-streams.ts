@@ -6,7 +6,7 @@
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { LinkId } from '../../../lib/model/ids.js'
-import { isAfter, isAtMost, type Zxid } from '../../../lib/model/zxid.js'
+import { isAfter, isAtMost } from '../../../lib/model/zxid.js'
 import type { SimulatedPeer } from './simulated-peer.js'
 import type { World } from './world.js'
 
@@ -44,11 +44,12 @@ export class SimulatedStreams {
     this.#world.after(this.#world.streamDelayMs(), () => {
       if (this.#tokens.get(effect.link) !== token) return
       network.send(effect.link, { kind: 'snapshotImage', image })
-      this.sendHistory(effect, zxid)
+      this.end(effect.link)
+      this.#peer.receive({ kind: 'syncStreamEnded', link: effect.link, zxid })
     })
   }
 
-  sendHistory({ link, upTo, as }: Omit<HistoryEffect, 'kind' | 'after'>, after: Zxid): void {
+  sendHistory({ link, after, upTo, as }: HistoryEffect): void {
     const { disk } = this.#peer
     const token = this.#begin(link)
     let reached = after

@@ -127,7 +127,7 @@ describe('divergence', () => {
     leader.onCheckpointed(op(99), zxid(1, 8))
     expect(w.effects(), 'of another checkpoint').to.deep.equal([])
     leader.onCheckpointed((checkpoint as { op: ReturnType<typeof op> }).op, zxid(1, 8))
-    expect(w.effects()).to.deep.equal([{ kind: 'sendSnapshot', link: 13, upTo: zxid(1, 8), as: 'proposal' }])
+    expect(w.effects()).to.deep.equal([{ kind: 'sendSnapshot', link: 13 }])
   })
 
   for (const [entries, last, expected] of [

@@ -127,7 +127,7 @@ describe('history sender', () => {
     room = false
     sender.sendHistory({ kind: 'sendHistory', link, after: ZERO, upTo: at(3), as: 'proposal' })
     await settle()
-    sender.linkClosed(link)
+    sender.stop(link)
     drain!()
     await sender.close()
     expect(sentZxids()).to.deep.equal([1])
@@ -136,12 +136,12 @@ describe('history sender', () => {
 
   it('does not report the end of a stream whose link closed while it read', async () => {
     sender.sendHistory({ kind: 'sendHistory', link, after: at(1), upTo: at(1), as: 'proposal' })
-    sender.linkClosed(link)
+    sender.stop(link)
     await sender.close()
     expect(inputs).to.deep.equal([])
   })
 
-  it('sends a snapshot, then the log that follows it', async () => {
+  it('sends a snapshot, and reports its zxid', async () => {
     grow(4)
     let closed = 0
     snapshot = {
@@ -156,12 +156,12 @@ describe('history sender', () => {
         closed++
       },
     }
-    sender.sendSnapshot({ kind: 'sendSnapshot', link, upTo: at(3), as: 'proposal' })
+    sender.sendSnapshot({ kind: 'sendSnapshot', link })
     await until('ended', () => inputs.length === 1)
-    expect(sentZxids()).to.deep.equal(['snapshotBegin', 'snapshotChunk', 'snapshotChunk', 'snapshotEnd', 3, 4])
+    expect(sentZxids()).to.deep.equal(['snapshotBegin', 'snapshotChunk', 'snapshotChunk', 'snapshotEnd'])
     expect(sent[0]).to.deep.equal({ kind: 'snapshotBegin', zxid: at(2), time: 9, digest: { high: 1, low: 2 } })
     expect(closed).to.equal(1)
-    expect(inputs).to.deep.equal([{ kind: 'syncStreamEnded', link, zxid: at(4) }])
+    expect(inputs).to.deep.equal([{ kind: 'syncStreamEnded', link, zxid: at(2) }])
   })
 
   it('closes the link when the entries are gone, and fails the peer when they cannot be read (D2)', async () => {
