@@ -46,8 +46,8 @@ export const protocolNumbers = {
   slowLeaderMs: { min: 0, max: 60_000, byDefault: 200 },
   /** How often the leader looks for unused containers and TTL znodes. @default 60_000 */
   containerCheckIntervalMs: { min: 1, max: DAY_MS, byDefault: 60_000, cfg: 'znode.container.checkIntervalMs' },
-  /** How many of them it deletes in a minute. @default 10_000 */
-  containerMaxPerMinute: { min: 1, max: 1_000_000, byDefault: 10_000, cfg: 'znode.container.maxPerMinute' },
+  /** The most of them that it deletes in a minute. Below that, its pace follows their number. @default 1_000_000 */
+  containerMaxPerMinute: { min: 1, max: 1_000_000, byDefault: 1_000_000, cfg: 'znode.container.maxPerMinute' },
   /** The age at which a container that never had a child is deleted; 0 for never. @default 0 */
   containerNeverUsedMs: {
     min: 0,

@@ -80,7 +80,9 @@ export class LeaderRequests implements Submission {
       const extraMs = graceMs - deps.leader.ageRelay.inheritedMs(record)
       this.#expiry.track(record.session, record.timeoutMs, now.monotonic, extraMs)
     }
-    this.#reaper = new Reaper(deps.replica.tree, deps.ages, deps.options, now.monotonic)
+    this.#reaper = new Reaper(deps.replica.tree, deps.ages, deps.options, now, message =>
+      deps.outbox.report('warn', message),
+    )
     this.#members = deps.members
     // An ensemble with data waits for its operator, because no earlier release can read a log with a configuration.
     const isNew = sameZxid(deps.leader.lastProposed, ZERO) && deps.lowestProtocol() >= DYNAMIC_CONFIG_SINCE

@@ -1,6 +1,7 @@
 /**
  * Finds unused containers and TTL znodes for the leader to delete.
- * - It scans the paths of `tree.reapable` once per interval, in slices, and limits the deletions per minute.
+ * - It scans the paths of `tree.reapable` once per interval, in slices, at a pace that follows their number.
+ * - A new leader scans at once, so the scans go on while leaders keep changing.
  * - A container is unused when it had children and has none, or never had any for `containerNeverUsedMs`.
  * - A TTL znode is unused when it has no children and its data are older than its TTL, by this peer's monotonic clock
  *   (tree/lifetime-ages.ts).
@@ -10,6 +11,7 @@
 
 import type { ReapRequest } from '../../../model/messages/request.js'
 import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../../model/tree/znode.js'
+import type { Now } from '../../input.js'
 import type { ProtocolOptions } from '../../protocol-options.js'
 import type { DataTree } from '../../tree/data-tree.js'
 import type { LifetimeAges } from '../../tree/lifetime-ages.js'
@@ -22,51 +24,76 @@ export type ReaperOptions = Pick<
 const MINUTE_MS = 60_000
 /** The time between two slices of a scan. */
 const PAUSE_MS = 100
-/** The number of paths in one slice. */
+/** The paths that one slice examines, and those that it may delete, unless the scan would then take too long. */
 const SLICE = 1000
+const REAPED_PER_SLICE = 16
 
 export class Reaper {
   readonly #tree: DataTree
   readonly #ages: LifetimeAges
   readonly #options: ReaperOptions
+  readonly #warn: (message: string) => void
   readonly #pauseMs: number
-  readonly #reapedPerSlice: number
+  readonly #reapedPerSliceMax: number
   /** The paths that the current scan has not reached. The set may change meanwhile. */
   #ahead: Iterator<string> | undefined
-  #scannedAt: number
+  /** The paths per slice with which the current scan ends in half an interval. */
+  #pace = 0
+  /** When the next scan is due. */
+  #scanAt: number
   #nextAt: number
 
-  constructor(tree: DataTree, ages: LifetimeAges, options: ReaperOptions, now: number) {
+  constructor(tree: DataTree, ages: LifetimeAges, options: ReaperOptions, now: Now, warn: (message: string) => void) {
     this.#tree = tree
     this.#ages = ages
     this.#options = options
+    this.#warn = warn
     const { containerMaxPerMinute, containerCheckIntervalMs } = options
     this.#pauseMs = Math.max(PAUSE_MS, Math.ceil(MINUTE_MS / containerMaxPerMinute))
-    this.#reapedPerSlice = Math.max(1, Math.floor((this.#pauseMs * containerMaxPerMinute) / MINUTE_MS))
-    this.#scannedAt = now
-    this.#nextAt = now + containerCheckIntervalMs
+    this.#reapedPerSliceMax = Math.max(1, Math.floor((this.#pauseMs * containerMaxPerMinute) / MINUTE_MS))
+    const { size } = tree.reapable
+    this.#scanAt = now.monotonic + (size === 0 ? containerCheckIntervalMs : 0)
+    this.#nextAt = this.#scanAt
+    if (size <= SLICE) return
+    // Leaders that each last less than a scan must not all examine the same paths.
+    this.#ahead = tree.reapable.values()
+    for (let skipped = (Math.floor(now.wall / PAUSE_MS) * SLICE) % size; skipped > 0; skipped--) this.#ahead.next()
   }
 
   /** Returns each path once per scan. The caller proposes the deletions. */
   due(now: number): readonly ReapRequest[] {
     if (now < this.nextAt) return []
+    const { containerCheckIntervalMs: intervalMs } = this.#options
     if (this.#ahead === undefined) {
       this.#ahead = this.#tree.reapable.values()
-      this.#scannedAt = now
+      this.#scanAt = now + intervalMs
+      this.#pace = 0
     }
+    this.#pace = Math.max(this.#pace, Math.ceil((2 * this.#pauseMs * this.#tree.reapable.size) / intervalMs))
+    const reapedMax = Math.min(this.#reapedPerSliceMax, Math.max(REAPED_PER_SLICE, this.#pace))
+    const seenMax = Math.max(SLICE, reapedMax)
     const found: ReapRequest[] = []
-    for (let seen = 0; seen < SLICE && found.length < this.#reapedPerSlice; seen++) {
+    this.#nextAt = now + this.#pauseMs
+    for (let seen = 0; seen < seenMax && found.length < reapedMax; seen++) {
       const next = this.#ahead.next()
       if (next.done) {
         this.#ahead = undefined
-        this.#nextAt = Math.max(this.#scannedAt + this.#options.containerCheckIntervalMs, now + this.#pauseMs)
+        this.#nextAt = Math.max(this.#scanAt, this.#nextAt)
         return found
       }
       const mzxid = this.#outOfUse(next.value, now)
       if (mzxid !== undefined) found.push({ kind: 'reap', path: next.value, mzxid })
     }
-    this.#nextAt = now + this.#pauseMs
+    if (found.length === this.#reapedPerSliceMax && now >= this.#scanAt + MINUTE_MS) this.#warnOfBacklog(now)
     return found
+  }
+
+  #warnOfBacklog(now: number): void {
+    this.#scanAt = now
+    this.#warn(
+      `the leader cannot delete unused containers and TTL znodes as fast as they come: the tree has ` +
+        `${this.#tree.reapable.size}. Raise containerMaxPerMinute, which is ${this.#options.containerMaxPerMinute}.`,
+    )
   }
 
   get nextAt(): number {

@@ -105,7 +105,10 @@ export class ZabWorld {
     }
   }
 
-  learner(role: MemberRole = 'participant', of: { leader: number; link: number; firstStart?: boolean; protocol?: number } = BY): Learner {
+  learner(
+    role: MemberRole = 'participant',
+    of: { leader: number; link: number; firstStart?: boolean; protocol?: number } = BY,
+  ): Learner {
     const setup = {
       leader: peer(of.leader),
       role,

@@ -1,5 +1,6 @@
 import { expect } from 'chai'
 import { Reaper, type ReaperOptions } from '../../../../../lib/core/pipeline/leader/reaper.js'
+import { defaultProtocolOptions } from '../../../../../lib/core/protocol-options.js'
 import { DataTree } from '../../../../../lib/core/tree/data-tree.js'
 import { LifetimeAges } from '../../../../../lib/core/tree/lifetime-ages.js'
 import type { TreeChange } from '../../../../../lib/model/messages/watch-event.js'
@@ -12,13 +13,16 @@ const FAR = 4_000_000_000_000
 class World {
   readonly tree = new DataTree()
   readonly ages = new LifetimeAges(this.tree, 0)
+  readonly warnings: string[] = []
   counter = 0
   now = 0
   reaper: Reaper | undefined
 
   lead(options: Partial<ReaperOptions> = {}): void {
     const all = { containerCheckIntervalMs: 1000, containerMaxPerMinute: 10_000, containerNeverUsedMs: 0, ...options }
-    this.reaper = new Reaper(this.tree, this.ages, all, this.now)
+    this.reaper = new Reaper(this.tree, this.ages, all, { monotonic: this.now, wall: FAR + this.now }, message =>
+      this.warnings.push(message),
+    )
   }
 
   /** The creation time is wrong on purpose, because the reaper must not use the wall clock. */
@@ -145,6 +149,41 @@ describe('reaper', () => {
     for (let n = 0; n < 10_000; n++) idle.create(`/${n}`, ttlSentinel(60_000))
     expect(idle.reaper!.due(1000)).to.deep.equal([])
     expect(idle.reaper!.nextAt).to.equal(1100)
+  })
+
+  it('keeps up with 400 unused paths a second by default, in slices of twice that rate', () => {
+    const world = new World()
+    world.lead(defaultProtocolOptions)
+    let [most, mostAtOnce] = [0, 0]
+    for (let ms = 100; ms <= 150_000; ms += 100) {
+      for (let n = 0; n < 40; n++) world.create(`/${ms}-${n}`, ttlSentinel(1))
+      mostAtOnce = Math.max(mostAtOnce, world.until(ms).length)
+      most = Math.max(most, world.tree.reapable.size)
+    }
+    expect(most, 'the paths of one interval').to.be.at.most(24_000)
+    expect(mostAtOnce).to.be.at.most(80)
+    expect(world.warnings).to.deep.equal([])
+  })
+
+  it('warns once a minute while containerMaxPerMinute holds it back', () => {
+    const world = new World()
+    world.lead({ containerMaxPerMinute: 600 })
+    for (let n = 0; n < 5000; n++) world.create(`/${n}`, ttlSentinel(1))
+    world.until(150_000)
+    expect(world.warnings).to.have.lengthOf(2)
+    expect(world.warnings[0]).to.include('Raise containerMaxPerMinute, which is 600')
+  })
+
+  it('reaches every path although each leader lasts less than a scan', () => {
+    const world = new World()
+    for (let n = 0; n < 50_000; n++) world.create(`/${n}`, ttlSentinel(n % 1000 === 999 ? 1 : 3_600_000))
+    const reaped: string[] = []
+    for (let term = 0; term < 20; term++) {
+      world.now += 500
+      world.lead(defaultProtocolOptions)
+      reaped.push(...world.until(world.now + 1500))
+    }
+    expect(reaped).to.have.lengthOf(50)
   })
 
   it('costs nothing while there is no such znode', () => {
