@@ -1,4 +1,5 @@
 /** The composition root: chooses the storage (LevelDB or memory) and the core. Loads only what the options need. */
+import { hostname } from 'node:os'
 import { PeerCore } from './core/peer.js'
 import { followListedPorts } from './host/members/listed-client-ports.js'
 import { openHost } from './host/open-peer.js'
@@ -51,6 +52,7 @@ async function openMember(resolved: ResolvedPeerOptions, opener: string): Promis
   const admin = adminOptions && (await import('./zookeeper/words/admin-server.js'))
   const autopilot = resolved.autopilot && (await import('./host/members/autopilot.js'))
   const host = await openHost(resolved, storage, (initial, now) => new PeerCore(initial, now))
+  host.hostname = hostname()
   await host.openEndpoint(healthLog(host, resolved))
   await host.parts.commitPoint.replayed
   await autopilot?.startAutopilot(host, resolved)

@@ -55,6 +55,7 @@ export class PeerHost implements StatusSource {
   autopilot: AutopilotReport | undefined
   /** Set by autopilot, which is also an endpoint. It outlasts the others while the peer closes. */
   departure: (Departure & Endpoint) | undefined
+  hostname: string | undefined
   /** Set by join/recovery/ while the members that answer can form no quorum. It then calls `publish`. */
   loss: Loss | undefined
   /** Set by a peer with `join` that has no leader: the voters whose data its last probe has shown to be gone. */

@@ -14,6 +14,7 @@ import type { Reading } from './metrics/readings.js'
 import type { ResolvedPeerOptions } from './options/peer-options.js'
 import type { PeerHost } from './peer-host.js'
 import { reportHealth } from './status/health-report.js'
+import { isQuorumAtRisk } from './status/inspector.js'
 import type { Inspected, Question } from './status/peer-inspection.js'
 import { reportStatus, type StatusReport } from './status/status-report.js'
 
@@ -82,7 +83,13 @@ export class LocalPeer implements RunningPeer {
     this.#options = options
     this.#endpoints = endpoints
     const port = () => endpoints.clientPort?.view
-    this.#readings = new PeerReadings({ host, clock: options.clock, port, descriptors: openDescriptors })
+    this.#readings = new PeerReadings({
+      host,
+      clock: options.clock,
+      port,
+      descriptors: openDescriptors,
+      isQuorumAtRisk: () => isQuorumAtRisk(host),
+    })
   }
 
   addresses(): Addresses {

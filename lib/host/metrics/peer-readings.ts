@@ -11,10 +11,8 @@ import type { HistorySummary } from '../../model/messages/log-summary.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
-import { healthCauses } from '../status/health-report.js'
 import { type LeaderGauges, leaderGauges, type PeerGauges, peerGauges } from '../status/peer-figures.js'
-import { inspectQuorum } from '../status/safe-to-stop.js'
-import { briefStatus, type StatusSource } from '../status/status-report.js'
+import type { StatusSource } from '../status/status-report.js'
 import { type Reading, value } from './readings.js'
 import { TimedRead } from './timed-read.js'
 
@@ -27,6 +25,7 @@ export interface PortCounts {
 interface PeerReadingsDependencies {
   readonly host: StatusSource & { readonly logger: Logger }
   readonly clock: Pick<Clock, 'now' | 'schedule'>
+  readonly isQuorumAtRisk: () => boolean
   /** Undefined without a client port. */
   readonly port: () => PortCounts | undefined
   /** Undefined if the operating system does not report them. */
@@ -77,7 +76,7 @@ export class PeerReadings {
     yield value('zk_num_alive_connections', counts.clients)
     yield value('zk_outstanding_requests', counts.outstanding)
     yield value('zk_quorum_size', votersOf(status.appliedList).size)
-    if (status.serving) yield value('vivarium_quorum_at_risk', isQuorumAtRisk(host))
+    if (status.serving) yield value('vivarium_quorum_at_risk', this.#dependencies.isQuorumAtRisk())
     if (space.freeBytes !== undefined) {
       yield value('vivarium_disk_free_bytes', space.freeBytes)
       yield value('vivarium_disk_free_min_bytes', space.freeBytesMin)
@@ -99,13 +98,6 @@ export class PeerReadings {
       if (voters.has(peer))
         yield value('vivarium_member_lag_transactions', entriesAfter(acked, log), { member: String(peer) })
   }
-}
-
-/** A peer that is meant to be the only member has nothing to lose beside itself. */
-function isQuorumAtRisk(host: StatusSource): boolean {
-  if (host.core.status.list.members.length === 1 && (host.options.autopilot?.voters ?? 1) === 1) return false
-  const quorum = inspectQuorum(host, healthCauses(host, briefStatus(host)))
-  return quorum === undefined || quorum.needed.length > 0
 }
 
 function zookeeperGauges(gauges: PeerGauges | LeaderGauges): Reading[] {

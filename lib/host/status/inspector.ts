@@ -18,6 +18,7 @@ import {
   ROWS_MAX,
   type Rows,
 } from '../../model/messages/inspection.js'
+import { RELEASE } from '../../model/release.js'
 import { type Acl, type Identity, Permission, TRUSTED } from '../../model/tree/acl.js'
 import { joinPath, parentOf } from '../../model/tree/path.js'
 import {
@@ -99,6 +100,13 @@ export function reportForOthers(peer: StatusSource): InspectedMember {
   return { ...report, links, roles: report.roles.slice(-ROLES_SENT_MAX) }
 }
 
+/** Whether the crash of one voter could stop writes. A peer that is meant to be the only member needs no redundancy. */
+export function isQuorumAtRisk(peer: StatusSource): boolean {
+  if (peer.core.status.list.members.length === 1 && (peer.options.autopilot?.voters ?? 1) === 1) return false
+  const quorum = inspectQuorum(peer, reportHealth(peer).causes)
+  return quorum === undefined || quorum.needed.length > 0
+}
+
 function inspectMember(peer: StatusSource): InspectedMember {
   const { id, ensemble, state, role, serving, leader, epoch, members, clients } = reportStatus(peer)
   const { replica, counts, leadership, status } = peer.core
@@ -107,6 +115,7 @@ function inspectMember(peer: StatusSource): InspectedMember {
   const acked = new Map(leadership?.learners.map(learner => [learner.peer, formatZxid(learner.acked)]))
   return {
     ...{ id, ensemble, state, role, serving, leader, epoch, clients },
+    ...{ host: peer.hostname, release: RELEASE },
     applied: formatZxid(replica.zxid),
     znodes: replica.tree.size,
     sessions: replica.sessions.size,

@@ -151,6 +151,8 @@ export interface StatusSource {
     readonly meters: Pick<Meters, 'read' | 'activity'> | undefined
   }
   readonly clientCount: number
+  /** For display only. Undefined in a simulation. */
+  readonly hostname: string | undefined
   /** The damage that was found at startup. It may have been repaired since. */
   readonly damage: string | undefined
   /** The error that the application's logger threw. */

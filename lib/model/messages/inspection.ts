@@ -65,6 +65,9 @@ export interface Activity {
 export interface InspectedMember {
   readonly id: number
   readonly ensemble: string
+  /** The name of its machine or pod, and its version of vivarium. Releases up to 0.3 omit both. */
+  readonly host?: string | undefined
+  readonly release?: string | undefined
   readonly state: string
   readonly role: string
   readonly serving: boolean

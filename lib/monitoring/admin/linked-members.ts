@@ -11,6 +11,8 @@ export class LinkedMembers {
   readonly #clock: Pick<Clock, 'now' | 'wall' | 'schedule'>
   /** The last known roles, by id. They keep a member on the time line after it has gone. */
   readonly #roles = new Map<number, readonly RoleChange[]>()
+  /** The last known hosts, by id. An operator needs them most when a member is down. */
+  readonly #hosts = new Map<number, string | undefined>()
   #completedAt = Number.NEGATIVE_INFINITY
 
   constructor(clock: Pick<Clock, 'now' | 'wall' | 'schedule'>) {
@@ -37,7 +39,9 @@ export class LinkedMembers {
       if (!listed.has(id)) this.#roles.delete(id)
       else if (!answers.some(answer => answer.id === id)) answers.push(this.#gone(id, roles))
     }
-    return answers
+    for (const { report } of answers) if (report !== undefined) this.#hosts.set(report.id, report.host)
+    for (const id of this.#hosts.keys()) if (listed.size > 0 && !listed.has(id)) this.#hosts.delete(id)
+    return answers.map(answer => (answer.id === undefined ? answer : { ...answer, host: this.#hosts.get(answer.id) }))
   }
 
   async #fetch(ask: () => Promise<Inspections['others']>): Promise<Inspections['others']['reports']> {

@@ -30,6 +30,8 @@ export const CALL_TIMEOUT_MS = 10_000
 
 /** The result of querying one member. */
 export interface MemberAnswer {
+  /** The host of its last report. */
+  readonly host?: string | undefined
   /** Undefined until the member has reported it. Apache ZooKeeper never does. */
   readonly id: number | undefined
   readonly report: InspectedMember | undefined

@@ -51,6 +51,7 @@ function isReport(value: unknown): boolean {
     roles: all(change => hasShape(change, { at: isNumber, role: isString, epoch: isNumber }, {})),
   }
   return hasShape(value, required, {
+    ...{ host: isString, release: isString },
     quorum: quorum => hasShape(quorum, { voters: ids, caughtUp: ids, needed: ids }, {}),
     activity: each => hasShape(each, { logged: numbers, answered: numbers, sumMs: numbers, maxMs: numbers }, {}),
   })

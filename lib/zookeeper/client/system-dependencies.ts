@@ -7,7 +7,13 @@ import { silentLogger } from '../../platform/logger.js'
 import { systemRandom } from '../../platform/random.js'
 import type { ConnectTlsOptions } from './connect-options.js'
 import { tlsContexts } from './tls-context.js'
-import type { Endpoint, SocketHandlers, WireDependencies, WireSocket } from './wire-dependencies.js'
+import {
+  CLOSED_BY_SERVER,
+  type Endpoint,
+  type SocketHandlers,
+  type WireDependencies,
+  type WireSocket,
+} from './wire-dependencies.js'
 
 /** @throws BAD_OPTIONS for keys and certificates that cannot be read */
 export function systemDependencies(tls: ConnectTlsOptions | undefined, logger = silentLogger): WireDependencies {
@@ -73,7 +79,7 @@ function reasonOf({ code, library, reason, message }: SocketError): string {
 }
 
 function wired(socket: Socket, opened: 'connect' | 'secureConnect', handlers: SocketHandlers): WireSocket {
-  let why = 'the server has closed the connection'
+  let why: string = CLOSED_BY_SERVER
   const ready = (): void => handlers.opened()
   const data = (bytes: Uint8Array): void => handlers.data(bytes)
   const closed = (): void => handlers.closed(why)

@@ -22,6 +22,7 @@ import type { ConnectError } from './handshake.js'
 import { Heartbeat } from './heartbeat.js'
 import { type ClientState, ServerSearch } from './server-search.js'
 import { fenceFormerConnections } from './session-fence.js'
+import { CLOSED_BY_SERVER } from './wire-dependencies.js'
 
 interface Dialect {
   readonly send: Send
@@ -93,7 +94,7 @@ export class WireAttachment implements ChannelAttachment {
     const { lease, servers, deps, options } = this.#state
     const { connection, endpoint, grant } = opened
     if (!lease.heard(deps.clock.now())) return this.#end(LEASE_EXPIRED, 'SESSION_EXPIRED')
-    if (connection.isClosed) return this.#end('the server has closed the connection')
+    if (connection.isClosed) return this.#end(CLOSED_BY_SERVER)
     const dialect = dialectOf(opened, event => this.#deliver(() => this.#receiver.event(event)))
     this.#opened = opened
     this.#dialect = dialect
@@ -150,7 +151,9 @@ export class WireAttachment implements ChannelAttachment {
     if (code === 'SESSION_EXPIRED') lease.expired()
     this.#deliver(() => {
       const what = code === 'SESSION_EXPIRED' ? 'session' : 'connection'
-      if (wasAlive) options.logger.warn(`the client has lost its ${what}`, { server: this.#server, why })
+      // Each restart of a server does that. The search warns if no other server answers.
+      const level = why === CLOSED_BY_SERVER ? 'info' : 'warn'
+      if (wasAlive) options.logger[level](`the client has lost its ${what}`, { server: this.#server, why })
       this.#receiver.detached(code)
     })
     this.#stop()

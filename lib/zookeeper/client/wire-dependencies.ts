@@ -8,6 +8,9 @@ export type Endpoint =
   | { readonly host: string; readonly address: string; readonly port: number }
   | { readonly path: string }
 
+/** The reason of `closed` after an orderly end of the connection. */
+export const CLOSED_BY_SERVER = 'the server has closed the connection'
+
 /** None is called before `dial` has returned, and none after `closed` or `close`. */
 export interface SocketHandlers {
   /** The connection is established, including the TLS handshake if there is one. */

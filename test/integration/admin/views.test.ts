@@ -1,4 +1,7 @@
 /** The admin page's views of an ensemble: in the process, with a peer in a thread, and by `vivarium admin`. */
+import { readFileSync } from 'node:fs'
+import { hostname } from 'node:os'
+import { join } from 'node:path'
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { type AuditEvent, connect, digestOf, type Peer, READ_ACL_UNSAFE, text } from '../../../lib/index.js'
@@ -6,6 +9,7 @@ import type { InspectedMember } from '../../../lib/model/messages/inspection.js'
 import type { Answers, EnsembleView, LockView } from '../../../lib/monitoring/admin/page/answers.js'
 import { ensembleView } from '../../../lib/monitoring/admin/views/ensemble-view.js'
 import { Lock, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
+import { root } from '../../support/built.js'
 import { RunningCommand, vivarium } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
 import { cleanUp, later, openPeers, outcomeOf, Site, serve, serversOf, TOKEN } from './served.js'
@@ -87,11 +91,18 @@ describe('the views of the admin page', function () {
     await sites[0]!.viewWhere('activity', ({ steps }) =>
       steps.some(step => step.writesPerSecond > 0 && step.meanMs! > 0),
     )
+    const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+    const { members } = await sites[0]!.view('ensemble')
+    expect(
+      members.map(({ host, release }) => [host, release]),
+      'see lib/model/release.ts',
+    ).to.deep.equal(peers.map(() => [hostname(), version]))
     await peers[2]!.close()
-    await sites[0]!.viewWhere(
+    const after = await sites[0]!.viewWhere(
       'ensemble',
       view => `${view.quorum?.needed} ${view.members[2]!.clients}` === '1,2 undefined',
     )
+    expect(after.members[2]!.host).to.equal(hostname())
   })
 
   it('have the history of a znode within its ACL, and restore nothing over an unseen value', async () => {
@@ -110,7 +121,7 @@ describe('the views of the admin page', function () {
     expect((await site.view('history', { path: '/zookeeper/config' })).rows).to.deep.equal([])
   })
 
-  it('count the lag of a follower from what it has acknowledged to the leader', () => {
+  it('count the lag of a follower from what it has acknowledged to the leader, and name earlier releases', () => {
     const link = (id: number, acked?: string) => ({ id, address: `${id}`, votes: true, connected: true, acked })
     const report: InspectedMember = {
       ...{ id: 1, ensemble: 'e', state: 'running', role: 'leading', serving: true, leader: 1, epoch: 2 },
@@ -120,6 +131,11 @@ describe('the views of the admin page', function () {
     const { members } = ensembleView([{ id: 1, report, roles: [] }], false)
     const reported = members.map(({ role, lag }) => `${role} ${lag}`)
     expect(reported).to.deep.equal(['leader 0', 'follower 7', 'follower 9', 'looking undefined'])
+    const releaseOf = (answer: object) =>
+      ensembleView([{ id: 1, report: undefined, roles: [], ...answer }], false).members[0]!.release
+    const apache = { status: { server: 'zk:2181', role: 'leader', version: '3.8.0-5a02a05, built on 2022-02-25' } }
+    const releases = [{ report }, { report: { ...report, safeToStop: true } }, apache].map(releaseOf)
+    expect(releases).to.deep.equal(['0.2', '0.3', 'ZooKeeper 3.8.0'])
   })
 
   it('of vivarium admin merge the reports of all members, including the time before it started', async () => {

@@ -25,6 +25,10 @@ export interface Problem extends Failure {
 export interface MemberView {
   readonly name: string
   readonly id: number | undefined
+  /** Its machine or pod. Of a member that is down, the last that the page has seen. */
+  readonly host: string | undefined
+  /** Its version of vivarium or of Apache ZooKeeper. */
+  readonly release: string | undefined
   readonly address: string | undefined
   readonly server: string | undefined
   /** leader, follower, observer, looking, unreachable, unknown, or the state of a peer that does not run. */

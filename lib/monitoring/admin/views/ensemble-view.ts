@@ -87,6 +87,8 @@ function memberView(
   return {
     name: nameOf({ id, status }),
     id,
+    host: report?.host ?? own?.host,
+    release: releaseOf(own),
     address: listed?.address,
     server: status?.server,
     // A client port may be unreachable while its member works.
@@ -101,6 +103,14 @@ function memberView(
     asked: report !== undefined || status !== undefined,
     problems,
   }
+}
+
+/** The releases up to 0.3 do not name themselves. All of them give the same version in `srvr`. */
+function releaseOf(answer: MemberAnswer | undefined): string | undefined {
+  const { report, status } = answer ?? {}
+  if (report !== undefined) return report.release ?? (report.safeToStop === undefined ? '0.2' : '0.3')
+  const version = status?.version
+  return version === undefined || version.includes('vivarium') ? undefined : `ZooKeeper ${version.split(/[-,]/, 1)[0]}`
 }
 
 /** A link that is not needed says nothing by its absence. */
