@@ -1,6 +1,6 @@
 /**
- * The most silence that a new leader may count against a session: the time in which any peer has led, by its own clock,
- * since the last touch that a quorum must know of. A quorum knows of a touch once the leader that heard it has sent a
+ * S2: the most silence that a new leader may count against a session. That is the time in which any peer has led, by
+ * its own clock, since the last touch that a quorum must know of. A quorum knows of a touch once its leader has sent a
  * ping, then a proposal, and that proposal has committed.
  */
 import type { Effect } from '../../../lib/core/effect.js'

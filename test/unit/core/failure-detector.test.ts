@@ -77,7 +77,7 @@ describe('the failure detector', () => {
       ensemble.pass(wakeAt - ensemble.time - 1)
       expect(ensemble.peer(1).wakeAt).to.equal(wakeAt + 1000)
     }
-    expect([...new Set(ensemble.sent.map(({ kind }) => kind))]).to.deep.equal(['ping', 'pong'])
+    expect([...new Set(ensemble.sent.map(({ kind }) => kind))]).to.deep.equal(['sessionsTouched', 'ping', 'pong'])
   })
 
   it('keeps a leader that one follower and an observer do not hear', () => {

@@ -174,7 +174,7 @@ describe('reaper', () => {
     expect(world.warnings[0]).to.include('Raise containerMaxPerMinute, which is 600')
   })
 
-  it('reaches every path although each leader lasts less than a scan', () => {
+  it('L18: reaches every path although each leader lasts less than a scan', () => {
     const world = new World()
     for (let n = 0; n < 50_000; n++) world.create(`/${n}`, ttlSentinel(n % 1000 === 999 ? 1 : 3_600_000))
     const reaped: string[] = []
