@@ -1,8 +1,8 @@
-// The HTTP side of service.ts: the probes, the peer's status, and a list of orders that stands for your application.
+// The HTTP side of service.ts: probes, metrics, the peer's status, and orders that stand for your application.
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { StartedClient } from 'vivarium'
-import { healthHandler } from 'vivarium/http'
+import { healthHandler, metricsHandler } from 'vivarium/http'
 
 export const DRAIN_MS = 3000
 const CALL = { timeout: 15_000 }
@@ -10,9 +10,11 @@ const CALL = { timeout: 15_000 }
 /** Resolves when `zk.signal` has aborted, and the last request is answered. */
 export async function serve(zk: StartedClient, port: number, host: string): Promise<void> {
   const probes = healthHandler(zk, { stayReadyWithoutQuorum: true })
+  const metrics = metricsHandler(zk)
   const server = createServer((request, response) => {
     response.once('finish', () => server.listening || server.closeIdleConnections())
     probes(request, response, async () => {
+      if (request.url?.split('?', 1)[0] === '/metrics') return metrics(request, response)
       const [status, body] = await answer(zk, `${request.method} ${request.url}`).catch(
         error => [503, String(error)] as const,
       )

@@ -1,13 +1,16 @@
 // A service with a peer inside. Every instance runs this file, and the manifests beside it set its variables.
+import cluster from 'node:cluster'
 import { start } from 'vivarium'
 import { untilShutdown } from 'vivarium/recipes'
 import { DRAIN_MS, serve } from './http-api.js'
 
 const zk = await start({ stopOnSignal: true })
 
-// PM2 numbers the instances of one host, and waits for the message "ready" of each.
+// In PM2's cluster mode, the instances share 8080. Each also has a port of its own, for its metrics and probes.
 const { VIVARIUM_ADDRESS = '127.0.0.1', VIVARIUM_LISTEN = VIVARIUM_ADDRESS, NODE_APP_INSTANCE = '0' } = process.env
+const ports = cluster.isWorker ? [8080, 8081 + Number(NODE_APP_INSTANCE)] : [8080 + Number(NODE_APP_INSTANCE)]
+// PM2 waits for the message "ready" of each.
 zk.session$.subscribe(() => process.send?.('ready'))
 
 // At a signal the requests in flight finish first. Then the session ends, and then the peer.
-await untilShutdown(zk, () => serve(zk, 8080 + Number(NODE_APP_INSTANCE), VIVARIUM_LISTEN), { timeout: DRAIN_MS })
+await untilShutdown(zk, () => Promise.all(ports.map(port => serve(zk, port, VIVARIUM_LISTEN))), { timeout: DRAIN_MS })

@@ -26,5 +26,6 @@ metadata:
   name: shop
 spec:
   maxUnavailable: 1 # three voters survive the loss of one, however many pods there are
+  unhealthyPodEvictionPolicy: AlwaysAllow # pods that never get ready do not block a drain
   selector:
     matchLabels: { app: shop }

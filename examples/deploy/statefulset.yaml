@@ -13,6 +13,7 @@ spec:
   template:
     metadata:
       labels: { app: shop }
+      annotations: { prometheus.io/scrape: "true", prometheus.io/port: "8080" }
     spec:
       terminationGracePeriodSeconds: 35
       securityContext:
@@ -48,8 +49,10 @@ spec:
             - { name: peer, containerPort: 2888 }
             - { name: client, containerPort: 2181 }
             - { name: http, containerPort: 8080 }
+          resources:
+            requests: { cpu: 250m, memory: 256Mi } # no limit of CPU: a throttled leader is replaced
           readinessProbe:
-            httpGet: { path: /readyz, port: http }
+            httpGet: { path: /readyz, port: http } # with stayReadyWithoutQuorum
             periodSeconds: 2
           livenessProbe:
             httpGet: { path: /livez, port: http }

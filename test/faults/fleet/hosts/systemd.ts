@@ -1,13 +1,15 @@
 /** Stands in for systemd on several hosts, each with the unit examples/deploy/shop.service and a name in DNS. */
 import { equal, ok } from 'node:assert/strict'
-import { chmodSync, chownSync, mkdirSync, readFileSync } from 'node:fs'
+import { chmodSync, chownSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { checkBackup, checkMetrics, checkStatus, vivarium } from '../commands.js'
 import { exampleFile, installed } from '../example.js'
 import type { Instance } from '../instance.js'
 import { hasUsers, localized, type Machine, run } from '../site.js'
 import type { Trial } from '../trial.js'
 
+const OPERATOR = 'operator:only for this trial'
 const lines = readFileSync(exampleFile('shop.service'), 'utf8').replaceAll('\\\n', ' ').split('\n')
 /** The words of all lines with this key. The unit quotes nothing. */
 const words = (key: string) =>
@@ -22,6 +24,15 @@ export async function systemd(trial: Trial): Promise<void> {
     await Promise.all(names.map(name => start(trial, name, hosts.get(name)!)))
   }
   await trial.step('first start', {}, () => boot('shop-1', 'shop-2', 'shop-3'))
+  await trial.step('metrics, status and backup on a host', {}, async () => {
+    const { name, machine, env: { VIVARIUM_SASL_FILE = '' } = {} } = trial.leader.launch
+    // Without a namespace, the host's address stands for loopback.
+    const env = { VIVARIUM_SASL_FILE, ...(machine.prefix.length === 0 && { VIVARIUM_SERVER: machine.address }) }
+    const command = (words: readonly string[]) => vivarium({ name, machine, env }, words)
+    await checkMetrics(trial)
+    await checkStatus(command)
+    await checkBackup(trial, command)
+  })
   await trial.step('systemctl restart, host by host', {}, async () => {
     for (const instance of [...trial.running]) {
       await stop(instance)
@@ -51,12 +62,13 @@ export async function systemd(trial: Trial): Promise<void> {
 async function start(trial: Trial, name: string, machine: Machine): Promise<void> {
   const [states, credentials] = [join(trial.directory, name, 'lib'), join(trial.directory, name, 'credentials')]
   const state = join(states, setting('StateDirectory'))
-  const credential = join(credentials, setting('LoadCredential').split(':')[0]!)
+  const [secret, operator] = words('LoadCredential').map(word => join(credentials, word.split(':')[0]!))
   const uid = setting('User', 'root') === 'root' ? 0 : 1000
   mkdirSync(state, { recursive: true })
   chmodSync(state, setting('StateDirectoryMode', '0755'))
-  trial.writeSecret(credential)
-  if (hasUsers) for (const path of [state, credential]) chownSync(path, uid, uid)
+  trial.writeSecret(secret!)
+  writeFileSync(operator!, `${OPERATOR}\n`, { mode: 0o600 })
+  if (hasUsers) for (const path of [state, secret!, operator!]) chownSync(path, uid, uid)
   const expand = (word: string) => word.replace('%H', name).replace('%S', states).replace('%d', credentials)
   const env = Object.fromEntries(words('Environment').map(word => expand(word).split('=')))
   const user = { uid, gid: uid, groups: [] }

@@ -5,9 +5,10 @@
 import { ok } from 'node:assert/strict'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { vivarium } from '../commands.js'
 import { installed } from '../example.js'
-import { type Instance, type Launch, processOf } from '../instance.js'
-import { checkout, type Machine, node, run } from '../site.js'
+import type { Instance, Launch } from '../instance.js'
+import type { Machine } from '../site.js'
 import type { Trial } from '../trial.js'
 import type { Container, PodObject, Probe, Variable } from './objects.js'
 import type { Volumes } from './volumes.js'
@@ -27,6 +28,7 @@ export class Pod {
   hasBeenReady = false
   restarts = 0
   terminating = false
+  #staysDown = false
   readonly #trial: Trial
   readonly #object: PodObject
   readonly #container: Container
@@ -45,10 +47,9 @@ export class Pod {
   }
 
   /** Runs the command in the container, as `kubectl exec POD -- npx vivarium` does. Resolves with its output. */
-  async vivarium(words: readonly string[], variables: Readonly<Record<string, string>> = {}): Promise<Buffer> {
-    const { program, args, env } = processOf(this.#launch([node, join(checkout, 'dist/lib/cli/main.js'), ...words]))
-    const options = { cwd: '/', env: { ...env, ...variables }, encoding: 'buffer', maxBuffer: Infinity } as const
-    return (await run(program, args, options)).stdout
+  vivarium(words: readonly string[], variables: Readonly<Record<string, string>> = {}): Promise<Buffer> {
+    const launch = this.#launch([])
+    return vivarium({ ...launch, env: { ...launch.env, ...variables } }, words)
   }
 
   /** The preStop hook counts against the grace period. */
@@ -62,6 +63,12 @@ export class Pod {
       await this.instance.stop('SIGTERM', (this.#object.spec.terminationGracePeriodSeconds - hookSeconds) * 1000)
     }
     await this.powerOff()
+  }
+
+  /** The container ends, and waits in its back-off until the pod is deleted. */
+  async crashLoop(): Promise<void> {
+    this.#staysDown = true
+    await this.instance.kill()
   }
 
   /** No connection closes. */
@@ -86,7 +93,7 @@ export class Pod {
   async #restart(): Promise<void> {
     this.#setReady(false)
     await pause(BACK_OFF_MS * 2 ** this.restarts)
-    if (this.terminating) return
+    if (this.terminating || this.#staysDown) return
     this.instance = this.#start()
     this.restarts++
     this.#changed()

@@ -1,9 +1,6 @@
 /** What operators and failures do to the two example workloads. Each step begins and ends with three replicas. */
 import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { builtFile } from '../../../support/built.js'
-import { run } from '../site.js'
+import { checkBackup, checkMetrics, checkStatus } from '../commands.js'
 import type { Expectation } from '../verdict.js'
 import { type Cluster, type Kind, randomSecret } from './cluster.js'
 import { crashTwo, deleteTwoVolumes, recoverByCommand, recoverByVariable } from './lost-majority.js'
@@ -12,7 +9,7 @@ import { BROKEN_IMAGE } from './pod.js'
 export type Step = readonly [name: string, expected: Expectation, act: (cluster: Cluster) => Promise<unknown>]
 
 const routine: Step[] = [
-  ['status and backup in a pod', {}, useCommands],
+  ['metrics, status and backup in a pod', {}, useCommands],
   ['rollout restart', {}, restart],
   ['an update crash-loops and is undone', {}, undoBrokenUpdate],
   ['scale to 10 and to 3', {}, scaleUpAndDown],
@@ -25,6 +22,7 @@ export const steps: Readonly<Record<Kind, readonly Step[]>> = {
   statefulset: [
     ...routine,
     ['an update while one pod is down', { outage: true }, updateWithoutFirstPod],
+    ['a drain without a quorum', { outage: true }, drainWithoutQuorum],
     ['scale to 0 and to 3', { outage: true }, cluster => keepingIds(cluster, () => scaleToZeroAndBack(cluster, 3))],
     ['scale to 5, to 0 and to 3', { outage: true }, cluster => scaleToZeroAndBack(cluster, 5)],
     ["the leader's volume is deleted", {}, deleteVolume],
@@ -45,18 +43,13 @@ export const steps: Readonly<Record<Kind, readonly Step[]>> = {
 async function useCommands({ trial, kubelet }: Cluster): Promise<void> {
   const pod = kubelet.pods[0]!
   const everyPod = kubelet.pods.map(({ machine }) => machine.address).sort()
+  const command = (words: readonly string[]) => pod.vivarium(words)
   for (const flags of [[], ['--server', 'shop-peers']]) {
-    const output = String(await pod.vivarium(['status', '--json', ...flags]))
-    const rows: { server: string; role: string }[] = output
-      .trim()
-      .split('\n')
-      .map(line => JSON.parse(line))
-    deepEqual(rows.map(({ server }) => /\d+(\.\d+){3}/.exec(server)?.[0]).sort(), everyPod)
-    deepEqual(rows.map(({ role }) => role).sort(), ['follower', 'follower', 'leader'])
+    const servers = await checkStatus(command, flags)
+    deepEqual(servers.map(server => /\d+(\.\d+){3}/.exec(server)?.[0]).sort(), everyPod)
   }
-  const file = join(trial.directory, 'shop.backup')
-  writeFileSync(file, await pod.vivarium(['backup', '-']))
-  match((await run(process.execPath, [builtFile('lib/cli/main.js'), 'verify', file])).stdout, /shop/)
+  await checkMetrics(trial)
+  await checkBackup(trial, command)
   await rejects(pod.vivarium(['backup', '-'], { VIVARIUM_SASL_FILE: '' }), /SESSION_CLOSED_REQUIRE_SASL_AUTH/)
 }
 
@@ -99,6 +92,22 @@ async function evictAll(cluster: Cluster): Promise<void> {
     ok(staying.length >= 2, 'the budget allows two evictions at once')
   }
   await cluster.replaced(pods)
+}
+
+/** Two pods crash-loop. The third stays in the Service, and the budget protects only that one. */
+async function drainWithoutQuorum(cluster: Cluster): Promise<void> {
+  const { trial, kubelet, leader: survivor, workload } = cluster
+  const others = kubelet.pods.filter(pod => pod !== survivor)
+  await Promise.all(others.map(pod => pod.crashLoop()))
+  await trial.eventually(async () => {
+    const budget = await cluster.kubectl('get pdb shop -o jsonpath={.status.currentHealthy}')
+    equal(budget, '1', `${workload} has other than one ready pod`)
+    match(JSON.stringify(await survivor.instance.ask('GET', '/readyz')), /no-quorum/)
+  })
+  ok(survivor.instance.inService, 'the Service has lost its last pod')
+  ok(!(await cluster.evict(survivor)), 'the budget allows the eviction of the last ready pod')
+  for (const pod of others) ok(await cluster.evict(pod), `${pod.name} blocks a drain, although it is not ready`)
+  await cluster.replaced(others)
 }
 
 async function crashLeader(cluster: Cluster): Promise<void> {

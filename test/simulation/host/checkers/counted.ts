@@ -5,12 +5,14 @@
  * - At rest the gauges of clients are zero, and those of the tree are the chain's.
  * Reading metrics takes no virtual time and draws no random number, so it does not change a run.
  */
+
 import type { Effect } from '../../../../lib/core/effect.js'
 import type { Input } from '../../../../lib/core/input.js'
 import { catalog } from '../../../../lib/host/metrics/catalog.js'
 import { PeerReadings } from '../../../../lib/host/metrics/peer-readings.js'
 import type { Reading } from '../../../../lib/host/metrics/readings.js'
 import type { PeerHost } from '../../../../lib/host/peer-host.js'
+import { isQuorumAtRisk } from '../../../../lib/host/status/inspector.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { sameZxid } from '../../../../lib/model/zxid.js'
 import { Violation } from '../../checkers/violation.js'
@@ -122,7 +124,13 @@ export class Counted {
     }
     const clock = { now: () => 0, schedule: () => () => undefined }
     const descriptors = async () => undefined
-    const readings = await new PeerReadings({ host, clock, port: () => undefined, descriptors }).read()
+    const readings = await new PeerReadings({
+      host,
+      clock,
+      port: () => undefined,
+      descriptors,
+      isQuorumAtRisk: () => isQuorumAtRisk(host),
+    }).read()
     for (const [name, sample] of readings)
       if ('value' in sample && wanted.has(name) && sample.value !== wanted.get(name))
         throw new Violation('O4', `at rest ${name} of peer ${peer} is ${sample.value}, not ${wanted.get(name)}`)
