@@ -93,7 +93,11 @@ const checks: Checks<StartOptions> = {
 export function checkStartOptions(options: StartOptions): void {
   if (!isRecord(options as unknown)) throwIfAny('start', ['options must be an object'])
   const { codec, timeout, signal, sessionTimeoutMs, acl } = options
-  resolveClientOptions({ codec, timeout, signal, sessionTimeoutMs, acl }, optionErrors(options, checks))
+  const errors = optionErrors(options, checks)
+  // The steps of health causes name options of the peer.
+  if (Object.keys(options).some(name => !Object.hasOwn(checks, name)))
+    errors.push('an option of Peer.open goes into the option peer, as in { peer: { thread: true } }')
+  resolveClientOptions({ codec, timeout, signal, sessionTimeoutMs, acl }, errors)
 }
 
 /** @param sessionTimeoutMs the value of the variable, which the option overrides */

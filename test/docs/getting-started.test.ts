@@ -101,7 +101,8 @@ describe(PAGE, function () {
     expect(await ask(2893, '/greeting/bye', 'PUT')).to.deep.equal({ status: 200, text: '{"greeting":"bye"}' })
 
     await fleet[1]!.kill()
-    await readiness(2893, 503)
+    await eventually('no quorum', 30_000, async () => (await ask(2893, '/readyz')).text.includes('no-quorum'))
+    await readiness(2893, 200)
     expect(await ask(2893)).to.deep.equal({ status: 200, text: '{"greeting":"bye"}' })
   })
 })

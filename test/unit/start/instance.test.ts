@@ -124,6 +124,8 @@ describe('start', () => {
     const { message } = await refused(start(options as never), 'BAD_OPTIONS')
     expect(message).to.include('wiat is not').and.include('timeout must').and.include('peer cannot have dataDir')
     await refused(start(null as never), 'BAD_OPTIONS')
+    const misplaced = await refused(start({ thread: true } as never), 'BAD_OPTIONS')
+    expect(misplaced.message).to.include('{ peer: { thread: true } }')
     await refused(start({ env, signal: AbortSignal.abort() }), 'ABORTED')
     expect(zk.health().ok).to.equal(true)
   })
