@@ -485,6 +485,7 @@ export async function openResolved<T>(
     random,
     acl: resolved.acl,
     waits: resolved.wait,
+    callsMax: Math.min(resolved.pendingCallsMax, channel.outstandingMax ?? Number.POSITIVE_INFINITY),
     warn: (message, fields) => channel.warn?.(message, fields),
     blockingCause: () => channel.blockingCause?.(),
     onClosed: listener => session.onClosed(listener),

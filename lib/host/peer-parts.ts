@@ -149,6 +149,7 @@ export class PeerParts implements EffectTargets {
       lookUp: host.lookUp,
       logger,
       dataBytesMax: options.protocol.dataBytesMax,
+      outstandingMax: options.protocol.outstandingMax,
       audit,
       authenticator,
       enforceAuthSchemes: options.enforceAuthSchemes,

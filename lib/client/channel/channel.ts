@@ -135,6 +135,8 @@ export interface Channel {
   readonly history?: ChannelHistory | undefined
   /** The largest data of a znode, in bytes. */
   readonly dataBytesMax: number
+  /** How many unanswered calls the peer allows to all its clients. Undefined if that is unknown. */
+  readonly outstandingMax?: number | undefined
   /** The maximum total length of the paths in one `setWatches`, in UTF-16 units. @default ZooKeeper's limit */
   readonly watchPathsMax?: number
   /** The clock of the client's timeouts, real or virtual. */

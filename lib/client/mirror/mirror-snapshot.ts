@@ -2,6 +2,13 @@
 import type { MirroredZnode } from './mirror-copy.js'
 import type { MapSnapshot } from './versioned-map.js'
 
+/** @internal The last change of a mirror. */
+export interface MirrorChange {
+  readonly number: number
+  /** Undefined if the subtree was loaded. */
+  readonly names?: ReadonlySet<string> | undefined
+}
+
 /**
  * An immutable map from name to value. Entries are sorted by name and exclude the root znode, which is `get('')`.
  *
@@ -13,12 +20,19 @@ export class MirrorSnapshot<T> implements ReadonlyMap<string, T | undefined> {
   /** The last transaction that it contains. */
   readonly zxid: bigint
   readonly #znodes: MapSnapshot<MirroredZnode<T>>
+  readonly #change: MirrorChange
   #entries: readonly (readonly [string, MirroredZnode<T>])[] | undefined
 
   /** @internal Snapshots come from `mirror.snapshot()`. */
-  constructor(zxid: bigint, znodes: MapSnapshot<MirroredZnode<T>>) {
+  constructor(zxid: bigint, znodes: MapSnapshot<MirroredZnode<T>>, change: MirrorChange) {
     this.zxid = zxid
     this.#znodes = znodes
+    this.#change = change
+  }
+
+  /** @internal The names that differ from an earlier snapshot of this mirror. Undefined if more than one change does. */
+  changedSince(former: MirrorSnapshot<T>): ReadonlySet<string> | undefined {
+    return this.#change.number === former.#change.number + 1 ? this.#change.names : undefined
   }
 
   get size(): number {

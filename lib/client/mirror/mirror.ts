@@ -24,7 +24,7 @@ import type { Chroot } from '../values/chroot.js'
 import { badArguments, type CallOptions, checkCodec } from '../values/client-options.js'
 import type { Codec } from '../values/codec.js'
 import { MirrorCopy, type MirroredZnode } from './mirror-copy.js'
-import { MirrorSnapshot } from './mirror-snapshot.js'
+import { type MirrorChange, MirrorSnapshot } from './mirror-snapshot.js'
 import { Subscribers } from './subscribers.js'
 
 /**
@@ -59,6 +59,7 @@ export class Mirror<T> implements AsyncDisposable {
   readonly #snapshots: Subscribers<MirrorSnapshot<T>>
   readonly #invalids: Subscribers<ReadonlyMap<string, ZooKeeperError>>
   #snapshot: MirrorSnapshot<T> | undefined
+  #change: MirrorChange = { number: 0 }
   #isLoaded = false
   #isStale = false
   #end: ZooKeeperError | undefined
@@ -89,7 +90,7 @@ export class Mirror<T> implements AsyncDisposable {
     this.#stop = follow({
       snapshot: (zxid, znodes) => {
         this.#isLoaded = true
-        this.#changed(copy.replace(zxid, znodes))
+        this.#changed(copy.replace(zxid, znodes), true)
         this.#becameReady()
       },
       transactions: list => this.#changed(copy.follow(list)),
@@ -134,7 +135,7 @@ export class Mirror<T> implements AsyncDisposable {
 
   /** The current state as an immutable map. Copies nothing. @example const flags = config.snapshot() */
   snapshot(): MirrorSnapshot<T> {
-    this.#snapshot ??= new MirrorSnapshot(zxidToBigint(this.#copy.zxid), this.#copy.znodes.snapshot())
+    this.#snapshot ??= new MirrorSnapshot(zxidToBigint(this.#copy.zxid), this.#copy.znodes.snapshot(), this.#change)
     return this.#snapshot
   }
 
@@ -196,7 +197,8 @@ export class Mirror<T> implements AsyncDisposable {
     return this.close()
   }
 
-  #changed(names: ReadonlySet<string>): void {
+  #changed(names: ReadonlySet<string>, isLoad = false): void {
+    this.#change = { number: this.#change.number + 1, names: isLoad ? undefined : names }
     this.#snapshot = undefined
     const { invalid } = this.#copy
     for (const name of names) {

@@ -43,6 +43,8 @@ export interface ClientInternals {
   readonly acl?: Acl | undefined
   /** The client's option `wait`. @default true */
   readonly waits?: boolean
+  /** How many unanswered calls the client and its peer allow. */
+  readonly callsMax?: number
   /** Writes a warning to the peer's logger. */
   warn(message: string, fields: Readonly<Record<string, unknown>>): void
   /** Why the client cannot attach, if its channel knows. */

@@ -46,6 +46,7 @@ export interface LocalChannelDependencies {
   readonly peerReads: PeerReadDependencies
   readonly logger: Logger
   readonly dataBytesMax: number
+  readonly outstandingMax?: number
   readonly audit: Pick<Audit, 'authenticated'>
   readonly authenticator: Pick<Authenticator, 'authenticate'>
   /** A client outside this process needs an identity of one of these schemes. */

@@ -62,6 +62,7 @@ export class LocalChannels {
     })
     return {
       dataBytesMax: this.#dependencies.dataBytesMax,
+      outstandingMax: this.#dependencies.outstandingMax,
       clock: this.#dependencies.clock,
       warn: (message, fields) => this.#dependencies.logger.warn(message, fields),
       updateLocks: this.#updateLocks,

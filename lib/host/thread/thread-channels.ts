@@ -38,6 +38,7 @@ export class ThreadChannels {
     const identities = given && (isIdentities(given) ? given.map(({ scheme, id }) => ({ scheme, id })) : [])
     return {
       dataBytesMax: protocol.dataBytesMax,
+      outstandingMax: protocol.outstandingMax,
       clock,
       warn: (message, fields) => logger.warn(message, fields),
       updateLocks: this.#updateLocks,

@@ -3,7 +3,7 @@
  *
  * - A znode overrides the document's flag of the same name.
  * - A broken definition leaves the last good one in place, and does not affect other flags.
- * - Only changed definitions are parsed again.
+ * - Only changed definitions are parsed again. The change of a znode costs the same with any number of flags.
  */
 import type { MirrorSnapshot } from '../../client/mirror/mirror-snapshot.js'
 import type { ClientInternals } from '../../client/session/client-internals.js'
@@ -48,7 +48,9 @@ export interface Entry {
 export class FlagSet {
   readonly #path: string
   readonly #warn: ClientInternals['warn']
-  #entries = new Map<string, Entry>()
+  readonly #entries = new Map<string, Entry>()
+  readonly #invalid = new Map<string, ZooKeeperError>()
+  #tree: MirrorSnapshot<unknown> | undefined
   #root: unknown
   #rootInvalid: ZooKeeperError | undefined
   #document = readDocument(undefined)
@@ -64,24 +66,28 @@ export class FlagSet {
 
   /** By flag key. The key of the document is ''. */
   get invalid(): Map<string, ZooKeeperError> {
-    const all = [['', { invalid: this.#rootInvalid }] as const, ...this.#entries]
-    return new Map(all.flatMap(([key, { invalid }]) => (invalid === undefined ? [] : [[key, invalid] as const])))
+    return new Map([...(this.#rootInvalid === undefined ? [] : [['', this.#rootInvalid] as const]), ...this.#invalid])
   }
 
   /** Returns the keys of the flags whose evaluation may have changed. */
   update(tree: MirrorSnapshot<unknown>): string[] {
     const hasNewDocument = this.#updateDocument(tree.get(''))
-    const inZnodes = new Map([...tree].filter(([, definition]) => definition !== undefined))
-    const former = this.#entries
-    this.#entries = new Map()
-    for (const [key, definition] of new Map([...Object.entries(this.#document.flags), ...inZnodes])) {
-      const last = former.get(key)
-      const isSame = last !== undefined && last.definition === definition && !hasNewDocument
-      const path = inZnodes.has(key) ? joinPath(this.#path, key) : this.#path
-      this.#entries.set(key, isSame ? last : this.#read(key, definition, path, last))
-    }
-    const keys = new Set([...former.keys(), ...this.#entries.keys()])
-    return [...keys].filter(key => former.get(key)?.good !== this.#entries.get(key)?.good)
+    const { flags } = this.#document
+    // A client of an earlier release does not know what has changed.
+    const changed = hasNewDocument || this.#tree === undefined ? undefined : tree.changedSince?.(this.#tree)
+    this.#tree = tree
+    const keys = changed ?? new Set([...this.#entries.keys(), ...Object.keys(flags), ...tree.keys()])
+    return [...keys].filter(key => {
+      const last = this.#entries.get(key)
+      const own = key === '' ? undefined : tree.get(key)
+      const definition = own === undefined && Object.hasOwn(flags, key) ? flags[key] : own
+      if (last?.definition === definition && !hasNewDocument) return false
+      const path = own === undefined ? this.#path : joinPath(this.#path, key)
+      const entry = definition === undefined ? undefined : this.#read(key, definition, path, last)
+      setOrDelete(this.#entries, key, entry)
+      setOrDelete(this.#invalid, key, entry?.invalid)
+      return entry?.good !== last?.good
+    })
   }
 
   #updateDocument(root: unknown): boolean {
@@ -131,4 +137,9 @@ function readDocument(root: unknown = {}): Document {
   if (unknown !== undefined && !Object.hasOwn(root, 'flags'))
     throw new Error(`it has ${JSON.stringify(unknown)}, but no flags`)
   return { flags, evaluators, metadata }
+}
+
+function setOrDelete<V>(map: Map<string, V>, key: string, value: V | undefined): void {
+  if (value === undefined) map.delete(key)
+  else map.set(key, value)
 }

@@ -9,6 +9,7 @@ import { internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, type ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { onAbort } from '../../platform/waits.js'
+import { ConcurrencyLimit, callsAtOnce } from '../lease/concurrency-limit.js'
 import { createContender } from '../lease/contender.js'
 import { Lease } from '../lease/lease.js'
 import { Retry, within } from '../lease/scope.js'
@@ -45,16 +46,25 @@ interface Task {
   readonly ended: Promise<void>
 }
 
+/** The calls for a thousand shares must leave room for those of the application. */
+const MOVES_AT_ONCE = 250
+const NEVER = new AbortController().signal
+
 export class PartitionRun {
   readonly #context: RunContext
   readonly #stop = new AbortController()
   readonly #tasks = new Map<string, Task>()
   readonly #changes = new Subject<void>()
+  readonly #starts: ConcurrencyLimit
+  readonly #releases: ConcurrencyLimit
   #failure: { readonly error: unknown } | undefined
   #reported: string | undefined
 
   constructor(context: RunContext) {
+    const atOnce = callsAtOnce(internalsOf(context.zk), MOVES_AT_ONCE)
     this.#context = context
+    this.#starts = new ConcurrencyLimit(atOnce)
+    this.#releases = new ConcurrencyLimit(atOnce)
   }
 
   stop(): void {
@@ -128,7 +138,12 @@ export class PartitionRun {
   #begin(share: string, id: string): void {
     const { zk, path, acl, work } = this.#context
     const stop = new AbortController()
+    let started = (): void => undefined
+    const start = new Promise<void>(resolve => {
+      started = resolve
+    })
     const run = async (lease: Lease): Promise<void> => {
+      started()
       task.running = true
       this.#report()
       try {
@@ -137,11 +152,16 @@ export class PartitionRun {
         await lease.lost
       } finally {
         task.running = false
+        // The share is released when this function has returned.
+        if (stop.signal.aborted) await this.#releases.enter(NEVER, ended)
       }
     }
-    const ended = lead(zk, sharePath(path, share), run, { name: id, acl, signal: stop.signal })
+    const ended: Promise<void> = this.#starts
+      .enter(stop.signal, start)
+      .then(() => lead(zk, sharePath(path, share), run, { name: id, acl, signal: stop.signal }))
       .catch(error => stop.signal.aborted || this.#fail(error))
       .then(() => {
+        started()
         this.#tasks.delete(share)
         this.#report()
         this.#changes.next()

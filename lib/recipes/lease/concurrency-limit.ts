@@ -1,9 +1,15 @@
 /** Runs calls in the order of their arrival, a limited number at a time. */
+import type { ClientInternals } from '../../client/session/client-internals.js'
 import { type Linked, LinkedQueue } from '../../client/session/linked-queue.js'
 import { onAbort } from '../../platform/waits.js'
 
 interface Arrival extends Linked<Arrival> {
   readonly admit: () => void
+}
+
+/** How many calls a recipe has in flight for one purpose: `usual`, or an eighth of what a client with low limits may. */
+export function callsAtOnce({ callsMax = Number.POSITIVE_INFINITY }: ClientInternals, usual: number): number {
+  return Math.max(1, Math.min(usual, Math.floor(callsMax / 8)))
 }
 
 export class ConcurrencyLimit {
@@ -31,6 +37,16 @@ export class ConcurrencyLimit {
       if (next === undefined) this.#running -= 1
       else next.admit()
     }
+  }
+
+  /** Resolves when the limit allows, and counts as running until `end` resolves. Rejects as `run` does. */
+  enter(signal: AbortSignal, end: Promise<void>): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.run(signal, () => {
+        resolve()
+        return end
+      }).catch(reject)
+    })
   }
 
   #admission(signal: AbortSignal): Promise<void> {

@@ -8,7 +8,7 @@ import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
-import { ConcurrencyLimit } from './concurrency-limit.js'
+import { ConcurrencyLimit, callsAtOnce } from './concurrency-limit.js'
 import { PerPath } from './per-path.js'
 import { aclFor } from './protection.js'
 import { answered, Retry, untilEnd } from './scope.js'
@@ -45,7 +45,7 @@ export function createContender(
 ): Promise<OwnContender> {
   return joins.use(
     { zk, owner: internalsOf(zk), path: parent },
-    () => new ConcurrencyLimit(JOINS_AT_ONCE),
+    () => new ConcurrencyLimit(callsAtOnce(internalsOf(zk), JOINS_AT_ONCE)),
     limit => limit.run(signal, () => join(zk, parent, label, data, signal, option)),
   )
 }

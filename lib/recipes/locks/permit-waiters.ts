@@ -6,6 +6,7 @@
  * - Only marked contenders are evicted. Their grant deletes their znode in the same transaction, so it fails
  *   afterwards. Curator and kazoo would take their permit anyway.
  */
+
 import { merge, Observable } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'
 import { type ClientInternals, type HeldSession, internalsOf } from '../../client/session/client-internals.js'
@@ -13,6 +14,7 @@ import { raw } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import { onAbort } from '../../platform/waits.js'
+import { callsAtOnce } from '../lease/concurrency-limit.js'
 import type { OwnContender } from '../lease/contender.js'
 import { contendersIn, inOrderOfCreation } from '../lease/contender-order.js'
 import { sharedRead } from '../lease/per-path.js'
@@ -182,8 +184,8 @@ export class PermitWaiters {
     }
     // The first goes last. Until then the wait queue is stalled, so no grant cuts this eviction short.
     const marked = [...contenders].filter(name => MARK.test(name)).reverse()
-    for (let at = 0; at < marked.length; at += EVICTIONS_AT_ONCE)
-      await Promise.all(marked.slice(at, at + EVICTIONS_AT_ONCE).map(evict))
+    const most = callsAtOnce(internals, EVICTIONS_AT_ONCE)
+    for (let at = 0; at < marked.length; at += most) await Promise.all(marked.slice(at, at + most).map(evict))
     return true
   }
 }

@@ -9,6 +9,7 @@ import { internalsOf } from '../../client/session/client-internals.js'
 import { raw } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
+import { callsAtOnce } from '../lease/concurrency-limit.js'
 import { READING_MS_MAX } from '../lease/leader-time.js'
 import { sharedRead } from '../lease/per-path.js'
 import { answered } from '../lease/scope.js'
@@ -93,8 +94,9 @@ export class QueueDelays {
     const { zk, time } = this.#context
     const { earliest } = await time.now(new AbortController().signal)
     const now = internalsOf(zk).clock.now()
-    const over = this.#names.slice(0, ENDS_AT_ONCE).filter(name => delayOf(name).until <= earliest)
-    while (over.length < ENDS_AT_ONCE && (this.#overstated.at(-1)?.deadline ?? Number.POSITIVE_INFINITY) <= now)
+    const most = callsAtOnce(internalsOf(zk), ENDS_AT_ONCE)
+    const over = this.#names.slice(0, most).filter(name => delayOf(name).until <= earliest)
+    while (over.length < most && (this.#overstated.at(-1)?.deadline ?? Number.POSITIVE_INFINITY) <= now)
       over.push(this.#overstated.pop()!.name)
     await Promise.all(over.map(name => this.#end(name)))
   }

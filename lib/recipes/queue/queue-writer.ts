@@ -9,7 +9,7 @@ import { internalsOf } from '../../client/session/client-internals.js'
 import { raw } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
-import { ConcurrencyLimit } from '../lease/concurrency-limit.js'
+import { ConcurrencyLimit, callsAtOnce } from '../lease/concurrency-limit.js'
 import { createContender, type OwnContender } from '../lease/contender.js'
 import { inOneSession, once } from '../lease/once.js'
 import { answered, beforeWaiting, Retry, unlessAborted } from '../lease/scope.js'
@@ -38,7 +38,7 @@ interface Listing {
 export class QueueWriter<T> {
   readonly #context: QueueContext
   readonly #sizeMax: number
-  readonly #inFlight = new ConcurrencyLimit(PUTS_AT_ONCE)
+  readonly #inFlight: ConcurrencyLimit
   /** Concurrent puts share a listing, and send their items in the order of the calls. */
   readonly #counting = new ConcurrencyLimit(1)
   #listing: Listing = { size: 0, ahead: new Map() }
@@ -46,6 +46,7 @@ export class QueueWriter<T> {
   constructor(context: QueueContext, sizeMax: number) {
     this.#context = context
     this.#sizeMax = sizeMax
+    this.#inFlight = new ConcurrencyLimit(callsAtOnce(internalsOf(context.zk), PUTS_AT_ONCE))
   }
 
   /** Rejects with QUEUE_FULL, with the error of the write, and with the reason of `signal`. */

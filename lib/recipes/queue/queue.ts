@@ -11,6 +11,7 @@ import { text } from '../../client/values/codec.js'
 import { nameOf } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
 import { LeaderTime } from '../lease/leader-time.js'
+import { PerPath } from '../lease/per-path.js'
 import { aclOption, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { answered, type WaitOptions, within } from '../lease/scope.js'
 import { type DeadLetter, discard, idOf, putBack, readLetters } from './dead-letters.js'
@@ -59,6 +60,9 @@ const SIZE_MAX = 40_000
 const PRIORITY_MAX = 999
 const VALUES_MAX = 1000
 
+/** Objects of one client with equal options take in turn and by one view, so they do not collide. */
+const takers = new PerPath<QueueTaker<unknown>>()
+
 /**
  * A work queue. An item belongs to one taker at a time, and is delivered again until it is done.
  *
@@ -72,6 +76,7 @@ export class Queue<T> {
   readonly path: string
   readonly #context: QueueContext
   readonly #taker: QueueTaker<T>
+  readonly #takerKey: string
   readonly #writer: QueueWriter<T>
 
   /** @param path of the queue. It is created on demand, and never deleted. */
@@ -84,9 +89,11 @@ export class Queue<T> {
       throw badArguments(`Queue: sizeMax must be a whole number from 1 to ${SIZE_MAX}`, path)
     this.path = path
     const layout = new QueueLayout(path)
-    const folders = new QueueFolders(zk, layout, aclOption('Queue', options))
+    const acl = aclOption('Queue', options)
+    const folders = new QueueFolders(zk, layout, acl)
     this.#context = { zk, layout, folders, time: new LeaderTime(zk, layout.delayed), name, deliveriesMax }
     this.#taker = new QueueTaker(this.#context)
+    this.#takerKey = JSON.stringify([path, name, deliveriesMax, acl])
     this.#writer = new QueueWriter(this.#context, sizeMax)
   }
 
@@ -124,7 +131,14 @@ export class Queue<T> {
    * @example await using item = await queue.take({ signal, timeout: 5_000 })
    */
   take(options: WaitOptions = {}): Promise<QueueItem<T>> {
-    return this.#within('taking from', options, signal => this.#taker.take(signal))
+    const { zk } = this.#context
+    return this.#within('taking from', options, signal =>
+      takers.use(
+        { zk, owner: zk, path: this.#takerKey },
+        () => this.#taker,
+        taker => taker.take(signal) as Promise<QueueItem<T>>,
+      ),
+    )
   }
 
   /**

@@ -2,19 +2,19 @@
  * One subscription to a topic. It keeps the number of its next message, and reads the messages by their numbers.
  * - Each message is emitted once and in order, or is counted in a gap.
  * - The Stat of the folder tells how many messages are new. So the folder is listed only at the start and at a gap.
- * - Nothing is buffered beyond one round of reads.
+ * - Nothing is buffered beyond one round of reads. Subscribers share the reads (topic-source.ts), not the position.
  */
 import type { Subscriber } from 'rxjs'
-import { op } from '../../client/calls/transaction.js'
 import type { Client } from '../../client/client.js'
 import { internalsOf } from '../../client/session/client-internals.js'
 import type { ExistsState } from '../../client/streams/streams.js'
 import { type Codec, raw, tryDecode } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { untilDone } from '../lease/scope.js'
+import { unlessAborted, untilDone } from '../lease/scope.js'
 import { compareSequence } from '../lease/sequence.js'
-import { numbersIn, type TopicLayout } from './topic-layout.js'
+import type { TopicLayout } from './topic-layout.js'
+import { READS_AT_ONCE, TopicSource } from './topic-source.js'
 
 /** The first record of a subscription. Every message that is published after it follows, or a gap. */
 export interface TopicStart {
@@ -55,7 +55,6 @@ export interface Position {
 
 /** Before the first message of a topic. */
 const BEGINNING: Position = { folder: '0', next: 0 }
-const READS_AT_ONCE = 250
 
 /** Throws INVALID_TOKEN. */
 export function positionOf(token: string, path: string): Position {
@@ -105,9 +104,11 @@ export class TopicReader<T> {
 
   async #read(): Promise<void> {
     const { signal } = this.#stop
+    const read = (source: TopicSource) =>
+      untilDone(internalsOf(this.#zk), signal, () => unlessAborted(signal, this.#catchUp(source, signal)))
     this.#isReading = true
     try {
-      do await untilDone(internalsOf(this.#zk), signal, () => this.#catchUp(signal))
+      do await TopicSource.use(this.#zk, this.#layout, read)
       while (this.#change !== undefined)
     } catch (error) {
       if (hasCode(error, 'CLOSED')) this.#subscriber.complete()
@@ -116,17 +117,18 @@ export class TopicReader<T> {
     this.#isReading = false
   }
 
-  async #catchUp(signal: AbortSignal): Promise<void> {
+  async #catchUp(source: TopicSource, signal: AbortSignal): Promise<void> {
     for (;;) {
+      signal.throwIfAborted()
       this.#applyChange()
-      if (this.#known === undefined) await this.#list(signal)
+      if (this.#known === undefined) await this.#list(source)
       if (this.#known === undefined) return
       const { stat: folder, end } = this.#known
       const { next } = this.#position!
       const count = compareSequence(end, next)
       if (count <= 0) return
       const numbers = Array.from({ length: Math.min(count, READS_AT_ONCE) }, (_, index) => (next + index) | 0)
-      for (const read of await Promise.all(numbers.map(number => this.#message(number, signal)))) {
+      for (const read of await Promise.all(numbers.map(number => source.message(folder, number)))) {
         // A later znode of that name belongs to a folder that was created again.
         if (read === undefined || read.stat.czxid > folder.pzxid) {
           this.#known = undefined
@@ -147,12 +149,6 @@ export class TopicReader<T> {
       this.#known = { stat, end: (known.end + createdBetween(known.stat, stat)) | 0 }
   }
 
-  #message(number: number, signal: AbortSignal) {
-    return this.#zk.get(this.#layout.message(number), { signal }).catch(error => {
-      if (!hasCode(error, 'NO_NODE')) throw error
-    })
-  }
-
   #emit(data: Uint8Array | undefined, { ctime }: Stat): void {
     const { folder, next } = this.#position!
     const { value, invalid } = tryDecode(this.#codec, data ?? null, this.#layout.message(next))
@@ -165,18 +161,16 @@ export class TopicReader<T> {
   }
 
   /** Finds the position among the messages that exist, and reports what is missing before it. */
-  async #list(signal: AbortSignal): Promise<void> {
+  async #list(source: TopicSource): Promise<void> {
     // A token may come from a replica that is ahead of this one.
     const fresh = !this.#isStarted && this.#position !== undefined
-    const [found] = await this.#zk.multiRead([op.getChildren(this.#layout.messages)], { signal, fresh })
-    if (found instanceof ZooKeeperError && found.code !== 'NO_NODE') throw found
-    if (found instanceof ZooKeeperError || found.stat.pzxid === found.stat.czxid) {
+    const found = await (this.#isStarted || fresh ? source.nextListing(fresh) : source.earliestListing())
+    if (found === undefined) {
       this.#begin(BEGINNING)
       if (this.#position?.folder !== BEGINNING.folder) this.#skipTo(BEGINNING, undefined)
       return
     }
-    const { stat } = found
-    const numbers = numbersIn(found.children)
+    const { stat, numbers } = found
     const deleted = createdBetween({ cversion: 0, numChildren: 0 }, stat) - stat.numChildren
     const end = numbers.length === 0 ? deleted : (numbers.at(-1)! + 1) | 0
     const folder = `${stat.czxid.toString(36)}-${stat.ctime.toString(36)}`

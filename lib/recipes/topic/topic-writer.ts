@@ -77,17 +77,20 @@ export class TopicWriter {
     this.#isWriting = true
     // Messages of the same event-loop turn join the first write.
     await undefined
-    while (this.#waiting.size > 0) {
-      const batch = this.#nextBatch()
-      try {
-        const size = await this.#write(batch)
-        for (const { resolve } of batch) resolve()
-        if (size === undefined || size > this.#backlog * (1 + SLACK)) await this.#trim()
-      } catch (error) {
-        for (const { reject } of batch) reject(error)
-      }
-    }
+    while (this.#waiting.size > 0) await this.#publishAll(this.#nextBatch())
     this.#isWriting = false
+  }
+
+  /** Never rejects. */
+  async #publishAll(batch: readonly Message[]): Promise<void> {
+    try {
+      const size = await this.#write(batch)
+      for (const { resolve } of batch) resolve()
+      if (size === undefined || size > this.#backlog * (1 + SLACK)) await this.#trim()
+    } catch (error) {
+      if (needsSplit(batch, error)) for (const half of halvesOf(batch)) await this.#publishAll(half)
+      else for (const { reject } of batch) reject(error)
+    }
   }
 
   #nextBatch(): Message[] {
@@ -152,8 +155,7 @@ export class TopicWriter {
     const internals = this.#internals
     const attempt = async (): Promise<void> => {
       const old = numbersIn(await childrenOf(this.#zk, messages, NEVER)).slice(0, -this.#backlog)
-      while (old.length > 0)
-        await this.#zk.multi(old.splice(0, DELETES_MAX).map(n => op.delete(this.#layout.message(n))))
+      while (old.length > 0) await this.#delete(old.splice(0, DELETES_MAX))
     }
     for (const retry = new Retry(internals, undefined); ; ) {
       try {
@@ -171,10 +173,29 @@ export class TopicWriter {
     }
   }
 
+  async #delete(numbers: readonly number[]): Promise<void> {
+    try {
+      await this.#zk.multi(numbers.map(number => op.delete(this.#layout.message(number))))
+    } catch (error) {
+      if (!needsSplit(numbers, error)) throw error
+      for (const half of halvesOf(numbers)) await this.#delete(half)
+    }
+  }
+
   /** The numbers of Apache ZooKeeper do not wrap. */
   #exhausted(cause: unknown): ZooKeeperError {
     const { root, messages } = this.#layout
     const message = `${root}: the server has no numbers beyond 2³¹ messages. Delete ${messages} to begin again.`
     return new ZooKeeperError('QUOTA_EXCEEDED', message, { path: root, cause })
   }
+}
+
+/** The steps of one write must fit into `dataBytesMax` together. */
+function needsSplit(steps: readonly unknown[], error: unknown): boolean {
+  return steps.length > 1 && hasCode(error, 'DATA_TOO_LARGE') && !isUnknown(error)
+}
+
+function halvesOf<T>(steps: readonly T[]): (readonly T[])[] {
+  const middle = steps.length >>> 1
+  return [steps.slice(0, middle), steps.slice(middle)]
 }

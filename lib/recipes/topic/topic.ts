@@ -67,9 +67,9 @@ export class Topic<T> {
    * Publishes a message, and resolves when the ensemble has committed it. The messages of one `Topic` object keep the
    * order of the calls, and concurrent ones share a write. A message is published once, even if an answer is lost.
    *
-   * Rejects with DATA_TOO_LARGE past 65,536 bytes, with OVERLOADED if 10,000 messages of this object wait, with
-   * CODEC_ERROR, at its limits with OPERATION_TIMEOUT or ABORTED, and with SESSION_EXPIRED or CLOSED if the session
-   * ends before the answer. If `error.outcome` is `unknown`, the message is published once or not at all.
+   * Rejects with DATA_TOO_LARGE past 65,536 bytes or `dataBytesMax`, with OVERLOADED if 10,000 messages of this object
+   * wait, with CODEC_ERROR, at its limits with OPERATION_TIMEOUT or ABORTED, and with SESSION_EXPIRED or CLOSED if the
+   * session ends before the answer. If `error.outcome` is `unknown`, the message is published once or not at all.
    *
    * @example await topic.publish({ id: 17 }, { timeout: 5_000 })
    */

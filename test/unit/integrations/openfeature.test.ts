@@ -2,9 +2,11 @@
 import { type EvaluationContext, OpenFeature, ProviderEvents } from '@openfeature/server-sdk'
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
+import { MirrorSnapshot } from '../../../lib/client/mirror/mirror-snapshot.js'
 import { type Client, json, op, text } from '../../../lib/index.js'
 import { VivariumProvider } from '../../../lib/integrations/openfeature/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+import { replaceMethod } from '../../simulation/mutants/mutant.js'
 import { Heard, refused } from '../../support/refusal.js'
 
 const flag = (more: object = {}) => ({
@@ -65,6 +67,26 @@ describe('VivariumProvider', () => {
   const isOn = (key: string, context?: EvaluationContext) => features.getBooleanValue(key, false, context)
   const invalid = async () =>
     [...(await firstValueFrom(provider.invalid$))].map(([key, { reason }]) => `${key}: ${reason}`)
+
+  it('looks only at the znode that has changed, and falls back to the document when it is deleted', async () => {
+    await open({ '': { flags: { a: flag() } }, b: ON, c: ON })
+    const looked = new Set<string>()
+    const undo = replaceMethod(MirrorSnapshot.prototype, 'get', get => {
+      return function (this: MirrorSnapshot<unknown>, name) {
+        looked.add(name)
+        return get.call(this, name)
+      }
+    })
+    try {
+      await put('a', ON)
+      expect(await isOn('a')).to.equal(true)
+      await zk.delete('/flags/a')
+      await ensemble.advance(10)
+    } finally {
+      undo()
+    }
+    expect([await isOn('a'), await isOn('b'), [...looked]]).to.deep.equal([false, true, ['', 'a']])
+  })
 
   it('resolves each type with its variant, its reason and its metadata', async () => {
     const one = (value: unknown) => flag({ variants: { one: value }, defaultVariant: 'one' })
