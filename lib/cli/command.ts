@@ -77,6 +77,8 @@ export interface Command<F extends Flags = Flags> {
   readonly summary: string
   /** Paragraphs for its own help. */
   readonly details?: string
+  /** The command for a related task. It follows the details, and an error in the arguments. */
+  readonly seeAlso?: string
   readonly operands: readonly Operand[]
   readonly flags: F
   /** Takes `-- COMMAND…` after its operands. */

@@ -41,6 +41,7 @@ function ownHelpOf(command: Command): string {
     `vivarium ${usageOf(command)}`,
     `${command.summary.replace(/^./, first => first.toUpperCase())}.`,
     command.details ?? '',
+    command.seeAlso ?? '',
     section('Options', aligned(own.map(flagRow))),
     section('Examples', command.examples),
     section('Exit code', aligned(Object.entries(command.exitCodes ?? {}))),

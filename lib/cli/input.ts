@@ -2,6 +2,7 @@
 import { createReadStream, readFileSync } from 'node:fs'
 import { addAbortSignal, type Readable } from 'node:stream'
 import { ZooKeeperError } from '../model/errors.js'
+import { asUtf8, EncodingError, secretTextOf } from '../platform/text-file.js'
 import type { Call } from './command.js'
 
 /** Bounds the memory for an endless input. Far above the 1 MB that a server accepts by default. */
@@ -30,8 +31,26 @@ export async function readAll(stream: Readable, name: string): Promise<Buffer> {
   throw new ZooKeeperError('DATA_TOO_LARGE', `${name} has more than ${INPUT_BYTES_MAX} bytes`)
 }
 
-export function contentOf(file: string | undefined): Buffer | undefined {
-  if (file === undefined) return undefined
+/** The lines of a file, or of standard input for `-`. Rejects like `readInput`, and with FILE_INVALID. */
+export async function readLines(call: Omit<Call, 'flags'>, file: string): Promise<string[]> {
+  const bytes = await readInput(call, file)
+  try {
+    return linesOf(asUtf8(bytes).toString())
+  } catch (error) {
+    throw undecodable(file === '-' ? 'standard input' : file, error)
+  }
+}
+
+/** Turns an EncodingError into FILE_INVALID, and returns any other error as it is. */
+export function undecodable(name: string, error: unknown): unknown {
+  return error instanceof EncodingError ? new ZooKeeperError('FILE_INVALID', `${name}: ${error.message}`) : error
+}
+
+export function secretIn(file: string): string {
+  return secretTextOf(contentOf(file))
+}
+
+export function contentOf(file: string): Buffer {
   try {
     return readFileSync(file)
   } catch (error) {

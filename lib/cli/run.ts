@@ -6,6 +6,7 @@ import type { Readable } from 'node:stream'
 import type { Client } from '../client/client.js'
 import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
 import { nearest } from '../platform/nearest.js'
+import { Variables } from '../start/variables.js'
 import { connect } from '../zookeeper/client/connect.js'
 import { parseConnectString } from '../zookeeper/client/connect-string.js'
 import { type Call, type Command, type CommandTable, commandsOf, refuse } from './command.js'
@@ -44,7 +45,8 @@ export async function run(words: readonly string[], table: CommandTable, context
     parsed = parse(words, forms.length > 0 ? forms : refuseName(name, commands, prefix), context.shell?.workingPath)
   } catch (error) {
     const usages = forms.map(form => `Usage: ${prefix}${usageOf(form)}`)
-    report(error, out, [...usages, `See ${prefix}${forms.length > 0 ? `${name} --help` : 'help'}`])
+    const related = forms.flatMap(form => form.seeAlso ?? [])
+    report(error, out, [...usages, ...related, `See ${prefix}${forms.length > 0 ? `${name} --help` : 'help'}`])
     return USAGE
   }
   return perform(parsed, table, out, context)
@@ -105,7 +107,10 @@ async function perform(
       isShell: !!shell,
       hadSession: !!(shell ?? session),
     }
-    report(error, out, error instanceof ZooKeeperError ? adviceFor(error.code, errorContext) : [])
+    const advice = error instanceof ZooKeeperError ? adviceFor(error.code, errorContext) : []
+    // Odd variables may be why there is no session. A command that works stays quiet, since scripts read its output.
+    const warnings = tried !== undefined && !errorContext.hadSession ? new Variables(env).warnings : []
+    report(error, out, [...advice, ...warnings])
     return (command.exitCodeOf ?? exitCodeOf)(error)
   } finally {
     await session?.close()
@@ -156,7 +161,7 @@ function generalHint(code: ErrorCode, { connection, isShell, hadSession }: Error
         : undefined
     case 'CONNECTION_LOSS':
       return connection.server === DEFAULT_SERVER && !hadSession
-        ? '--server or VIVARIUM_SERVER names other servers. vivarium dev starts an ensemble here'
+        ? '--server, VIVARIUM_SERVER or VIVARIUM_CONNECT names other servers. vivarium dev starts an ensemble here'
         : undefined
     default:
       return undefined

@@ -1,13 +1,19 @@
 /** The flags of commands that connect to a server. Each overrides a variable. No message shows a secret. */
-import { type Flag, type Flags, type FlagValues, refuse } from './command.js'
-import { contentOf, linesOf } from './input.js'
-import { checkedValue } from './parse.js'
+
+import { ZooKeeperError } from '../model/errors.js'
+import { wholeNumber } from '../platform/option-checks.js'
+import { whyUnreadable } from '../platform/secret-files.js'
+import { clientOptions } from '../start/remote-ensemble.js'
+import { type VariableName, Variables } from '../start/variables.js'
+import { type Flags, type FlagValues, refuse } from './command.js'
+import { contentOf, linesOf, secretIn } from './input.js'
 
 export const DEFAULT_SERVER = '127.0.0.1:2181'
 const DEFAULT_TIMEOUT_MS = 10_000
+const MS_MAX = 3_600_000
 
 const file = { value: 'FILE', kind: 'file' } as const
-const milliseconds = { value: 'MS', range: [1, 3_600_000] } as const
+const milliseconds = { value: 'MS', range: [1, MS_MAX] } as const
 
 export const connectionFlags = {
   server: { short: 's', value: 'LIST', help: `HOST:PORT,…[/CHROOT] or unix:SOCKET (${DEFAULT_SERVER})` },
@@ -39,71 +45,87 @@ export function variableOf(flag: string): string {
 
 type ConnectionFlags = FlagValues<typeof connectionFlags>
 
+type SecretName = Parameters<Variables['secrets']>[0]
+
 /** @example const { server, options } = connectionOf(call.flags, call.env); await connect(server, options) */
-export function connectionOf(given: ConnectionFlags, env: NodeJS.ProcessEnv) {
-  const flags = withVariables(given, env)
-  // The command then reaches the ensemble that `start()` uses in the same environment.
-  const { VIVARIUM_CONNECT } = env
-  const timeout = flags.timeout ?? DEFAULT_TIMEOUT_MS
-  const auth = secrets(flags, 'auth').map(text => pair('auth', text))
-  const [sasl] = secrets(flags, 'sasl').map(text => pair('sasl', text))
+export function connectionOf(flags: ConnectionFlags, env: NodeJS.ProcessEnv) {
+  const variables = new FlagsAndVariables(flags, env)
+  const msOf = (name: VariableName) => variables.number(name, wholeNumber({ min: 1, max: MS_MAX }))
+  const timeout = flags.timeout ?? msOf('VIVARIUM_TIMEOUT') ?? DEFAULT_TIMEOUT_MS
+  const { tls, ...others } = clientOptions(variables)
+  // A file may be a pipe, which can be read only once.
+  const read = (source: { readonly file: string } | undefined) => source && contentOf(source.file)
   const options = {
+    ...others,
     timeout,
     connectTimeoutMs: timeout,
-    sessionTimeoutMs: flags['session-timeout'],
-    readOnly: flags['read-only'],
-    tls: tlsOf(flags),
-    auth: auth.map(([scheme, credentials]) => ({ scheme, credentials })),
-    sasl: sasl && { username: sasl[0], password: sasl[1] },
+    sessionTimeoutMs: flags['session-timeout'] ?? msOf('VIVARIUM_SESSION_TIMEOUT'),
+    tls: tls ? { ...tls, ca: read(tls.ca), cert: read(tls.cert), key: read(tls.key), pfx: read(tls.pfx) } : undefined,
   }
-  return { server: flags.server ?? (VIVARIUM_CONNECT || DEFAULT_SERVER), options }
+  return { server: namedServer(flags, env) ?? DEFAULT_SERVER, options }
 }
 
-function withVariables(given: ConnectionFlags, env: NodeJS.ProcessEnv): ConnectionFlags {
-  // `--auth` also overrides VIVARIUM_AUTH_FILE, and `--auth-file` overrides VIVARIUM_AUTH. Likewise for other secrets.
-  const settingOf = (name: string): string => name.replace(/-file$/, '')
-  const overridden = new Set(Object.keys(given).map(settingOf))
-  const found = Object.entries<Flag>(connectionFlags).flatMap(([name, flag]) => {
-    const text = env[variableOf(name)]
-    return !text || overridden.has(settingOf(name)) ? [] : [[name, variableValue(variableOf(name), flag, text)]]
-  })
-  return { ...Object.fromEntries(found), ...given }
+/** With VIVARIUM_CONNECT, the command reaches the ensemble that `start()` uses in the same environment. */
+export function namedServer({ server }: Pick<ConnectionFlags, 'server'>, env: NodeJS.ProcessEnv): string | undefined {
+  const variables = new Variables(env)
+  return server ?? variables.text('VIVARIUM_SERVER') ?? variables.text('VIVARIUM_CONNECT')
 }
 
-function variableValue(variable: string, flag: Flag, text: string): unknown {
-  if (flag.repeats) return filledLines(text)
-  if (flag.value !== undefined) return checkedValue(variable, flag, text)
-  checkedValue(variable, { ...flag, kind: ['1', 'true', '0', 'false'] }, text)
-  return text === '1' || text === 'true'
-}
+/** The variables as `start()` reads them. A flag replaces its variable, and is taken as it is. */
+export class FlagsAndVariables extends Variables {
+  readonly #flags: ReadonlyMap<string, unknown>
 
-function tlsOf(flags: ConnectionFlags) {
-  if (!flags.tls && !Object.keys(flags).some(name => name.startsWith('tls-'))) return undefined
-  if ('tls-cert' in flags !== 'tls-key' in flags) refuse('--tls-cert and --tls-key need each other')
-  return {
-    ca: contentOf(flags['tls-ca']),
-    cert: contentOf(flags['tls-cert']),
-    key: contentOf(flags['tls-key']),
-    pfx: contentOf(flags['tls-pfx']),
-    passphrase: secrets(flags, 'tls-passphrase')[0],
-    servername: flags['tls-servername'],
+  constructor(flags: object, env: NodeJS.ProcessEnv) {
+    super(env)
+    this.#flags = new Map(Object.entries(flags).map(([name, value]) => [variableOf(name), value]))
+  }
+
+  override has(name: VariableName): boolean {
+    // The constructor of Variables calls this before the flags exist.
+    return super.has(name) || (#flags in this && this.#flags.has(name))
+  }
+
+  override text(...[name, check]: Parameters<Variables['text']>): string | undefined {
+    return this.#flags.has(name) ? String(this.#flags.get(name)) : super.text(name, check)
+  }
+
+  /** `--auth` also replaces VIVARIUM_AUTH_FILE, and `--auth-file` VIVARIUM_AUTH. Where both count, their lines add up. */
+  override secrets(name: SecretName): string[] {
+    const source = this.sourceOf(name)
+    const lines = source.startsWith('--') ? this.#ofFlags(name) : this.#ofVariables(name)
+    if (name === 'VIVARIUM_TLS_PASSPHRASE' && source.startsWith('--') && lines.length > 1)
+      refuse(`${source} takes one secret, and got ${lines.length}`)
+    return lines
+  }
+
+  override sourceOf(name: SecretName): string {
+    const given = [name, `${name}_FILE`].find(each => this.#flags.has(each))
+    return given === undefined ? super.sourceOf(name) : flagOf(given)
+  }
+
+  override refuse(why: string): never {
+    refuse(why.replace(/VIVARIUM_\w+/g, name => (this.#flags.has(name) ? flagOf(name) : name)))
+  }
+
+  override checkOneSource(): void {}
+
+  #ofFlags(name: SecretName): string[] {
+    const file = this.#flags.get(`${name}_FILE`) as string | undefined
+    const lines = file === undefined ? [] : linesOf(secretIn(file)).filter(line => line.trim() !== '')
+    if (file !== undefined && lines.length === 0) refuse(`${flagOf(name)}-file: ${file} is empty`)
+    return [(this.#flags.get(name) as string | readonly string[] | undefined) ?? [], lines].flat()
+  }
+
+  #ofVariables(name: SecretName): string[] {
+    const file = super.text(`${name}_FILE`)
+    if (file === undefined) return super.secrets(name)
+    const why = whyUnreadable(file)
+    if (why !== undefined) throw new ZooKeeperError('FOLDER_UNREADABLE', `${name}_FILE ${why}`)
+    if (!super.has(name)) return super.secrets(name)
+    return [...super.secrets(name), ...new FlagsAndVariables({}, { [`${name}_FILE`]: file }).secrets(name)]
   }
 }
 
-function secrets(flags: ConnectionFlags, name: 'auth' | 'sasl' | 'tls-passphrase'): string[] {
-  const file = flags[`${name}-file`]
-  const lines = filledLines(contentOf(file)?.toString() ?? '')
-  if (file !== undefined && lines.length === 0) refuse(`--${name}-file: ${file} is empty`)
-  const all = [flags[name] ?? [], lines].flat()
-  return name === 'auth' || all.length <= 1 ? all : refuse(`--${name} takes one secret, and got ${all.length}`)
-}
-
-function pair(name: 'auth' | 'sasl', text: string): [string, string] {
-  const colon = text.indexOf(':')
-  if (colon < 1) refuse(`--${name} takes ${connectionFlags[name].value}, with a colon between them`)
-  return [text.slice(0, colon), text.slice(colon + 1)]
-}
-
-function filledLines(text: string): string[] {
-  return linesOf(text).filter(line => line.trim() !== '')
+function flagOf(variable: string): string {
+  return variable.replace('VIVARIUM_', '--').toLowerCase().replaceAll('_', '-')
 }

@@ -1,5 +1,6 @@
 /** Reads the files that variables such as `VIVARIUM_SASL_FILE` name, once at a start. No error shows their content. */
 import { accessSync, closeSync, constants, openSync, readSync } from 'node:fs'
+import { secretTextOf } from './text-file.js'
 
 /** Bounds the memory for an endless file. Kubernetes has the same limit for a secret. */
 const BYTES_MAX = 1024 * 1024
@@ -13,9 +14,7 @@ export function readSecretText(file: string): string {
     throw new Error(cannotRead(error))
   }
   if (bytes.length > BYTES_MAX) throw new Error(`names a file of more than ${BYTES_MAX} bytes`)
-  // Windows PowerShell writes UTF-16.
-  const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8'
-  const text = new TextDecoder(encoding).decode(bytes).replace(/\r?\n$/, '')
+  const text = secretTextOf(bytes).replace(/\r?\n$/, '')
   if (text.trim() === '') throw new Error('names an empty file')
   return text
 }

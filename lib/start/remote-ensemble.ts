@@ -1,9 +1,9 @@
-/** The backend for `VIVARIUM_CONNECT`. Its variables are those of the command `vivarium`. */
+/** The backend for `VIVARIUM_CONNECT`. The command `vivarium` takes its options from `clientOptions` too. */
 import { internalsOf } from '../client/session/client-internals.js'
 import type { ClientState } from '../client/session/session-types.js'
 import type { ZooKeeperError } from '../model/errors.js'
 import { blockingCause, healthOf } from '../model/health-causes.js'
-import type { ConnectOptions, ConnectTlsOptions } from '../zookeeper/client/connect-options.js'
+import type { ConnectOptions } from '../zookeeper/client/connect-options.js'
 import { parseConnectString } from '../zookeeper/client/connect-string.js'
 import { openConnection } from '../zookeeper/client/open-connection.js'
 import { type Backend, type BackendDependencies, onEnd } from './backend.js'
@@ -37,17 +37,24 @@ export function remoteOptions(variables: Variables): Remote {
   } catch (error) {
     variables.refuse(`VIVARIUM_CONNECT: ${(error as ZooKeeperError).reason}`)
   }
-  const options: ConnectOptions = {
+  return { servers, options: clientOptions(variables) }
+}
+
+/** How a client of a remote ensemble proves itself, and which servers it trusts. */
+export function clientOptions(variables: Variables) {
+  return {
     readOnly: variables.isOn('VIVARIUM_READ_ONLY'),
     tls: tlsOf(variables),
-    sasl: variables.login(),
-    auth: identitiesOf(variables),
-  }
-  return { servers, options }
+    sasl: loginOf(variables),
+    auth: pairsOf(variables, 'VIVARIUM_AUTH', 'lines such as digest:USER:PASSWORD').map(([scheme, credentials]) => ({
+      scheme,
+      credentials,
+    })),
+  } satisfies ConnectOptions
 }
 
 /** Every `VIVARIUM_TLS_` variable implies TLS. */
-function tlsOf(variables: Variables): ConnectTlsOptions | false {
+function tlsOf(variables: Variables) {
   if (variables.has('VIVARIUM_TLS_CERT') !== variables.has('VIVARIUM_TLS_KEY'))
     variables.refuse('VIVARIUM_TLS_CERT and VIVARIUM_TLS_KEY need each other')
   const file = (name: VariableName) => (variables.has(name) ? { file: variables.text(name)! } : undefined)
@@ -62,10 +69,17 @@ function tlsOf(variables: Variables): ConnectTlsOptions | false {
   return (variables.isOn('VIVARIUM_TLS') || Object.values(tls).some(value => value !== undefined)) && tls
 }
 
-function identitiesOf(variables: Variables): ConnectOptions['auth'] {
-  const lines = variables.secrets('VIVARIUM_AUTH')
-  const pairs = lines.map(line => /^([^:]+):(.*)$/.exec(line)).filter(pair => pair !== null)
-  if (pairs.length < lines.length)
-    variables.refuse(`${variables.sourceOf('VIVARIUM_AUTH')} must have lines such as digest:USER:PASSWORD`)
-  return pairs.map(([, scheme, credentials]) => ({ scheme: scheme!, credentials: credentials! }))
+/** Another server than a peer may have a user with an empty password. */
+function loginOf(variables: Variables): ConnectOptions['sasl'] {
+  const form = 'one line, USER:PASSWORD'
+  const [login, ...others] = pairsOf(variables, 'VIVARIUM_SASL', form)
+  if (others.length > 0) variables.refuse(`${variables.sourceOf('VIVARIUM_SASL')} must have ${form}`)
+  return login && { username: login[0], password: login[1] }
+}
+
+/** The lines of a secret, each divided at its first colon. */
+function pairsOf(variables: Variables, name: 'VIVARIUM_AUTH' | 'VIVARIUM_SASL', form: string): [string, string][] {
+  const lines = variables.secrets(name)
+  if (lines.some(line => line.indexOf(':') < 1)) variables.refuse(`${variables.sourceOf(name)} must have ${form}`)
+  return lines.map(line => [line.slice(0, line.indexOf(':')), line.slice(line.indexOf(':') + 1)])
 }

@@ -198,6 +198,8 @@ export interface DataLocation {
   take(): Promise<StorageIdentity | undefined>
   /** Idempotent. */
   release(): Promise<void>
+  /** Whether restored data of this ensemble have arrived since `take`. The next `take` resolves with them. */
+  hasRestored?(): Promise<boolean>
   readNote(name: NoteName): Promise<string | undefined>
   saveNote(name: NoteName, text: string): Promise<void>
   /**

@@ -82,7 +82,7 @@ export const layers: readonly Layer[] = [
   {
     name: 'platform/secrets',
     files: ['lib/platform/secret-files.ts'],
-    may: ['node:fs'],
+    may: ['platform', 'node:fs'],
     reason: 'reads the files that `*_FILE` variables name',
   },
   { name: 'platform/transport', may: ['platform'] },

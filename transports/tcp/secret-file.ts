@@ -10,6 +10,7 @@ import { readFileSync, statSync } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import type { Logger } from '../../lib/platform/logger.js'
+import { secretTextOf } from '../../lib/platform/text-file.js'
 import { clearTimeout, setTimeout } from '../../lib/platform/timers.js'
 import { SECRET_BYTES_MIN, SECRETS_MAX, SharedSecret } from './shared-secret.js'
 
@@ -117,7 +118,7 @@ function secretsOf(listed: readonly string[], bytes: Buffer): SharedSecret[] {
  * Empty if the file has another form.
  */
 function listedIn(bytes: Buffer): readonly string[] {
-  const text = new TextDecoder(encodingOf(bytes)).decode(bytes).trim()
+  const text = secretTextOf(bytes).trim()
   const parts = text.split(EMPTY_LINE.test(text) ? EMPTY_LINE : /[\r\n]/).map(part => part.trim())
   const listed = parts.filter(part => part !== '')
   if (listed.length > SECRETS_MAX || !listed.every(isLongEnough)) return []
@@ -127,10 +128,4 @@ function listedIn(bytes: Buffer): readonly string[] {
 
 function isLongEnough(secret: string): boolean {
   return Buffer.byteLength(secret) >= SECRET_BYTES_MIN
-}
-
-/** By the byte order mark, or by the zero bytes of ASCII text in UTF-16. */
-function encodingOf([a, b, c, d]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if ((a === 0xff && b === 0xfe) || (b === 0 && d === 0)) return 'utf-16le'
-  return (a === 0xfe && b === 0xff) || (a === 0 && c === 0) ? 'utf-16be' : 'utf-8'
 }

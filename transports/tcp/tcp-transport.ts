@@ -6,6 +6,7 @@
  * - A TLS handshake may take 5 s.
  * - Nagle's algorithm is off. Idle connections have keep-alive probes.
  */
+
 import { constants } from 'node:crypto'
 import { type AddressInfo, connect, createServer, isIP, type Server, type Socket } from 'node:net'
 import {
@@ -17,6 +18,7 @@ import {
 } from 'node:tls'
 import { hasCode, ZooKeeperError } from '../../lib/model/errors.js'
 import { type Logger, silentLogger } from '../../lib/platform/logger.js'
+import { asUtf8 } from '../../lib/platform/text-file.js'
 import { clearTimeout, setTimeout } from '../../lib/platform/timers.js'
 import type { Connection, RefusedConnection, Transport } from '../../lib/platform/transport/transport.js'
 import { transportClosed, transportError, withHealthCode } from '../../lib/platform/transport/transport-errors.js'
@@ -302,5 +304,5 @@ function credentials(tls: TlsOptions) {
 }
 
 function asPem(value: string | Uint8Array): string | Buffer {
-  return typeof value === 'string' ? value : Buffer.from(value)
+  return typeof value === 'string' ? value : asUtf8(value)
 }

@@ -5,6 +5,7 @@
  * - A certificate that other peers will refuse (expired, of one usage only, without its intermediate) is a warning.
  */
 import { X509Certificate } from 'node:crypto'
+import { asUtf8 } from '../../lib/platform/text-file.js'
 import type { TlsOptions } from './tcp-options.js'
 
 const BLOCK = /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----[^-]+-----END (?:X509 |TRUSTED )?CERTIFICATE-----/g
@@ -80,5 +81,5 @@ function nameOf(name: string | undefined): string {
 }
 
 function textOf(pem: string | Uint8Array): string {
-  return typeof pem === 'string' ? pem : Buffer.from(pem).toString('latin1')
+  return typeof pem === 'string' ? pem : asUtf8(pem).toString('latin1')
 }

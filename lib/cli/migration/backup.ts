@@ -7,6 +7,7 @@ import { readBackup } from '../../host/backup/read-backup.js'
 import { takeBackup } from '../../host/backup/take-backup.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { Znode } from '../../model/tree/znode.js'
+import { Variables } from '../../start/variables.js'
 import { type Call, refuse } from '../command.js'
 import { isTerminal, readInput, unreadable } from '../input.js'
 import { hex, type Output } from '../output.js'
@@ -34,13 +35,20 @@ export async function verify(call: BackupCall): Promise<void> {
   call.out.result({ kind: 'intact', ...summary }, `intact: ${describe(summary)}`)
 }
 
-/** @param collected receives every znode */
-export async function readNamedBackup(call: BackupCall, collected?: Map<string, Znode>): Promise<BackupSummary> {
+/**
+ * @param collected receives every znode
+ * @param opened the bytes, if the caller has opened the file
+ */
+export async function readNamedBackup(
+  call: BackupCall,
+  collected?: Map<string, Znode>,
+  opened?: AsyncIterable<Uint8Array>,
+): Promise<BackupSummary> {
   const file = call.operands[0]!
   const secret = await secretFor(call)
-  const stream = addAbortSignal(call.signal, file === '-' ? call.stdin : createReadStream(file))
+  const stream = opened ?? addAbortSignal(call.signal, file === '-' ? call.stdin : createReadStream(file))
   return readBackup(stream, secret, collected).catch(error => {
-    throw error instanceof ZooKeeperError ? error : unreadable(file, error)
+    throw error instanceof Error && 'syscall' in error ? unreadable(file, error) : error
   })
 }
 
@@ -52,7 +60,9 @@ export function describe({ ensemble, zxid, takenAt, znodes, bytes, encrypted }: 
 /** An empty variable is refused like any short key: a missing secret must not yield an unencrypted backup. */
 async function secretFor(call: BackupCall): Promise<Uint8Array | undefined> {
   const { VIVARIUM_BACKUP_KEY: key, VIVARIUM_BACKUP_KEY_FILE: keyFile } = call.env
-  const file = call.flags['key-file'] ?? keyFile
+  const variables = new Variables({ VIVARIUM_BACKUP_KEY: key, VIVARIUM_BACKUP_KEY_FILE: keyFile })
+  if (!('key-file' in call.flags)) for (const warning of variables.warnings) call.out.warn(warning)
+  const file = call.flags['key-file'] ?? variables.text('VIVARIUM_BACKUP_KEY_FILE') ?? keyFile
   if (file === undefined) return key === undefined ? undefined : secretOf(key)
   if (!('key-file' in call.flags) && key !== undefined)
     refuse('VIVARIUM_BACKUP_KEY and VIVARIUM_BACKUP_KEY_FILE are both set. Unset one')

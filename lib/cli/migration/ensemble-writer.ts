@@ -3,6 +3,7 @@
  * - A new znode with a restrictive ACL belongs to the importing client until all data is written and verified. So it is
  *   never open, and its own ACL cannot lock the import out.
  * - A write to an existing znode is conditional on the planned version, so it never overwrites a later change.
+ *   Such a conflict does not hold back the other writes, because a busy znode would then do so in every attempt.
  * - The import is not atomic. After a failure, a new plan has the remaining writes.
  */
 
@@ -18,24 +19,38 @@ import { bytesOfData } from '../../model/tree/znode-data.js'
 import { type EnsemblePlan, isUntouched, type Write } from './ensemble-plan.js'
 import { type ReadingOptions, readSubtree } from './ensemble-reader.js'
 import { pipelined } from './pipelined.js'
-import { hasSystemZnodes, isWithin, sameData, showsAcl } from './tree-copy.js'
+import { hasSystemZnodes, isWithin, listed, sameData, showsAcl } from './tree-copy.js'
 
 /** Created and deleted in one multi, so no client can read it. */
 const COUNTER_STEP = 'vivarium-import-step'
 const STEPS_PER_MULTI = 100
 
-/** Resolves with the paths that read back differently from the copy. Rejects with the error of a write. */
+/** What a write meets when a client of the target has changed its znode since the plan. */
+const CONFLICTS = ['BAD_VERSION', 'NODE_EXISTS', 'NO_NODE', 'NOT_EMPTY', 'NO_CHILDREN_FOR_EPHEMERALS'] as const
+
+/**
+ * Resolves with the paths that read back differently from the copy.
+ * Rejects with the error of a write. After a conflict it performs the other writes first.
+ */
 export async function performPlan(zk: Client, plan: EnsemblePlan, options: ReadingOptions): Promise<string[]> {
-  const withData = { signal: options.signal, bytesOf: sizeOf }
   const isQuota = ({ path }: Write) => hasSystemZnodes(plan.copy.znodes) && isWithin(path, '/zookeeper')
-  await pipelined(plan.deletes, options, ({ path, znode }) =>
-    zk.delete(path, { version: znode.version, ifExists: true }),
-  )
-  await pipelined(plan.sets, withData, ({ path, znode, version }) => zk.set(path, dataOf(znode), { version }))
+  const conflicts = new Map<string, ZooKeeperError>()
+  const perform = <W extends Write>(writes: readonly W[], send: (write: W) => Promise<unknown>) =>
+    pipelined(
+      writes.filter(({ path }) => !conflicts.has(path)),
+      { signal: options.signal, bytesOf: sizeOf },
+      write =>
+        send(write).catch(error => {
+          if (!CONFLICTS.some(code => hasCode(error, code))) throw error
+          conflicts.set(write.path, error)
+        }),
+    )
+  await perform(plan.deletes, ({ path, znode }) => zk.delete(path, { version: znode.version, ifExists: true }))
+  await perform(plan.sets, ({ path, znode, version }) => zk.set(path, dataOf(znode), { version }))
   // Quotas come last, because a subtree may be at its hard limit.
   for (const inPart of [(write: Write) => !isQuota(write), isQuota]) {
-    await pipelined(plan.creates.filter(inPart), withData, write => create(zk, write))
-    await pipelined(plan.raises.filter(inPart), options, raise => unlessReaped(raise, raiseCounter(zk, raise, options)))
+    await perform(plan.creates.filter(inPart), write => create(zk, write))
+    await perform(plan.raises.filter(inPart), raise => unlessReaped(raise, raiseCounter(zk, raise, options)))
   }
   const guarded = plan.creates.filter(({ znode }) => isGuarded(znode.acl)).map(write => ({ ...write, version: 0 }))
   const setAcls = [...guarded, ...plan.setAcls]
@@ -44,8 +59,11 @@ export async function performPlan(zk: Client, plan: EnsemblePlan, options: Readi
     await zk.setAcl(path, acl, { version })
     if (!(await hasAcl(zk, path, acl))) wrong.push(path)
   }
-  await pipelined(setAcls, options, write => unlessReaped(write, setAcl(write)))
-  return wrong
+  await perform(setAcls, write => unlessReaped(write, setAcl(write)))
+  const [cause] = conflicts.values()
+  if (cause === undefined) return wrong
+  const why = `other clients have changed ${listed([...conflicts.keys()])} meanwhile. All other znodes are written`
+  throw new ZooKeeperError(cause.code, why, { path: cause.path, cause })
 }
 
 function isGuarded(acl: Acl): boolean {

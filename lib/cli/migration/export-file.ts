@@ -12,6 +12,7 @@ import { parentOf, validatePath } from '../../model/tree/path.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { bytesOfData, keepData, type ZnodeData } from '../../model/tree/znode-data.js'
 import { formatZxid, later, type Zxid, zxidFromBigint } from '../../model/zxid.js'
+import { chunksAsUtf8, EncodingError } from '../../platform/text-file.js'
 import { sameAcl, type TreeCopy } from './tree-copy.js'
 
 const FORMAT = 'vivarium-export'
@@ -34,8 +35,8 @@ export async function readExport(chunks: AsyncIterable<Buffer>, name: string): P
   const parser = new ExportParser()
   let number = 1
   try {
-    for await (const line of linesIn(chunks)) {
-      if (!isUtf8(line)) throw new SyntaxError('not UTF-8')
+    for await (const line of linesIn(chunksAsUtf8(chunks))) {
+      if (!isUtf8(line)) throw new EncodingError('not UTF-8')
       // Trimming also removes a byte order mark and a carriage return.
       const text = line.toString().trim()
       if (text !== '') parser.add(text)
@@ -43,12 +44,13 @@ export async function readExport(chunks: AsyncIterable<Buffer>, name: string): P
     }
     return parser.result()
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
+    if (!(error instanceof SyntaxError || error instanceof EncodingError)) throw error
     throw new ZooKeeperError('FILE_INVALID', `${name}, line ${number}: ${error.message}`)
   }
 }
 
-const NO_HEADER = "not the header of vivarium export. Name an export, a snapshot, or ZooKeeper's dataDir"
+const NO_HEADER =
+  "not the header of vivarium export. Name an export, a backup, a snapshot, or ZooKeeper's dataDir. Unpack a compressed file first"
 
 class ExportParser {
   readonly #znodes = new Map<string, Znode>()

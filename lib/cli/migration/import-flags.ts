@@ -38,6 +38,11 @@ export const ensembleFlags = {
   },
 } as const satisfies Flags
 
+export const keyFlag = { 'key-file': { value: 'FILE', kind: 'file', help: 'the key of the backup' } } as const
+
+export const KEY_SOURCES =
+  'The key comes from --key-file, or else from VIVARIUM_BACKUP_KEY_FILE or VIVARIUM_BACKUP_KEY.'
+
 export const importFlags = {
   yes: { help: 'writes; without it the import is a dry run' },
   'dry-run': { help: 'only shows what would be written (the default)' },
@@ -50,11 +55,10 @@ export const importFlags = {
   ...directoryFlags,
   ...logFlags,
   ...digestFlag,
+  ...keyFlag,
   ...(fromFlags as object),
   ...serverFlags,
 } as const satisfies Flags
-
-export const keyFlag = { 'key-file': { value: 'FILE', kind: 'file', help: 'the key of the backup' } } as const
 
 export const restoreFlags = {
   'data-dir': { value: 'DIR', kind: 'file', required: true, help: 'the new data directory' },

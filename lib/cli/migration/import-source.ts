@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
+import { beginsAsBackup, HEADER_BYTES } from '../../host/backup/backup-header.js'
 import { connect } from '../../zookeeper/client/connect.js'
 import { MAGIC } from '../../zookeeper/jute/snapshot-records.js'
 import { refuse } from '../command.js'
@@ -10,7 +11,8 @@ import { unreadable } from '../input.js'
 import { connectionOf } from '../server-flags.js'
 import { copyFromEnsemble } from './ensemble-reader.js'
 import { parseZxid, readExport } from './export-file.js'
-import { digestFlag, FROM, fromFlags, type ImportCall, logFlags, refuseFlags } from './import-flags.js'
+import { digestFlag, FROM, fromFlags, type ImportCall, keyFlag, logFlags, refuseFlags } from './import-flags.js'
+import { copyOfBackup } from './restore.js'
 import { differingPaths, subtreeOf, type TreeCopy, withOpenAcls } from './tree-copy.js'
 import { readDataDir, readLoneSnapshot } from './zookeeper/data-dir.js'
 import { snapshotZxid } from './zookeeper/data-files.js'
@@ -24,6 +26,7 @@ export interface Source {
 /** Sorting and comparing a large tree blocks the event loop for seconds. */
 const LONG_SESSION = { sessionTimeoutMs: 40_000, onExpiry: 'renew' } as const
 const NEEDS_FILES = "needs ZooKeeper's dataDir as SOURCE"
+const NEEDS_BACKUP = 'needs a backup as SOURCE'
 const LIFETIMES_LOST = 'containers and TTL znodes become persistent: a running ensemble does not show which they are'
 
 export async function withSource<T>(call: ImportCall, use: (source: Source) => Promise<T>): Promise<T> {
@@ -38,6 +41,7 @@ export async function withSource<T>(call: ImportCall, use: (source: Source) => P
     return use({ copy: noAcl ? withOpenAcls(copy) : copy, changes: async () => [] })
   }
   refuseFlags(call, { ...logFlags, ...digestFlag }, NEEDS_FILES)
+  refuseFlags(call, keyFlag, NEEDS_BACKUP)
   const zk = await connect(from, { ...sourceOptions(call), ...LONG_SESSION, signal: call.signal })
   try {
     const read = () => copyFromEnsemble(zk, path ?? '/', { acls: !noAcl, signal: call.signal })
@@ -57,12 +61,41 @@ function sourceOptions({ flags }: ImportCall) {
 async function readFiles(call: ImportCall, name: string): Promise<TreeCopy> {
   const { 'log-dir': logDir, 'ignore-digest': ignoreDigest } = call.flags
   const kind = name === '-' ? undefined : await stat(name)
+  const isOfZooKeeper = kind?.isDirectory() || (kind?.isFile() && (await isSnapshot(name)))
+  if (isOfZooKeeper) refuseFlags(call, keyFlag, NEEDS_BACKUP)
   if (kind?.isDirectory()) return readDataDir(name, { logDir, ignoreDigest, until: untilOf(call) })
   refuseFlags(call, logFlags, NEEDS_FILES)
-  if (kind?.isFile() && (await isSnapshot(name))) return readLoneSnapshot(name, { ignoreDigest })
+  if (isOfZooKeeper) return readLoneSnapshot(name, { ignoreDigest })
   refuseFlags(call, digestFlag, NEEDS_FILES)
-  if (kind === undefined) return readExport(addAbortSignal(call.signal, call.stdin), 'standard input')
-  return readExport(createReadStream(name, { signal: call.signal }), name)
+  const stream = addAbortSignal(call.signal, kind === undefined ? call.stdin : createReadStream(name))
+  try {
+    const { start, whole } = await peeked(stream)
+    if (!beginsAsBackup(start)) {
+      refuseFlags(call, keyFlag, NEEDS_BACKUP)
+      return await readExport(whole, kind === undefined ? 'standard input' : name)
+    }
+    if ('data-dir' in call.flags)
+      refuse('a backup gets a data directory by: vivarium restore FILE --data-dir DIRECTORY --ensemble NAME')
+    return await copyOfBackup(call, whole)
+  } finally {
+    stream.destroy()
+  }
+}
+
+/** A pipe can be read only once. */
+async function peeked(stream: AsyncIterable<Buffer>): Promise<{ start: Buffer; whole: AsyncIterable<Buffer> }> {
+  const chunks = stream[Symbol.asyncIterator]()
+  let start = Buffer.alloc(0)
+  while (start.length < HEADER_BYTES) {
+    const { done, value } = await chunks.next()
+    if (done) break
+    start = Buffer.concat([start, value])
+  }
+  async function* whole() {
+    yield start
+    yield* { [Symbol.asyncIterator]: () => chunks }
+  }
+  return { start, whole: whole() }
 }
 
 function untilOf({ flags: { until } }: ImportCall) {

@@ -32,7 +32,8 @@ export async function intoEnsemble(call: ImportCall, source: Source): Promise<nu
     note(call, ['the import is incomplete. The same command with --overwrite continues it'])
     throw error
   })
-  if (wrong.length > 0) return differ(call, 'the target differs from the source after the import', wrong)
+  if (wrong.length > 0)
+    return differ(call, 'the target differs from the source after the import, perhaps by writes of its clients', wrong)
   const changed = await source.changes()
   return changed.length > 0 ? differ(call, SOURCE_CHANGED, changed) : finish(call, plan.copy)
 }
@@ -47,7 +48,7 @@ export async function intoDirectory(call: ImportCall, { copy, changes }: Source,
   if (!call.flags.yes) return finish(call, copy)
   const changed = await changes()
   if (changed.length > 0) return differ(call, SOURCE_CHANGED, changed)
-  await writeNewDirectory(copy, target, call.signal).catch(unwritable(dataDir))
+  note(call, await writeNewDirectory(copy, target, call.signal).catch(unwritable(dataDir)))
   return finish(call, copy)
 }
 

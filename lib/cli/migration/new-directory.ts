@@ -1,11 +1,12 @@
 /**
  * Creates the data directory of a new ensemble's first member. Every Stat keeps all its fields from the source.
  * - The data is built under a temporary name, read back, compared and then renamed, so no peer starts from a part.
- * - It goes into `<dataDir>/vivarium`, where both `Peer.open` and `vivarium serve` find it.
+ * - It goes into `<dataDir>/vivarium`, where both `Peer.open` and `vivarium serve` find it. The directory of a
+ *   peer that waits to join gets it by restored-data.ts.
  * - The member is the origin of its ensemble, so empty members sync from it (Z29). Its epochs follow the source's.
  */
 import { existsSync, readFileSync } from 'node:fs'
-import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
+import { lchown, mkdir, mkdtemp, readdir, realpath, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { Replica } from '../../core/replica.js'
 import { peerNumbers } from '../../host/options/peer-options.js'
@@ -15,11 +16,16 @@ import { EMPTY_DIGEST } from '../../model/tree/digest.js'
 import type { ReplicaImage } from '../../model/tree/replica-image.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { later, zxid } from '../../model/zxid.js'
-import { renameEntry, syncDirectory } from '../../storage/level/directory/durable-file.js'
+import { HELD } from '../../storage/level/directory/directory-lock.js'
+import { renameEntry, syncDirectory, unlessMissing } from '../../storage/level/directory/durable-file.js'
+import { lockFile } from '../../storage/level/directory/file-lock.js'
 import { FIRST_START, RECOVERING } from '../../storage/level/directory/own-directory.js'
+import { adoptRestored, RESTORED } from '../../storage/level/directory/restored-data.js'
+import { REJOINING, SUPERSEDED } from '../../storage/level/level-location.js'
 import { LevelStorage } from '../../storage/level/level-storage.js'
 import { chunksOf } from '../../storage/memory/memory-snapshot.js'
 import { type FlagValues, refuse } from '../command.js'
+import { textOrLatin1 } from '../zoo-cfg/properties.js'
 import type { directoryFlags } from './import-flags.js'
 import {
   ancestorsOf,
@@ -43,41 +49,83 @@ const BELOW = 'vivarium'
 /** A peer uses `<dataDir>/vivarium` only if `dataDir` itself has none of these names. */
 const NAMES_OF_A_PEER = ['identity', FIRST_START, RECOVERING, 'log', 'tree', 'mark']
 
-/** Rejects with BAD_ARGUMENTS if a peer has used `dataDir`. Other files may be there, such as ZooKeeper's own. */
-async function requireUnused(dataDir: string): Promise<void> {
-  const namesIn = async (folder: string) => (existsSync(folder) ? readdir(folder) : [])
+/** With one of these, a directory in its first start has, or had, the data of a member. */
+const NAMES_OF_A_MEMBER = ['identity', RECOVERING, REJOINING, SUPERSEDED]
+
+/**
+ * Resolves with the directory of a peer that waits to join, if `dataDir` is one. Other files may be there, such as
+ * ZooKeeper's own. Rejects with BAD_ARGUMENTS if it may hold the data of a peer.
+ */
+async function requireUnused(dataDir: string): Promise<string | undefined> {
+  const namesIn = async (folder: string): Promise<string[]> => (existsSync(folder) ? readdir(folder) : [])
   const used = (await namesIn(dataDir)).filter(name => NAMES_OF_A_PEER.includes(name))
-  const below = path.join(dataDir, BELOW)
-  if (used.length === 0 && (await namesIn(below)).length === 0) return
   // With `below`, the rest of the directory must stay: it may hold `myid` and the source of the import.
-  const found =
-    used.length > 0
-      ? `${dataDir} may hold the data of a peer (${listed(used)})`
-      : `${below} may hold the data of a peer`
+  const location = used.length > 0 ? dataDir : path.join(dataDir, BELOW)
+  const names = await namesIn(location)
+  if (names.length === 0) return undefined
+  if (names.includes(FIRST_START) && !names.some(name => NAMES_OF_A_MEMBER.includes(name))) return realpath(location)
   refuse(
-    `${found}. To give those up, stop all members, move that folder away on each, and repeat this command on one. ` +
-      'To keep them, name a new directory, or import into the running ensemble with --server in place of --data-dir',
+    `${location} may hold the data of a peer${used.length > 0 ? ` (${listed(used)})` : ''}. ` +
+      'To give those up, stop all members, move all that is in that folder away on each, and repeat this command on ' +
+      'one. To keep them, name a new directory, or write to the running ensemble: vivarium import SOURCE --server LIST',
   )
 }
 
 /**
  * @example await writeNewDirectory(copy, { dataDir: './data/1', ensemble: 'shop', peer: 1 as PeerId })
+ * @returns notes for the operator
  * Rejects with BAD_ARGUMENTS, STORAGE_FAILED, or the reason of `signal`. The directory then has no new data.
  */
-export async function writeNewDirectory(copy: TreeCopy, target: NewDirectory, signal?: AbortSignal): Promise<void> {
-  await requireUnused(target.dataDir)
+export async function writeNewDirectory(copy: TreeCopy, target: NewDirectory, signal?: AbortSignal): Promise<string[]> {
+  const waiting = await requireUnused(target.dataDir)
   await mkdir(target.dataDir, { recursive: true, mode: 0o700 })
-  const dataDir = await mkdtemp(path.join(target.dataDir, 'importing-'))
+  const dataDir = await mkdtemp(path.join(waiting ?? target.dataDir, 'importing-'))
   try {
     const state = stateOf(copy)
     await fill(new LevelStorage({ ...target, dataDir }), state, copy.epoch)
     await check(new LevelStorage({ ...target, dataDir }), state.znodes)
+    await giveToOwner(dataDir)
     signal?.throwIfAborted()
+    if (waiting !== undefined) return await handOver(dataDir, waiting, target)
     await renameEntry(dataDir, path.join(target.dataDir, BELOW))
     await syncDirectory(target.dataDir)
     await syncDirectory(path.dirname(path.resolve(target.dataDir)))
+    return []
   } finally {
     await rm(dataDir, { recursive: true, force: true })
+  }
+}
+
+/** After `sudo`, the user of the service could not read the data. */
+async function giveToOwner(built: string): Promise<void> {
+  const { uid, gid } = await stat(path.dirname(built))
+  if (process.geteuid?.() !== 0 || uid === 0) return
+  for (const name of [...(await readdir(built, { recursive: true })), '.'])
+    await lchown(path.join(built, name), uid, gid).catch(error => {
+      // Root in a container may lack the capability.
+      if (error.code !== 'EPERM') throw error
+    })
+}
+
+/** A waiting peer that runs holds the lock, and moves the data in place itself. */
+async function handOver(built: string, waiting: string, { dataDir, ensemble }: NewDirectory): Promise<string[]> {
+  // The peer may have joined an ensemble meanwhile.
+  await requireUnused(dataDir)
+  await rm(path.join(waiting, RESTORED), { recursive: true, force: true })
+  await renameEntry(built, path.join(waiting, RESTORED))
+  await syncDirectory(waiting)
+  const lock = await lockFile(path.join(waiting, HELD), false).catch(unlessMissing)
+  if (lock === undefined) {
+    const name = JSON.stringify(ensemble)
+    return [
+      `a peer that waits there takes the data at once if its ensemble is ${name}, or else when it starts as ${name}`,
+    ]
+  }
+  try {
+    await adoptRestored(waiting)
+    return []
+  } finally {
+    await lock.release()
   }
 }
 
@@ -153,7 +201,7 @@ export function unwritable(dataDir: string): (cause: Error) => never {
 
 function peerOf(flags: DirectoryFlags, dataDir: string): PeerId {
   const myid = path.join(dataDir, 'myid')
-  const id = flags.id ?? (existsSync(myid) ? Number(readFileSync(myid, 'utf8')) : 1)
+  const id = flags.id ?? (existsSync(myid) ? Number(textOrLatin1(readFileSync(myid))) : 1)
   return isPeerId(id) ? id : refuse(`${myid} has no id from 1 to ${MAX_PEER_ID}. Name one with --id`)
 }
 

@@ -7,14 +7,17 @@
  */
 
 import { DataTree } from '../../core/tree/data-tree.js'
+import { CONFIG_PATH } from '../../core/tree/digest.js'
 import type { BackupSummary } from '../../host/backup/backup-check.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { EPOCHS_END, epochPassing, successorEpoch } from '../../model/fence.js'
-import type { Znode } from '../../model/tree/znode.js'
+import { MEMBERS_PATH } from '../../model/members/member-list.js'
+import { parentOf } from '../../model/tree/path.js'
+import { CONTAINER_SENTINEL, type Znode } from '../../model/tree/znode.js'
 import { formatZxid, ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.js'
 import { type Call, refuse } from '../command.js'
 import { describe, readNamedBackup } from './backup.js'
-import type { restoreFlags } from './import-flags.js'
+import type { keyFlag, restoreFlags } from './import-flags.js'
 import { checkLimits, directoryTarget, unwritable, writeNewDirectory } from './new-directory.js'
 import type { TreeCopy, Znodes } from './tree-copy.js'
 
@@ -26,11 +29,15 @@ export async function restore(call: Call<typeof restoreFlags>): Promise<void> {
   const znodes = new Map<string, Znode>()
   const backup = await readNamedBackup(call, znodes)
   if (backup.ensemble === target.ensemble)
-    refuse(`the backup is of the ensemble ${name}. Give the new one another name, so that it refuses the old members`)
+    refuse(
+      `the backup is of the ensemble ${name}. Give the new one another name, so that it refuses the old members, ` +
+        'and start all its members with that name (VIVARIUM_ENSEMBLE)',
+    )
   const copy = restoredTree(znodes, restoredZxid(backup, Date.now(), after))
   znodes.clear()
-  for (const message of [...copy.notes, ...checkLimits(copy)]) out.diagnostic({ kind: 'note', message }, message)
-  await writeNewDirectory(copy, target, signal).catch(unwritable(target.dataDir))
+  const note = (message: string) => out.diagnostic({ kind: 'note', message }, message)
+  for (const message of [...copy.notes, ...checkLimits(copy)]) note(message)
+  for (const message of await writeNewDirectory(copy, target, signal).catch(unwritable(target.dataDir))) note(message)
   const zxid = formatZxid(copy.zxid)
   out.result({ kind: 'restored', ...target, zxid, backup }, [
     `restored: ${describe(backup)}`,
@@ -60,6 +67,25 @@ export function restoredZxid(backup: Pick<BackupSummary, 'zxid' | 'takenAt'>, no
   if (epoch < EPOCHS_END) return zxid(epoch, 1)
   const why = `the new ensemble would begin in epoch ${epoch}; the last is ${EPOCHS_END - 1}`
   throw new ZooKeeperError('BAD_ARGUMENTS', why)
+}
+
+/**
+ * The znodes of a backup that a running ensemble can take. Its members stay as they are.
+ * Containers that are left empty, such as those of locks, would only be deleted again.
+ */
+export async function copyOfBackup(call: Call<typeof keyFlag>, bytes: AsyncIterable<Uint8Array>): Promise<TreeCopy> {
+  const read = new Map<string, Znode>()
+  const backup = await readNamedBackup(call, read, bytes)
+  const copy = restoredTree(read, zxidFromBigint(backup.zxid))
+  const kept: [string, Znode][] = []
+  const parents = new Set<string>()
+  for (const [path, znode] of [...copy.znodes].sort(([a], [b]) => (a < b ? 1 : -1))) {
+    const isUnused = znode.owner === CONTAINER_SENTINEL && znode.cversion > 0 && !parents.has(path)
+    if (isUnused || path === CONFIG_PATH || path === MEMBERS_PATH) continue
+    kept.push([path, znode])
+    if (path !== '/') parents.add(parentOf(path))
+  }
+  return { ...copy, znodes: new Map(kept.reverse()), notes: [`read a backup of ${describe(backup)}`, ...copy.notes] }
 }
 
 function restoredTree(znodes: Znodes, at: Zxid): TreeCopy {

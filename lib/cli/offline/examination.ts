@@ -91,12 +91,12 @@ async function examineSet(
   incarnation: string | undefined,
 ): Promise<DataSet> {
   const files = { damagedFiles: [], tornEdits: [] }
-  const examinedTree = await withCopy(directory, tree, files, copy =>
-    examiner.examine({ name: 'tree', copy, incarnation }),
+  const examinedTree = await withCopy(directory, tree, files, (copy, isDamaged) =>
+    examiner.examine({ name: 'tree', copy, incarnation }, isDamaged),
   )
   const checkpoint = 'checkpoint' in examinedTree ? examinedTree.checkpoint : undefined
-  const examinedLog = await withCopy(directory, log, files, copy =>
-    examiner.examine({ name: 'log', copy, incarnation, tree: checkpoint }),
+  const examinedLog = await withCopy(directory, log, files, (copy, isDamaged) =>
+    examiner.examine({ name: 'log', copy, incarnation, tree: checkpoint }, isDamaged),
   )
   const lastIntact = lastIntactOf(examinedLog, examinedTree)
   return { log, tree, examinedLog, examinedTree, ...files, lastIntact }
@@ -106,7 +106,7 @@ async function withCopy<T>(
   directory: OfflineDirectory,
   place: readonly string[],
   files: { readonly damagedFiles: DamagedFile[]; readonly tornEdits: string[] },
-  work: (copy: string) => Promise<T>,
+  work: (copy: string, isDamaged: boolean) => Promise<T>,
 ): Promise<T | Unreadable> {
   const names = await directory.list(...place)
   if (names.length === 0) return { unreadable: 'missing' }
@@ -116,7 +116,7 @@ async function withCopy<T>(
     const damaged = await checkTables(copy)
     files.damagedFiles.push(...damaged.map(({ file, why }) => ({ file: join(...place, relative(copy, file)), why })))
     if (tornEdit) files.tornEdits.push(place.join('/'))
-    return await work(copy)
+    return await work(copy, damaged.length > 0)
   } finally {
     await directory.discard(copy)
   }

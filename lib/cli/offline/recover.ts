@@ -131,7 +131,7 @@ async function* replace(
 async function requireDataDirectory(directory: string): Promise<void> {
   const names = await locateData(directory)
     .then(place => readdir(place))
-    .catch((): string[] => [])
+    .catch(error => (['ENOENT', 'ENOTDIR'].includes(error.code) ? ([] as string[]) : Promise.reject(error)))
   if (names.includes('identity') || names.includes(RECOVERING)) return
   refuse(`${directory} is not the data directory of a peer: it has no identity file`)
 }

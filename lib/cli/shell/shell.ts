@@ -1,9 +1,11 @@
 /** `vivarium shell`: runs commands in one session, from a terminal or from a script. */
 import { posix } from 'node:path'
 import { type CompleterResult, createInterface } from 'node:readline'
+import { Readable } from 'node:stream'
 import { skip } from 'rxjs'
 import type { Client } from '../../client/client.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { chunksAsUtf8 } from '../../platform/text-file.js'
 import {
   type Call,
   type Command,
@@ -17,7 +19,7 @@ import {
 import { help } from '../commands/help.js'
 import { statOf } from '../commands/znodes/read.js'
 import { exitCodeOf } from '../exit-codes.js'
-import { isTerminal } from '../input.js'
+import { isTerminal, undecodable } from '../input.js'
 import { report, run } from '../run.js'
 import { connectionFlags, jsonFlag, type serverFlags } from '../server-flags.js'
 import { Stop } from '../stop-signal.js'
@@ -96,14 +98,18 @@ export class Shell {
   }
 
   async *#scriptLines(): AsyncGenerator<string> {
-    const input = this.#call.stdin
+    const { stdin } = this.#call
+    const input = Readable.from(chunksAsUtf8(stdin))
     const { signal } = this.#ending
     try {
       for await (const line of createInterface({ input, signal, crlfDelay: Number.POSITIVE_INFINITY }))
         yield line.replace(/^\uFEFF/, '')
+    } catch (error) {
+      throw undecodable('standard input', error)
     } finally {
       // An open pipe would keep the process alive.
       input.destroy()
+      stdin.destroy()
     }
   }
 

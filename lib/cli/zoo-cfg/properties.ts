@@ -3,9 +3,9 @@
  *
  * - Lines, separators, escapes and comments follow `java.util.Properties.load`. The last duplicate key wins.
  * - Keys and values are trimmed, as ZooKeeper trims them.
- * - `textOf` also accepts what editors save: a byte order mark, UTF-8, UTF-16 or ISO 8859-1.
  */
 import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
+import { EncodingError, textOf } from '../../platform/text-file.js'
 
 /**
  * @example readProperties('dataDir = /var/donn\\u00e9es') // Map { 'dataDir' → '/var/données' }
@@ -20,13 +20,19 @@ export function readProperties(text: string): Map<string, string> {
   return properties
 }
 
-/** Decodes a file by its byte order mark, or as UTF-8. Falls back to ISO 8859-1 if that fails. */
-export function textOf(bytes: Uint8Array): string {
+/**
+ * Text that is not UTF-8 is ISO 8859-1, as in Java.
+ * @throws BAD_OPTIONS for UTF-32, and for invalid UTF-16
+ */
+export function textOrLatin1(bytes: Uint8Array): string {
   try {
-    // Without `ignoreBOM`, TextDecoder leaves the byte order mark out of the text.
-    return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes)
-  } catch {
-    return Buffer.from(bytes).toString('latin1')
+    return textOf(bytes)
+  } catch (error) {
+    if (!(error instanceof EncodingError)) throw error
+    if (error.line === undefined) throw new ZooKeeperError('BAD_OPTIONS', error.message)
+    return Buffer.from(bytes)
+      .toString('latin1')
+      .replace(/^\xef\xbb\xbf/, '')
   }
 }
 
@@ -38,11 +44,6 @@ export function inFile<T>(file: string, read: () => T): T {
     if (!hasCode(error, 'BAD_OPTIONS')) throw error
     throw new ZooKeeperError('BAD_OPTIONS', `${file}: ${reasonIn(error)}`, { cause: error })
   }
-}
-
-function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if (first === 0xff && second === 0xfe) return 'utf-16le'
-  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
 }
 
 /** A trailing backslash continues a line, but not a comment. A continuation line is never a comment. */

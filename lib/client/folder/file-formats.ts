@@ -6,8 +6,8 @@
  * - A value that JSON cannot hold exactly is an error, because the change would go unnoticed.
  * - The parsers of YAML and TOML load when the first such file appears.
  */
-import { isUtf8 } from 'node:buffer'
 import { requireInstalled } from '../../platform/installed-package.js'
+import { EncodingError, textOf } from '../../platform/text-file.js'
 import { formatEnv, parseEnv, withTexts } from './env-file.js'
 import { FileFault, faultAt, type Warn } from './file-fault.js'
 import { parseJsonFile } from './strict-json.js'
@@ -109,7 +109,7 @@ export async function jsonOf(
   if (bytes.length === 0) throw new FileFault('the file is empty; delete it to delete its znode')
   const { parse } = await loaders[format]()
   // In YAML and TOML a lone CR does not end a line. A file with such line ends could parse as one comment.
-  return jsonBy(parse, textOf(bytes).replace(/\r\n?/g, '\n'), warn)
+  return jsonBy(parse, textIn(bytes).replace(/\r\n?/g, '\n'), warn)
 }
 
 /** Like `jsonOf`, for a text and its parser. */
@@ -158,41 +158,11 @@ export async function fileText(json: string, format: FileFormat): Promise<string
   return written
 }
 
-/**
- * Decodes a file in the encodings in which editors save text: UTF-8 and UTF-16, with or without a byte order mark,
- * which it drops. Any other encoding is refused, because a wrong guess would change the text.
- *
- * @throws FileFault, with the line if it is known: `line 3: not UTF-8; save the file as UTF-8`
- */
-export function textOf(bytes: Uint8Array): string {
-  const encoding = encodingOf(bytes)
-  if (encoding === 'utf-8') {
-    const line = firstInvalidLine(bytes)
-    if (line !== undefined) throw new FileFault('not UTF-8; save the file as UTF-8', line)
-  }
+/** @throws FileFault, with the line if it is known: `line 3: not UTF-8; save the file as UTF-8` */
+export function textIn(bytes: Uint8Array): string {
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes)
-  } catch {
-    throw new FileFault(`the text is not valid ${encoding.toUpperCase()}; save the file as UTF-8`)
+    return textOf(bytes)
+  } catch (error) {
+    throw error instanceof EncodingError ? new FileFault(error.message, error.line) : error
   }
-}
-
-/** Configuration begins with an ASCII character. Without a byte order mark, its zero bytes reveal the encoding. */
-function encodingOf([a, b, c, d]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if ((a === 0 && b === 0) || (b === 0 && c === 0 && d === 0) || (a === 0xff && b === 0xfe && c === 0 && d === 0)) {
-    throw new FileFault('the encoding is UTF-32; save the file as UTF-8')
-  }
-  if ((a === 0xff && b === 0xfe) || (a !== 0 && b === 0)) return 'utf-16le'
-  if ((a === 0xfe && b === 0xff) || (a === 0 && b !== undefined)) return 'utf-16be'
-  return 'utf-8'
-}
-
-function firstInvalidLine(bytes: Uint8Array): number | undefined {
-  for (let from = 0, line = 1; from < bytes.length; line++) {
-    const end = bytes.indexOf(0x0a, from)
-    const next = end < 0 ? bytes.length : end + 1
-    if (!isUtf8(bytes.subarray(from, next))) return line
-    from = next
-  }
-  return undefined
 }

@@ -14,7 +14,7 @@ import type { Client } from '../client.js'
 import { raw } from '../values/codec.js'
 import type { Stat } from '../values/stat.js'
 import type { FileFault } from './file-fault.js'
-import { formatOf, isConfigurationFolder, jsonBy, textOf, whySkipped } from './file-formats.js'
+import { formatOf, isConfigurationFolder, jsonBy, textIn, whySkipped } from './file-formats.js'
 import { parseJson } from './strict-json.js'
 import type { Contents, PlannedChange } from './sync-plan.js'
 
@@ -74,7 +74,7 @@ export class TreeSide {
         try {
           contents.set(
             name,
-            jsonBy(parseJson, textOf(value), warning => warnings.set(name, warning)),
+            jsonBy(parseJson, textIn(value), warning => warnings.set(name, warning)),
           )
         } catch (error) {
           contents.set(name, undefined)

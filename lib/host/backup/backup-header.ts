@@ -45,6 +45,10 @@ export async function openHeader(header: Buffer, secret: Uint8Array | undefined)
   throw wrongKey('the backup was encrypted with another key')
 }
 
+export function beginsAsBackup(start: Buffer): boolean {
+  return start.subarray(0, MAGIC.length).equals(MAGIC)
+}
+
 function isEncrypted(header: Buffer): boolean {
   if (!header.subarray(0, MAGIC.length).equals(MAGIC.subarray(0, header.length)))
     throw new ZooKeeperError('FILE_INVALID', 'the file does not begin as a backup does. Unpack it if it is compressed')

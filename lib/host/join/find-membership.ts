@@ -51,11 +51,18 @@ export class MembershipSearch {
   async run(): Promise<StoredMembership> {
     const { location, logger } = this.#dependencies
     try {
-      for (let identity = await location.take(); ; identity = undefined) {
+      for (let identity = await location.take(); ; ) {
         const membership = await this.#find(identity)
         if (typeof membership === 'object') return membership
+        if (identity === undefined && location.hasRestored && (await location.hasRestored())) {
+          logger.info('taking the restored data in the data directory')
+          await location.release()
+          identity = await location.take()
+          continue
+        }
         logger.warn(SETTING_ASIDE[membership ?? 'displaced'])
         await location.setAside(membership === 'superseded')
+        identity = undefined
       }
     } finally {
       await location.release()
@@ -131,6 +138,7 @@ export class MembershipSearch {
         await pause(clock, pauses.next(), signal)
         await joiningPeer.waitForTurn(signal)
         await state.saved()
+        if (data === undefined && location.hasRestored && (await location.hasRestored())) return true
       }
       return false
     }).finally(() => state.saved())

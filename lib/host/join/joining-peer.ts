@@ -73,7 +73,8 @@ const IF_ENDED = 'If those processes have ended, restart the peers that wait. Th
 const WAITS_FOR_BACKUP = blockingCause(
   'recovering',
   "recover is 'backup', and no peer has a restored directory",
-  'Run "vivarium restore" for one peer and start it, or remove the option recover',
+  'Run "vivarium restore FILE --data-dir DIRECTORY --ensemble NAME" with the directory and the ensemble of one ' +
+    'waiting peer. Peers in memory: remove the option recover, then run "vivarium import FILE --server LIST"',
 )
 
 export class JoiningPeer {

@@ -1,5 +1,6 @@
 /** The options `clientPort.tls` and `clientPort.sasl`. All are plain data. ZooKeeper's names are in brackets. */
 import type { WithDefaults } from '../../model/option-types.js'
+import { secretTextOf } from '../text-file.js'
 
 /** Text, bytes, or a file. A file is read again when it changes. */
 export type TlsSource = string | Uint8Array | { readonly file: string }
@@ -79,5 +80,5 @@ export function fileOf(source: TlsSource | undefined): string | undefined {
 
 /** Editors add a byte order mark and a line break. */
 export function passwordInFile(content: Buffer): string {
-  return content.toString().replaceAll(/^\ufeff|[\r\n]+$/g, '')
+  return secretTextOf(content).replace(/[\r\n]+$/, '')
 }

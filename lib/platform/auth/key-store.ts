@@ -6,6 +6,7 @@
  * ZooKeeper: X509Util, PemReader.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
+import { asUtf8 } from '../text-file.js'
 import { Der, Tag, unusable } from './der.js'
 import { type Pkcs12Entry, readPkcs12 } from './pkcs12.js'
 import { WRONG_PASSWORD } from './pkcs12-ciphers.js'
@@ -55,7 +56,7 @@ export function keyAndChain({ keys, certificates }: Omit<Store, 'trusted'>): Key
 }
 
 export function readStore(content: string | Uint8Array, password = ''): Store {
-  const bytes = Buffer.from(content)
+  const bytes = asUtf8(Buffer.from(content))
   if (bytes.length === 0) throw unusable('it is empty')
   const format = javaFormats.get(bytes.toString('hex', 0, 4))
   if (format !== undefined) throw unusable(`it is in Java's format ${format}; convert it to PKCS#12: ${CONVERSION}`)
@@ -66,7 +67,7 @@ export function readStore(content: string | Uint8Array, password = ''): Store {
 
 /** The blocks whose label ends in `kind`. Text around them, line ends and indentation do not matter. */
 export function pemBlocks(content: Buffer, kind: 'CERTIFICATE' | 'PRIVATE KEY' | 'CRL'): string[] {
-  const [, ...parts] = content.toString('latin1').split('-----BEGIN ')
+  const [, ...parts] = asUtf8(content).toString('latin1').split('-----BEGIN ')
   return parts.flatMap(part => {
     const [label = '', body = '', end] = part.split('-----', 3)
     if (end !== `END ${label}`) throw unusable('a PEM block in it is cut off')

@@ -122,7 +122,7 @@ export class ComponentOpener {
       const why = `its data were found damaged (${damaged.reason}), and have not been replaced yet`
       throw new ZooKeeperError('DATA_CORRUPT', `${location}: ${why}. ${WHAT_TO_DO}`)
     }
-    const directory = await DataDirectory.take(location, this.#opener, this.#options.writeBufferBytes)
+    const directory = await DataDirectory.take(location, this.#opener, this.#options)
     const undo: (() => Promise<void>)[] = [() => directory.release()]
     try {
       const treeDatabase = await directory.openTree()

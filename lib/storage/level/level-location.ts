@@ -15,14 +15,15 @@ import type { FileLock } from './directory/file-lock.js'
 import { encodeIdentity, readIdentity } from './directory/identity.js'
 import { readNote, saveNote } from './directory/metadata-files.js'
 import { METADATA_FILES, ownDirectory } from './directory/own-directory.js'
+import { adoptRestored, RESTORED } from './directory/restored-data.js'
 import { deleteZnodeHistory } from './history/level-znode-history.js'
 import { LevelStorage, type LevelStorageOptions } from './level-storage.js'
 import { asStorageError } from './leveldb/fail-stop.js'
 import { unusedBackupName } from './offline/replacement.js'
 
-const REJOINING = 'rejoining'
+export const REJOINING = 'rejoining'
 const BEFORE_REJOIN = 'before-rejoin'
-const SUPERSEDED = 'superseded'
+export const SUPERSEDED = 'superseded'
 const DATA = ['identity', 'mark', 'log', 'tree', 'damaged', ...METADATA_FILES]
 
 type LevelLocationOptions = Omit<LevelStorageOptions, 'peer'> & { readonly opener: string }
@@ -48,6 +49,7 @@ export class LevelLocation implements DataLocation {
       this.#lock = await takeLock(location)
       if (await hasEntry(location, REJOINING)) await this.setAside()
       if (await hasEntry(location, SUPERSEDED)) await this.setAside(true)
+      await adoptRestored(location)
       return (await hasEntry(location, 'identity')) ? await readIdentity(location) : undefined
     } catch (error) {
       await this.release()
@@ -64,6 +66,12 @@ export class LevelLocation implements DataLocation {
     } finally {
       if (location !== undefined) unclaim(location)
     }
+  }
+
+  async hasRestored(): Promise<boolean> {
+    // Data of another ensemble, or unreadable ones, wait for the next start, which reports what is wrong.
+    const identity = await readIdentity(path.join(this.#location!, RESTORED)).catch(() => undefined)
+    return identity?.ensemble === this.#options.ensemble
   }
 
   readNote(name: NoteName): Promise<string | undefined> {

@@ -8,6 +8,7 @@ import type { TlsSource } from '../../platform/auth/client-tls.js'
 import type { SaslCredentials } from '../../platform/auth/digest-md5.js'
 import { guardLogger, type Logger, logLevels, silentLogger } from '../../platform/logger.js'
 import { type Checks, isObject, must, optionErrors, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
+import { secretTextOf } from '../../platform/text-file.js'
 import { parseConnectString, type Server } from './connect-string.js'
 
 /**
@@ -72,7 +73,8 @@ export interface WireOptions {
 const FRAME_BYTES_MAX = 0xfffff
 
 const isBytes = (value: unknown): boolean => isText(value) || value instanceof Uint8Array
-const isPem = (value: unknown): boolean => isBytes(value) && Buffer.from(value as string).includes('-----BEGIN ')
+const isPem = (value: unknown): boolean =>
+  isBytes(value) && secretTextOf(Buffer.from(value as string)).includes('-----BEGIN ')
 const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === 'object' ? Object(value) : {})
 const fieldOf = (value: unknown, name: string): unknown => fieldsOf(value)[name]
 const isProof = (value: unknown): boolean => isText(fieldOf(value, 'scheme')) && isBytes(fieldOf(value, 'credentials'))

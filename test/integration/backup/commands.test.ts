@@ -1,4 +1,5 @@
 /** `vivarium backup`, `verify` and `restore`, and the other ways from an ensemble with a logged list to a new one. */
+import { EventEmitter, on } from 'node:events'
 import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -78,6 +79,8 @@ describe('from an ensemble with a logged list to a new one', function () {
     await zk.create('/app/config', 'one', { parents: true })
     await zk.set('/app/config', 'two')
     await zk.create('/app/alive', 'here', { ephemeral: true })
+    await zk.create('/unused-lock', undefined, { container: true })
+    await zk.create('/unused-lock/holder', undefined, { ephemeral: true })
     await zk.create('/app/lasting', 'x', { ttl: 86_400_000 })
     await zk.create('/zookeeper/quota/app/zookeeper_limits', 'count=9,bytes=-1', { parents: true })
     await zk.create('/zookeeper/quota/app/zookeeper_stats')
@@ -85,7 +88,7 @@ describe('from an ensemble with a logged list to a new one', function () {
     await zk.create('/largest', 'x'.repeat(1_040_000))
     await addLarge(zk, 3)
     await writeFile(at('key'), `\ufeff${KEY}\r\n`)
-    await ends(0, 'backup @saved --key-file @key', /^saved: the ensemble "shop" at 0x.*znodes: 8, .*, encrypted$/)
+    await ends(0, 'backup @saved --key-file @key', /^saved: the ensemble "shop" at 0x.*znodes: 10, .*, encrypted$/)
   })
   after(async () => {
     await Promise.all(opened.map(peer => peer.close()))
@@ -148,7 +151,7 @@ describe('from an ensemble with a logged list to a new one', function () {
 
   it('B4: restore keeps Stats, ACLs and quotas, drops sessions and members, and passes every old zxid', async () => {
     const restoredAt = Date.now()
-    await ends(0, 'restore @saved --key-file @key --data-dir @fixed --ensemble fixed', /left out: 1/)
+    await ends(0, 'restore @saved --key-file @key --data-dir @fixed --ensemble fixed', /left out: 2/)
     const peers = await start('fixed')
     const client = await expectNew(peers)
     const { view } = peers[2]!
@@ -166,6 +169,57 @@ describe('from an ensemble with a logged list to a new one', function () {
     expect(peers[0]!.id).to.equal(7)
     await firstValueFrom(peers[2]!.status$.pipe(filter(({ upgrade }) => upgrade.confirmed)))
   })
+
+  it('import puts a backup into a running ensemble, from a file or a pipe, and leaves its members alone', async () => {
+    const peers = await start('running', { bootstrap: { expect: 3 }, clientPort: { port: 0 } })
+    const client = await peers[1]!.client({ codec: text })
+    const into = `--server 127.0.0.1:${peers[0]!.clientPort!.port}`
+    await client.create('/app/config', 'default', { parents: true })
+    await ends(64, `restore @saved ${into}`, /vivarium import FILE --server/)
+    await ends(64, 'import @saved --data-dir @new', /vivarium restore FILE/)
+    await ends(77, `import @saved ${into} --yes`, /^BACKUP_KEY_WRONG.*\n.*--key-file/)
+    await ends(64, `import - --key-file @key ${into}`, /needs a backup/, { stdin: '{}' })
+    const [stdin, env] = [await readFile(at('saved')), { VIVARIUM_BACKUP_KEY: KEY }]
+    await ends(65, `import - ${into} --overwrite --yes`, /^BACKUP_TRUNCATED/, { stdin: stdin.subarray(0, -1), env })
+    await ends(3, `import - ${into} --yes`, /at \/app\/config\. .*--overwrite/, { stdin, env })
+    await ends(0, `import @saved --key-file @key ${into} --overwrite --prune --yes`, /imported and checked/)
+    await client.sync()
+    await expectNew(peers)
+    expect([await client.exists('/app/alive'), await client.exists('/unused-lock')]).to.deep.equal([
+      undefined,
+      undefined,
+    ])
+    expect((await client.get('/largest')).value).to.have.length(1_040_000)
+    expect((await client.get('/zookeeper/config')).value).to.include('running-3')
+    await ends(0, `import @saved --key-file @key ${into} --path /app --to /old --yes`, /3 znodes/)
+  })
+
+  for (const isRunning of [false, true])
+    it(`restore gives the data to a member that waits for them, ${isRunning ? 'while it runs' : 'stopped'}`, async () => {
+      const [network, ensemble] = [memoryNetwork(), `waiting-${isRunning}`]
+      const names = ['a', 'b', 'c']
+      const options = { ensemble, join: names.map(name => `memory://${name}`), bootstrap: { expect: 3 } }
+      const open = async (name: string, more: Partial<PeerOptions> = {}) => {
+        const own = { dataDir: at(`${ensemble}/${name}`), transport: memory({ network, name }) }
+        const peer = await Peer.open({ ...options, ...own, recover: 'backup', ...more })
+        opened.push(peer)
+        return peer
+      }
+      const [stop, logged] = [new AbortController(), new EventEmitter()]
+      const log = (message: string, fields?: object) => void logged.emit('line', message + JSON.stringify(fields))
+      const first = open('a', { signal: stop.signal, logger: { debug: log, info: log, warn: log, error: log } })
+      const others = [open('b'), open('c')]
+      for await (const [line] of on(logged, 'line')) if (line.includes('vivarium restore FILE')) break
+      if (!isRunning) {
+        stop.abort()
+        expect(await first.catch(({ code }) => code)).to.equal('ABORTED')
+      }
+      await ends(0, `restore @saved --key-file @key --data-dir @${ensemble}/a --ensemble ${ensemble}`, /^restored/m)
+      if (!isRunning) await ends(0, `fsck @${ensemble}/a`, /verdict: sound/)
+      await expectNew(await Promise.all([isRunning ? first : open('a'), ...others]))
+      expect(await readdir(at(`${ensemble}/a`))).to.not.include('restored')
+      await ends(64, `restore @saved --key-file @key --data-dir @${ensemble}/a --ensemble again`, /data of a peer/)
+    })
 
   it('export and import leave the list out', async () => {
     await ends(0, 'export / @lines', /exported/)

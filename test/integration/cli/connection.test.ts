@@ -1,9 +1,12 @@
 /** TLS, authentication and Unix sockets of the commands, by flag, variable and file. */
+
+import { createPrivateKey } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer } from '../../../lib/index.js'
+import { Peer, start } from '../../../lib/index.js'
 import { makeAuthority } from '../../support/certificates.js'
+import { SAVED } from '../../support/saved-text.js'
 import { Workplace } from './servers.js'
 
 describe('the connection of a command', function () {
@@ -18,7 +21,7 @@ describe('the connection of a command', function () {
   })
   let port: number
   const { reported } = place
-  const file = (name: string, text: string): string => {
+  const file = (name: string, text: string | Buffer): string => {
     writeFileSync(join(place.folder, name), text)
     return join(place.folder, name)
   }
@@ -45,6 +48,72 @@ describe('the connection of a command', function () {
       'digest:b',
       'sasl:bob',
     ])
+  })
+
+  for (const [encoding, saved] of SAVED)
+    it(`reads every text file in ${encoding}`, async () => {
+      const own = authority.issue({ commonName: 'carol' })
+      const key = createPrivateKey(own.key).export({ type: 'pkcs8', format: 'pem', cipher: 'aes128', passphrase: 'só' })
+      const files = {
+        TLS_CA: authority.cert,
+        TLS_CERT: own.cert,
+        TLS_KEY: `${key}`,
+        TLS_PASSPHRASE_FILE: 'só\n',
+        SASL_FILE: 'bob:pass word\n',
+        AUTH_FILE: 'digest:zoë:x\n',
+      }
+      const paths = Object.entries(files).map(([name, text]) => [name, file(name, saved(text))] as const)
+      const identities = [0, 'digest:zoë', 'sasl:bob', 'x509:CN=carol']
+      const env = {
+        ...Object.fromEntries(paths.map(([name, path]) => [`VIVARIUM_${name}`, path])),
+        VIVARIUM_SERVER: '',
+        VIVARIUM_CONNECT: `127.0.0.1:${port}`,
+      }
+      expect(await reported('whoami', { env })).to.include.members(identities)
+      const flags = paths.map(([name, path]) => `--${name.toLowerCase().replaceAll('_', '-')} ${path}`)
+      expect(await reported(`whoami -s 127.0.0.1:${port} ${flags.join(' ')}`)).to.include.members(identities)
+      await using started = await start({ env, wait: true })
+      expect((await started.whoAmI()).map(({ user }) => user)).to.include.members(['zoë', 'bob', 'CN=carol'])
+
+      expect(await reported('multi', { stdin: saved('create /text é\n') })).to.deep.equal([0, '/text'])
+      const exported = saved((await place.run('export /text')).stdout)
+      expect((await place.run('import - --to /copy --yes', { stdin: exported })).code).to.equal(0)
+      const script = saved('get /copy\ndelete /text\ndelete /copy\n')
+      expect(await reported('shell', { stdin: script })).to.deep.equal([0, 'é'])
+    })
+
+  it('names the encoding of a file that it cannot read', async () => {
+    const utf32 = Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0])
+    for (const line of ['multi', 'shell', 'import -', `ls --tls-ca ${file('wide', utf32)}`])
+      expect((await reported(line, { stdin: utf32 })).join(), line).to.match(/^6[45],.*UTF-32; save the file as UTF-8/)
+    const { code, stderr } = await place.run('multi', { stdin: Buffer.from('create /latin é', 'latin1') })
+    expect([code, /line 1: VALUE is not UTF-8/.test(stderr)]).to.deep.equal([64, true])
+  })
+
+  it('takes variables with line ends, as start() does, and VIVARIUM_CONNECT for a folder too', async () => {
+    const env = {
+      VIVARIUM_SERVER: '',
+      VIVARIUM_CONNECT: `${place.server}\r`,
+      VIVARIUM_SASL: 'bob:pass word\n',
+      VIVARIUM_SESSION_TIMEOUT: '30000\r',
+      VIVARIUM_READ_ONLY: '0\r',
+    }
+    expect(await reported('whoami', { env })).to.deep.equal([0, 'sasl:bob'])
+    mkdirSync(join(place.folder, 'named'))
+    file('named/a.json', '1')
+    expect(await reported(`sync ${place.folder}/named /n --once`, { env })).to.deep.equal([0, '/n/a.json created'])
+  })
+
+  it('names an odd variable when it gets no session', async () => {
+    const { code, stderr } = await place.run('whoami', { env: { VIVARIUM_SASL: '"bob:pass word"' } })
+    expect([code, stderr.includes('VIVARIUM_SASL is in quotes')]).to.deep.equal([77, true])
+  })
+
+  it('keeps what only the command accepts, and its exit codes', async () => {
+    const env = { VIVARIUM_AUTH: 'digest:a:x', VIVARIUM_AUTH_FILE: file('more', 'digest:b:x') }
+    expect(await reported('whoami', { env })).to.have.members([0, 'digest:a', 'digest:b'])
+    expect((await place.run('whoami', { env: { VIVARIUM_AUTH_FILE: join(place.folder, 'none') } })).code).to.equal(66)
+    expect((await reported('whoami --tls-key key')).join()).to.match(/^64,.*--tls-key need each other/)
   })
 
   it('shows no secret when it is refused', async () => {

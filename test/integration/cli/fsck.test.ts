@@ -3,11 +3,13 @@ import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { cp, mkdir, readdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { Level } from 'level'
 import { type FsckReport, fsck } from '../../../lib/cli/offline/fsck.js'
+import { recover } from '../../../lib/cli/offline/recover.js'
 import { hasCode } from '../../../lib/model/errors.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { zxid } from '../../../lib/model/zxid.js'
@@ -15,6 +17,7 @@ import { Peer } from '../../../lib/peer.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { groupKey, nodeKey, packsOf } from '../../../lib/storage/level/leveldb/keys.js'
 import { proposals } from '../../../lib/testing/compliance/storage-values.js'
+import { vivarium } from '../../support/command-line.js'
 import { type DataDir, flipped } from '../storage/data-dir.js'
 import { fingerprint, makeUsed, usedDirectory } from './data-directories.js'
 
@@ -312,6 +315,64 @@ describe('vivarium fsck', () => {
     expect(output).to.include('identity: missing').and.to.include('verdict: damaged')
     expect((await readdir(scratch)).filter(name => name.startsWith('vivarium'))).to.deep.equal([])
     expect((await command('fsck', scratch))[0]).to.equal(64)
+  })
+
+  describe('gives no verdict, and neither does recover, if its child process', () => {
+    const recovering = { acceptLossAfter: '0x20000000c', ensemble: 'shop-2', yes: true }
+    const failures = [
+      ['cannot load', "require('missing-package')", /Cannot find module/],
+      ['is killed', "process.on('message', () => process.kill(process.pid, 'SIGKILL'))", /SIGKILL/],
+      ['aborts on sound files', "process.on('message', () => process.abort())", /SIGABRT/],
+      [
+        'runs out of memory',
+        'for (const all = []; ; ) all.push(Array(1e5).fill(0))',
+        /out of memory/,
+        '--max-old-space-size=16',
+      ],
+      [
+        'cannot write to the temporary folder',
+        `process.on('SIGXFSZ', () => {})
+         const limit = () => require('child_process').execFileSync('prlimit', ['--pid', process.pid, '--fsize=1'])
+         process.on('newListener', event => event === 'message' && limit())`,
+        /too large/,
+      ],
+    ] as const
+    for (const [what, program, cause, flag = ''] of failures)
+      it(what, async function () {
+        if (program.includes('prlimit') && process.platform !== 'linux') {
+          console.log('skipped: prlimit needs Linux')
+          this.skip()
+        }
+        const file = join(used.root, 'failure.cjs')
+        await writeFile(file, program)
+        const [before, { NODE_OPTIONS = '' }] = [await fingerprint(data.location), process.env]
+        Object.assign(process.env, { NODE_OPTIONS: `${NODE_OPTIONS} ${flag} --require ${JSON.stringify(file)}` })
+        try {
+          const { code, lines } = await vivarium(['fsck', data.location])
+          expect([code, lines.length], lines.join('\n')).to.deep.equal([75, 1])
+          expect(lines[0])
+            .to.match(/^STORAGE_FAILED: .*nothing is known about the data/)
+            .and.to.match(cause)
+          expect(await fingerprint(data.location)).to.equal(before)
+          const error = await recover(data.location, recovering)
+            .next()
+            .catch((reason: unknown) => reason)
+          expect(hasCode(error, 'STORAGE_FAILED'), String(error)).to.equal(true)
+        } finally {
+          Object.assign(process.env, { NODE_OPTIONS })
+        }
+      })
+  })
+
+  it('gives no verdict without a temporary folder', async () => {
+    const { TMPDIR = tmpdir() } = process.env
+    Object.assign(process.env, { TMPDIR: join(used.root, 'missing') })
+    const { code, stderr } = await vivarium(['fsck', data.location]).finally(() =>
+      Object.assign(process.env, { TMPDIR }),
+    )
+    expect(code).to.equal(75)
+    expect(stderr).to.include('TMPDIR names another place')
+    expect((await look()).verdict).to.equal('sound')
   })
 
   async function command(...words: (string | NodeJS.ProcessEnv)[]): Promise<readonly [code: number | null, string]> {

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { chmod, chown, mkdir, readdir, readFile, rm, rmdir, stat, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect } from 'chai'
+import { Examiner } from '../../../lib/cli/offline/examiner.js'
 import { fsck } from '../../../lib/cli/offline/fsck.js'
 import { crc32 } from '../../../lib/model/codec/checksum.js'
 import type { PeerId } from '../../../lib/model/ids.js'
@@ -106,12 +107,20 @@ describe('data directory', () => {
       console.log('      only root can make a directory of another user')
       this.skip()
     }
+    // TMPDIR may be private to root. fsck needs it too.
+    const { TMPDIR } = process.env
+    await data.destroy()
+    Object.assign(process.env, { TMPDIR: '/tmp' })
+    data = await DataDir.make()
     await mkdir(data.location)
     await mkdir(data.file('lost+found'))
     await chmod(path.dirname(data.location), 0o755)
     // Like the root of a Kubernetes volume with fsGroup.
     await chown(data.location, 0, 1000)
     await chmod(data.location, 0o2775)
+    // The other user may not be allowed to load this checkout, so the child process of fsck starts first.
+    const examiner = new Examiner()
+    await examiner.examine({ name: 'tree', copy: data.file('lost+found'), incarnation: undefined }, false)
     process.setegid!(1000)
     process.seteuid!(1000)
     try {
@@ -124,7 +133,7 @@ describe('data directory', () => {
         expect(recovered.identity).to.deep.equal(identity)
         expect((await store.sizes()).log).to.be.above(0)
       })
-      expect((await fsck(data.location)).verdict).to.equal('sound')
+      expect((await fsck(data.location, examiner)).verdict).to.equal('sound')
       // After mounting the volume again, it also belongs to the group, and the next process may run as another user.
       process.seteuid!(0)
       await chown(below, 1001, 1000)
@@ -135,6 +144,8 @@ describe('data directory', () => {
     } finally {
       process.seteuid!(0)
       process.setegid!(0)
+      Object.assign(process.env, { TMPDIR: TMPDIR ?? '/tmp' })
+      await examiner.close()
     }
   })
 

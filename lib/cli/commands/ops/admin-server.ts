@@ -10,7 +10,7 @@ import { systemClock } from '../../../platform/clock.js'
 import { Listener } from '../../../platform/transport/listener.js'
 import type { ConnectOptions } from '../../../zookeeper/client/connect-options.js'
 import { refuse } from '../../command.js'
-import { contentOf } from '../../input.js'
+import { secretIn } from '../../input.js'
 
 const CONNECTIONS_MAX = 256
 const REQUEST_TIMEOUT_MS = 30_000
@@ -34,7 +34,7 @@ export async function serveAdmin(serving: AdminServing, ready: (url: string) => 
     refuse(`--host ${host} sends the token and the data unencrypted. Use an SSH tunnel, or add --insecure`)
   const name = ['0.0.0.0', '::'].includes(host) ? 'localhost' : isIPv6(host) ? `[${host}]` : host
   const { VIVARIUM_ADMIN_TOKEN } = env
-  const given = contentOf(tokenFile)?.toString().trim() ?? (VIVARIUM_ADMIN_TOKEN || undefined)
+  const given = (tokenFile === undefined ? VIVARIUM_ADMIN_TOKEN || undefined : secretIn(tokenFile))?.trim()
   const token = given ?? randomToken()
   const guard = { token, readOnly: options.readOnly, allowRemote: insecure, hosts: [name, ...serving.hosts] }
   checkAdminOptions(guard)

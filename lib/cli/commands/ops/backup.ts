@@ -1,10 +1,9 @@
 /** `vivarium backup`, `verify` and `restore`. */
 import { command } from '../../command.js'
-import { keyFlag, restoreFlags } from '../../migration/import-flags.js'
+import { KEY_SOURCES, keyFlag, restoreFlags } from '../../migration/import-flags.js'
 import { jsonFlag, serverFlags } from '../../server-flags.js'
 
 const operands = [{ name: 'FILE', kind: 'file' }] as const
-const KEY = 'The key comes from --key-file, or else from VIVARIUM_BACKUP_KEY_FILE or VIVARIUM_BACKUP_KEY.'
 const exitCodes = { 65: 'the file is truncated, damaged or not a backup', 77: 'the key is wrong or missing' }
 
 export const backup = command({
@@ -12,7 +11,7 @@ export const backup = command({
   summary: 'saves a consistent copy of a running peer',
   details: `The client needs every permission on /, and must be allowed to read every znode.
 FILE is replaced only by a complete backup; - is standard output. With a key it is encrypted.
-${KEY}`,
+${KEY_SOURCES}`,
   operands,
   flags: { ...keyFlag, ...serverFlags },
   outsideShell: true,
@@ -27,25 +26,26 @@ ${KEY}`,
 export const verify = command({
   name: 'verify',
   summary: 'checks every byte and every znode of a backup',
-  details: `FILE may be - for standard input.\n${KEY}`,
+  details: `FILE may be - for standard input.\n${KEY_SOURCES}`,
   operands,
   flags: { ...keyFlag, ...jsonFlag },
   examples: ['vivarium verify shop.backup --key-file backup.key'],
   exitCodes,
-  hints: { BACKUP_KEY_WRONG: KEY },
+  hints: { BACKUP_KEY_WRONG: KEY_SOURCES },
   run: async call => (await import('../../migration/backup.js')).verify(call),
 })
 
 export const restore = command({
   name: 'restore',
   summary: 'bootstraps a new ensemble from a backup',
-  details: `It makes the data directory of one member. Start the others with empty directories.
+  details: `It makes the data directory of one member, which may be waiting to join. Start the others empty.
 Sessions, ephemeral znodes and the member list are left out. FILE may be - for standard input.
-${KEY}`,
+${KEY_SOURCES}`,
+  seeAlso: 'A running ensemble takes a backup by: vivarium import FILE --server LIST',
   operands,
   flags: restoreFlags,
   examples: ['vivarium restore shop.backup --key-file backup.key --data-dir ./data/1 --ensemble shop-2'],
   exitCodes,
-  hints: { BACKUP_KEY_WRONG: KEY },
+  hints: { BACKUP_KEY_WRONG: KEY_SOURCES },
   run: async call => (await import('../../migration/restore.js')).restore(call),
 })

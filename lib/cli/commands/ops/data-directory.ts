@@ -1,10 +1,11 @@
 /** `vivarium inspect`, `fsck` and `recover`: the commands for the data directory of a stopped peer. */
 import { hasCode } from '../../../model/errors.js'
 import { command } from '../../command.js'
-import { TRY_AGAIN, USAGE } from '../../exit-codes.js'
+import { exitCodeOfSignal, TRY_AGAIN, USAGE } from '../../exit-codes.js'
 
 const operands = [{ name: 'DIRECTORY', kind: 'file' }] as const
 const usage = { [USAGE]: 'wrong arguments, or no data directory' }
+const REFUSALS = ['DATA_CORRUPT', 'DATA_TOO_NEW', 'DATA_DIR_LOCKED'] as const
 
 export const inspect = command({
   name: 'inspect',
@@ -12,8 +13,9 @@ export const inspect = command({
   operands,
   flags: { log: { help: 'shows every transaction too' } },
   examples: ['vivarium inspect ./data/1 --log'],
-  exitCodes: { 1: 'a peer would refuse the directory', ...usage },
-  exitCodeOf: error => (hasCode(error, 'BAD_ARGUMENTS') ? USAGE : 1),
+  exitCodes: { 1: 'a peer would refuse the directory', ...usage, [TRY_AGAIN]: 'not checked: it cannot be read here' },
+  exitCodeOf: error =>
+    hasCode(error, 'BAD_ARGUMENTS') ? USAGE : REFUSALS.some(code => hasCode(error, code)) ? 1 : TRY_AGAIN,
   async run({ operands: [directory], flags: { log = false }, out }) {
     exitOnSignals()
     const { inspect } = await import('../../offline/inspect.js')
@@ -32,7 +34,7 @@ export const fsck = command({
     1: 'repairable, at startup or from the other members',
     2: 'damaged',
     ...usage,
-    [TRY_AGAIN]: 'not checked: in use or unreadable',
+    [TRY_AGAIN]: 'not checked: in use, unreadable, or the check itself has failed',
   },
   exitCodeOf: error => (hasCode(error, 'BAD_ARGUMENTS') ? USAGE : TRY_AGAIN),
   async run({ operands: [directory], out }) {
@@ -66,5 +68,6 @@ export const recover = command({
 
 /** process.exit() removes the temporary folders. The default action of a signal does not. */
 function exitOnSignals(): void {
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(1))
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
+    process.once(signal, () => process.exit(exitCodeOfSignal(signal)))
 }

@@ -6,15 +6,16 @@ import {
   ensembleFlags,
   type ImportCall,
   importFlags,
+  KEY_SOURCES,
   refuseFlags,
 } from '../../migration/import-flags.js'
 import { connectionFlags } from '../../server-flags.js'
 
 export const importTree = command({
   name: 'import',
-  summary: "copies znodes from an export, ZooKeeper's files or a running ensemble",
+  summary: "copies znodes from an export, a backup, ZooKeeper's files or a running ensemble",
   details:
-    "SOURCE is an export file, - for standard input, ZooKeeper's dataDir, or one snapshot.\n" +
+    "SOURCE is an export or a backup, - for standard input, ZooKeeper's dataDir, or one snapshot.\n" +
     'The target is the running ensemble at --server, or a new --data-dir, which also keeps versions and zxids.\n' +
     'Without --yes nothing is written. With it, every znode is read back and compared.',
   operands: [{ name: 'SOURCE', kind: 'file', optional: true }],
@@ -22,11 +23,15 @@ export const importTree = command({
   examples: [
     'vivarium import app.jsonl',
     'vivarium import app.jsonl --to /staging/app --yes',
+    'vivarium import shop.backup --key-file backup.key --server app1:2181 --overwrite --yes',
     'vivarium import /var/lib/zookeeper --data-dir ./data/1 --id 1 --yes',
     'vivarium import --from zk1:2181,zk2:2181 --path /app --server app1:2181 --yes',
   ],
   exitCodes: { 1: 'verification found a difference', 3: 'znodes differ in the target, and --overwrite is missing' },
-  hints: { NO_AUTH: '--auth gives an identity for the target, and --from-auth for the source' },
+  hints: {
+    NO_AUTH: '--auth gives an identity for the target, and --from-auth for the source',
+    BACKUP_KEY_WRONG: KEY_SOURCES,
+  },
   async run(call) {
     checkFlags(call)
     const { withSource } = await import('../../migration/import-source.js')

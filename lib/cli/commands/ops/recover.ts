@@ -3,6 +3,7 @@ import type { JoinResponse, SendRequest } from '../../../host/join/messages.js'
 import { isRecoveryId } from '../../../model/members/lineage.js'
 import { command, refuse } from '../../command.js'
 import { UNAVAILABLE } from '../../exit-codes.js'
+import { FlagsAndVariables } from '../../server-flags.js'
 
 export const recoverRunning = command({
   name: 'recover',
@@ -12,8 +13,12 @@ It uses the port of the peers. If that has TLS, give the token to the option rec
   operands: [],
   flags: {
     peer: { value: 'ADDRESS', required: true, help: 'the address of any peer that runs, like tcp://10.0.0.1:2888' },
-    ensemble: { value: 'NAME', help: "the ensemble's name, by default vivarium" },
-    'secret-file': { value: 'FILE', kind: 'file', help: 'has the secret of the peers' },
+    ensemble: { value: 'NAME', help: "the ensemble's name (VIVARIUM_ENSEMBLE, or vivarium)" },
+    'secret-file': {
+      value: 'FILE',
+      kind: 'file',
+      help: 'has the secret of the peers (VIVARIUM_SECRET_FILE, VIVARIUM_SECRET)',
+    },
     consent: { value: 'TOKEN', help: 'accepts the loss that has this token' },
   },
   examples: [
@@ -21,11 +26,13 @@ It uses the port of the peers. If that has TLS, give the token to the option rec
     'vivarium recover --peer tcp://10.0.0.1:2888 --secret-file secret --consent 0x20000000c-1a2b3c4d5e6f',
   ],
   exitCodes: { 1: 'refused', [UNAVAILABLE]: 'no member answers' },
-  async run({ flags, out, signal }) {
-    const { peer, ensemble = 'vivarium', consent } = flags
+  async run({ flags, env, out, signal }) {
+    const { peer, consent } = flags
+    const variables = new FlagsAndVariables(flags, env)
+    const ensemble = variables.text('VIVARIUM_ENSEMBLE') ?? 'vivarium'
     if (consent !== undefined && !isRecoveryId(consent))
       refuse(`--consent ${JSON.stringify(consent)} is no token. Run the command without it to get one`)
-    const transport = await transportFor(peer!, flags['secret-file'])
+    const transport = await transportFor(peer!, variables)
     try {
       const { systemClock } = await import('../../../platform/clock.js')
       const { requester } = await import('../../../host/join/exchange.js')
@@ -46,9 +53,15 @@ It uses the port of the peers. If that has TLS, give the token to the option rec
 })
 
 /** It only dials. */
-async function transportFor(address: string, secretFile: string | undefined) {
+async function transportFor(address: string, variables: FlagsAndVariables) {
   const { tcp } = await import('../../../../transports/tcp/index.js')
-  const transport = tcp({ port: 0, ...(secretFile !== undefined && { secretFile }) })
+  const secretFile = variables.text('VIVARIUM_SECRET_FILE')
+  const secret = secretFile === undefined ? variables.secrets('VIVARIUM_SECRET').map(line => line.trim()) : []
+  const transport = tcp({
+    port: 0,
+    ...(secretFile !== undefined && { secretFile }),
+    ...(secret.length > 0 && { secret }),
+  })
   if (!transport.understands(address)) refuse(`--peer ${JSON.stringify(address)} is no address like tcp://HOST:PORT`)
   return transport
 }

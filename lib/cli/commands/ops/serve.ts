@@ -1,4 +1,5 @@
 /** `vivarium serve`. */
+import { Variables } from '../../../start/variables.js'
 import { command } from '../../command.js'
 import { listenForStop } from '../../stop-signal.js'
 
@@ -11,7 +12,8 @@ export const serve = command({
   examples: ['vivarium serve /etc/zookeeper/conf/zoo.cfg'],
   exitCodes: { 0: 'ended by a signal', 1: 'the peer cannot start, or has failed' },
   exitCodeOf: () => 1,
-  async run({ operands: [file], env: { VIVARIUM_RECOVER: recover } }) {
+  async run({ operands: [file], env }) {
+    const recover = new Variables(env).text('VIVARIUM_RECOVER')
     // Standard output is the peer's log. A failed write to it must not stop the peer.
     const say = (line: string): void => console.log(line)
     const { signal } = listenForStop(say, 'peer')

@@ -7,7 +7,7 @@ import { type MultiOp, op } from '../../../client/calls/transaction.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { type Call, command, type FlagValues, PATH, refuse, type Syntax } from '../../command.js'
 import { exitCodeOf } from '../../exit-codes.js'
-import { linesOf, readInput } from '../../input.js'
+import { readLines } from '../../input.js'
 import { parse } from '../../parse.js'
 import { report } from '../../run.js'
 import { wordsOf } from '../../shell/words.js'
@@ -35,7 +35,7 @@ The exit code is that of the first step that fails. Messages count the steps fro
   async run(call) {
     const { operands, flags } = call
     if (operands.length > 0 && flags.file !== undefined) refuse('STEP and --file exclude each other')
-    const lines = operands.length > 0 ? operands : linesOf(`${await readInput(call, flags.file ?? '-')}`)
+    const lines = operands.length > 0 ? operands : await readLines(call, flags.file ?? '-')
     const steps: Step[] = []
     for (const [index, line] of lines.entries()) {
       const place = operands.length > 0 ? `step ${index}` : `line ${index + 1}`

@@ -7,7 +7,7 @@ import { type ErrorCode, ZooKeeperError } from '../../../model/errors.js'
 import { command, PATH, refuse } from '../../command.js'
 import { UNAVAILABLE, USAGE } from '../../exit-codes.js'
 import type { Output } from '../../output.js'
-import { serverFlags, variableOf } from '../../server-flags.js'
+import { namedServer, serverFlags } from '../../server-flags.js'
 
 const exitCodes: Partial<Record<ErrorCode, number>> = {
   BAD_ARGUMENTS: USAGE,
@@ -46,8 +46,8 @@ Runs until SIGINT or SIGTERM. It has no default server.`,
   },
   exitCodeOf: error => (error instanceof ZooKeeperError && exitCodes[error.code]) || UNAVAILABLE,
   async run({ operands: [folder, path], flags, env, out, signal, connect, workingPath }) {
-    if (workingPath === undefined && !(flags.server ?? env[variableOf('server')]))
-      refuse('vivarium sync needs --server, the client port of a member, like 127.0.0.1:2181')
+    if (workingPath === undefined && !namedServer(flags, env))
+      refuse('vivarium sync needs --server or VIVARIUM_CONNECT: the client port of a member, like 127.0.0.1:2181')
     const { 'dry-run': dryRun = false, values = false } = flags
     const { syncFolder } = await import('../../../client/folder/sync-folder.js')
     const { problems } = await syncFolder(await connect({ onExpiry: 'renew' }), folder!, path!, {

@@ -119,7 +119,10 @@ function fromGzip(file: string, bytes: Buffer): Buffer {
   try {
     return gunzipSync(bytes, { maxOutputLength: SNAPSHOT_BYTES_MAX })
   } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') throw tooLarge(file)
+    const { code } = cause as NodeJS.ErrnoException
+    if (code === 'ERR_BUFFER_TOO_LARGE') throw tooLarge(file)
+    // A lack of memory is no damage of the file.
+    if (!code?.startsWith('Z_') || code === 'Z_MEM_ERROR') throw cause
     throw new ZooKeeperError('PROTOCOL_ERROR', `gzip: ${(cause as Error).message}`, { cause })
   }
 }

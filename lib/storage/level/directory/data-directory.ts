@@ -28,9 +28,16 @@ import { hasEntry, removeFile, syncDirectory, writeAtomically, writeDurably } fr
 import type { FileLock } from './file-lock.js'
 import { encodeIdentity, readIdentity } from './identity.js'
 import { FIRST_START } from './own-directory.js'
+import { adoptRestored } from './restored-data.js'
 
 /** The opener of each directory that this process has open or is opening. The file `owner` is written later. */
 const openers = new Map<string, string>()
+
+interface TakeOptions {
+  readonly writeBufferBytes?: number | undefined
+  /** Set for a peer that has joined an ensemble under this incarnation. */
+  readonly incarnation?: string | undefined
+}
 
 export class DataDirectory {
   readonly location: string
@@ -60,22 +67,24 @@ export class DataDirectory {
    * @param opener identifies this caller in the error that a second one gets
    * Rejects with DATA_DIR_LOCKED, DATA_CORRUPT or DATA_TOO_NEW.
    */
-  static async take(location: string, opener: string, writeBufferBytes?: number): Promise<DataDirectory> {
+  static async take(location: string, opener: string, options: TakeOptions = {}): Promise<DataDirectory> {
     claim(location, opener)
     try {
-      return await DataDirectory.#take(location, opener, writeBufferBytes)
+      return await DataDirectory.#take(location, opener, options)
     } catch (error) {
       unclaim(location)
       throw error
     }
   }
 
-  static async #take(location: string, opener: string, writeBufferBytes: number | undefined): Promise<DataDirectory> {
+  static async #take(location: string, opener: string, options: TakeOptions): Promise<DataDirectory> {
+    const { writeBufferBytes, incarnation } = options
     if (!(await hasEntry(location, 'identity'))) await declareFirstStart(location)
     const lock = await takeLock(location)
     try {
       await requireNoCopy(location)
       await writeOwner(location, opener)
+      await adoptRestored(location, incarnation === undefined)
       // Read it with the lock held: another process may have completed its first start in the meantime.
       const identity = (await hasEntry(location, 'identity')) ? await readIdentity(location) : undefined
       if (identity !== undefined) await requireIntactFiles(location, identity)

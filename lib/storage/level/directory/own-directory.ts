@@ -96,8 +96,9 @@ async function holdsData(location: string): Promise<boolean> {
   )
 }
 
+/** A folder that cannot be read may hold data, so that is an error. */
 async function namesIn(location: string): Promise<readonly string[]> {
-  return readdir(location).catch(() => [])
+  return readdir(location).catch(error => (['ENOENT', 'ENOTDIR'].includes(error.code) ? [] : Promise.reject(error)))
 }
 
 async function makeDirectory(location: string): Promise<void> {

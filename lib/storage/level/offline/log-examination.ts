@@ -18,7 +18,7 @@ import { eachEntry } from '../leveldb/sliced-reads.js'
 import { readEpochs } from '../log/epoch-store.js'
 import { readBase } from '../log/log-store.js'
 import type { TreePosition } from '../tree/checkpoint-record.js'
-import { type FaultList, Faults } from './examination-faults.js'
+import { type FaultList, Faults, isOfMachine } from './examination-faults.js'
 
 interface LogRun {
   /** `previous` of the run's first record. */
@@ -125,7 +125,8 @@ export async function* readRun(
 function intact(value: Buffer): readonly Proposal[] {
   try {
     return decodeGroup(value)
-  } catch {
+  } catch (error) {
+    if (isOfMachine(error)) throw error
     // examineLog has reported it. An unreadable group is in no run.
     return []
   }

@@ -45,7 +45,10 @@ export class OfflineDirectory {
   static async take(dataDir: string, opener: string, scratch: string, toChange = false): Promise<OfflineDirectory> {
     const location = await locateData(dataDir)
     claim(location, opener)
-    const scratchFolder = await mkdtemp(path.join(scratch, 'vivarium-'))
+    const scratchFolder = await mkdtemp(path.join(scratch, 'vivarium-')).catch(error => {
+      unclaim(location)
+      throw noScratch('a temporary folder', scratch, error)
+    })
     const removeScratch = () => rmSync(scratchFolder, { recursive: true, force: true })
     process.once('exit', removeScratch)
     const locks: FileLock[] = []
@@ -109,9 +112,7 @@ export class OfflineDirectory {
       }
       return { copy, tornEdit: await rollBackTornEdit(copy) }
     } catch (error) {
-      const variable = process.platform === 'win32' ? 'TEMP' : 'TMPDIR'
-      const where = `a private copy of ${source} in ${path.dirname(this.#scratch)} (${variable} names another place)`
-      throw new ZooKeeperError('STORAGE_FAILED', `making ${where}: ${(error as Error).message}`, { cause: error })
+      throw noScratch(`a private copy of ${source}`, path.dirname(this.#scratch), error)
     }
   }
 
@@ -128,6 +129,12 @@ export class OfflineDirectory {
       unclaim(this.location)
     }
   }
+}
+
+function noScratch(what: string, scratch: string, cause: unknown): ZooKeeperError {
+  const variable = process.platform === 'win32' ? 'TEMP' : 'TMPDIR'
+  const why = `making ${what} in ${scratch} (${variable} names another place): ${(cause as Error).message}`
+  return new ZooKeeperError('STORAGE_FAILED', why, { cause })
 }
 
 /**

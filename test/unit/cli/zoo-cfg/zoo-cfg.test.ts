@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { readProperties, textOf } from '../../../../lib/cli/zoo-cfg/properties.js'
+import { readProperties, textOrLatin1 } from '../../../../lib/cli/zoo-cfg/properties.js'
 import { readZooCfg } from '../../../../lib/cli/zoo-cfg/zoo-cfg.js'
 import type { ClientPortOptions } from '../../../../lib/host/options/client-port-options.js'
 import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
@@ -59,7 +59,7 @@ describe("Java's properties", () => {
     const text = 'dir=/données\r\n'
     const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le')
     const encoded = [Buffer.from(text), Buffer.from(`\ufeff${text}`), Buffer.from(text, 'latin1'), utf16]
-    for (const bytes of [...encoded, Buffer.from(utf16).swap16()]) expect(textOf(bytes)).to.equal(text)
+    for (const bytes of [...encoded, Buffer.from(utf16).swap16()]) expect(textOrLatin1(bytes)).to.equal(text)
   })
 
   it('take the last value of a duplicate key', () => {
