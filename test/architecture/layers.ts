@@ -75,7 +75,7 @@ export const layers: readonly Layer[] = [
   { name: 'platform/auth', may: ['platform', 'node:crypto'] },
   {
     name: 'platform/package',
-    files: ['lib/platform/installed-package.ts'],
+    files: ['lib/platform/installed-package.ts', 'lib/platform/old-hosts.ts'],
     may: ['node:module', 'node:path', 'node:url'],
     reason: 'finds the files that a bundle cannot hold',
   },
@@ -278,10 +278,10 @@ export const layers: readonly Layer[] = [
 
   {
     name: 'integrations/express-rate-limit',
-    may: ['client', 'recipes'],
+    may: ['platform/package', 'client', 'recipes'],
     mayAsType: ['platform/system', 'express-rate-limit'],
   },
-  { name: 'integrations/nestjs/throttler', may: ['recipes'], mayAsType: ['@nestjs/throttler'] },
+  { name: 'integrations/nestjs/throttler', may: ['platform/package', 'recipes'], mayAsType: ['@nestjs/throttler'] },
   {
     name: 'integrations/nestjs',
     may: [

@@ -1,21 +1,25 @@
 /**
- * A store for express-rate-limit, over `RateLimiter`.
- * The middleware counts hits and compares them with its limit. A refusal is therefore reported as one hit too many.
+ * A store for express-rate-limit and express-slow-down. The middleware compares the hits of a key with its limit.
+ * - Hits up to the limit are tokens. Refused hits take none, and have a count of their own.
+ * - Without a limit that the store knows, it counts all hits. express-slow-down sets the limit 0.
  */
 import type { ClientRateLimitInfo, Options, Store } from 'express-rate-limit'
-import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
+import { reasonIn } from '../../model/errors.js'
+import { RateLimit } from '../../model/rate-limit.js'
 import type { ClientClock, Clock } from '../../platform/clock.js'
+import { refuseOldHosts } from '../../platform/old-hosts.js'
 import type { AnyClient } from '../../recipes/lease/znodes.js'
-import type { RateLimitDecision } from '../../recipes/rate-limiter/key-tokens.js'
-import type { RateLimiter, RateLimitStoreOptions } from '../../recipes/rate-limiter/rate-limiter.js'
+import type { LimitedKeys } from '../../recipes/rate-limiter/limited-keys.js'
+import type { RateLimitStoreOptions } from '../../recipes/rate-limiter/rate-limiter.js'
 import { RateLimiters } from '../../recipes/rate-limiter/rate-limiters.js'
+import { LIMIT_MAX, type Rate } from '../../recipes/rate-limiter/token-record.js'
 
 /** The options of a `VivariumStore`. */
 export interface VivariumStoreOptions extends RateLimitStoreOptions {
   /**
-   * The limit of a key. Required if the middleware's `limit` is a function, because a store does not see the request.
-   * Both must give the same number.
+   * The limit of a key, if the middleware's `limit` is a function. A store does not see the request, so without this
+   * option refused requests count too. Both should give the same number. Otherwise the middleware's decides.
    *
    * @default the middleware's `limit`
    * @example { limit: key => (key.startsWith('paid:') ? 1000 : 100) }
@@ -23,11 +27,20 @@ export interface VivariumStoreOptions extends RateLimitStoreOptions {
   readonly limit?: ((key: string) => number | Promise<number>) | undefined
 }
 
+interface Limiter {
+  readonly keys: LimitedKeys
+  readonly rate: Rate
+}
+
 /** The middleware compares a reset time with the wall clock, which counts whole milliseconds. */
 const CLOCKS_MS = 2
+/** The earliest reset time of a refusal. Version 7 decrements also after that time, so the response must end before. */
+const REFUSED_MS = 1000
+const WARNING_INTERVAL_MS = 60_000
 
 /**
- * Makes express-rate-limit count in all processes together. Each middleware needs a store and a path of its own.
+ * Makes express-rate-limit 7 or 8, or express-slow-down 2 or 3, count in all processes together. Each middleware needs
+ * a store and a path of its own. With `passOnStoreError`, `whenUnavailable` is `'throw'` by default.
  *
  * @example app.use(rateLimit({ limit: 100, windowMs: 60_000, store: new VivariumStore(zk, '/limits/api') }))
  */
@@ -36,7 +49,6 @@ export class VivariumStore implements Store {
   readonly prefix: string
   /** Other processes see the same keys. */
   readonly localKeys = false
-  readonly #internals: ClientInternals
   readonly #limiters: RateLimiters
   readonly #limitOf: VivariumStoreOptions['limit']
   #middleware: Options | undefined
@@ -45,71 +57,105 @@ export class VivariumStore implements Store {
    * must not free the token of another hit.
    */
   readonly #uncounted = new Map<string, { readonly hits: number; readonly until: number }>()
+  readonly #warnings = new RateLimit<'decrement'>(WARNING_INTERVAL_MS)
 
-  /** Throws BAD_ARGUMENTS. @param path of the limiter's znodes */
+  /** Throws BAD_ARGUMENTS, also beside a middleware that is too old. @param path of the limiter's znodes */
   constructor(zk: AnyClient, path: string, { limit, ...options }: VivariumStoreOptions = {}) {
+    refuseOldHosts('VivariumStore', { 'express-rate-limit': 6, 'express-slow-down': 2 })
     this.#limiters = new RateLimiters('VivariumStore', zk, path, options)
     if (limit !== undefined && typeof limit !== 'function')
       throw badArguments('VivariumStore: limit must be a function of the key. Give a number to rateLimit().', path)
     this.prefix = path
-    this.#internals = internalsOf(zk)
     this.#limitOf = limit
   }
 
   /** The middleware calls it with its options. */
   init(options: Options): void {
-    this.#middleware = options
-    if (typeof options.limit === 'function' && this.#limitOf === undefined) throw this.#needsLimit()
+    // Version 6 has only `max`.
+    this.#middleware = { ...options, limit: options.limit ?? options.max }
+    // At the limit 0 the store refuses nothing: express-rate-limit refuses all, and express-slow-down only delays.
+    if (this.#middleware.limit === 0) this.#limiters.byDefault('allow')
+    if (options.passOnStoreError) this.#limiters.byDefault('throw')
   }
 
-  /** Takes a token. Rejects as `RateLimiter.take` does. */
+  /** Counts a hit. Rejects as `RateLimiter.take` does. */
   async increment(key: string): Promise<ClientRateLimitInfo> {
-    const limiter = await this.#limiterOf(key)
-    if (limiter === undefined) return { totalHits: 1, resetTime: this.#after(this.#middleware!.windowMs) }
-    const decision = await limiter.take(String(key))
-    if (!decision.allowed || decision.degraded) this.#noteUncounted(key, waitOf(decision))
-    const totalHits = decision.allowed ? Math.max(1, limiter.limit - decision.remaining) : limiter.limit + 1
-    return { totalHits, resetTime: this.#after(waitOf(decision)) }
+    const { keys, rate } = await this.#limiterOf(key)
+    const { allowed, remaining, resetMs, retryAfterMs, degraded } = await keys.decide('take', String(key), rate)
+    const ms = allowed ? Math.min(resetMs, rate.windowMs) : Math.max(retryAfterMs, Math.min(REFUSED_MS, rate.windowMs))
+    let totalHits = Math.max(1, rate.limit - remaining)
+    // A refusal for an outage exceeds every limit, and is no client's first refusal.
+    if (degraded) totalHits = allowed ? 1 : Number.MAX_SAFE_INTEGER
+    else if (!allowed) totalHits = rate.limit + ((await this.#refusals('take', key, rate)) ?? LIMIT_MAX)
+    if (!allowed || degraded) this.#noteUncounted(key, ms)
+    return { totalHits, resetTime: this.#after(ms) }
   }
 
-  /** Refunds a token, for `skipSuccessfulRequests` and `skipFailedRequests`. */
+  /**
+   * Takes a hit back, for `skipSuccessfulRequests` and `skipFailedRequests`. A failure is logged, because in version 7
+   * a rejection would end the process.
+   */
   async decrement(key: string): Promise<void> {
+    const { internals } = this.#limiters
     const uncounted = this.#uncounted.get(key)
-    if (uncounted !== undefined && uncounted.hits > 0 && uncounted.until > this.#internals.clock.now())
-      this.#uncounted.set(key, { ...uncounted, hits: uncounted.hits - 1 })
-    else await (await this.#limiterOf(key))?.refund(String(key))
+    const tookNone = uncounted !== undefined && uncounted.hits > 0 && uncounted.until > internals.clock.now()
+    if (tookNone) this.#uncounted.set(key, { ...uncounted, hits: uncounted.hits - 1 })
+    try {
+      const { keys, rate } = await this.#limiterOf(key)
+      await (tookNone ? this.#refusals('refund', key, rate) : keys.decide('refund', String(key), rate))
+    } catch (error) {
+      if (this.#warnings.admit(internals.clock.now(), 'decrement') > 0)
+        internals.warn(`A skipped request may still count in ${this.prefix}: ${reasonIn(error)}`, { path: this.prefix })
+    }
   }
 
   /** The hits of a key, for the middleware's `getKey`. Undefined if it has none. */
   async get(key: string): Promise<ClientRateLimitInfo | undefined> {
-    const limiter = await this.#limiterOf(key)
-    if (limiter === undefined) return undefined
-    const { remaining, resetMs, degraded } = await limiter.peek(String(key))
-    if (degraded || remaining === limiter.limit) return undefined
-    return { totalHits: limiter.limit - remaining, resetTime: this.#after(resetMs) }
+    const { keys, rate } = await this.#limiterOf(key)
+    const { remaining, resetMs, degraded } = await keys.decide('peek', String(key), rate)
+    if (degraded || remaining === rate.limit) return undefined
+    const refusals = remaining > 0 ? 0 : ((await this.#refusals('peek', key, rate)) ?? 0)
+    return { totalHits: rate.limit - remaining + refusals, resetTime: this.#after(resetMs) }
   }
 
-  /** Frees all tokens of a key, for the middleware's `resetKey`. */
+  /** Forgets all hits of a key, for the middleware's `resetKey`. */
   async resetKey(key: string): Promise<void> {
     this.#uncounted.delete(key)
-    await (await this.#limiterOf(key))?.reset(String(key))
+    const { keys, rate } = await this.#limiterOf(key)
+    await Promise.all([keys, this.#refusalsOf(rate).keys].map(each => each.reset(String(key))))
   }
 
-  /** Undefined for a limit of 0, at which the middleware refuses every request. */
-  async #limiterOf(key: string): Promise<RateLimiter | undefined> {
+  async #limiterOf(key: string): Promise<Limiter> {
     if (this.#middleware === undefined)
-      throw badArguments('VivariumStore: pass it to rateLimit() as the option store', this.prefix)
+      throw badArguments(
+        'VivariumStore: pass it as the option store to express-rate-limit 7 or later, or express-slow-down 2 or later',
+        this.prefix,
+      )
+    const limiters = this.#limiters
     const { windowMs } = this.#middleware
     const limit = this.#limitOf === undefined ? this.#middleware.limit : await this.#limitOf(key)
-    if (typeof limit === 'function') throw this.#needsLimit()
-    if (limit < 1) return undefined
-    return this.#limiters.of(limit, windowMs, this.#limitOf === undefined ? undefined : `${limit}-per-${windowMs}ms`)
+    const known = limiters.rateOf(typeof limit === 'function' ? 0 : limit, windowMs)
+    const rate: Rate = known.limit > 0 ? known : { ...known, limit: LIMIT_MAX, counts: 'exactly' }
+    const former = this.#limitOf && (await limiters.former(rate, `${limit}-per-${windowMs}ms`))
+    return { keys: former ?? limiters.of(rate), rate }
+  }
+
+  #refusalsOf({ windowMs }: Rate): Limiter {
+    const rate = { limit: LIMIT_MAX, windowMs, counts: 'roughly' } as const
+    return { keys: this.#limiters.of(rate, 'refused'), rate }
+  }
+
+  /** The refusals of a key in the last window. Undefined if the ensemble does not say. */
+  async #refusals(purpose: 'take' | 'peek' | 'refund', key: string, limited: Rate): Promise<number | undefined> {
+    const { keys, rate } = this.#refusalsOf(limited)
+    const decision = await keys.decide(purpose, String(key), rate).catch(() => undefined)
+    return decision === undefined || decision.degraded ? undefined : rate.limit - decision.remaining
   }
 
   #noteUncounted(key: string, forMs: number): void {
     const { skipFailedRequests, skipSuccessfulRequests } = this.#middleware!
     if (!skipFailedRequests && !skipSuccessfulRequests) return
-    const now = this.#internals.clock.now()
+    const now = this.#limiters.internals.clock.now()
     const { hits = 0, until = now } = this.#uncounted.get(key) ?? {}
     this.#uncounted.delete(key)
     for (const [other, oldest] of this.#uncounted) {
@@ -120,19 +166,7 @@ export class VivariumStore implements Store {
   }
 
   #after(ms: number): Date | undefined {
-    const clock: ClientClock & Partial<Clock> = this.#internals.clock
+    const clock: ClientClock & Partial<Clock> = this.#limiters.internals.clock
     return clock.wall && new Date(clock.wall() + ms)
   }
-
-  #needsLimit(): Error {
-    return badArguments(
-      'VivariumStore: the limit of rateLimit() is a function, and a store does not see the request. ' +
-        'Give the store the option limit, a function of the key.',
-      this.prefix,
-    )
-  }
-}
-
-function waitOf({ allowed, resetMs, retryAfterMs }: RateLimitDecision): number {
-  return allowed ? resetMs : retryAfterMs
 }

@@ -5,33 +5,45 @@
  */
 import { op } from '../../client/calls/transaction.js'
 import { text } from '../../client/values/codec.js'
+import type { Stat } from '../../client/values/stat.js'
 import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import { pause, untilDone } from '../lease/scope.js'
+import { ANSWER_MS } from './portion-plan.js'
 import { countAt } from './token-record.js'
 import type { TokenStore } from './token-store.js'
 
 const INTERVAL_MS_MIN = 5000
 const INTERVAL_MS_MAX = 3_600_000
 /** The records of one read fit into a frame. */
-const KEYS_PER_READ = 200
+const KEYS_PER_READ = 100
+
+export function intervalMsOf(windowMs: number): number {
+  return Math.min(INTERVAL_MS_MAX, Math.max(INTERVAL_MS_MIN, windowMs))
+}
 
 export class KeySweeper {
   readonly #store: TokenStore
-  readonly #intervalMs: number
+  readonly #onLook: () => void
+  /** Between looks. It fits the shortest window that was used. */
+  #intervalMs = INTERVAL_MS_MAX
   #isRunning = false
   /** A key may have been created since the last look began. */
   #wasUsed = false
-  /** The last claim at the last look. */
-  #claim: bigint | undefined
+  /** The last claim, and since when this process knows it. */
+  #claim: { readonly zxid: bigint; readonly since: number } | undefined
+  #sleep: AbortController | undefined
 
-  constructor(store: TokenStore) {
+  constructor(store: TokenStore, onLook: () => void) {
     this.#store = store
-    this.#intervalMs = Math.min(INTERVAL_MS_MAX, Math.max(INTERVAL_MS_MIN, store.rate.windowMs))
+    this.#onLook = onLook
   }
 
   /** Call it after each use of a key's znode. */
   used(): void {
+    const intervalMs = intervalMsOf(this.#store.rate.windowMs)
+    if (intervalMs < this.#intervalMs / 2) this.#sleep?.abort('a shorter window is in use')
+    this.#intervalMs = Math.min(this.#intervalMs, intervalMs)
     this.#wasUsed = true
     if (!this.#isRunning) void this.#run()
   }
@@ -39,65 +51,85 @@ export class KeySweeper {
   async #run(): Promise<void> {
     const { internals, root } = this.#store
     this.#isRunning = true
-    for (let hasKeys = true; hasKeys || this.#wasUsed; await pause(internals, this.#intervalMs)) {
+    for (let hasKeys = true; hasKeys || this.#wasUsed; ) {
       this.#wasUsed = false
       try {
         hasKeys = await untilDone(internals, undefined, () => this.#look())
+        this.#onLook()
       } catch (error) {
         hasKeys = false
         if (!['NO_NODE', 'CLOSED', 'SESSION_EXPIRED'].includes((error as ZooKeeperError).code))
           internals.warn(`The unused keys of a rate limiter stay in ${root}: ${reasonIn(error)}`, { path: root })
       }
+      this.#sleep = new AbortController()
+      // The tokens of the first key count a little longer than a window.
+      await pause(internals, this.#intervalMs + 2 * ANSWER_MS, this.#sleep.signal)
     }
     this.#isRunning = false
   }
 
   /** Sweeps if that is due. Resolves with whether there were keys. */
   async #look(): Promise<boolean> {
-    const { root, rate, time } = this.#store
-    const zk = this.#store.zk.withCodec(text)
-    const { stat, value } = await zk.get(root)
-    const paths = (await zk.getChildren(root)).map(name => joinPath(root, name))
-    const reads = await zk.multiRead(paths.map(path => op.get(path)))
-    const folders = paths.filter((_, at) => !(reads[at] instanceof ZooKeeperError) && reads[at]!.stat.numChildren > 0)
+    const { root, shownRate, time, internals } = this.#store
+    const { stat, value } = await this.#store.zk.withCodec(text).get(root)
+    const folders = (await foldersOf(this.#store, root)).filter(({ stat }) => stat.numChildren > 0)
     if (folders.length === 0) return false
-    const data = JSON.stringify(rate)
-    const isDue = stat.mzxid === this.#claim || time.now() - stat.mtime >= this.#intervalMs || value !== data
-    this.#claim = stat.mzxid
-    if (!isDue) return true
-    const claim = await zk.set(root, data, { version: stat.version })
-    time.wrote(claim)
-    this.#claim = claim.mzxid
-    // A process that exits early must not leave the same folders each time.
-    const first = this.#store.internals.random.uint32() % folders.length
-    for (const folder of [...folders.slice(first), ...folders.slice(0, first)]) {
-      const keys = (await zk.getChildren(folder)).map(name => joinPath(folder, name))
-      while (keys.length > 0) await this.#sweep(folder, keys.splice(0, KEYS_PER_READ), claim.mtime)
-    }
+    const data = JSON.stringify(shownRate)
+    const now = internals.clock.now()
+    const isNewRate = this.#claim === undefined && value !== data
+    if (this.#claim?.zxid !== stat.mzxid) this.#claim = { zxid: stat.mzxid, since: now }
+    const claimedMs = Math.max(now - this.#claim.since, time.now() - stat.mtime)
+    if (isNewRate || claimedMs >= intervalMsOf(shownRate.windowMs))
+      this.#claim = { zxid: await sweep(this.#store, { path: root, stat }, data, folders), since: now }
     return true
   }
+}
 
-  /** @param now a time that the ensemble has reached */
-  async #sweep(folder: string, keys: readonly string[], now: number): Promise<void> {
-    const store = this.#store
-    const [parent, ...records] = await store.zk.multiRead([op.get(folder), ...keys.map(path => op.get(path))])
-    if (parent instanceof ZooKeeperError) throw parent
-    const deletes = records.flatMap((read, at) =>
-      read instanceof ZooKeeperError || countAt(store.spentOf(read.value, read.stat), now) > 0
-        ? []
-        : op.delete(keys[at]!, { version: read.stat.version }),
-    )
-    while (deletes.length > 0) {
-      try {
-        await store.zk.multi([op.set(folder, undefined, { version: parent.stat.version }), ...deletes])
-        return
-      } catch (error) {
-        if (!hasCode(error, 'BAD_VERSION') && !hasCode(error, 'NO_NODE')) throw error
-        const { index = 0 } = error as ZooKeeperError
-        // Another process deletes here too. The next sweep finds what it leaves.
-        if (index === 0) return
-        deletes.splice(index - 1, 1)
-      }
+interface Znode {
+  readonly path: string
+  readonly stat: Stat
+}
+
+export async function foldersOf({ zk }: TokenStore, root: string): Promise<Znode[]> {
+  const paths = (await zk.getChildren(root)).map(name => joinPath(root, name))
+  const reads = await zk.multiRead(paths.map(path => op.get(path)))
+  return reads.flatMap((read, at) => (read instanceof ZooKeeperError ? [] : { path: paths[at]!, stat: read.stat }))
+}
+
+/** Claims the sweep of a limiter, and does it. Resolves with the zxid of the claim. @param data of the root */
+export async function sweep(store: TokenStore, root: Znode, data: string, folders: readonly Znode[]): Promise<bigint> {
+  const { zk, time, internals } = store
+  const sentAt = internals.clock.now()
+  const claim = await zk.withCodec(text).set(root.path, data, { version: root.stat.version })
+  time.wrote(claim, sentAt)
+  // A process that exits early must not leave the same folders each time.
+  const first = internals.random.uint32() % folders.length
+  for (const { path: folder } of [...folders.slice(first), ...folders.slice(0, first)]) {
+    const keys = (await zk.getChildren(folder)).map(name => joinPath(folder, name))
+    while (keys.length > 0) await sweepKeys(store, folder, keys.splice(0, KEYS_PER_READ), claim.mtime)
+  }
+  return claim.mzxid
+}
+
+/** @param now a time that the ensemble has reached */
+async function sweepKeys(store: TokenStore, folder: string, keys: readonly string[], now: number): Promise<void> {
+  const [parent, ...records] = await store.zk.multiRead([op.get(folder), ...keys.map(path => op.get(path))])
+  if (parent instanceof ZooKeeperError) throw parent
+  const deletes = records.flatMap((read, at) =>
+    read instanceof ZooKeeperError || countAt(store.spentOf(read.value, read.stat), now) > 0
+      ? []
+      : op.delete(keys[at]!, { version: read.stat.version }),
+  )
+  while (deletes.length > 0) {
+    try {
+      await store.zk.multi([op.set(folder, undefined, { version: parent.stat.version }), ...deletes])
+      return
+    } catch (error) {
+      if (!hasCode(error, 'BAD_VERSION') && !hasCode(error, 'NO_NODE')) throw error
+      const { index = 0 } = error as ZooKeeperError
+      // Another process deletes here too. The next sweep finds what it leaves.
+      if (index === 0) return
+      deletes.splice(index - 1, 1)
     }
   }
 }

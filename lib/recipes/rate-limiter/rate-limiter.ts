@@ -4,8 +4,6 @@
  * use. A fault can therefore waste tokens, but cannot add any.
  */
 import { badArguments } from '../../client/values/client-options.js'
-import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
-import { RateLimit } from '../../model/rate-limit.js'
 import {
   anyValue,
   type Checks,
@@ -18,11 +16,11 @@ import {
 } from '../../platform/option-checks.js'
 import { ConcurrencyLimit } from '../lease/concurrency-limit.js'
 import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
-import { beforeWaiting, checkWait, inDoubt, pause, untilDone, type WaitOptions, within } from '../lease/scope.js'
+import { beforeWaiting, checkWait, pause, type WaitOptions, within } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { KeySweeper } from './key-sweeper.js'
-import { KeyTokens, type Purpose, type RateLimitDecision } from './key-tokens.js'
-import { TokenStore } from './token-store.js'
+import type { RateLimitDecision } from './key-tokens.js'
+import { LimitedKeys, RETRY_MS } from './limited-keys.js'
+import { LIMIT_MAX, type Rate } from './token-record.js'
 
 /** The options of a `RateLimiter` other than its rate. The stores for frameworks take them too. */
 export interface RateLimitStoreOptions extends AclOptions {
@@ -35,6 +33,7 @@ export interface RateLimitStoreOptions extends AclOptions {
   readonly whenUnavailable?: 'refuse' | 'allow' | 'throw' | undefined
   /**
    * How long a decision waits for the ensemble, in ms. Once the ensemble has been silent that long, calls do not wait.
+   * A stall of this process does not count. Behind other processes or keys, a call may wait five times as long.
    *
    * @default 2000
    */
@@ -55,7 +54,6 @@ export interface TakeOptions extends WaitOptions {
   readonly cost?: number | undefined
 }
 
-export const LIMIT_MAX = 1e12
 export const storeChecks: Checks<RateLimitStoreOptions> = {
   whenUnavailable: oneOf(['refuse', 'allow', 'throw']),
   timeout: wholeNumber({ min: 1, max: 2 ** 31 - 1 }),
@@ -66,11 +64,6 @@ const checks: Checks<RateLimiterOptions> = {
   windowMs: wholeNumber({ min: 10, max: 366 * 86_400_000 }),
   ...storeChecks,
 }
-
-const UNAVAILABLE: readonly ErrorCode[] = ['OPERATION_TIMEOUT', 'NOT_READ_ONLY', 'QUOTA_EXCEEDED', 'STORAGE_LOW']
-/** The longest wait before another attempt, if it is unknown when tokens will be free. */
-const RETRY_MS = 1000
-const WARNING_INTERVAL_MS = 60_000
 
 /**
  * Allows each key at most `limit` tokens in any `windowMs`, in all processes together. A key is any text, such as a
@@ -87,27 +80,21 @@ export class RateLimiter {
   readonly limit: number
   /** The length of the window. */
   readonly windowMs: number
-  readonly #whenUnavailable: RateLimiterOptions['whenUnavailable']
-  readonly #timeout: number
-  readonly #store: TokenStore
-  readonly #sweeper: KeySweeper
-  readonly #keys = new Map<string, KeyTokens>()
+  readonly #rate: Rate
+  readonly #keys: LimitedKeys
   /** The calls of `acquire` that wait, by key. */
   readonly #acquiring = new Map<string, ConcurrencyLimit>()
-  readonly #warnings = new RateLimit<ErrorCode>(WARNING_INTERVAL_MS)
 
   /** @param path of the limiter. It is created on demand. The znode of a key is deleted when it is out of use. */
   constructor(zk: AnyClient, path: string, options: RateLimiterOptions) {
     this.path = checkedPath('RateLimiter', path)
     const errors = optionErrors(isObject(options) ? options : {}, checks, { required: ['limit', 'windowMs'] })
     throwIfAny(`RateLimiter ${path}`, errors, 'BAD_ARGUMENTS')
-    const { limit, windowMs, whenUnavailable = 'refuse', timeout = 2000 } = options
+    const { limit, windowMs } = options
     this.limit = limit
     this.windowMs = windowMs
-    this.#whenUnavailable = whenUnavailable
-    this.#timeout = timeout
-    this.#store = new TokenStore(zk, path, { limit, windowMs }, aclOption(`RateLimiter ${path}`, options))
-    this.#sweeper = new KeySweeper(this.#store)
+    this.#rate = { limit, windowMs }
+    this.#keys = new LimitedKeys(zk, path, this.#rate, { ...options, acl: aclOption(`RateLimiter ${path}`, options) })
   }
 
   /**
@@ -118,7 +105,7 @@ export class RateLimiter {
    * @example if (!(await limiter.take(request.ip)).allowed) response.writeHead(429).end()
    */
   async take(key = '', options: TakeOptions = {}): Promise<RateLimitDecision> {
-    return this.#decide('take', key, this.#costOf('take', key, options), options)
+    return this.#keys.decide('take', key, this.#rate, this.#costOf('take', key, options), options)
   }
 
   /**
@@ -129,17 +116,18 @@ export class RateLimiter {
    */
   async acquire(key = '', options: TakeOptions = {}): Promise<RateLimitDecision> {
     const cost = this.#costOf('acquire', key, options)
-    const { internals } = this.#store
+    const { internals } = this.#keys
+    const take = (signal: AbortSignal) => this.#keys.decide('take', key, this.#rate, cost, { signal })
     const attempts = async (signal: AbortSignal): Promise<RateLimitDecision> => {
       for (;;) {
-        const decision = await this.#decide('take', key, cost, { signal })
+        const decision = await take(signal)
         if (decision.allowed) return decision
         await pause(internals, Math.min(RETRY_MS, decision.retryAfterMs), signal)
         await internals.nextSession({ signal })
       }
     }
     const wait = async (signal: AbortSignal): Promise<RateLimitDecision> => {
-      const first = this.#acquiring.has(key) ? undefined : await this.#decide('take', key, cost, { signal })
+      const first = this.#acquiring.has(key) ? undefined : await take(signal)
       if (first?.allowed) return first
       beforeWaiting(signal)
       const queue = this.#acquiring.get(key) ?? new ConcurrencyLimit(1)
@@ -160,7 +148,7 @@ export class RateLimiter {
    */
   async peek(key = '', options: WaitOptions = {}): Promise<RateLimitDecision> {
     checkNames('peek', options, ['signal', 'timeout'])
-    return this.#decide('peek', key, this.#costOf('peek', key, options), options)
+    return this.#keys.decide('peek', key, this.#rate, this.#costOf('peek', key, options), options)
   }
 
   /**
@@ -170,8 +158,7 @@ export class RateLimiter {
    * @example if (await passwordIsRight(user)) await attempts.refund(user)
    */
   async refund(key = '', options: TakeOptions = {}): Promise<void> {
-    const cost = this.#costOf('refund', key, options)
-    await (this.#keys.get(key)?.decide('refund', cost) ?? this.#ask('refund', key, cost, options))
+    await this.#keys.decide('refund', key, this.#rate, this.#costOf('refund', key, options), options)
   }
 
   /**
@@ -182,50 +169,7 @@ export class RateLimiter {
    */
   async reset(key = '', options: WaitOptions = {}): Promise<void> {
     this.#checkKey('reset', key)
-    const store = this.#store
-    await within(store.internals, `resetting a key of ${this.path}`, options, signal =>
-      untilDone(store.internals, signal, () => store.delete(store.pathOf(key), signal)),
-    )
-    this.#keys.get(key)?.clear()
-  }
-
-  async #decide(purpose: Purpose, key: string, cost: number, limits: WaitOptions): Promise<RateLimitDecision> {
-    try {
-      const known = limits.signal?.aborted ? undefined : this.#keys.get(key)?.decide(purpose, cost)
-      return known ?? (await this.#ask(purpose, key, cost, limits))
-    } catch (error) {
-      const isUnavailable = error instanceof ZooKeeperError && UNAVAILABLE.includes(error.code)
-      if (!isUnavailable || this.#whenUnavailable === 'throw') throw error
-      const allowed = this.#whenUnavailable === 'allow'
-      const { internals } = this.#store
-      if (this.#warnings.admit(internals.clock.now(), error.code) > 0)
-        internals.warn(
-          `The rate limiter ${this.path} ${allowed ? 'allows' : 'refuses'} calls without counting: ${error.reason}`,
-          { path: this.path, code: error.code },
-        )
-      return { allowed, remaining: 0, retryAfterMs: allowed ? 0 : RETRY_MS, resetMs: RETRY_MS, degraded: true }
-    }
-  }
-
-  #ask(purpose: Purpose, key: string, cost: number, limits: WaitOptions): Promise<RateLimitDecision> {
-    const { signal, timeout = this.#timeout } = limits
-    const what = `asking the ensemble for the tokens of ${this.path}`
-    return within(this.#store.internals, what, { signal, timeout }, ended => {
-      const { stalledMs } = this.#store
-      if (stalledMs >= Math.max(timeout, this.#timeout))
-        throw new ZooKeeperError('OPERATION_TIMEOUT', `${what}: no answer for ${Math.round(stalledMs)} ms`)
-      return this.#tokensOf(key)
-        .ask(purpose, cost, ended)
-        .catch(error => {
-          throw purpose === 'refund' && ended.aborted ? inDoubt(error) : error
-        })
-    })
-  }
-
-  #tokensOf(key: string): KeyTokens {
-    const tokens = this.#keys.get(key) ?? new KeyTokens(this.#store, this.#sweeper, key, () => this.#keys.delete(key))
-    this.#keys.set(key, tokens)
-    return tokens
+    await this.#keys.reset(key, options)
   }
 
   /** Validates the arguments of a call. */

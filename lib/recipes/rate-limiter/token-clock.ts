@@ -1,29 +1,28 @@
 /**
  * What a process knows about the age of tokens, from the Stats that it sees. It needs no write.
  * - `now` estimates the ensemble's time. It only predicts whether a write would get tokens, so an error is harmless.
- * - `expiredUpTo` is certain, and needs no wall clock. It frees tokens while the ensemble's time does not
+ * - `hasExpired` is certain, and needs no wall clock. It frees tokens while the ensemble's time does not
  *   advance, as after the leader's clock was set back (C12).
  */
 import type { Stat } from '../../client/values/stat.js'
 import type { ClientClock, Clock } from '../../platform/clock.js'
-import { SLOTS } from './token-record.js'
+import type { Spent } from './token-record.js'
 
 /** The drift between monotonic clocks that leases allow for too. */
 export const DRIFT = 0.01
+/** The age of a write is underestimated by about this part. */
+const PRECISION = 0.05
+const STEP_MS_MAX = 1000
 
 export class TokenClock {
   readonly #clock: ClientClock
-  readonly #lifetimeMs: number
   /** The ensemble's time minus the monotonic clock. */
   #offset: number
   /** Each write up to `zxid` was committed before the monotonic time `by`. Oldest first. */
-  readonly #seen: { zxid: bigint; readonly by: number }[] = []
-  #expiredUpTo = 0n
+  #seen: { zxid: bigint; readonly by: number }[] = []
 
-  /** @param lifetimeMs how long a token counts at most after its write */
-  constructor(clock: ClientClock & Partial<Pick<Clock, 'wall'>>, lifetimeMs: number) {
+  constructor(clock: ClientClock & Partial<Pick<Clock, 'wall'>>) {
     this.#clock = clock
-    this.#lifetimeMs = lifetimeMs
     this.#offset = (clock.wall?.() ?? 0) - clock.now()
   }
 
@@ -32,26 +31,38 @@ export class TokenClock {
     return this.#clock.now() + this.#offset
   }
 
-  /** No token of a write up to this zxid counts any longer. */
-  expiredUpTo(): bigint {
-    const before = this.#clock.now() - this.#lifetimeMs * (1 + DRIFT)
-    while (this.#seen.length > 0 && this.#seen[0]!.by <= before) this.#expiredUpTo = this.#seen.shift()!.zxid
-    return this.#expiredUpTo
+  /** Whether this process has known the tokens for their whole time. */
+  hasExpired({ zxid, at, until }: Spent): boolean {
+    const before = this.#clock.now() - (until - at) * (1 + DRIFT)
+    return zxid <= (this.#seen.findLast(({ by }) => by <= before)?.zxid ?? 0n)
   }
 
   /** Takes note of a znode that was read. */
-  read({ mtime, mzxid }: Stat): void {
+  read({ mtime, mzxid }: Stat, windowMs: number): void {
     const now = this.#clock.now()
     this.#offset = Math.max(this.#offset, mtime - now)
     const last = this.#seen.at(-1)
-    if (mzxid <= (last?.zxid ?? this.#expiredUpTo)) return
-    if (last !== undefined && now <= last.by) last.zxid = mzxid
-    else this.#seen.push({ zxid: mzxid, by: now + this.#lifetimeMs / SLOTS })
+    if (mzxid <= (last?.zxid ?? 0n)) return
+    if (last !== undefined && now <= last.by) {
+      last.zxid = mzxid
+      return
+    }
+    // The notes thin out with their age, so there are a few hundred at most.
+    let keptBy = Number.NEGATIVE_INFINITY
+    this.#seen = this.#seen.filter(({ by }, at, all) => {
+      const nextBy = all[at + 1]?.by ?? now
+      if (nextBy - keptBy <= (now - nextBy) * PRECISION) return false
+      keptBy = by
+      return true
+    })
+    this.#seen.push({ zxid: mzxid, by: now + Math.min(STEP_MS_MAX, windowMs * PRECISION) })
   }
 
-  /** Takes note of a write of this process that was just answered. */
-  wrote(stat: Stat): void {
-    this.#offset = stat.mtime - this.#clock.now()
-    this.read(stat)
+  /**
+   * Takes note of a write of this process that was just answered. The leader stamped it between its sending and now.
+   * An estimate within these bounds stays, so a late answer does not set the time back.
+   */
+  wrote({ mtime }: Stat, sentAt: number): void {
+    this.#offset = Math.min(Math.max(this.#offset, mtime - this.#clock.now()), mtime + 1 - sentAt)
   }
 }

@@ -10,9 +10,22 @@ import type { Stat } from '../../client/values/stat.js'
 /** The child of a limiter's path that has its znodes. */
 export const TOKENS = 'tokens'
 
+export const LIMIT_MAX = 1e12
+
 export interface Rate {
   readonly limit: number
   readonly windowMs: number
+  /** A refusal blocks the key for this time, after which all its tokens are free. */
+  readonly blockMs?: number | undefined
+  /** The key counts hits, and the caller has the limit. A rough count costs fewer writes. */
+  readonly counts?: 'exactly' | 'roughly' | undefined
+}
+
+const PORTION_MS_MAX = 5000
+
+/** The longest time for which a process may use a portion. Limiters of vivarium 0.3 rely on this bound. */
+export function portionMsOf({ windowMs }: Rate): number {
+  return Math.min(PORTION_MS_MAX, Math.ceil(windowMs / 10))
 }
 
 /** Tokens that count against the limit. Times are those of the ensemble, in ms since 1970. */
@@ -98,20 +111,66 @@ export function withoutNewest(spent: readonly Spent[], count: number): Spent[] {
   return spent.toReversed().map(without).reverse()
 }
 
-/** The writes of a twentieth of a window share an entry. */
-export const SLOTS = 20
+/** The tokens of a block. They exceed every limit, also after portions were given back. */
+export const BLOCK = 2 * LIMIT_MAX
 
 /**
- * Merges neighbours, so that a record has about 40 entries at most. Merged tokens count until the later time.
- * Large entries stay apart. If the ensemble's time does not advance, all have one time, and must expire in turn.
+ * The part of its limit that a key will use in a window, if its recent use goes on. Errs on the high side.
+ *
+ * @param needed the tokens of the write that is about to be sent
  */
-export function merged(spent: readonly Spent[], { limit, windowMs }: Rate): Spent[] {
-  const slotOf = ({ at }: Spent): number => Math.floor((at * SLOTS) / windowMs)
+export function loadOf(spent: readonly Spent[], { limit, windowMs }: Rate, now: number, needed: number): number {
+  if (spent.length === 0) return needed / limit
+  const ageMs = Math.max(1, now - spent[0]!.at)
+  const tokensPerMs = (spanMs: number): number =>
+    spent.reduce((sum, { at, tokens }) => (at > now - spanMs ? sum + tokens : sum), needed) / Math.min(spanMs, ageMs)
+  return (Math.max(...[1, 4, 32].map(parts => tokensPerMs(windowMs / parts))) * windowMs) / limit
+}
+
+const SLOTS_MIN = 16
+const SLOTS_MAX = 128
+/** Only a key whose window varies needs this bound. */
+export const ENTRIES_MAX = 160
+
+/**
+ * Merges the writes of each slot of a window. Merged tokens count until the later time, so a key near its limit has
+ * short slots. Large entries stay apart. If the ensemble's time does not advance, all have one time, and must expire in
+ * turn.
+ *
+ * @param spareMs by how much tokens may count too long
+ */
+export function merged(spent: readonly Spent[], { limit, windowMs }: Rate, spareMs: number): Spent[] {
+  // With powers of two, a short slot lies within one long slot.
+  let slots = SLOTS_MIN
+  while (slots < SLOTS_MAX && windowMs / slots > spareMs) slots *= 2
+  const slotOf = ({ at }: Spent): number => Math.floor(at / (windowMs / slots))
+  const canMerge = (last: Spent, next: Spent): boolean =>
+    slotOf(last) === slotOf(next) &&
+    last.tokens + next.tokens <= limit / 10 &&
+    Math.abs(last.until - next.until) <= windowMs / 4
   const result: Spent[] = []
   for (const next of spent) {
     const last = result.at(-1)
-    if (last === undefined || slotOf(last) !== slotOf(next) || last.tokens + next.tokens > limit / 10) result.push(next)
-    else result.splice(-1, 1, { ...next, until: Math.max(last.until, next.until), tokens: last.tokens + next.tokens })
+    if (last !== undefined && canMerge(last, next)) result.splice(-1, 1, joined(last, next))
+    else result.push(next)
   }
   return result.filter(({ tokens }) => tokens > 0)
+}
+
+/** With at most `entriesMax` entries. It merges the neighbours whose tokens lose the least time by that. */
+export function shortened(spent: readonly Spent[], entriesMax: number): readonly Spent[] {
+  const result = [...spent]
+  while (result.length > entriesMax) {
+    const losses = result.slice(1).map((next, at) => {
+      const last = result[at]!
+      return Math.abs(last.until - next.until) * (last.until < next.until ? last : next).tokens
+    })
+    const at = losses.indexOf(Math.min(...losses))
+    result.splice(at, 2, joined(result[at]!, result[at + 1]!))
+  }
+  return result
+}
+
+function joined(last: Spent, next: Spent): Spent {
+  return { ...next, until: Math.max(last.until, next.until), tokens: last.tokens + next.tokens }
 }

@@ -99,7 +99,7 @@ describe('stores for rate limits', function () {
       expect(responses.map(({ status, headers }) => `${status} ${headers.get('x-ratelimit-remaining')}`)).to.deep.equal(
         ['200 2', '200 1', '200 0', '429 0'],
       )
-      expect(Number(responses[3]!.headers.get('retry-after'))).to.be.within(3540, 3601)
+      expect(Number(responses[3]!.headers.get('retry-after'))).to.be.within(3540, 3600)
       expect(await statuses(1, '/', 'bob')).to.deep.equal([200])
       expect(logged).to.deep.equal([])
     })
@@ -138,11 +138,43 @@ describe('stores for rate limits', function () {
       expect(await statuses(1, '/', 'a')).to.deep.equal([429])
     })
 
-    it('says what to do if the limit is a function of the request', async () => {
+    it('follows a limit that is a function of the request', async () => {
       await twoServices({ limit: () => 3 })
-      expect(await statuses(1)).to.deep.equal([500])
-      expect(String(logged[0])).to.include('Give the store the option limit')
+      expect(await statuses(5)).to.deep.equal([200, 200, 200, 429, 429])
+      expect(logged).to.deep.equal([])
     })
+
+    for (const own of [0, 2, 7])
+      it(`keeps the limit 4 of the middleware if its own is ${own}`, async () => {
+        await twoServices({ limit: () => 4 }, { limit: () => own })
+        expect(await statuses(6)).to.deep.equal([200, 200, 200, 200, 429, 429])
+      })
+
+    it('keeps the hits of a key whose limit changes', async () => {
+      let limit = 2
+      await twoServices({ limit: () => limit }, { limit: () => limit })
+      expect(await statuses(2)).to.deep.equal([200, 200])
+      limit = 3
+      expect(await statuses(2)).to.deep.equal([200, 429])
+    })
+
+    for (const limit of [0, 2])
+      it(`adds 1 for each hit in both services, also past the limit ${limit}`, async () => {
+        const used: unknown[] = []
+        const [first] = await twoServices({
+          limit,
+          validate: false,
+          handler(request, response) {
+            used.push(request.rateLimit.used)
+            response.sendStatus(429)
+          },
+        })
+        await statuses(limit + 4)
+        expect(used).to.deep.equal([1, 2, 3, 4].map(hit => limit + hit))
+        expect((await first.getKey('ada'))?.totalHits).to.equal(limit + 4)
+        await first.resetKey('ada')
+        expect(await first.getKey('ada')).to.equal(undefined)
+      })
 
     it('refuses invalid options at once', async () => {
       const zk = await peer.client()
@@ -179,26 +211,33 @@ describe('stores for rate limits', function () {
     }
 
     it('has one limit for both services, and another for a route that overrides it', async () => {
-      const zk = await twoServices({ limit: 2, ttl: HOUR_MS })
+      await twoServices({ limit: 2, ttl: HOUR_MS })
       const [first, second, third] = [await ask(), await ask(), await ask()]
       expect([first, second].map(({ headers }) => headers.get('x-ratelimit-remaining'))).to.deep.equal(['1', '0'])
-      expect(Number(first.headers.get('x-ratelimit-reset'))).to.be.within(3540, 3601)
+      expect(Number(first.headers.get('x-ratelimit-reset'))).to.be.within(3540, 3600)
       expect(third.status).to.equal(429)
-      expect(Number(third.headers.get('retry-after'))).to.be.within(3540, 3601)
+      expect(Number(third.headers.get('retry-after'))).to.be.within(3540, 3600)
       expect(await statuses(2, '/strict')).to.deep.equal([200, 429])
-      expect(await zk.getChildren('/limits')).to.deep.equal(['default-1-per-3600000ms', 'default-2-per-3600000ms'])
     })
 
-    it('blocks a key in both services for blockDuration', async () => {
-      await twoServices({ name: 'a/b', limit: 1, ttl: HOUR_MS, blockDuration: 2 * HOUR_MS, setHeaders: false })
-      expect(await statuses(2)).to.deep.equal([200, 429])
-      const zk = await peer.client()
-      await zk.delete('/limits/a%2Fb-1-per-3600000ms', { recursive: true })
-      expect(await statuses(2)).to.deep.equal([429, 429])
-      const storage = new VivariumThrottlerStorage(zk, '/limits', PATIENT)
-      const hit = () => storage.increment('key', HOUR_MS, 1, 2 * HOUR_MS, 'default')
-      const records = [await hit(), await hit(), await hit()]
-      expect(records.map(({ timeToBlockExpire }) => Math.round(timeToBlockExpire / 3600))).to.deep.equal([0, 2, 2])
+    it('keeps a limit whose ttl is computed for each request', async () => {
+      let ttl = HOUR_MS
+      const zk = await twoServices({ limit: 2, ttl: () => ttl-- })
+      expect(await statuses(4)).to.deep.equal([200, 200, 429, 429])
+      expect(await zk.getChildren('/limits')).to.have.length(1)
+    })
+
+    it('keeps a limit that is computed for each request', async () => {
+      let limit = 6
+      await twoServices({ limit: () => limit--, ttl: HOUR_MS })
+      expect(await statuses(4)).to.deep.equal([200, 200, 200, 429])
+    })
+
+    it('since version 6: blocks a key in both services for blockDuration', async () => {
+      await twoServices({ name: 'a.b', limit: 1, ttl: HOUR_MS, blockDuration: 2 * HOUR_MS })
+      expect(await statuses(1)).to.deep.equal([200])
+      for (const { headers } of [await ask(), await ask()])
+        expect(Number(headers.get('retry-after-a.b'))).to.be.within(7140, 7200)
     })
   })
 })

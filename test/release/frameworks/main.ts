@@ -7,6 +7,7 @@
 import { describeFleet } from './fleet.js'
 import { describeNestVersions } from './nest-versions.js'
 import { describeNextDev } from './next-dev.js'
+import { describeRateLimitVersions } from './rate-limit-versions.js'
 import { trials } from './trials.js'
 import { describeUndiciVersions } from './undici-versions.js'
 
@@ -15,5 +16,6 @@ describe('the packed package', function () {
   for (const [name, trial] of Object.entries(trials)) describeFleet(name, trial)
   describeNestVersions()
   describeNextDev()
+  describeRateLimitVersions()
   describeUndiciVersions()
 })

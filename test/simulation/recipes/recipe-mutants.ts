@@ -308,8 +308,19 @@ export const recipeMutants: readonly RecipeMutant[] = [
     scenario: { recipes: ['rate-limiter'] },
     apply: () =>
       replaceMethod(TokenStore.prototype, 'write', write => {
-        return function (this: TokenStore, key, state, asked) {
-          return write.call(this, key, state, asked && { ...asked, forMs: this.rate.windowMs })
+        return function (this: TokenStore, key, state, asked, ticket) {
+          return write.call(this, key, state, asked && { ...asked, forMs: this.rate.windowMs }, ticket)
+        }
+      }),
+  },
+  {
+    name: 'tokens are granted however late their answer is',
+    rows: ['K12'],
+    scenario: { recipes: ['rate-limiter'], diskMs: 10, faults: [] },
+    apply: () =>
+      replaceMethod(TokenStore.prototype, 'write', write => {
+        return async function (this: TokenStore, key, state, asked, ticket) {
+          return { ...(await write.call(this, key, state, asked, ticket)), sentAt: this.internals.clock.now() }
         }
       }),
   },

@@ -47,7 +47,7 @@ describe('RateLimiter', () => {
     await using ensemble = await openEnsemble(1, { seed: 1 })
     const zk = await ensemble.client(1)
     const limiter = new RateLimiter(zk, '/limit', RATE)
-    const frozen = new TokenStore(zk, '/limit', RATE, undefined)
+    const frozen = new TokenStore(zk, '/limit', RATE, { timeout: 2000 })
     await limiter.take()
     const state = await frozen.read(frozen.pathOf(''))
     await ensemble.advance(6000)
@@ -150,7 +150,7 @@ describe('the record of a key', () => {
           at += afterMs
           if (countAt(spent, at) + tokens > rate.limit) continue
           exact.push({ zxid: BigInt(zxid), at, until: at + (portion ? 1100 : 1000), tokens })
-          spent = merged([...spent.filter(({ until }) => until > at), exact.at(-1)!], rate)
+          spent = merged([...spent.filter(({ until }) => until > at), exact.at(-1)!], rate, 100)
           expect(spent.length).to.be.at.most(44)
           for (const later of [0, 500, 1050])
             expect(countAt(spent, at + later)).to.be.at.least(countAt(exact, at + later))

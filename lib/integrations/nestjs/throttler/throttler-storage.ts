@@ -1,15 +1,16 @@
 /**
- * A storage for @nestjs/throttler, over `RateLimiter`.
- * - Each throttler has one limiter for each of its rates, since a route may override the rate.
- * - A block is the one token of a second limiter, whose window is `blockDuration`.
+ * A storage for @nestjs/throttler. Each throttler has one limiter, and each call brings the rate of its route.
+ * Version 5 passes no limit, so its hits are only counted.
  */
 import type { ThrottlerStorage } from '@nestjs/throttler'
+import { refuseOldHosts } from '../../../platform/old-hosts.js'
 import type { AnyClient } from '../../../recipes/lease/znodes.js'
 import type { RateLimitStoreOptions } from '../../../recipes/rate-limiter/rate-limiter.js'
 import { RateLimiters } from '../../../recipes/rate-limiter/rate-limiters.js'
+import { LIMIT_MAX } from '../../../recipes/rate-limiter/token-record.js'
 
 /**
- * Makes @nestjs/throttler count in all processes together.
+ * Makes @nestjs/throttler 5 or 6 count in all processes together.
  *
  * @example
  * ThrottlerModule.forRootAsync({
@@ -23,8 +24,10 @@ import { RateLimiters } from '../../../recipes/rate-limiter/rate-limiters.js'
 export class VivariumThrottlerStorage implements ThrottlerStorage {
   readonly #limiters: RateLimiters
 
-  /** Throws BAD_ARGUMENTS. @param path the parent of its limiters */
+  /** Throws BAD_ARGUMENTS, also beside an older throttler. @param path the parent of its limiters */
   constructor(zk: AnyClient, path: string, options: RateLimitStoreOptions = {}) {
+    // Version 4 passes seconds, which would be taken for milliseconds.
+    refuseOldHosts('VivariumThrottlerStorage', { '@nestjs/throttler': 5 })
     this.#limiters = new RateLimiters('VivariumThrottlerStorage', zk, path, options)
   }
 
@@ -32,38 +35,43 @@ export class VivariumThrottlerStorage implements ThrottlerStorage {
   async increment(
     key: string,
     ttl: number,
-    limit: number,
-    blockDuration: number,
-    throttlerName: string,
+    limit?: number,
+    blockDuration = 0,
+    throttlerName = 'default',
   ): ReturnType<ThrottlerStorage['increment']> {
-    const refusal = (ms: number) => ({
-      totalHits: limit + 1,
-      timeToExpire: seconds(ms),
-      isBlocked: true,
-      timeToBlockExpire: seconds(ms),
-    })
-    if (limit < 1) return refusal(ttl)
-    const name = `${encodeURIComponent(throttlerName)}-${limit}-per-${ttl}ms`
-    const limiter = this.#limiters.of(limit, ttl, name)
-    // Without a blockDuration of its own, the guard passes the ttl.
-    const hasBlocks = blockDuration > 0 && blockDuration !== ttl
-    const blocks = hasBlocks ? this.#limiters.of(1, blockDuration, `${name}-blocked-${blockDuration}ms`) : undefined
-    const block = await blocks?.peek(key)
-    if (block?.allowed === false) return refusal(block.retryAfterMs)
-    const { allowed, remaining, resetMs, retryAfterMs, degraded } = await limiter.take(key)
-    if (allowed)
-      return {
-        totalHits: limiter.limit - remaining,
-        timeToExpire: seconds(resetMs),
-        isBlocked: false,
-        timeToBlockExpire: 0,
-      }
-    if (blocks === undefined || degraded) return refusal(retryAfterMs)
-    await blocks.take(key)
-    return refusal(Math.max(blockDuration, retryAfterMs))
+    if (limit === undefined) return this.#count(key, ttl)
+    const limiters = this.#limiters
+    const blockMs = blockDuration > 0 ? limiters.durationOf('blockDuration', blockDuration) : undefined
+    const rate = { ...limiters.rateOf(limit, ttl), blockMs }
+    if (rate.limit === 0) return refused(1, blockMs ?? rate.windowMs)
+    const name = encodeURIComponent(throttlerName)
+    const formerName = `${name}-${limit}-per-${ttl}ms`
+    const keys = (await limiters.former(rate, formerName)) ?? limiters.of(rate, `${name}-hits`)
+    // In 0.3 a block was the one token of a second limiter.
+    const blockRate = { limit: 1, windowMs: blockMs ?? 1 }
+    const blocks = await limiters.former(blockRate, `${formerName}-blocked-${blockDuration}ms`)
+    const block = await blocks?.decide('peek', String(key), blockRate)
+    const { allowed, remaining, resetMs, retryAfterMs } =
+      block?.allowed === false ? block : await keys.decide('take', String(key), rate)
+    return allowed
+      ? passed(rate.limit - remaining, Math.min(resetMs, rate.windowMs))
+      : refused(rate.limit + 1, retryAfterMs)
+  }
+
+  async #count(key: string, ttl: number): ReturnType<ThrottlerStorage['increment']> {
+    const rate = { ...this.#limiters.rateOf(LIMIT_MAX, ttl), counts: 'exactly' } as const
+    const { allowed, remaining, resetMs, degraded } = await this.#limiters
+      .of(rate, 'hits')
+      .decide('take', String(key), rate)
+    if (!allowed) return refused(Number.MAX_SAFE_INTEGER, resetMs)
+    return passed(degraded ? 1 : rate.limit - remaining, Math.min(resetMs, rate.windowMs))
   }
 }
 
-function seconds(ms: number): number {
-  return Math.ceil(ms / 1000)
+function passed(totalHits: number, ms: number) {
+  return { totalHits, timeToExpire: Math.ceil(ms / 1000), isBlocked: false, timeToBlockExpire: 0 }
+}
+
+function refused(totalHits: number, ms: number) {
+  return { ...passed(totalHits, ms), isBlocked: true, timeToBlockExpire: Math.ceil(ms / 1000) }
 }

@@ -1,7 +1,7 @@
 /**
  * Callers that take more tokens than a rate limiter has, of a few keys.
- * K12: the calls that begin and end within one window get at most the limit. The window is one of the world's time.
- * Once a wall clock has stepped, it must also be one of the ensemble's time.
+ * K12: the calls that end within one window get at most the limit. The window is one of the world's time. Once a wall
+ * clock has stepped, it must also be one of the ensemble's time.
  */
 import { RateLimiter } from '../../../../lib/recipes/index.js'
 import { Violation } from '../../checkers/violation.js'
@@ -13,7 +13,7 @@ const TOKENS = `${PATH}/tokens`
 const KEYS = ['busy', 'busy', 'busy', 'busy', 'other', 'rare']
 
 interface Grant {
-  readonly calledAt: number
+  readonly grantedAt: number
   /** A time that the ensemble had reached before the write that took these tokens. */
   readonly stampBefore: number
   readonly cost: number
@@ -29,7 +29,7 @@ export const rateLimiterTrial: MakeTrial = ({ chain, random, now, clocksAgree })
 
   const take = async (life: Life, limiter: RateLimiter, key: string): Promise<void> => {
     const cost = random.chance(0.2) ? 1 + random.below(4) : 1
-    const [calledAt, stampBefore] = [now(), stampAt(now() - windowMs / 10)]
+    const stampBefore = stampAt(now() - windowMs / 10)
     const decision = random.chance(0.03)
       ? await life.wait(
           'acquire',
@@ -38,8 +38,8 @@ export const rateLimiterTrial: MakeTrial = ({ chain, random, now, clocksAgree })
         )
       : await life.call('take', () => limiter.take(key, { cost }))
     if (decision?.allowed !== true) return
-    const recent = [...(grants.get(key) ?? []), { calledAt, stampBefore, cost }].filter(
-      grant => now() - grant.calledAt < windowMs,
+    const recent = [...(grants.get(key) ?? []), { grantedAt: now(), stampBefore, cost }].filter(
+      grant => now() - grant.grantedAt < windowMs,
     )
     grants.set(key, recent)
     const stamp = stampAt(now())

@@ -1,0 +1,123 @@
+/**
+ * The keys below one path, for `RateLimiter` and the stores for frameworks. Each call brings its rate.
+ * It ends the calls that wait too long, and decides them by the option `whenUnavailable`.
+ */
+import type { ClientInternals } from '../../client/session/client-internals.js'
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import { RateLimit } from '../../model/rate-limit.js'
+import type { Acl } from '../../model/tree/acl.js'
+import type { ClientClock } from '../../platform/clock.js'
+import { inDoubt, untilDone, type WaitOptions, within } from '../lease/scope.js'
+import type { AnyClient } from '../lease/znodes.js'
+import { sweepAbandoned } from './abandoned-limiters.js'
+import { KeySweeper } from './key-sweeper.js'
+import { KeyTokens, type Question, type RateLimitDecision } from './key-tokens.js'
+import type { Rate } from './token-record.js'
+import { TokenStore } from './token-store.js'
+
+export type WhenUnavailable = 'refuse' | 'allow' | 'throw'
+
+export interface KeysOptions {
+  readonly whenUnavailable?: WhenUnavailable | undefined
+  readonly timeout?: number | undefined
+  readonly acl?: Acl | undefined
+  /** The parent of the path has only limiters. */
+  readonly ownsParent?: boolean | undefined
+}
+
+const UNAVAILABLE: readonly ErrorCode[] = ['OPERATION_TIMEOUT', 'NOT_READ_ONLY', 'QUOTA_EXCEEDED', 'STORAGE_LOW']
+export const TIMEOUT_MS = 2000
+/** The longest wait before another attempt, if it is unknown when tokens will be free. */
+export const RETRY_MS = 1000
+/** Behind other processes or other keys, a call waits for up to this many timeouts, while the ensemble answers. */
+const TIMEOUTS_MAX = 5
+/** With more keys ahead, a call waits only for one timeout. So a lasting flood does not lengthen every wait. */
+const BACKLOG_MAX = 20_000
+const WARNING_INTERVAL_MS = 60_000
+
+export class LimitedKeys {
+  readonly internals: ClientInternals
+  readonly #whenUnavailable: WhenUnavailable
+  readonly #timeout: number
+  readonly #store: TokenStore
+  readonly #sweeper: KeySweeper
+  readonly #keys = new Map<string, KeyTokens>()
+  readonly #warnings = new RateLimit<ErrorCode>(WARNING_INTERVAL_MS)
+
+  /** @param rate of the first call */
+  constructor(zk: AnyClient, path: string, rate: Rate, options: KeysOptions) {
+    const { whenUnavailable = 'refuse', timeout = TIMEOUT_MS, acl } = options
+    this.#whenUnavailable = whenUnavailable
+    this.#timeout = timeout
+    this.#store = new TokenStore(zk, path, rate, { acl, timeout })
+    this.#sweeper = new KeySweeper(this.#store, () => void sweepAbandoned(this.#store, options.ownsParent === true))
+    this.internals = this.#store.internals
+  }
+
+  /** A refund always rejects if the ensemble is unavailable. */
+  async decide(
+    purpose: Question['purpose'],
+    key: string,
+    rate: Rate,
+    cost = 1,
+    limits: WaitOptions = {},
+  ): Promise<RateLimitDecision> {
+    const question = { purpose, cost, rate, timeout: limits.timeout ?? this.#timeout }
+    this.#store.rate = rate
+    try {
+      const known = limits.signal?.aborted ? undefined : this.#keys.get(key)?.decide(question)
+      return known ?? (await this.#ask(key, question, limits))
+    } catch (error) {
+      const isUnavailable = error instanceof ZooKeeperError && UNAVAILABLE.includes(error.code)
+      if (!isUnavailable || purpose === 'refund' || this.#whenUnavailable === 'throw') throw error
+      const allowed = this.#whenUnavailable === 'allow'
+      const { path, busyKeys } = this.#store
+      if (this.#warnings.admit(this.internals.clock.now(), error.code) > 0)
+        this.internals.warn(
+          `The rate limiter ${path} ${allowed ? 'allows' : 'refuses'} calls without counting: ` +
+            `${error.reason}. Keys that wait: ${busyKeys}`,
+          { path, code: error.code },
+        )
+      return { allowed, remaining: 0, retryAfterMs: allowed ? 0 : RETRY_MS, resetMs: RETRY_MS, degraded: true }
+    }
+  }
+
+  async reset(key: string, options: WaitOptions = {}): Promise<void> {
+    const store = this.#store
+    await within(this.internals, `resetting a key of ${store.path}`, options, signal =>
+      untilDone(this.internals, signal, () => store.delete(store.pathOf(key), signal)),
+    )
+    this.#keys.get(key)?.clear()
+  }
+
+  #ask(key: string, question: Question, { signal, timeout: ownTimeout }: WaitOptions): Promise<RateLimitDecision> {
+    const store = this.#store
+    const { times, path } = store
+    const { clock } = this.internals
+    const { purpose, timeout } = question
+    const what = `asking the ensemble for the tokens of ${path}`
+    let tokens: KeyTokens | undefined
+    const timers: ClientClock = {
+      now: () => times.now(),
+      waiting: () => clock.waiting?.() ?? (() => undefined),
+      schedule(ms, callback) {
+        const began = times.now()
+        const latest = began + ms * (ownTimeout === undefined && store.busyKeys < BACKLOG_MAX ? TIMEOUTS_MAX : 1)
+        return times.at(
+          () => Math.min(latest, Math.max(began, tokens?.answeredAt ?? 0, store.backlogMovedAt) + ms),
+          callback,
+        )
+      },
+    }
+    return within({ clock: timers } as ClientInternals, what, { signal, timeout }, ended => {
+      const { silentMs } = times
+      if (silentMs > Math.max(timeout, this.#timeout) - 0.5)
+        throw new ZooKeeperError('OPERATION_TIMEOUT', `${what}: no answer for ${Math.round(silentMs)} ms`)
+      tokens = this.#keys.get(key) ?? new KeyTokens(this.#store, this.#sweeper, key, () => this.#keys.delete(key))
+      this.#keys.set(key, tokens)
+      return tokens.ask(question, ended).catch(error => {
+        throw purpose === 'refund' && ended.aborted ? inDoubt(error) : error
+      })
+    })
+  }
+}

@@ -1,0 +1,137 @@
+/** The stores for frameworks on virtual time: outages, long windows, and the limiters of vivarium 0.3. */
+import 'reflect-metadata'
+import { ThrottlerStorageService } from '@nestjs/throttler'
+import { expect } from 'chai'
+import type { Options } from 'express-rate-limit'
+import type { Client } from '../../../lib/index.js'
+import { VivariumStore, type VivariumStoreOptions } from '../../../lib/integrations/express-rate-limit/index.js'
+import { VivariumThrottlerStorage } from '../../../lib/integrations/nestjs/throttler/index.js'
+import { RateLimiter } from '../../../lib/recipes/index.js'
+import { openEnsemble } from '../../../lib/testing/index.js'
+import { upTo } from '../../integration/channels/observations.js'
+import { replaceMethod } from '../../simulation/mutants/mutant.js'
+
+function storeOf(zk: Client, middleware: Partial<Options>, options?: VivariumStoreOptions): VivariumStore {
+  const store = new VivariumStore(zk, '/limits/api', options)
+  store.init({ limit: 2, windowMs: 60_000, ...middleware } as Options)
+  return store
+}
+
+describe('VivariumStore', () => {
+  it('follows passOnStoreError without a quorum, delays no hit, and rejects no decrement', async () => {
+    await using ensemble = await openEnsemble(3, { seed: 1 })
+    const zk = await ensemble.client(1)
+    const stores = [
+      storeOf(zk, { passOnStoreError: true }),
+      storeOf(zk, { passOnStoreError: true }, { whenUnavailable: 'refuse' }),
+      storeOf(zk, { limit: () => 5 }, { limit: () => 2 }),
+      storeOf(zk, { limit: 0 }),
+    ]
+    ensemble.partition([[1], [2, 3]])
+    const hitsOf = (store: VivariumStore) =>
+      store.increment('ada').then(
+        ({ totalHits }) => totalHits,
+        ({ code }) => code,
+      )
+    const { MAX_SAFE_INTEGER } = Number
+    expect(await Promise.all(stores.map(hitsOf))).to.deep.equal([
+      'OPERATION_TIMEOUT',
+      MAX_SAFE_INTEGER,
+      MAX_SAFE_INTEGER,
+      1,
+    ])
+    expect(await stores[0]!.decrement('ada')).to.equal(undefined)
+  })
+
+  it('counts a flood of refusals one by one, with few writes', async () => {
+    await using ensemble = await openEnsemble(1, { seed: 1 })
+    const zk = await ensemble.client(1)
+    const store = storeOf(zk, {})
+    const before = await zk.sync()
+    for (const hit of upTo(1000)) expect((await store.increment('ada')).totalHits).to.equal(hit)
+    expect(Number((await zk.sync()) - before)).to.be.below(100)
+  })
+
+  it('shares the keys of a limiter that 0.3 made for its option limit', async () => {
+    await using ensemble = await openEnsemble(1, { seed: 1 })
+    const zk = await ensemble.client(1)
+    const former = new RateLimiter(zk, '/limits/api/2-per-60000ms', { limit: 2, windowMs: 60_000 })
+    await former.take('ada')
+    expect((await storeOf(zk, { limit: () => 2 }, { limit: () => 2 }).increment('ada')).totalHits).to.equal(2)
+    expect((await former.take('ada')).allowed).to.equal(false)
+  })
+})
+
+describe('VivariumThrottlerStorage', function () {
+  this.timeout(30_000)
+
+  for (const blockDuration of [0, 2100, 5100, 9100])
+    it(`decides as the throttler's own storage, with ttl 5100 and blockDuration ${blockDuration}`, async () => {
+      await using ensemble = await openEnsemble(1, { seed: 1 })
+      const { clock } = ensemble
+      const storages = [await ensemble.client(1), await ensemble.client(1)].map(
+        zk => new VivariumThrottlerStorage(zk, '/limits'),
+      )
+      const own = new ThrottlerStorageService()
+      const began = clock.now()
+      for (const hit of upTo(40)) {
+        await ensemble.advance(began + hit * 800 + (hit > 25 ? 4000 : 0) - clock.now())
+        const restore = replaceMethod(Date, 'now', () => () => Math.round(clock.now()))
+        const expected = await own.increment('ada', 5100, 3, blockDuration, 'a/b').finally(restore)
+        const { isBlocked, totalHits } = await storages[hit % 2]!.increment('ada', 5100, 3, blockDuration, 'a/b')
+        expect(expected, `hit ${hit}`).to.include(isBlocked ? { isBlocked } : { isBlocked, totalHits })
+      }
+      own.onApplicationShutdown()
+    })
+
+  it('blocks no key below its limit for the portion of another instance', async () => {
+    await using ensemble = await openEnsemble(1, { seed: 1 })
+    const storageOf = async () => new VivariumThrottlerStorage(await ensemble.client(1), '/limits')
+    const [first, second] = [await storageOf(), await storageOf()]
+    for (const hit of upTo(101)) {
+      const { isBlocked } = await (hit < 30 ? first : second).increment('ada', 3_600_000, 100, 3_600_000)
+      expect(isBlocked, `hit ${hit}`).to.equal(hit > 100)
+    }
+  })
+
+  it('takes every ttl and limit that the throttler takes', async () => {
+    await using ensemble = await openEnsemble(1, { seed: 1 })
+    const storage = new VivariumThrottlerStorage(await ensemble.client(1), '/limits')
+    const rates = [
+      [0, 1],
+      [-5, 1],
+      [2.5, 1.5],
+      [Infinity, 1],
+      [1000, Infinity],
+      ['1000', '1'],
+    ] as [number, number][]
+    for (const [key, [ttl, limit]] of rates.entries())
+      expect(await storage.increment(`${key}`, ttl, limit, ttl, '..')).to.include({ totalHits: 1, isBlocked: false })
+    expect(await storage.increment('key', Number.NaN, 1).catch(({ code }) => code)).to.equal('BAD_ARGUMENTS')
+  })
+
+  it('frees each hit after its own ttl', async () => {
+    await using ensemble = await openEnsemble(1, { seed: 1 })
+    const storage = new VivariumThrottlerStorage(await ensemble.client(1), '/limits')
+    await Promise.all([3_600_000, 1000, 20_000].map(ttl => storage.increment('ada', ttl, 100)))
+    const hits = []
+    for (const ms of [2000, 30_000]) {
+      await ensemble.advance(ms)
+      hits.push((await storage.increment('ada', 1000, 100)).totalHits)
+    }
+    expect(hits).to.deep.equal([3, 2])
+  })
+
+  it('shares the keys and obeys the blocks of the limiters that 0.3 made', async () => {
+    await using ensemble = await openEnsemble(1, { seed: 1 })
+    const zk = await ensemble.client(1)
+    const path = '/limits/default-2-per-60000ms'
+    const former = new RateLimiter(zk, path, { limit: 2, windowMs: 60_000 })
+    await former.take('ada')
+    await new RateLimiter(zk, `${path}-blocked-90000ms`, { limit: 1, windowMs: 90_000 }).take('eve')
+    const storage = new VivariumThrottlerStorage(zk, '/limits')
+    expect((await storage.increment('ada', 60_000, 2, 90_000, 'default')).totalHits).to.equal(2)
+    expect((await storage.increment('eve', 60_000, 2, 90_000, 'default')).isBlocked).to.equal(true)
+    expect((await former.take('ada')).allowed).to.equal(false)
+  })
+})
