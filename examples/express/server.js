@@ -15,7 +15,7 @@ const flags = await settings(zk, '/config/shop', { defaults: { newCheckout: fals
 const store = new VivariumStore(zk, '/limits/search')
 const everySecond = await Schedule.open(zk, '/schedules/tick', '* * * * * *', { attempts: 1 })
 
-app.use(healthHandler(zk, { details: false }))
+app.use(healthHandler(zk, { stayReadyWithoutQuorum: true, details: false }))
 app.get('/metrics', metricsHandler(zk))
 if (token) app.use('/admin', adminHandler(zk, { token }))
 

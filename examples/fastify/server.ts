@@ -7,7 +7,12 @@ import { type DueRun, RateLimiter, Schedule, untilShutdown } from 'vivarium/reci
 const { PORT = '3000', HOST = '127.0.0.1', ADMIN_TOKEN: token } = process.env
 const app = Fastify({ logger: true, return503OnClosing: false })
 
-await app.register(fastifyVivarium, { stopOnSignal: true, metrics: true, admin: token ? { token } : false })
+await app.register(fastifyVivarium, {
+  stopOnSignal: true,
+  probes: { stayReadyWithoutQuorum: true },
+  metrics: true,
+  admin: token ? { token } : false,
+})
 const flags = await settings(app.zk, '/config/shop', { defaults: { newCheckout: false } })
 const searches = new RateLimiter(app.zk, '/limits/search', { limit: 20, windowMs: 3_600_000 })
 const everySecond = await Schedule.open(app.zk, '/schedules/tick', '* * * * * *', { attempts: 1 })

@@ -290,12 +290,12 @@ export const layers: readonly Layer[] = [
       'client',
       'recipes',
       'recipes/cron',
+      'start',
       'monitoring',
       'entry',
       '@nestjs/common',
       '@nestjs/core',
     ],
-    mayAsType: ['start'],
   },
   {
     name: 'integrations/nestjs/testing',

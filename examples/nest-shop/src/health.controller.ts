@@ -12,7 +12,7 @@ export class HealthController {
   @Get('readyz')
   @HealthCheck()
   ready() {
-    return this.health.check([() => this.vivarium.isReady('vivarium')])
+    return this.health.check([() => this.vivarium.isReady('vivarium', { stayReadyWithoutQuorum: true })])
   }
 
   @Get('livez')

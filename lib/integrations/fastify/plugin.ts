@@ -1,5 +1,5 @@
 /** The plugin for Fastify. It imports only types from Fastify. */
-import type { FastifyInstance } from 'fastify'
+import type { FastifyInstance, LogLevel, RegisterOptions } from 'fastify'
 import { type StartedClient, type StartOptions, start } from '../../index.js'
 import { pinoLogger } from '../../platform/logger.js'
 import { checkOptions, wholeNumber } from '../../platform/option-checks.js'
@@ -27,6 +27,10 @@ export interface FastifyVivariumOptions extends StartOptions, FastifyRouteOption
   readonly logger?: StartOptions['logger']
   /** Goes before the paths of the plugin's routes, such as `/internal`. @default none */
   readonly prefix?: string
+  /** The log level of the plugin's routes. @default 'warn', so that probes and scrapes do not fill the log */
+  readonly logLevel?: LogLevel
+  /** Fastify's serializers for the log of the plugin's routes. @default those of the application */
+  readonly logSerializers?: NonNullable<RegisterOptions['logSerializers']>
 }
 
 const checks = { ...routeChecks, closeTimeoutMs: wholeNumber({ min: 0, max: 2 ** 31 - 1 }) }
@@ -42,7 +46,7 @@ const checks = { ...routeChecks, closeTimeoutMs: wholeNumber({ min: 0, max: 2 **
  * app.get('/motto', async () => (await app.zk.get('/config/motto')).value)
  */
 export async function fastifyVivarium(app: FastifyInstance, options: FastifyVivariumOptions): Promise<void> {
-  const { probes, metrics, admin, prefix = '', closeTimeoutMs = 10_000, ...others } = options
+  const { probes, metrics, admin, prefix = '', closeTimeoutMs = 10_000, logLevel, logSerializers, ...others } = options
   checkOptions('fastifyVivarium', { probes, metrics, admin, closeTimeoutMs }, checks)
   // The logger of an application without logging has no level.
   const logger = others.logger ?? (app.log.level === undefined ? undefined : pinoLogger(app.log))
@@ -50,7 +54,11 @@ export async function fastifyVivarium(app: FastifyInstance, options: FastifyViva
   const release = closeTogether(app, zk, others.stopOnSignal === true, closeTimeoutMs)
   try {
     app.decorate('zk', zk)
-    await app.register(async scope => addRoutes(scope, zk, { probes, metrics, admin }), { prefix })
+    await app.register(async scope => addRoutes(scope, zk, { probes, metrics, admin }), {
+      prefix,
+      logLevel: logLevel ?? 'warn',
+      ...(logSerializers && { logSerializers }),
+    })
   } catch (error) {
     // An application that fails to load is rarely closed, and the peer would keep its process alive.
     await Promise.allSettled([release()])
@@ -59,8 +67,9 @@ export async function fastifyVivarium(app: FastifyInstance, options: FastifyViva
 }
 
 // As fastify-plugin does: `app.zk` is visible outside the plugin, and other plugins can depend on `vivarium`.
+// Fastify refuses the plugin in a version without the hook `preClose`.
 Object.assign(fastifyVivarium, {
   [Symbol.for('skip-override')]: true,
   [Symbol.for('fastify.display-name')]: 'vivarium',
-  [Symbol.for('plugin-meta')]: { name: 'vivarium', fastify: '>=5' },
+  [Symbol.for('plugin-meta')]: { name: 'vivarium', fastify: '>=4.16' },
 })

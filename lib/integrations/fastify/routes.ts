@@ -38,8 +38,8 @@ export const routeChecks: Checks<FastifyRouteOptions> = {
   },
 }
 
-/** Probes and scrapes do not fill the log. `@fastify/swagger` and `@fastify/rate-limit` leave the routes out. */
-const ROUTE = { logLevel: 'warn', schema: { hide: true } as FastifySchema, config: { rateLimit: false } } as const
+/** `@fastify/swagger` and `@fastify/rate-limit` leave the routes out. */
+const ROUTE = { schema: { hide: true } as FastifySchema, config: { rateLimit: false } } as const
 
 /** @param app a scope of its own, because its body parsers are replaced */
 export function addRoutes(app: FastifyInstance, zk: StartedClient, options: FastifyRouteOptions): void {
@@ -47,7 +47,8 @@ export function addRoutes(app: FastifyInstance, zk: StartedClient, options: Fast
   if (probes !== false) {
     const given = probes === true ? {} : probes
     const probe = healthHandler(zk, { ...given, details: given.details ?? false })
-    for (const path of healthPaths) app.get(path, ROUTE, (request, reply) => probe(request, reply))
+    // The router may have ignored the case of the URL, or a slash at its end.
+    for (const url of healthPaths) app.get(url, ROUTE, ({ method }, reply) => probe({ method, url }, reply))
   }
   if (metrics !== false) {
     const { path = '/metrics', ...others } = metrics === true ? {} : metrics

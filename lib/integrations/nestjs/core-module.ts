@@ -16,7 +16,9 @@ import { Client } from '../../client/client-class.js'
 import { start } from '../../peer.js'
 import { throwIfAny } from '../../platform/option-checks.js'
 import { startAfresh } from '../../platform/shutdown.js'
+import { WHY_ALONE } from '../../start/start-options.js'
 import type { StartedClient } from '../../start/started-client.js'
+import { droppedVariables, VALIDATED } from './dropped-variables.js'
 import { findJobs } from './find-jobs.js'
 import { VivariumHealthIndicator } from './health-indicator.js'
 import { Lifecycle, type StopHooks } from './lifecycle.js'
@@ -39,8 +41,15 @@ const options: FactoryProvider<ResolvedModuleOptions> = {
 
 const client: FactoryProvider<StartedClient> = {
   provide: Client,
-  inject: [RESOLVED, { token: START, optional: true }],
-  useFactory: (options: ResolvedModuleOptions, open = start) => startAfresh(() => open(options.start)),
+  inject: [RESOLVED, DiscoveryService, { token: START, optional: true }],
+  useFactory({ start: options }: ResolvedModuleOptions, discovery: DiscoveryService, open = start) {
+    const isValidated = discovery.getProviders().some(({ token }) => token === VALIDATED)
+    const dropped = open === start && options.env === undefined && isValidated ? droppedVariables() : undefined
+    // A member may lack its directory, and `start` may refuse the rest. Neither says why.
+    if (dropped !== undefined) options.logger.warn(dropped)
+    const withCause = { ...options, [WHY_ALONE]: dropped }
+    return startAfresh(() => open(withCause))
+  },
 }
 
 const lifecycle: FactoryProvider<Lifecycle> = {
@@ -51,8 +60,12 @@ const lifecycle: FactoryProvider<Lifecycle> = {
 
 const indicator: FactoryProvider<VivariumHealthIndicator> = {
   provide: VivariumHealthIndicator,
-  inject: [Client],
-  useFactory: (zk: StartedClient) => new VivariumHealthIndicator(zk),
+  inject: [Client, DiscoveryService],
+  useFactory(zk: StartedClient, discovery: DiscoveryService) {
+    const names = discovery.getProviders().map(({ name }) => name)
+    const hasTerminus10 = names.includes('HealthCheckExecutor') && !names.includes('HealthIndicatorService')
+    return new VivariumHealthIndicator(zk, hasTerminus10)
+  },
 }
 
 /** The hooks of the module that starts first. */

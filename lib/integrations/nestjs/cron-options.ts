@@ -1,4 +1,4 @@
-/** Translates the arguments of `@Cron` of `@nestjs/schedule` into those of `Schedule.open`. */
+/** Translates the arguments of Nest's `@Cron` into those of `Schedule.open`. */
 import { badArguments } from '../../client/values/client-options.js'
 import { isObject, must, optionErrors, throwIfAny, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
 import { cronTimes } from '../../recipes/schedule/cron-times.js'

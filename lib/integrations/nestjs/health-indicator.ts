@@ -10,6 +10,7 @@ export type IndicatorResult<Key extends string> = Record<Key, { status: 'up' | '
 
 /**
  * Answers as the probes of `healthHandler` do, without I/O. `VivariumModule` provides it.
+ * Beside Terminus 10, a check that is down throws, as that version expects.
  *
  * @example
  * \@Get('readyz')
@@ -20,11 +21,13 @@ export type IndicatorResult<Key extends string> = Record<Key, { status: 'up' | '
  */
 export class VivariumHealthIndicator {
   readonly #zk: StartedClient
+  readonly #throwsIfDown: boolean
   readonly #readiness = new Readiness()
 
-  /** @internal */
-  constructor(zk: StartedClient) {
+  /** @internal @param throwsIfDown Terminus 10 takes every result that is returned for healthy */
+  constructor(zk: StartedClient, throwsIfDown = false) {
     this.#zk = zk
+    this.#throwsIfDown = throwsIfDown
   }
 
   /**
@@ -34,15 +37,17 @@ export class VivariumHealthIndicator {
    */
   isReady<Key extends string>(key: Key, options: ReadinessOptions = {}): IndicatorResult<Key> {
     checkOptions('isReady', options, readinessChecks)
-    return resultOf(key, this.#readiness.of(this.#zk.health(), options))
+    return this.#result(key, this.#readiness.of(this.#zk.health(), options))
   }
 
   /** Down only if the peer has failed, so that a restart helps. @example indicator.isLive('vivarium') */
   isLive<Key extends string>(key: Key): IndicatorResult<Key> {
-    return resultOf(key, probe('/livez', { health: this.#zk.health(), isOpen: true }))
+    return this.#result(key, probe('/livez', { health: this.#zk.health(), isOpen: true }))
   }
-}
 
-function resultOf<Key extends string>(key: Key, { ok, causes }: Health): IndicatorResult<Key> {
-  return { [key]: { status: ok ? 'up' : 'down', causes: causes.map(({ code }) => code) } } as IndicatorResult<Key>
+  #result<Key extends string>(key: Key, { ok, causes }: Health): IndicatorResult<Key> {
+    const result = { [key]: { status: ok ? 'up' : 'down', causes: causes.map(({ code }) => code) } }
+    if (ok || !this.#throwsIfDown) return result as IndicatorResult<Key>
+    throw Object.assign(new Error(`${key} is down`), { isHealthCheckError: true, causes: result })
+  }
 }

@@ -20,7 +20,7 @@ const { ConfigurableModuleClass } = new nest.ConfigurableModuleBuilder<VivariumM
  * Calls `start()` at boot, and runs the methods with `@FleetCron`, `@OnLeader` and `@QueueWorker`. Every module can
  * inject `Client` and `VivariumHealthIndicator`.
  *
- * At `app.close()`, `zk.signal` aborts and the jobs end. Then the HTTP server drains, and the session and the peer close.
+ * At `app.close()`, `zk.signal` aborts and the jobs end. Then HTTP drains, and the session and the peer close.
  *
  * @example
  * \@Module({ imports: [VivariumModule.forRoot()] })

@@ -8,6 +8,18 @@
 import { FlagdCore } from '@openfeature/flagd-core'
 import { ErrorCode, type Logger } from '@openfeature/server-sdk'
 import { deepFreeze, isPlainObject } from '../../client/values/frozen.js'
+import { ZooKeeperError } from '../../model/errors.js'
+
+/** @throws BAD_OPTIONS for an evaluator that would refuse every flag */
+export function checkEvaluator(warn: (message: string) => void): void {
+  if (typeof FlagdCore.prototype.getFlagSetMetadata !== 'function')
+    throw new ZooKeeperError(
+      'BAD_OPTIONS',
+      'VivariumProvider cannot use @openfeature/flagd-core 0.x. Install version 4',
+    )
+  // The third parameter has the option that forbids that.
+  if (FlagdCore.length < 3) warn('@openfeature/flagd-core before 1.3 compiles the rules of flags to code. Upgrade it')
+}
 
 /** What the flags of one document share. */
 export interface Shared {

@@ -26,6 +26,7 @@ import { callNames, checkCallOptions } from '../../client/values/client-options.
 import { ZooKeeperError } from '../../model/errors.js'
 import { waitFor } from '../../platform/waits.js'
 import { checkedPath } from '../../recipes/lease/recipe-options.js'
+import { checkEvaluator } from './flag.js'
 import { definitions, FlagSet } from './flag-set.js'
 
 /** Limits for the first load. At a limit `setProviderAndWait` rejects, and the provider still becomes ready later. */
@@ -63,7 +64,7 @@ export class VivariumProvider implements Provider {
   #running = Subscription.EMPTY
 
   /**
-   * Reads nothing before the SDK initializes it. Throws BAD_ARGUMENTS.
+   * Reads nothing before the SDK initializes it. Throws BAD_ARGUMENTS, and BAD_OPTIONS for flagd-core 0.x.
    *
    * @param zk any client, whatever its codec. The provider does not close it.
    * @param path of the flags. It need not exist.
@@ -73,6 +74,7 @@ export class VivariumProvider implements Provider {
     this.#internals = internalsOf(zk)
     this.path = checkedPath('VivariumProvider', path)
     checkCallOptions(options, callNames)
+    checkEvaluator(message => this.#internals.warn(message, { path }))
     this.#zk = zk
     this.#options = { ...options }
   }

@@ -40,6 +40,7 @@ const checks: Checks<GroupDispatcherOptions> = {
  * - A request fails with NO_MEMBER if no member takes it, and with CLOSED or the client's error once the client has
  *   ended. `fetch` has that error as the `cause` of its TypeError.
  * - Requests for other origins, such as redirects, go to the dispatcher that was global at construction.
+ * - It emits undici's events `connect`, `disconnect` and `connectionError`, with the origin of the member.
  *
  * @example
  * const orders = new GroupDispatcher(zk, '/services/orders')
@@ -65,7 +66,7 @@ export class GroupDispatcher extends Dispatcher implements AsyncDisposable {
     if (url === undefined) throw badArguments(`GroupDispatcher: ${path} does not end in a host name; set origin`, path)
     this.origin = url.origin
     const internals = internalsOf(zk)
-    const pools = new MemberPools(internals, url.protocol, poolOptions(url, options))
+    const pools = new MemberPools(internals, url.protocol, poolOptions(url, options), this)
     this.balancer = new Balancer(new Group(zk, path), pools, internals.clock, options.waitForMemberMs ?? 5000)
 
     const others = getGlobalDispatcher()

@@ -3,7 +3,7 @@
  * - The pool of a departed member gets no further request. It closes when its requests have ended.
  * - A member whose connection has failed comes last for a while.
  */
-import { Pool } from 'undici'
+import { type Dispatcher, Pool } from 'undici'
 import type { ClientInternals } from '../../client/session/client-internals.js'
 import type { GroupMember } from '../../recipes/groups/group.js'
 
@@ -18,15 +18,17 @@ export class MemberPools {
   readonly #failedAt = new WeakMap<Pool, number>()
   readonly #connectionErrors = new WeakSet<Error>()
   readonly #closing = new Map<Pool, Promise<void>>()
+  readonly #events: Dispatcher
   #byOrigin = new Map<string, Pool>()
   #pools: readonly Pool[] = []
   #turn: number
 
   /** @param protocol `http:` or `https:`, for an address without one. With `https:`, no member may use `http:`. */
-  constructor(internals: ClientInternals, protocol: string, options: Pool.Options) {
+  constructor(internals: ClientInternals, protocol: string, options: Pool.Options, events: Dispatcher) {
     this.#internals = internals
     this.#protocol = protocol
     this.#options = options
+    this.#events = events
     // Processes that start together do not all begin with the first member.
     this.#turn = internals.random.uint32()
   }
@@ -89,9 +91,14 @@ export class MemberPools {
 
   #open(origin: string): Pool {
     const pool = new Pool(origin, this.#options)
-    return pool.on('connectionError', (_origin, _targets, error) => {
+    // As undici's Agent reports those of its pools.
+    const events = this.#events
+    pool.on('connect', (url, targets) => events.emit('connect', url, [events, ...targets]))
+    pool.on('disconnect', (url, targets, error) => events.emit('disconnect', url, [events, ...targets], error))
+    return pool.on('connectionError', (url, targets, error) => {
       this.#connectionErrors.add(error)
       this.#failedAt.set(pool, this.#internals.clock.now())
+      events.emit('connectionError', url, [events, ...targets], error)
     })
   }
 

@@ -91,8 +91,8 @@ export class Schedule {
   /**
    * Runs the job whenever it is due and this process leads. An error that the job throws is kept as the outcome.
    * Resolves when `signal` has aborted and the running job has ended. If the job throws after the abort, another
-   * process makes the next attempt. Rejects when the client has ended, with SESSION_EXPIRED or CLOSED, and with NO_AUTH.
-   * `timeout` limits each wait for the leadership, as in `lead`.
+   * process makes the next attempt. Rejects when the client has ended, with SESSION_EXPIRED or CLOSED, and with
+   * NO_AUTH. `timeout` limits each wait for the leadership, as in `lead`.
    *
    * @example await nightly.run(({ due }) => report(due), { signal })
    */

@@ -49,6 +49,22 @@ describe('fastifyVivarium', () => {
     expect(await statusOf(app, '/internal/readyz')).to.equal(404)
   })
 
+  it('answers a probe at every URL that the router takes for it', async () => {
+    const routerOptions = { ignoreTrailingSlash: true, caseSensitive: false }
+    const { app } = await open({}, Fastify().version.startsWith('4.') ? routerOptions : { routerOptions })
+    expect([await statusOf(app, '/readyz/'), await statusOf(app, '/LiveZ')]).to.deep.equal([200, 200])
+  })
+
+  it("takes Fastify's options for the log of its routes", async () => {
+    const lines: string[] = []
+    const logger = { level: 'info', stream: { write: (line: string) => void lines.push(line) } }
+    const requests = () => lines.flatMap(line => JSON.parse(line).req ?? [])
+    await (await open({}, { logger })).app.inject('/livez')
+    expect(requests()).to.deep.equal([])
+    await (await open({ logLevel: 'info', logSerializers: { req: () => 'probe' } }, { logger })).app.inject('/livez')
+    expect(requests()).to.deep.equal(['probe'])
+  })
+
   it('starts without a quorum, and says why it is not ready', async () => {
     const ports = await freePorts(3)
     const env = {

@@ -1,7 +1,12 @@
 /** `VivariumModule` on `start()`, with a real peer and a real HTTP server. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { get, type ServerResponse } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { Global, Module } from '@nestjs/common'
+import { ConfigModule } from '@nestjs/config'
 import { NestFactory } from '@nestjs/core'
+import { Test } from '@nestjs/testing'
 import { expect } from 'chai'
 import { Client, type StartedClient } from '../../../lib/index.js'
 import { OnLeader, VivariumModule } from '../../../lib/integrations/nestjs/index.js'
@@ -118,6 +123,62 @@ describe('a Nest application', () => {
     const { ok } = (await next).get<StartedClient>(Client).health()
     await (await next).close()
     expect(ok).to.equal(true)
+  })
+
+  it('lets a test replace the client', async () => {
+    const module = Test.createTestingModule({ imports: [VivariumModule.forRoot()] })
+    const app = await module.overrideProvider(Client).useValue({ stub: true }).compile()
+    await app.init()
+    expect(app.get(Client)).to.deep.equal({ stub: true })
+    await app.close()
+  })
+
+  describe('whose ConfigModule has a validator', () => {
+    const [cwd, env] = [process.cwd(), { ...process.env }]
+    let folder: string
+    beforeEach(() => {
+      folder = mkdtempSync(join(tmpdir(), 'vivarium-nest-'))
+      process.chdir(folder)
+      mkdirSync('config')
+      for (const name of ['NODE_ENV', 'VIVARIUM_ALONE']) delete process.env[name]
+    })
+    afterEach(() => {
+      process.chdir(cwd)
+      rmSync(folder, { recursive: true })
+      for (const name of ['SHOP_NAME', 'SHOP_PORT']) delete process.env[name]
+      Object.assign(process.env, env)
+    })
+
+    /** Resolves with the warnings and the health causes that name the validator. */
+    async function complaints(envFilePath: string, files: Record<string, string>): Promise<string[]> {
+      for (const [name, text] of Object.entries(files)) writeFileSync(name, text)
+      const validate = ({ SHOP_NAME, SHOP_PORT }: Record<string, unknown>) => ({ SHOP_NAME, SHOP_PORT })
+      class App {}
+      Module({ imports: [ConfigModule.forRoot({ envFilePath, validate }), VivariumModule.forRoot()] })(App)
+      const logger = new RecordedLog()
+      const app = await NestFactory.createApplicationContext(App, { logger, abortOnError: false })
+      const { causes } = app.get<StartedClient>(Client).health()
+      await app.close()
+      const said = [logger.lines[0] ?? '', ...causes.map(({ code, message }) => `${code}: ${message}`)]
+      return said.filter(line => line.includes('validator'))
+    }
+
+    for (const file of ['.env', '.env.production', 'config/shop.env'])
+      it(`says which variables of ${file} that has dropped`, async () => {
+        const text = 'SHOP_NAME=corner\nexport VIVARIUM_JOIN="127.0.0.1:1"\nVIVARIUM_SECRET=hidden\n'
+        const [warning, cause] = await complaints(file, { [file]: text })
+        expect(warning).to.include(`dropped VIVARIUM_JOIN, VIVARIUM_SECRET of ${file}.`).and.not.include('hidden')
+        expect(cause).to.match(/^alone: the validator of ConfigModule/)
+      })
+
+    it('ignores an example, and the file of another stage', async () => {
+      const files = {
+        '.env.local': 'SHOP_NAME=corner\nSHOP_PORT=3000',
+        '.env.example': 'SHOP_NAME=corner\nVIVARIUM_JOIN=shop',
+        '.env.production': 'SHOP_NAME=corner\nSHOP_PORT=80\nVIVARIUM_JOIN=shop',
+      }
+      expect(await complaints('.env.local', files)).to.deep.equal([])
+    })
   })
 
   it('shares the client with another one in its process, and the last one closes it', async () => {

@@ -114,6 +114,19 @@ describe('GroupDispatcher', () => {
       })
     })
 
+  it('emits the events of its connections', async () => {
+    const [alive, dead] = [await member('a'), await deadMember('b')]
+    const orders = open()
+    const events = new Set<string>()
+    orders.on('connect', ({ host }) => events.add(`connect ${host}`))
+    orders.on('connectionError', ({ host }) => events.add(`error ${host}`))
+    await times(2, () => call(orders))
+    expect([...events].sort()).to.deep.equal([`connect ${alive.host}`, `error ${dead.host}`])
+    const disconnected = new Promise<URL>(resolve => orders.once('disconnect', resolve))
+    alive.server.closeAllConnections()
+    expect((await disconnected).host).to.equal(alive.host)
+  })
+
   it('keeps a streamed body and one-time headers for the member that accepts', async () => {
     const { requests } = await member('a')
     await deadMember('b')

@@ -14,14 +14,16 @@ const LIMIT = 20
 /** What a killed or frozen instance may have taken from the limit without using it. */
 const WASTED_MAX = 5
 
-export function describeFleet(name: string, { example, command, env, prepare, endsBySignal }: Trial): void {
+export function describeFleet(name: string, trial: Trial): void {
+  const { example, versions, command, env, prepare, endsBySignal, hasSlowRoute } = trial
+  const endAtTerm = endsBySignal ? { code: null, signal: 'SIGTERM' } : { code: 0, signal: null }
   describe(`three instances of ${name}`, () => {
     let all: Instance[] = []
     let allowed = 0
     const without = (absent: Instance) => all.filter(each => each !== absent)
 
     before(async () => {
-      const project = await installExample(example)
+      const project = await installExample(example, versions)
       prepare?.(project)
       await run(project, ['npm', 'run', 'build', '--if-present'], env)
       write(project, { secret: 'the secret of these three instances\n' })
@@ -104,11 +106,30 @@ export function describeFleet(name: string, { example, command, env, prepare, en
       expect(allowed).to.be.within(LIMIT - WASTED_MAX, LIMIT)
     })
 
-    it('all exit at SIGTERM', async () => {
+    it('lose no request on a busy connection when one stops', async () => {
+      const stopped = all[0]!
+      const { program } = stopped
+      const slow = hasSlowRoute ? stopped.call('/slow', { method: 'POST' }) : undefined
+      if (slow) await program.line(/^slow request has begun/)
+      const outcomes = await stopped.writeUntilRefused(() => program.signal('SIGTERM'))
+      expect(outcomes.filter(each => each !== 200 && each !== 204)).to.deep.equal([])
+      expect(await program.ended).to.deep.equal(endAtTerm)
+      if (slow) {
+        expect(await slow).to.deep.equal({ status: 200, text: 'slow' })
+        expect(program.lines).to.include('after() has ended')
+      }
+      stopped.start()
+      await stopped.ready()
+    })
+
+    it('leave at SIGUSR2, and exit at SIGTERM', async () => {
+      const [leaving, ...others] = all.map(({ program }) => program)
+      leaving!.signal('SIGUSR2')
+      expect(await leaving!.ended).to.deep.equal({ code: 0, signal: null })
+      await eventually(() => expect(all.flatMap(({ lines }) => lines).join()).to.include('asked to leave'))
       await nextToTick(all)
-      for (const { program } of all) program.signal('SIGTERM')
-      const end = endsBySignal ? { code: null, signal: 'SIGTERM' } : { code: 0, signal: null }
-      expect(await Promise.all(all.map(({ program }) => program.ended))).to.deep.equal([end, end, end])
+      for (const program of others) program.signal('SIGTERM')
+      expect(await Promise.all(others.map(({ ended }) => ended))).to.deep.equal([endAtTerm, endAtTerm])
     })
 
     it('have run no tick twice', () => {

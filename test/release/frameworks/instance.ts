@@ -1,9 +1,12 @@
 /** One instance of an example, through all its restarts. */
+import { Agent, request } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import { RunningProgram } from '../../support/running-program.js'
 
 const WAIT_MS = 120_000
+const CONNECTIONS = 24
+const JSON_BODY = { 'content-type': 'application/json' }
 const POLL_MS = 100
 const TICK = /tick (\d{4}-[\d-]+T[\d:.]+Z)/
 
@@ -47,9 +50,34 @@ export class Instance {
 
   /** A write can fail during an election. */
   setFlag(newCheckout: boolean): Promise<void> {
-    const headers = { 'content-type': 'application/json' }
-    const init = { method: 'PUT', headers, body: JSON.stringify({ newCheckout }) }
+    const init = { method: 'PUT', headers: JSON_BODY, body: JSON.stringify({ newCheckout }) }
     return eventually(async () => expect((await this.call('/flags', init)).status).to.be.within(200, 204))
+  }
+
+  /**
+   * Keeps connections busy as a proxy does, and calls `busy` once each has had an answer.
+   * Resolves with the status or the error of every request, except for the refused connections at the end.
+   */
+  async writeUntilRefused(busy: () => void): Promise<unknown[]> {
+    const outcomes: unknown[] = []
+    let waiting = CONNECTIONS
+    const caller = async (): Promise<void> => {
+      const options = { method: 'PUT', agent: new Agent({ keepAlive: true }), headers: JSON_BODY }
+      for (let count = 0; ; count++) {
+        const outcome = await new Promise(resolve =>
+          request(`${this.origin}/flags`, options, answer =>
+            answer.resume().on('end', () => resolve(answer.statusCode)),
+          )
+            .on('error', ({ code }: NodeJS.ErrnoException) => resolve(code))
+            .end('{"newCheckout":true}'),
+        )
+        if (outcome === 'ECONNREFUSED') return
+        outcomes.push(outcome)
+        if (count === 0 && --waiting === 0) busy()
+      }
+    }
+    await Promise.all(Array.from({ length: CONNECTIONS }, caller))
+    return outcomes
   }
 
   hasFlag(newCheckout: boolean): Promise<void> {

@@ -5,6 +5,7 @@
  * Needs npm's registry.
  */
 import { describeFleet } from './fleet.js'
+import { describeHostVersions } from './host-versions.js'
 import { describeNestVersions } from './nest-versions.js'
 import { describeNextDev } from './next-dev.js'
 import { describeRateLimitVersions } from './rate-limit-versions.js'
@@ -14,6 +15,7 @@ import { describeUndiciVersions } from './undici-versions.js'
 describe('the packed package', function () {
   this.timeout(600_000)
   for (const [name, trial] of Object.entries(trials)) describeFleet(name, trial)
+  describeHostVersions()
   describeNestVersions()
   describeNextDev()
   describeRateLimitVersions()

@@ -1,14 +1,9 @@
-/** The tests of the shop in each module format, and those of `vivarium/nestjs` with Nest 11. */
+/** The tests of the shop in each module format, and with Nest 11 under Jest. */
 import { readFileSync, rmSync } from 'node:fs'
-import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { build, type Plugin } from 'esbuild'
-import { root } from '../../support/built.js'
 import { npmInstall, run, write } from '../bundlers/project.js'
 import { installExample } from './projects.js'
-
-const MOCHA = createRequire(import.meta.url).resolve('mocha/bin/mocha.js')
 
 const NEST_11 = {
   '@nestjs/common': '11.2.14',
@@ -19,15 +14,6 @@ const NEST_11 = {
   '@nestjs/testing': '11.2.14',
   jest: '30.5.2',
   typescript: '5.9.3',
-}
-
-/** The entry points that the tests import, by the end of their source's path. */
-const ENTRY_POINTS = {
-  'lib/index.js': 'vivarium',
-  'lib/recipes/index.js': 'vivarium/recipes',
-  'lib/testing/index.js': 'vivarium/testing',
-  'nestjs/index.js': 'vivarium/nestjs',
-  'nestjs/testing/index.js': 'vivarium/nestjs/testing',
 }
 
 export function describeNestVersions(): void {
@@ -66,37 +52,6 @@ export function describeNestVersions(): void {
         const printed = await run(project, ['npx', '--no', '--', 'jest', '--json', '--rootDir=dist'])
         expect(JSON.parse(printed.trimEnd().split('\n').at(-1)!)).to.include({ success: true, numPassedTests: 2 })
       })
-
-      it('passes the tests of the module', async () => {
-        await bundleTests(join(project, 'tests'))
-        const printed = await run(project, [process.execPath, MOCHA, 'tests/*.mjs', '-R', 'dot', '--timeout=20000'])
-        expect(printed).to.match(/[1-9]\d* passing/)
-      })
     })
-  })
-}
-
-/** The bundles import Nest and the entry points from the project that they are in. */
-async function bundleTests(outdir: string): Promise<void> {
-  const tests = ['unit/integrations/nestjs/*.test.ts', 'integration/integrations/nestjs.test.ts']
-  const packed: Plugin = {
-    name: 'packed package',
-    setup({ onResolve }) {
-      for (const [end, path] of Object.entries(ENTRY_POINTS))
-        onResolve({ filter: new RegExp(`/${end}$`) }, () => ({ path, external: true }))
-    },
-  }
-  await build({
-    entryPoints: tests.map(each => join(root, 'test', each)),
-    outdir,
-    entryNames: '[name]',
-    outExtension: { '.js': '.mjs' },
-    bundle: true,
-    platform: 'node',
-    target: 'node20',
-    format: 'esm',
-    keepNames: true,
-    external: ['@nestjs/*'],
-    plugins: [packed],
   })
 }

@@ -17,11 +17,11 @@ export async function install(dependencies: Readonly<Record<string, string>>, mo
   return project
 }
 
-/** Returns the folder of a copy of the example, with what its package.json lists. */
-export async function installExample(example: string): Promise<string> {
+/** Returns the folder of a copy of the example, with what its package.json lists, or these versions. */
+export async function installExample(example: string, versions = {}): Promise<string> {
   const source = join(root, example)
   const { dependencies, ...more } = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8'))
-  const project = await install(dependencies, more)
+  const project = await install({ ...dependencies, ...versions }, more)
   const leftOut = ['package.json', 'package-lock.json', 'node_modules', 'dist', '.next']
   cpSync(source, project, { recursive: true, filter: file => !leftOut.includes(basename(file)) })
   return project

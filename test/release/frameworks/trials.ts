@@ -1,6 +1,6 @@
 /**
  * The examples that fleet.ts runs. Each has a package.json, listens on `HOST` and `PORT`, and behaves like this:
- * - `GET /readyz` answers 200 with a quorum.
+ * - `GET /readyz` answers 200 once the instance has had a quorum.
  * - `GET /flags` answers `{ "newCheckout": false }`, and `PUT /flags` changes that for all instances.
  * - `GET /search` answers 200 twenty times an hour in all instances together, and otherwise 429.
  * - A job prints `tick` and its due time every second, in one instance. An interrupted run is not repeated.
@@ -14,6 +14,10 @@ export interface Trial {
   readonly example: string
   /** The arguments of `node`. */
   readonly command: readonly string[]
+  /** In place of those of its package.json. */
+  readonly versions?: Readonly<Record<string, string>>
+  /** It has the route `/slow` of `NEXT_SLOW_ROUTE`. */
+  readonly hasSlowRoute?: boolean
   /** For the build and the instances. */
   readonly env?: NodeJS.ProcessEnv
   /** Changes the installed copy before the build. */
@@ -33,14 +37,42 @@ export const nextOffline = {
   },
 }
 
+/** Answers, and then works on, with the client and past the second that a stopped process has left. */
+const NEXT_SLOW_ROUTE = `import { once } from 'node:events'
+  import { setTimeout } from 'node:timers/promises'
+  import { after } from 'next/server'
+  import { start } from 'vivarium'
+
+  export async function POST() {
+    const zk = await start()
+    console.log('slow request has begun')
+    await once(zk.signal, 'abort')
+    await setTimeout(1500)
+    await zk.sync()
+    after(async () => {
+      await setTimeout(1500)
+      await zk.sync()
+      console.log('after() has ended')
+    })
+    return new Response('slow')
+  }`
+
+const next: Trial = {
+  example: 'examples/nextjs',
+  command: ['.next/standalone/server.js'],
+  env: { ...nextOffline.env, NEXT_MANUAL_SIG_HANDLE: 'true', HOSTNAME: '127.0.0.1' },
+  hasSlowRoute: true,
+  prepare(project) {
+    nextOffline.prepare(project)
+    write(project, { 'app/slow/route.js': NEXT_SLOW_ROUTE })
+  },
+}
+
 export const trials: Readonly<Record<string, Trial>> = {
   NestJS: { example: 'examples/nest-shop', command: ['dist/main.js'], endsBySignal: true },
   Fastify: { example: 'examples/fastify', command: ['dist/server.js'] },
   Express: { example: 'examples/express', command: ['server.js'] },
-  'Next.js standalone': {
-    example: 'examples/nextjs',
-    command: ['.next/standalone/server.js'],
-    env: { ...nextOffline.env, NEXT_MANUAL_SIG_HANDLE: 'true', HOSTNAME: '127.0.0.1' },
-    prepare: nextOffline.prepare,
-  },
+  'Express 4': { example: 'examples/express', command: ['server.js'], versions: { express: '4.22.3' } },
+  'Next.js standalone': next,
+  'Next.js 15': { ...next, versions: { next: '15.5.31' } },
 }

@@ -1,4 +1,5 @@
 /** The provider, driven by OpenFeature's own SDK. */
+import { createRequire } from 'node:module'
 import { type EvaluationContext, OpenFeature, ProviderEvents } from '@openfeature/server-sdk'
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
@@ -110,7 +111,10 @@ describe('VivariumProvider', () => {
     for (const key of ['none', '', '/', '__proto__', 'constructor'])
       expect(await features.getBooleanDetails(key, true)).to.include({ value: true, errorCode: 'FLAG_NOT_FOUND' })
     expect(await features.getStringDetails('a', 'x')).to.include({ value: 'x', errorCode: 'TYPE_MISMATCH' })
-    expect(await features.getBooleanDetails('b', false)).to.include({ value: false, reason: 'DISABLED' })
+    // flagd-core 1 calls a disabled flag missing.
+    const { version } = createRequire(import.meta.url)('@openfeature/flagd-core/package.json')
+    const reason = version.startsWith('1.') ? 'ERROR' : 'DISABLED'
+    expect(await features.getBooleanDetails('b', false)).to.include({ value: false, reason })
   })
 
   it('applies rules to the context of each evaluation', async () => {

@@ -267,9 +267,9 @@ describe('the jobs of a Nest application', () => {
       const app = await bootOn(1, [job, hooks('root')], { imports: [Database] })
       await sleep(1000)
       await app.close()
-      expect(events.join(', ')).to.equal(
-        'database is ready, root is ready, job begins, job ends, root closes, database closes',
-      )
+      // Their order depends on the version of Nest.
+      expect(events.splice(-2)).to.have.members(['root closes', 'database closes'])
+      expect(events.join(', ')).to.equal('database is ready, root is ready, job begins, job ends')
       expect(log.lines).to.have.length(1)
       expect(log.lines[0]).to.match(/^log \[Vivarium\] Jobs.run was interrupted/)
     })

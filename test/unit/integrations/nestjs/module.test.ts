@@ -59,7 +59,7 @@ describe('VivariumModule', () => {
 
     it('cannot be given twice', async () => {
       const error = await refused(
-        boot({ imports: [virtual(), VivariumModule.forRoot(), VivariumModule.forRoot()] }),
+        boot({ imports: [virtual(), VivariumModule.forRoot(), VivariumModule.forRoot({ jobs: false })] }),
         'BAD_OPTIONS',
       )
       expect(error.message).to.match(/^BAD_OPTIONS: VivariumModule.forRoot\(\) is imported twice/)
@@ -118,7 +118,8 @@ describe('VivariumModule', () => {
     })
 
     it('refuses a name that is taken, or that ConfigService would split', async () => {
-      const twice = await refused(boot({ imports: [virtual(), shop(), shop()] }), 'BAD_OPTIONS')
+      const other = VivariumModule.registerSettings('shop', '/other', { defaults })
+      const twice = await refused(boot({ imports: [virtual(), shop(), other] }), 'BAD_OPTIONS')
       expect(twice.message).to.match(/registerSettings\('shop'\) is imported twice/)
       const loaded = await refused(
         boot({ imports: [config({ load: [() => ({ shop: 1 })] }), virtual(), shop()] }),
