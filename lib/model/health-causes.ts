@@ -45,6 +45,9 @@ const nextSteps = {
   'repeated-elections':
     'If applications block their event loop, open all peers with thread: true. Otherwise check CPU limits and the ' +
     'network, or raise probeTimeoutMs on all members',
+  'two-ensembles':
+    'Stop all members of one of them, and start those with empty directories. If both are meant, give each its own ' +
+    'name in the option ensemble',
   'not-member': 'Stop this peer, or add it to the ensemble',
 
   'disk-full': 'Free space on the volume of dataDir, or enlarge it. Start the peer again if it has stopped',

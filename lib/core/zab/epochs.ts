@@ -18,11 +18,11 @@ const NONE: readonly VoterSet[] = []
 export class EpochKeeper {
   readonly #outbox: Outbox
   readonly #present: VoterSet
-  readonly #currentAtStart: number
   readonly #floor: () => number
   #epochs: Epochs
   /** Undefined when the store has no voter sets: an earlier release wrote none, or a damaged disk has lost them. */
   #former: readonly VoterSet[] | undefined
+  #hasSynced = false
   #repairEnds: OperationNumber | undefined
   #savingMarker: OperationNumber | undefined
 
@@ -30,7 +30,6 @@ export class EpochKeeper {
   constructor(outbox: Outbox, epochs: Epochs, present: VoterSet, floor = () => 1) {
     this.#outbox = outbox
     this.#present = present
-    this.#currentAtStart = epochs.current
     this.#floor = floor
     this.#epochs = epochs
     this.#former = epochs.electorates?.filter(each => !sameVoterSet(each, present))
@@ -50,7 +49,7 @@ export class EpochKeeper {
 
   /** This peer has led or followed since its process began. */
   get hasSynced(): boolean {
-    return this.current > this.#currentAtStart
+    return this.#hasSynced
   }
 
   /** An operator has declared that the ensemble starts again from this peer's data (Z29). */
@@ -121,6 +120,7 @@ export class EpochKeeper {
       'Z3: only the accepted epoch becomes current',
     )
     this.#former = former
+    this.#hasSynced = true
     const op = this.#save({ accepted: epoch, current: epoch, electorates: [...former, this.#present] }, endsRepair)
     if (endsRepair) this.#repairEnds = op
     return op

@@ -16,6 +16,7 @@ import { describePeer } from './entries.js'
 import { EntryKeeper } from './entry-keeper.js'
 import { JoinListener } from './exchange.js'
 import { MembershipSearch } from './find-membership.js'
+import { OtherEnsembles } from './other-ensembles.js'
 import { Recovery } from './recovery/recovery.js'
 
 interface JoinDependencies {
@@ -45,7 +46,13 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
   }
   if (given.join === undefined || given.join.isListed) {
     const peer = await open(given)
-    new Admission({ host: peer.host, options: given, signal }).open()
+    const { host } = peer
+    new Admission({ host, options: given, signal }).open()
+    if (given.join !== undefined) {
+      // The peers that it asks read only its address.
+      const self = describePeer(given, { id: given.id, incarnation: '0'.repeat(32) })
+      new OtherEnsembles({ host, options: given, discover, self, signal }).start()
+    }
     return peer
   }
 
@@ -72,6 +79,7 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
     const admission = new Admission({ host, options, initialVoters, recovery, signal })
     recovery.start()
     admission.open()
+    new OtherEnsembles({ host, options, discover, self, recovery, signal }).start()
     new EntryKeeper({ host, options, admission, discover, self, signal }).start()
     return peer
   } catch (error) {

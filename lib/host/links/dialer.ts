@@ -9,7 +9,7 @@ import type { PeerId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
 import type { Random } from '../../model/random.js'
 import type { Connection } from '../../platform/transport/transport.js'
-import { healthCodeOf } from '../../platform/transport/transport-errors.js'
+import { healthCodeOf, isConnectionRefused } from '../../platform/transport/transport-errors.js'
 import { jitter } from '../../platform/waits.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { DialTarget } from './dial-targets.js'
@@ -124,7 +124,10 @@ export class Dialer {
         const isRefusal = [error, (error as Error).cause].some(each => hasCode(each, 'HANDSHAKE_REFUSED'))
         this.dialLater(isRefusal ? undefined : UNANSWERED_GROWTH)
         const text = error instanceof Error ? error.message : String(error)
-        this.#dependencies.failed({ text, health: healthCodeOf(error) }, isRefusal)
+        this.#dependencies.failed(
+          { text, health: healthCodeOf(error), isVacant: isConnectionRefused(error) },
+          isRefusal,
+        )
       },
     )
   }

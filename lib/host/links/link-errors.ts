@@ -25,6 +25,8 @@ export const REDUNDANT: LinkError = { code: 'CLOSED', message: 'this connection 
 export interface LastError {
   readonly text: string
   readonly health: HealthCode
+  /** No process listens at the address. */
+  readonly isVacant?: boolean
 }
 
 /** Converts a thrown error. `otherwise` is the code for one that is not a ZooKeeperError. */

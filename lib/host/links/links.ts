@@ -115,6 +115,11 @@ export class Links {
     return this.#neighbours.causeOf(peer)
   }
 
+  /** The errors since a member's last link. Empty while it has one. */
+  errorsOf(peer: PeerId): readonly LastError[] {
+    return this.#neighbours.errorsOf(peer)
+  }
+
   /** Whether a member has no link because it has stopped gracefully. */
   hasStopped(peer: PeerId): boolean {
     return this.#neighbours.hasStopped(peer)

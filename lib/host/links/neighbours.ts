@@ -115,6 +115,11 @@ export class Neighbours {
     return neighbour?.hasStopped === true && !neighbour.errors.some(({ health }) => isMisconfigured(health))
   }
 
+  errorsOf(peer: PeerId): readonly LastError[] {
+    const { link, errors = [] } = this.#all.get(peer) ?? {}
+    return link === undefined ? errors : []
+  }
+
   has(peer: PeerId): boolean {
     return this.#all.has(peer)
   }

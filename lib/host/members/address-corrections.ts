@@ -28,6 +28,8 @@ export class AddressCorrections {
   #cancel: (() => void) | undefined
   #inFlight: Promise<void> | undefined
   #failures = 0
+  /** The pause has ended while this peer did not lead. It does not begin again. */
+  #hasPaused = false
 
   constructor(host: MemberHost, options: CorrectionOptions) {
     this.#host = host
@@ -54,7 +56,9 @@ export class AddressCorrections {
 
   #consider(): void {
     if (this.#closing.signal.aborted || this.#cancel !== undefined || this.#due().length === 0) return
-    this.#cancel = this.#options.clock.schedule(backOff(this.#failures, PAUSE_MS, PAUSE_MS_MAX), () => {
+    const pauseMs = this.#hasPaused ? 0 : backOff(this.#failures, PAUSE_MS, PAUSE_MS_MAX)
+    this.#cancel = this.#options.clock.schedule(pauseMs, () => {
+      this.#hasPaused = this.#host.core.leadership === undefined
       this.#inFlight = this.#correct().then(() => {
         this.#cancel = undefined
         this.#consider()

@@ -1,6 +1,7 @@
 /**
  * Runs autopilot on one peer. While that peer leads, it checks the members' health, decides, and submits the change.
  *
+ * - A voter that follows tracks the members' health too, so that no wait begins again when it leads.
  * - One change is in flight at a time. It is a compare-and-set, so it never undoes an operator's concurrent change.
  * - A change that this peer has not sent yet is abandoned when its leadership ends.
  * - Each change is logged. Each reason to wait is logged when it first applies.
@@ -9,9 +10,10 @@
 import type { LeadershipStatus } from '../../core/peer-status.js'
 import { hasCode } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
-import { votersOf } from '../../model/members/ensemble-config.js'
+import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import type { Intent } from '../../platform/transport/autopilot-notice.js'
+import { scheduleCheck } from '../../platform/waits.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { AutopilotReport } from '../status/status-report.js'
@@ -20,8 +22,9 @@ import { Goodbyes } from './goodbyes.js'
 import { hasLeft } from './graceful-leave.js'
 import { released, type Stop } from './graceful-stop.js'
 import { type ChangeOptions, committedList, type Departure, type MemberHost, submitChange } from './member-changes.js'
+import { MemberHealthTracker } from './member-health.js'
 import { Term } from './term.js'
-import { EnsembleHealth, type Situation } from './voter-safety.js'
+import { EnsembleHealth, idsOf, type Situation } from './voter-safety.js'
 
 type PeerOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'protocol' | 'autopilot'>
 
@@ -34,6 +37,9 @@ interface AutopilotHost extends MemberHost {
 }
 
 const CHECK_EVERY_MS_MAX = 250
+const FOLLOW_EVERY_MS_MAX = 500
+/** A process that runs links again within this time, even if its application blocks. */
+const RELINK_MS = 2000
 /** The share of its time limit in which a departing leader waits for the departures of others. */
 const LEADER_WAIT_SHARE = 0.7
 const DECISIONS_KEPT = 10
@@ -49,6 +55,9 @@ class Autopilot implements Departure {
   readonly #peer: PeerOptions
   readonly #options: ResolvedAutopilot
   readonly #goodbyes: Goodbyes
+  readonly #health: MemberHealthTracker
+  /** The durations of a notice are current only when it arrives. */
+  readonly #inherited = new WeakSet<object>()
   #report: AutopilotReport
   #term: Term | undefined
   #isChanging = false
@@ -62,6 +71,7 @@ class Autopilot implements Departure {
     this.#peer = peer
     this.#options = options
     this.#goodbyes = new Goodbyes(host, peer.clock, peer.id, options.stay)
+    this.#health = new MemberHealthTracker(peer.id, peer.protocol.tickMs)
     this.#report = { voters: options.voters, failuresSurvived: undefined, waiting: [], decisions: [] }
   }
 
@@ -144,25 +154,60 @@ class Autopilot implements Departure {
     if (!leads || this.#term?.epoch !== status.epoch) this.#endTerm()
     if (!isOpen) return
     this.#goodbyes.read()
+    const voters = votersOf(status.list)
+    this.#health.expire(clock.now())
+    for (const link of this.#host.links.all) {
+      const durations = link.notice?.durations
+      if (durations === undefined || this.#inherited.has(durations)) continue
+      this.#inherited.add(durations)
+      this.#health.inherit(durations, status.list.members, clock.now())
+    }
     if (leads) {
-      this.#term ??= new Term(status, protocol.tickMs, this.#goodbyes)
+      this.#term ??= new Term(status.epoch, this.#health, this.#goodbyes)
       const { gathersUntil, leadsUntil } = this.#goodbyes
       const waits = [gathersUntil, leadsUntil].map(at => Math.ceil(at - clock.now())).filter(ms => ms > 0)
       const nextMs = Math.min(protocol.tickMs / 2, CHECK_EVERY_MS_MAX, ...waits)
       this.#cancelCheck = clock.schedule(nextMs, () => this.#check())
       this.#lead(this.#term, leadership)
+    } else this.#follow(voters.has(this.#peer.id))
+    this.#goodbyes.send(this.#term?.answers, peer => (voters.has(peer) ? this.#health.durations : undefined))
+  }
+
+  #follow(isVoter: boolean): void {
+    const { clock, protocol } = this.#peer
+    const { core } = this.#host
+    const [{ list, serving, epoch }, now] = [core.status, clock.now()]
+    // It is empty while this peer suspects its leader.
+    const caughtUp = (isVoter && serving && core.inStep?.()) || []
+    if (!isVoter) this.#health.clear()
+    else if (caughtUp.length === 0) this.#health.pause()
+    else this.#health.follow({ now, epoch, members: list.members, heard: this.#heard(now) }, caughtUp)
+    if (isVoter && serving)
+      this.#cancelCheck = scheduleCheck(clock, Math.min(protocol.tickMs / 2, FOLLOW_EVERY_MS_MAX), () => this.#check())
+  }
+
+  #heard(now: number): PeerId[] {
+    return this.#host.links.all.filter(link => link.silentMs(now) < this.#peer.protocol.tickMs).map(({ peer }) => peer)
+  }
+
+  /** The address of such a member refuses connections, or its link was closed. A partition is only silent. */
+  #ended({ list, health }: Pick<Situation, 'list' | 'health'>): ReadonlySet<PeerId> {
+    const hasEnded = ({ id, volatile }: Member) => {
+      const { awayMs } = health.get(id)!
+      const errors = volatile && awayMs !== undefined ? this.#host.links.errorsOf(id) : []
+      return errors.some(error => error.isVacant || (error.health === 'member-down' && awayMs! >= RELINK_MS))
     }
-    this.#goodbyes.send(this.#term?.answers)
+    return new Set(idsOf(list.members.filter(hasEnded)))
   }
 
   #lead(term: Term, leadership: LeadershipStatus): void {
     const { id, clock } = this.#peer
     const [{ status }, now] = [this.#host.core, clock.now()]
     const { list, appliedList, serving } = status
-    const observed = { ...term.observe(status, leadership, now), options: this.#options }
+    const observed = { ...term.observe(status, leadership, this.#heard(now), now), options: this.#options }
     const isDelayed = this.#delaysOwnGoodbye(observed, now)
     const intents = new Map([...(observed.intents ?? [])].filter(([member]) => member !== id || !isDelayed))
-    const situation = { ...observed, intents }
+    const situation = { ...observed, intents, ended: this.#ended(observed) }
     const isGathering = now < this.#goodbyes.gathersUntil
     // A leader without a vote is about to hand over.
     const mayDecide =

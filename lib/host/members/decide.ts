@@ -11,7 +11,7 @@ import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
-import { isExpected, isNewLeader, type Plan, rules } from './rules.js'
+import { isExpected, type Plan, rules } from './rules.js'
 import { EnsembleHealth, idsOf, isTemporary, named, type Situation, without } from './voter-safety.js'
 import { asStandby } from './voter-selection.js'
 
@@ -66,7 +66,7 @@ export function mayNeed(
     intentOf(member) === 'draining' || (ensemble.isLeaving(member) && member.id !== leader)
   const mayInherit = expectsMore && voters.some(isTemporary) && !ensemble.hasPermanentQuorum(voters)
   const mayHandOver =
-    isNewLeader(ensemble) && standbys.some(standby => linked.has(standby.id) && isExpected(ensemble, standby))
+    ensemble.isNewLeader && standbys.some(standby => linked.has(standby.id) && isExpected(ensemble, standby))
   const [needsAll, needsVoters] = [voters.some(awaitsRelease), mayHandOver || nonVoters.some(awaitsRelease)]
   return member => needsAll || (needsVoters && voters.includes(member)) || (mayInherit && ensemble.isPermanent(member))
 }
@@ -85,6 +85,7 @@ export function votersAfterStop(
   const { step } = decide({
     list,
     leader: member,
+    ledMs: Number.POSITIVE_INFINITY,
     health: new Map(list.members.map(({ id }) => [id, seen(id)])),
     intents: new Map([[member, options.leaveOnClose ? 'leaving' : 'stopping']]),
     options,

@@ -15,6 +15,7 @@ import type { Link } from '../links/link.js'
 import type { MemberHost } from './member-changes.js'
 
 export type Answer = NonNullable<AutopilotNotice['answer']>
+type Durations = AutopilotNotice['durations']
 
 /** The leader makes no change until no departure has come for QUIET_MS, or for at most GATHER_MS_MAX. */
 const QUIET_MS = 50
@@ -91,13 +92,13 @@ export class Goodbyes {
   }
 
   /** Sends this peer's notice on each link that has not had it. */
-  send(answers?: ReadonlyMap<PeerId, Answer>): void {
+  send(answers: ReadonlyMap<PeerId, Answer> | undefined, durationsFor: (peer: PeerId) => Durations): void {
     for (const link of this.#host.links.all) {
       const answer = link.notice?.intent === 'stopping' ? answers?.get(link.peer) : undefined
       const key = `${this.#own.intent} ${answer}`
       if (link.protocolHighest < NOTICES_SINCE || this.#sent.get(link) === key) continue
       this.#sent.set(link, key)
-      link.sendFrame(encodeNotice({ ...this.#own, answer }))
+      link.sendFrame(encodeNotice({ ...this.#own, answer, durations: durationsFor(link.peer) }))
     }
   }
 

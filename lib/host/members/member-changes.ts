@@ -8,7 +8,6 @@ import { Session } from '../../client/session/session.js'
 import { Watches } from '../../client/streams/watches.js'
 import { badArguments, type CallOptions, resolveClientOptions } from '../../client/values/client-options.js'
 import type { Input } from '../../core/input.js'
-import type { LeadershipStatus, PeerStatus } from '../../core/peer-status.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig, MemberChange } from '../../model/members/member-list.js'
@@ -18,6 +17,7 @@ import { waitFor } from '../../platform/waits.js'
 import type { Lifecycle } from '../lifecycle.js'
 import type { Links } from '../links/links.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { SteppedCore } from '../stepped-core.js'
 
 /** The part of autopilot by which this peer leaves or stops. */
 export interface Departure {
@@ -36,10 +36,10 @@ export interface Departure {
 
 /** What the code that changes the member list needs of the running peer. */
 export interface MemberHost {
-  readonly core: { readonly status: PeerStatus; readonly leadership: LeadershipStatus | undefined }
+  readonly core: Pick<SteppedCore, 'status' | 'leadership' | 'inStep'>
   readonly lifecycle: Pick<Lifecycle, 'ended' | 'refusal'>
   readonly logger: Logger
-  readonly links: Pick<Links, 'all' | 'known' | 'moves' | 'answerJoinRequests'>
+  readonly links: Pick<Links, 'all' | 'known' | 'moves' | 'errorsOf' | 'answerJoinRequests'>
   /** Undefined without the option `autopilot`. */
   readonly departure?: Departure | undefined
   channel(): Channel

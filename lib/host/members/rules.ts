@@ -5,6 +5,7 @@
  * - A member that leaves or stops gets no vote, unless the data would otherwise be left with one that does not return.
  */
 import type { Member } from '../../model/members/ensemble-config.js'
+import { EXPECTED_MS } from './member-health.js'
 import { type EnsembleHealth, isStandby, named, without } from './voter-safety.js'
 import { madeOdd, mostDispensable, temporaryAmong, votesInZone, withMore, withSuccessors } from './voter-selection.js'
 
@@ -18,8 +19,6 @@ export interface Plan {
 /** A string is the reason why the rule waits. */
 type Rule = (ensemble: EnsembleHealth) => Plan | string | undefined
 
-/** How long a lagging member is expected to catch up. Most members lag briefly after an election. */
-const EXPECTED_MS = 1000
 const ONLY_TEMPORARY = 'but with the ready standbys the quorum would depend on temporary members'
 
 /** Most urgent first. */
@@ -27,6 +26,7 @@ export const rules: readonly Rule[] = [
   releaseVoters,
   handOver,
   releaseOthers,
+  succeedEnded,
   succeedAtAddress,
   preferPermanent,
   replace,
@@ -37,13 +37,20 @@ export const rules: readonly Rule[] = [
 ]
 
 /** Whether a member that lags may be about to catch up. */
-export function isExpected({ seen, intentOf }: EnsembleHealth, member: Member): boolean {
-  return !seen(member).caughtUp && seen(member).forMs < EXPECTED_MS && intentOf(member) === undefined
+export function isExpected(ensemble: EnsembleHealth, member: Member): boolean {
+  const { caughtUp, forMs } = ensemble.seen(member)
+  return (
+    !caughtUp && (forMs < EXPECTED_MS || mayReachLeader(ensemble, member)) && ensemble.intentOf(member) === undefined
+  )
 }
 
-/** The followers of a new leader connect one after the other. */
-export function isNewLeader({ seen, leader }: EnsembleHealth): boolean {
-  return seen({ id: leader }).forMs < EXPECTED_MS
+function mayReachLeader({ seen, isNewLeader }: EnsembleHealth, member: Member): boolean {
+  return isNewLeader && (seen(member).forMs < EXPECTED_MS || seen(member).awayMs === undefined)
+}
+
+/** The voters that are not caught up, without those that may be about to reach a new leader. */
+function votersDown(ensemble: EnsembleHealth): Member[] {
+  return ensemble.voters.filter(voter => !ensemble.seen(voter).caughtUp && !mayReachLeader(ensemble, voter))
 }
 
 /** A leaving process exits soon, so any caught-up standby may replace it. Without one, the list shrinks. */
@@ -107,13 +114,20 @@ function releaseOthers({ voters, nonVoters, isLeaving }: EnsembleHealth): Return
   return cleared.length === 0 ? undefined : { voters, cleared, why: `${named('member', cleared)} asked to leave` }
 }
 
+/** A member in memory never returns. It becomes a standby all the same, in case a firewall only rejects its links. */
+function succeedEnded(ensemble: EnsembleHealth): ReturnType<Rule> {
+  const ended = ensemble.voters.filter(ensemble.hasEnded)
+  const voters = withSuccessors(ensemble, ended, ensemble.standbys.filter(ensemble.isUp))
+  const replaced = without(ended, voters)
+  return replaced.length === 0 ? undefined : { voters, why: `the process of ${named('voter', replaced)} has ended` }
+}
+
 /**
  * Another data directory runs at the address of an absent voter, so that voter's process has ended. The voter becomes a
  * standby, because it may return at another address.
  */
 function succeedAtAddress(ensemble: EnsembleHealth): ReturnType<Rule> {
-  if (isNewLeader(ensemble)) return undefined
-  const absent = ensemble.voters.filter(voter => ensemble.seen(voter).awayMs !== undefined)
+  const absent = votersDown(ensemble).filter(voter => ensemble.seen(voter).awayMs !== undefined)
   const fits = (standby: Member, former: Member) =>
     standby.address === former.address && standby.incarnation !== undefined
   const voters = withSuccessors(ensemble, absent, ensemble.standbys.filter(ensemble.isUp), fits)
@@ -141,8 +155,8 @@ function preferPermanent(ensemble: EnsembleHealth): ReturnType<Rule> {
 
 function replace(ensemble: EnsembleHealth): ReturnType<Rule> {
   const { voters, ready, options } = ensemble
-  const down = voters.filter(voter => !ensemble.seen(voter).caughtUp)
-  if (down.length === 0 || isNewLeader(ensemble)) return undefined
+  const down = votersDown(ensemble)
+  if (down.length === 0) return undefined
   const lost = down.filter(ensemble.isLost)
   const limit = `${options.replaceAfterMs} ms (replaceAfterMs)`
   if (lost.length === 0) return `${named('voter', down)} may still return within ${limit}`
@@ -177,7 +191,7 @@ function grow(ensemble: EnsembleHealth): ReturnType<Rule> {
 
 function makeOdd(ensemble: EnsembleHealth): ReturnType<Rule> {
   const voters = madeOdd(ensemble, ensemble.voters)
-  // A member that has just arrived or left may change the choice. For a new leader, that is every member.
+  // A member that has just arrived or left may change the choice.
   if (voters === ensemble.voters || ![...ensemble.voters, ...ensemble.standbys].every(ensemble.isSteady))
     return undefined
   return { voters, why: `${ensemble.voters.length} voters survive no more failures than ${voters.length}` }

@@ -5,11 +5,13 @@
  * - An intent outlasts its link, until the member links again or is removed.
  */
 import type { LeadershipStatus, PeerStatus } from '../../core/peer-status.js'
+import { quorumOf } from '../../core/quorum/quorum.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { Intent } from '../../platform/transport/autopilot-notice.js'
 import type { Answer, Goodbyes } from './goodbyes.js'
-import { MemberHealthTracker, type Situation } from './voter-safety.js'
+import type { MemberHealthTracker } from './member-health.js'
+import type { Situation } from './voter-safety.js'
 
 const WITHOUT_LINK = { draining: 'leaving', leaving: 'leaving', stopping: 'closing', closing: 'closing' } as const
 
@@ -23,15 +25,20 @@ export class Term {
   readonly #health: MemberHealthTracker
   #intents = new Map<PeerId, Intent>()
 
-  constructor({ peer, epoch }: PeerStatus, tickMs: number, goodbyes: Goodbyes) {
+  constructor(epoch: number, health: MemberHealthTracker, goodbyes: Goodbyes) {
     this.epoch = epoch
     this.#goodbyes = goodbyes
-    this.#health = new MemberHealthTracker(peer, tickMs)
+    this.#health = health
   }
 
   /** Call this at least twice a tick. The list has each member's stay as its notice states it. */
-  observe(status: PeerStatus, { learners }: LeadershipStatus, now: number): Omit<Situation, 'options'> {
-    const { peer: leader, list, committed } = status
+  observe(
+    status: PeerStatus,
+    { learners }: LeadershipStatus,
+    heard: readonly PeerId[],
+    now: number,
+  ): Omit<Situation, 'options'> {
+    const { peer: leader, list, committed, epoch } = status
     const intents = new Map<PeerId, Intent>()
     const members = list.members.map(member => {
       const intent = this.#intentOf(member.id)
@@ -41,8 +48,16 @@ export class Term {
     })
     this.#intents = intents
     const staying = learners.filter(({ peer }) => intents.get(peer) !== 'closing')
-    const health = this.#health.take({ now, members, learners: staying, committed })
-    return { list: { ...list, members }, leader, health, intents }
+    const health = this.#health.take({
+      now,
+      epoch,
+      members,
+      learners: staying,
+      committed,
+      heard,
+      quorum: quorumOf(list),
+    })
+    return { list: { ...list, members }, leader, ledMs: this.#health.ledMs, health, intents }
   }
 
   /** Answers each of these members that is stopping. */

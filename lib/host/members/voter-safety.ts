@@ -4,76 +4,21 @@
  * A member that leaves or stops counts as failed, because its process is about to exit.
  */
 
-import type { LeadershipStatus } from '../../core/peer-status.js'
 import { quorumAmong } from '../../core/quorum/quorum.js'
-import { LagLimit } from '../../core/zab/lagging-members.js'
 import { namedIds, type PeerId } from '../../model/ids.js'
 import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
-import type { Zxid } from '../../model/zxid.js'
 import type { Intent } from '../../platform/transport/autopilot-notice.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
-
-export interface MemberHealth {
-  /** It follows the leader, was heard from within a tick, and has logged what was committed a tick or two ago. */
-  readonly caughtUp: boolean
-  /** For how long `caughtUp` has had its current value. */
-  readonly forMs: number
-  /** For how long it has not been a learner of this leader. Undefined while it is one. */
-  readonly awayMs: number | undefined
-}
-
-export interface HealthSample {
-  readonly now: number
-  readonly members: readonly Member[]
-  readonly learners: LeadershipStatus['learners']
-  readonly committed: Zxid
-}
-
-/**
- * Tracks the health of each member during one leadership.
- *
- * - All durations restart at zero with a new leader, and when a new data directory takes over an id.
- * - Only time that the leader has observed counts. A stall of the leader does not add to a member's absence.
- */
-export class MemberHealthTracker {
-  readonly #leader: PeerId
-  readonly #tickMs: number
-  readonly #lag: LagLimit
-  #seen = new Map<PeerId, MemberHealth & { readonly incarnation: string | undefined }>()
-  #checkedAt = 0
-
-  constructor(leader: PeerId, tickMs: number) {
-    this.#leader = leader
-    this.#tickMs = tickMs
-    this.#lag = new LagLimit(tickMs)
-  }
-
-  /** Call this at least twice a tick. */
-  take({ now, members, learners, committed }: HealthSample): ReadonlyMap<PeerId, MemberHealth> {
-    const watchedMs = Math.min(now - this.#checkedAt, this.#tickMs)
-    this.#checkedAt = now
-    this.#lag.advance(now, committed)
-    const learnerOf = new Map(learners.map(learner => [learner.peer, learner]))
-    const earlier = this.#seen
-    this.#seen = new Map()
-    for (const { id, incarnation } of members) {
-      const learner = learnerOf.get(id)
-      const caughtUp = id === this.#leader || (learner?.caughtUp === true && this.#lag.isMetBy(learner))
-      // A silent learner counts as present. It would see its removal, assume an operator made it, and never rejoin.
-      const isThere = caughtUp || learner !== undefined
-      const before = earlier.get(id)?.incarnation === incarnation ? earlier.get(id) : undefined
-      const forMs = before?.caughtUp === caughtUp ? before.forMs + watchedMs : 0
-      const awayMs = before?.awayMs === undefined ? 0 : before.awayMs + watchedMs
-      this.#seen.set(id, { incarnation, caughtUp, forMs, awayMs: isThere ? undefined : awayMs })
-    }
-    return this.#seen
-  }
-}
+import { EXPECTED_MS, type MemberHealth } from './member-health.js'
 
 export interface Situation {
   readonly list: DynamicConfig
   readonly leader: PeerId
+  /** For how long that peer has led. */
+  readonly ledMs: number
+  /** The members in memory whose process has ended. */
+  readonly ended?: ReadonlySet<PeerId>
   /** One for each member of the list. */
   readonly health: ReadonlyMap<PeerId, MemberHealth>
   /** Of the members that have announced one. The flag `leaving` in an entry counts as that intent. */
@@ -84,6 +29,8 @@ export interface Situation {
 export class EnsembleHealth {
   readonly options: Situation['options']
   readonly leader: PeerId
+  /** The followers of a new leader connect one after the other. */
+  readonly isNewLeader: boolean
   readonly voters: readonly Member[]
   readonly nonVoters: readonly Member[]
   /** Without those that leave or stop. */
@@ -92,15 +39,18 @@ export class EnsembleHealth {
   readonly isPlain: boolean
   /** How many more permanent members the list has than a majority of the wanted voters. Negative if it has fewer. */
   readonly sparePermanent: number
+  readonly #ended: Situation['ended']
   readonly #health: Situation['health']
   readonly #intents: Situation['intents']
 
-  constructor({ list, leader, health, intents, options }: Situation) {
+  constructor({ list, leader, ledMs, ended, health, intents, options }: Situation) {
     const voting = votersOf(list)
+    this.#ended = ended
     this.#health = health
     this.#intents = intents
     this.options = options
     this.leader = leader
+    this.isNewLeader = ledMs < EXPECTED_MS
     this.voters = list.members.filter(({ id }) => voting.has(id))
     this.nonVoters = list.members.filter(({ id }) => !voting.has(id))
     this.standbys = list.members.filter(member => isStandby(member) && this.intentOf(member) === undefined)
@@ -127,6 +77,8 @@ export class EnsembleHealth {
 
   readonly isLost = (member: Member): boolean =>
     !this.seen(member).caughtUp && this.seen(member).forMs >= this.options.replaceAfterMs
+
+  readonly hasEnded = ({ id }: Member): boolean => this.#ended?.has(id) === true
 
   /** The standbys that may get a vote. */
   get ready(): readonly Member[] {

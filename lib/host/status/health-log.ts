@@ -45,6 +45,7 @@ const rules: Readonly<Partial<Record<HealthCode, Rule>>> = {
   'voter-damaged': { afterMs: 3000, isShared: true, end: 'no voter is damaged any more' },
   'voter-empty': { afterMs: 10_000, isShared: true, end: 'all voters have synchronized with a leader' },
   reconfiguring: { afterMs: 10_000, isShared: true, end: 'the change of members is complete' },
+  'two-ensembles': { afterMs: 0, level: 'error' },
   'not-member': { afterMs: 10_000, level: 'info' },
   'repeated-elections': { afterMs: 0, end: 'the leader has stopped changing' },
   'disk-slow': { afterMs: 0, end: 'the disk is no longer slow' },

@@ -1,6 +1,6 @@
 /**
  * Remembers brief events, so that a later health check or scrape still sees them: a step of the wall clock, refused
- * clients, and damaged data.
+ * clients, another ensemble, and damaged data.
  *
  * - It has no timer. It compares the wall clock with the monotonic clock when `causes` is read.
  * - It keeps only the latest event of each kind.
@@ -8,7 +8,7 @@
 import { type HealthCause, warningCause } from '../../model/health-causes.js'
 import type { Clock } from '../../platform/clock.js'
 
-/** How long a clock step or a refused client is reported. */
+/** How long a clock step, a refused client or another ensemble is reported. */
 const SHOWN_MS = 60_000
 /** Damage is detected only once, and the disk stays suspect. */
 const DAMAGE_SHOWN_MS = 3_600_000
@@ -37,6 +37,11 @@ export class RecentEvents {
   clientRefused(limit: string, address: string): void {
     const message = `too many clients: the client port has refused a connection from ${address} (${limit})`
     this.#record(warningCause('too-many-clients', message), SHOWN_MS)
+  }
+
+  otherEnsemble(address: string): void {
+    const message = `another ensemble of this name serves at ${address}, so a lock can have a holder in each`
+    this.#record(warningCause('two-ensembles', message), SHOWN_MS)
   }
 
   /** The repair is quick, but the operator should still check the disk. */

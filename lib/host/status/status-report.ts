@@ -144,7 +144,7 @@ export interface StatusSource {
     readonly space: Pick<DiskSpace, 'low' | 'freeBytes' | 'freeBytesMin'>
     readonly commits: Omit<CommitWatch, 'begin'>
     readonly stalls: Pick<StallWatch, 'times' | 'causes' | 'awakeMs'>
-    readonly recentEvents: Pick<RecentEvents, 'causes'>
+    readonly recentEvents: Pick<RecentEvents, 'causes' | 'otherEnsemble'>
     readonly roles: Pick<RoleHistory, 'changes'>
     readonly elections: Pick<ElectionWatch, 'causes'>
     readonly proposalSizes: Pick<ProposalSizes, 'of'>

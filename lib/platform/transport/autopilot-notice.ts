@@ -5,8 +5,9 @@
  * - Decoding validates every value. An invalid one is PROTOCOL_ERROR.
  * - Unknown fields are ignored, so a later release may add some.
  */
+import { isPeerId, type PeerId } from '../../model/ids.js'
 import { STAYS, type Stay } from '../../model/members/ensemble-config.js'
-import { hasShape, oneOf, parseAs } from '../../model/members/member-list.js'
+import { hasShape, listOf, oneOf, parseAs } from '../../model/members/member-list.js'
 import { HANDSHAKE_HEAD_BYTES, handshakeKindOf, handshakeKinds, writeHandshakeHead } from './handshake.js'
 import { transportError } from './transport-errors.js'
 
@@ -18,12 +19,22 @@ const INTENTS = ['draining', 'leaving', 'stopping', 'closing'] as const
  */
 export type Intent = (typeof INTENTS)[number]
 
+/** For how long the sender has seen a member caught up, lagging and away (host/members/member-health.ts). */
+export interface MemberDurations {
+  readonly id: PeerId
+  readonly upMs?: number | undefined
+  readonly downMs?: number | undefined
+  readonly awayMs?: number | undefined
+}
+
 export interface AutopilotNotice {
   readonly kind: 'notice'
   readonly stay: Stay
   readonly intent?: Intent | undefined
   /** From a leader to a member that is `stopping`. */
   readonly answer?: 'wait' | 'go' | undefined
+  /** From a voter to a voter, which may have restarted. They are not kept current. */
+  readonly durations?: readonly MemberDurations[] | undefined
 }
 
 /** The first version of the peer protocol with notices. */
@@ -34,8 +45,9 @@ export function isNotice(frame: Uint8Array): boolean {
   return frame[4] === handshakeKinds.notice && handshakeKindOf(frame) !== undefined
 }
 
-export function encodeNotice({ stay, intent, answer }: Omit<AutopilotNotice, 'kind'>): Uint8Array {
-  const frame = new TextEncoder().encode(' '.repeat(HANDSHAKE_HEAD_BYTES) + JSON.stringify({ stay, intent, answer }))
+export function encodeNotice({ stay, intent, answer, durations }: Omit<AutopilotNotice, 'kind'>): Uint8Array {
+  const text = JSON.stringify({ stay, intent, answer, durations })
+  const frame = new TextEncoder().encode(' '.repeat(HANDSHAKE_HEAD_BYTES) + text)
   writeHandshakeHead(frame, handshakeKinds.notice)
   return frame
 }
@@ -44,10 +56,13 @@ export function encodeNotice({ stay, intent, answer }: Omit<AutopilotNotice, 'ki
 export function decodeNotice(frame: Uint8Array): AutopilotNotice {
   const notice = parseAs(hasNoticeShape, new TextDecoder().decode(frame.subarray(HANDSHAKE_HEAD_BYTES)))
   if (notice === undefined) throw transportError('PROTOCOL_ERROR', 'malformed notice of autopilot')
-  const { stay, intent, answer } = notice
-  return { kind: 'notice', stay, intent, answer }
+  const { stay, intent, answer, durations } = notice
+  return { kind: 'notice', stay, intent, answer, ...(durations && { durations }) }
 }
 
 function hasNoticeShape(value: unknown): value is Omit<AutopilotNotice, 'kind'> {
-  return hasShape(value, { stay: oneOf(...STAYS) }, { intent: oneOf(...INTENTS), answer: oneOf('wait', 'go') })
+  const isMs = (ms: unknown) => Number.isFinite(ms) && (ms as number) >= 0
+  const durations = listOf(each => hasShape(each, { id: isPeerId }, { upMs: isMs, downMs: isMs, awayMs: isMs }))
+  const optional = { intent: oneOf(...INTENTS), answer: oneOf('wait', 'go'), durations }
+  return hasShape(value, { stay: oneOf(...STAYS) }, optional)
 }

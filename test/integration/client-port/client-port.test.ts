@@ -586,7 +586,7 @@ describe('the client port', () => {
         /^clientPort=[1-9]\d*\n.*\n.*\ndataDirSize=0\n.*\ndataLogSize=0\ntickTime=100$/m,
       )
       expect(await word(port, 'dirs')).to.equal('datadir_size: 0\nlogdir_size: 0\n')
-      expect(await word(port, 'hash')).to.match(/^(?:1[0-9a-f]{8}: -?\d+\n)+$/)
+      expect(await word(port, 'hash')).to.match(/^(?:[0-9a-f]{15,16}: -?\d+\n)+$/)
       expect(await word(port, 'cons')).to.match(
         /^ \/127\.0\.0\.1:\d+\[1\]\(queued=0,recved=4,sent=4,sid=0x1[0-9a-f]+,lop=ADDW,/m,
       )

@@ -6,6 +6,7 @@ import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
 import * as everything from '../../../lib/index.js'
 import { connect, op, type Peer } from '../../../lib/index.js'
+import * as recipes from '../../../lib/recipes/index.js'
 import { addLarge, backupOf, codeOf } from '../../integration/backup/backups.js'
 import { Recorder } from '../../integration/tracing/recorder.js'
 import { vivarium } from '../../support/command-line.js'
@@ -68,7 +69,7 @@ describe('a rolling upgrade', function () {
 
   for (const commit of [LAST_RELEASE, FIRST_RELEASE])
     from(commit, 'keeps every exported value, and every method of Client and Peer', async old => {
-      expect(Object.keys({ ...everything, tcp: present.tcp })).to.include.members(Object.keys(old))
+      expect(Object.keys({ ...everything, ...recipes, tcp: present.tcp })).to.include.members(Object.keys(old))
       const methodsOf = async ({ Peer }: Release) => {
         await using peer = await Peer.open({ id: 1, dataDir: ':memory:' })
         await using zk = await peer.client()
@@ -150,7 +151,7 @@ describe('a rolling upgrade', function () {
     }
     await ensemble.start(3, present)
     await ensemble.stop(3)
-    expect((await vivarium(['inspect', ensemble.directory(3)])).stdout).to.match(/log: after 0x[1-9]/)
+    expect((await vivarium(['inspect', ensemble.directory(3)])).stdout).to.match(/log: after 0x[1-9a-f]/)
     expect(await codeOf(ensemble.open(3, old))).to.equal('DATA_TOO_NEW')
   })
 

@@ -3,9 +3,13 @@ import { expect } from 'chai'
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import type { Peer } from '../../../lib/index.js'
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'
+import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { at, Machines } from '../join/machines.js'
 
 const range = (first: number, last: number) => Array.from({ length: last - first + 1 }, (_, index) => first + index)
+
+const isLinked = ({ host }: VirtualPeer, machine: number) =>
+  host!.links.all.some(({ address }) => address === at(machine)[0])
 
 class Piloted extends Machines {
   static async of(count: number, options: Partial<PeerOptions> = {}): Promise<Piloted> {
@@ -70,16 +74,43 @@ describe('a fleet with autopilot', function () {
     expect(fleet.machine(6).opened!.id).to.equal(6)
   })
 
-  it('restarts the timer under a new leader', async () => {
+  it('continues the timer under a new leader', async () => {
     const fleet = await Piloted.of(7, { autopilot: { voters: 5 } })
     const dead = fleet.followers[0]!
     fleet.crash(dead)
     await fleet.pass(50_000)
     fleet.crash(fleet.leader.id)
-    await fleet.pass(55_000)
+    await fleet.pass(9000)
     expect(fleet.voters).to.include(dead)
-    await fleet.pass(10_000)
+    await fleet.pass(3000)
+    expect(fleet.voters).not.to.include(dead)
+    await fleet.pass(50_000)
     expect(fleet.voters).to.have.members(fleet.world.running.map(({ id }) => id))
+  })
+
+  for (const [address, withinMs] of [
+    ['refuses connections', 1000],
+    ['falls silent', 3000],
+  ] as const)
+    it(`P15: gives standbys the votes of members in memory that are killed in turn, if each address ${address}`, async () => {
+      const fleet = await Piloted.of(6, { dataDir: ':memory:' })
+      for (const killed of [fleet.leader.id, ...fleet.followers]) {
+        fleet.crash(killed)
+        if (address === 'falls silent') {
+          await fleet.until('its links close', () => fleet.world.running.every(each => !isLinked(each, killed)))
+          fleet.isolate(killed)
+        }
+        await fleet.pass(withinMs)
+        expect(fleet.voters).to.have.length(3).and.not.include(killed)
+      }
+    })
+
+  it('leaves its vote to a member in memory that is only cut off', async () => {
+    const fleet = await Piloted.of(4, { dataDir: ':memory:' })
+    const silent = fleet.followers[0]!
+    fleet.isolate(silent)
+    await fleet.pass(55_000)
+    expect(fleet.voters).to.include(silent)
   })
 
   it('demotes a member that answers, but whose disk hangs', async () => {

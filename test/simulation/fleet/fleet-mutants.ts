@@ -2,12 +2,8 @@
 import { Client } from '../../../lib/client/client.js'
 import { Alarm } from '../../../lib/host/alarm.js'
 import { MembershipSearch } from '../../../lib/host/join/find-membership.js'
-import {
-  EnsembleHealth,
-  type HealthSample,
-  type MemberHealth,
-  MemberHealthTracker,
-} from '../../../lib/host/members/voter-safety.js'
+import { type HealthSample, type MemberHealth, MemberHealthTracker } from '../../../lib/host/members/member-health.js'
+import { EnsembleHealth } from '../../../lib/host/members/voter-safety.js'
 import { LocalPeer } from '../../../lib/host/running-peer.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { ZERO } from '../../../lib/model/zxid.js'

@@ -108,3 +108,33 @@ describe('a member whose discovery lists another ensemble of the same name', fun
     expect(machines.log.join()).to.include('machine 4: join finds two ensembles of the same name')
   })
 })
+
+describe('two ensembles of one name', function () {
+  this.timeout(120_000)
+  const reporting = (machines: Machines) =>
+    machines.world.running
+      .filter(({ opened }) => opened!.health().causes.some(({ code }) => code === 'two-ensembles'))
+      .map(({ id }) => (GREEN.includes(id) ? 'green' : 'blue'))
+
+  it('J5: each report the other for as long as both serve, and stay ready', async () => {
+    const { machines } = await twoEnsembles()
+    for (const ms of [20_000, 100_000]) {
+      await machines.pass(ms)
+      expect(reporting(machines)).to.deep.equal(['green', 'blue'])
+    }
+    expect(machines.world.running.every(({ opened }) => opened!.health().ok)).to.equal(true)
+    machines.crash(...BLUE)
+    await machines.pass(61_000)
+    expect(reporting(machines)).to.deep.equal([])
+  })
+
+  it('are noticed by a fixed list with join', async () => {
+    const machines = new Machines(4, machine =>
+      machine === 4 ? { bootstrap: 'single' } : { id: machine, join: at(4) },
+    )
+    for (const machine of GREEN) machines.world.relist(machine as PeerId, GREEN as PeerId[])
+    await machines.join(...GREEN, 4)
+    await machines.pass(20_000)
+    expect(reporting(machines)).to.deep.equal(['green'])
+  })
+})

@@ -98,6 +98,20 @@ describe('the recovery from a lost majority', function () {
     })
   }
 
+  it('J6: takes the clock only when it begins, so that its epochs lag behind it', async () => {
+    const fleet = await new Fleet().found()
+    const leader = () => fleet.world.running.find(({ host }) => host!.core.leadership)
+    const [first, { epoch }] = [leader()!.id, leader()!.opened!.status]
+    await fleet.pass(10_000)
+    for (const follower of [1, 2, 3].filter(each => each !== first)) {
+      fleet.crash(follower)
+      await fleet.join(follower)
+    }
+    fleet.crash(first)
+    await fleet.until('a new leader', () => leader() !== undefined)
+    expect(leader()!.opened!.status.epoch).to.equal(epoch + 1)
+  })
+
   it('tells a member that is only cut off that the others may still run', async () => {
     const fleet = await new Fleet().found()
     fleet.isolate(1)

@@ -2,7 +2,6 @@
  * Recovers a running ensemble from the loss of a majority, in place and under its name.
  * - A member without a leader surveys the others, and reports the loss with its token.
  * - The member with the best copy recovers when it gets that token, and after a survey of its own has confirmed it.
- * - A leader looks for the other side of a recovery if it misses a voter, or if its ensemble is a recovered one.
  */
 import { HIGH_EPOCHS_SINCE } from '../../../model/fence.js'
 import { type Member, votersOf } from '../../../model/members/ensemble-config.js'
@@ -32,7 +31,6 @@ interface RecoveryDependencies extends Omit<FenceDependencies, 'sendRequest'> {
 const PAUSE_MS = 2000
 /** Every member asks every other, so a large fleet pauses longer. Its few voters report the loss first. */
 const PAUSE_MS_PER_MEMBER = { voter: 100, observer: 500 }
-const LEADER_PAUSE_MS = 5000
 const WARN_EVERY_MS = 30_000
 
 export class Recovery {
@@ -82,30 +80,31 @@ export class Recovery {
   }
 
   get #mustWatch(): boolean {
-    const { host, self, signal } = this.#dependencies
-    const { role, list } = host.core.status
+    const { host, signal } = this.#dependencies
     // An ensemble without a bootstrap id has not begun to serve, and can neither be recovered nor replaced.
-    if (signal.aborted || this.#fence.list.founding === undefined) return false
-    if (role !== 'leading') return role === 'looking'
+    return !signal.aborted && this.#fence.list.founding !== undefined && host.core.status.role === 'looking'
+  }
+
+  /** For a leader: its ensemble is a recovered one, or a voter that it misses may have recovered. */
+  get mayHaveOtherSide(): boolean {
+    const { host, self } = this.#dependencies
+    const { list } = host.core.status
     const isMissing = (id: number) => id !== self.id && !host.links.all.some(({ peer }) => peer === id)
-    return recoveriesOf(list).length > 0 || [...votersOf(list)].some(isMissing)
+    return list.founding !== undefined && (recoveriesOf(list).length > 0 || [...votersOf(list)].some(isMissing))
   }
 
   async #watch(): Promise<void> {
-    const { host, options, self, signal } = this.#dependencies
+    const { options, self, signal } = this.#dependencies
     this.#isWatching = true
-    for (let hasLed = false; ; ) {
+    for (;;) {
       const { list } = this.#fence
       const perMemberMs = PAUSE_MS_PER_MEMBER[votersOf(list).has(self.id!) ? 'voter' : 'observer']
-      const ms = hasLed ? LEADER_PAUSE_MS : Math.max(PAUSE_MS, perMemberMs * list.members.length)
+      const ms = Math.max(PAUSE_MS, perMemberMs * list.members.length)
       this.#wasInterrupted = false
       await pause(options.clock, ms, signal)
       if (!this.#mustWatch) break
       // Two short elections in a row are no loss.
-      if (this.#wasInterrupted) continue
-      hasLed = host.core.status.role === 'leading'
-      if (hasLed) await this.#survey(host.links.all.flatMap(({ address }) => address ?? []))
-      else await this.#tryToken()
+      if (!this.#wasInterrupted) await this.#tryToken()
     }
     this.#isWatching = false
   }
@@ -135,7 +134,7 @@ export class Recovery {
 
   async #consider(token: string | undefined): Promise<JoinResponse> {
     const { host, self, signal } = this.#dependencies
-    const others = host.core.status.serving ? [] : await this.#survey([])
+    const others = host.core.status.serving ? [] : await this.survey([])
     if (signal.aborted) return refused('it is stopping')
     // Nothing is awaited from here to the decision, so this member's own copy cannot change.
     const assessment = this.#assess(others)
@@ -150,7 +149,8 @@ export class Recovery {
     return { kind: 'loss', loss }
   }
 
-  async #survey(skipped: readonly string[]): Promise<readonly Found<MemberState>[]> {
+  /** Asks all known and discovered addresses but these, and acts on the other side of a recovery. */
+  async survey(skipped: readonly string[]): Promise<readonly Found<MemberState>[]> {
     const { host, options, self, discover, signal } = this.#dependencies
     const { known, all } = host.links
     const entries = [...known.entries].flatMap(([id, entries]) => [...entries, known.lastSeen(id)])

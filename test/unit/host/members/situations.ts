@@ -32,6 +32,7 @@ export function situationOf(voters: 3 | 5 | 7, sketches: readonly Sketch[]): Sit
   return {
     list: { version: ZERO, members },
     leader: 1 as PeerId,
+    ledMs: states[sketches[0]!.state].forMs,
     health: new Map(members.map(({ id }) => [id, states[sketches[id - 1]!.state]])),
     options: { voters, replaceAfterMs: 60_000, promoteAfterMs: 2000 },
   }

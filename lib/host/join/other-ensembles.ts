@@ -1,0 +1,97 @@
+/**
+ * The leader looks for another ensemble of its name, and reports it in `health()`. A lock may then have two holders.
+ * - It asks a few of the discovered addresses to which it has no link. Most often there are none.
+ * - It asks all of them, and more often, while the other side of a recovery may run.
+ * - The pause runs on each member in every role, so no election restarts it.
+ */
+import { committedList } from '../members/member-changes.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { PeerHost } from '../peer-host.js'
+import type { Discover } from './discovery.js'
+import { isSameEnsemble } from './entries.js'
+import { requester } from './exchange.js'
+import type { MemberState, PeerDescription } from './messages.js'
+import { type Found, Probe } from './probe.js'
+import type { Recovery } from './recovery/recovery.js'
+
+interface OtherEnsemblesDependencies {
+  readonly host: PeerHost
+  readonly options: ResolvedPeerOptions
+  readonly discover: Discover
+  readonly self: PeerDescription
+  /** Absent with a fixed list. */
+  readonly recovery?: Pick<Recovery, 'mayHaveOtherSide' | 'survey'>
+  /** Aborts when the peer closes or fails. */
+  readonly signal: AbortSignal
+}
+
+const PAUSE_MS = 5000
+/** Without a recovery, only one round of so many asks discovery. */
+const ROUNDS = 3
+const ASKED_MAX = 8
+
+export class OtherEnsembles {
+  readonly #dependencies: OtherEnsemblesDependencies
+  #cancel: (() => void) | undefined
+  #isDue = true
+  #round = 0
+  /** Where the other ensemble has last answered. */
+  #foundAt: string | undefined
+
+  constructor(dependencies: OtherEnsemblesDependencies) {
+    this.#dependencies = dependencies
+  }
+
+  start(): void {
+    const { host, signal } = this.#dependencies
+    host.onChange(() => this.#check())
+    signal.addEventListener('abort', () => this.#cancel?.())
+    this.#check()
+  }
+
+  #pause(): void {
+    const { options, signal } = this.#dependencies
+    if (signal.aborted) return
+    this.#cancel = options.clock.schedule(PAUSE_MS, () => {
+      this.#isDue = true
+      this.#check()
+    })
+  }
+
+  #check(): void {
+    const { host, signal } = this.#dependencies
+    if (!this.#isDue || signal.aborted || host.core.leadership === undefined) return
+    this.#isDue = false
+    void this.#search().then(() => this.#pause())
+  }
+
+  async #search(): Promise<void> {
+    const { host, recovery } = this.#dependencies
+    const linked = host.links.all.flatMap(({ address }) => address ?? [])
+    if (!recovery?.mayHaveOtherSide && this.#round++ % ROUNDS !== 0) return
+    const members = await (recovery?.mayHaveOtherSide ? recovery.survey(linked) : this.#probe(linked))
+    this.#foundAt = members.find(member => this.#isOther(member))?.at
+    if (this.#foundAt !== undefined) host.monitors.recentEvents.otherEnsemble(this.#foundAt)
+  }
+
+  async #probe(linked: readonly string[]): Promise<readonly Found<MemberState>[]> {
+    const { options, discover, self, signal } = this.#dependencies
+    const own = new Set([self.address, ...linked])
+    const others = (await discover(signal)).addresses.filter(at => !own.has(at))
+    if (others.length === 0) return []
+    // Each round begins elsewhere, so that a large fleet is searched over time.
+    others.push(...others.splice(0, options.random.uint32() % others.length))
+    const plan = {
+      seeks: (member: MemberState) => this.#isOther(member),
+      mayAsk: (at: string) => !own.has(at),
+      atOnce: others.filter(at => at === this.#foundAt),
+      limit: ASKED_MAX,
+    }
+    const sendRequest = requester(options, () => self)
+    return (await new Probe(options.clock, sendRequest, plan).of(others, signal)).members
+  }
+
+  #isOther({ serving, list }: MemberState): boolean {
+    return serving && !isSameEnsemble(committedList(this.#dependencies.host), list)
+  }
+}
