@@ -27,11 +27,12 @@ describe('connect with TLS files', () => {
   })
   const addressOf = (peer: Peer) => `127.0.0.1:${peer.secureClientPort!.port}`
 
-  it('uses a renewed certificate for its next connection', async () => {
+  it('uses a renewed certificate for its next connection, and takes the restart of its server for no warning', async () => {
     const dataDir = join(fixture.folder, 'data')
     const peer = await fixture.open({ port: 0, tls: server }, { dataDir })
     const { port } = peer.secureClientPort!
-    const zk = await connect(addressOf(peer), { tls: filesOf(alice) })
+    const logger = new Heard()
+    const zk = await connect(addressOf(peer), { tls: filesOf(alice), logger })
     const subject = async () => (await zk.whoAmI()).find(({ scheme }) => scheme === 'x509')?.user
     try {
       expect(await subject()).to.equal('CN=alice')
@@ -39,6 +40,7 @@ describe('connect with TLS files', () => {
       await peer.close()
       await fixture.open({ port, tls: server }, { dataDir })
       expect(await subject()).to.equal('CN=bob')
+      expect(logger.has('info the client has lost its connection'), logger.lines.join('\n')).to.equal(true)
     } finally {
       await zk.close()
     }

@@ -3,6 +3,7 @@ import { Duplex } from 'node:stream'
 import { expect } from 'chai'
 import { hasCode } from '../../../lib/model/errors.js'
 import { frameHeader } from '../../../lib/platform/transport/frame.js'
+import { healthCodeOf } from '../../../lib/platform/transport/transport-errors.js'
 import { Recorder } from '../../../lib/testing/compliance/transport-bench.js'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { StreamLink } from '../../../transports/stream-link.js'
@@ -158,6 +159,7 @@ describe('stream link', () => {
     clearInterval(trickle)
     expect(end.texts()).to.deep.equal(['one'])
     expect(hasCode(end.closings[0], 'PROTOCOL_ERROR')).to.equal(true)
+    expect(healthCodeOf(end.closings[0])).to.equal('member-silent')
   })
 
   it('waits for a frame that keeps growing', async () => {
