@@ -62,9 +62,9 @@ export function isTerminal(stream: object): boolean {
   return 'isTTY' in stream && stream.isTTY === true
 }
 
-/** Strips a byte order mark and the line endings. */
+/** Strips a byte order mark and the line endings. A lone CR is one only in a text that ends with it, and has no LF. */
 export function linesOf(text: string): string[] {
-  return text.replace(/^\uFEFF/, '').split(/\r?\n/)
+  return text.replace(/^\uFEFF/, '').split(text.endsWith('\r') && !text.includes('\n') ? '\r' : /\r?\n/)
 }
 
 export function unreadable(name: string, cause: unknown): ZooKeeperError {

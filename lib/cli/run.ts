@@ -151,6 +151,8 @@ function generalHint(code: ErrorCode, { connection, isShell, hadSession }: Error
   switch (code) {
     case 'NO_AUTH':
       return `${login} proves an identity, and whoami prints those of the session`
+    case 'SESSION_CLOSED_REQUIRE_SASL_AUTH':
+      return '--sasl-file or VIVARIUM_SASL gives the login that the server requires'
     case 'INVALID_ACL':
       return `The server must know each scheme and accept its ID. auth:: needs an identity, by ${login}`
     case 'BAD_VERSION':

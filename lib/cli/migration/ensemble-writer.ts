@@ -28,6 +28,9 @@ const STEPS_PER_MULTI = 100
 /** What a write meets when a client of the target has changed its znode since the plan. */
 const CONFLICTS = ['BAD_VERSION', 'NODE_EXISTS', 'NO_NODE', 'NOT_EMPTY', 'NO_CHILDREN_FOR_EPHEMERALS'] as const
 
+/** Ends an import that has performed all writes but those that met a conflict. */
+export class Conflict extends ZooKeeperError {}
+
 /**
  * Resolves with the paths that read back differently from the copy.
  * Rejects with the error of a write. After a conflict it performs the other writes first.
@@ -62,8 +65,10 @@ export async function performPlan(zk: Client, plan: EnsemblePlan, options: Readi
   await perform(setAcls, write => unlessReaped(write, setAcl(write)))
   const [cause] = conflicts.values()
   if (cause === undefined) return wrong
-  const why = `other clients have changed ${listed([...conflicts.keys()])} meanwhile. All other znodes are written`
-  throw new ZooKeeperError(cause.code, why, { path: cause.path, cause })
+  const why =
+    `other clients have changed ${listed([...conflicts.keys()])} meanwhile. All other znodes are written. ` +
+    'To write those too, stop these clients, and repeat the command with --overwrite'
+  throw new Conflict(cause.code, why, { path: cause.path, cause })
 }
 
 function isGuarded(acl: Acl): boolean {

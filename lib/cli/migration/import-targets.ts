@@ -3,7 +3,7 @@
 import { ZooKeeperError } from '../../model/errors.js'
 import { formatZxid } from '../../model/zxid.js'
 import { type EnsemblePlan, planImport } from './ensemble-plan.js'
-import { performPlan, preflightCheck } from './ensemble-writer.js'
+import { Conflict, performPlan, preflightCheck } from './ensemble-writer.js'
 import { DEFAULT_COUNTER_GAP_MAX, type ImportCall } from './import-flags.js'
 import type { Source } from './import-source.js'
 import { checkLimits, directoryTarget, unwritable, writeNewDirectory } from './new-directory.js'
@@ -29,7 +29,8 @@ export async function intoEnsemble(call: ImportCall, source: Source): Promise<nu
   await preflightCheck(zk, plan, signal)
   if (!flags.yes) return finish(call, plan.copy)
   const wrong = await performPlan(zk, plan, options).catch(error => {
-    note(call, ['the import is incomplete. The same command with --overwrite continues it'])
+    if (!(error instanceof Conflict))
+      note(call, ['the import is incomplete. The same command with --overwrite continues it'])
     throw error
   })
   if (wrong.length > 0)

@@ -1,13 +1,15 @@
 /** `vivarium backup`, `verify` and `restore`, and the other ways from an ensemble with a logged list to a new one. */
 import { EventEmitter, on } from 'node:events'
-import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { chown, cp, mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
 import { type Client, digestOf, Peer, type PeerOptions, Permission, text } from '../../../lib/index.js'
 import { epochAt } from '../../../lib/model/fence.js'
+import type { PeerId } from '../../../lib/model/ids.js'
 import { MEMBERS_PATH } from '../../../lib/model/members/member-list.js'
+import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { type Surroundings, vivarium } from '../../support/command-line.js'
 import { addLarge, KEY } from './backups.js'
@@ -220,6 +222,47 @@ describe('from an ensemble with a logged list to a new one', function () {
       expect(await readdir(at(`${ensemble}/a`))).to.not.include('restored')
       await ends(64, `restore @saved --key-file @key --data-dir @${ensemble}/a --ensemble again`, /data of a peer/)
     })
+
+  it('restored data beside a first start survive a crash while they move, and replace no other data', async () => {
+    const staged = async (name: string): Promise<string> => {
+      await mkdir(at(name), { recursive: true })
+      await writeFile(at(`${name}/first-start`), '')
+      await ends(
+        0,
+        `restore @saved --key-file @key --data-dir @${name} --ensemble staged`,
+        /when it starts as "staged"/,
+      )
+      return at(name)
+    }
+    const hasData = async (dataDir: string) => {
+      await using peer = await Peer.open({ id: 1, ensemble: 'staged', dataDir })
+      expect(await readdir(dataDir)).to.not.include('restored')
+      return peer.view.get('/app/config') !== undefined
+    }
+    const interrupted = await staged('interrupted')
+    await rename(join(interrupted, 'restored/log'), join(interrupted, 'log'))
+    expect(await hasData(interrupted)).to.equal(true)
+
+    const [late, used] = [await staged('late'), at('used')]
+    await (await Peer.open({ id: 1, ensemble: 'staged', dataDir: used })).close()
+    await cp(join(late, 'restored'), join(used, 'restored'), { recursive: true })
+    expect(await hasData(used)).to.equal(false)
+    const joined = new LevelStorage({
+      dataDir: late,
+      ensemble: 'staged',
+      peer: 1 as PeerId,
+      incarnation: 'a'.repeat(32),
+    })
+    await joined.open().finally(() => joined.close())
+    expect(await hasData(late)).to.equal(false)
+  })
+
+  it('restore gives the data to the owner of the directory, also as root', async () => {
+    await mkdir(at('owned'))
+    if (process.getuid?.() === 0) await chown(at('owned'), 1000, 1000)
+    await ends(0, 'restore @saved --key-file @key --data-dir @owned --ensemble owned', /^restored/m)
+    expect((await stat(at('owned/vivarium/log/CURRENT'))).uid).to.equal((await stat(at('owned'))).uid)
+  })
 
   it('export and import leave the list out', async () => {
     await ends(0, 'export / @lines', /exported/)

@@ -68,7 +68,11 @@ describe('recovery with join', function () {
       open(name, { join, thread: name === 0, transport: tcp({ port: ports[name]!, secret }), closeTimeoutMs: 1000 })
     writeFileSync(at('secret'), `${secret}\n`)
     const recover = (...more: string[]) =>
-      vivarium(['recover', '--peer', join[0]!, '--ensemble', 'shop', '--secret-file', at('secret'), ...more])
+      more.length === 0
+        ? vivarium(['recover', '--peer', join[0]!], {
+            env: { VIVARIUM_ENSEMBLE: 'shop', VIVARIUM_SECRET: `${secret}\n` },
+          })
+        : vivarium(['recover', '--peer', join[0]!, '--ensemble', 'shop', '--secret-file', at('secret'), ...more])
     /** A member that is electing or paused refuses the command for a moment. */
     const succeeds = async (...more: string[]): Promise<string> => {
       const { code, stdout } = await recover(...more)

@@ -5,6 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { Peer, start } from '../../../lib/index.js'
+import { tcp } from '../../../transports/tcp/index.js'
 import { makeAuthority } from '../../support/certificates.js'
 import { SAVED } from '../../support/saved-text.js'
 import { Workplace } from './servers.js'
@@ -75,6 +76,12 @@ describe('the connection of a command', function () {
       await using started = await start({ env, wait: true })
       expect((await started.whoAmI()).map(({ user }) => user)).to.include.members(['zoë', 'bob', 'CN=carol'])
 
+      const [ca, cert, locked, passphrase] = paths.map(([, file]) => ({ file }))
+      const clientPort = { port: 0, tls: { ca, cert, key: locked, passphrase } }
+      const transport = tcp({ port: 0, tls: { ca: saved(authority.cert), cert: saved(own.cert), key: saved(own.key) } })
+      await (await Peer.open({ id: 1, dataDir: ':memory:', clientPort })).close()
+      await transport.close()
+
       expect(await reported('multi', { stdin: saved('create /text é\n') })).to.deep.equal([0, '/text'])
       const exported = saved((await place.run('export /text')).stdout)
       expect((await place.run('import - --to /copy --yes', { stdin: exported })).code).to.equal(0)
@@ -102,6 +109,11 @@ describe('the connection of a command', function () {
     mkdirSync(join(place.folder, 'named'))
     file('named/a.json', '1')
     expect(await reported(`sync ${place.folder}/named /n --once`, { env })).to.deep.equal([0, '/n/a.json created'])
+  })
+
+  it('takes lines that end with a lone CR', async () => {
+    const auth = file('mac', 'digest:a:x\rdigest:b:x\r')
+    expect(await reported(`whoami --auth-file ${auth}`)).to.have.members([0, 'digest:a', 'digest:b'])
   })
 
   it('names an odd variable when it gets no session', async () => {

@@ -364,6 +364,14 @@ describe('vivarium fsck', () => {
       })
   })
 
+  it('does not end with the code of a verdict when it is stopped', async () => {
+    const file = join(used.root, 'stop.cjs')
+    const stop = "process.on('newListener', event => event === 'SIGHUP' && process.kill(process.pid, 'SIGTERM'))"
+    await writeFile(file, stop)
+    const env = { ...process.env, NODE_OPTIONS: `--require ${JSON.stringify(file)}` }
+    expect(await command('fsck', data.location, env)).to.deep.equal([143, ''])
+  })
+
   it('gives no verdict without a temporary folder', async () => {
     const { TMPDIR = tmpdir() } = process.env
     Object.assign(process.env, { TMPDIR: join(used.root, 'missing') })

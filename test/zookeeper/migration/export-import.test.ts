@@ -2,12 +2,14 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { eventually } from '../../../benchmarks/ensembles/ensemble.js'
 import { planImport } from '../../../lib/cli/migration/ensemble-plan.js'
 import { copyFromEnsemble } from '../../../lib/cli/migration/ensemble-reader.js'
 import { performPlan } from '../../../lib/cli/migration/ensemble-writer.js'
+import { readExport } from '../../../lib/cli/migration/export-file.js'
 import { CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, op, READ_ACL_UNSAFE } from '../../../lib/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { RunningCommand } from '../../support/command-line.js'
@@ -202,6 +204,18 @@ describe('vivarium export and import', function () {
     const changed = firstValueFrom(target.zk.events$('/app')).then(() => source.zk.set('/app/empty', undefined))
     expect((await copy(1, '--yes')).stderr).to.match(/the source has changed.*: \/app\/empty\n/)
     await changed
+  })
+
+  it('write all other znodes when a client changes one meanwhile, and keep its change', async () => {
+    await target.zk.create('/busy')
+    const lines = exportOf({ path: '/' }, { path: '/busy', text: 'old' }, { path: '/other', text: 'new' })
+    const options = { acls: true, prune: false, counterGapMax: 0, signal: undefined }
+    const plan = await planImport(target.zk, await readExport(Readable.from([Buffer.from(lines)]), 'export'), options)
+    await target.zk.set('/busy', Buffer.from('live'))
+    const { code, message } = await performPlan(target.zk, plan, options).catch(error => error)
+    expect([code, /changed \/busy meanwhile.*stop these clients/.test(message)]).to.deep.equal(['BAD_VERSION', true])
+    const values = await Promise.all(['/busy', '/other'].map(path => target.zk.get(path)))
+    expect(values.map(({ value }) => `${Buffer.from(value!)}`)).to.deep.equal(['live', 'new'])
   })
 
   it('report znodes that read back differently', async () => {

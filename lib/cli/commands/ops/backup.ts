@@ -19,7 +19,9 @@ ${KEY_SOURCES}`,
     'vivarium backup shop.backup --key-file backup.key',
     'vivarium backup - --server app1:2181 | gzip > shop.gz',
   ],
-  hints: { NO_AUTH: '--auth-file gives an identity, such as that of superDigest' },
+  hints: {
+    NO_AUTH: "--sasl-file or --auth-file gives a super user's identity: VIVARIUM_SASL of start(), or superDigest",
+  },
   run: async call => (await import('../../migration/backup.js')).backup(call),
 })
 
