@@ -5,9 +5,9 @@ module.exports = {
       name: 'shop',
       script: '/srv/shop/service.js',
       instances: 3,
-      exec_mode: 'fork', // a reload in cluster mode would start a second process on the same data directory
+      exec_mode: 'cluster',
       wait_ready: true,
-      listen_timeout: 10_000,
+      listen_timeout: 10_000, // more than the service takes to start. Each step of a reload takes this long.
       kill_timeout: 30_000,
       restart_delay: 1000,
       env: {
@@ -16,6 +16,7 @@ module.exports = {
         VIVARIUM_JOIN: 'tcp://127.0.0.1:2888,tcp://127.0.0.1:2889,tcp://127.0.0.1:2890',
         VIVARIUM_DATA_DIR: '/var/lib/shop',
         VIVARIUM_SECRET_FILE: '/etc/shop/secret',
+        VIVARIUM_SASL_FILE: '/etc/shop/operator', // opens the client ports, for "vivarium status" and backups
       },
     },
   ],

@@ -45,7 +45,8 @@ type Options = Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport' | 'pro
 
 /** What a client needs of its peer. `start()` opens its client before the peer, and so cannot call `peer.client()`. */
 export interface ClientAccess {
-  channel(): Channel
+  /** @param embedded false for a client in another process */
+  channel(embedded?: boolean): Channel
   leaseLost(reason: LeaseLoss): void
   /** Adds a lasting warning to the peer's health, and so to its metrics. */
   addWarning(cause: HealthCause): void
@@ -82,7 +83,7 @@ export class OpenedPeer extends PeerClass {
     this.#id = peer.reported().id
     this.#metrics = new MetricsReader(peer, options.clock, () => this.health())
     clientAccess.set(this, {
-      channel: () => peer.channel(undefined),
+      channel: embedded => peer.channel(undefined, embedded),
       leaseLost: this.#metrics.leaseLost,
       addWarning: cause => void this.#warnings.push(cause),
       onEnded: listener => (peer.lifecycle.ended ? listener(this.status) : void this.#onEnded.push(listener)),

@@ -35,8 +35,11 @@ export interface RunningPeer {
   readonly lifecycle: Pick<Lifecycle, 'ended' | 'refusal'>
   readonly view: ReplicaView
   addresses(): Addresses
-  /** @param identities undefined for all rights. */
-  channel(identities: Identities | undefined): Channel
+  /**
+   * @param identities undefined for all rights.
+   * @param embedded false for a client in another process.
+   */
+  channel(identities: Identities | undefined, embedded?: boolean): Channel
   /** @param changes validated by `certificateChanges`. */
   replaceCertificates(changes: Certificates): Promise<void>
   status(): StatusReport
@@ -101,8 +104,8 @@ export class LocalPeer implements RunningPeer {
     }
   }
 
-  channel(identities: Identities | undefined): Channel {
-    return this.host.channel({ identities })
+  channel(identities: Identities | undefined, embedded = true): Channel {
+    return this.host.channel({ identities, embedded })
   }
 
   async replaceCertificates(changes: Certificates): Promise<void> {

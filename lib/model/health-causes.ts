@@ -64,6 +64,7 @@ const nextSteps = {
   'too-many-watches': 'Find the sessions with the most watches. One recursive watch can replace many',
   'too-many-clients': 'Look for a client that leaks connections, or raise the limit',
   alone: 'Set VIVARIUM_JOIN or VIVARIUM_CONNECT. If this process is meant to be alone, set VIVARIUM_ALONE=1',
+  'beside-service': 'That is right for a script. Give a second instance of a service its own directory and port',
   'logger-failed': 'Fix the logger that the option logger names',
 } as const
 

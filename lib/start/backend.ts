@@ -15,6 +15,8 @@ export interface Backend {
   readonly client: Client<unknown>
   readonly peer?: OpenedPeer | undefined
   readonly remote?: Remote
+  /** The peer opens only when this process listens, because PM2 then stops the former one. */
+  readonly isTakingOver?: boolean
   health(): Health
   /** Ends the session, and then the peer. Called once. */
   close(leaves: boolean): Promise<void>

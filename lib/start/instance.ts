@@ -100,7 +100,8 @@ class Instance {
     try {
       const backend = await unlessAborted(this.#opening, signal)
       // A lone peer is its own quorum.
-      await this.#session(backend, wait || this.#variables.mode === 'lone' ? timeout : undefined, signal)
+      const isAtOnce = this.#variables.mode === 'lone' && !backend.isTakingOver
+      await this.#session(backend, wait || isAtOnce ? timeout : undefined, signal)
       this.#client ??= this.#started(backend.client, backend)
       if (codec === undefined || codec === this.#codec) return this.#client
       return this.#started(backend.client.withCodec(codec), backend)

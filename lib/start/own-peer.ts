@@ -1,75 +1,73 @@
 /** The backend for a lone peer and for a member. Its client exists before a new member has found the others. */
+import cluster from 'node:cluster'
+import type { Socket } from 'node:net'
 import { type Client, openClient } from '../client/client.js'
 import { internalsOf } from '../client/session/client-internals.js'
 import { type PeerOptions, resolvePeerOptions } from '../host/options/peer-options.js'
 import { clientAccess, type OpenedPeer } from '../host/peer.js'
 import { ZooKeeperError } from '../model/errors.js'
 import { blockingCause, type Health, type HealthCause, healthOf, withCause } from '../model/health-causes.js'
-import { guardLogger } from '../platform/logger.js'
-import { defined } from '../platform/option-checks.js'
-import { whyUnreadable } from '../platform/secret-files.js'
+import { guardLogger, type Logger } from '../platform/logger.js'
+import { onAbort } from '../platform/waits.js'
+import type { ClientPort } from '../zookeeper/server/client-port.js'
 import { aloneByMistake } from './alone.js'
 import { type Backend, type BackendDependencies, onEnd } from './backend.js'
+import { LocalSockets } from './local-sockets.js'
 import { OpeningChannel } from './opening-channel.js'
-import { reachableHost } from './own-name.js'
-import { loneOptions, memberOptions } from './peer-variables.js'
+import { ownOptions } from './own-options.js'
+import { instanceOf } from './peer-variables.js'
+import { type Instances, keepQuorum, type Pm2, pm2Of, takeOver } from './pm2.js'
 
 /** Without a quorum the session cannot be closed. The peer then closes after this time. */
 const SESSION_CLOSE_MS = 3000
 
-/** Resolves when the peer has opened, or has locked its directory, listens, and looks for the others. */
-export async function openOwnPeer(dependencies: BackendDependencies): Promise<Backend> {
-  const alone = aloneByMistake(dependencies.variables, dependencies.env, dependencies.whyAlone)
-  const options = await peerOptionsOf(dependencies)
-  const { clock, random, protocol, historyKept } = resolvePeerOptions(options)
-  const { warn } = guardLogger(dependencies.logger, {}, () => undefined)
-  const channel = new OpeningChannel({ clock, dataBytesMax: protocol.dataBytesMax, warn }, historyKept !== undefined)
-  const client = await openClient(channel, dependencies.client, random)
-  const backend = new OwnPeer(client, channel, dependencies, alone)
-  if (alone !== undefined) warn(`${alone.message}. ${alone.next}`, { health: alone.code })
-  await backend.open(options.thread ? options : { ...options, clock })
-  return backend
+interface OwnPeerDependencies extends BackendDependencies {
+  readonly guarded: Logger
+  readonly sockets: LocalSockets
+  readonly pm2: Pm2 | undefined
+  readonly instances: Instances | undefined
+  readonly warning: HealthCause | undefined
 }
 
-async function peerOptionsOf(dependencies: BackendDependencies): Promise<PeerOptions> {
-  const { variables, peer = {}, logger, signal } = dependencies
-  const common = { ...defined(peer), logger, signal }
-  if (variables.mode === 'lone') {
-    const options = loneOptions(variables)
-    variables.throwIfRefused()
-    return { ...options, ...common }
-  }
-  const host = await reachableHost(
-    variables,
-    guardLogger(logger, {}, () => undefined),
-  )
-  const options = memberOptions(variables, undefined, host)
-  const unreadable = options.tcp.secretFile && whyUnreadable(options.tcp.secretFile)
-  if (unreadable) variables.refuse(`VIVARIUM_SECRET_FILE ${unreadable}`)
-  variables.throwIfRefused()
-  const { tcp } = await import('../../transports/tcp/tcp-transport.js')
-  const bootstrap = dependencies.bootstrap ? options.peer.bootstrap : undefined
-  return { ...options.peer, ...common, bootstrap, transport: tcp(options.tcp) }
+/** Resolves when the peer has opened, or has locked its directory, listens, and looks for the others. */
+export async function openOwnPeer(dependencies: BackendDependencies): Promise<Backend> {
+  const { variables, env, logger } = dependencies
+  const [sockets, pm2] = [new LocalSockets(variables, env), pm2Of(env)]
+  const warning = aloneByMistake(variables, env, dependencies.whyAlone)
+  const { make, instances } = await ownOptions(dependencies, sockets, pm2 !== undefined)
+  const running = await sockets.running()
+  const inOwnPlace = running.filter(({ instance }) => sockets.instance === undefined || instance === sockets.instance)
+  // A second instance of the service is no script. `Peer.open` refuses it.
+  if (inOwnPlace.length > 0 && !cluster.isWorker && !inOwnPlace.some(({ isSameProgram }) => isSameProgram))
+    return (await import('./beside-service.js')).openBesideService(inOwnPlace[0]!.path, dependencies)
+
+  const { clock, random, protocol, historyKept } = resolvePeerOptions(make())
+  const guarded = guardLogger(logger, {}, () => undefined)
+  const { warn } = guarded
+  const channel = new OpeningChannel({ clock, dataBytesMax: protocol.dataBytesMax, warn }, historyKept !== undefined)
+  const client = await openClient(channel, dependencies.client, random)
+  const backend = new OwnPeer(client, channel, { ...dependencies, guarded, sockets, pm2, instances, warning })
+  if (warning !== undefined) warn(`${warning.message}. ${warning.next}`, { health: warning.code })
+  const replacesTheOnly = cluster.isWorker && running.length > 0 && running.length === inOwnPlace.length
+  await backend.open(() => ({ ...make(), ...(!dependencies.peer?.thread && { clock }) }), replacesTheOnly)
+  return backend
 }
 
 class OwnPeer implements Backend {
   readonly client: Client<unknown>
   peer: OpenedPeer | undefined
+  isTakingOver = false
   readonly #channel: OpeningChannel
-  readonly #dependencies: BackendDependencies
-  readonly #warning: HealthCause | undefined
+  readonly #dependencies: OwnPeerDependencies
   #waitsFor = blockingCause('not-running', 'the peer is opening')
   /** Resolves when `Peer.open` has settled. */
   #opening: Promise<void> | undefined
+  #listening: Promise<unknown> | undefined
+  #scripts: Promise<ClientPort> | undefined
+  #keepingQuorum: Promise<void> | undefined
 
-  constructor(
-    client: Client<unknown>,
-    channel: OpeningChannel,
-    dependencies: BackendDependencies,
-    warning?: HealthCause,
-  ) {
+  constructor(client: Client<unknown>, channel: OpeningChannel, dependencies: OwnPeerDependencies) {
     this.client = client
-    this.#warning = warning
     this.#channel = channel
     this.#dependencies = dependencies
     onEnd(client, failure => {
@@ -79,20 +77,37 @@ class OwnPeer implements Backend {
     })
   }
 
-  /** Never rejects: a failure is reported as the end, whenever it comes. */
-  open(options: PeerOptions): Promise<void> {
-    const { openPeer, ended } = this.#dependencies
-    return new Promise(resolve => {
-      const opening = openPeer(options, cause => {
-        this.#waitsFor = cause
-        resolve()
-      })
+  /**
+   * Never rejects: a failure is reported as the end, whenever it comes.
+   *
+   * In a reload it resolves when the former process has ended, so that the other instances take the requests until
+   * then. The successor of the only instance must listen earlier, and its calls wait.
+   */
+  async open(make: () => PeerOptions, replacesTheOnly: boolean): Promise<void> {
+    const { openPeer, ended, pm2, variables, signal, guarded } = this.#dependencies
+    await new Promise<void>(resolve => {
+      const open = () =>
+        openPeer(make(), cause => {
+          this.#waitsFor = cause
+          this.#listen()
+          resolve()
+        })
+      const waiting = ({ reason }: ZooKeeperError): void => {
+        this.#waitsFor = blockingCause('not-running', `waiting for PM2 to stop the former process: ${reason}`)
+        guarded[pm2!.isRestart ? 'info' : 'warn'](this.#waitsFor.message)
+        this.isTakingOver = replacesTheOnly
+        if (replacesTheOnly) resolve()
+      }
       const refused = (error: ZooKeeperError): void => {
         ended(error)
         this.#channel.settle(undefined)
       }
+      // `keepQuorum` of another instance may have the directory of a member. A lone peer can have only one instance.
+      const mayWait = pm2 !== undefined && (variables.mode === 'member' || (pm2.isRestart && !instanceOf(variables)))
+      const opening = mayWait ? takeOver(open, pm2.takeoverMs, signal, waiting) : open()
       this.#opening = opening.then(peer => this.#opened(peer), refused).then(resolve)
     })
+    await this.#listening
   }
 
   health(): Health {
@@ -104,15 +119,41 @@ class OwnPeer implements Backend {
   async close(leaves: boolean): Promise<void> {
     await Promise.allSettled([this.client.close({ timeout: SESSION_CLOSE_MS })])
     await this.#opening
+    await Promise.allSettled([this.#listening, this.#keepingQuorum, this.#scripts?.then(port => port.close())])
     const { peer } = this
     if (peer === undefined) return
     await (leaves && this.#dependencies.variables.mode === 'member' && isRunning(peer) ? peer.leave() : peer.close())
   }
 
+  /** Listens until stopping begins, so that the next process of a restart does not take itself for a script. */
+  #listen(): void {
+    const { sockets, signal } = this.#dependencies
+    this.#listening ??= sockets.listen(this.#accept).then(stop => (signal.aborted ? stop() : onAbort(signal, stop)))
+  }
+
+  /** A script tries again while the peer is not open. */
+  readonly #accept = (socket: Socket): void => {
+    const { peer } = this
+    socket.on('error', () => undefined)
+    if (peer === undefined) return void socket.destroy()
+    // Other processes connect without data to see whether this one runs. The port is loaded only for a script.
+    socket.once('data', (first: Buffer) => {
+      if (this.#dependencies.signal.aborted) return void socket.destroy()
+      socket.pause().unshift(first)
+      this.#scripts ??= import('./script-port.js').then(({ scriptPort }) =>
+        scriptPort(peer, this.#dependencies.guarded),
+      )
+      this.#scripts.then(port => port.accept(socket.resume(), 'unix')).catch(() => socket.destroy())
+    })
+  }
+
   #opened(peer: OpenedPeer): void {
     const { channel, leaseLost, onEnded, addWarning } = clientAccess.get(peer)!
-    if (this.#warning !== undefined) addWarning(this.#warning)
+    const { warning, pm2, instances, guarded, signal } = this.#dependencies
+    if (warning !== undefined) addWarning(warning)
     this.peer = peer
+    this.#listen()
+    this.#keepingQuorum = instances && keepQuorum(peer, instances, pm2!, guarded, signal)
     internalsOf(this.client).leaseLost = leaseLost
     this.#channel.settle(channel())
     onEnded(({ state, error }) => {

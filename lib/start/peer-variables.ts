@@ -45,16 +45,16 @@ export function loneOptions(variables: Variables): PeerOptions {
 
 /**
  * @param ownAddresses the addresses of this machine that others can reach
- * @param defaultHost the interface without `VIVARIUM_LISTEN`, if that is not the member's address
+ * @param found `host` is the interface without `VIVARIUM_LISTEN`, if that is not the member's address
  */
 export function memberOptions(
   variables: Variables,
   ownAddresses: () => readonly string[] = systemAddresses,
-  defaultHost?: string,
+  found: { readonly host?: string | undefined; readonly isUnderPm2?: boolean } = {},
 ): { readonly peer: PeerOptions; readonly tcp: TcpOptions } {
   const seeds = seedsOf(variables)
   const address = variables.text('VIVARIUM_ADDRESS', anAddress) ?? defaultAddress(variables, seeds, ownAddresses)
-  const host = variables.text('VIVARIUM_LISTEN', aHost) ?? defaultHost ?? address
+  const host = variables.text('VIVARIUM_LISTEN', aHost) ?? found.host ?? address
   // The instances of PM2 share their variables. Each needs its own ports and directory.
   const instance = instanceOf(variables)
   const port = (variables.number('VIVARIUM_PEER_PORT', aPort) ?? defaultPort(seeds)) + (instance ?? 0)
@@ -66,7 +66,8 @@ export function memberOptions(
   if (!variables.has('VIVARIUM_DATA_DIR'))
     variables.refuse(`VIVARIUM_DATA_DIR is missing: a member needs a directory of its own, or ${MEMORY}`)
   const voters = (variables.number('VIVARIUM_VOTERS', autopilotChecks.voters) ?? 3) as 3 | 5 | 7
-  const index = variables.number('VIVARIUM_INDEX', anIndex) ?? instance ?? 0
+  // `pm2 scale` removes the first instances, so any instance must be able to keep a vote.
+  const index = variables.number('VIVARIUM_INDEX', anIndex) ?? (found.isUnderPm2 ? 0 : (instance ?? 0))
   const replaceAfterMs = variables.number('VIVARIUM_REPLACE_AFTER_MS', wholeNumber(autopilotNumbers.replaceAfterMs))
   const mayBootstrap = !variables.has('VIVARIUM_BOOTSTRAP') || variables.isOn('VIVARIUM_BOOTSTRAP')
   const zone = variables.text('VIVARIUM_ZONE', joinChecks.zone)

@@ -233,6 +233,7 @@ export const layers: readonly Layer[] = [
       'host',
       'host/metrics',
       'zookeeper/client',
+      'zookeeper/server',
       'transports/tcp',
       'node:cluster',
       'node:crypto',

@@ -14,7 +14,7 @@ import { type AuthRequest, type ClientRequest, isLookUp, type LookUpRequest } fr
 import { isIdentities, requestRefusal, utf8Bytes } from '../../model/messages/request-check.js'
 import type { ResponseAt } from '../../model/messages/response.js'
 import type { RateLimit } from '../../model/rate-limit.js'
-import { IDENTITIES_MAX, IDENTITY_BYTES_MAX, type Identities, joinedIdentities } from '../../model/tree/acl.js'
+import { IDENTITIES_MAX, IDENTITY_BYTES_MAX, type Identities, joinedIdentities, TRUSTED } from '../../model/tree/acl.js'
 import type { ConnectionInfo } from '../../platform/auth/auth-scheme.js'
 import type { Authenticator } from '../../platform/auth/authenticator.js'
 import type { ClientClock } from '../../platform/clock.js'
@@ -49,7 +49,7 @@ export interface LocalChannelDependencies {
   readonly outstandingMax?: number
   readonly audit: Pick<Audit, 'authenticated'>
   readonly authenticator: Pick<Authenticator, 'authenticate'>
-  /** A client outside this process needs an identity of one of these schemes. */
+  /** A client needs an identity of one of these schemes, unless the application has given it all rights. */
   readonly enforceAuthSchemes: readonly string[]
 }
 
@@ -193,7 +193,7 @@ export class LocalAttachment implements ChannelAttachment {
   /** Whether the client satisfies `enforceAuthSchemes`. If not, any request other than `auth` detaches it. */
   get #isAuthenticated(): boolean {
     const { enforceAuthSchemes } = this.#dependencies
-    if (enforceAuthSchemes.length === 0 || this.#caller.embedded) return true
+    if (enforceAuthSchemes.length === 0 || this.#caller.embedded || this.#caller.identities === TRUSTED) return true
     return this.#identities.some(({ scheme }) => enforceAuthSchemes.includes(scheme))
   }
 

@@ -11,7 +11,7 @@ import { invariant } from '../../model/invariant.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { Backlog, backlogLimits } from './backlog.js'
 import type { PeerMailbox } from './mailbox.js'
-import type { Of, Rights } from './messages.js'
+import type { Caller, Of, Rights } from './messages.js'
 import { answerCall } from './promised-calls.js'
 import { ServedAttachment } from './served-attachment.js'
 import { ServedFeed } from './served-feed.js'
@@ -19,7 +19,7 @@ import { heartbeatMs } from './shared-deadline.js'
 
 interface Host {
   push(input: Input): void
-  channel(options: { readonly identities: Rights }): Channel
+  channel(options: Caller): Channel
 }
 type Options = Pick<ResolvedPeerOptions, 'clock' | 'protocol'>
 
@@ -68,14 +68,14 @@ export class ChannelServer {
     this.#host.push({ kind: 'heartbeat' })
   }
 
-  #channel(identities: Rights): Channel {
-    return this.#host.channel({ identities })
+  #channel(identities: Rights, embedded = true): Channel {
+    return this.#host.channel({ identities, embedded })
   }
 
   #attach(message: Of<'attach'>, events: Backlog): void {
     const attachment = new ServedAttachment(message, {
       mailbox: this.#mailbox,
-      channel: this.#channel(message.identities),
+      channel: this.#channel(message.identities, message.embedded),
       events,
       applicationTime: ms => ms + this.#leadMs,
       left: () => {

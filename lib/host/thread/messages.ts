@@ -24,6 +24,9 @@ type About<Kind extends string, Fields = unknown> = Message<Kind, { id: number }
 /** Undefined grants all rights. */
 export type Rights = Identities | undefined
 
+/** `embedded` is false for a client in another process. */
+export type Caller = { identities: Rights; embedded?: boolean }
+
 export type Call =
   | Message<'history', { identities: Rights; method: 'at' | 'changes' | 'differences'; given: readonly unknown[] }>
   | Message<'readReplica', { identities: Rights; request: LookUpRequest }>
@@ -34,7 +37,7 @@ export type Call =
 export type ToPeer =
   /** `now` is on the application's clock. */
   | Message<'heartbeat', { now: number }>
-  | About<'attach', { identities: Rights; options: AttachOptions; heldUntil: SharedArrayBuffer }>
+  | About<'attach', Caller & { options: AttachOptions; heldUntil: SharedArrayBuffer }>
   | About<'request', { cxid: number; request: ClientRequest }>
   | About<'detach'>
   | About<'follow', { identities: Rights; path: string; options: FollowOptions }>

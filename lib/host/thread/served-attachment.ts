@@ -59,7 +59,8 @@ export class ServedAttachment {
   }
 
   shareDeadline(): void {
-    this.#deadline.extend(this.#dependencies.applicationTime(this.#local.heldUntil!()))
+    // A client in another process keeps its own deadline.
+    if (this.#local.heldUntil) this.#deadline.extend(this.#dependencies.applicationTime(this.#local.heldUntil()))
   }
 
   #event(event: WatchEvent): void {

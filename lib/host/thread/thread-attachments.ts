@@ -12,7 +12,7 @@ import type { ClientClock } from '../../platform/clock.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { Backlog, backlogLimits } from './backlog.js'
 import type { ApplicationMailbox } from './mailbox.js'
-import type { Rights } from './messages.js'
+import type { Caller } from './messages.js'
 import { heartbeatMs, SharedDeadline } from './shared-deadline.js'
 
 export interface ThreadChannelOptions extends Pick<ResolvedPeerOptions, 'protocol' | 'historyKept' | 'logger'> {
@@ -44,7 +44,7 @@ export class ThreadAttachments {
     })
   }
 
-  attach(identities: Rights, options: AttachOptions, receiver: ChannelReceiver): ChannelAttachment {
+  attach(caller: Caller, options: AttachOptions, receiver: ChannelReceiver): ChannelAttachment {
     const id = ++this.#lastId
     const deadline = new SharedDeadline()
     this.#receivers.set(id, receiver)
@@ -52,7 +52,7 @@ export class ThreadAttachments {
     else {
       // The peer needs a reading of this thread's clock before it can share a deadline.
       this.#beat()
-      this.#mailbox.send({ kind: 'attach', id, identities, options, heldUntil: deadline.memory })
+      this.#mailbox.send({ kind: 'attach', id, ...caller, options, heldUntil: deadline.memory })
     }
     return {
       send: (cxid, request) => this.#send(id, cxid, request),

@@ -32,7 +32,7 @@ export class ThreadChannels {
   }
 
   /** @param given the identities of the client. @default all rights */
-  channel(given?: Rights): Channel {
+  channel(given?: Rights, embedded = true): Channel {
     const { clock, logger, protocol, historyKept } = this.#options
     // The client rejects invalid identities before it uses the channel.
     const identities = given && (isIdentities(given) ? given.map(({ scheme, id }) => ({ scheme, id })) : [])
@@ -43,7 +43,7 @@ export class ThreadChannels {
       warn: (message, fields) => logger.warn(message, fields),
       updateLocks: this.#updateLocks,
       mirrors: this.#mirrors,
-      attach: (options, receiver) => this.#attachments.attach(identities, options, receiver),
+      attach: (options, receiver) => this.#attachments.attach({ identities, embedded }, options, receiver),
       onStopped: this.#stopListeners.add,
       expiresWithLease: true,
       followSubtree: (path, options, receiver) => this.#feeds.follow(identities, path, options, receiver),

@@ -96,8 +96,8 @@ export class ThreadedPeer implements RunningPeer {
     return this.#closing !== undefined || this.lifecycle.ended ? {} : this.#addresses
   }
 
-  channel(identities: Rights): Channel {
-    return this.#channels.channel(identities)
+  channel(identities: Rights, embedded?: boolean): Channel {
+    return this.#channels.channel(identities, embedded)
   }
 
   replaceCertificates(changes: Certificates): Promise<void> {

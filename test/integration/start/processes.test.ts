@@ -102,6 +102,38 @@ describe('processes that call start', function () {
     expect(await program.ask('/readyz')).to.match(/^200 .*VIVARIUM_CONNECT is in .env/)
   })
 
+  it('serve a script that has their variables, and refuse a second instance', async () => {
+    const env = { VIVARIUM_DATA_DIR: 'data' }
+    const [port] = await freePorts(1)
+    const first = run('service.mjs', ['threaded', `${port}`], env)
+    await first.line(/^working$/)
+    const script = run('script.mjs', [], env)
+    expect(await script.ended, script.lines.join('\n')).to.deep.equal({ code: 0, signal: null })
+    expect(script.lines).to.include.members(['causes: beside-service', 'read: 1'])
+    await first.line(/^services: script,threaded$/)
+    await run('service.mjs', ['threaded', `${port}`], env).line(/DATA_DIR_LOCKED/)
+    expect(await stop(first, 'SIGTERM')).to.deep.equal(['work ended', 'session closed', 'peer closed'])
+  })
+
+  it('serve a script as numbered members in memory, and end it when they have gone', async () => {
+    const [ports, clientPorts] = [await freePorts(3), await freePorts(3)]
+    const env = {
+      VIVARIUM_JOIN: ports.map(port => `127.0.0.1:${port}`).join(),
+      VIVARIUM_PEER_PORT: `${ports[0]}`,
+      VIVARIUM_CLIENT_PORT: `${clientPorts[0]}`,
+      VIVARIUM_SECRET: 'sixteen bytes or more',
+      VIVARIUM_SASL: 'ada:secret',
+      VIVARIUM_DATA_DIR: ':memory:',
+    }
+    const members = await Promise.all(['0', '1', '2'].map(name => service(name, { ...env, NODE_APP_INSTANCE: name })))
+    await Promise.all(members.map(each => each.line(/^working$/)))
+    const script = run('script.mjs', ['stay'], env)
+    await Promise.all(members.map(each => each.line(/^services: 0,1,2,script$/)))
+    expect(members.flatMap(({ lines }) => lines)).to.not.include('members: 4')
+    await Promise.all(members.map(each => stop(each, 'SIGTERM')))
+    await script.line(/^ended: CONNECTION_LOSS$/)
+  })
+
   it('exit with 1 when their client fails', async () => {
     const lone = await service('a', {})
     await lone.line(/^working$/)

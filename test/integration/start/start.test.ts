@@ -116,6 +116,44 @@ describe('start', () => {
       expect(await new Lock(zk, '/lock').run(async () => (await zk.get('/a')).value)).to.equal(1)
     })
 
+    describe('under PM2', () => {
+      const instance = (number: number, more = {}) => ({
+        ...member(0),
+        VIVARIUM_DATA_DIR: folder,
+        NODE_APP_INSTANCE: `${number}`,
+        pm_id: `${number}`,
+        ...more,
+      })
+
+      it('takes over from its former process, and keeps a quorum when the other instances are removed', async () => {
+        const all = await Promise.all([0, 1, 2].map(number => started(instance(number), { wait: true })))
+        await all[2]!.create('/a', 1)
+        const logger = new Heard()
+        // The other log level makes it another client of this process.
+        const next = started(instance(2, { restart_time: '1', VIVARIUM_LOG_LEVEL: 'info' }), { logger })
+        await until(() => logger.lines.some(line => line.includes('waiting for PM2 to stop the former process')))
+        await all[2]!.close()
+        const zk = await next
+        expect([(await zk.get('/a')).value, zk.peer!.id]).to.deep.equal([1, all[2]!.peer!.id])
+
+        for (const each of all) await each.close()
+        await zk.set('/a', 2)
+        await until(() => zk.peer!.status.members.length === 1)
+
+        // The only voter is stopped, and the instance that starts is not listed.
+        await zk.close()
+        const first = await started(instance(0), { wait: true })
+        await until(() => first.peer!.status.role === 'leading')
+        expect((await first.get('/a', { fresh: true })).value).to.equal(2)
+      })
+
+      it('refuses a second lone peer on one directory at once', async () => {
+        await started({ VIVARIUM_DATA_DIR: folder, pm_id: '0', restart_time: '0' })
+        const second = { VIVARIUM_DATA_DIR: folder, pm_id: '1', restart_time: '1', NODE_APP_INSTANCE: '1' }
+        await refused(started(second), 'DATA_DIR_LOCKED')
+      })
+    })
+
     it('never begins an ensemble if it is told not to', async () => {
       const all = await Promise.all([0, 1, 2].map(index => started(member(index), { bootstrap: false })))
       const codes = () => all.map(zk => zk.health().causes[0]?.code)

@@ -8,6 +8,7 @@ import { describeFleet } from './fleet.js'
 import { describeHostVersions } from './host-versions.js'
 import { describeNestVersions } from './nest-versions.js'
 import { describeNextDev } from './next-dev.js'
+import { describePm2 } from './pm2.js'
 import { describeRateLimitVersions } from './rate-limit-versions.js'
 import { trials } from './trials.js'
 import { describeUndiciVersions } from './undici-versions.js'
@@ -19,5 +20,6 @@ describe('the packed package', function () {
   describeNestVersions()
   describeNextDev()
   describeRateLimitVersions()
+  describePm2()
   describeUndiciVersions()
 })

@@ -1,9 +1,11 @@
 /**
- * Stands in for PM2 with examples/deploy/ecosystem.config.cjs. As PM2 does, it starts one instance after the other,
- * numbers them in NODE_APP_INSTANCE, and stops them with SIGINT. The defaults are PM2's.
+ * Stands in for PM2 in fork mode, with examples/deploy/ecosystem.config.cjs. As PM2 does, it starts one instance after
+ * the other, numbers them in NODE_APP_INSTANCE, and stops them with SIGINT. The defaults are PM2's.
+ * test/release/frameworks/pm2.ts runs the real PM2 in cluster mode.
  */
-import { equal, ok } from 'node:assert/strict'
+import { ok } from 'node:assert/strict'
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -14,10 +16,10 @@ import type { Trial } from '../trial.js'
 export async function pm2(trial: Trial): Promise<void> {
   const [app] = createRequire(import.meta.url)(exampleFile('ecosystem.config.cjs')).apps
   const { wait_ready = false, listen_timeout = 3000, kill_timeout = 1600, restart_delay = 0 } = app
-  equal(app.exec_mode, 'fork')
   const inTrial = (value: string) => (value.startsWith('/') ? join(trial.directory, value) : value)
   const env = Object.fromEntries(Object.entries<string>(app.env).map(([key, value]) => [key, inTrial(value)]))
   trial.writeSecret(inTrial(app.env.VIVARIUM_SECRET_FILE))
+  writeFileSync(inTrial(app.env.VIVARIUM_SASL_FILE), 'operator:password\n')
   const machine = trial.site.ownMachine()
   const instances: Instance[] = []
   const announced = new Set<Instance>()

@@ -1,0 +1,124 @@
+/**
+ * The Unix sockets by which processes with the same variables find each other on one machine.
+ *
+ * - A socket's name has a digest of the variables, the number of the instance, and a digest of the command line.
+ * - Its directory belongs to this user alone, who can also read the data directory and the secret.
+ * - Where no socket can be made, as on Windows, nothing is found and nothing fails.
+ */
+import { createHash } from 'node:crypto'
+import { lstatSync, mkdirSync, realpathSync, rmSync } from 'node:fs'
+import { connect, createServer, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { attempt, namesIn } from './files.js'
+import { instanceOf } from './peer-variables.js'
+import { type Environment, MEMORY, type Variables } from './variables.js'
+
+/** The limit of macOS. Node.js would cut a longer path short. */
+const PATH_BYTES_MAX = 103
+const OF_PLACE = [
+  'VIVARIUM_JOIN',
+  'VIVARIUM_ENSEMBLE',
+  'VIVARIUM_ADDRESS',
+  'VIVARIUM_PEER_PORT',
+  'VIVARIUM_CLIENT_PORT',
+] as const
+
+/** A running process with these variables, apart from the number of its instance. */
+export interface LocalProcess {
+  readonly path: string
+  readonly instance: number | undefined
+  /** It has the command line of this process. */
+  readonly isSameProgram: boolean
+}
+
+export class LocalSockets {
+  /** Undefined for a lone peer, because its directory does not depend on the number. */
+  readonly instance: number | undefined
+  readonly #variables: Variables
+  readonly #program: string
+
+  constructor(variables: Variables, env: Environment) {
+    const { pm_exec_path } = env
+    this.instance = variables.mode === 'member' ? instanceOf(variables) : undefined
+    this.#variables = variables
+    // PM2 runs every application by the same file, and `node --eval` has no file.
+    const isInline = process.execArgv.some(flag => /^(?:-e$|-pe?$|--eval|--print)/.test(flag))
+    this.#program = digest([pm_exec_path, process.argv.slice(1), isInline && process.execArgv], 8)
+  }
+
+  async running(): Promise<LocalProcess[]> {
+    const all = this.#listed()
+    const answers = await Promise.all(all.map(({ path }) => isListening(path)))
+    return all.filter((_, at) => answers[at])
+  }
+
+  /** Call it while this process has the directory or the port. Returns a function that stops listening. */
+  async listen(accept: (socket: Socket) => void): Promise<() => void> {
+    const prefix = this.#prefix()
+    if (prefix === undefined) return () => undefined
+    for (const { path, instance } of this.#listed())
+      if (instance === this.instance && !(await isListening(path))) attempt(() => rmSync(path))
+    for (const directory of directories()) attempt(() => mkdirSync(directory, { mode: 0o700 }))
+    const servers = directories()
+      .filter(isPrivate)
+      .map(directory => join(directory, `${prefix}${this.instance ?? ''}-${this.#program}`))
+      .filter(path => Buffer.byteLength(path) <= PATH_BYTES_MAX)
+      .map(path => {
+        // The service works without its socket.
+        const server = createServer(socket => accept(socket.unref())).on('error', () => undefined)
+        return attempt(() => server.unref().listen({ path, exclusive: true }))
+      })
+    return () => {
+      for (const server of servers.splice(0)) server?.close()
+    }
+  }
+
+  #listed(): LocalProcess[] {
+    const prefix = this.#prefix()
+    if (prefix === undefined) return []
+    return directories()
+      .filter(isPrivate)
+      .flatMap(directory => namesIn(directory).map(name => join(directory, name)))
+      .filter(path => basename(path).startsWith(prefix))
+      .map(path => {
+        const [, number, program] = basename(path).split('-')
+        return { path, instance: number ? Number(number) : undefined, isSameProgram: program === this.#program }
+      })
+  }
+
+  /** Undefined for a peer that has neither a directory nor a port. */
+  #prefix(): string | undefined {
+    const variables = this.#variables
+    const dataDir = variables.text('VIVARIUM_DATA_DIR') ?? MEMORY
+    if (dataDir === MEMORY && variables.mode === 'lone' && !variables.has('VIVARIUM_CLIENT_PORT')) return undefined
+    const place = dataDir === MEMORY ? MEMORY : attempt(() => realpathSync(dataDir))
+    return place && `${digest([place, ...OF_PLACE.map(name => variables.text(name))], 16)}-`
+  }
+}
+
+export function isListening(path: string): Promise<boolean> {
+  return new Promise(resolve => {
+    const socket = attempt(() => connect(path))
+    if (socket === undefined) return resolve(false)
+    socket.once('connect', () => resolve(socket.destroy().destroyed))
+    // The backlog of a busy process is full.
+    socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'EAGAIN'))
+  })
+}
+
+/** Both, because a service may have a private or read-only /tmp, and a logout may empty /dev/shm. */
+function directories(): string[] {
+  const user = process.getuid?.()
+  const roots = new Set([tmpdir(), ...(process.platform === 'linux' ? ['/dev/shm'] : [])])
+  return user === undefined ? [] : [...roots].map(root => join(root, `vivarium-${user}`))
+}
+
+function isPrivate(directory: string): boolean {
+  const found = attempt(() => lstatSync(directory))
+  return found?.isDirectory() === true && found.uid === process.getuid!() && (found.mode & 0o077) === 0
+}
+
+function digest(parts: readonly unknown[], length: number): string {
+  return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, length)
+}

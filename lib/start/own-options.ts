@@ -1,0 +1,65 @@
+/** The options with which `start` opens its peer: those of the variables, of the program, and of PM2's instances. */
+import { dirname, join } from 'node:path'
+import { formatTcpAddress, parseTcpAddress } from '../../transports/tcp/tcp-address.js'
+import type { PeerOptions } from '../host/options/peer-options.js'
+import { guardLogger } from '../platform/logger.js'
+import { defined } from '../platform/option-checks.js'
+import { whyUnreadable } from '../platform/secret-files.js'
+import type { BackendDependencies } from './backend.js'
+import type { LocalSockets } from './local-sockets.js'
+import { reachableHost } from './own-name.js'
+import { loneOptions, memberOptions } from './peer-variables.js'
+import type { Instances } from './pm2.js'
+import { MEMORY } from './variables.js'
+
+export interface OwnOptions {
+  /** Each call makes a new transport, because `Peer.open` takes one only once. */
+  make(): PeerOptions
+  /** Set for a member under PM2 that has a directory. */
+  readonly instances?: Instances | undefined
+}
+
+/** @throws BAD_OPTIONS */
+export async function ownOptions(
+  dependencies: BackendDependencies,
+  sockets: LocalSockets,
+  isUnderPm2: boolean,
+): Promise<OwnOptions> {
+  const { variables, peer: given = {}, logger, signal, openPeer } = dependencies
+  const common = { ...defined(given), logger, signal }
+  if (variables.mode === 'lone') {
+    const options = loneOptions(variables)
+    variables.throwIfRefused()
+    return { make: () => ({ ...options, ...common }) }
+  }
+  const guarded = guardLogger(logger, {}, () => undefined)
+  const member = memberOptions(variables, undefined, { host: await reachableHost(variables, guarded), isUnderPm2 })
+  const unreadable = member.tcp.secretFile && whyUnreadable(member.tcp.secretFile)
+  if (unreadable) variables.refuse(`VIVARIUM_SECRET_FILE ${unreadable}`)
+  variables.throwIfRefused()
+  const { tcp } = await import('../../transports/tcp/tcp-transport.js')
+  const options = { ...member.peer, ...common, ...(!dependencies.bootstrap && { bootstrap: undefined }) }
+  if (!isUnderPm2 || sockets.instance === undefined) return { make: () => ({ ...options, transport: tcp(member.tcp) }) }
+
+  const { host, port } = parseTcpAddress(member.tcp.advertise!)!
+  const firstPort = port - sockets.instance
+  const addressOf = (instance: number) => formatTcpAddress(host, firstPort + instance)
+  // After `pm2 scale`, none of the instances in `VIVARIUM_JOIN` may be left.
+  const seeds = async () => {
+    const running = (await sockets.running()).flatMap(({ instance }) =>
+      instance === undefined ? [] : addressOf(instance),
+    )
+    return [...new Set([...(options.join as readonly string[]), ...running])]
+  }
+  const dataDir = dirname(options.dataDir!)
+  const open: Instances['open'] = (instance, signal) => {
+    const { clientPort, enforceAuthSchemes, bootstrap, recover, ...shared } = options
+    const transport = tcp({ ...member.tcp, port: firstPort + instance, advertise: addressOf(instance) })
+    const own = { dataDir: join(dataDir, String(instance)), transport, join: seeds, signal }
+    return openPeer({ ...shared, ...own }, () => undefined)
+  }
+  return {
+    make: () => ({ ...options, join: seeds, transport: tcp(member.tcp) }),
+    instances: options.dataDir === MEMORY ? undefined : { dataDir, host, firstPort, open },
+  }
+}
