@@ -5,13 +5,17 @@
  * - A peer casts its vote only when its storage queue is empty (E6).
  * - Every change is announced to all linked members, so the last notification on a live link is always current.
  */
+import { silenceReasons } from '../model/health-causes.js'
 import type { LinkId, OperationNumber, PeerId } from '../model/ids.js'
-import type { LearnerInfo, Notification, PeerMessage, RoleName } from '../model/messages/messages.js'
+import type { LearnerInfo, Notification, PeerMessage, RoleName, VoteRequest } from '../model/messages/messages.js'
 import { ZERO, type Zxid } from '../model/zxid.js'
 import { Candidacy, type CandidacyDependencies } from './candidacy.js'
+import { Campaign, isNewerLog, LeaderSearch, needsLeader } from './election/campaign.js'
 import { type Decision, FastLeaderElection } from './election/fast-leader-election.js'
 import { HeardNotifications } from './election/heard-notifications.js'
-import { isDamaged, type Vote } from './election/vote.js'
+import { LeaderWait } from './election/leader-wait.js'
+import { QuorumCheck } from './election/quorum-check.js'
+import { hasCandidate, isDamaged, type Vote } from './election/vote.js'
 import { type DetectorDependencies, FailureDetector, type WaitingRequests } from './failure-detector.js'
 import type { HandoverCause, PeerPhase } from './peer-status.js'
 import { ProbeTimeout } from './probe-timeout.js'
@@ -31,11 +35,19 @@ interface RolesDependencies extends CandidacyDependencies {
   readonly requests: WaitingRequests
 }
 
+interface Learning {
+  readonly kind: 'learning'
+  readonly learner: Learner
+  readonly detector: FailureDetector
+  readonly wait: LeaderWait
+}
+
 type Role =
   /** `election` is undefined until the storage operations of the previous role have completed. */
-  | { readonly kind: 'looking'; readonly election: FastLeaderElection | undefined }
-  | { readonly kind: 'leading'; readonly leader: Leader }
-  | { readonly kind: 'learning'; readonly learner: Learner; readonly detector: FailureDetector }
+  | { readonly kind: 'looking'; readonly election: FastLeaderElection | undefined; readonly campaign?: Campaign }
+  /** `granted`: the voters that have elected this peer, if it won by a campaign. */
+  | { readonly kind: 'leading'; readonly leader: Leader; readonly check: QuorumCheck; readonly granted?: Set<PeerId> }
+  | Learning
 
 export class Roles {
   readonly candidacy: Candidacy
@@ -51,10 +63,12 @@ export class Roles {
   #round = 0
   /** The role ends because its candidate has found a better one. That does not show that this peer must lead. */
   #wasOutvoted = false
+  /** Undefined from the end of an established role until the next election. */
+  #search: LeaderSearch | undefined
   /** The vote that decided the current role. */
   #vote: Vote | undefined
   readonly #heard: HeardNotifications
-  /** LEARNERINFO of members that elected this peer before it finished its own election. */
+  /** LEARNERINFO that came before this peer finished its own election, or that waits until it is established. */
   readonly #earlyLearners = new Map<PeerId, { link: LinkId; info: LearnerInfo }>()
 
   constructor(deps: RolesDependencies) {
@@ -68,7 +82,7 @@ export class Roles {
       ...deps,
       timeout: new ProbeTimeout(deps.options),
       notifications: () => this.#heard.all(),
-      hasVote: () => !this.candidacy.repairing && !this.candidacy.own.fresh,
+      hasVote: () => this.#counts,
       announce: () => this.announce(),
     }
   }
@@ -81,6 +95,10 @@ export class Roles {
   }
   get #detector(): FailureDetector | undefined {
     return this.#role.kind === 'learning' ? this.#role.detector : undefined
+  }
+  /** This peer suspects its leader, which may be itself. */
+  get #suspects(): boolean {
+    return this.#role.kind === 'leading' ? this.#role.check.suspects : (this.#detector?.suspects ?? false)
   }
   get name(): RoleName {
     if (this.#role.kind === 'leading') return 'leading'
@@ -208,12 +226,17 @@ export class Roles {
 
   onMessage(peer: PeerId, link: LinkId, message: PeerMessage, now: number): void {
     const role = this.#role
-    if (role.kind === 'learning' && link === role.learner.link) role.detector.onLeaderMessage(message, now)
+    if (role.kind === 'learning' && link === role.learner.link) {
+      role.detector.onLeaderMessage(message, now)
+      if (message.kind === 'probeAck') role.wait.onProbeAck()
+    }
     if (message.kind === 'probe') return this.#deps.outbox.send(link, this.health.report(now))
     if (message.kind === 'probeRequest') return this.#detector?.onProbeRequest(message.leader)
     if (message.kind === 'notification') return this.#onNotification(peer, link, message, now)
+    if (message.kind === 'voteRequest') return this.#onVoteRequest(link, message)
+    if (message.kind === 'voteGrant') return role.kind === 'looking' ? role.campaign?.onGrant(peer) : undefined
     if (message.kind === 'learnerInfo') {
-      if (role.kind === 'looking') this.#earlyLearners.set(peer, { link, info: message })
+      if (role.kind === 'looking' || this.#defers(peer)) this.#earlyLearners.set(peer, { link, info: message })
       else if (role.kind === 'leading') this.#join(role.leader, peer, link, message, now)
       // The learner elected this peer from a stale vote. The notification saves it from waiting for its timeout.
       else this.#deps.outbox.send(link, this.#notification())
@@ -258,13 +281,77 @@ export class Roles {
     if (now >= this.#ineligibleUntil) this.#lookAgain()
     const role = this.#role
     if (role.kind === 'leading') {
-      if (this.#hasLostItsVoters(role.leader)) role.leader.stepDown('the voters that elected this peer have left')
+      if (this.#hasLostItsVoters(role.leader, role.granted))
+        role.leader.stepDown('the voters that elected this peer have left')
       role.leader.tick(now)
+      if (role.check.tick(now)) this.announce()
+      if (role.check.suspects && this.#leaderless().length > 0)
+        role.leader.stepDown('it hears no quorum, and a voter needs a leader')
+      this.#admit(role.leader, now)
     } else if (role.kind === 'learning') {
       role.learner.tick(now)
       role.detector.tick(now)
-    } else if (role.election !== undefined) this.#decided(role.election.tick(now), now)
-    else if (this.#deps.outbox.drained) this.#elect(now)
+      this.#reviewLeader(role, now)
+    } else if (role.election !== undefined) {
+      const { election, campaign } = role
+      const decision = election.tick(now)
+      if (decision !== undefined) this.#decided(decision, now)
+      else if (campaign?.tick(now, this.#counts && !this.candidacy.isBootstrapping(now)))
+        this.#decided({ vote: campaign.vote, round: election.round }, now, campaign.granted)
+    } else if (this.#deps.outbox.drained) this.#elect(now)
+  }
+
+  /** Whether this peer's vote counts outside a bootstrap. */
+  get #counts(): boolean {
+    return !this.candidacy.repairing && !this.candidacy.own.fresh
+  }
+
+  /** Leaves a peer that cannot lead, since the other voters may need this peer's vote (L1). */
+  #reviewLeader({ learner, detector, wait }: Learning, now: number): void {
+    const { self } = this.#deps
+    const heard = this.#heard.get(learner.leader)
+    if (heard?.role === 'looking' && wait.hasEnded(now))
+      learner.leaveAfterSnapshot(`peer ${learner.leader} has not won its election`)
+    if (heard?.suspects && this.#quorum.voters.has(self) && this.#leaderless().length > 0)
+      learner.leaveAfterSnapshot(`peer ${learner.leader} hears no quorum, and a voter needs a leader`)
+    // The detector does not count voters that pass on a vote for the silent leader. A bootstrap needs all links anyway.
+    const isSilent = detector.suspects && (wait.hasEndedInSilence(now) || learner.established)
+    if (
+      isSilent &&
+      this.#deps.epochs.current > 0 &&
+      this.#counts &&
+      this.#quorum.isQuorum([self, ...this.#leaderless()])
+    )
+      learner.leave(silenceReasons.suspected)
+  }
+
+  /** The linked voters that need a leader, apart from this peer's leader. */
+  #leaderless(): PeerId[] {
+    return [...this.#quorum.voters].filter(id => id !== this.leaderId && needsLeader(this.#heard.get(id)))
+  }
+
+  #onVoteRequest(link: LinkId, candidate: VoteRequest): void {
+    const { outbox, log, epochs } = this.#deps
+    const isNewer = isNewerLog({ zxid: log.last, epoch: epochs.current }, candidate)
+    if ((this.#role.kind === 'looking' || this.#suspects) && this.#counts && !isNewer)
+      outbox.send(link, { kind: 'voteGrant' })
+  }
+
+  /**
+   * The winner of a campaign is established with the voters that have elected it. Any other may have a newer log, which
+   * would end the discovery, although the quorum shows that its extra entries are not committed.
+   */
+  #defers(peer: PeerId): boolean {
+    const role = this.#role
+    return role.kind === 'leading' && !role.leader.established && role.granted?.has(peer) === false
+  }
+
+  #admit(leader: Leader, now: number): void {
+    for (const [peer, { link, info }] of this.#earlyLearners) {
+      if (this.#defers(peer)) continue
+      this.#earlyLearners.delete(peer)
+      this.#join(leader, peer, link, info, now)
+    }
   }
 
   /** The active configuration has changed. */
@@ -285,15 +372,20 @@ export class Roles {
 
   get nextAt(): number {
     const role = this.#role
-    if (role.kind === 'leading') return role.leader.nextAt
-    if (role.kind === 'learning') return Math.min(role.learner.nextAt, role.detector.nextAt)
-    return Math.min(role.election?.nextAt ?? Number.POSITIVE_INFINITY, this.#ineligibleUntil)
+    const never = Number.POSITIVE_INFINITY
+    if (role.kind === 'leading') return Math.min(role.leader.nextAt, role.check.nextAt)
+    if (role.kind === 'looking')
+      return Math.min(role.election?.nextAt ?? never, role.campaign?.nextAt ?? never, this.#ineligibleUntil)
+    return Math.min(role.learner.nextAt, role.detector.nextAt, role.detector.suspects ? role.wait.nextAt : never)
   }
 
   /** Ends any role. The election begins when the storage queue is empty. */
   look(reason: string): void {
     if (this.#established) this.#handoverPause.leaderEstablished()
     else if (!this.#wasOutvoted) this.#handoverPause.noLeaderEstablished()
+    const role = this.#role
+    if (this.#established) this.#search = undefined
+    else if (role.kind !== 'looking') this.#search?.failed(role.kind === 'leading' && role.granted !== undefined)
     this.#wasOutvoted = false
     this.leader?.end(reason)
     this.learner?.end(reason)
@@ -316,11 +408,15 @@ export class Roles {
       const link = links.linkTo(to)
       if (link !== undefined) outbox.send(link, notification)
     }
+    this.#search ??= new LeaderSearch(options, now)
+    const campaign = this.#campaign(this.#search, now)
     const election = new FastLeaderElection(
       {
         self,
         quorum: quorumOf(members.configured),
         listCommitted: members.isCommitted,
+        search: this.#search,
+        hasCampaign: () => this.#counts && campaign?.replacesElection === true && !this.candidacy.isFirstStart(),
         options,
         repairing: this.candidacy.repairing,
         voterState: this.candidacy,
@@ -337,11 +433,27 @@ export class Roles {
       this.#round + 1,
       now,
     )
-    this.#role = { kind: 'looking', election }
+    this.#role = { kind: 'looking', election, ...(campaign && { campaign }) }
     this.candidacy.reportWait()
     let decision = election.start(now)
     for (const [peer, heard] of this.#heard.all()) decision ??= election.onNotification(peer, heard, now)
     this.#decided(decision, now)
+  }
+
+  /** Undefined if this peer is no candidate. */
+  #campaign(search: LeaderSearch, now: number): Campaign | undefined {
+    const { self, members, checksums } = this.#deps
+    const vote = this.candidacy.ownVote(false)
+    const isCandidate = vote.electorates === undefined ? members.quorum.voters.has(self) : hasCandidate(vote)
+    if (!isCandidate || checksums.diverged) return undefined
+    const deps = { ...this.#deps, heard: this.#heard, quorum: this.#leaderQuorum() }
+    return new Campaign(deps, vote, search, this.standsAside(now))
+  }
+
+  /** After an offline change of a static configuration, a leader also needs a quorum of the former voters. */
+  #leaderQuorum(): Quorum {
+    const { members, epochs } = this.#deps
+    return members.logged === undefined ? jointQuorum(members.quorum, () => epochs.former) : members.quorum
   }
 
   #onNotification(peer: PeerId, link: LinkId, heard: Notification, now: number): void {
@@ -371,7 +483,8 @@ export class Roles {
       const reason = `peer ${heard.leader} leads a later epoch`
       if (role.kind === 'leading') role.leader.stepDown(reason)
       else role.learner.leave(reason)
-    }
+    } else if (this.#detector?.suspects && heard.role === 'leading' && !heard.suspects && peer !== this.leaderId)
+      this.learner?.leave(`its leader is silent, and peer ${peer} leads`)
   }
 
   /** A quorum has promised a later epoch to another leader, so this peer's epoch can commit nothing more. */
@@ -387,7 +500,7 @@ export class Roles {
     return heard.role !== 'looking' || heard.leader !== this.learner?.leader || heard.round > this.#round
   }
 
-  #decided(decision: Decision | undefined, now: number): void {
+  #decided(decision: Decision | undefined, now: number, granted?: Set<PeerId>): void {
     if (decision === undefined) return
     const { self, outbox, events, epochs, log, checksums, options, links, members } = this.#deps
     const firstStart = this.candidacy.isFirstStart()
@@ -417,9 +530,10 @@ export class Roles {
         },
         now,
       )
-      this.#role = { kind: 'leading', leader }
+      const check = new QuorumCheck(leader, this.#deps, this.#search?.backOff ?? 1, now)
+      this.#role = { kind: 'leading', leader, check, ...(granted && { granted }) }
       leader.start()
-      for (const [peer, { link, info }] of [...this.#earlyLearners]) this.#join(leader, peer, link, info, now)
+      this.#admit(leader, now)
     } else {
       const role = this.candidacy.roleUnder(decision.vote.leader)
       const link = links.linkTo(decision.vote.leader)
@@ -442,20 +556,22 @@ export class Roles {
         link,
         now,
       )
-      this.#role = { kind: 'learning', learner, detector: new FailureDetector(this.#detection, learner, now) }
+      const detector = new FailureDetector(this.#detection, learner, now)
+      this.#role = { kind: 'learning', learner, detector, wait: new LeaderWait(options, now) }
       learner.start()
+      this.#earlyLearners.clear()
     }
-    this.#earlyLearners.clear()
     this.announce()
   }
 
   /** True when this unestablished leader has no quorum among its followers and the voters that still back it. */
-  #hasLostItsVoters(leader: Leader): boolean {
+  #hasLostItsVoters(leader: Leader, granted: ReadonlySet<PeerId> | undefined): boolean {
     if (leader.established) return false
     const { self } = this.#deps
-    const coming = [...this.#heard.all()].filter(
-      ([, heard]) =>
-        heard.leader === self && !isDamaged(heard) && (heard.role !== 'looking' || heard.round === this.#round),
+    const coming = [...this.#heard.all()].filter(([peer, heard]) =>
+      granted === undefined
+        ? heard.leader === self && !isDamaged(heard) && (heard.role !== 'looking' || heard.round === this.#round)
+        : granted.has(peer) && (heard.leader === self || needsLeader(heard)),
     )
     const present = [...leader.learners.values()].filter(each => each.votes && !each.fresh)
     return !leader.quorum.isQuorum([self, ...present.map(each => each.peer), ...coming.map(([peer]) => peer)])
@@ -487,7 +603,7 @@ export class Roles {
       round: this.#round,
       ...this.candidacy.own,
       ...(electorates ? { electorates } : lists && { lists }),
-      ...(this.#detector?.suspects && { suspects: true }),
+      ...(this.#suspects && { suspects: true }),
     }
   }
 }

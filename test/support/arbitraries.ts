@@ -228,6 +228,8 @@ export const peerMessages: ByKind<PeerMessage> = {
     elapsedMs: uint32,
     sessions: fc.array(sessionId, { maxLength: 5 }),
   }),
+  voteRequest: fc.record({ kind: kind('voteRequest'), zxid, epoch: uint32 }),
+  voteGrant: fc.record({ kind: kind('voteGrant') }),
   leaderInfo: fc.record({ kind: kind('leaderInfo'), epoch: uint32 }),
   ackEpoch: fc.record(
     {

@@ -2,7 +2,8 @@
  * One leader election. Voters exchange votes in rounds and converge on the candidate with the most up-to-date log.
  * - The round never decreases. Votes of a lower round are never adopted, and a higher round clears the tally (E2).
  * - A voter's initial vote describes its durable state (E6).
- * - A voter decides only for a candidate that a quorum backs and that it has heard from directly (E3, E4).
+ * - A voter decides only for a candidate that it has heard from directly, and that a quorum backs (E3, E4). Once the
+ *   election has stalled, the word of a leader is enough: in a partial partition this peer may hear no other voter.
  * - The candidate's configuration defines that quorum (vote.ts).
  * - A damaged voter only listens (E7). So does a voter that has never synced with a leader, except at bootstrap (Z29).
  * ZooKeeper: FastLeaderElection.lookForLeader.
@@ -14,6 +15,7 @@ import type { Notification } from '../../model/messages/messages.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import { isQuorumInEach } from '../quorum/list-change.js'
 import type { Quorum } from '../quorum/quorum.js'
+import { LeaderSearch } from './campaign.js'
 import type { DiskState } from './first-start.js'
 import { BallotBox, hasCandidate, isBetter, sameVote, type Vote, VotingRules, voteOf } from './vote.js'
 
@@ -59,6 +61,10 @@ export class FastLeaderElection {
   readonly #withdrawn = new Set<PeerId>()
   readonly #unsynced = new Set<PeerId>()
   readonly #resend: ResendTimer
+  readonly #isRetry: boolean
+  readonly #hasCampaign: () => boolean
+  /** Undefined once the election has stalled. */
+  #stallsAt: number | undefined
   #round: number
   #vote: Vote
   /** When the wait for a better vote ends. Undefined while no quorum backs the current vote. */
@@ -76,6 +82,9 @@ export class FastLeaderElection {
       lists?: () => FormerVoterSets | undefined
       /** A configuration is committed, so a candidate whose log has none cannot win. */
       listCommitted?: boolean
+      search?: LeaderSearch
+      /** Whether this peer can win by a campaign whenever it could by this election. */
+      hasCampaign?: () => boolean
     },
     ownVote: Vote,
     round: number,
@@ -88,6 +97,10 @@ export class FastLeaderElection {
     this.#repairing = parameters.repairing ?? false
     this.#voterState = parameters.voterState ?? ALWAYS_COUNTS
     this.#lists = parameters.lists ?? NO_LISTS
+    const { hasFailed, stallsAt } = parameters.search ?? new LeaderSearch(parameters.options, now)
+    this.#isRetry = hasFailed
+    this.#hasCampaign = parameters.hasCampaign ?? (() => false)
+    this.#stallsAt = now < stallsAt ? stallsAt : undefined
     this.#ownVote = ownVote
     this.#vote = ownVote
     this.#round = round
@@ -155,6 +168,7 @@ export class FastLeaderElection {
   }
 
   tick(now: number): Decision | undefined {
+    if (this.#stallsAt !== undefined && now >= this.#stallsAt) this.#stallsAt = undefined
     if (this.#resend.ended(now)) {
       if (this.#candidateIsAbsent()) this.#nextRound()
       this.#announce()
@@ -183,7 +197,7 @@ export class FastLeaderElection {
   }
 
   get nextAt(): number {
-    return Math.min(this.#resend.endsAt, this.#finalizeAt ?? Number.POSITIVE_INFINITY)
+    return Math.min(this.#resend.endsAt, ...[this.#finalizeAt, this.#stallsAt].filter(at => at !== undefined))
   }
 
   #onLooking(from: PeerId, heard: Notification, now: number): Decision | undefined {
@@ -219,14 +233,26 @@ export class FastLeaderElection {
     // With this peer the leader may have a quorum again, although its other followers are silent or out of reach.
     if (!this.#repairing && !this.#voterState.own.fresh && heard.epoch >= this.#ownVote.epoch) backers.push(this.#self)
     const announced = this.#established.get(heard.leader)
-    const leads = heard.leader !== this.#self && announced?.role === 'leading' && this.#rules.canWin(announced)
-    if (leads && this.#rules.quorumFor(announced).isQuorum(backers)) {
-      // Leader and epoch identify an established ensemble. Its round may be older, and ours never decreases (E2).
-      this.#round = Math.max(this.#round, heard.round)
-      this.#vote = voteOf(heard)
-      return { vote: this.#vote, round: this.#round }
-    }
-    return this.#decide(now)
+    const leads = heard.leader !== this.#self && announced !== undefined && this.#leads(announced)
+    return leads && this.#rules.quorumFor(announced).isQuorum(backers) ? this.#follow(heard) : this.#decide(now)
+  }
+
+  /** A leader that suspects itself hears no quorum (quorum-check.ts). */
+  #leads(announced: Notification): boolean {
+    return announced.role === 'leading' && !announced.suspects && this.#rules.canWin(announced)
+  }
+
+  /** Leader and epoch identify an established ensemble. Its round may be older, and ours never decreases (E2). */
+  #follow(heard: Notification): Decision {
+    this.#round = Math.max(this.#round, heard.round)
+    this.#vote = voteOf(heard)
+    return { vote: this.#vote, round: this.#round }
+  }
+
+  /** The best linked peer that leads. One of an earlier epoch than this peer's has been replaced. */
+  #bestLeader(): Notification | undefined {
+    const leaders = this.#established.agreeing(each => this.#leads(each) && each.epoch >= this.#ownVote.epoch)
+    return leaders.map(peer => this.#established.get(peer)!).sort((a, b) => (isBetter(a, b) ? -1 : 1))[0]
   }
 
   /**
@@ -247,17 +273,34 @@ export class FastLeaderElection {
   #decide(now: number): Decision | undefined {
     this.#preferOwnVote()
     if (this.#voterState.isBootstrapping?.(now)) return undefined
+    const leader = this.#stallsAt === undefined ? this.#bestLeader() : undefined
+    if (leader !== undefined) return this.#follow(leader)
     const backers = this.#backers()
     const quorum = this.#rules.quorumFor(this.#vote)
     const heard = this.#ballots.agreeing(() => true).map(peer => this.#ballots.get(peer)?.lists)
     const former = this.#rules.formerFor(this.#vote, [this.#lists(), ...heard])
-    if (!quorum.isQuorum(backers) || !isQuorumInEach(former, backers) || !this.#candidateHeard()) {
+    if (
+      !quorum.isQuorum(backers) ||
+      !isQuorumInEach(former, backers) ||
+      !this.#candidateHeard() ||
+      this.#distrustsVotes()
+    ) {
       this.#finalizeAt = undefined
       return undefined
     }
     this.#finalizeAt ??= now + this.#options.finalizeWaitMs
     if (now < this.#finalizeAt && !this.#allLinkedAgree(quorum, backers)) return undefined
     return { vote: this.#vote, round: this.#round }
+  }
+
+  /**
+   * After a failed role, a stalled election does not decide. Another candidate may not hear the quorum that this peer
+   * hears, so it has to lead first. This peer's own voters may have moved on, or may not hear it.
+   */
+  #distrustsVotes(): boolean {
+    if (!this.#isRetry || this.#stallsAt !== undefined) return false
+    const { leader } = this.#vote
+    return leader === this.#self ? this.#hasCampaign() : this.#established.get(leader)?.role !== 'leading'
   }
 
   #backers(): PeerId[] {

@@ -147,7 +147,11 @@ export class LeaderDiscovery {
       if (!this.#isQuorum(() => true)) return
       this.#round = this.#liveness.ping(now)
     }
-    this.#done = this.#isQuorum(each => each.promisedBefore! <= this.#round! && each.pong >= this.#round!)
+    // A voter of that round may have fallen silent. Those that promised later then count with a later heartbeat (L1).
+    const later = [...this.#leadership.learners.values()].map(each => each.promisedBefore ?? 0)
+    this.#done = [this.#round!, ...later.filter(ping => ping > this.#round!)].some(ping =>
+      this.#isQuorum(each => each.promisedBefore! <= ping && each.pong >= ping),
+    )
   }
 
   /** Whether this peer and the promising learners that pass `which` form a quorum. */

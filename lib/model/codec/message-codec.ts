@@ -413,6 +413,21 @@ const messages = new UnionCodec<PeerMessage>({
       sessions: readSessions(reader),
     }),
   },
+  voteRequest: {
+    type: 30,
+    items: 3,
+    write(writer, message) {
+      writeZxid(writer, message.zxid)
+      writer.uint(message.epoch)
+    },
+    read: reader => ({ kind: 'voteRequest', zxid: readZxid(reader), epoch: reader.uint() }),
+  },
+  voteGrant: {
+    type: 31,
+    items: 0,
+    write() {},
+    read: () => ({ kind: 'voteGrant' }),
+  },
 })
 
 function systemItems({ system }: StateDigest): number {

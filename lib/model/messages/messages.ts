@@ -40,8 +40,19 @@ export interface Notification {
   readonly lists?: FormerVoterSets
   /** Replaces `lists` under a dynamic configuration: see `Vote`. A leader sends the voter sets now in force. */
   readonly electorates?: readonly VoterSet[]
-  /** A learner's leader has not answered its probe in time. The learner still follows it. */
+  /** A learner's leader has not answered its probe in time, or a leader hears no quorum. Both keep their roles. */
   readonly suspects?: true
+}
+
+/** candidate → voter: the election has stalled. My log ends here, in this current epoch. Do you vote for me? */
+export interface VoteRequest {
+  readonly kind: 'voteRequest'
+  readonly zxid: Zxid
+  readonly epoch: number
+}
+/** voter → candidate: I need a leader, and my log is not newer than yours. A refusal is not sent. */
+export interface VoteGrant {
+  readonly kind: 'voteGrant'
 }
 
 /** learner → leader: I follow (or observe) you. ZooKeeper's FOLLOWERINFO / OBSERVERINFO. */
@@ -258,6 +269,8 @@ export type PeerMessage =
   | Probe
   | ProbeAck
   | ProbeRequest
+  | VoteRequest
+  | VoteGrant
   | Diverged
   | ForwardedRequest
   | Refused

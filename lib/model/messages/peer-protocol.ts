@@ -20,6 +20,9 @@ export const PROBES_SINCE = 6
 /** The first version whose leaders relay the touches of sessions to the voters. */
 export const SESSION_AGES_SINCE = 7
 
+/** The first version whose voters answer requests for their votes. */
+export const CAMPAIGNS_SINCE = 7
+
 /** The version for each kind. It is a function where the value's fields decide. */
 type Since<U extends { readonly kind: string }> = {
   readonly [K in U['kind']]: number | ((value: Extract<U, { readonly kind: K }>) => number)
@@ -91,6 +94,8 @@ export const messageVersions = {
   probeRequest: { since: PROBES_SINCE },
   sessionAges: { since: SESSION_AGES_SINCE },
   sessionsTouched: { since: SESSION_AGES_SINCE },
+  voteRequest: { since: CAMPAIGNS_SINCE },
+  voteGrant: { since: CAMPAIGNS_SINCE },
 } as const
 
 /** Leaders of this version and later accept the writes of local sessions, which only the client's own peer knows. */

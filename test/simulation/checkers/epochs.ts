@@ -27,6 +27,8 @@ export class EpochChecker implements WorldObserver, LedgerListener {
    * for its whole round.
    */
   readonly #heard = new Map<PeerId, Map<string, PeerId>>()
+  /** For each peer, the voters that have granted it their votes since it last led. */
+  readonly #granted = new Map<PeerId, Set<PeerId>>()
   /**
    * Peers that were ineligible at some time since their election began. A vote is valid for its round, even if the
    * peer has become eligible since.
@@ -70,6 +72,7 @@ export class EpochChecker implements WorldObserver, LedgerListener {
     this.#rounds.delete(peer.id)
     this.#ineligible.delete(peer.id)
     this.#heard.set(peer.id, new Map())
+    this.#granted.set(peer.id, new Set())
   }
 
   stepped(peer: SimulatedPeer, input: Input, _now: Now, effects: readonly Effect[]): void {
@@ -87,9 +90,12 @@ export class EpochChecker implements WorldObserver, LedgerListener {
       const counts = role !== 'repairing' && role !== 'observing'
       if (counts) this.#heard.get(peer.id)!.set(`${this.#links.get(input.link)} ${round}`, leader)
     }
+    if (input.kind === 'message' && input.message.kind === 'voteGrant')
+      this.#granted.get(peer.id)!.add(this.#links.get(input.link)!)
     for (const effect of effects)
       if (effect.kind === 'send' && effect.message.kind === 'notification' && effect.message.role === 'leading')
         this.#elected(peer, effect.message.round)
+    if (former.role === 'looking' && status.role !== 'looking') this.#granted.get(peer.id)!.clear()
     const reported = this.#reported.get(peer.id)!
     if (input.kind === 'message' && input.message.kind === 'learnerInfo' && input.message.role === 'participant')
       reported.set(this.#links.get(input.link)!, input.message.acceptedEpoch)
@@ -100,13 +106,13 @@ export class EpochChecker implements WorldObserver, LedgerListener {
     }
   }
 
-  /** E4: a quorum has voted for the leader, itself included. */
+  /** E4: a quorum has voted for the leader, itself included: in one round, or in its campaign. */
   #elected(peer: SimulatedPeer, round: number): void {
     if (this.#ledger.record(peer.id).former.role === 'leading') return
     const list = this.#ledger.listOf(peer.id)
     const heard = this.#heard.get(peer.id)!
     const backers = votersIn(list).filter(id => id === peer.id || heard.get(`${id} ${round}`) === peer.id)
-    if (!isQuorumOf(list, backers))
+    if (!isQuorumOf(list, backers) && !isQuorumOf(list, [peer.id, ...this.#granted.get(peer.id)!]))
       throw new Violation('E4', `peer ${peer.id} leads with the votes of ${backers.join(', ')}`)
   }
 

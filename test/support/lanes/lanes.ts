@@ -12,6 +12,7 @@ export const lanes = {
   long: [
     'integration/channels/real-time',
     'simulation/outages/full-size',
+    'simulation/partitions/full-size',
     'release/upgrade/fleet-upgrade',
     'release/upgrade/secrets',
     'integration/process/many-cycles',

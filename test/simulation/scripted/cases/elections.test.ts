@@ -4,12 +4,15 @@ import { withWrites } from '../openings.js'
 import { plays } from '../played.js'
 import { Script } from '../script.js'
 
+/** A peer joins a leader on its word alone once the election has stalled. These scripts end before that. */
+const protocol = { finalizeWaitMs: 500 }
+
 describe('an election', () => {
   plays(
     'ZOOKEEPER-1732, ZOOKEEPER-1818: a restarted peer joins members whose rounds differ',
     () => {
       // An observer needs the word of both. A voter would be a quorum with the leader alone.
-      const script = Script.begin(3, { observers: 1 })
+      const script = Script.begin(3, { observers: 1, protocol })
       for (let times = 0; times < 3; times++) {
         script.reset(3, 1)
         script.until('1 looks', () => script.status(1).role === 'looking')
@@ -23,6 +26,7 @@ describe('an election', () => {
       )
       const [a, b] = [1, 3].map(id => script.recording.receives(4, id, 'notification', since)[0]!.message)
       script.reached('their rounds differ', a!.round !== b!.round && a!.role === 'following' && b!.role === 'leading')
+      script.demand('L1', '4 observes without waiting for the election to stall', script.status(4).role === 'observing')
       const { notificationMaxMs } = script.world.protocol
       script.soon('L1', '4 joins', () => script.status(4).serving, notificationMaxMs)
       script.comeBack(2)
@@ -35,7 +39,7 @@ describe('an election', () => {
   plays(
     'a leader that still applies its history is found by looking peers, and survives the loss of a link',
     () => {
-      const script = Script.begin(3, { observers: 1 })
+      const script = Script.begin(3, { observers: 1, protocol })
       script.writes(script.client(3), 600)
       script.allHaveAll()
       script.crash(1, 2, 3, 4)

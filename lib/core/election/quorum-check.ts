@@ -1,0 +1,70 @@
+/**
+ * A leader's check that it still hears a quorum. Without one it suspects itself, long before `syncLimitTicks`. In a
+ * partial partition, the other voters may need its vote or those of its last followers (L1). Raft: CheckQuorum.
+ * - The suspicion ends nothing by itself. The leader and its followers give up only for a voter that needs a leader.
+ * - The silence must show twice, `probeTimeoutMs` apart. So a leader that was paused first reads its links.
+ */
+import type { PeerId } from '../../model/ids.js'
+import type { LinkTable } from '../link-table.js'
+import type { ProtocolOptions } from '../protocol-options.js'
+import type { Leadership } from '../zab/leadership.js'
+import type { LearnerProgress } from '../zab/learner-progress.js'
+import { stalledAfterMs } from './campaign.js'
+
+/** A busy leader checks this often in a tick. An idle one checks with each heartbeat. */
+const CHECKS_PER_TICK = 8
+
+export class QuorumCheck {
+  suspects = false
+  readonly #leadership: Leadership
+  readonly #links: LinkTable
+  readonly #options: ProtocolOptions
+  readonly #silentMsMax: number
+  readonly #backOff: number
+  /** The last state of each voter. It outlives the link, so that a voter has time to connect again. */
+  readonly #voters = new Map<PeerId, LearnerProgress>()
+  #checkAt: number
+  #confirmAt: number | undefined
+
+  /** @param backOff multiplies the silence allowed until this leader is established. Answers may wait behind a snapshot. */
+  constructor(
+    leadership: Leadership,
+    deps: { links: LinkTable; options: ProtocolOptions },
+    backOff: number,
+    now: number,
+  ) {
+    const { tickMs, probeTimeoutMs } = deps.options
+    this.#leadership = leadership
+    this.#links = deps.links
+    this.#options = deps.options
+    // Longer than the time between two heartbeats, and than the wait of a voter that hears only this leader.
+    this.#silentMsMax = Math.max(0.75 * tickMs, 2 * stalledAfterMs(deps.options))
+    this.#backOff = backOff
+    this.#checkAt = probeTimeoutMs === 0 ? Number.POSITIVE_INFINITY : now + backOff * this.#silentMsMax
+  }
+
+  get nextAt(): number {
+    return this.suspects ? Number.POSITIVE_INFINITY : (this.#confirmAt ?? Number.POSITIVE_INFINITY)
+  }
+
+  /** Called at the end of every step. Returns true if `suspects` has changed. */
+  tick(now: number): boolean {
+    if (this.#confirmAt === undefined && now < this.#checkAt) return false
+    const { tickMs, probeTimeoutMs } = this.#options
+    const before = this.suspects
+    this.#checkAt = now + tickMs / CHECKS_PER_TICK
+    if (this.#links.paused || this.#hearsQuorum(now)) this.#confirmAt = undefined
+    else if (!before && (this.#confirmAt === undefined || now > this.#confirmAt + probeTimeoutMs))
+      this.#confirmAt = now + probeTimeoutMs
+    this.suspects = this.#confirmAt !== undefined && now >= this.#confirmAt
+    return this.suspects !== before
+  }
+
+  #hearsQuorum(now: number): boolean {
+    const { self, quorum, learners, established } = this.#leadership
+    for (const id of quorum.voters) if (learners.has(id)) this.#voters.set(id, learners.get(id)!)
+    const since = now - this.#silentMsMax * (established ? 1 : this.#backOff)
+    const heard = [...this.#voters.values()].filter(each => each.votes && !each.fresh && each.heardAt >= since)
+    return quorum.isQuorum([self, ...heard.map(each => each.peer)])
+  }
+}

@@ -1,0 +1,7 @@
+/** All 8 graphs of three voters and all 1,024 of five, in every setting. */
+import { sweeps } from './sweeps.js'
+
+describe('partial partitions that last, at full size', function () {
+  this.timeout(600_000)
+  sweeps(true)
+})
