@@ -26,6 +26,7 @@ import {
   healthPaths,
 } from '../../../lib/monitoring/index.js'
 import { Peer } from '../../../lib/peer.js'
+import { silentLogger } from '../../../lib/platform/logger.js'
 import { untilShutdown } from '../../../lib/recipes/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { eventually } from '../../faults/breakdowns/eventually.js'
@@ -153,10 +154,11 @@ describe('healthHandler', function () {
         VIVARIUM_SECRET: 'only for this small test',
         VIVARIUM_PEER_PORT: String(port),
         VIVARIUM_DATA_DIR: join(folder, String(port)),
-        VIVARIUM_LOG_LEVEL: 'error',
       })
       const members = await Promise.all(
-        ports.map(port => start({ wait: true, env: member(port), peer: { closeTimeoutMs: 500 } })),
+        ports.map(port =>
+          start({ wait: true, env: member(port), logger: silentLogger, peer: { closeTimeoutMs: 500 } }),
+        ),
       )
       const zk = members[0]!
       try {
