@@ -1,10 +1,12 @@
 /** Autopilot and graceful leaves, scripted on virtual time with the default timeouts. */
 import { expect } from 'chai'
+import { rules } from '../../../lib/host/members/rules.js'
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import type { Peer } from '../../../lib/index.js'
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { at, Machines } from '../join/machines.js'
+import { replaceMethod } from '../mutants/mutant.js'
 
 const range = (first: number, last: number) => Array.from({ length: last - first + 1 }, (_, index) => first + index)
 
@@ -88,22 +90,28 @@ describe('a fleet with autopilot', function () {
     expect(fleet.voters).to.have.members(fleet.world.running.map(({ id }) => id))
   })
 
-  for (const [address, withinMs] of [
-    ['refuses connections', 1000],
-    ['falls silent', 3000],
-  ] as const)
-    it(`P15: gives standbys the votes of members in memory that are killed in turn, if each address ${address}`, async () => {
-      const fleet = await Piloted.of(6, { dataDir: ':memory:' })
-      for (const killed of [fleet.leader.id, ...fleet.followers]) {
-        fleet.crash(killed)
-        if (address === 'falls silent') {
-          await fleet.until('its links close', () => fleet.world.running.every(each => !isLinked(each, killed)))
-          fleet.isolate(killed)
-        }
-        await fleet.pass(withinMs)
-        expect(fleet.voters).to.have.length(3).and.not.include(killed)
+  async function survivesKills(addresses: 'refuse' | 'fall silent', withinMs: number): Promise<void> {
+    const fleet = await Piloted.of(6, { dataDir: ':memory:' })
+    for (const killed of [fleet.leader.id, ...fleet.followers]) {
+      fleet.crash(killed)
+      if (addresses === 'fall silent') {
+        await fleet.until('its links close', () => fleet.world.running.every(each => !isLinked(each, killed)))
+        fleet.isolate(killed)
       }
-    })
+      await fleet.pass(withinMs)
+      expect(fleet.voters).to.have.length(3).and.not.include(killed)
+    }
+  }
+
+  it('P15: replaces killed voters in memory whose addresses refuse', () => survivesKills('refuse', 1000))
+
+  it('P15: replaces killed voters in memory whose addresses fall silent', () => survivesKills('fall silent', 3000))
+
+  it('kills the mutant: a voter in memory waits for replaceAfterMs', async () => {
+    const index = rules.findIndex(({ name }) => name === 'succeedEnded')
+    const undo = replaceMethod(rules as (typeof rules)[number][], index, () => () => undefined)
+    expect(await survivesKills('refuse', 1000).catch(String).finally(undo)).to.match(/^AssertionError.*not include/)
+  })
 
   it('leaves its vote to a member in memory that is only cut off', async () => {
     const fleet = await Piloted.of(4, { dataDir: ':memory:' })
