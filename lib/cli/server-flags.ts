@@ -89,7 +89,7 @@ export class FlagsAndVariables extends Variables {
     return this.#flags.has(name) ? String(this.#flags.get(name)) : super.text(name, check)
   }
 
-  /** `--auth` also replaces VIVARIUM_AUTH_FILE, and `--auth-file` VIVARIUM_AUTH. Where both count, their lines add up. */
+  /** Either flag of a secret replaces both of its variables. The lines of a value and of a file add up. */
   override secrets(name: SecretName): string[] {
     const source = this.sourceOf(name)
     const lines = source.startsWith('--') ? this.#ofFlags(name) : this.#ofVariables(name)
