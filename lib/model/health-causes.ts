@@ -107,8 +107,12 @@ export interface Health extends StopSafety {
   readonly reasons: readonly string[]
   /** The same for programs: one cause for each reason, in the same order. */
   readonly causes: readonly HealthCause[]
-  /** Whether this member can stop now without costing the quorum. It is about one member at a time. */
-  readonly safeToStop: boolean
+  /**
+   * A boolean: whether this member can stop now without costing the quorum. It is about one member at a time.
+   * A peer always reports it. A `Health` of your own may leave it out, and `/stopz` then answers 503.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: programs of 0.2 leave it out, and programs of 0.3 read it as a boolean
+  readonly safeToStop?: any
 }
 
 /** A cause that keeps the peer from serving. */
@@ -128,8 +132,8 @@ export function healthOf(causes: readonly HealthCause[], stop: StopSafety = {}):
 
 /** The same health with one more cause. A blocking one turns the former blocking cause into a warning. */
 export function withCause({ ok, reasons, causes, safeToStop, ...stop }: Health, cause: HealthCause): Health {
-  if (!cause.blocking) return healthOf([...causes, cause], stop)
-  return healthOf([cause, ...causes.map(each => ({ ...each, blocking: false }))], stop)
+  const all = cause.blocking ? [cause, ...causes.map(each => ({ ...each, blocking: false }))] : [...causes, cause]
+  return { ...healthOf(all, stop), safeToStop }
 }
 
 /** Whether all members can have this cause while each is sound. One that is cut off cannot tell. */

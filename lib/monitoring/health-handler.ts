@@ -35,7 +35,7 @@ export function probe(path: Exclude<HealthPath, '/readyz'>, { health, isOpen }: 
     case '/startupz':
       return { ...health, ok: isOpen && !hasFailed(health) }
     case '/stopz':
-      return { ...health, ok: health.safeToStop }
+      return { ...health, ok: health.safeToStop === true }
   }
 }
 

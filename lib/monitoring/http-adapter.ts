@@ -3,8 +3,17 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 
 /** A response of node:http or express, or a reply of fastify. */
 export type HttpResponse =
-  | { readonly headersSent?: boolean; writeHead(status: number, headers: Record<string, string>): unknown }
-  | { readonly raw?: { readonly headersSent: boolean }; code(status: number): unknown }
+  | {
+      readonly headersSent?: boolean
+      writeHead(status: number, headers: Record<string, string>): unknown
+      end?(body: string): unknown
+    }
+  | {
+      readonly raw?: { readonly headersSent: boolean }
+      code(status: number): unknown
+      headers?(headers: Record<string, string>): unknown
+      send?(body: string): unknown
+    }
 
 interface FastifyReply {
   code(status: number): FastifyReply | undefined

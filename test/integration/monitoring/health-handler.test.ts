@@ -100,6 +100,14 @@ describe('healthHandler', function () {
     expect((await Promise.all(answers)).flat()).to.deep.equal([200, 200, 503, 200, 503, 200])
   })
 
+  it('takes a health without safeToStop, as programs of 0.2 report it, and never calls that safe', async () => {
+    const source = { health: () => ({ ok: true, reasons: [], causes: [] }) }
+    const { ask, statuses } = await listening(healthHandler(source, { ready: () => false }))
+    expect(await statuses(healthPaths)).to.deep.equal([200, 503, 200, 503])
+    expect(await (await ask('/stopz')).json()).to.deep.equal({ ok: false, reasons: [], causes: [] })
+    expect(await (await ask('/readyz')).json()).not.to.have.property('safeToStop')
+  })
+
   it('lets /readyz wait once for a settled quorum, with readyWhenSafeToStop', async () => {
     const unsettled = healthOf([], { whyNotSafeToStop: 'needed', settling: 'it lacks voter 3' })
     let health = lonely.health()
