@@ -19,6 +19,7 @@ import type { StartedClient } from './start/started-client.js'
  * - Nothing set: a lone peer, in memory. With `VIVARIUM_DATA_DIR` it keeps its data.
  * - `VIVARIUM_JOIN`, `VIVARIUM_SECRET_FILE` and `VIVARIUM_DATA_DIR`: a member, with autopilot.
  * - `VIVARIUM_CONNECT`: a client of a remote ensemble.
+ * - The variables of another program that runs on this machine: a client of its peer, as for a migration.
  *
  * The client has the codec `json`, and renews its session. The ensemble gets one second to answer. Then the call
  * resolves without it: settings have their last or default values, calls wait, and `health()` says why.

@@ -7,6 +7,7 @@ import { type PeerOptions, resolvePeerOptions } from '../host/options/peer-optio
 import { clientAccess, type OpenedPeer } from '../host/peer.js'
 import { ZooKeeperError } from '../model/errors.js'
 import { blockingCause, type Health, type HealthCause, healthOf, withCause } from '../model/health-causes.js'
+import { systemClock } from '../platform/clock.js'
 import { guardLogger, type Logger } from '../platform/logger.js'
 import { onAbort } from '../platform/waits.js'
 import type { ClientPort } from '../zookeeper/server/client-port.js'
@@ -20,6 +21,8 @@ import { type Instances, keepQuorum, type Pm2, pm2Of, takeOver } from './pm2.js'
 
 /** Without a quorum the session cannot be closed. The peer then closes after this time. */
 const SESSION_CLOSE_MS = 3000
+/** How long a reload delays `start`. Fastify gives a plugin 10 s. */
+const RELOAD_WAIT_MS = 8000
 
 interface OwnPeerDependencies extends BackendDependencies {
   readonly guarded: Logger
@@ -81,10 +84,11 @@ class OwnPeer implements Backend {
    * Never rejects: a failure is reported as the end, whenever it comes.
    *
    * In a reload it resolves when the former process has ended, so that the other instances take the requests until
-   * then. The successor of the only instance must listen earlier, and its calls wait.
+   * then. It resolves earlier for the only instance, and after `RELOAD_WAIT_MS`. Then calls wait.
    */
   async open(make: () => PeerOptions, replacesTheOnly: boolean): Promise<void> {
     const { openPeer, ended, pm2, variables, signal, guarded } = this.#dependencies
+    let cancelLimit: (() => void) | undefined
     await new Promise<void>(resolve => {
       const open = () =>
         openPeer(make(), cause => {
@@ -97,6 +101,7 @@ class OwnPeer implements Backend {
         guarded[pm2!.isRestart ? 'info' : 'warn'](this.#waitsFor.message)
         this.isTakingOver = replacesTheOnly
         if (replacesTheOnly) resolve()
+        else if (pm2!.isRestart) cancelLimit = systemClock().schedule(RELOAD_WAIT_MS, resolve)
       }
       const refused = (error: ZooKeeperError): void => {
         ended(error)
@@ -107,6 +112,7 @@ class OwnPeer implements Backend {
       const opening = mayWait ? takeOver(open, pm2.takeoverMs, signal, waiting) : open()
       this.#opening = opening.then(peer => this.#opened(peer), refused).then(resolve)
     })
+    cancelLimit?.()
     await this.#listening
   }
 

@@ -9,7 +9,7 @@ import { homedir } from 'node:os'
 import { nearest } from '../platform/nearest.js'
 import { type Check, must, throwIfAny } from '../platform/option-checks.js'
 import { readSecretText } from '../platform/secret-files.js'
-import { hasContent } from './files.js'
+import { hasContent, smallFile } from './files.js'
 
 const PREFIX = 'VIVARIUM_'
 export const MEMORY = ':memory:'
@@ -73,6 +73,8 @@ const SECRETS: readonly string[] = [
 ]
 /** Members compare these values, and data directories store them. */
 const VERBATIM = [...SECRETS, 'VIVARIUM_ENSEMBLE', 'VIVARIUM_ZONE']
+/** Secrets that have a form, which a pair of quotes does not have. */
+const NEVER_EMPTY = ['VIVARIUM_SECRET', 'VIVARIUM_SASL', 'VIVARIUM_AUTH']
 const PATH = /_(?:FILE|DIR|CA|CERT|TLS_KEY|PFX|HISTORY)$/
 
 /** `${NAME}`, `$(NAME)`, `{{ name }}`, or `$NAME` or `%NAME%` as a whole part of the value. */
@@ -240,6 +242,7 @@ export class Variables {
       this.warnings.push(`the variable ${shown} is unknown, and has no effect${advice}`)
       return
     }
+    if (NEVER_EMPTY.includes(name) && unquoted(text) === '') return
     const value = VERBATIM.includes(name) ? text : PATH.test(name) ? this.#path(name, text.trim()) : unquoted(text)
     if (value !== '') this.#values.set(name, value)
     if (VERBATIM.includes(name) && unquoted(text) !== text.trim())
@@ -248,6 +251,9 @@ export class Variables {
       const risk = SECRETS.includes(name) ? ', so it is easy to guess' : ''
       this.warnings.push(`${name} has a placeholder that was not expanded. That text counts as its value${risk}`)
     }
+    const isSecretFile = NEVER_EMPTY.some(secret => name === `${secret}_FILE`)
+    if (isSecretFile && UNEXPANDED.test(smallFile(value)?.toString() ?? ''))
+      this.warnings.push(`${name} names a file with a placeholder that was not expanded, so it is easy to guess`)
   }
 
   /** As a shell would read it, unless the path has content as it stands. */
@@ -258,8 +264,8 @@ export class Variables {
       this.warnings.push(`${name} stays in use as it stands, below the working directory, because it has data there`)
       return given
     }
-    if (meant !== MEMORY && /^["'`~]|["'`;]$|\s#|^:memory|^memory:?$/i.test(meant))
-      this.warnings.push(`${name} is taken as a path, with any quotes, "~", ":" and comment in it`)
+    if (meant !== MEMORY && /^["'`~]|["'`;]$|\s#|^:memory|^(?:memory:?|undefined|null)$/i.test(meant))
+      this.warnings.push(`${name} does not look like a path, and is taken as one. Check its quotes, "~" and comment`)
     return meant
   }
 

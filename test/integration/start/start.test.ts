@@ -195,6 +195,14 @@ describe('start', () => {
       await zk.close()
     })
 
+    it('warns of a secret file whose placeholder was not expanded', async () => {
+      const logger = new Heard()
+      await started({ VIVARIUM_SASL_FILE: file('operator', 'ada:{{ hidden }}\n') }, { logger })
+      expect(logger.lines.join())
+        .to.include('VIVARIUM_SASL_FILE names a file with a placeholder')
+        .and.not.include('hidden')
+    })
+
     it('refuses a secret file that is missing, empty or too large', async () => {
       const files = [
         [join(folder, 'missing'), 'a file that cannot be read (ENOENT)'],

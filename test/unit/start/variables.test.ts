@@ -65,7 +65,8 @@ describe('the variables of start', () => {
       expect(member({ ...written, VIVARIUM_SECRET: `${SECRET}\r` }), form).to.deep.equal(member(env))
     }
     expect(new Variables({ VIVARIUM_SASL: '\ufeffada:a\r' }).login()).to.deep.equal({ username: 'ada', password: 'a' })
-    expect(new Variables({ VIVARIUM_JOIN: '""' }).mode).to.equal('lone')
+    const empty = new Variables({ VIVARIUM_JOIN: '""', VIVARIUM_SECRET: "''" })
+    expect([empty.mode, empty.has('VIVARIUM_SECRET')]).to.deep.equal(['lone', false])
   })
 
   it('name the directory that a shell would name', () => {
