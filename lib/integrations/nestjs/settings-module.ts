@@ -54,7 +54,8 @@ export function settingsModule<T>(name: string, path: string, options: Registere
     useFactory: (zk: Client<unknown>) => settings(zk, path, options as never),
   }
   const inConfiguration: FactoryProvider = {
-    provide: Symbol(`${name} in ConfigService`),
+    // Nest 10 merges modules that it cannot tell apart.
+    provide: Symbol(`${name} of ${String(path)} in ConfigService`),
     inject: [ModuleRef, { token: CONFIGURATION, optional: true }],
     useFactory: (module: ModuleRef, configuration?: object) =>
       configuration && addTo(configuration, name, () => module.get(token)),

@@ -1,7 +1,7 @@
 /**
- * Stops the server of Next.js, which has no hook for its end. With `NEXT_MANUAL_SIG_HANDLE` it leaves the signals to
- * the application, but does not give it the server. So this takes the steps of its own handler: close the server, and
- * wait for the requests and for the callbacks of `after()`.
+ * Stops the server of Next.js, which has no hook for its end. Its signal handler exits before a peer has closed.
+ * So this takes the steps of that handler: close the server, and wait for the requests and the callbacks of `after()`.
+ * `NEXT_MANUAL_SIG_HANDLE` turns that handler off. Without the variable, this removes it.
  */
 import type { Logger } from '../logger.js'
 import type { Shutdown } from '../shutdown.js'
@@ -12,15 +12,18 @@ const DRAIN_MS = 10_000
 const REQUEST_CONTEXT = Symbol.for('@next/request-context')
 
 const NOT_MANUAL =
-  'Next.js ends the process at SIGTERM before the peer has closed, so its locks stay until the session expires. ' +
+  'Next.js may end the process at SIGTERM before the peer has closed, so its locks stay until the session expires. ' +
   'Start the server with NEXT_MANUAL_SIG_HANDLE=true'
 
 /** Does nothing outside Next.js. @param endsProcess false if only the client is closed */
 export function stopNextServer(shutdown: Shutdown, endsProcess: () => boolean, logger: Logger): void {
   const { NEXT_MANUAL_SIG_HANDLE, NODE_ENV } = process.env
   if (!NEXT_MANUAL_SIG_HANDLE) {
-    if (process.title.startsWith('next-server') && NODE_ENV === 'production') logger.warn(NOT_MANUAL)
-    return
+    if (!process.title.startsWith('next-server') || NODE_ENV !== 'production') return
+    // Next.js adds it before it loads any code of the application.
+    const handler = process.listeners('SIGTERM').find(({ name }) => name === 'cleanup')
+    if (handler === undefined) return logger.warn(NOT_MANUAL)
+    process.off('SIGTERM', handler).off('SIGINT', handler)
   }
   const pending = new Set<Promise<unknown>>()
   const waitUntil = (promise: Promise<unknown>): void => {

@@ -74,5 +74,9 @@ export const trials: Readonly<Record<string, Trial>> = {
   Express: { example: 'examples/express', command: ['server.js'] },
   'Express 4': { example: 'examples/express', command: ['server.js'], versions: { express: '4.22.3' } },
   'Next.js standalone': next,
-  'Next.js 15': { ...next, versions: { next: '15.5.31' } },
+  'Next.js 15, without NEXT_MANUAL_SIG_HANDLE': {
+    ...next,
+    versions: { next: '15.5.31' },
+    env: { ...next.env, NEXT_MANUAL_SIG_HANDLE: '' },
+  },
 }

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module'
 import { type EvaluationContext, OpenFeature, ProviderEvents } from '@openfeature/server-sdk'
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { MirrorSnapshot } from '../../../lib/client/mirror/mirror-snapshot.js'
+import type { MirrorSnapshot } from '../../../lib/client/mirror/mirror-snapshot.js'
 import { type Client, json, op, text } from '../../../lib/index.js'
 import { VivariumProvider } from '../../../lib/integrations/openfeature/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
@@ -72,7 +72,11 @@ describe('VivariumProvider', () => {
   it('looks only at the znode that has changed, and falls back to the document when it is deleted', async () => {
     await open({ '': { flags: { a: flag() } }, b: ON, c: ON })
     const looked = new Set<string>()
-    const undo = replaceMethod(MirrorSnapshot.prototype, 'get', get => {
+    // This test also runs with the packed package, which has its own copy of the class.
+    const mirror = await zk.mirror('/flags')
+    const prototype: MirrorSnapshot<unknown> = Object.getPrototypeOf(await firstValueFrom(mirror.snapshot$))
+    await mirror.close()
+    const undo = replaceMethod(prototype, 'get', get => {
       return function (this: MirrorSnapshot<unknown>, name) {
         looked.add(name)
         return get.call(this, name)
