@@ -30,7 +30,7 @@ export class MirrorSnapshot<T> implements ReadonlyMap<string, T | undefined> {
     this.#change = change
   }
 
-  /** @internal The names that differ from an earlier snapshot of this mirror. Undefined if more than one change does. */
+  /** @internal The names that differ from an earlier snapshot. Undefined if they are more than one change apart. */
   changedSince(former: MirrorSnapshot<T>): ReadonlySet<string> | undefined {
     return this.#change.number === former.#change.number + 1 ? this.#change.names : undefined
   }

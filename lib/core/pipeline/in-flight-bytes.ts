@@ -10,7 +10,7 @@ import type { Request } from '../../model/messages/request.js'
 import { requestBytes } from '../../model/messages/request-check.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 
-/** Requests up to this part of `inFlightBytesMax`, 1 KiB by default, never wait. `outstandingMax` bounds their number. */
+/** Requests up to this part of `inFlightBytesMax`, 1 KiB by default, never wait. `outstandingMax` bounds them. */
 const SMALL_PART = 1 / 8192
 const LIMIT_BYTES_MIN = 128 * 1024
 

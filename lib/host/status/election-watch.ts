@@ -39,8 +39,8 @@ export class ElectionWatch {
   get causes(): HealthCause[] {
     const { length } = this.#recent()
     if (length < ELECTIONS_MIN) return []
-    const why = 'each leader fell silent or lost its quorum'
-    return [warningCause('repeated-elections', `${length} elections within ${WINDOW_MINUTES} minutes: ${why}`)]
+    const message = `${length} elections within ${WINDOW_MINUTES} minutes: each leader fell silent or lost its quorum`
+    return [warningCause('repeated-elections', message)]
   }
 
   #recent(): readonly number[] {

@@ -7,7 +7,7 @@ interface Arrival extends Linked<Arrival> {
   readonly admit: () => void
 }
 
-/** How many calls a recipe has in flight for one purpose: `usual`, or an eighth of what a client with low limits may. */
+/** How many calls a recipe has in flight for one purpose: `usual`, and at most an eighth of `callsMax`. */
 export function callsAtOnce({ callsMax = Number.POSITIVE_INFINITY }: ClientInternals, usual: number): number {
   return Math.max(1, Math.min(usual, Math.floor(callsMax / 8)))
 }

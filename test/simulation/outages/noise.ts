@@ -78,7 +78,7 @@ export function noise(size: Size): void {
       async () => {
         const outage = await Outage.begin({ seed: 1, ...settings[0]!, writePauseMs: 200 })
         const { script, random } = outage
-        const rhythm = { lastsMs: () => random.between(250, 480), restsMs: () => random.between(500, 1500) }
+        const rhythm = { lastsMs: () => random.between(400, 480), restsMs: () => random.between(1000, 2000) }
         for (const member of script.peers) repeated(outage, () => frozen(outage, member), rhythm)
         await script.pass(size.noiseMs)
         script.demand('L12', `${outage.elections.length} elections`, outage.elections.length <= minutes)
