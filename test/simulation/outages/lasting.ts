@@ -64,7 +64,8 @@ function recurringBlocks({ crossed, seeds, noiseMs }: Size): void {
               blockInTurn(outage, blockMs, everyMs)
               for (const until = outage.now + minutes * 60_000; outage.now < until; await script.pass(2000)) {
                 const ms = await outage.msUntilWrites()
-                script.demand('L16', `a write takes ${ms} ms`, ms <= 3 * blockMs + WORST_MS)
+                // The write in flight and the next one may each wait for their member, the leader and a follower.
+                script.demand('L16', `the next write ends after ${ms} ms`, ms <= 6 * blockMs + WORST_MS)
               }
               script.demand('L16', `${elections.length} elections`, elections.length <= FIRST_ELECTIONS + minutes)
               await outage.loseNothing(outage.applications)
