@@ -128,13 +128,13 @@ export class VivariumStore implements Store {
   async #limiterOf(key: string): Promise<Limiter> {
     if (this.#middleware === undefined)
       throw badArguments(
-        'VivariumStore: pass it as the option store to express-rate-limit 7 or later, or express-slow-down 2 or later',
+        'VivariumStore: pass it as the option store to express-rate-limit 6 or later, or express-slow-down 2 or later',
         this.prefix,
       )
     const limiters = this.#limiters
     const { windowMs } = this.#middleware
     const limit = this.#limitOf === undefined ? this.#middleware.limit : await this.#limitOf(key)
-    const known = limiters.rateOf(typeof limit === 'function' ? 0 : limit, windowMs)
+    const known = limiters.rateOf(typeof limit === 'function' ? 0 : (limit ?? 0), windowMs)
     const rate: Rate = known.limit > 0 ? known : { ...known, limit: LIMIT_MAX, counts: 'exactly' }
     const former = this.#limitOf && (await limiters.former(rate, `${limit}-per-${windowMs}ms`))
     return { keys: former ?? limiters.of(rate), rate }

@@ -69,8 +69,6 @@ interface Portion {
 
 /** How long a read may justify further refusals. Then tokens that others gave back are noticed. */
 const REFUSING_MS = 100
-/** Bounds the time for which the tokens of a process with long stalls count. */
-const WRITE_MS_MAX = 30_000
 
 export class KeyTokens {
   /** When the ensemble last answered an attempt for this key, by `AnswerTimes.now`. */
@@ -277,7 +275,7 @@ export class KeyTokens {
     const tookMs = this.#now() - sentAt
     if (portion !== undefined && tookMs > answerMs * (1 - DRIFT)) {
       // The next attempt gives these tokens back. One late answer may be a stall, and says little about the next.
-      this.#lateMs = Math.ceil(Math.min(2 * tookMs, this.#lateMs > 0 ? WRITE_MS_MAX : 2 * this.#store.times.writeMs))
+      this.#lateMs = Math.ceil(2 * (this.#lateMs > 0 ? tookMs : Math.min(tookMs, this.#store.times.writeMs)))
       return
     }
     this.#lateMs = 0
@@ -305,7 +303,7 @@ export class KeyTokens {
 
   /**
    * Tokens count a little longer than a window, for the time that their answer might have taken. A caller does not see
-   * that: reported times leave it out, and one call that comes so much too early waits.
+   * that: its decision leaves it out, and one call that comes so much too early waits.
    */
   #graceMs(rate: Rate): number {
     const answerMs = Math.max(FIRST_WRITE_MS, answerMsOf(rate, this.#store.times.writeMs))
@@ -333,8 +331,8 @@ export class KeyTokens {
     return this.#decision(true, question)
   }
 
-  #remaining({ limit }: Rate): number {
-    const free = limit - countAt(this.#spent, this.#store.time.now()) + (this.#portion?.left ?? 0)
+  #remaining({ limit }: Rate, afterMs = 0): number {
+    const free = limit - countAt(this.#spent, this.#store.time.now() + afterMs) + (this.#portion?.left ?? 0)
     return Math.min(limit, Math.max(0, free))
   }
 
@@ -343,10 +341,11 @@ export class KeyTokens {
     const now = this.#store.time.now()
     const last = this.#spent.reduce((latest, { until }) => Math.max(latest, until), now)
     const wholeMs = allowed ? rate.windowMs : (rate.blockMs ?? rate.windowMs)
-    const reported = (ms: number): number => (ms > wholeMs && ms <= wholeMs + this.#graceMs(rate) ? wholeMs : ms)
+    const graceMs = this.#graceMs(rate)
+    const reported = (ms: number): number => (ms > wholeMs && ms <= wholeMs + graceMs ? wholeMs : ms)
     return {
       allowed,
-      remaining: this.#remaining(rate),
+      remaining: this.#remaining(rate, allowed && rate.counts === undefined ? graceMs : 0),
       retryAfterMs: allowed ? 0 : reported(Math.max(1, this.#freeInMs(question))),
       resetMs: reported(Math.ceil(last - now)),
       degraded: false,

@@ -6,7 +6,6 @@
  */
 import type { Stat } from '../../client/values/stat.js'
 import type { ClientClock, Clock } from '../../platform/clock.js'
-import type { Spent } from './token-record.js'
 
 /** The drift between monotonic clocks that leases allow for too. */
 export const DRIFT = 0.01
@@ -31,9 +30,9 @@ export class TokenClock {
     return this.#clock.now() + this.#offset
   }
 
-  /** Whether this process has known the tokens for their whole time. */
-  hasExpired({ zxid, at, until }: Spent): boolean {
-    const before = this.#clock.now() - (until - at) * (1 + DRIFT)
+  /** Whether this process has known the tokens of a write for their whole time. */
+  hasExpired(zxid: bigint, lifetimeMs: number): boolean {
+    const before = this.#clock.now() - lifetimeMs * (1 + DRIFT)
     return zxid <= (this.#seen.findLast(({ by }) => by <= before)?.zxid ?? 0n)
   }
 

@@ -15,6 +15,8 @@ export const LIMIT_MAX = 1e12
 export interface Rate {
   readonly limit: number
   readonly windowMs: number
+  /** Each call may have another window. Otherwise a key's tokens of a longer window are those of a former rate. */
+  readonly varies?: boolean | undefined
   /** A refusal blocks the key for this time, after which all its tokens are free. */
   readonly blockMs?: number | undefined
   /** The key counts hits, and the caller has the limit. A rough count costs fewer writes. */
@@ -26,6 +28,15 @@ const PORTION_MS_MAX = 5000
 /** The longest time for which a process may use a portion. Limiters of vivarium 0.3 rely on this bound. */
 export function portionMsOf({ windowMs }: Rate): number {
   return Math.min(PORTION_MS_MAX, Math.ceil(windowMs / 10))
+}
+
+/** Bounds the time that a process with long stalls allows for a write. */
+export const WRITE_MS_MAX = 30_000
+
+/** How long tokens count after their write. At a fixed rate, those of a far longer window count for the present one. */
+export function lifetimeOf({ at, until }: Spent, rate?: Rate): number {
+  const isFormer = rate !== undefined && !rate.varies && until - at > rate.windowMs + 1 + WRITE_MS_MAX
+  return isFormer ? rate.windowMs + portionMsOf(rate) : until - at
 }
 
 /** Tokens that count against the limit. Times are those of the ensemble, in ms since 1970. */

@@ -21,6 +21,7 @@ import { AnswerTimes } from './answer-times.js'
 import { TokenClock } from './token-clock.js'
 import {
   ENTRIES_MAX,
+  lifetimeOf,
   type Rate,
   type Spent,
   shortened,
@@ -159,15 +160,15 @@ export class TokenStore {
       return undefined
     })
     const tickets = queue === undefined || queue instanceof ZooKeeperError ? [] : queue.children
-    const spent = found === undefined ? [] : this.spentOf(found.value, found.stat)
+    const spent = found === undefined ? [] : this.spentOf(found.value, found.stat, this.rate)
     return { path, stat: folder && found?.stat, folder: folder?.stat, spent, tickets }
   }
 
-  /** The tokens of a record that are not known to have expired. */
-  spentOf(record: TokenRecord | undefined, stat: Stat): Spent[] {
+  /** The tokens of a record that are not known to have expired. @param rate of its limiter, if that is known */
+  spentOf(record: TokenRecord | undefined, stat: Stat, rate?: Rate): Spent[] {
     this.time.read(stat, this.rate.windowMs)
     const spent = spentIn(record, stat)
-    return spent.filter(entry => !this.time.hasExpired(entry))
+    return spent.filter(entry => !this.time.hasExpired(entry.zxid, lifetimeOf(entry, rate)))
   }
 
   /**

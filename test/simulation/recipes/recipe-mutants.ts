@@ -316,7 +316,7 @@ export const recipeMutants: readonly RecipeMutant[] = [
   {
     name: 'tokens are granted however late their answer is',
     rows: ['K12'],
-    scenario: { recipes: ['rate-limiter'], diskMs: 10, faults: [] },
+    scenario: { recipes: ['rate-limiter'], diskMs: 20, faultEveryMs: 100, faults: ['pause', 'stall'] },
     apply: () =>
       replaceMethod(TokenStore.prototype, 'write', write => {
         return async function (this: TokenStore, key, state, asked, ticket) {

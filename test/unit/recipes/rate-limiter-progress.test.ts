@@ -131,6 +131,24 @@ describe('RateLimiter below its limit', function () {
     expect((await limiter!.take()).allowed).to.equal(true)
   })
 
+  it('frees the tokens of a former, longer window after its own', async () => {
+    await using ensemble = await openEnsemble(1, { seed: 1 })
+    const [hourly] = await fleetOf(ensemble, 1, { limit: 100, windowMs: HOUR_MS })
+    await hourly!.take('', { cost: 100 })
+    const [limiter] = await fleetOf(ensemble, 1, { limit: 10, windowMs: 1000 })
+    expect((await limiter!.take()).allowed).to.equal(false)
+    await ensemble.advance(1200)
+    expect((await limiter!.take()).remaining).to.equal(9)
+  })
+
+  it('reports a token as free one window after its grant', async () => {
+    await using ensemble = await openEnsemble(1, { seed: 1 })
+    const [limiter] = await fleetOf(ensemble, 1, { limit: 2, windowMs: 60_000 })
+    await limiter!.take()
+    await ensemble.advance(60_000)
+    expect((await limiter!.take()).remaining).to.equal(1)
+  })
+
   it('serves a burst of new keys within the low limits of its peer and client', async () => {
     await using ensemble = await openEnsemble(1, { seed: 1, peer: { outstandingMax: 20 } })
     for (const options of [{}, { pendingCallsMax: 8 }]) {

@@ -42,7 +42,7 @@ export class VivariumThrottlerStorage implements ThrottlerStorage {
     if (limit === undefined) return this.#count(key, ttl)
     const limiters = this.#limiters
     const blockMs = blockDuration > 0 ? limiters.durationOf('blockDuration', blockDuration) : undefined
-    const rate = { ...limiters.rateOf(limit, ttl), blockMs }
+    const rate = { ...limiters.rateOf(limit, ttl), varies: true, blockMs }
     if (rate.limit === 0) return refused(1, blockMs ?? rate.windowMs)
     const name = encodeURIComponent(throttlerName)
     const formerName = `${name}-${limit}-per-${ttl}ms`
@@ -59,7 +59,7 @@ export class VivariumThrottlerStorage implements ThrottlerStorage {
   }
 
   async #count(key: string, ttl: number): ReturnType<ThrottlerStorage['increment']> {
-    const rate = { ...this.#limiters.rateOf(LIMIT_MAX, ttl), counts: 'exactly' } as const
+    const rate = { ...this.#limiters.rateOf(LIMIT_MAX, ttl), varies: true, counts: 'exactly' } as const
     const { allowed, remaining, resetMs, degraded } = await this.#limiters
       .of(rate, 'hits')
       .decide('take', String(key), rate)
