@@ -7,8 +7,8 @@ import { entryPoints, makeReport, REPORT_FILE, type Report } from './report.js'
 const NEVER_UNDEFINED = [
   // Refused at run time, because it is often an unset environment variable.
   'BackupOptions.key',
-  // Fastify's own option, with Fastify's type.
-  'FastifyVivariumOptions.prefix',
+  // Fastify's own options, with Fastify's types.
+  ...['logLevel', 'logSerializers', 'prefix'].map(name => `FastifyVivariumOptions.${name}`),
 ]
 
 describe('the report of the public API', function () {
