@@ -15,8 +15,8 @@ import type { Notification } from '../../model/messages/messages.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import { isQuorumInEach } from '../quorum/list-change.js'
 import type { Quorum } from '../quorum/quorum.js'
-import { LeaderSearch } from './campaign.js'
 import type { DiskState } from './first-start.js'
+import { LeaderSearch } from './leader-search.js'
 import { BallotBox, hasCandidate, isBetter, sameVote, type Vote, VotingRules, voteOf } from './vote.js'
 
 interface ElectionPeers {
@@ -237,7 +237,7 @@ export class FastLeaderElection {
     return leads && this.#rules.quorumFor(announced).isQuorum(backers) ? this.#follow(heard) : this.#decide(now)
   }
 
-  /** A leader that suspects itself hears no quorum (quorum-check.ts). */
+  /** A leader that suspects itself hears no quorum (core/quorum-check.ts). */
   #leads(announced: Notification): boolean {
     return announced.role === 'leading' && !announced.suspects && this.#rules.canWin(announced)
   }

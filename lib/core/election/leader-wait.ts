@@ -3,7 +3,7 @@
  * quorum that this one has heard, and the other voters may need this one.
  */
 import type { ProtocolOptions } from '../protocol-options.js'
-import { stalledAfterMs } from './campaign.js'
+import { stalledAfterMs } from './leader-search.js'
 
 /** On a slow network, the votes reach the candidate later. */
 const ROUND_TRIPS = 5

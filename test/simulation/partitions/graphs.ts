@@ -1,4 +1,4 @@
-/** Which peers reach each other in a partial partition. A graph is written as its links: '12 23' is a chain of three. */
+/** Which peers reach each other in a partial partition. A graph is written as its links: '12 23' is a chain. */
 
 export type Link = readonly [number, number]
 

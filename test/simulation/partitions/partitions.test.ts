@@ -24,7 +24,7 @@ describe('partial partitions that last', function () {
   )
   plays('L1: a voter leads two that do not hear each other', elects('12 13 34'), noCampaign)
   plays(
-    'L1: a voter leads beside a newer log that it does not need',
+    'L1, E4: a voter leads beside a newer log that it does not need',
     () => {
       for (const seed of [1, 2, 3, 4, 5]) elects('13 23 34 45', { seed, begins: 'restarted', behind: [1, 2, 3, 4] })()
     },

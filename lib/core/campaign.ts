@@ -7,21 +7,17 @@
  * - A grant proves that the link works both ways. It counts until its voter has a leader, or the link closes.
  * - Two candidates may win. A voter follows only one, and discovery needs a quorum of followers (Z1, Z13).
  */
-import type { PeerId } from '../../model/ids.js'
-import type { Notification, VoteRequest } from '../../model/messages/messages.js'
-import { CAMPAIGNS_SINCE } from '../../model/messages/peer-protocol.js'
-import { compareZxid } from '../../model/zxid.js'
-import type { LinkTable } from '../link-table.js'
-import type { Outbox } from '../outbox.js'
-import type { ProtocolOptions } from '../protocol-options.js'
-import type { Quorum } from '../quorum/quorum.js'
-import type { HeardNotifications } from './heard-notifications.js'
-import { isDamaged, type Vote } from './vote.js'
-
-/** An election among fully linked voters is over within this time. */
-export function stalledAfterMs({ finalizeWaitMs }: ProtocolOptions): number {
-  return 2 * finalizeWaitMs
-}
+import type { PeerId } from '../model/ids.js'
+import type { Notification, VoteRequest } from '../model/messages/messages.js'
+import { CAMPAIGNS_SINCE } from '../model/messages/peer-protocol.js'
+import { compareZxid } from '../model/zxid.js'
+import type { HeardNotifications } from './election/heard-notifications.js'
+import { type LeaderSearch, stalledAfterMs } from './election/leader-search.js'
+import { isDamaged, type Vote } from './election/vote.js'
+import type { LinkTable } from './link-table.js'
+import type { Outbox } from './outbox.js'
+import type { ProtocolOptions } from './protocol-options.js'
+import type { Quorum } from './quorum/quorum.js'
 
 /** True for a peer whose vote counts, and that has no leader or suspects it. */
 export function needsLeader(heard: Notification | undefined): boolean {
@@ -30,26 +26,6 @@ export function needsLeader(heard: Notification | undefined): boolean {
 
 export function isNewerLog(a: Omit<VoteRequest, 'kind'>, b: Omit<VoteRequest, 'kind'>): boolean {
   return a.epoch === b.epoch ? compareZxid(a.zxid, b.zxid) > 0 : a.epoch > b.epoch
-}
-
-const BACK_OFF_MAX = 16
-
-/** The search for a leader since this peer's last established role. It spans elections, and the roles that failed. */
-export class LeaderSearch {
-  readonly stallsAt: number
-  /** A role has ended before it was established. */
-  hasFailed = false
-  /** Multiplies the waits of this peer as a candidate and as a new leader, so that a slow network gets more time. */
-  backOff = 1
-
-  constructor(options: ProtocolOptions, now: number) {
-    this.stallsAt = now + stalledAfterMs(options)
-  }
-
-  failed(wasCampaign: boolean): void {
-    this.hasFailed = true
-    if (wasCampaign) this.backOff = Math.min(2 * this.backOff, BACK_OFF_MAX)
-  }
 }
 
 interface CampaignDependencies {
