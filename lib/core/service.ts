@@ -54,6 +54,7 @@ export class Service {
   leaderRequests: LeaderRequests | undefined
   readonly #deps: ServiceDependencies
   #leader: Leader | undefined
+  #hasServed = false
 
   constructor(deps: ServiceDependencies) {
     this.#deps = deps
@@ -87,11 +88,13 @@ export class Service {
         spans: new TracedRequests({ self, now, put: effect => outbox.put(effect) }),
         storageLow: () => this.storageLow,
         ages: state.ages,
+        takesOver: this.#hasServed,
         lowestProtocol: () => links.lowestProtocol(members.inForce.members),
       },
       now(),
     )
     this.#leader = leader
+    this.#hasServed = true
     this.clients.resume(this.leaderRequests, [], now())
   }
 
@@ -99,6 +102,7 @@ export class Service {
   follow(link: LinkId): void {
     const { outbox, links, log, now } = this.#deps
     const stage = new ForwardStage(outbox, link, links.protocolOf(link), this.clients.attachments.touches)
+    this.#hasServed = true
     this.clients.resume(stage, log.unapplied(), now())
   }
 

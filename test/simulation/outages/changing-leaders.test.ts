@@ -75,7 +75,11 @@ describe('while leaders change every 2 s', function () {
       async () => {
         const script = await HostScript.begin({ observers: 2, peer: { tickMs: defaultProtocolOptions.tickMs } })
         const acquire = async (id: number, path: string) =>
-          script.of(new Lock(await script.client(script.peer(id), { sessionTimeoutMs: TIMEOUT_MS }), path, { name: path }).acquire())
+          script.of(
+            new Lock(await script.client(script.peer(id), { sessionTimeoutMs: TIMEOUT_MS }), path, {
+              name: path,
+            }).acquire(),
+          )
         await acquire(OBSERVER, '/dead')
         const living = await acquire(OBSERVER + 1, '/living')
         script.peer(OBSERVER).crash(true)

@@ -46,6 +46,8 @@ interface LeaderRequestsDependencies extends Omit<PrepareDependencies, 'proposer
   readonly answers: LeaderAnswers
   readonly spans: TracedRequests
   readonly ages: LifetimeAges
+  /** This peer has served under an earlier leader, so the ensemble has not just started. */
+  readonly takesOver: boolean
 }
 
 export class LeaderRequests implements Submission {
@@ -80,9 +82,10 @@ export class LeaderRequests implements Submission {
       const extraMs = graceMs - deps.leader.ageRelay.inheritedMs(record)
       this.#expiry.track(record.session, record.timeoutMs, now.monotonic, extraMs)
     }
-    this.#reaper = new Reaper(deps.replica.tree, deps.ages, deps.options, now, message =>
+    this.#reaper = new Reaper(deps.replica.tree, deps.ages, deps.options, now.monotonic, message =>
       deps.outbox.report('warn', message),
     )
+    if (deps.takesOver) this.#reaper.takeOver(now)
     this.#members = deps.members
     // An ensemble with data waits for its operator, because no earlier release can read a log with a configuration.
     const isNew = sameZxid(deps.leader.lastProposed, ZERO) && deps.lowestProtocol() >= DYNAMIC_CONFIG_SINCE

@@ -1,7 +1,7 @@
 /**
  * Finds unused containers and TTL znodes for the leader to delete.
  * - It scans the paths of `tree.reapable` once per interval, in slices, at a pace that follows their number.
- * - A new leader scans at once, so the scans go on while leaders keep changing.
+ * - A leader that takes over scans at once, so the scans go on while leaders keep changing.
  * - A container is unused when it had children and has none, or never had any for `containerNeverUsedMs`.
  * - A TTL znode is unused when it has no children and its data are older than its TTL, by this peer's monotonic clock
  *   (tree/lifetime-ages.ts).
@@ -43,7 +43,13 @@ export class Reaper {
   #scanAt: number
   #nextAt: number
 
-  constructor(tree: DataTree, ages: LifetimeAges, options: ReaperOptions, now: Now, warn: (message: string) => void) {
+  constructor(
+    tree: DataTree,
+    ages: LifetimeAges,
+    options: ReaperOptions,
+    now: number,
+    warn: (message: string) => void,
+  ) {
     this.#tree = tree
     this.#ages = ages
     this.#options = options
@@ -51,13 +57,20 @@ export class Reaper {
     const { containerMaxPerMinute, containerCheckIntervalMs } = options
     this.#pauseMs = Math.max(PAUSE_MS, Math.ceil(MINUTE_MS / containerMaxPerMinute))
     this.#reapedPerSliceMax = Math.max(1, Math.floor((this.#pauseMs * containerMaxPerMinute) / MINUTE_MS))
-    const { size } = tree.reapable
-    this.#scanAt = now.monotonic + (size === 0 ? containerCheckIntervalMs : 0)
+    this.#scanAt = now + containerCheckIntervalMs
     this.#nextAt = this.#scanAt
-    if (size <= SLICE) return
+  }
+
+  /** This leader follows another one, whose scan may be overdue or incomplete. */
+  takeOver({ monotonic, wall }: Now): void {
+    const { reapable } = this.#tree
+    if (reapable.size === 0) return
+    this.#scanAt = monotonic
+    this.#nextAt = monotonic
+    if (reapable.size <= SLICE) return
     // Leaders that each last less than a scan must not all examine the same paths.
-    this.#ahead = tree.reapable.values()
-    for (let skipped = (Math.floor(now.wall / PAUSE_MS) * SLICE) % size; skipped > 0; skipped--) this.#ahead.next()
+    this.#ahead = reapable.values()
+    for (let skip = (Math.floor(wall / PAUSE_MS) * SLICE) % reapable.size; skip > 0; skip--) this.#ahead.next()
   }
 
   /** Returns each path once per scan. The caller proposes the deletions. */

@@ -20,9 +20,7 @@ class World {
 
   lead(options: Partial<ReaperOptions> = {}): void {
     const all = { containerCheckIntervalMs: 1000, containerMaxPerMinute: 10_000, containerNeverUsedMs: 0, ...options }
-    this.reaper = new Reaper(this.tree, this.ages, all, { monotonic: this.now, wall: FAR + this.now }, message =>
-      this.warnings.push(message),
-    )
+    this.reaper = new Reaper(this.tree, this.ages, all, this.now, message => this.warnings.push(message))
   }
 
   /** The creation time is wrong on purpose, because the reaper must not use the wall clock. */
@@ -181,6 +179,7 @@ describe('reaper', () => {
     for (let term = 0; term < 20; term++) {
       world.now += 500
       world.lead(defaultProtocolOptions)
+      world.reaper!.takeOver({ monotonic: world.now, wall: FAR + world.now })
       reaped.push(...world.until(world.now + 1500))
     }
     expect(reaped).to.have.lengthOf(50)
