@@ -14,9 +14,16 @@ export function readSecretText(file: string): string {
     throw new Error(cannotRead(error))
   }
   if (bytes.length > BYTES_MAX) throw new Error(`names a file of more than ${BYTES_MAX} bytes`)
-  const text = secretTextOf(bytes).replace(/\r?\n$/, '')
+  const text = decodeSecret(bytes).replace(/\r?\n$/, '')
   if (text.trim() === '') throw new Error('names an empty file')
   return text
+}
+
+/** Random bytes may begin like UTF-16 by chance. They must give the secret that release 0.3 has read from them. */
+function decodeSecret(bytes: Buffer): string {
+  const text = secretTextOf(bytes)
+  const isText = (bytes[0] === 0xff && bytes[1] === 0xfe) || /^[\t\n\r -\u07ff]*$/.test(text)
+  return isText ? text : new TextDecoder().decode(bytes)
 }
 
 /** For a file that another part reads. It is not opened, because a pipe can be read only once. */

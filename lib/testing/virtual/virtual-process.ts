@@ -75,7 +75,7 @@ export class VirtualProcess {
       ? new SuspendAwareClock({ monotonic, wall, up, schedule })
       : { now: up, schedule, takeStall: () => this.#takePause() }
     this.clock = {
-      // Only a test reads the clock of a paused process. The clock would take that for a wake-up, and run its listeners.
+      // Only a test reads the clock of a paused process. The clock must not take that for a wake-up.
       now: () => (this.#paused ? up() : clock.now()),
       wall,
       schedule: (afterMs, callback) => clock.schedule(afterMs, callback),
