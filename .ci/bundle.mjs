@@ -2,7 +2,7 @@
  * Bundles the compiler's output in `dist/modules/` into the files that the package ships, so that a start reads few.
  *
  * - Each module is in one chunk, so all entry points share each class.
- * - Functions and classes keep their names, for stack traces.
+ * - Classes and public methods keep their names, for stack traces. In the ES modules all functions do.
  * - `dist/commonjs/` is the library once more, for tools that cannot `require` an ES module, such as Jest. Node.js
  *   never loads it: by the condition `module-sync` in package.json it takes the ES modules for `require`, too.
  */
@@ -14,6 +14,7 @@ import { dts } from 'rolldown-plugin-dts'
 import { assignChunks, CHUNK_NAMES } from './chunks.mjs'
 
 export const MODULES = 'dist/modules'
+const COMMONJS = 'dist/commonjs'
 
 /** The entry points of package.json, such as `lib/recipes/index`. */
 export const EXPORTED = Object.values(JSON.parse(readFileSync('package.json', 'utf8')).exports).flatMap(entry =>
@@ -34,13 +35,13 @@ const common = {
 
 const PRIVATE = '$private$'
 
-/** Minifies a chunk. Functions, methods and classes keep their names. */
-async function shorten(file, code) {
+/** Minifies a chunk. Classes and public methods keep their names, and with `keepsAll` the other functions too. */
+async function shorten(file, code, keepsAll) {
   // The minifier renames private methods, which stack traces show. So it sees them as public ones.
-  const methods = new Set(code.match(/#\w+(?=\()/g))
+  const methods = new Set(keepsAll ? code.match(/#\w+(?=\()/g) : [])
   const hidden = code.replaceAll(/#\w+/g, name => (methods.has(name) ? name.replace('#', PRIVATE) : name))
-  const compress = { target: 'node20', keepNames: { function: true, class: true } }
-  const options = { compress, mangle: { keepNames: true, toplevel: true } }
+  const keepNames = { function: keepsAll, class: true }
+  const options = { compress: { target: 'node20', keepNames }, mangle: { keepNames, toplevel: true } }
   const { code: short, errors } = await minify(file, hidden, options)
   if (errors.length > 0) throw new Error(`${file}: ${errors[0].message}`)
   return wrap(file, asAscii(short.replaceAll(PRIVATE, '#')))
@@ -75,8 +76,8 @@ const GETTER =
 
 const shortening = {
   name: 'shortening',
-  renderChunk: (code, { fileName, isEntry }) =>
-    shorten(fileName, isEntry ? code : code.replaceAll(GETTER, 'exports.$1 = $2')),
+  renderChunk: (code, { fileName, isEntry }, { dir }) =>
+    shorten(fileName, isEntry ? code : code.replaceAll(GETTER, 'exports.$1 = $2'), dir !== COMMONJS),
 }
 
 /** Bundlers and Jest follow `require` in a CommonJS file, but not `createRequire` in an ES module. */
@@ -180,7 +181,7 @@ const bundleDeclarations = () =>
     external: isPackage,
     plugins: [dts({ dtsInput: true, tsconfig: false })],
     output: {
-      dir: 'dist/commonjs',
+      dir: COMMONJS,
       entryFileNames: '[name].d.ts',
       chunkFileNames: 'lib/chunks/[name].d.ts',
       codeSplitting: { groups: [{ name: 'types.d', test: /\.d\.ts$/, minShareCount: 2 }] },
@@ -191,7 +192,7 @@ export const bundle = () =>
   Promise.all([
     bundleScripts([...EXPORTED, ...PROGRAMS], { dir: 'dist' }),
     bundleScripts([...EXPORTED, YAML], {
-      dir: 'dist/commonjs',
+      dir: COMMONJS,
       format: 'cjs',
       dynamicImportInCjs: false, // Jest refuses it without a flag
     }),

@@ -94,7 +94,7 @@ export class Page {
 
   /** A PNG of the window. */
   async screenshot(format: 'png' | 'webp'): Promise<Buffer> {
-    const { data } = await this.#call('Page.captureScreenshot', { format })
+    const { data } = await this.#call('Page.captureScreenshot', { format, ...(format === 'webp' && { quality: 30 }) })
     return Buffer.from(String(data), 'base64')
   }
 
