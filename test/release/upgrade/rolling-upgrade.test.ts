@@ -12,7 +12,7 @@ import { Recorder } from '../../integration/tracing/recorder.js'
 import { vivarium } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
 import { IDS, MixedEnsemble } from './mixed-ensemble.js'
-import { buildRelease, hasCommit, LAST_RELEASE, present, type Release } from './releases.js'
+import { buildRelease, hasCommit, LAST_RELEASE, present, RELEASE_0_3, type Release } from './releases.js'
 
 /** The last build with peer protocol 4. */
 const PROTOCOL_4 = '29f8289b'
@@ -37,7 +37,7 @@ describe('a rolling upgrade', function () {
   let ensemble: MixedEnsemble
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'vivarium-upgrade-'))
-    for (const commit of [LAST_RELEASE, PROTOCOL_4, FIRST_RELEASE].filter(hasCommit))
+    for (const commit of [RELEASE_0_3, LAST_RELEASE, PROTOCOL_4, FIRST_RELEASE].filter(hasCommit))
       releases.set(commit, await buildRelease(commit, join(folder, commit)))
   })
   beforeEach(async () => {
@@ -59,15 +59,16 @@ describe('a rolling upgrade', function () {
     vivarium([...words.split(' '), '-s', ids.map(id => `127.0.0.1:${ensemble.peer(id).clientPort!.port}`).join()])
   const refusal = (id: number) => ensemble.peer(id).confirmUpgrade().catch(String)
 
-  from(LAST_RELEASE, 'loses no write, and can be taken back (B5)', async old => {
-    await startAll(old)
-    await ensemble.roll(IDS, present)
-    await ensemble.check()
-    await ensemble.roll(IDS, old)
-    await ensemble.check()
-  })
+  for (const commit of [RELEASE_0_3, LAST_RELEASE])
+    from(commit, 'loses no write, and can be taken back (B5)', async old => {
+      await startAll(old)
+      await ensemble.roll(IDS, present)
+      await ensemble.check()
+      await ensemble.roll(IDS, old)
+      await ensemble.check()
+    })
 
-  for (const commit of [LAST_RELEASE, FIRST_RELEASE])
+  for (const commit of [RELEASE_0_3, LAST_RELEASE, FIRST_RELEASE])
     from(commit, 'keeps every exported value, and every method of Client and Peer', async old => {
       expect(Object.keys({ ...everything, ...recipes, tcp: present.tcp })).to.include.members(Object.keys(old))
       const methodsOf = async ({ Peer }: Release) => {
