@@ -37,14 +37,17 @@ export class QuorumCheck {
     this.#leadership = leadership
     this.#links = deps.links
     this.#options = deps.options
-    // Longer than the time between two heartbeats, and than the wait of a voter that hears only this leader.
-    this.#silentMsMax = Math.max(0.75 * tickMs, 2 * stalledAfterMs(deps.options))
+    // Longer than the wait of a voter that hears only this leader.
+    const joinMs = 2 * stalledAfterMs(deps.options)
+    // Longer than the time between two heartbeats.
+    this.#silentMsMax = Math.max(0.75 * tickMs, joinMs)
     this.#backOff = backOff
-    this.#checkAt = probeTimeoutMs === 0 ? Number.POSITIVE_INFINITY : now + backOff * this.#silentMsMax
+    this.#checkAt = probeTimeoutMs === 0 ? Number.POSITIVE_INFINITY : now + backOff * joinMs
   }
 
   get nextAt(): number {
-    return this.suspects ? Number.POSITIVE_INFINITY : (this.#confirmAt ?? Number.POSITIVE_INFINITY)
+    if (this.suspects) return Number.POSITIVE_INFINITY
+    return this.#confirmAt ?? (this.#leadership.established ? Number.POSITIVE_INFINITY : this.#checkAt)
   }
 
   /** Called at the end of every step. Returns true if `suspects` has changed. */

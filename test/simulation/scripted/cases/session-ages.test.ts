@@ -176,7 +176,8 @@ describe('the silence of a session under an earlier leader', () => {
       const story = new Story()
       story.cut(4, 1, 2, 3)
       story.cut(1, 2)
-      for (const voter of [1, 2]) story.held.add(`3 ${voter}`)
+      // A leader that heard their suspicion would step down.
+      for (const voter of [1, 2]) story.held.add(`3 ${voter}`).add(`${voter} 3`)
       story.pass(7000)
       story.cut(3, 1, 2)
       story.held.clear()
