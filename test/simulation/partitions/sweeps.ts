@@ -23,7 +23,7 @@ const settings: Readonly<Record<string, Setting>> = {
   'all restart in it, and the larger ids have the older logs': { begins: 'restarted', behind: [4, 3, 2, 1] },
   'all restart in it, one with an empty disk': { begins: 'restarted', wiped: [2] },
   'the list is in the log': { list: 'logged' },
-  'a message takes 25 ms': { networkMs: 25 },
+  'a message takes 25 ms on average, which allows a second more': { networkMs: 25, withinMs: 6000 },
 }
 
 const otherQuorums: Readonly<Record<string, Setting>> = {
