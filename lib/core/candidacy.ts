@@ -8,7 +8,7 @@
 import type { OperationNumber, PeerId } from '../model/ids.js'
 import type { MemberRole } from '../model/members/ensemble-config.js'
 import { DYNAMIC_CONFIG_SINCE, INITIAL_VOTERS_SINCE } from '../model/messages/peer-protocol.js'
-import { MAX_EPOCH, sameZxid, ZERO } from '../model/zxid.js'
+import { isAfter, MAX_EPOCH, sameZxid, ZERO } from '../model/zxid.js'
 import type { VoterState } from './election/fast-leader-election.js'
 import {
   Bootstrap,
@@ -137,6 +137,13 @@ export class Candidacy implements VoterState {
 
   isFirstStart(): boolean {
     return this.#deps.members.isFixed && isFirstStart(this.voterStates.firstStart)
+  }
+
+  /** Empty voters count as soon as they hear the origin, also if its vote is of another round. They must not win. */
+  isBehindOrigin(): boolean {
+    if (!this.isFirstStart()) return false
+    const { last } = this.#deps.log
+    return this.voterStates.firstStart.origins.some(id => isAfter(this.#heard.get(id)?.zxid ?? ZERO, last))
   }
 
   /** True while the voters persist the bootstrap marker. A single voter needs none: no other voter counts on it. */

@@ -38,6 +38,8 @@ export interface VoterState {
   isFirstStart(): boolean
   /** The voters are persisting the bootstrap marker (first-start.ts). The election is not decided meanwhile. */
   isBootstrapping?(now: number): boolean
+  /** The ensemble starts from the data of an origin, and this voter lacks some of them. */
+  isBehindOrigin?(): boolean
 }
 
 const NO_LISTS = (): undefined => undefined
@@ -251,7 +253,9 @@ export class FastLeaderElection {
 
   /** The best linked peer that leads. One of an earlier epoch than this peer's has been replaced. */
   #bestLeader(): Notification | undefined {
-    const leaders = this.#established.agreeing(each => this.#leads(each) && each.epoch >= this.#ownVote.epoch)
+    // The first leader needs this voter's promise, which counts only while all voters are linked.
+    const lowest = this.#votes ? this.#ownVote.epoch : Math.max(1, this.#ownVote.epoch)
+    const leaders = this.#established.agreeing(each => this.#leads(each) && each.epoch >= lowest)
     return leaders.map(peer => this.#established.get(peer)!).sort((a, b) => (isBetter(a, b) ? -1 : 1))[0]
   }
 
@@ -312,7 +316,7 @@ export class FastLeaderElection {
   /** The candidate is this peer, or has announced in this round that it votes for itself or leads (E3). */
   #candidateHeard(): boolean {
     const { leader } = this.#vote
-    if (leader === this.#self) return this.#votes
+    if (leader === this.#self) return this.#votes && !this.#voterState.isBehindOrigin?.()
     return this.#ballots.get(leader)?.leader === leader && !this.#hasWithdrawn(leader)
   }
 
