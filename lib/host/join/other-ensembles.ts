@@ -25,7 +25,9 @@ interface OtherEnsemblesDependencies {
   readonly signal: AbortSignal
 }
 
-const PAUSE_MS = 5000
+const PAUSE_MS = 4000
+/** A new leader has no links to its members yet, and would ask them all. */
+const LINKED_AFTER_MS = 1000
 /** Without a recovery, only one round of so many asks discovery. */
 const ROUNDS = 3
 const ASKED_MAX = 8
@@ -59,10 +61,13 @@ export class OtherEnsembles {
   }
 
   #check(): void {
-    const { host, signal } = this.#dependencies
+    const { host, options, signal } = this.#dependencies
     if (!this.#isDue || signal.aborted || host.core.leadership === undefined) return
     this.#isDue = false
-    void this.#search().then(() => this.#pause())
+    this.#cancel = options.clock.schedule(LINKED_AFTER_MS, () => {
+      if (host.core.leadership === undefined) this.#isDue = true
+      else void this.#search().then(() => this.#pause())
+    })
   }
 
   async #search(): Promise<void> {
