@@ -15,10 +15,11 @@ export class VirtualFleet implements Fleet {
   readonly #ensemble: VirtualEnsemble
   readonly #listed = new Set<VirtualPeer>()
 
-  constructor({ machines, inMemory }: FleetOptions) {
+  /** @param delayMs the delay of each message. By default it is random, and 1 ms in the mean. */
+  constructor({ machines, inMemory }: FleetOptions, delayMs?: () => number) {
     const join = () => [...this.#listed].map(({ addressNumber }) => addressOf(addressNumber))
     const peer = { join, bootstrap: { expect: 3 }, autopilot: true, ...(inMemory && { dataDir: ':memory:' }) } as const
-    const delays = { networkMs: 1, diskMs: 1 }
+    const delays = { networkMs: 1, diskMs: 1, ...(delayMs && { delayMs }) }
     this.#ensemble = new VirtualEnsemble({ timeline: this.#time, seed: 1, voters: machines, peer, ...delays })
     const { network } = this.#ensemble
     const transportOf = network.transport.bind(network)

@@ -96,7 +96,8 @@ describe('a peer that joins a large fleet', () => {
   const statusOf = (machine: number) => fleet.machine(machine).opened!.status
 
   before(async () => {
-    fleet = new VirtualFleet({ machines: LARGE + 2, inMemory: false })
+    // A joining peer asks further members while one answer is late, so random delays would decide the counts.
+    fleet = new VirtualFleet({ machines: LARGE + 2, inMemory: false }, () => 1)
     await fleet.start(numbered(LARGE))
     await fleet.pass(3000)
   })

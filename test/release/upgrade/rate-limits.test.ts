@@ -6,9 +6,7 @@ import { expect } from 'chai'
 import { RateLimiter } from '../../../lib/recipes/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
 import { upTo } from '../../integration/channels/observations.js'
-import { buildRelease, hasCommit } from './releases.js'
-
-const RELEASE_0_3 = '243639ad'
+import { buildRelease, hasCommit, RELEASE_0_3 } from './releases.js'
 
 describe('K12: a rate limiter of release 0.3', function () {
   this.timeout(120_000)
