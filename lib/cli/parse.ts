@@ -118,7 +118,7 @@ function flagValue({ name, value, inlineValue }: GivenFlag, flag: Flag): boolean
 }
 
 /** @param name the name of the flag or its variable, for the error message */
-export function checkedValue(name: string, flag: Flag, value: string): string | number {
+function checkedValue(name: string, flag: Flag, value: string): string | number {
   if (flag.range === undefined) return oneOf(name, flag, value)
   const [least, most] = flag.range
   if (/^-?\d+$/.test(value) && Number(value) >= least && Number(value) <= most) return Number(value)

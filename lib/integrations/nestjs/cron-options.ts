@@ -44,7 +44,7 @@ export function scheduleArguments(time: CronTime, given: FleetCronOptions): [cro
 }
 
 /** If both fields of days are set, either one makes a day due. For `@Cron`, a field with all its days is not set. */
-export function cronExpression(expression: string): string {
+function cronExpression(expression: string): string {
   const fields = String(expression).trim().split(/\s+/)
   if (fields.length !== 5 && fields.length !== 6) return expression
   const [dayOfMonth, month, dayOfWeek] = fields.splice(-3)

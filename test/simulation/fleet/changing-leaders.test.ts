@@ -2,6 +2,7 @@
 import { expect } from 'chai'
 import { MemberHealthTracker } from '../../../lib/host/members/member-health.js'
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
+import { hasCode } from '../../../lib/model/errors.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'
 import { at, Machines } from '../join/machines.js'
@@ -15,6 +16,8 @@ const VOTERS = [1, 2, 3, 4, 5]
 type Fault = 'loses its links' | 'restarts'
 
 class Unsteady extends Machines {
+  /** The options that a leader gets at its restart, beside its own. */
+  restartOptions: Partial<PeerOptions> = {}
   readonly #fault: Fault
 
   constructor(fault: Fault, own: (machine: number) => Partial<PeerOptions> = () => ({})) {
@@ -46,7 +49,9 @@ class Unsteady extends Machines {
       const { epoch } = leader!.host!.core.status
       if (this.#fault === 'restarts') {
         this.crash(leader!.id)
-        this.start(leader!.id)
+        leader!
+          .start(this.restartOptions)
+          .catch(error => hasCode(error, 'CLOSED') || this.errors.set(leader!.id, error))
       } else {
         this.isolate(leader!.id)
         for (const other of this.world.peers.keys()) this.world.network.reset(leader!.id, other, 0)
@@ -104,7 +109,8 @@ for (const fault of ['loses its links', 'restarts'] as const) {
       await serve()
       await fleet.settled(fleet.machine(1).opened!.client())
       fleet.crash(...VOTERS)
-      for (const each of VOTERS) void fleet.machine(each).start({ reconfigEnabled: true })
+      fleet.restartOptions = { reconfigEnabled: true }
+      for (const each of VOTERS) void fleet.machine(each).start(fleet.restartOptions)
       await serve()
       // It is refused while a member has no link.
       let isConfirmed = false

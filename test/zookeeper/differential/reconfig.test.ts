@@ -84,10 +84,13 @@ async function answersOf(side: ReconfigSide) {
         },
       )
       const { data, stat } = await read()
-      const text = side.withNames(Buffer.from(data!).toString()).replace(formatZxid(stat.mzxid).slice(2), 'MZXID')
+      // Our epochs come from the clock, so the version in the text has more digits.
+      const version = formatZxid(stat.mzxid).slice(2)
+      const text = side.withNames(Buffer.from(data!).toString()).replace(version, 'MZXID')
       if (err === 0) expect(records.dataResponse.read(new JuteReader(body))).to.deep.equal({ data, stat })
       const events = anonymous.events.map(({ type, path }) => `${type} ${path}`)
-      const shown = { ...stat, mtime: stat.mtime > 0, mzxid: sameZxid(stat.mzxid, zxid) }
+      const dataLength = stat.dataLength - version.length
+      const shown = { ...stat, dataLength, mtime: stat.mtime > 0, mzxid: sameZxid(stat.mzxid, zxid) }
       answers.push({ step, err, text, stat: shown, events })
     }
   } finally {
