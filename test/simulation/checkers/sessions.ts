@@ -8,16 +8,22 @@ import { type Committed, type Ledger, type LedgerListener, leads } from './ledge
 import type { Silences } from './silences.js'
 import { Violation } from './violation.js'
 
+/** By the leader's own clock. */
+interface Leading {
+  readonly since: number
+  /** When each session was last heard of. An inherited silence puts that before `since`. */
+  readonly heardAt: Map<SessionId, number>
+}
+
 export class SessionChecker implements WorldObserver, LedgerListener {
   readonly #ledger: Ledger
-  readonly #timeouts = new Map<SessionId, number>()
   readonly #silences: Silences
-  /** When each leader last heard of each session, by its own clock. */
-  readonly #heard = new Map<PeerId, Map<SessionId, number>>()
+  readonly #timeouts = new Map<SessionId, number>()
+  readonly #leading = new Map<PeerId, Leading>()
 
   constructor(ledger: Ledger, silences: Silences) {
-    this.#silences = silences
     this.#ledger = ledger
+    this.#silences = silences
     ledger.world.observe(this)
     ledger.listen(this)
   }
@@ -28,6 +34,10 @@ export class SessionChecker implements WorldObserver, LedgerListener {
 
   stepped(peer: SimulatedPeer, input: Input, { monotonic }: Now, effects: readonly Effect[]): void {
     const { status } = this.#ledger.record(peer.id)
+    if (leads(status) && !this.#leading.has(peer.id)) {
+      const inherited = [...this.#timeouts.keys()].map(id => [id, monotonic - this.#silences.of(id)] as const)
+      this.#leading.set(peer.id, { since: monotonic, heardAt: new Map(inherited) })
+    }
     for (const effect of effects) {
       if (effect.kind !== 'append') continue
       for (const { session, cxid, txn } of effect.proposals) {
@@ -35,22 +45,18 @@ export class SessionChecker implements WorldObserver, LedgerListener {
           this.#expires(peer.id, session, monotonic)
       }
     }
-    if (!leads(status)) {
-      this.#heard.delete(peer.id)
-      return
-    }
-    if (!this.#heard.has(peer.id)) this.#heard.set(peer.id, new Map())
-    const heard = this.#heard.get(peer.id)!
+    if (!leads(status)) return void this.#leading.delete(peer.id)
+    const { heardAt } = this.#leading.get(peer.id)!
     if (input.kind !== 'message') return
     const { message } = input
-    if (message.kind === 'pong') for (const session of message.touched) heard.set(session, monotonic)
-    else if (message.kind === 'request') heard.set(message.session, monotonic)
+    if (message.kind === 'pong') for (const session of message.touched) heardAt.set(session, monotonic)
+    else if (message.kind === 'request') heardAt.set(message.session, monotonic)
   }
 
   #expires(peer: PeerId, session: SessionId, monotonic: number): void {
     const timeoutMs = this.#timeouts.get(session) ?? 0
-    const heardAt = this.#heard.get(peer)?.get(session)
-    const silentMs = heardAt === undefined ? this.#silences.of(session) : monotonic - heardAt
+    const leading = this.#leading.get(peer)
+    const silentMs = monotonic - (leading?.heardAt.get(session) ?? leading?.since ?? monotonic)
     if (silentMs >= timeoutMs) return
     throw new Violation('S2', `peer ${peer} expires session ${session} after ${silentMs} ms of ${timeoutMs}`)
   }
