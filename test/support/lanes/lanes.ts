@@ -47,6 +47,7 @@ export const lanes = {
     'docs/',
     'integration/',
     'release/golden/',
+    'release/rate-limits/',
     'simulation/scripted/',
     'simulation/transcripts/',
   ],

@@ -1,0 +1,15 @@
+/** Makes the golden directory, once: node --import tsx test/release/rate-limits/make.ts */
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { withStore } from './stores.js'
+
+const dataDir = fileURLToPath(new URL('directory', import.meta.url))
+await withStore(dataDir, 0, async ({ limited, counted }) => {
+  for (let hit = 0; hit < 2; hit++) await limited('twice')
+  for (let hit = 0; hit < 4; hit++) await limited('blocked')
+  for (let hit = 0; hit < 5; hit++) await counted('five')
+})
+// These name times, paths and processes of this machine.
+for (const name of await readdir(dataDir, { recursive: true }))
+  if (/(^|\/)(LOG|LOG\.old|LOCK|held)$/.test(name)) await rm(join(dataDir, name), { recursive: true })

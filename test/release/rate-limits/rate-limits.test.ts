@@ -1,0 +1,29 @@
+/** Every later release must read the hits and blocks in directory/. Never change it. */
+import { cp, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { expect } from 'chai'
+import { withStore } from './stores.js'
+
+describe("the golden directory of a throttler's hits and blocks", function () {
+  this.timeout(60_000)
+  let dataDir: string
+  beforeEach(async () => {
+    dataDir = await mkdtemp(join(tmpdir(), 'vivarium-golden-'))
+    await cp(fileURLToPath(new URL('directory', import.meta.url)), dataDir, { recursive: true })
+  })
+  afterEach(() => rm(dataDir, { recursive: true, force: true }))
+
+  it('has its hits an hour later', () =>
+    withStore(dataDir, 1, async ({ limited, counted }) => {
+      expect(await limited('twice')).to.include({ totalHits: 3, isBlocked: false })
+      expect(await counted('five')).to.include({ totalHits: 6 })
+    }))
+
+  it('has its block when the hits have expired', () =>
+    withStore(dataDir, 36, async ({ limited }) => {
+      expect(await limited('twice')).to.include({ totalHits: 1, isBlocked: false })
+      expect(await limited('blocked')).to.include({ isBlocked: true })
+    }))
+})
