@@ -11,7 +11,8 @@ const peer = await Peer.open({ ...options, transport: tcp(listen), logger: conso
 // start() has no fixed list of members, so the test gives a plain client what the interface needs.
 const client = await peer.client({ wait: false, onExpiry: 'renew', timeout: DRAIN_MS })
 const stopping = new AbortController()
-const zk = Object.assign(client, { peer, signal: stopping.signal, health: () => peer.health() })
+const ofPeer = { health: () => peer.health(), metrics: () => peer.metrics() }
+const zk = Object.assign(client, { peer, signal: stopping.signal, ...ofPeer })
 const served = serve(zk, httpPort, listen.host)
 
 process.on('message', change =>
