@@ -25,8 +25,8 @@ interface OtherEnsemblesDependencies {
   readonly signal: AbortSignal
 }
 
-const PAUSE_MS = 4000
-/** A new leader has no links to its members yet, and would ask them all. */
+const PAUSE_MS = 5000
+/** A new leader may still lack links to its members, and would ask them all. */
 const LINKED_AFTER_MS = 1000
 /** Without a recovery, only one round of so many asks discovery. */
 const ROUNDS = 3
@@ -64,7 +64,8 @@ export class OtherEnsembles {
     const { host, options, signal } = this.#dependencies
     if (!this.#isDue || signal.aborted || host.core.leadership === undefined) return
     this.#isDue = false
-    this.#cancel = options.clock.schedule(LINKED_AFTER_MS, () => {
+    const lacksLinks = host.links.all.length < host.core.status.list.members.length - 1
+    this.#cancel = options.clock.schedule(lacksLinks ? LINKED_AFTER_MS : 0, () => {
       if (host.core.leadership === undefined) this.#isDue = true
       else void this.#search().then(() => this.#pause())
     })
