@@ -74,6 +74,8 @@ export class Service {
     const mayBeUndecidable = kind === 'scratch' || (kind === 'memory' && freeAddressesAreSilent)
     if (mayBeUndecidable && !(await cluster.ends(problem, UNDECIDED_MS + discoveryLagMs)) && !this.generations.hasCopy)
       await this.#beginEmpty()
+    // The limit is for pods that run. The scheduler may start one late.
+    await cluster.ends(() => pods.some(({ isUp }) => !isUp) && 'a pod is not scheduled', cluster.scenario.stuckMs)
     await cluster.until(row, problem)
   }
 
