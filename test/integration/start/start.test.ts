@@ -154,7 +154,7 @@ describe('start', () => {
       })
     })
 
-    it('never begins an ensemble if it is told not to', async () => {
+    it('begins no ensemble when bootstrap is off', async () => {
       const all = await Promise.all([0, 1, 2].map(index => started(member(index), { bootstrap: false })))
       const codes = () => all.map(zk => zk.health().causes[0]?.code)
       await until(() => codes().every(code => code === 'no-ensemble'))

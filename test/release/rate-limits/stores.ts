@@ -1,4 +1,4 @@
-/** A lone peer with the storage of the throttler, at a fixed date. The golden directory has a day's hits and a block. */
+/** A lone peer with the storage of the throttler, at a fixed date. Hits count for a day, and blocks for two. */
 import { Peer } from '../../../lib/index.js'
 import { VivariumThrottlerStorage } from '../../../lib/integrations/nestjs/throttler/index.js'
 import { systemClock } from '../../../lib/platform/clock.js'
