@@ -1,5 +1,6 @@
 /** Mocha loads this file in each worker, before the tests. */
 import fc from 'fast-check'
+import { removeTestFolders } from '../temporary-folders.js'
 
 const TIMEOUT_FACTOR = 4
 
@@ -12,4 +13,5 @@ export const mochaHooks = {
   beforeEach(this: Mocha.Context): void {
     this.currentTest?.timeout(this.currentTest.timeout() * TIMEOUT_FACTOR)
   },
+  afterAll: removeTestFolders,
 }

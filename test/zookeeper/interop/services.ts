@@ -5,9 +5,9 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { RunningProgram } from '../../support/running-program.js'
+import { temporaryFolder } from '../../support/temporary-folders.js'
 import type { ObserverSlot } from './fleet.js'
 import { SHORT_LIVED_JVM, ZOOKEEPER_JARS } from './java.js'
-import { scratchFolder } from './scratch-folder.js'
 import type { Turns } from './turns.js'
 
 const CURATOR = '/usr/share/java/curator-recipes.jar'
@@ -58,7 +58,7 @@ let classes: string | undefined
 /** The jars of Curator, and the Java programs of these tests. The first call compiles them. */
 export function classPath(): string {
   if (classes === undefined) {
-    const folder = scratchFolder()
+    const folder = temporaryFolder()
     const sources = ['Contender.java', 'clients/CuratorRecipes.java'].map(name => join(FOLDER, name))
     execFileSync('javac', [
       ...SHORT_LIVED_JVM.map(flag => `-J${flag}`),

@@ -8,7 +8,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { folderOf, whyAbsent } from '../../../../benchmarks/npm-clients.js'
-import { scratchFolder } from '../scratch-folder.js'
+import { temporaryFolder } from '../../../support/temporary-folders.js'
 import { absence, classPath, PYTHON } from '../services.js'
 import { type Access, jvmFlags } from './access.js'
 
@@ -49,7 +49,7 @@ export const PROGRAMS: readonly ClientProgram[] = [
       return existsSync('/usr/include/openssl/ssl.h') ? whyAbsent('zookeeper') : 'apt-get install libssl-dev'
     },
     command(access) {
-      const program = join(scratchFolder(), 'c-client')
+      const program = join(temporaryFolder(), 'c-client')
       const library = access === 'tls' ? libraryWithTls() : [`-I${DEBIAN_HEADERS}`, '-lzookeeper_mt']
       execFileSync('cc', ['-DTHREADED', '-pthread', '-o', program, join(FOLDER, 'c-client.c'), ...library])
       return [program]

@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { connect, digestOf } from '../../../../lib/index.js'
 import { freePorts } from '../../../support/free-ports.js'
-import { scratchFolder } from '../scratch-folder.js'
+import { temporaryFolder } from '../../../support/temporary-folders.js'
 import { VivariumServer } from '../servers/vivarium-server.js'
 import { PYTHON } from '../services.js'
 import { jvmFlags } from './access.js'
@@ -38,7 +38,7 @@ describe("reconfig of ZooKeeper's clients", function () {
     // As the line of a member without an electionPort.
     lines[1] = lines[1]!.replace(/\d+:participant/, '0:participant')
     servers = ids.map(id => {
-      const dynamic = join(scratchFolder(), `zoo.cfg.dynamic.${id}`)
+      const dynamic = join(temporaryFolder(), `zoo.cfg.dynamic.${id}`)
       writeFileSync(dynamic, lines.slice(0, Math.max(3, id)).join('\n'))
       return new VivariumServer({ id, port: ports[id - 1]!, lines: [...SETTINGS, `dynamicConfigFile=${dynamic}`] })
     })

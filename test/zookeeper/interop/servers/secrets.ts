@@ -7,7 +7,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Credentials, makeAuthority } from '../../../support/certificates.js'
-import { scratchFolder } from '../scratch-folder.js'
+import { temporaryFolder } from '../../../support/temporary-folders.js'
 
 let folder: string | undefined
 
@@ -32,7 +32,7 @@ function written(): string {
     'alice.jaas': jaas('Client', 'username="alice" password="secret"'),
     'untrusted.jaas': jaas('Client', 'username="alice" password="guessed"'),
   }
-  const target = scratchFolder()
+  const target = temporaryFolder()
   for (const [name, text] of Object.entries(files)) writeFileSync(join(target, name), text)
   return target
 }

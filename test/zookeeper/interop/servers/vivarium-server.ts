@@ -7,11 +7,11 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { builtFile } from '../../../support/built.js'
 import { RunningProgram } from '../../../support/running-program.js'
-import { scratchFolder } from '../scratch-folder.js'
+import { temporaryFolder } from '../../../support/temporary-folders.js'
 
 export class VivariumServer {
   readonly port: number
-  readonly #dataDir = scratchFolder()
+  readonly #dataDir = temporaryFolder()
   #program: RunningProgram | undefined
   #crash: Error | undefined
 

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { RunningProgram } from '../../../support/running-program.js'
-import { scratchFolder } from '../scratch-folder.js'
+import { temporaryFolder } from '../../../support/temporary-folders.js'
 import type { Ensemble } from '../servers/ensemble.js'
 import { secrets } from '../servers/secrets.js'
 import { LEFT_OUT_OF_KAZOO } from './left-out.js'
@@ -33,7 +33,7 @@ function kazooAbsence(): string | undefined {
 }
 
 async function pytest(ensemble: Ensemble, tests: readonly string[], deselect: readonly string[]): Promise<Outcomes> {
-  const folder = scratchFolder()
+  const folder = temporaryFolder()
   const report = join(folder, 'report.json')
   const { hosts, secureHosts } = ensemble
   const job = JSON.stringify({ hosts, secureHosts, secrets: secrets(), report, tests, deselect })

@@ -6,7 +6,7 @@ import { cpSync, symlinkSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { folderOf, whyAbsent } from '../../../../benchmarks/npm-clients.js'
 import { RunningProgram } from '../../../support/running-program.js'
-import { scratchFolder } from '../scratch-folder.js'
+import { temporaryFolder } from '../../../support/temporary-folders.js'
 import type { Ensemble } from '../servers/ensemble.js'
 import { LEFT_OUT_OF_ZOOKEEPER } from './left-out.js'
 import type { Outcomes, Suite } from './suite.js'
@@ -16,7 +16,7 @@ export const zookeeperSuites: readonly Suite[] = ['integration', 'unit'].map(kin
   absence: () => whyAbsent('zookeeper'),
   async run(ensemble) {
     // ava runs nothing that lies in a node_modules.
-    const [source, copy] = [folderOf('zookeeper'), scratchFolder()]
+    const [source, copy] = [folderOf('zookeeper'), temporaryFolder()]
     for (const name of ['package.json', 'lib', 'tests', 'build/Release/zookeeper.node']) {
       cpSync(join(source, name), join(copy, name), { recursive: true })
     }
