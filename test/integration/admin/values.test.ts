@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { PeerReads } from '../../../lib/host/clients/peer-reads.js'
 import { type ListDependencies, listWatches } from '../../../lib/host/status/inspector.js'
 import { RoleHistory } from '../../../lib/host/status/role-history.js'
-import type { PeerId } from '../../../lib/model/ids.js'
+import type { PeerId } from '../../../lib/index.js'
 import { difference } from '../../../lib/monitoring/admin/page/line-difference.js'
 import { draftOf, formsOf, fromBase64, laidOut, toBase64 } from '../../../lib/monitoring/admin/page/value-forms.js'
 

@@ -3,7 +3,7 @@ import { Readable, Writable } from 'node:stream'
 import { secretOf } from '../../../lib/host/backup/backup-header.js'
 import { readBackup } from '../../../lib/host/backup/read-backup.js'
 import type { BackupOptions, Client, Peer, ZooKeeperError } from '../../../lib/index.js'
-import type { Znode } from '../../../lib/model/tree/znode.js'
+import type { Znode } from '../../../lib/storage/index.js'
 
 export const KEY = 'correct horse battery stáple'
 

@@ -3,7 +3,7 @@
  * The clients of different processes use different servers. A read may therefore lag behind another process's write.
  */
 import type { Client, ClientOptions } from '../../../lib/index.js'
-import type { EnsembleClock } from '../../../lib/testing/open-ensemble.js'
+import type { EnsembleClock } from '../../../lib/testing/index.js'
 
 export type ChannelName = 'in process' | 'thread' | 'wire' | 'Apache'
 

@@ -3,10 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { inspect } from '../../../lib/cli/offline/inspect.js'
-import { op } from '../../../lib/client/calls/transaction.js'
-import { json } from '../../../lib/client/values/codec.js'
-import { hasCode } from '../../../lib/model/errors.js'
-import { Peer } from '../../../lib/peer.js'
+import { hasCode, json, op, Peer } from '../../../lib/index.js'
 
 async function linesOf(directory: string, log = false): Promise<string[]> {
   const lines: string[] = []

@@ -6,8 +6,7 @@
 
 import { expect } from 'chai'
 import type { ClientPortOptions, Logger } from '../../../lib/index.js'
-import { hasCode, Peer, text } from '../../../lib/index.js'
-import type { PeerId } from '../../../lib/model/ids.js'
+import { hasCode, Peer, type PeerId, text } from '../../../lib/index.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 import { until } from '../../../lib/testing/compliance/until.js'

@@ -5,15 +5,18 @@
  */
 import { inspect } from 'node:util'
 import { expect } from 'chai'
-import { op } from '../../../lib/client/calls/transaction.js'
-import type { Client } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/values/client-options.js'
-import { text } from '../../../lib/client/values/codec.js'
-import type { AuditEvent } from '../../../lib/host/clients/audit.js'
-import type { ErrorCode } from '../../../lib/model/errors.js'
-import { CREATOR_ALL_ACL, Permission } from '../../../lib/model/tree/acl.js'
-import { digestOf } from '../../../lib/platform/auth/digest.js'
-import { type Ensemble, openEnsemble } from '../../../lib/testing/open-ensemble.js'
+import type { Client } from '../../../lib/index.js'
+import {
+  type AuditEvent,
+  type ClientOptions,
+  CREATOR_ALL_ACL,
+  digestOf,
+  type ErrorCode,
+  op,
+  Permission,
+  text,
+} from '../../../lib/index.js'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 
 const PASSWORD = 'mArKeR-pAsSwOrD'
 const code = (call: Promise<unknown>): Promise<ErrorCode | 'OK'> =>

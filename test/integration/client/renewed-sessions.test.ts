@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import type { Client } from '../../../lib/client/client.js'
-import { text } from '../../../lib/client/values/codec.js'
+import type { Client } from '../../../lib/index.js'
+import { text } from '../../../lib/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 
 const SESSION_MS = 4000

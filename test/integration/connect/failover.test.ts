@@ -1,9 +1,9 @@
 /** A client of `connect` while members fail, with the default timeouts of peers and sessions, on virtual time. */
 import { expect } from 'chai'
-import type { Client } from '../../../lib/client/client.js'
-import { json } from '../../../lib/client/values/codec.js'
+import type { Client } from '../../../lib/index.js'
+import { json } from '../../../lib/index.js'
 import { Lock } from '../../../lib/recipes/index.js'
-import type { EnsembleOptions } from '../../../lib/testing/ensemble-options.js'
+import type { EnsembleOptions } from '../../../lib/testing/index.js'
 import { Handshake } from '../../../lib/zookeeper/client/handshake.js'
 import { type ChannelEnsemble, openChannelEnsemble } from '../../simulation/channels/channel-ensemble.js'
 import { unconfirmedHeartbeat } from '../../simulation/channels/channel-mutants.js'

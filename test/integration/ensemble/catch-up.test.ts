@@ -11,8 +11,15 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { type Client, type Connection, Peer, type PeerOptions, type Transport, text } from '../../../lib/index.js'
-import type { PeerId } from '../../../lib/model/ids.js'
+import {
+  type Client,
+  type Connection,
+  Peer,
+  type PeerId,
+  type PeerOptions,
+  type Transport,
+  text,
+} from '../../../lib/index.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'

@@ -2,9 +2,10 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer } from '../../../lib/peer.js'
+import { Peer } from '../../../lib/index.js'
 import { LogSegments } from '../../../lib/storage/level/log/log-segments.js'
-import { DEFAULT_RETENTION, type LogRetention, type ResolvedRetention } from '../../../lib/storage/log-retention.js'
+import { DEFAULT_RETENTION, type ResolvedRetention } from '../../../lib/storage/log-retention.js'
+import type { LogRetention } from '../../../lib/testing/compliance/index.js'
 
 describe('a peer that is put together', () => {
   let dataDir: string

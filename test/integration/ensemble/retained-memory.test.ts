@@ -2,8 +2,7 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect } from 'chai'
-import { Peer, text } from '../../../lib/index.js'
-import type { PeerId } from '../../../lib/model/ids.js'
+import { Peer, type PeerId, text } from '../../../lib/index.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 
 setFlagsFromString('--expose-gc')

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
+import type { PeerId } from '../../../lib/index.js'
+import type { Proposal } from '../../../lib/storage/index.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 import { steadyClock } from '../../support/steady-clock.js'
 import { TappedStorage } from '../../support/tapped-storage.js'

@@ -1,6 +1,5 @@
 import { expect } from 'chai'
-import { hasCode, op, type Peer, type ZooKeeperError } from '../../../lib/index.js'
-import type { PeerId } from '../../../lib/model/ids.js'
+import { hasCode, op, type Peer, type PeerId, type ZooKeeperError } from '../../../lib/index.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { TappedStorage } from '../../support/tapped-storage.js'

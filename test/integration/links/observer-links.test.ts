@@ -1,6 +1,6 @@
 /** Which members link with each other, and how a member without a vote finds the voters. On virtual time. */
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/model/ids.js'
+import type { PeerId } from '../../../lib/index.js'
 import { at, Machine, World } from '../members/movable-peers.js'
 
 const listAt = (base: number, size: number, voters: readonly number[] = [1, 2, 3]) =>

@@ -2,15 +2,11 @@
 import { expect } from 'chai'
 import { PeerCore } from '../../../lib/core/peer.js'
 import { openHost } from '../../../lib/host/open-peer.js'
-import {
-  type PeerOptions,
-  type ResolvedPeerOptions,
-  resolvePeerOptions,
-} from '../../../lib/host/options/peer-options.js'
+import { type ResolvedPeerOptions, resolvePeerOptions } from '../../../lib/host/options/peer-options.js'
 import { OpenedPeer } from '../../../lib/host/peer.js'
 import type { PeerHost } from '../../../lib/host/peer-host.js'
 import { LocalPeer } from '../../../lib/host/running-peer.js'
-import type { PeerId } from '../../../lib/model/ids.js'
+import type { PeerId, PeerOptions } from '../../../lib/index.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualDisk } from '../../../lib/testing/virtual/virtual-disk.js'

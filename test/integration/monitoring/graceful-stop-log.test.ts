@@ -1,6 +1,6 @@
 /** What the other members log about one that stops gracefully, on virtual time. */
 import { expect } from 'chai'
-import type { Logger } from '../../../lib/platform/logger.js'
+import type { Logger } from '../../../lib/index.js'
 import { fixed, joining, Pods } from './pods.js'
 
 for (const [kind, optionsOf] of [

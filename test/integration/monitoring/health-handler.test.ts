@@ -7,25 +7,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { fastify } from 'fastify'
-import { start } from '../../../lib/index.js'
-import { ZooKeeperError } from '../../../lib/model/errors.js'
-import {
-  blockingCause,
-  failure,
-  type Health,
-  type HealthCode,
-  healthCodes,
-  healthOf,
-  warningCause,
-} from '../../../lib/model/health-causes.js'
+import { type Health, type HealthCode, Peer, start, ZooKeeperError } from '../../../lib/index.js'
+import { blockingCause, failure, healthOf, warningCause } from '../../../lib/model/health-causes.js'
 import {
   type HealthHandler,
   type HealthHandlerOptions,
   type HealthSource,
+  healthCodes,
   healthHandler,
   healthPaths,
 } from '../../../lib/monitoring/index.js'
-import { Peer } from '../../../lib/peer.js'
 import { silentLogger } from '../../../lib/platform/logger.js'
 import { untilShutdown } from '../../../lib/recipes/index.js'
 import { tcp } from '../../../transports/tcp/index.js'

@@ -1,8 +1,8 @@
 /** Peers with `join` or a fixed list on virtual time, which a test starts, stops and wipes one by one. */
-import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
+
 import { healthLog } from '../../../lib/host/status/health-log.js'
-import { type Health, healthOf } from '../../../lib/model/health-causes.js'
-import type { PeerId } from '../../../lib/model/ids.js'
+import type { Health, PeerId, PeerOptions } from '../../../lib/index.js'
+import { healthOf } from '../../../lib/model/health-causes.js'
 import { VirtualDisk } from '../../../lib/testing/virtual/virtual-disk.js'
 import { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { at, listOf, World } from '../members/movable-peers.js'

@@ -1,6 +1,6 @@
 /** In each state of waiting, every pod names what is missing and the step that helps, on virtual time. */
 import { expect } from 'chai'
-import type { HealthCode } from '../../../lib/model/health-causes.js'
+import type { HealthCode } from '../../../lib/index.js'
 import { at, listOf } from '../members/movable-peers.js'
 import { fixed, joining, Pods } from './pods.js'
 

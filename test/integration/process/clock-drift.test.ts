@@ -3,8 +3,8 @@
  * gives up its session before the leader ends it.
  */
 import { expect } from 'chai'
-import type { Client } from '../../../lib/client/client.js'
 import { internalsOf } from '../../../lib/client/session/client-internals.js'
+import type { Client } from '../../../lib/index.js'
 import { sessionIdFromBigint } from '../../../lib/model/ids.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'

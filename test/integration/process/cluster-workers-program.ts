@@ -3,8 +3,8 @@
  */
 import cluster, { type Worker } from 'node:cluster'
 import { once } from 'node:events'
-import { Peer, type PeerOptions } from '../../../lib/index.js'
-import { type LogFields, silentLogger } from '../../../lib/platform/logger.js'
+import { type LogFields, Peer, type PeerOptions } from '../../../lib/index.js'
+import { silentLogger } from '../../../lib/platform/logger.js'
 import { ipc } from '../../../transports/ipc/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 

@@ -1,7 +1,7 @@
 /** A leader's machine is suspended. Its monotonic clock and its timers pause while the other peers continue. */
 import { expect } from 'chai'
-import type { Client } from '../../../lib/client/client.js'
-import { text } from '../../../lib/client/values/codec.js'
+import type { Client } from '../../../lib/index.js'
+import { text } from '../../../lib/index.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'

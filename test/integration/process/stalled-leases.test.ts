@@ -3,9 +3,8 @@
  * application can rely on the grant, even if the application only listens.
  */
 import { expect } from 'chai'
-import type { Client } from '../../../lib/client/client.js'
-import type { Lease } from '../../../lib/recipes/lease/lease.js'
-import { Lock } from '../../../lib/recipes/locks/lock.js'
+import type { Client } from '../../../lib/index.js'
+import { type Lease, Lock } from '../../../lib/recipes/index.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'

@@ -3,8 +3,8 @@
  * processed any of those messages when its application next calls it.
  */
 import { expect } from 'chai'
-import type { Client } from '../../../lib/client/client.js'
-import { text } from '../../../lib/client/values/codec.js'
+import type { Client } from '../../../lib/index.js'
+import { text } from '../../../lib/index.js'
 import { silentLogger } from '../../../lib/platform/logger.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'

@@ -3,9 +3,9 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { Level } from 'level'
-import type { PeerId } from '../../../lib/model/ids.js'
+import type { PeerId } from '../../../lib/index.js'
+import type { Recovered } from '../../../lib/storage/index.js'
 import { LevelStorage, type LevelStorageOptions } from '../../../lib/storage/level/level-storage.js'
-import type { Recovered } from '../../../lib/storage/storage.js'
 import { codeOf } from '../../../lib/testing/compliance/storage-values.js'
 
 type Raw = Level<Buffer, Buffer>

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/model/ids.js'
+import type { PeerId } from '../../../lib/index.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { codeOf } from '../../../lib/testing/compliance/storage-values.js'
 

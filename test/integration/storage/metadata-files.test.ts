@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect } from 'chai'
 import { readMemberMetadata } from '../../../lib/host/links/member-metadata.js'
-import type { PeerId } from '../../../lib/model/ids.js'
+import type { PeerId } from '../../../lib/index.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { codeOf } from '../../../lib/testing/compliance/storage-values.js'
 

@@ -3,11 +3,10 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/model/ids.js'
+import type { PeerId, Storage } from '../../../lib/index.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
-import type { Storage } from '../../../lib/storage/storage.js'
 import { changes, codeOf, proposal, proposals } from '../../../lib/testing/compliance/storage-values.js'
 
 const identity = { ensemble: 'test', peer: 1 as PeerId }

@@ -1,9 +1,7 @@
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/model/ids.js'
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
+import { OPEN_ACL_UNSAFE, type PeerId, type Storage } from '../../../lib/index.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
-import type { Storage } from '../../../lib/storage/storage.js'
 import { changes, contents, proposals, sessionRecord, znode } from '../../../lib/testing/compliance/storage-values.js'
 import { DataDir, watchingWrites } from './data-dir.js'
 

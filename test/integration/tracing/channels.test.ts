@@ -5,8 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { connect, op, Peer } from '../../../lib/index.js'
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
+import { connect, OPEN_ACL_UNSAFE, op, Peer } from '../../../lib/index.js'
 import { Recorder, TRACEPARENT, TRACESTATE } from './recorder.js'
 
 describe('tracing with real peers', () => {

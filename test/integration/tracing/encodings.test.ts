@@ -1,10 +1,10 @@
 /** A trace context as headers, between peers and after a request on the wire. */
 import { expect } from 'chai'
 import { decodeMessage, encodeMessage } from '../../../lib/model/codec/message-codec.js'
-import type { SessionId } from '../../../lib/model/ids.js'
 import type { ForwardedRequest } from '../../../lib/model/messages/messages.js'
 import { requestRefusal } from '../../../lib/model/messages/request-check.js'
 import { TRACE_BYTES_MAX, type TraceContext, traceContextOf } from '../../../lib/model/messages/trace-context.js'
+import type { SessionId } from '../../../lib/storage/index.js'
 import { traceTrailer } from '../../../lib/zookeeper/jute/extensions.js'
 import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
 import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'

@@ -5,7 +5,7 @@ import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-ho
 import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base'
 import { expect } from 'chai'
 import { type Client, connect, Peer } from '../../../lib/index.js'
-import { bridgeTracing, type TracingBridgeOptions } from '../../../lib/monitoring/opentelemetry/tracing.js'
+import { bridgeTracing, type TracingBridgeOptions } from '../../../lib/monitoring/opentelemetry/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'

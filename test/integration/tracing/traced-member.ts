@@ -5,7 +5,7 @@
 import { once } from 'node:events'
 import { BasicTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base'
 import { Peer } from '../../../lib/index.js'
-import { bridgeTracing } from '../../../lib/monitoring/opentelemetry/tracing.js'
+import { bridgeTracing } from '../../../lib/monitoring/opentelemetry/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 
 const [one, two] = process.argv.slice(2).map(Number)

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type ListenOptions, type Server, type Socket } from 'node:net'
 import { expect } from 'chai'
-import { hasCode } from '../../../lib/model/errors.js'
+import { hasCode } from '../../../lib/index.js'
 import { Listener } from '../../../lib/platform/transport/listener.js'
 
 /** Reserved for documentation (RFC 5737), so no machine has it. The test only binds to it and never connects. */

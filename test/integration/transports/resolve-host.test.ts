@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { type ErrorCode, hasCode } from '../../../lib/model/errors.js'
+import { type ErrorCode, hasCode } from '../../../lib/index.js'
 import { findInHosts, fullNames, type NameService, resolveHost } from '../../../transports/tcp/resolve-host.js'
 import { resolveTcpOptions } from '../../../transports/tcp/tcp-options.js'
 import { TcpTransport } from '../../../transports/tcp/tcp-transport.js'

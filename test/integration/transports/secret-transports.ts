@@ -1,11 +1,12 @@
 /** Transports with a secret, and a proxy between them. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
-import type { Transport } from '../../../lib/platform/transport/transport.js'
+import type { Transport } from '../../../lib/index.js'
 import { Recorder } from '../../../lib/testing/compliance/transport-bench.js'
 import { until } from '../../../lib/testing/compliance/until.js'
+import type { TcpOptions } from '../../../transports/tcp/index.js'
 import { parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
-import { resolveTcpOptions, type TcpOptions } from '../../../transports/tcp/tcp-options.js'
+import { resolveTcpOptions } from '../../../transports/tcp/tcp-options.js'
 import { TcpTransport } from '../../../transports/tcp/tcp-transport.js'
 
 export const [OLD, NEW, OTHER] = ['the-old-secret-3f9a', 'the-new-secret-77c1', 'another-secret-02be']

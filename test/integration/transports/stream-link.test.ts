@@ -1,12 +1,12 @@
 import { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { expect } from 'chai'
-import { hasCode } from '../../../lib/model/errors.js'
+import { hasCode } from '../../../lib/index.js'
 import { frameHeader } from '../../../lib/platform/transport/frame.js'
 import { healthCodeOf } from '../../../lib/platform/transport/transport-errors.js'
 import { Recorder } from '../../../lib/testing/compliance/transport-bench.js'
 import { until } from '../../../lib/testing/compliance/until.js'
-import { StreamLink } from '../../../transports/stream-link.js'
+import { StreamLink } from '../../../transports/stream/index.js'
 import { nextUncaught } from '../../support/next-uncaught.js'
 
 /** A stream that records each write separately. The test feeds it with `push`. */

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { expect } from 'chai'
-import type { Transport } from '../../../lib/platform/transport/transport.js'
+import type { Transport } from '../../../lib/index.js'
 import { healthCodeOf } from '../../../lib/platform/transport/transport-errors.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { handshakeHealthCode } from '../../../transports/tcp/tls-verdict.js'

@@ -1,7 +1,7 @@
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { inspect } from 'node:util'
 import { expect } from 'chai'
-import { type ErrorCode, hasCode } from '../../../lib/model/errors.js'
+import { type ErrorCode, hasCode, type Transport } from '../../../lib/index.js'
 import { FrameDecoder, frameHeader } from '../../../lib/platform/transport/frame.js'
 import {
   decodeHello,
@@ -12,11 +12,11 @@ import {
   isRefusal,
   writeHandshakeHead,
 } from '../../../lib/platform/transport/handshake.js'
-import { FIRST_FRAME_BYTES_MAX, type Transport } from '../../../lib/platform/transport/transport.js'
+import { FIRST_FRAME_BYTES_MAX } from '../../../lib/platform/transport/transport.js'
 import { transportChecks } from '../../../lib/testing/compliance/index.js'
 import { Recorder } from '../../../lib/testing/compliance/transport-bench.js'
 import { until } from '../../../lib/testing/compliance/until.js'
-import { StreamLink } from '../../../transports/stream-link.js'
+import { StreamLink } from '../../../transports/stream/index.js'
 import { type TcpOptions, tcp } from '../../../transports/tcp/index.js'
 import { Keyring } from '../../../transports/tcp/keyring.js'
 import { PskTls } from '../../../transports/tcp/psk-tls.js'

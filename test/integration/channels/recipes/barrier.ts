@@ -1,7 +1,7 @@
 /** The barrier: which waits it blocks, and what a crash changes. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { Barrier } from '../../../../lib/recipes/groups/barrier.js'
+import { Barrier } from '../../../../lib/recipes/index.js'
 import { codeOf, watched } from '../observations.js'
 import { suite } from '../suite.js'
 

@@ -1,8 +1,7 @@
 /** The double barrier: rounds, members that die or come late, and those of other libraries. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { DoubleBarrier } from '../../../../lib/recipes/groups/double-barrier.js'
-import type { Lease } from '../../../../lib/recipes/lease/lease.js'
+import { DoubleBarrier, type Lease } from '../../../../lib/recipes/index.js'
 import { codeOf, contentOf, watched } from '../observations.js'
 import { suite } from '../suite.js'
 

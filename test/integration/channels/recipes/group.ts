@@ -1,8 +1,8 @@
 /** Groups: membership, profiles, and the effects of expiry and of other clients. */
 import { expect } from 'chai'
-import type { Client } from '../../../../lib/client/client.js'
-import { raw, text } from '../../../../lib/client/values/codec.js'
-import { Group, type GroupMember } from '../../../../lib/recipes/groups/group.js'
+import type { Client } from '../../../../lib/index.js'
+import { raw, text } from '../../../../lib/index.js'
+import { Group, type GroupMember } from '../../../../lib/recipes/index.js'
 import { codeOf } from '../observations.js'
 import { suite } from '../suite.js'
 

@@ -1,7 +1,7 @@
 /** The latch: each part counts once, even if its answer is lost. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { Latch } from '../../../../lib/recipes/groups/latch.js'
+import { Latch } from '../../../../lib/recipes/index.js'
 import { codeOf, watched } from '../observations.js'
 import { suite } from '../suite.js'
 import { loseAnswers } from './lost-answers.js'

@@ -1,8 +1,7 @@
 /** Leadership: one leader, what its function's end means, graceful stops, loss, and other layouts. */
 import { expect } from 'chai'
-import { text } from '../../../../lib/client/values/codec.js'
-import type { Lease } from '../../../../lib/recipes/lease/lease.js'
-import { type LeadOptions, lead, leader$ } from '../../../../lib/recipes/locks/lead.js'
+import { text } from '../../../../lib/index.js'
+import { type LeadOptions, type Lease, lead, leader$ } from '../../../../lib/recipes/index.js'
 import { expected } from '../differences.js'
 import { codeOf, contentOf } from '../observations.js'
 import { suite } from '../suite.js'

@@ -1,10 +1,8 @@
 /** The lock: order, limits, loss, and what is left in the tree. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { Client } from '../../../../lib/index.js'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import type { Lease } from '../../../../lib/recipes/lease/lease.js'
-import { Lock } from '../../../../lib/recipes/locks/lock.js'
+import { Client, ZooKeeperError } from '../../../../lib/index.js'
+import { type Lease, Lock } from '../../../../lib/recipes/index.js'
 import { codeOf, contentOf, watched } from '../observations.js'
 import { suite } from '../suite.js'
 

@@ -1,6 +1,6 @@
 /** Loses answers of a client: the call takes effect, and its caller gets CONNECTION_LOSS. */
-import type { Client } from '../../../../lib/client/client.js'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
+import type { Client } from '../../../../lib/index.js'
+import { ZooKeeperError } from '../../../../lib/index.js'
 
 /**
  * Loses the answers to the next `times` calls of `method`, on this client and on its views with another codec. Returns

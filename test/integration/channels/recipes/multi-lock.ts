@@ -1,6 +1,6 @@
 /** MultiLock: all of its locks or none, without deadlock (K14). */
 import { expect } from 'chai'
-import { op } from '../../../../lib/client/calls/transaction.js'
+import { op } from '../../../../lib/index.js'
 import { Lock, MultiLock } from '../../../../lib/recipes/index.js'
 import { codeOf, upTo } from '../observations.js'
 import { suite } from '../suite.js'

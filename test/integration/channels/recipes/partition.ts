@@ -2,10 +2,8 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { firstValueFrom } from 'rxjs'
-import type { Client } from '../../../../lib/client/client.js'
-import type { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { Partition, type Shares } from '../../../../lib/recipes/groups/partition.js'
-import type { Lease } from '../../../../lib/recipes/lease/lease.js'
+import type { Client, ZooKeeperError } from '../../../../lib/index.js'
+import { type Lease, Partition, type Shares } from '../../../../lib/recipes/index.js'
 import { suite } from '../suite.js'
 
 /** A member that records the shares that it holds. */

@@ -1,9 +1,8 @@
 /** A persistent node: recreation, changes, deletion, and its reported presence. */
 import { expect } from 'chai'
-import type { Client } from '../../../../lib/client/client.js'
-import { json } from '../../../../lib/client/values/codec.js'
-import type { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { PersistentNode } from '../../../../lib/recipes/groups/persistent-node.js'
+import type { Client } from '../../../../lib/index.js'
+import { json, type ZooKeeperError } from '../../../../lib/index.js'
+import { PersistentNode } from '../../../../lib/recipes/index.js'
 import { codeOf } from '../observations.js'
 import { suite } from '../suite.js'
 

@@ -1,10 +1,8 @@
 /** The queue when takers die, sessions expire and answers are lost. */
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
-import { op } from '../../../../lib/client/calls/transaction.js'
-import { json } from '../../../../lib/client/values/codec.js'
-import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { Queue } from '../../../../lib/recipes/queue/queue.js'
+import { json, op, ZooKeeperError } from '../../../../lib/index.js'
+import { Queue } from '../../../../lib/recipes/index.js'
 import { codeOf } from '../observations.js'
 import { suite } from '../suite.js'
 import { queuesOn } from './queues.js'

@@ -1,6 +1,5 @@
-import { json } from '../../../../lib/client/values/codec.js'
-import type { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { Queue, type QueueOptions } from '../../../../lib/recipes/queue/queue.js'
+import { json, type ZooKeeperError } from '../../../../lib/index.js'
+import { Queue, type QueueOptions } from '../../../../lib/recipes/index.js'
 import type { Bench } from '../bench.js'
 
 export function queuesOn(bench: Bench) {

@@ -1,8 +1,7 @@
 /** The read-write lock: shared and exclusive holders, the order, and the znodes of Curator and kazoo. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import type { Lease } from '../../../../lib/recipes/lease/lease.js'
-import { ReadWriteLock } from '../../../../lib/recipes/locks/read-write-lock.js'
+import { type Lease, ReadWriteLock } from '../../../../lib/recipes/index.js'
 import { suite } from '../suite.js'
 
 export const readWriteLockSuite = suite('ReadWriteLock', ({ bench, it }) => {

@@ -1,9 +1,7 @@
 /** Schedules: which process runs, when, and what interruptions do. Virtual time begins on 2023-11-14, 22:13:20 UTC. */
 import { expect } from 'chai'
-import { raw, text } from '../../../../lib/client/values/codec.js'
-import { Schedule, type ScheduleOptions } from '../../../../lib/recipes/schedule/schedule.js'
-import type { ScheduledJob } from '../../../../lib/recipes/schedule/schedule-leader.js'
-import type { ScheduleState } from '../../../../lib/recipes/schedule/schedule-state.js'
+import { raw, text } from '../../../../lib/index.js'
+import { Schedule, type ScheduledJob, type ScheduleOptions, type ScheduleState } from '../../../../lib/recipes/index.js'
 import { codeOf } from '../observations.js'
 import { suite } from '../suite.js'
 

@@ -1,10 +1,8 @@
 /** The semaphore: how many hold it, in which order, and what is left when holders and answers are lost. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { Client } from '../../../../lib/index.js'
-import type { ZooKeeperError } from '../../../../lib/model/errors.js'
-import type { Lease } from '../../../../lib/recipes/lease/lease.js'
-import { type PermitOptions, Semaphore } from '../../../../lib/recipes/locks/semaphore.js'
+import { Client, type ZooKeeperError } from '../../../../lib/index.js'
+import { type Lease, type PermitOptions, Semaphore } from '../../../../lib/recipes/index.js'
 import { codeOf, contentOf, watched } from '../observations.js'
 import { suite } from '../suite.js'
 import { loseAnswers } from './lost-answers.js'

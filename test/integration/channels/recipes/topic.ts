@@ -1,6 +1,6 @@
 /** Topic: every subscriber gets each message once and in one order, or a gap (K13). */
 import { expect } from 'chai'
-import { json } from '../../../../lib/client/values/codec.js'
+import { json } from '../../../../lib/index.js'
 import { Topic, type TopicOptions, type TopicRecord } from '../../../../lib/recipes/index.js'
 import { codeOf, upTo } from '../observations.js'
 import { suite } from '../suite.js'

@@ -7,11 +7,11 @@
  */
 import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { expect } from 'chai'
+import type { Storage } from '../../../../lib/index.js'
 import { decodeGroup } from '../../../../lib/model/codec/record.js'
-import type { ReplicaChanges } from '../../../../lib/model/tree/replica-image.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
+import type { ReplicaChanges } from '../../../../lib/storage/index.js'
 import { groupKey } from '../../../../lib/storage/level/leveldb/keys.js'
-import type { Storage } from '../../../../lib/storage/storage.js'
 import { changes, proposals, znode } from '../../../../lib/testing/compliance/storage-values.js'
 import { DataDir, flipped, watchingWrites } from '../data-dir.js'
 

@@ -2,11 +2,12 @@
 import { cp, rm } from 'node:fs/promises'
 import { expect } from 'chai'
 import { Level } from 'level'
+import type { Storage } from '../../../../lib/index.js'
 import { encodeZnode } from '../../../../lib/model/codec/tree-codec.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
+import type { Recovered } from '../../../../lib/storage/index.js'
 import { journalKey, nodeKey } from '../../../../lib/storage/level/leveldb/keys.js'
 import { encodeTreeEntry } from '../../../../lib/storage/level/tree/tree-entry.js'
-import type { Recovered, Storage } from '../../../../lib/storage/storage.js'
 import {
   changes,
   codeOf,

@@ -2,7 +2,7 @@
  * A process that a test kills. It appends, truncates, writes checkpoints and saves epochs without end, and reports what
  * is durable. Every znode of a checkpoint has the counter of the checkpoint's zxid as its version. Run by kill.test.ts.
  */
-import type { PeerId } from '../../../../lib/model/ids.js'
+import type { PeerId } from '../../../../lib/index.js'
 import { compareZxid, zxid } from '../../../../lib/model/zxid.js'
 import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
 import { changes, proposals, znode } from '../../../../lib/testing/compliance/storage-values.js'

@@ -2,9 +2,9 @@
 import { expect } from 'chai'
 import { Level } from 'level'
 import { encodeGroup } from '../../../../lib/model/codec/record.js'
-import { ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.js'
+import { ZERO, zxid } from '../../../../lib/model/zxid.js'
+import type { LostHistory, Zxid } from '../../../../lib/storage/index.js'
 import { groupKey } from '../../../../lib/storage/level/leveldb/keys.js'
-import type { LostHistory } from '../../../../lib/storage/storage.js'
 import { changes, codeOf, history, plain, proposals } from '../../../../lib/testing/compliance/storage-values.js'
 import { DataDir, flipped, type Pass, watchingWrites } from '../data-dir.js'
 
