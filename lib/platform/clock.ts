@@ -4,6 +4,7 @@
  */
 import { uptime } from 'node:os'
 import { performance } from 'node:perf_hooks'
+import { TIMER_MS_MAX } from '../model/timing.js'
 import { type Stall, SuspendAwareClock } from './suspend-aware-clock.js'
 import { clearTimeout, setImmediate, setTimeout } from './timers.js'
 
@@ -40,9 +41,6 @@ export interface Clock extends ClientClock {
   takeStall?(): Stall | undefined
 }
 
-/** setTimeout takes a signed 32-bit delay and fires at once beyond it. */
-const DELAY_MAX_MS = 0x7fffffff
-
 /** The monotonic clocks of macOS and Windows keep running while the machine sleeps. */
 const countsSleep = process.platform !== 'linux'
 
@@ -53,7 +51,7 @@ export function systemClock(): Clock {
     wall: () => Date.now(),
     up: countsSleep ? () => performance.now() : () => uptime() * 1000,
     schedule(afterMs, callback) {
-      const timer = setTimeout(callback, Math.min(Math.max(0, afterMs), DELAY_MAX_MS))
+      const timer = setTimeout(callback, Math.min(Math.max(0, afterMs), TIMER_MS_MAX))
       return () => clearTimeout(timer)
     },
   })

@@ -3,6 +3,7 @@
  * `untilShutdown` and `start` share one for each target, so none of them closes it under another.
  */
 import { ZooKeeperError } from '../model/errors.js'
+import { EXIT_AFTER_MS } from '../model/timing.js'
 import { HttpDrain } from './stopping/http-drain.js'
 import { hasOtherListener, isUnderNodemon, LEAVE_SIGNAL } from './stopping/leave-signal.js'
 import { clearTimeout, setTimeout } from './timers.js'
@@ -168,9 +169,6 @@ export async function startAfresh<Client extends { readonly signal: AbortSignal;
   clearTimeout(timer)
   return start()
 }
-
-/** How long the application's own code may run after a shutdown, before the process is ended. */
-const EXIT_AFTER_MS = 1000
 
 /** The timer does not keep the process alive, so one that has nothing left to do ends at once. */
 export function exitSoon(hasFailed: boolean): void {

@@ -7,6 +7,7 @@ import { type PeerOptions, resolvePeerOptions } from '../host/options/peer-optio
 import { clientAccess, type OpenedPeer } from '../host/peer.js'
 import { ZooKeeperError } from '../model/errors.js'
 import { blockingCause, type Health, type HealthCause, healthOf, withCause } from '../model/health-causes.js'
+import { RELOAD_WAIT_MS, SESSION_CLOSE_MS } from '../model/timing.js'
 import { systemClock } from '../platform/clock.js'
 import { guardLogger, type Logger } from '../platform/logger.js'
 import { onAbort } from '../platform/waits.js'
@@ -18,11 +19,6 @@ import { OpeningChannel } from './opening-channel.js'
 import { ownOptions } from './own-options.js'
 import { instanceOf } from './peer-variables.js'
 import { type Instances, keepQuorum, type Pm2, pm2Of, takeOver } from './pm2.js'
-
-/** Without a quorum the session cannot be closed. The peer then closes after this time. */
-const SESSION_CLOSE_MS = 3000
-/** How long a reload delays `start`. Fastify gives a plugin 10 s. */
-const RELOAD_WAIT_MS = 8000
 
 interface OwnPeerDependencies extends BackendDependencies {
   readonly guarded: Logger

@@ -14,14 +14,13 @@ import type { TcpOptions } from '../../transports/tcp/tcp-options.js'
 import { autopilotChecks, autopilotNumbers } from '../host/options/autopilot-options.js'
 import { joinChecks, nameIn } from '../host/options/join-options.js'
 import type { PeerOptions } from '../host/options/peer-options.js'
+import { START_CLOSE_MS } from '../model/timing.js'
 import { must, wholeNumber } from '../platform/option-checks.js'
 import { MEMORY, type Variables } from './variables.js'
 
 const LOOPBACK = '127.0.0.1'
 const PEER_PORT = 2888
 const CLIENT_PORT = 2181
-/** Time for a handover or a leave. It fits twice into the 30 s that supervisors grant. */
-const CLOSE_TIMEOUT_MS = 10_000
 
 const isHost = (value: unknown) => isIPv6(value as string) || isHostName(value as string)
 const aHost = must(isHost, 'an IP address or a name, without a port')
@@ -86,7 +85,7 @@ export function memberOptions(
       },
       ...(zone !== undefined && { zone }),
       recover: variables.text('VIVARIUM_RECOVER', joinChecks.recover),
-      closeTimeoutMs: CLOSE_TIMEOUT_MS,
+      closeTimeoutMs: START_CLOSE_MS,
       ...(hasClientPort && clientPortOf(variables, host, clientPort)),
     },
   }

@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { parseTcpAddress } from '../../transports/tcp/tcp-address.js'
 import type { OpenedPeer } from '../host/peer.js'
 import { hasCode, type ZooKeeperError } from '../model/errors.js'
+import { PM2_STEP_MS, PM2_WITHOUT_QUORUM_MS } from '../model/timing.js'
 import { systemClock } from '../platform/clock.js'
 import type { Logger } from '../platform/logger.js'
 import { pause, within } from '../platform/waits.js'
@@ -19,10 +20,6 @@ import type { Environment } from './variables.js'
 const [LISTEN_TIMEOUT_MS, KILL_TIMEOUT_MS] = [3000, 1600]
 const RETRY_MS = 50
 const CHECK_MS = 500
-/** An election takes less, and so does the handover of a directory in a reload. */
-const WITHOUT_QUORUM_MS = 3000
-/** The limit of each step in `removeStopped`: opening, serving, leaving. */
-const STEP_MS = 8000
 
 export interface Pm2 {
   /** PM2 has run this instance before. */
@@ -42,7 +39,7 @@ export function pm2Of(env: Environment): Pm2 | undefined {
   return {
     isRestart: Number(restart_time) > 0,
     // With `wait_ready`, PM2 5 waits for `listen_timeout` twice.
-    takeoverMs: 2 * listenMs + killMs + 3 * STEP_MS,
+    takeoverMs: 2 * listenMs + killMs + 3 * PM2_STEP_MS,
     startGapMs: wait_ready === 'true' ? listenMs : 0,
   }
 }
@@ -92,27 +89,27 @@ export async function keepQuorum(
   signal: AbortSignal,
 ): Promise<void> {
   const clock = systemClock()
-  for (let dueAt = clock.now() + startGapMs + WITHOUT_QUORUM_MS; ; ) {
+  for (let dueAt = clock.now() + startGapMs + PM2_WITHOUT_QUORUM_MS; ; ) {
     await pause(clock, CHECK_MS, signal)
     if (signal.aborted) return
     const { serving } = peer.status
     if (!serving && clock.now() < dueAt) continue
     if (!serving) await Promise.all(stopped(peer, instances).map(removeStopped))
-    dueAt = clock.now() + WITHOUT_QUORUM_MS
+    dueAt = clock.now() + PM2_WITHOUT_QUORUM_MS
   }
 
   async function removeStopped(instance: number): Promise<void> {
     try {
-      const other = await within(clock, STEP_MS, signal, limit => instances.open(instance, limit))
+      const other = await within(clock, PM2_STEP_MS, signal, limit => instances.open(instance, limit))
       try {
-        await within(clock, STEP_MS, signal, async limit => {
+        await within(clock, PM2_STEP_MS, signal, async limit => {
           while (!mayTakeVote(peer, other)) {
             await pause(clock, RETRY_MS, limit)
             limit.throwIfAborted()
           }
         })
         logger.warn(`instance ${instance} of PM2 does not run, and the quorum needs it, so its member leaves`)
-        await other.leave({ timeout: STEP_MS })
+        await other.leave({ timeout: PM2_STEP_MS })
       } finally {
         await other.close()
       }

@@ -10,12 +10,12 @@ import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
+import { DNS_TRY_MS } from '../../lib/model/timing.js'
 import { transportError } from '../../lib/platform/transport/transport-errors.js'
 
 const { SystemRoot = 'C:\\Windows' } = process.env
 const HOSTS_FILE = process.platform === 'win32' ? join(SystemRoot, 'System32', 'drivers', 'etc', 'hosts') : '/etc/hosts'
 const RESOLV_CONF = '/etc/resolv.conf'
-const DNS_TIMEOUT_MS = 2_000
 /** These errors mean that no name server answers, so trying the next name is pointless. */
 const SILENT = [dns.TIMEOUT, dns.CONNREFUSED]
 
@@ -53,7 +53,7 @@ export async function searchDns<T>(
   { servers, resolvConf = readText(RESOLV_CONF) }: NameService,
   query: (resolver: dns.Resolver, fullName: string) => Promise<T[]>[],
 ): Promise<readonly T[]> {
-  const resolver = new dns.Resolver({ timeout: DNS_TIMEOUT_MS, tries: 2 })
+  const resolver = new dns.Resolver({ timeout: DNS_TRY_MS, tries: 2 })
   if (servers !== undefined) resolver.setServers(servers)
   const cancel = () => resolver.cancel()
   const names = fullNames(host.toLowerCase(), resolvConf, hostname())

@@ -12,6 +12,7 @@ import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import { invariant } from '../../lib/model/invariant.js'
+import { CONNECT_MS } from '../../lib/model/timing.js'
 import { clearTimeout, setImmediate, setTimeout } from '../../lib/platform/timers.js'
 import { encodeRefusal, refusalCodeOf } from '../../lib/platform/transport/handshake.js'
 import {
@@ -28,8 +29,6 @@ import type { PskTls } from './psk-tls.js'
 import { type Agreement, type ExchangeOptions, SecretExchange } from './secret-exchange.js'
 import { SecretRenewal } from './secret-renewal.js'
 import { otherRole, type SharedSecret } from './shared-secret.js'
-
-const EXCHANGE_MS = 5_000
 
 interface SecretConnectionOptions extends Omit<ExchangeOptions, 'secrets'> {
   readonly keyring: Keyring
@@ -73,7 +72,7 @@ export class SecretConnection implements Connection {
     this.#options = options
     this.remote = link.remote
     this.#exchange = new SecretExchange({ ...options, secrets: options.keyring.secrets })
-    const exchangeMs = options.exchangeMs ?? EXCHANGE_MS
+    const exchangeMs = options.exchangeMs ?? CONNECT_MS
     this.#deadline = setTimeout(() => {
       const message = `the shared secret was not proven within ${exchangeMs} ms`
       this.#fail(transportError('HANDSHAKE_REFUSED', message, { health: 'member-silent' }))

@@ -17,6 +17,7 @@ import {
   connect as tlsConnect,
 } from 'node:tls'
 import { hasCode, ZooKeeperError } from '../../lib/model/errors.js'
+import { CONNECT_MS } from '../../lib/model/timing.js'
 import { type Logger, silentLogger } from '../../lib/platform/logger.js'
 import { asUtf8 } from '../../lib/platform/text-file.js'
 import { clearTimeout, setTimeout } from '../../lib/platform/timers.js'
@@ -40,7 +41,6 @@ import { handshakeHealthCode, refuse, verifyCertificate } from './tls-verdict.js
 const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 10_000 } as const
 /** Socket options of a plain server. A TLS server sets the same on each connection. */
 const PLAIN = { noDelay: true, ...KEEP_ALIVE } as const
-const TLS_HANDSHAKE_MS = 5_000
 /** The frames of the exchange come before the owner's first frame. Without TLS, each frame has a seal. */
 const SEALED = { greetingFrames: EXCHANGE_FRAMES + 1, overheadBytes: SEAL_BYTES } as const
 
@@ -236,7 +236,7 @@ export class TcpTransport implements Transport {
       rejectUnauthorized: false,
       // A session that began without a certificate must not be resumed as a trusted one.
       secureOptions: constants.SSL_OP_NO_TICKET,
-      handshakeTimeout: TLS_HANDSHAKE_MS,
+      handshakeTimeout: CONNECT_MS,
     })
     server.on('connection', (socket: Socket) => {
       socket.setNoDelay(true)
@@ -275,7 +275,7 @@ export class TcpTransport implements Transport {
     raw.on('error', () => undefined)
     const deadline = setTimeout(() => {
       socket.destroy(withHealthCode(new Error('the TLS handshake took too long'), 'member-silent'))
-    }, TLS_HANDSHAKE_MS)
+    }, CONNECT_MS)
     const classify = (error: NodeJS.ErrnoException) =>
       error.code?.startsWith('ERR_SSL_') && withHealthCode(error, handshakeHealthCode(error))
     const settled = () => {

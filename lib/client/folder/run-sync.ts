@@ -2,6 +2,7 @@
 
 import { ZooKeeperError } from '../../model/errors.js'
 import { isAcl } from '../../model/messages/request-check.js'
+import { TIMER_MS_MAX } from '../../model/timing.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { validatePath } from '../../model/tree/path.js'
 import {
@@ -52,7 +53,7 @@ const checks: Checks<SyncFolderOptions> = {
   settleMs: wholeNumber({ min: 1, max: 60_000 }),
   acl: must(value => isAcl(value) && value.length > 0, 'a list of { perms, scheme, id }, not empty'),
   signal: abortSignal,
-  timeout: wholeNumber({ min: 1, max: 2 ** 31 - 1 }),
+  timeout: wholeNumber({ min: 1, max: TIMER_MS_MAX }),
   report: aFunction(),
 }
 

@@ -5,6 +5,7 @@
 
 import { ZooKeeperError } from '../../model/errors.js'
 import { isAcl, isIdentities, isInt32 } from '../../model/messages/request-check.js'
+import { TIMER_MS_MAX } from '../../model/timing.js'
 import type { Acl, Identities } from '../../model/tree/acl.js'
 import { validatePath } from '../../model/tree/path.js'
 import {
@@ -83,7 +84,6 @@ export interface CallOptions {
 /** The options of a client, with their defaults filled in. */
 export type ResolvedOptions<T> = Readonly<ReturnType<typeof resolveClientOptions<T>>>
 
-const TIMER_MS_MAX = 2 ** 31 - 1
 const positive = wholeNumber({ min: 1, max: TIMER_MS_MAX })
 const checks: Checks<ClientOptions> = {
   codec: must(isCodec, 'a codec with a name, encode and decode'),

@@ -1,6 +1,7 @@
 /** The plugin for Fastify. It imports only types from Fastify. */
 import type { FastifyInstance, LogLevel, RegisterOptions } from 'fastify'
 import { type StartedClient, type StartOptions, start } from '../../index.js'
+import { DEFAULT_DRAIN_MS, TIMER_MS_MAX } from '../../model/timing.js'
 import { pinoLogger } from '../../platform/logger.js'
 import { checkOptions, wholeNumber } from '../../platform/option-checks.js'
 import { startAfresh } from '../../platform/shutdown.js'
@@ -33,7 +34,7 @@ export interface FastifyVivariumOptions extends StartOptions, FastifyRouteOption
   readonly logSerializers?: NonNullable<RegisterOptions['logSerializers']>
 }
 
-const checks = { ...routeChecks, closeTimeoutMs: wholeNumber({ min: 0, max: 2 ** 31 - 1 }) }
+const checks = { ...routeChecks, closeTimeoutMs: wholeNumber({ min: 0, max: TIMER_MS_MAX }) }
 
 /**
  * Calls `start()` and adds its client as `app.zk`, with routes for probes and, if asked, metrics and the admin page.
@@ -46,7 +47,16 @@ const checks = { ...routeChecks, closeTimeoutMs: wholeNumber({ min: 0, max: 2 **
  * app.get('/motto', async () => (await app.zk.get('/config/motto')).value)
  */
 export async function fastifyVivarium(app: FastifyInstance, options: FastifyVivariumOptions): Promise<void> {
-  const { probes, metrics, admin, prefix = '', closeTimeoutMs = 10_000, logLevel, logSerializers, ...others } = options
+  const {
+    probes,
+    metrics,
+    admin,
+    prefix = '',
+    closeTimeoutMs = DEFAULT_DRAIN_MS,
+    logLevel,
+    logSerializers,
+    ...others
+  } = options
   checkOptions('fastifyVivarium', { probes, metrics, admin, closeTimeoutMs }, checks)
   // The logger of an application without logging has no level.
   const logger = others.logger ?? (app.log.level === undefined ? undefined : pinoLogger(app.log))

@@ -1,5 +1,6 @@
 /** Translates the arguments of Nest's `@Cron` into those of `Schedule.open`. */
 import { badArguments } from '../../client/values/client-options.js'
+import { DAY_MS } from '../../model/timing.js'
 import { isObject, must, optionErrors, throwIfAny, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
 import { cronTimes } from '../../recipes/schedule/cron-times.js'
 import type { ScheduleOptions } from '../../recipes/schedule/schedule.js'
@@ -20,8 +21,6 @@ export interface FleetCronOptions extends ScheduleOptions {
 
 /** An expression, or the time of a single run as a `Date` or a `DateTime` of Luxon. */
 export type CronTime = string | Date | { toJSDate(): Date }
-
-const DAY_MS = 86_400_000
 
 const checks = {
   utcOffset: wholeNumber({ min: -14 * 60, max: 14 * 60 }),

@@ -4,6 +4,7 @@ import type { Client } from '../../client/client.js'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { reasonIn } from '../../model/errors.js'
+import { TIMER_MS_MAX } from '../../model/timing.js'
 import { nameOf } from '../../model/tree/path.js'
 import { type Checks, checkOptions, defined, isRecord, must, wholeNumber } from '../../platform/option-checks.js'
 import { Group } from '../../recipes/groups/group.js'
@@ -30,7 +31,7 @@ export interface GroupDispatcherOptions {
 
 const checks: Checks<GroupDispatcherOptions> = {
   origin: must(value => typeof value === 'string' && parseOrigin(value) !== undefined, 'a URL such as http://orders'),
-  waitForMemberMs: wholeNumber({ min: 0, max: 2 ** 31 - 1 }),
+  waitForMemberMs: wholeNumber({ min: 0, max: TIMER_MS_MAX }),
   pool: must(isRecord, 'an object'),
 }
 

@@ -6,11 +6,11 @@
  * - Nothing is queued for a slow reader. It gets the newest state once its socket has drained.
  */
 import type { ServerResponse } from 'node:http'
+import { PAGE_REFRESH_MS } from '../../model/timing.js'
 import type { Clock } from '../../platform/clock.js'
 import { failureOf, headersFor, Refusal } from './http-answers.js'
 
 export const STREAMS_MAX = 32
-const TICK_MS = 1000
 /** A comment at this interval keeps proxies from closing the stream, and shows the page that the server is up. */
 const HEARTBEAT_TICKS = 3
 
@@ -37,7 +37,7 @@ export class LiveStreams {
     if (this.#closed) return void stream.refresh().then(() => response.end())
     this.#streams.add(stream)
     response.once('close', () => this.#remove(stream))
-    this.#cancel ??= this.#clock.schedule(TICK_MS, () => this.#tick())
+    this.#cancel ??= this.#clock.schedule(PAGE_REFRESH_MS, () => this.#tick())
     void stream.refresh()
   }
 
@@ -54,7 +54,7 @@ export class LiveStreams {
   }
 
   #tick(): void {
-    this.#cancel = this.#clock.schedule(TICK_MS, () => this.#tick())
+    this.#cancel = this.#clock.schedule(PAGE_REFRESH_MS, () => this.#tick())
     if (++this.#ticks % HEARTBEAT_TICKS === 0) for (const stream of this.#streams) stream.write(':\n\n')
     this.refresh()
   }

@@ -3,11 +3,12 @@
  * So this takes the steps of that handler: close the server, and wait for the requests and the callbacks of `after()`.
  * `NEXT_MANUAL_SIG_HANDLE` turns that handler off. Without the variable, this removes it.
  */
+
+import { DEFAULT_DRAIN_MS } from '../../model/timing.js'
 import type { Logger } from '../logger.js'
 import type { Shutdown } from '../shutdown.js'
 import { aborted } from '../waits.js'
 
-const DRAIN_MS = 10_000
 /** The documented way in which a platform gives Next.js its `waitUntil`. */
 const REQUEST_CONTEXT = Symbol.for('@next/request-context')
 
@@ -35,7 +36,7 @@ export function stopNextServer(shutdown: Shutdown, endsProcess: () => boolean, l
   const global = globalThis as { [REQUEST_CONTEXT]?: object }
   global[REQUEST_CONTEXT] ??= { get: () => ({ waitUntil }) }
 
-  const work = { timeout: DRAIN_MS }
+  const work = { timeout: DEFAULT_DRAIN_MS }
   const stop = async (): Promise<void> => {
     if (endsProcess()) {
       await Promise.all(shutdown.http.servers.map(server => new Promise(resolve => server.close(resolve))))

@@ -8,6 +8,7 @@ import { type Observable, Subscription } from 'rxjs'
 import { isTransient } from '../../client/channel/retry.js'
 import type { ClientInternals, HeldSession } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { TIMER_MS_MAX } from '../../model/timing.js'
 import { withCallers } from '../../platform/caller.js'
 import { backOff, jitter, onAbort, onLimits, waitFor } from '../../platform/waits.js'
 import { checkNames } from './recipe-options.js'
@@ -91,8 +92,6 @@ export function inDoubt(error: unknown): unknown {
   const { code, reason, path, index, cause } = error
   return new ZooKeeperError(code, reason, { path, index, cause, outcome: 'unknown' })
 }
-
-const TIMER_MS_MAX = 2 ** 31 - 1
 
 /** Throws BAD_ARGUMENTS for an invalid limit. */
 export function checkWait(what: string, signal: unknown, timeout: unknown): void {

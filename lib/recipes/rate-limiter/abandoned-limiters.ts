@@ -9,6 +9,7 @@ import { op } from '../../client/calls/transaction.js'
 import { type ClientInternals, chrootOf } from '../../client/session/client-internals.js'
 import { text } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { EMPTY_LIMITER_MS } from '../../model/timing.js'
 import { joinPath, parentOf } from '../../model/tree/path.js'
 import { pause } from '../lease/scope.js'
 import { foldersOf, intervalMsOf, sweep } from './key-sweeper.js'
@@ -17,7 +18,6 @@ import { type TokenStore, WRITERS } from './token-store.js'
 
 const FIRST_MS = 60_000
 const INTERVAL_MS = 600_000
-const EMPTY_MS = 3_600_000
 /** A parent with more children is the application's, and costs too much to search. */
 const SIBLINGS_MAX = 10_000
 const ROOT_DATA = /^\{"limit":\d+,"windowMs":(\d+)\}$/
@@ -67,7 +67,7 @@ async function visit(store: TokenStore, path: string): Promise<boolean> {
   const used = folders.filter(folder => folder.stat.numChildren > 0)
   const znodes = [...folders, { path: root, stat }]
   if (used.length > 0) await sweep(store, { path: root, stat }, data, used)
-  else if (znodes.every(each => now - each.stat.mtime >= EMPTY_MS))
+  else if (znodes.every(each => now - each.stat.mtime >= EMPTY_LIMITER_MS))
     await store.zk.multi(znodes.map(each => op.delete(each.path, { version: each.stat.version })))
   return true
 }

@@ -3,7 +3,9 @@
  * Tokens count for a window after the last moment at which they may be granted. Each millisecond that a portion lasts
  * thus lowers what a steady client gets, so portions shorten as a key nears its limit.
  */
-import { countAt, loadOf, merged, portionMsOf, type Rate, type Spent, WRITE_MS_MAX } from './token-record.js'
+
+import { TOKEN_WRITE_MS_MAX } from '../../model/timing.js'
+import { countAt, loadOf, merged, portionMsOf, type Rate, type Spent } from './token-record.js'
 
 /** A portion is at most this part of the free tokens. So the last ten are taken one by one, by any process. */
 const SHARE_MAX = 0.1
@@ -60,7 +62,7 @@ export function planOf(spent: readonly Spent[], now: number, { rate, needed, use
 
 /** How long the answer to a write without a portion may take. */
 export function answerMsOf({ windowMs }: Rate, writeMs: number): number {
-  return Math.ceil(Math.max(Math.min(writeMs, WRITE_MS_MAX), Math.min(ANSWER_MS, windowMs * NEGLIGIBLE)))
+  return Math.ceil(Math.max(Math.min(writeMs, TOKEN_WRITE_MS_MAX), Math.min(ANSWER_MS, windowMs * NEGLIGIBLE)))
 }
 
 /** Whether tokens that were taken at the rate `taken` may be granted to a call. They may count 1 % too long for it. */

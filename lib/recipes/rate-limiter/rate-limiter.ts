@@ -4,6 +4,7 @@
  * use. A fault can therefore waste tokens, but cannot add any.
  */
 import { badArguments } from '../../client/values/client-options.js'
+import { TIMER_MS_MAX } from '../../model/timing.js'
 import {
   anyValue,
   type Checks,
@@ -56,7 +57,7 @@ export interface TakeOptions extends WaitOptions {
 
 export const storeChecks: Checks<RateLimitStoreOptions> = {
   whenUnavailable: oneOf(['refuse', 'allow', 'throw']),
-  timeout: wholeNumber({ min: 1, max: 2 ** 31 - 1 }),
+  timeout: wholeNumber({ min: 1, max: TIMER_MS_MAX }),
   acl: anyValue,
 }
 const checks: Checks<RateLimiterOptions> = {

@@ -6,6 +6,7 @@
  */
 import { type Codec, json } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
+import { TOKEN_WRITE_MS_MAX } from '../../model/timing.js'
 
 /** The child of a limiter's path that has its znodes. */
 export const TOKENS = 'tokens'
@@ -30,12 +31,9 @@ export function portionMsOf({ windowMs }: Rate): number {
   return Math.min(PORTION_MS_MAX, Math.ceil(windowMs / 10))
 }
 
-/** Bounds the time that a process with long stalls allows for a write. */
-export const WRITE_MS_MAX = 30_000
-
 /** How long tokens count after their write. At a fixed rate, those of a far longer window count for the present one. */
 export function lifetimeOf({ at, until }: Spent, rate?: Rate): number {
-  const isFormer = rate !== undefined && !rate.varies && until - at > rate.windowMs + 1 + WRITE_MS_MAX
+  const isFormer = rate !== undefined && !rate.varies && until - at > rate.windowMs + 1 + TOKEN_WRITE_MS_MAX
   return isFormer ? rate.windowMs + portionMsOf(rate) : until - at
 }
 

@@ -4,6 +4,7 @@ import { Chroot } from '../../client/values/chroot.js'
 import { type ClientOptions, type ResolvedOptions, resolveClientOptions } from '../../client/values/client-options.js'
 import type { AuthRequest } from '../../model/messages/request.js'
 import { isText } from '../../model/messages/request-check.js'
+import { TIMER_MS_MAX } from '../../model/timing.js'
 import type { TlsSource } from '../../platform/auth/client-tls.js'
 import type { SaslCredentials } from '../../platform/auth/digest-md5.js'
 import { guardLogger, type Logger, logLevels, silentLogger } from '../../platform/logger.js'
@@ -87,7 +88,7 @@ const pem = must(value => isPem(value) || isFile(value), 'the content of a PEM f
 const passphrase = must(value => isBytes(value) || isFile(value), 'text, bytes or { file: path }')
 
 const checks: Checks = {
-  connectTimeoutMs: wholeNumber({ min: 1, max: 2 ** 31 - 1 }),
+  connectTimeoutMs: wholeNumber({ min: 1, max: TIMER_MS_MAX }),
   frameBytesMax: wholeNumber({ min: 1024, max: 2 ** 31 - 1 }),
   readOnly: trueOrFalse,
   learnServers: trueOrFalse,

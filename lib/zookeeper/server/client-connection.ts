@@ -15,6 +15,7 @@ import type { SessionId } from '../../model/ids.js'
 import type { ClientRequest } from '../../model/messages/request.js'
 import type { Response } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
+import { LEADERLESS_MS } from '../../model/timing.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
 import { isOurLimit, replyCodeOf } from '../jute/model-values.js'
 import { OpCode } from '../jute/op-codes.js'
@@ -46,8 +47,6 @@ import {
 } from './wire-frames.js'
 
 const NAME_LOGGED_MAX = 100
-/** A peer that has no leader for longer than this is probably cut off, so its clients should try another one. */
-const ELECTION_MS_MAX = 2000
 
 export class ClientConnection implements ChannelReceiver, FrameConsumer, RequestOwner {
   readonly traffic = new Traffic()
@@ -128,7 +127,7 @@ export class ClientConnection implements ChannelReceiver, FrameConsumer, Request
     if (sessionless && now - this.origin.openedAt > sessionlessTimeoutMs) this.abort()
     else if (this.#frames.isLate(now)) this.abort()
     else if (this.isEnding && now - this.#endingSince > frameTimeoutMs) this.abort()
-    else if (this.#leaderLostAt !== undefined && now - this.#leaderLostAt > ELECTION_MS_MAX) this.end()
+    else if (this.#leaderLostAt !== undefined && now - this.#leaderLostAt > LEADERLESS_MS) this.end()
   }
 
   // --- input from the client

@@ -1,5 +1,6 @@
 /** The commands lock, elect and leader. They use the recipes `Lock` and `lead`, so they interoperate with Curator. */
 import { ZooKeeperError } from '../../../model/errors.js'
+import { TIMER_MS_MAX } from '../../../model/timing.js'
 import type { Lease } from '../../../recipes/lease/lease.js'
 import { command, PATH } from '../../command.js'
 import { LEASE_LOST, TRY_AGAIN } from '../../exit-codes.js'
@@ -27,7 +28,7 @@ export const lock = command({
     wait: {
       short: 'w',
       value: 'MS',
-      range: [0, 2 ** 31 - 1],
+      range: [0, TIMER_MS_MAX],
       help: 'how long to wait for the lock; 0: not at all (forever)',
     },
     ...leaseFlags,

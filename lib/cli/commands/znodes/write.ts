@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import type { CreateStepOptions } from '../../../client/calls/transaction.js'
 import type { Client } from '../../../client/client.js'
 import { internalsOf } from '../../../client/session/client-internals.js'
+import { TIMER_MS_MAX } from '../../../model/timing.js'
 import { command, type FlagValues, PATH, refuse } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
 import { parseAcl, warnOfPasswords } from './acl-text.js'
@@ -118,7 +119,7 @@ export const remove = command({
   hints: { NOT_EMPTY: '--recursive deletes its children too', NO_NODE: '--if-exists accepts that' },
   async run({ operands: [path], flags: { recursive, version, 'if-exists': ifExists }, connect, out, signal }) {
     // --timeout is for an unresponsive server. A large subtree takes longer, and a lost session still ends the call.
-    const timeout = recursive ? 2 ** 31 - 1 : undefined
+    const timeout = recursive ? TIMER_MS_MAX : undefined
     await (await connect()).delete(path!, { recursive, version, ifExists, signal, timeout })
     out.result({ path })
   },

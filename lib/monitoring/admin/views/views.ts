@@ -6,6 +6,7 @@
  *   not the ensemble.
  */
 import type { Inspections } from '../../../model/messages/inspection.js'
+import { PAGE_ROUND_MS } from '../../../model/timing.js'
 import type { Clock } from '../../../platform/clock.js'
 import { Refusal } from '../http-answers.js'
 import type { Readers } from '../live-streams.js'
@@ -25,7 +26,6 @@ import { SharedReads } from './shared-reads.js'
 import { ChildNames, type TreeReads } from './tree-reads.js'
 import { branchesView, treeView, valueView } from './tree-view.js'
 
-const ROUND_SHARED_FOR_MS = 500
 /** A live view rests this many times as long as its read took, and at most PAUSE_MS_MAX. */
 const PAUSE_FACTOR = 10
 const PAUSE_MS_MAX = 5000
@@ -48,7 +48,7 @@ export class Views {
     this.#clock = clock
     this.#names = new ChildNames(clock)
     this.#search = new RecipeSearch(clock)
-    this.#rounds = new SharedReads(clock, () => ROUND_SHARED_FOR_MS)
+    this.#rounds = new SharedReads(clock, () => PAGE_ROUND_MS)
     this.#live = new SharedReads(clock, tookMs => Math.min(PAUSE_FACTOR * tookMs, PAUSE_MS_MAX))
   }
 

@@ -1,0 +1,116 @@
+/**
+ * The times that depend on each other, in milliseconds. A time that only one file needs stays in that file.
+ * - Each is derived from another, or checked against it by `below` or `above`. Its comment gives the reason.
+ * - A broken relation throws when this file loads, so every test fails.
+ * - `DEFAULT_` is the default of an option. The relations do not bind the value that a user gives.
+ */
+import { invariant } from './invariant.js'
+
+/** Returns `ms`, which must be shorter than `limit`. @internal */
+export function below(ms: number, limit: number): number {
+  invariant(ms < limit, `${ms} ms must be shorter than ${limit} ms`)
+  return ms
+}
+
+/** Returns `ms`, which must be longer than `limit`. @internal */
+export function above(ms: number, limit: number): number {
+  invariant(ms > limit, `${ms} ms must be longer than ${limit} ms`)
+  return ms
+}
+
+export const DAY_MS = 86_400_000
+/** `setTimeout` takes a signed 32-bit delay, and fires at once beyond it. */
+export const TIMER_MS_MAX = 2 ** 31 - 1
+
+// Elections
+
+export const DEFAULT_PROBE_TIMEOUT_MS = 300
+export const DEFAULT_FINALIZE_WAIT_MS = 200
+/** Most elections are over within this time, in which the voters wait once for a better vote. */
+export const USUAL_ELECTION_MS = above(250, DEFAULT_FINALIZE_WAIT_MS)
+/** A peer without a leader for this long is probably cut off: detection and two election rounds take less. */
+export const LEADERLESS_MS = above(2000, DEFAULT_PROBE_TIMEOUT_MS + 2 * USUAL_ELECTION_MS)
+
+// Links
+
+/** The deadline of a dial. TLS, the shared secret and the hello have the same one, so no step gives up before it. */
+export const CONNECT_MS = 5000
+/** The first of the two tries of a DNS query. The second must begin while the dial still waits. */
+export const DNS_TRY_MS = below(2000, CONNECT_MS)
+/** The longest back-off between two dials or two attempts to join. So a running peer has its links back by then. */
+export const REDIAL_MS_MAX = 1000
+/** A running process links again within this time, even if its blocked application makes it miss one dial. */
+export const RELINK_MS = 2 * REDIAL_MS_MAX
+/** Without a logged list, the smaller id lets the other side dial first, because release 0.2 refuses its dial. */
+export const REVERSE_DIAL_MS = above(1500, REDIAL_MS_MAX)
+/** A link that is not needed stays until the other side has dialled the voters that it has learnt of. */
+export const UNNEEDED_LINK_MS = above(2000, REDIAL_MS_MAX)
+/** A first election waits this long for further voters. Their links may need a late dial, and one more. */
+export const FIRST_ELECTION_WAIT_MS = above(5000, REVERSE_DIAL_MS + REDIAL_MS_MAX)
+
+// Joining
+
+/** A join request and its response use one new connection, and have its deadline. */
+export const JOIN_REQUEST_MS = CONNECT_MS
+/** A member asks all others about a lost majority while the request that has asked it is still open. */
+export const RECOVERY_SCAN_MS = below(3000, JOIN_REQUEST_MS)
+/** A restarting member tries this long to verify its id. It starts before a request to a silent address fails. */
+export const RESTART_CHECK_MS = below(2000, JOIN_REQUEST_MS)
+/** A scan doubles its requests in flight at this interval, so that a restart gets past two silent addresses. */
+export const SCAN_STEP_MS = below(400, RESTART_CHECK_MS / 2)
+/** Resolving the option `join` outlasts both tries of a DNS query. The second may take twice as long. */
+export const DISCOVERY_MS = above(10_000, 3 * DNS_TRY_MS)
+/** A member that searches for its leader waits for discovery, and goes on if even that deadline has failed. */
+export const SEARCH_ROUND_MS_MAX = above(30_000, DISCOVERY_MS)
+/** A discovered address outlasts a slow attempt to join, so one partial answer of discovery hides no peer. */
+export const ADDRESS_KEPT_MS = above(30_000, DISCOVERY_MS + JOIN_REQUEST_MS)
+
+// Stopping a process
+
+/** The time from SIGTERM to SIGKILL in `examples/deploy/`. A test compares them. @internal */
+export const GRACE_PERIOD_MS = 30_000
+/** The default time for the application's HTTP requests to finish. */
+export const DEFAULT_DRAIN_MS = 10_000
+/** Without a quorum the session cannot be closed. The peer closes after this time, which outlasts an election. */
+export const SESSION_CLOSE_MS = above(3000, LEADERLESS_MS)
+/** How long the application's own code may run after the peer has closed. */
+export const EXIT_AFTER_MS = 1000
+/** The `closeTimeoutMs` of `start()`. With the three other steps, it must end before the supervisor kills. */
+export const START_CLOSE_MS = below(10_000, GRACE_PERIOD_MS - DEFAULT_DRAIN_MS - SESSION_CLOSE_MS - EXIT_AFTER_MS)
+
+// PM2
+
+/** Fastify's default `pluginTimeout`. */
+const FASTIFY_PLUGIN_MS = 10_000
+/** How long a reload delays `start()`, which may run in a plugin of Fastify. */
+export const RELOAD_WAIT_MS = below(8000, FASTIFY_PLUGIN_MS)
+/** After this time without a quorum, an instance removes the stopped ones. An election must not cause that. */
+export const PM2_WITHOUT_QUORUM_MS = above(3000, LEADERLESS_MS)
+/** The limit of each step of that removal. The first step opens the stopped member, which verifies its id. */
+export const PM2_STEP_MS = above(8000, RESTART_CHECK_MS)
+
+// Monitoring
+
+/** Prometheus's default `scrape_timeout`. */
+const SCRAPE_MS = 10_000
+/** A scrape waits this long for a peer in a thread, and must still get its answer. */
+export const THREAD_READINGS_MS = below(5000, SCRAPE_MS)
+/** A slow disk costs a scrape only the figures of the disk, and not all those of the thread. */
+export const DISK_READING_MS = below(500, THREAD_READINGS_MS)
+/** The admin page's server reads its views at this interval. */
+export const PAGE_REFRESH_MS = 1000
+/** Open pages share a round of the members' reports. Each refresh gets a new round. */
+export const PAGE_ROUND_MS = below(500, PAGE_REFRESH_MS)
+/** A peer asks the members for their reports at most this often. Each round may ask. */
+export const REPORT_ASK_MS = below(400, PAGE_ROUND_MS)
+/** A round waits this long for the reports. It ends before the peer asks again, which would prolong it. */
+export const REPORT_WAIT_MS = below(300, REPORT_ASK_MS)
+/** A member's report outlasts one refresh without an answer. */
+export const REPORT_KEPT_MS = above(2500, 2 * PAGE_REFRESH_MS)
+
+// Rate limits
+
+/** Bounds the time that a process with long stalls allows for a write of tokens. */
+export const TOKEN_WRITE_MS_MAX = 30_000
+/** A folder that is created again repeats its versions. So an empty one stays until no write can be in flight. */
+export const EMPTY_LIMITER_MS = above(3_600_000, TOKEN_WRITE_MS_MAX)
