@@ -12,7 +12,6 @@ export interface BenchArguments {
   readonly settle: number
   readonly inFlight: readonly number[] | undefined
   readonly nodes: number
-  readonly minutes: number
   readonly full: boolean
   readonly alone: boolean
   readonly out: string
@@ -30,13 +29,12 @@ interface Bounds {
   readonly whole: boolean
 }
 
-const DEFAULTS = { seconds: '1.5', rounds: '3', settle: '90', nodes: '1000000', minutes: '10' } as const
+const DEFAULTS = { seconds: '1.5', rounds: '3', settle: '90', nodes: '1000000' } as const
 const BOUNDS: Readonly<Record<keyof typeof DEFAULTS | 'in-flight', Bounds>> = {
   seconds: { from: 0.1, to: 3600, whole: false },
   rounds: { from: 1, to: 100, whole: true },
   settle: { from: 0, to: 3600, whole: false },
   nodes: { from: 1000, to: 10_000_000, whole: true },
-  minutes: { from: 0.1, to: 10_000, whole: false },
   'in-flight': { from: 1, to: 10_000, whole: true },
 }
 
@@ -62,7 +60,6 @@ export function parseArguments(args: readonly string[], known: readonly string[]
     settle: numberIn('settle', values.settle),
     inFlight: values['in-flight']?.split(',').map(each => numberIn('in-flight', each)),
     nodes: numberIn('nodes', values.nodes),
-    minutes: numberIn('minutes', values.minutes),
     full,
     alone,
     out,
@@ -83,7 +80,6 @@ function parsed(args: readonly string[]) {
         rounds: text('rounds'),
         settle: text('settle'),
         nodes: text('nodes'),
-        minutes: text('minutes'),
         'in-flight': { type: 'string' },
         full: { type: 'boolean', default: false },
         alone: { type: 'boolean', default: false },

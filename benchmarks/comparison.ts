@@ -17,8 +17,8 @@ export interface ComparisonOptions extends Omit<ContestOptions, 'progress' | 'el
 }
 
 /** The longest step, filling a million keys, takes minutes. Larger options make steps longer. */
-function stepMsMax({ nodes, ms, minutes }: ComparisonOptions): number {
-  return 15 * 60_000 * Math.max(1, nodes / 1_000_000, ms / 10_000, minutes / 300)
+function stepMsMax({ nodes, ms }: ComparisonOptions): number {
+  return 15 * 60_000 * Math.max(1, nodes / 1_000_000, ms / 10_000)
 }
 
 export async function compare(

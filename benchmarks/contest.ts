@@ -7,6 +7,7 @@ import { mkdir } from 'node:fs/promises'
 import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { PeerOptions } from '../lib/index.js'
+import type { Contestant } from './contestants.js'
 import type { Elections } from './elections.js'
 import { type Ensemble, LOOPBACK, type Network, type Shape, THREE_VOTERS } from './ensembles/ensemble.js'
 import { startEtcd } from './ensembles/etcd.js'
@@ -15,7 +16,6 @@ import { startZooKeeper } from './ensembles/zookeeper.js'
 import type { Job } from './load/generator.js'
 import { cpuMs, threadClock } from './machine.js'
 import { OWN_GROUP, owned, removeFolder, temporaryFolder } from './processes.js'
-import type { Contestant } from './question.js'
 import { untilQuiet } from './quiet.js'
 import { type Sample, type Settling, type SettlingRule, settle } from './settling.js'
 
@@ -32,8 +32,6 @@ export interface ContestOptions {
   readonly inFlight?: readonly number[] | undefined
   /** Znodes of the largest tree. */
   readonly nodes: number
-  /** Length of the soak. */
-  readonly minutes: number
   /** The whole programme, which takes longer. */
   readonly full: boolean
   /** Folders of other versions. @default Debian's packages */
@@ -43,8 +41,6 @@ export interface ContestOptions {
   readonly node?: string | undefined
   /** The options of vivarium's peers. @default those of Peer.open */
   readonly peer?: Partial<PeerOptions>
-  /** The file that runs a member of `vivarium`. @default the one that uses the shipped build */
-  readonly program?: string
   /** Only vivarium runs, on this Node.js. */
   readonly alone?: boolean
   /** Called with the name of each measurement. */
@@ -115,10 +111,10 @@ export class Contest {
       await mkdir(join(directory, name))
       return join(directory, name)
     }
-    const { alone, peer = {}, program, lineUp } = options
+    const { alone, peer = {}, lineUp } = options
     const node = newerNode(options)
     const [vivarium, LTS, ZooKeeper, etcd] = await Promise.all([
-      startVivarium(await folder('vivarium'), shape, { options: peer, program, network: networkOf('vivarium') }),
+      startVivarium(await folder('vivarium'), shape, { options: peer, network: networkOf('vivarium') }),
       node === undefined ? undefined : startVivarium(await folder('lts'), shape, { options: peer, node }),
       alone ? undefined : startZooKeeper(await folder('zookeeper'), shape, networkOf('ZooKeeper'), options.zookeeper),
       alone ? undefined : startEtcd(await folder('etcd'), shape, networkOf('etcd'), options.etcd),

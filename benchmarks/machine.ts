@@ -1,5 +1,5 @@
 /**
- * Figures from the operating system: CPU time and memory of processes, the machine's other load, and its hardware.
+ * Figures from the operating system: the CPU time of processes, and the hardware.
  * Read from /proc, as on Linux.
  */
 import { readdirSync, readFileSync } from 'node:fs'
@@ -41,33 +41,9 @@ function threadTimes(pids: readonly number[], name: RegExp | undefined): Map<str
   return times
 }
 
-/** Resident memory of the processes together, in MiB. */
-export function residentMiB(pids: readonly number[]): number {
-  let kib = 0
-  for (const pid of pids) {
-    kib += Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0)
-  }
-  return (kib * 1024) / MIB
-}
-
 /** Whether SIGSTOP has reached every thread of the process. */
 export function isStopped(pid: number): boolean {
   return readdirSync(`/proc/${pid}/task`).every(thread => statFields(Number(thread))[0] === 'T')
-}
-
-export function openHandles(pid: number): number {
-  return readdirSync(`/proc/${pid}/fd`).length
-}
-
-/** CPU time that all processes of the machine have used since it started, in ms. */
-export function machineCpuMs(): number {
-  const [user, nice, system, , , irq, softirq] = readFileSync('/proc/stat', 'utf8')
-    .split('\n', 1)[0]!
-    .trim()
-    .split(/\s+/)
-    .slice(1)
-    .map(Number)
-  return ((user! + nice! + system! + irq! + softirq!) * 1000) / TICKS_PER_SECOND
 }
 
 /** Milliseconds of the monotonic clock, which all processes of a machine share. */

@@ -1,17 +1,8 @@
 /** The types of a benchmark question and of its results. Each question is one file below questions/. */
 import type { Contest, ContestOptions } from './contest.js'
+import type { Contestant } from './contestants.js'
 
-/**
- * `vivarium` is its client port, loaded as ZooKeeper is. `LTS` is the same on the newest Node.js LTS.
- * `embedded` is the ensemble of `vivarium`, loaded inside its members.
- */
-const SERVERS = ['vivarium', 'LTS', 'embedded', 'ZooKeeper', 'etcd'] as const
-/** vivarium's `connect()`, and the packages `node-zookeeper-client` and `zookeeper`. */
-export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'] as const
-export const CONTESTANTS = [...SERVERS, 'Redis', ...LIBRARIES] as const
-export type Contestant = (typeof CONTESTANTS)[number]
-
-export type Unit = '/s' | 'µs' | 'ms' | 's' | 'MiB' | 'MB' | 'bytes' | 'files' | '%' | 'handles' | 'dials'
+export type Unit = '/s' | 'µs' | 'ms' | 's' | 'MiB' | 'MB' | 'bytes' | 'files' | '%' | 'dials'
 
 /** The result of one contestant. */
 export interface Figure {
@@ -44,9 +35,6 @@ export interface Figure {
   /** A caveat for comparing the figure. */
   readonly remark?: string
 }
-
-/** The quantiles at which latencies are kept. */
-export const QUANTILES = [0, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 0.999, 1] as const
 
 interface About {
   /** Its name on the command line. */

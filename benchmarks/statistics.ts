@@ -1,5 +1,7 @@
 /** Medians, quantiles, and the interval of a ratio. */
-import { QUANTILES } from './question.js'
+
+/** The quantiles at which latencies are kept. */
+export const QUANTILES = [0, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 0.999, 1] as const
 
 /** `NaN` without values. */
 export function quantile(values: readonly number[], q: number): number {

@@ -41,14 +41,10 @@ export interface Ensemble {
   epoch(): Promise<number>
   /** Sends SIGKILL. Resolves with the time of the kill, in ms of the monotonic clock. */
   kill(server: number): Promise<number>
-  /** Stops a server gracefully. Resolves when it has exited, with the time of the request. */
-  end(server: number): Promise<number>
   /** Starts a server again on its data, and does not wait. Returns the time, in ms of the monotonic clock. */
   start(server: number): number
   /** Starts a server again. Resolves when all servers serve. */
   restart(server: number): Promise<void>
-  /** Removes the data of a server that does not run, if it can join again without them. */
-  wipe?(server: number): Promise<void>
   /** The bytes that a server still refers to after a full garbage collection. */
   liveBytes(server: number): Promise<number>
   stop(): Promise<void>
@@ -101,14 +97,14 @@ export class Servers {
   }
 
   /** Resolves when the process has ended, with the time of the signal in ms of the monotonic clock. */
-  async end(server: number, signal: 'SIGTERM' | 'SIGKILL'): Promise<number> {
+  async kill(server: number): Promise<number> {
     const child = this.#children.get(server)!
     this.#children.delete(server)
-    return ended(child, () => child.kill(signal))
+    return ended(child, () => child.kill('SIGKILL'))
   }
 
   async endAll(): Promise<void> {
-    await Promise.all([...this.#children.keys()].map(server => this.end(server, 'SIGKILL')))
+    await Promise.all([...this.#children.keys()].map(server => this.kill(server)))
   }
 }
 

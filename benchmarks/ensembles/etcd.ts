@@ -54,8 +54,7 @@ export async function startEtcd(
     pid: server => servers.pid(server),
     leader,
     epoch: async () => (await leadership()).epoch,
-    kill: server => servers.end(server, 'SIGKILL'),
-    end: server => servers.end(server, 'SIGTERM'),
+    kill: server => servers.kill(server),
     start,
     async restart(server) {
       start(server)

@@ -61,6 +61,8 @@ interface Member {
 
 export interface VivariumEnsemble extends Ensemble {
   start(server: number, more?: Pick<MemberConfig, 'watchesLoop'>): number
+  /** Removes the data of a member that does not run. */
+  wipe(server: number): Promise<void>
   /** Runs a job inside one member, one at a time. */
   embedded<J extends MemberJob>(server: number, job: J): Promise<MemberResult[J['kind']]>
 }
@@ -123,7 +125,6 @@ export async function startVivarium(
       const child = take(server)
       return ended(child, () => child.kill('SIGKILL'))
     },
-    end,
     start,
     async restart(server) {
       start(server)

@@ -3,7 +3,7 @@
  * They sync to disk before they acknowledge. Other settings are those of its sample configuration.
  */
 import { existsSync, readdirSync } from 'node:fs'
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { type Ensemble, eventually, type Network, Servers, type Shape, serversOf } from './ensemble.js'
@@ -64,14 +64,12 @@ export async function startZooKeeper(
     pid: server => servers.pid(server),
     leader,
     epoch: async () => (await leadership()).epoch,
-    kill: server => servers.end(server, 'SIGKILL'),
-    end: server => servers.end(server, 'SIGTERM'),
+    kill: server => servers.kill(server),
     start,
     async restart(server) {
       start(server)
       await leader()
     },
-    wipe: server => rm(join(directory, String(server), 'version-2'), { recursive: true }),
     async liveBytes(server) {
       const totals = async () => [...(await readFile(servers.log(server), 'utf8')).matchAll(/^Total +\d+ +(\d+)/gm)]
       const before = (await totals()).length

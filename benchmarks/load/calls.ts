@@ -1,7 +1,6 @@
 /** Reads and writes through ZooKeeper's protocol, spread over all servers. */
 import { closedLoop, type Load, type Window } from './closed-loop.js'
-import { filledPath } from './fill.js'
-import { checkAndSet, create, get, NO_NODE, NODE_EXISTS, type RequestFrame, set, sync } from './requests.js'
+import { create, get, NO_NODE, NODE_EXISTS, type RequestFrame, set, sync } from './requests.js'
 import { Session } from './session.js'
 import { pseudoRandom, VALUES, valueAt, valuesOf } from './values.js'
 
@@ -13,14 +12,10 @@ const CONNECTIONS_MAX = 16
 export interface Calls extends Window {
   readonly kind: 'calls'
   readonly hosts: readonly string[]
-  readonly operation: 'set' | 'get' | 'create' | 'check and set'
+  readonly operation: 'set' | 'get'
   readonly bytes: number
   /** The share of reads among the writes. @default 0 */
   readonly reads?: number
-  /** @default min(inFlight, 16) */
-  readonly connections?: number
-  /** Znodes of fill.ts, over which the calls are spread. @default a thousand of its own */
-  readonly filled?: number
 }
 
 /** Sessions with the servers, and the znodes that they call. */
@@ -38,11 +33,11 @@ export async function calls(job: Calls): Promise<Load> {
 
 export async function openCaller(job: Omit<Calls, 'kind' | 'pids' | 'warmMs' | 'ms'>): Promise<Caller> {
   const { hosts, inFlight, operation, bytes, reads = 0 } = job
-  const count = Math.min(inFlight, job.connections ?? CONNECTIONS_MAX)
+  const count = Math.min(inFlight, CONNECTIONS_MAX)
   const sessions = await Promise.all(Array.from({ length: count }, (_, at) => Session.open(hosts[at % hosts.length]!)))
-  const paths = job.filled === undefined ? await prepare(sessions, bytes) : spread(job.filled)
+  const paths = await prepare(sessions, bytes)
   const readFrames = paths.map(path => get(path))
-  const writes = writer(operation, paths, bytes)
+  const writes = writer(paths, bytes)
   const random = pseudoRandom()
   return {
     call(lane, done) {
@@ -67,22 +62,10 @@ async function prepare(sessions: readonly Session[], bytes: number): Promise<str
   return paths
 }
 
-/** As many of the filled znodes, at equal distances. */
-const spread = (filled: number) =>
-  Array.from({ length: KEYS }, (_, key) => filledPath(Math.floor((key * filled) / KEYS)))
-
 /** Each call gives the next write, with another value than the one before. */
-function writer(operation: Calls['operation'], paths: readonly string[], bytes: number): () => RequestFrame {
+function writer(paths: readonly string[], bytes: number): () => RequestFrame {
   let next = 0
-  if (operation === 'create') {
-    // Unlike any name of an earlier run against the same servers.
-    const prefix = `${ROOT}/new-${process.pid}-${Date.now()}-`
-    return () => create(`${prefix}${next}`, valueAt(bytes, next++))
-  }
   const random = pseudoRandom()
-  const frames = valuesOf(bytes).map(data => {
-    const path = paths[Math.floor(random() * KEYS)]!
-    return operation === 'check and set' ? checkAndSet(ROOT, 0, path, data) : set(path, data)
-  })
+  const frames = valuesOf(bytes).map(data => set(paths[Math.floor(random() * KEYS)]!, data))
   return () => frames[next++ % VALUES]!
 }

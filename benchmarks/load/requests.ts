@@ -52,18 +52,6 @@ export const create = (path: string, data: Uint8Array, flags: number = Flag.pers
 
 export const sync = (path: string): RequestFrame => requestFrame(OpCode.sync, records.syncRequest, { path })
 
-/** One `multi`: a check of the first path, then a write to the second. */
-export function checkAndSet(checked: string, version: number, path: string, data: Uint8Array): RequestFrame {
-  return frame(writer => {
-    records.requestHeader.write(writer, { xid: 0, type: OpCode.multi })
-    records.multiHeader.write(writer, { type: OpCode.check, done: false, err: -1 })
-    records.versionRequest.write(writer, { path: checked, version })
-    records.multiHeader.write(writer, { type: OpCode.setData, done: false, err: -1 })
-    records.setDataStep.write(writer, { path, data, version: -1 })
-    records.multiHeader.write(writer, records.MULTI_END)
-  })
-}
-
 function frame(write: (writer: JuteWriter) => void): Buffer {
   const writer = new JuteWriter()
   writer.begin()

@@ -9,7 +9,7 @@ import { connectResponse } from '../../lib/zookeeper/jute/records.js'
 import { type Credentials, connectFrame, type RequestFrame, requestFrame, XID_AT } from './requests.js'
 
 /** The code of an answer that did not come: the connection ended. */
-export const CONNECTION_LOSS = -4
+const CONNECTION_LOSS = -4
 const HEADER_BYTES = 4
 /** All sockets read into it, one after the other. So a read costs no buffer and passes no stream. */
 const INCOMING = Buffer.alloc(64 * 1024)

@@ -1,15 +1,4 @@
-/** Pauses and rates around an event, from the times of acknowledgements. */
-
-/** The longest gap between `from` and `to`. All are ms of one clock. `times` need not be in order. */
-export function longestPause(times: readonly number[], from: number, to: number): number {
-  let longest = 0
-  let last = from
-  for (const at of [...times.filter(time => time > from && time < to).sort((a, b) => a - b), to]) {
-    longest = Math.max(longest, at - last)
-    last = at
-  }
-  return longest
-}
+/** Rates around an event, from the times of acknowledgements. */
 
 export interface Around {
   readonly beforeMs: number

@@ -1,11 +1,12 @@
 /** One load of reads and writes, given to all contestants in turn. The questions on calls are made of it. */
 import type { Contest } from '../contest.js'
+import type { Contestant } from '../contestants.js'
 import { leaderLast } from '../ensembles/ensemble.js'
 import type { Calls } from '../load/calls.js'
 import type { Load } from '../load/closed-loop.js'
 import { etcdCalls } from '../load/etcd-calls.js'
-import { type Contestant, type Figure, QUANTILES } from '../question.js'
-import { mergeDistributions } from '../statistics.js'
+import type { Figure } from '../question.js'
+import { mergeDistributions, QUANTILES } from '../statistics.js'
 
 export const sizeText = (bytes: number): string => (bytes === 1024 ? '1 KiB' : `${bytes} B`)
 
@@ -19,16 +20,11 @@ export interface CallsOf {
   readonly bytes: number
   readonly inFlight: number
   readonly reads?: number
-  readonly connections?: number
-  /** Also from inside the leader of vivarium. Only for `set` and `get`. */
+  /** Also from inside the leader of vivarium. */
   readonly withEmbedded?: boolean
   /** Adds a figure for the 99th percentile of the latency. */
   readonly withP99?: boolean
   readonly curve?: string
-  /** The position on the curve. @default the calls in flight */
-  readonly place?: { readonly axis: string; readonly x: number }
-  /** Znodes of ../load/fill.ts, over which the calls are spread. Only for contestants that have them. */
-  readonly filled?: number
 }
 
 /** Rates, latencies and CPU time, after each contestant has settled. One without such a call is left out. */
@@ -53,7 +49,7 @@ export function turnsOf(
   ms: number,
   warmMs: number,
 ): Map<Contestant, () => Promise<Load>> {
-  const { operation, bytes, inFlight, reads = 0, connections, filled } = load
+  const { operation, bytes, inFlight, reads = 0 } = load
   const window = { inFlight, warmMs, ms }
   const turns = new Map<Contestant, () => Promise<Load>>()
   for (const [who, ensemble] of contest.speakers) {
@@ -64,14 +60,12 @@ export function turnsOf(
         operation,
         bytes,
         reads,
-        ...(connections === undefined ? {} : { connections }),
-        ...(filled === undefined ? {} : { filled }),
         ...window,
         pids: ensemble.pids(),
       }),
     )
   }
-  if (reads === 0 && filled === undefined && (operation === 'set' || operation === 'get')) {
+  if (reads === 0) {
     const { vivarium } = contest
     const etcd = contest.ensembles.get('etcd')
     if (etcd !== undefined) {
@@ -93,7 +87,7 @@ export function turnsOf(
   return turns
 }
 
-function figure({ id, what, inFlight, curve, place }: CallsOf, who: Contestant, rounds: readonly Load[]): Figure {
+function figure({ id, what, inFlight, curve }: CallsOf, who: Contestant, rounds: readonly Load[]): Figure {
   const errors = rounds.reduce((sum, round) => sum + round.errors, 0)
   return {
     id,
@@ -106,7 +100,7 @@ function figure({ id, what, inFlight, curve, place }: CallsOf, who: Contestant, 
     // Embedded, it is a part of the servers'.
     ...(who === 'embedded' ? {} : { loadCpuMs: rounds.map(round => round.loadCpuMs) }),
     latencies: mergeDistributions(rounds.map(round => round.latencies)),
-    ...(curve === undefined ? {} : { at: { curve, ...(place ?? { axis: 'calls in flight', x: inFlight }) } }),
+    ...(curve === undefined ? {} : { at: { curve, axis: 'calls in flight', x: inFlight } }),
     ...(errors === 0 ? {} : { remark: `${errors} calls failed` }),
   }
 }

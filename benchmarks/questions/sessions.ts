@@ -1,6 +1,8 @@
 /** Question: how many sessions can start in a second? */
+
+import type { Contestant } from '../contestants.js'
 import type { SessionStartsResult } from '../load/session-starts.js'
-import type { Contestant, Question } from '../question.js'
+import type { Question } from '../question.js'
 
 const COUNT = 2000
 const IN_FLIGHT = 64

@@ -1,6 +1,7 @@
 /** Question: how soon is an acknowledged write seen on all servers? */
-import { type Contestant, QUANTILES, type Question } from '../question.js'
-import { mergeDistributions } from '../statistics.js'
+import type { Contestant } from '../contestants.js'
+import type { Question } from '../question.js'
+import { mergeDistributions, QUANTILES } from '../statistics.js'
 
 const WRITES = 500
 const P99 = QUANTILES.indexOf(0.99)

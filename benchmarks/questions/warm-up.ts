@@ -3,7 +3,8 @@
  * Until the JIT compiler has run, a write takes vivarium and ZooKeeper several times as long.
  */
 import type { Contest } from '../contest.js'
-import type { Contestant, Figure } from '../question.js'
+import type { Contestant } from '../contestants.js'
+import type { Figure } from '../question.js'
 import { type Settling, spansOf } from '../settling.js'
 import { turnsOf } from './calls.js'
 

@@ -1,6 +1,8 @@
 /** Question: how long until the last of many watchers has been notified of a change? */
+
+import type { Contestant } from '../contestants.js'
 import type { FanOutResult } from '../load/fan-out.js'
-import type { Contestant, Figure, Question } from '../question.js'
+import type { Figure, Question } from '../question.js'
 import { median } from '../statistics.js'
 
 const CHANGES = 10

@@ -2,7 +2,8 @@
  * The rows of a table: one thing measured, with the figure of each contestant, and vivarium's ratio to the better peer.
  * The ratio is the quotient of the two figures as they are printed.
  */
-import { CONTESTANTS, type Contestant, type Figure } from '../question.js'
+import { CONTESTANTS, type Contestant } from '../contestants.js'
+import type { Figure } from '../question.js'
 import { median } from '../statistics.js'
 
 /** The first of these that has a figure stands for vivarium. */

@@ -1,6 +1,7 @@
 /** The report as one HTML page that needs no other file: ratios, plots, and all figures. */
-import { CONTESTANTS, type Contestant, type Figure, QUANTILES } from '../question.js'
-import { median } from '../statistics.js'
+import { CONTESTANTS, type Contestant } from '../contestants.js'
+import type { Figure } from '../question.js'
+import { median, QUANTILES } from '../statistics.js'
 import { rowsOf } from './comparisons.js'
 import { asText, type Bar, bars, lines, type Series } from './plots.js'
 import { style } from './style.js'

@@ -1,5 +1,5 @@
 /** The style of the report's page, light and dark. */
-import { CONTESTANTS } from '../question.js'
+import { CONTESTANTS } from '../contestants.js'
 
 export const style = `
 :root { color-scheme: light dark; --ink: #1d2330; --soft: #5d6675; --paper: #fff; --line: #d9dde4;

@@ -1,5 +1,6 @@
 /** The figures as tables: the cells that every form of the report shares, and the form for a terminal. */
-import { CONTESTANTS, type Contestant, type Figure, LIBRARIES } from '../question.js'
+import { CONTESTANTS, type Contestant, LIBRARIES } from '../contestants.js'
+import type { Figure } from '../question.js'
 import { median } from '../statistics.js'
 import { type Ratio, type Row, rounded, rowsOf, shown } from './comparisons.js'
 

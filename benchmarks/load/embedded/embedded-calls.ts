@@ -9,8 +9,7 @@ const CLIENTS_MAX = 16
 
 export interface EmbeddedCalls extends Window {
   readonly kind: 'calls'
-  /** `fresh get` is a linearizable read. */
-  readonly operation: 'set' | 'get' | 'fresh get'
+  readonly operation: 'set' | 'get'
   readonly bytes: number
 }
 
@@ -24,7 +23,7 @@ export async function embeddedCalls(peer: Peer, job: EmbeddedCalls): Promise<Loa
     const client = clients[lane % clients.length]!
     const path = paths[turn % KEYS]!
     const data = values[turn++ % VALUES]!
-    const call: Promise<unknown> = callOf(client, job.operation, path, data)
+    const call: Promise<unknown> = job.operation === 'set' ? client.set(path, data) : client.get(path)
     call.then(
       () => done(true),
       () => done(false),
@@ -32,11 +31,6 @@ export async function embeddedCalls(peer: Peer, job: EmbeddedCalls): Promise<Loa
   })
   await Promise.all(clients.map(client => client.close()))
   return load
-}
-
-function callOf(client: Client, operation: EmbeddedCalls['operation'], path: string, data: Uint8Array) {
-  if (operation === 'set') return client.set(path, data)
-  return client.get(path, { fresh: operation === 'fresh get' })
 }
 
 /** Creates the znodes that are missing. */

@@ -3,51 +3,29 @@
  * The CPU time of such a load is part of its server's.
  */
 import type { Peer } from '../../../lib/index.js'
-import type { Turns } from '../../../test/zookeeper/interop/turns.js'
 import type { Load } from '../closed-loop.js'
 import { type BlockJob, backup, firstCheckpoint, longestBlock, watchLoop } from './blocks.js'
 import { type EmbeddedCalls, embeddedCalls } from './embedded-calls.js'
-import { type FeedReplay, feedReplay } from './feed-replay.js'
 import { liveBytes } from './live-bytes.js'
 import { type LocalLoad, type LocalReads, localReads } from './local-reads.js'
-import {
-  type MirrorDelivery,
-  type MirrorReads,
-  type MirrorSubscribers,
-  mirrorReads,
-  mirrorSubscribers,
-} from './mirrors.js'
-import { type Observables, observables } from './observables.js'
-import type { Stages } from './stages.js'
+import { type MirrorReads, mirrorReads } from './mirrors.js'
 import type { Decisions, Deliveries, Messages } from './topics-and-limits.js'
 
 export type MemberJob =
   | EmbeddedCalls
   | LocalReads
-  | Observables
   | MirrorReads
-  | MirrorSubscribers
-  | FeedReplay
-  | Stages
   | Decisions
   | Messages
   | BlockJob
   | { readonly kind: 'serve HTTP' }
   | { readonly kind: 'liveBytes' }
-  /** Contends for a lock. */
-  | { readonly kind: 'turns'; readonly turns: Turns }
 
 /** The result of each kind of job. */
 export interface MemberResult {
   readonly calls: Load
   readonly 'local reads': LocalLoad
-  /** From the call to the last subscriber, in ms, one value a change. */
-  readonly observables: readonly number[]
   readonly 'mirror reads': LocalLoad
-  readonly 'mirror subscribers': MirrorDelivery
-  /** Changes a second. */
-  readonly 'feed replay': number
-  readonly stages: ReadonlyMap<string, number>
   readonly decisions: Load
   readonly messages: Deliveries
   readonly 'watch loop': undefined
@@ -57,7 +35,6 @@ export interface MemberResult {
   /** The port. */
   readonly 'serve HTTP': number
   readonly liveBytes: number
-  readonly turns: undefined
 }
 
 export function runInMember(peer: Peer, job: MemberJob): Promise<MemberResult[MemberJob['kind']]> {
@@ -66,16 +43,8 @@ export function runInMember(peer: Peer, job: MemberJob): Promise<MemberResult[Me
       return embeddedCalls(peer, job)
     case 'local reads':
       return localReads(peer, job)
-    case 'observables':
-      return observables(peer, job)
     case 'mirror reads':
       return mirrorReads(peer, job)
-    case 'mirror subscribers':
-      return mirrorSubscribers(peer, job)
-    case 'feed replay':
-      return feedReplay(peer, job)
-    case 'stages':
-      return import('./stages.js').then(({ stages }) => stages(job))
     case 'decisions':
       return import('./topics-and-limits.js').then(({ decisions }) => decisions(peer, job))
     case 'messages':
@@ -92,14 +61,5 @@ export function runInMember(peer: Peer, job: MemberJob): Promise<MemberResult[Me
       return import('../http.js').then(({ serveHttp }) => serveHttp())
     case 'liveBytes':
       return liveBytes()
-    case 'turns':
-      return takeTurns(peer, job.turns)
   }
-}
-
-async function takeTurns(peer: Peer, turns: Turns): Promise<undefined> {
-  // Loaded only here: the recipes would count in the memory of the members.
-  const service = await import('../../../test/zookeeper/interop/turns.js')
-  await using client = await peer.client()
-  await service.takeTurns(client, turns)
 }

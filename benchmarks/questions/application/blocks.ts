@@ -48,7 +48,7 @@ async function measure(options: ContestOptions): Promise<Blocks> {
   const { vivarium } = contest
   const longest = (server: number) => vivarium.embedded(server, { kind: 'longest block' })
   await vivarium.kill(OBSERVER)
-  await vivarium.wipe!(OBSERVER)
+  await vivarium.wipe(OBSERVER)
   await contest.generate({ kind: 'fill', hosts: [vivarium.hosts[LEADER]!], from: 0, to: nodes })
   await vivarium.embedded(LEADER, { kind: 'first checkpoint' })
   const checkpoint = await longest(LEADER)

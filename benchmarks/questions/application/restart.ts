@@ -3,10 +3,11 @@
  * A follower is killed. The time runs from the start of its process to the first write that it acknowledges.
  */
 import { Contest, type ContestOptions } from '../../contest.js'
-import type { Contestant, Figure, FreshQuestion } from '../../question.js'
+import type { Contestant } from '../../contestants.js'
+import type { Figure, FreshQuestion } from '../../question.js'
 import { median } from '../../statistics.js'
-import { anyFollower, startOf } from '../ensemble/followers.js'
 import { filled } from '../ensemble/memory.js'
+import { nextWrite } from '../ensemble/next-write.js'
 
 /** A tenth of the largest tree. */
 export const treeSize = ({ nodes }: ContestOptions): number => Math.ceil(nodes / 10)
@@ -22,9 +23,13 @@ export const restart: FreshQuestion = {
     const turns = new Map<Contestant, () => Promise<number>>()
     for (const [who, ensemble] of contest.ensembles) {
       turns.set(who, async () => {
-        const follower = await anyFollower(ensemble)
+        const leader = await ensemble.leader()
+        const follower = ensemble.hosts.findIndex((_, server) => server !== leader)
         await ensemble.kill(follower)
-        return startOf(contest, who, ensemble, follower)
+        const started = ensemble.start(follower)
+        const written = await nextWrite(contest, who, [ensemble.hosts[follower]!])
+        await ensemble.leader()
+        return written - started
       })
     }
     const empty = await contest.takeTurns('restart without znodes', turns)

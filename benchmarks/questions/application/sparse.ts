@@ -4,11 +4,12 @@
  */
 import { setTimeout } from 'node:timers/promises'
 import { Contest, type ContestOptions } from '../../contest.js'
+import type { Contestant } from '../../contestants.js'
 import { leaderLast } from '../../ensembles/ensemble.js'
 import { etcdPacedWrites } from '../../load/etcd-calls.js'
 import type { PacedLoad } from '../../load/paced-writes.js'
 import { threadClock } from '../../machine.js'
-import type { Contestant, Figure, FreshQuestion } from '../../question.js'
+import type { Figure, FreshQuestion } from '../../question.js'
 import { median } from '../../statistics.js'
 
 export const SPARSE_PER_SECOND = 1000 / 60

@@ -1,6 +1,7 @@
 /** Question: what does a lone peer on disk add to the start of Node.js, up to its first write? */
 import { inTurns, newerNode } from '../../contest.js'
-import type { Contestant, Figure, FreshQuestion } from '../../question.js'
+import type { Contestant } from '../../contestants.js'
+import type { Figure, FreshQuestion } from '../../question.js'
 import { type Start, startAboveBare } from '../../starts.js'
 
 /** A start is short, so it gets more rounds. */

@@ -3,10 +3,11 @@
  * Each has one session with the leader of the same ensemble: Apache ZooKeeper's, or vivarium's if that is absent.
  */
 import { type Row, rows } from '../../clients/rows.js'
+import type { Contestant } from '../../contestants.js'
 import type { Library } from '../../load/client-calls.js'
 import type { Load } from '../../load/closed-loop.js'
 import { type NpmClient, whyAbsent } from '../../npm-clients.js'
-import type { Contestant, Figure, Question } from '../../question.js'
+import type { Figure, Question } from '../../question.js'
 import { mergeDistributions } from '../../statistics.js'
 import { WARM_MS } from '../calls.js'
 

@@ -5,8 +5,9 @@
  */
 import { setTimeout as rest } from 'node:timers/promises'
 import type { Contest } from '../../contest.js'
+import type { Contestant } from '../../contestants.js'
 import { type Ensemble, THREE_VOTERS } from '../../ensembles/ensemble.js'
-import type { Contestant, Figure, Question } from '../../question.js'
+import type { Figure, Question } from '../../question.js'
 
 const SESSIONS = 3000
 /** A share of the largest tree. */
@@ -66,7 +67,7 @@ export function filled(contest: Contest, who: Contestant, { hosts }: Ensemble, n
 }
 
 /** Of all servers together. */
-export async function liveBytesOf(ensemble: Ensemble): Promise<number> {
+async function liveBytesOf(ensemble: Ensemble): Promise<number> {
   let bytes = 0
   for (const server of ensemble.hosts.keys()) bytes += await ensemble.liveBytes(server)
   return bytes

@@ -4,10 +4,10 @@
  */
 import { isolate, joinMembersNetwork, namespaces, prepareInside } from '../../../test/faults/network/namespaces.js'
 import { Contest, type ContestOptions } from '../../contest.js'
+import type { Contestant } from '../../contestants.js'
 import { Elections } from '../../elections.js'
 import { THREE_VOTERS } from '../../ensembles/ensemble.js'
 import { monotonicMs } from '../../machine.js'
-import type { Contestant } from '../../question.js'
 import type { Fault } from './faults.js'
 import { runTrials, type Trials } from './trials.js'
 

@@ -1,5 +1,6 @@
 /** The figures of the trials of one fault. */
-import type { Contestant, Figure } from '../../question.js'
+import type { Contestant } from '../../contestants.js'
+import type { Figure } from '../../question.js'
 import { median } from '../../statistics.js'
 import type { Losses } from './holder.js'
 import type { Trial } from './trials.js'

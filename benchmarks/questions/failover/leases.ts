@@ -1,9 +1,10 @@
 /** A lease in the terms of each product: a session with an ephemeral znode, or a lease of etcd with a key. */
+
+import type { Contestant } from '../../contestants.js'
 import { ask } from '../../ensembles/etcd.js'
 import { create, Flag, sync } from '../../load/requests.js'
 import { Session, SessionExpired } from '../../load/session.js'
 import { monotonicMs } from '../../machine.js'
-import type { Contestant } from '../../question.js'
 import { LEASE_TIMEOUT_MS, type Lease } from './holder.js'
 
 /** The holder stays with this server. */

@@ -4,8 +4,8 @@
  */
 import { setTimeout } from 'node:timers/promises'
 import type { Contest } from '../../contest.js'
+import type { Contestant } from '../../contestants.js'
 import type { Ensemble } from '../../ensembles/ensemble.js'
-import type { Contestant } from '../../question.js'
 import { nextWrite } from '../ensemble/next-write.js'
 import type { Fault } from './faults.js'
 import { hold, type Losses } from './holder.js'

@@ -1,10 +1,11 @@
 /** Measures a load of three application processes: on the peers inside them, and on one server of Redis. */
 import type { Contest } from '../../contest.js'
+import type { Contestant } from '../../contestants.js'
 import { type Redis, startRedis, whyNoRedis } from '../../ensembles/redis.js'
 import type { FleetLoad } from '../../load/embedded/topics-and-limits.js'
 import { monotonicMs } from '../../machine.js'
-import { type Contestant, type Figure, QUANTILES } from '../../question.js'
-import { mergeDistributions } from '../../statistics.js'
+import type { Figure } from '../../question.js'
+import { mergeDistributions, QUANTILES } from '../../statistics.js'
 
 export interface Round {
   readonly perSecond: number

@@ -6,7 +6,7 @@
  * - Each encoded value (a piece) follows the previous one in a slab. Returned bytes are not overwritten before `reuse`.
  * - A large piece gets a buffer of its own, so that a small neighbour does not keep it alive.
  * - A value outside the subset is a programmer error: the client, jute and the decoders refuse it earlier.
- * docs/internals/format.md and benchmarks/spikes/wire-codec.mjs say why this is not cbor-x.
+ * docs/internals/format.md and benchmarks/spikes/README.md say why this is not cbor-x.
  */
 import { invariant } from '../invariant.js'
 import { crc32 } from './checksum.js'

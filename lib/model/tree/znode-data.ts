@@ -1,7 +1,7 @@
 /**
  * The data of a znode in memory. Short data is a string with one code unit per byte, which V8 stores compactly.
  *
- * - A Uint8Array costs a few hundred bytes and a microsecond more (benchmarks/spikes/znode-layout.mjs).
+ * - A Uint8Array costs a few hundred bytes and a microsecond more (benchmarks/spikes/README.md).
  * - A string has only code units below 256.
  * - Both forms mean the same bytes, and both have `length`. A tree keeps what `keepData` returned.
  */

@@ -1,6 +1,12 @@
 import { expect } from 'chai'
-import { QUANTILES } from '../../../benchmarks/question.js'
-import { distribution, median, mergeDistributions, quantile, ratioInterval } from '../../../benchmarks/statistics.js'
+import {
+  distribution,
+  median,
+  mergeDistributions,
+  QUANTILES,
+  quantile,
+  ratioInterval,
+} from '../../../benchmarks/statistics.js'
 
 describe('statistics of the benchmarks', () => {
   it('take the middle value, or the mean of the middle two', () => {

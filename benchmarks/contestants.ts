@@ -1,0 +1,11 @@
+/** The names of everything that is measured, in the order of the columns of a table. */
+
+/**
+ * `vivarium` is its client port, loaded as ZooKeeper is. `LTS` is the same on the newest Node.js LTS.
+ * `embedded` is the ensemble of `vivarium`, loaded inside its members.
+ */
+const SERVERS = ['vivarium', 'LTS', 'embedded', 'ZooKeeper', 'etcd'] as const
+/** vivarium's `connect()`, and the packages `node-zookeeper-client` and `zookeeper`. */
+export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'] as const
+export const CONTESTANTS = [...SERVERS, 'Redis', ...LIBRARIES] as const
+export type Contestant = (typeof CONTESTANTS)[number]
