@@ -8,7 +8,7 @@
 import { isPeerId, type PeerId } from '../../model/ids.js'
 import { STAYS, type Stay } from '../../model/members/ensemble-config.js'
 import { hasShape, listOf, oneOf, parseAs } from '../../model/members/member-list.js'
-import { HANDSHAKE_HEAD_BYTES, handshakeKindOf, handshakeKinds, writeHandshakeHead } from './handshake.js'
+import { jsonFrames } from './json-frame.js'
 import { transportError } from './transport-errors.js'
 
 const INTENTS = ['draining', 'leaving', 'stopping', 'closing'] as const
@@ -40,21 +40,16 @@ export interface AutopilotNotice {
 /** The first version of the peer protocol with notices. */
 export const NOTICES_SINCE = 6
 
-export function isNotice(frame: Uint8Array): boolean {
-  // This runs for every frame of a link, so the first comparison rejects most of them.
-  return frame[4] === handshakeKinds.notice && handshakeKindOf(frame) !== undefined
-}
+const frames = jsonFrames('notice')
+export const isNotice = frames.is
 
 export function encodeNotice({ stay, intent, answer, durations }: Omit<AutopilotNotice, 'kind'>): Uint8Array {
-  const text = JSON.stringify({ stay, intent, answer, durations })
-  const frame = new TextEncoder().encode(' '.repeat(HANDSHAKE_HEAD_BYTES) + text)
-  writeHandshakeHead(frame, handshakeKinds.notice)
-  return frame
+  return frames.encode(JSON.stringify({ stay, intent, answer, durations }))
 }
 
 /** Throws PROTOCOL_ERROR. */
 export function decodeNotice(frame: Uint8Array): AutopilotNotice {
-  const notice = parseAs(hasNoticeShape, new TextDecoder().decode(frame.subarray(HANDSHAKE_HEAD_BYTES)))
+  const notice = parseAs(hasNoticeShape, frames.jsonIn(frame))
   if (notice === undefined) throw transportError('PROTOCOL_ERROR', 'malformed notice of autopilot')
   const { stay, intent, answer, durations } = notice
   return { kind: 'notice', stay, intent, answer, ...(durations && { durations }) }

@@ -21,7 +21,7 @@ import {
   textWithoutList,
 } from '../../model/members/member-list.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
-import { HANDSHAKE_HEAD_BYTES, handshakeKindOf, handshakeKinds, writeHandshakeHead } from './handshake.js'
+import { jsonFrames } from './json-frame.js'
 import { transportError } from './transport-errors.js'
 
 export interface MembershipView {
@@ -57,15 +57,11 @@ export const VIEWS_FOLLOW = '0000000000000000'
 const LIST_BYTES_MAX = 3 * 1024 * 1024
 const TEXT_LENGTH_MAX = 512
 
-export function isMembershipView(frame: Uint8Array): boolean {
-  // This runs for every frame of a link, so the first comparison rejects most of them.
-  return frame[4] === handshakeKinds.view && handshakeKindOf(frame) !== undefined
-}
+const frames = jsonFrames('view')
+export const isMembershipView = frames.is
 
 export function encodeMembershipView(view: MembershipView): Uint8Array {
-  const frame = new TextEncoder().encode(' '.repeat(HANDSHAKE_HEAD_BYTES) + textWithList(view))
-  writeHandshakeHead(frame, handshakeKinds.view)
-  return frame
+  return frames.encode(textWithList(view))
 }
 
 /**
@@ -73,7 +69,7 @@ export function encodeMembershipView(view: MembershipView): Uint8Array {
  * @param known the receiver's committed list. Most views have the same one, which is then not parsed again.
  */
 export function decodeMembershipView(frame: Uint8Array, known?: DynamicConfig): MembershipView {
-  const text = isMembershipView(frame) ? new TextDecoder().decode(frame.subarray(HANDSHAKE_HEAD_BYTES)) : ''
+  const text = frames.jsonIn(frame)
   const rest = known && textWithoutList(text, known)
   const view = parseAs(hasViewShape, rest ?? text)
   if (view === undefined) throw transportError('PROTOCOL_ERROR', 'malformed membership view')

@@ -5,7 +5,7 @@
 import { isPeerId } from '../../model/ids.js'
 import { hasShape, listOf, parseAs } from '../../model/members/member-list.js'
 import type { InspectedMember } from '../../model/messages/inspection.js'
-import { HANDSHAKE_HEAD_BYTES, handshakeKindOf, handshakeKinds, writeHandshakeHead } from './handshake.js'
+import { jsonFrames } from './json-frame.js'
 
 export interface ReportFrame {
   /** The members whose reports the sender wants. */
@@ -16,20 +16,16 @@ export interface ReportFrame {
 /** The first version of the peer protocol with these frames. */
 export const REPORTS_SINCE = 6
 
-export function isReportFrame(frame: Uint8Array): boolean {
-  // This runs for every frame of a link, so the first comparison rejects most of them.
-  return frame[4] === handshakeKinds.report && handshakeKindOf(frame) !== undefined
-}
+const frames = jsonFrames('report')
+export const isReportFrame = frames.is
 
 export function encodeReportFrame(content: ReportFrame): Uint8Array {
-  const frame = new TextEncoder().encode(' '.repeat(HANDSHAKE_HEAD_BYTES) + JSON.stringify(content))
-  writeHandshakeHead(frame, handshakeKinds.report)
-  return frame
+  return frames.encode(JSON.stringify(content))
 }
 
 /** Undefined if it is malformed. That is no reason to end a link: no decision of a peer depends on a report. */
 export function decodeReportFrame(frame: Uint8Array): ReportFrame | undefined {
-  return parseAs(hasFrameShape, new TextDecoder().decode(frame.subarray(HANDSHAKE_HEAD_BYTES)))
+  return parseAs(hasFrameShape, frames.jsonIn(frame))
 }
 
 const isString = (value: unknown) => typeof value === 'string'
