@@ -21,7 +21,7 @@ import type { Quorum } from './quorum/quorum.js'
 
 /** True for a peer whose vote counts, and that has no leader or suspects it. */
 export function needsLeader(heard: Notification | undefined): boolean {
-  return (heard?.role === 'looking' || heard?.suspects === true) && !heard.fresh && !isDamaged(heard)
+  return (heard?.role === 'looking' || heard?.suspects === true) && !heard.unsynced && !isDamaged(heard)
 }
 
 export function isNewerLog(a: Omit<VoteRequest, 'kind'>, b: Omit<VoteRequest, 'kind'>): boolean {
@@ -51,11 +51,11 @@ export class Campaign {
 
   /**
    * Candidates begin one after another, so that the first one that can win usually wins alone.
-   * @param standsAside this peer has handed over, and begins after all others.
+   * @param isIneligible this peer has handed over, and begins after all others.
    */
-  constructor(deps: CampaignDependencies, vote: Vote, search: LeaderSearch, standsAside: boolean) {
+  constructor(deps: CampaignDependencies, vote: Vote, search: LeaderSearch, isIneligible: boolean) {
     const { quorum, options } = deps
-    const before = [...quorum.voters].filter(id => id > vote.leader).length + (standsAside ? quorum.voters.size : 0)
+    const before = [...quorum.voters].filter(id => id > vote.leader).length + (isIneligible ? quorum.voters.size : 0)
     this.vote = vote
     this.#deps = deps
     this.#search = search

@@ -89,7 +89,7 @@ export class Candidacy implements VoterState {
     return isNews && this.#deps.members.isFixed && !this.#quorum.voters.has(this.#deps.self)
   }
 
-  ownVote(standsAside: boolean): Vote {
+  ownVote(isIneligible: boolean): Vote {
     const { self, log, epochs, checksums, members } = this.#deps
     const isVoter = this.#quorum.voters.has(self)
     const isStatic = members.isFixed && (isVoter || !this.#heardOfList)
@@ -97,12 +97,12 @@ export class Candidacy implements VoterState {
     // A peer whose state has diverged could not serve clients (Z31), and one that has handed over would lead badly.
     // Both vote with zxid zero, so that any other candidate beats them.
     const ownVote: Vote =
-      votes && !checksums.diverged && !standsAside
+      votes && !checksums.diverged && !isIneligible
         ? { leader: self, zxid: log.last, epoch: epochs.current }
         : { leader: self, zxid: ZERO, epoch: 0 }
     if (isStatic) return ownVote
-    const isCandidate = votes && !epochs.fresh && members.mayLead(self)
-    return { ...ownVote, electorates: isCandidate ? voterSetsOf(members.inForce) : [] }
+    const isCandidate = votes && !epochs.unsynced && members.mayLead(self)
+    return { ...ownVote, voterSets: isCandidate ? voterSetsOf(members.inForce) : [] }
   }
 
   /** A peer that may be promoted to voter acknowledges proposals like a follower. */
@@ -128,7 +128,7 @@ export class Candidacy implements VoterState {
   }
 
   get #isUnsynced(): boolean {
-    return this.#deps.epochs.fresh && (this.#quorum.voters.has(this.#deps.self) || this.reconfigurable)
+    return this.#deps.epochs.unsynced && (this.#quorum.voters.has(this.#deps.self) || this.reconfigurable)
   }
 
   get reconfigurable(): boolean {
@@ -155,17 +155,17 @@ export class Candidacy implements VoterState {
     const epoch = Math.max(0, ...notifications.map(each => each.epoch))
     // No epoch follows MAX_EPOCH, so a promise of it must not spread to other peers.
     const promised = Math.max(epoch, ...notifications.map(each => each.promised ?? 0).filter(each => each < MAX_EPOCH))
-    const { firstStart, fresh } = this.voterStates
+    const { firstStart, unsynced } = this.voterStates
     // Earlier releases never write the marker, so the election does not wait for them.
-    const late = fresh.filter(id => id === self || links.protocolWith(id) >= INITIAL_VOTERS_SINCE)
-    return this.#bootstrap.lasts({ firstStart, fresh: late }, { epoch, promised }, now)
+    const late = unsynced.filter(id => id === self || links.protocolWith(id) >= INITIAL_VOTERS_SINCE)
+    return this.#bootstrap.lasts({ firstStart, unsynced: late }, { epoch, promised }, now)
   }
 
   get own(): DiskState {
     const { self, epochs, log } = this.#deps
     const votes = this.#quorum.voters.has(self)
     const own = diskStateOf(this.#isUnsynced, votes && sameZxid(log.last, ZERO), votes && epochs.origin)
-    return own.blank && epochs.accepted > epochs.current ? { ...own, promised: epochs.accepted } : own
+    return own.empty && epochs.accepted > epochs.current ? { ...own, promised: epochs.accepted } : own
   }
 
   /** Logs why the election is blocked: once, and again when the cause changes. */

@@ -199,7 +199,7 @@ export class FailureDetector {
     const { leader } = this.#learner
     const voters = this.#deps.hasVote() ? [self] : []
     for (const [peer, heard] of this.#deps.notifications())
-      if (peer !== leader && (heard.suspects || heard.leader !== leader) && !heard.fresh && !isDamaged(heard))
+      if (peer !== leader && (heard.suspects || heard.leader !== leader) && !heard.unsynced && !isDamaged(heard))
         voters.push(peer)
     return members.quorum.isQuorum(voters)
   }

@@ -39,11 +39,11 @@ export interface PeerStatus {
   /** Voters known to be in that state, this peer included. */
   readonly damagedVoters: readonly PeerId[]
   /** This peer has handed the leadership over, and is ineligible for a while. */
-  readonly standsAside: boolean
+  readonly isIneligible: boolean
   /** Why it last did so. */
   readonly handoverCause: HandoverCause | undefined
   /** Voters known to have never synced with a leader, this peer included. They count only at bootstrap (Z29). */
-  readonly freshVoters: readonly PeerId[]
+  readonly unsyncedVoters: readonly PeerId[]
   /** What blocks the bootstrap. Undefined once this peer has synced or has a leader. */
   readonly firstStartWait: FirstStartWait | undefined
   /** What blocks a changed static configuration. Undefined once it is in effect, or when no voter is missing. */
@@ -114,7 +114,7 @@ export interface ListChangeWait {
   readonly possible: boolean
 }
 
-/** Ignores the zxids, `replaying`, `standsAside` and `handoverCause`, which the host polls. */
+/** Ignores the zxids, `replaying`, `isIneligible` and `handoverCause`, which the host polls. */
 export function sameStatus(a: PeerStatus, b: PeerStatus): boolean {
   return (
     a.role === b.role &&
@@ -129,7 +129,7 @@ export function sameStatus(a: PeerStatus, b: PeerStatus): boolean {
     a.list === b.list &&
     a.appliedList === b.appliedList &&
     sameIds(a.damagedVoters, b.damagedVoters) &&
-    sameIds(a.freshVoters, b.freshVoters) &&
+    sameIds(a.unsyncedVoters, b.unsyncedVoters) &&
     (a.firstStartWait === b.firstStartWait || keyOf(a.firstStartWait) === keyOf(b.firstStartWait)) &&
     `${a.listChangeWait?.missing}` === `${b.listChangeWait?.missing}`
   )

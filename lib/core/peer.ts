@@ -211,8 +211,8 @@ export class PeerCore {
   }
 
   /** The members that keep up with this peer's leader, as far as this peer can tell. */
-  inStep(): readonly PeerId[] {
-    return this.#roles.inStep
+  caughtUpMembers(): readonly PeerId[] {
+    return this.#roles.caughtUpMembers
   }
 
   /** Sessions with the paths that they watch. */

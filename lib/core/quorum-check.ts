@@ -67,7 +67,7 @@ export class QuorumCheck {
     const { self, quorum, learners, established } = this.#leadership
     for (const id of quorum.voters) if (learners.has(id)) this.#voters.set(id, learners.get(id)!)
     const since = now - this.#silentMsMax * (established ? 1 : this.#backOff)
-    const heard = [...this.#voters.values()].filter(each => each.votes && !each.fresh && each.heardAt >= since)
+    const heard = [...this.#voters.values()].filter(each => each.votes && !each.unsynced && each.heardAt >= since)
     return quorum.isQuorum([self, ...heard.map(each => each.peer)])
   }
 }

@@ -30,7 +30,7 @@ export function logRecovery(list: DynamicConfig, deps: RecoveryEntryDependencies
     outbox.append([entry])
   }
   // Restored data have no current epoch, and a voter without one is no candidate (Z29).
-  if (epochs.fresh) epochs.adopt(epochs.accepted, [])
+  if (epochs.unsynced) epochs.adopt(epochs.accepted, [])
 }
 
 function entryOf(list: DynamicConfig, { log, replica }: RecoveryEntryDependencies, wall: number): Proposal {

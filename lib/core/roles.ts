@@ -140,9 +140,9 @@ export class Roles {
    * sync. Empty if the others have a quorum without this peer, or would have none even then.
    */
   get neededBy(): readonly PeerId[] {
-    const { damaged, fresh } = this.candidacy.voterStates
+    const { damaged, unsynced } = this.candidacy.voterStates
     const { self } = this.#deps
-    const uncounted = new Set([...damaged, ...fresh])
+    const uncounted = new Set([...damaged, ...unsynced])
     const helps = this.#established
       ? this.#quorum.voters.has(self) && !uncounted.has(self)
       : this.candidacy.isFirstStart()
@@ -156,13 +156,13 @@ export class Roles {
    * The voters and possible voters that keep up with this peer's leader, of those that this peer has a link to.
    * A closed link shows at once, anything else with the leader's next ping.
    */
-  get inStep(): readonly PeerId[] {
+  get caughtUpMembers(): readonly PeerId[] {
     const { leaderId, epoch, phase } = this
     if (phase === 'election' || phase === 'discovery' || this.#detector?.suspects) return []
     const lagging = (this.leader ?? this.learner)?.lagging ?? []
-    const follows = ({ role, fresh, suspects, ...vote }: Notification) =>
+    const follows = ({ role, unsynced, suspects, ...vote }: Notification) =>
       (role === 'following' || role === 'leading') &&
-      !fresh &&
+      !unsynced &&
       !suspects &&
       vote.leader === leaderId &&
       vote.epoch === epoch
@@ -171,8 +171,8 @@ export class Roles {
   }
 
   /** True for a while after this peer has handed over. Its vote loses to all others. */
-  standsAside(now: number): boolean {
-    return this.#handoverPause.standsAside(now)
+  isIneligible(now: number): boolean {
+    return this.#handoverPause.isIneligible(now)
   }
 
   get handoverCause(): HandoverCause | undefined {
@@ -207,8 +207,7 @@ export class Roles {
     members.hearOfCommit()
     if (!wasFixed || this.#established) return
     if (this.#role.kind === 'looking') this.#lookAgain()
-    else if (this.#vote?.electorates === undefined)
-      events.roleEnded('the ensemble has committed a dynamic configuration')
+    else if (this.#vote?.voterSets === undefined) events.roleEnded('the ensemble has committed a dynamic configuration')
   }
 
   /** Discards what the peer sent over a link that is now closed. */
@@ -304,7 +303,7 @@ export class Roles {
 
   /** Whether this peer's vote counts outside a bootstrap. */
   get #counts(): boolean {
-    return !this.candidacy.repairing && !this.candidacy.own.fresh
+    return !this.candidacy.repairing && !this.candidacy.own.unsynced
   }
 
   /** Leaves a peer that cannot lead, since the other voters may need this peer's vote (L1). */
@@ -404,7 +403,7 @@ export class Roles {
   #elect(now: number): void {
     const { self, links, outbox, options, members } = this.#deps
     // The best other candidate may have a configuration whose voters are gone, so the wait for it is limited.
-    if (!members.isFixed && this.#handoverPause.standsAside(now)) this.#ineligibleUntil = now + options.tickMs
+    if (!members.isFixed && this.#handoverPause.isIneligible(now)) this.#ineligibleUntil = now + options.tickMs
     const reply = (to: PeerId, notification: Notification) => {
       const link = links.linkTo(to)
       if (link !== undefined) outbox.send(link, notification)
@@ -430,7 +429,7 @@ export class Roles {
           linked: () => links.peers(),
         },
       },
-      this.candidacy.ownVote(this.standsAside(now)),
+      this.candidacy.ownVote(this.isIneligible(now)),
       this.#round + 1,
       now,
     )
@@ -445,10 +444,10 @@ export class Roles {
   #campaign(search: LeaderSearch, now: number): Campaign | undefined {
     const { self, members, checksums } = this.#deps
     const vote = this.candidacy.ownVote(false)
-    const isCandidate = vote.electorates === undefined ? members.quorum.voters.has(self) : hasCandidate(vote)
+    const isCandidate = vote.voterSets === undefined ? members.quorum.voters.has(self) : hasCandidate(vote)
     if (!isCandidate || checksums.diverged) return undefined
     const deps = { ...this.#deps, heard: this.#heard, quorum: this.#leaderQuorum() }
-    return new Campaign(deps, vote, search, this.standsAside(now))
+    return new Campaign(deps, vote, search, this.isIneligible(now))
   }
 
   /** After an offline change of a static configuration, a leader also needs a quorum of the former voters. */
@@ -459,7 +458,7 @@ export class Roles {
 
   #onNotification(peer: PeerId, link: LinkId, heard: Notification, now: number): void {
     this.#heard.hear(peer, heard)
-    if (heard.electorates !== undefined && this.candidacy.hearOfList()) this.#lookAgain()
+    if (heard.voterSets !== undefined && this.candidacy.hearOfList()) this.#lookAgain()
     this.candidacy.isBootstrapping(now)
     if (heard.lists !== undefined) this.#deps.epochs.hear(heard.lists)
     this.candidacy.reportWait()
@@ -527,7 +526,7 @@ export class Roles {
           sessionAges: this.#deps.sessionAges,
           options,
           firstStart,
-          isUnsynced: voter => this.#heard.get(voter)?.fresh === true,
+          isUnsynced: voter => this.#heard.get(voter)?.unsynced === true,
         },
         now,
       )
@@ -574,7 +573,7 @@ export class Roles {
         ? heard.leader === self && !isDamaged(heard) && (heard.role !== 'looking' || heard.round === this.#round)
         : granted.has(peer) && (heard.leader === self || needsLeader(heard)),
     )
-    const present = [...leader.learners.values()].filter(each => each.votes && !each.fresh)
+    const present = [...leader.learners.values()].filter(each => each.votes && !each.unsynced)
     return !leader.quorum.isQuorum([self, ...present.map(each => each.peer), ...coming.map(([peer]) => peer)])
   }
 
@@ -594,7 +593,7 @@ export class Roles {
     // all switch to the new epoch at UPTODATE.
     const isKnown = this.leader?.caughtUp ?? this.learner?.established ?? false
     const epoch = isKnown ? this.epoch : vote.epoch
-    const electorates = logged === undefined ? vote.electorates : voterSetsOf(logged)
+    const voterSets = logged === undefined ? vote.voterSets : voterSetsOf(logged)
     return {
       kind: 'notification',
       role: this.name,
@@ -603,7 +602,7 @@ export class Roles {
       epoch,
       round: this.#round,
       ...this.candidacy.own,
-      ...(electorates ? { electorates } : lists && { lists }),
+      ...(voterSets ? { voterSets } : lists && { lists }),
       ...(this.#suspects && { suspects: true }),
     }
   }

@@ -132,8 +132,8 @@ export class Service {
 
   revalidated(message: Revalidated): void {
     const { log, now } = this.#deps
-    const isProbe = this.clients.attachments.confirmation.answered(message, log.committed)
-    if (!isProbe) this.clients.revalidated(message, now())
+    const isConfirmation = this.clients.attachments.confirmation.answered(message, log.committed)
+    if (!isConfirmation) this.clients.revalidated(message, now())
   }
 
   applied(proposal: Proposal, applied: Applied): void {

@@ -10,7 +10,7 @@ import type { Access } from '../core/tree/access.js'
 import type { InspectedMember } from '../model/messages/inspection.js'
 import { Authenticator } from '../platform/auth/authenticator.js'
 import type { Logger } from '../platform/logger.js'
-import { systemPoolProbe } from '../platform/pool-probe.js'
+import { systemPoolSampler } from '../platform/pool-sampler.js'
 import { LeaderSpans } from '../platform/tracing/leader-spans.js'
 import type { Storage } from '../storage/storage.js'
 import { Alarm } from './alarm.js'
@@ -203,7 +203,7 @@ export class PeerParts implements EffectTargets {
       disconnect: (link, reason) => this.links.disconnect(link, reason),
       input: push,
     })
-    const probe = options.poolProbe ?? systemPoolProbe()
+    const probe = options.poolSampler ?? systemPoolSampler()
     this.commits = new CommitWatch({ clock, probe, logger })
     this.stalls = new StallWatch({ clock, logger, probe, protocol: options.protocol })
     this.log = new LogWriter({

@@ -10,5 +10,5 @@ export interface SteppedCore extends Pick<PeerCore, Reads> {
   /** For the admin page. A core of the simulation has none. */
   readonly attached?: PeerCore['attached']
   /** For `health()`. A scripted core has none. */
-  readonly inStep?: PeerCore['inStep']
+  readonly caughtUpMembers?: PeerCore['caughtUpMembers']
 }

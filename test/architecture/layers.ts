@@ -61,7 +61,7 @@ export const layers: readonly Layer[] = [
   { name: 'platform', may: [], mayAsType: ['platform/system'] },
   {
     name: 'platform/system',
-    files: ['clock', 'random', 'pool-probe', 'process-facts'].map(name => `lib/platform/${name}.ts`),
+    files: ['clock', 'random', 'pool-sampler', 'process-facts'].map(name => `lib/platform/${name}.ts`),
     may: ['platform', 'node:crypto', 'node:fs/promises', 'node:os', 'node:perf_hooks'],
     reason: 'the time, randomness and facts of the real machine',
   },

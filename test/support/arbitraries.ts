@@ -185,7 +185,7 @@ export const sessionRecord: Arbitrary<SessionRecord> = fc.record({ session: sess
 
 const share = fc.integer({ min: 0, max: 1_000_000 })
 const voter = fc.record({ id: peerId, weight: share, group: share }, { requiredKeys: ['id', 'weight'] })
-const electorates = fc.array(fc.array(voter, { maxLength: 7 }), { maxLength: 3 })
+const voterSets = fc.array(fc.array(voter, { maxLength: 7 }), { maxLength: 3 })
 
 export const peerMessages: ByKind<PeerMessage> = {
   notification: fc
@@ -197,17 +197,17 @@ export const peerMessages: ByKind<PeerMessage> = {
         zxid,
         epoch: uint32,
         round: uint32,
-        fresh: fc.constant(true as const),
-        blank: fc.constant(true as const),
+        unsynced: fc.constant(true as const),
+        empty: fc.constant(true as const),
         origin: fc.constant(true as const),
         promised: uint32,
         suspects: fc.constant(true as const),
-        lists: fc.record({ epoch: uint32, electorates }),
-        electorates,
+        lists: fc.record({ epoch: uint32, voterSets }),
+        voterSets,
       },
       { requiredKeys: ['kind', 'role', 'leader', 'zxid', 'epoch', 'round'] },
     )
-    .filter(each => !(each.lists && each.electorates)),
+    .filter(each => !(each.lists && each.voterSets)),
   learnerInfo: fc.record({
     kind: kind('learnerInfo'),
     role: fc.constantFrom('participant', 'observer'),
@@ -249,7 +249,7 @@ export const peerMessages: ByKind<PeerMessage> = {
   proposal: fc.record({ kind: kind('proposal'), proposal }),
   inform: fc.record({ kind: kind('inform'), proposal }),
   newLeader: fc.record(
-    { kind: kind('newLeader'), epoch: uint32, zxid, former: electorates },
+    { kind: kind('newLeader'), epoch: uint32, zxid, former: voterSets },
     { requiredKeys: ['kind', 'epoch', 'zxid'] },
   ),
   ackNewLeader: fc.record({ kind: kind('ackNewLeader'), epoch: uint32 }),

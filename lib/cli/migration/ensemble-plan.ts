@@ -10,7 +10,7 @@ import { sameZxid, ZERO } from '../../model/zxid.js'
 import { type ReadingOptions, readSubtree } from './ensemble-reader.js'
 import {
   ancestorsOf,
-  BLANK_ZNODE,
+  EMPTY_ZNODE,
   hasSystemZnodes,
   isWithin,
   noteOn,
@@ -63,7 +63,7 @@ export async function planImport(zk: Client, whole: TreeCopy, options: PlanOptio
   const sets: Overwrite[] = []
   const setAcls: Overwrite[] = []
   for (const path of ancestorsOf(copy.root))
-    if ((await zk.exists(path)) === undefined) creates.push({ path, znode: BLANK_ZNODE })
+    if ((await zk.exists(path)) === undefined) creates.push({ path, znode: EMPTY_ZNODE })
   for (const [path, znode] of copy.znodes) {
     const old = present.get(path)
     if (old === undefined) creates.push({ path, znode })
@@ -90,7 +90,7 @@ export async function planImport(zk: Client, whole: TreeCopy, options: PlanOptio
 
 /** An unmodified system znode such as `/`. It must not overwrite the data or the ACL of the target. */
 export function isUntouched({ czxid, data, acl }: Znode): boolean {
-  return sameZxid(czxid, ZERO) && data?.length === 0 && sameAcl(acl, BLANK_ZNODE.acl)
+  return sameZxid(czxid, ZERO) && data?.length === 0 && sameAcl(acl, EMPTY_ZNODE.acl)
 }
 
 function counterGaps(wanted: Znodes, present: Znodes, creates: readonly Write[]): EnsemblePlan['raises'] {

@@ -135,7 +135,7 @@ async function hasAcl(zk: Client, path: string, acl: Acl): Promise<boolean> {
   }
 }
 
-interface Probe extends CreateStepOptions {
+interface DryRun extends CreateStepOptions {
   readonly what: string
   readonly bytes?: number
 }
@@ -154,38 +154,38 @@ export async function preflightCheck(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   // The parent of the first new znode exists.
-  const probePath = creates[0]?.path
-  if (probePath === undefined) return
-  const probe = async ({ what, bytes = 0, ...options }: Probe) => {
+  const dryRunPath = creates[0]?.path
+  if (dryRunPath === undefined) return
+  const dryRun = async ({ what, bytes = 0, ...options }: DryRun) => {
     try {
-      await zk.multi([op.create(probePath, new Uint8Array(bytes), options), op.check(probePath, { version: 1 })])
+      await zk.multi([op.create(dryRunPath, new Uint8Array(bytes), options), op.check(dryRunPath, { version: 1 })])
     } catch (cause) {
       if (!(cause instanceof ZooKeeperError) || (isTransient(cause.code) && bytes === 0)) throw cause
       if (cause.index !== 1) throw new ZooKeeperError(cause.code, `the target refuses ${what}`, { cause })
     }
   }
-  await probe({ what: `to create ${probePath}` })
-  await pipelined(probesFor(creates), { signal }, probe)
+  await dryRun({ what: `to create ${dryRunPath}` })
+  await pipelined(dryRunsFor(creates), { signal }, dryRun)
   // Alone and last, because a server closes the connection after a request that is too large.
   const largest = creates.reduce((a, b) => (sizeOf(b) > sizeOf(a) ? b : a))
-  const bytes = Math.max(0, sizeOf(largest) - MULTI_BYTES - Buffer.byteLength(probePath))
-  await probe({
+  const bytes = Math.max(0, sizeOf(largest) - MULTI_BYTES - Buffer.byteLength(dryRunPath))
+  await dryRun({
     what: `the ${sizeOf(largest)} bytes of ${largest.path}. A request holds at most 1 MB, or a lower jute.maxbuffer`,
     bytes,
   })
 }
 
-function probesFor(creates: readonly Write[]): Iterable<Probe> {
-  const probes = new Map<Acl | string, Probe>()
+function dryRunsFor(creates: readonly Write[]): Iterable<DryRun> {
+  const dryRuns = new Map<Acl | string, DryRun>()
   for (const { path, znode } of creates) {
     const { acl } = znode
     const { container, ttl } = lifetimeOf(znode)
-    if (container) probes.set('container', { what: `the container ${path}`, container })
-    if (ttl) probes.set('ttl', { what: `the TTL znode ${path}. Set extendedTypesEnabled=true`, ttl })
-    if (probes.has(acl)) continue
-    probes.set(acl, { what: `the ACL of ${path}. Add its scheme, or leave ACLs out with --no-acl`, acl })
+    if (container) dryRuns.set('container', { what: `the container ${path}`, container })
+    if (ttl) dryRuns.set('ttl', { what: `the TTL znode ${path}. Set extendedTypesEnabled=true`, ttl })
+    if (dryRuns.has(acl)) continue
+    dryRuns.set(acl, { what: `the ACL of ${path}. Add its scheme, or leave ACLs out with --no-acl`, acl })
     const what = `to guard ${path} during the import. Log in, for example with --auth digest:import:PASSWORD`
-    if (isGuarded(acl)) probes.set('guard', { what, acl: CREATOR_ALL_ACL })
+    if (isGuarded(acl)) dryRuns.set('guard', { what, acl: CREATOR_ALL_ACL })
   }
-  return probes.values()
+  return dryRuns.values()
 }

@@ -29,8 +29,8 @@ import { textOrLatin1 } from '../zoo-cfg/properties.js'
 import type { directoryFlags } from './import-flags.js'
 import {
   ancestorsOf,
-  BLANK_ZNODE,
   differingPaths,
+  EMPTY_ZNODE,
   forgetMembers,
   isQuotaUsage,
   listed,
@@ -135,7 +135,7 @@ interface State extends Pick<ReplicaImage, 'zxid' | 'time' | 'digest'> {
 
 function stateOf(copy: TreeCopy): State {
   const znodes = new Map<string, Znode>(copy.znodes)
-  for (const ancestor of ancestorsOf(copy.root)) znodes.set(ancestor, { ...BLANK_ZNODE, cversion: 1 })
+  for (const ancestor of ancestorsOf(copy.root)) znodes.set(ancestor, { ...EMPTY_ZNODE, cversion: 1 })
   forgetMembers(znodes)
   // A store at zxid 0 counts as empty. The time stays 0, so a wrong clock at the source cannot affect later txns.
   const position = { zxid: later(copy.zxid, zxid(0, 1)), time: 0 }

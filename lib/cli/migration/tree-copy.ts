@@ -28,7 +28,7 @@ export interface TreeCopy {
 }
 
 /** Empty and open, with all counters at 0. */
-export const BLANK_ZNODE: Znode = systemZnode('/')
+export const EMPTY_ZNODE: Znode = systemZnode('/')
 
 export function isWithin(path: string, root: string): boolean {
   return root === '/' || path === root || path.startsWith(`${root}/`)

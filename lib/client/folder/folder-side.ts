@@ -138,8 +138,10 @@ export class FolderSide {
       throw error
     })
     if (fingerprint !== listing.files.get(name)) {
-      const twin = [...listing.files].find(([other, its]) => its === fingerprint && differsInCase(other, name))?.[0]
-      if (twin !== undefined) throw new FileFault(`this file system does not tell this name from ${twin}`)
+      const otherCase = [...listing.files].find(
+        ([other, its]) => its === fingerprint && differsInCase(other, name),
+      )?.[0]
+      if (otherCase !== undefined) throw new FileFault(`this file system does not tell this name from ${otherCase}`)
       throw new TargetChanged(name)
     }
     if (text === undefined) return this.#delete(name)

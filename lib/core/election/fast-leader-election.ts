@@ -127,7 +127,7 @@ export class FastLeaderElection {
 
   notification(): Notification {
     const role = this.#repairing ? 'repairing' : 'looking'
-    const lists = this.#vote.electorates ? undefined : this.#lists()
+    const lists = this.#vote.voterSets ? undefined : this.#lists()
     const { own } = this.#voterState
     const announced = { kind: 'notification', role, ...this.#vote, round: this.#round, ...own } as const
     return lists === undefined ? announced : { ...announced, lists }
@@ -136,7 +136,7 @@ export class FastLeaderElection {
   onNotification(from: PeerId, heard: Notification, now: number): Decision | undefined {
     if (heard.role === 'repairing' || !hasCandidate(heard)) this.#withdrawn.add(from)
     else this.#withdrawn.delete(from)
-    if (heard.fresh) this.#unsynced.add(from)
+    if (heard.unsynced) this.#unsynced.add(from)
     else this.#unsynced.delete(from)
     if (!this.#rules.takesPart(from, heard) || heard.role === 'repairing') {
       this.#ballots.remove(from)
@@ -188,7 +188,7 @@ export class FastLeaderElection {
 
   /** The candidate's voter sets have no quorum of backers. Those of another candidate may have one. */
   #isStranded(): boolean {
-    return this.#vote.electorates !== undefined && !this.#rules.quorumFor(this.#vote).isQuorum(this.#backers())
+    return this.#vote.voterSets !== undefined && !this.#rules.quorumFor(this.#vote).isQuorum(this.#backers())
   }
 
   #nextRound(): void {
@@ -233,7 +233,8 @@ export class FastLeaderElection {
       each => each.leader === heard.leader && each.epoch === heard.epoch && this.#counts(each),
     )
     // With this peer the leader may have a quorum again, although its other followers are silent or out of reach.
-    if (!this.#repairing && !this.#voterState.own.fresh && heard.epoch >= this.#ownVote.epoch) backers.push(this.#self)
+    if (!this.#repairing && !this.#voterState.own.unsynced && heard.epoch >= this.#ownVote.epoch)
+      backers.push(this.#self)
     const announced = this.#established.get(heard.leader)
     const leads = heard.leader !== this.#self && announced !== undefined && this.#leads(announced)
     return leads && this.#rules.quorumFor(announced).isQuorum(backers) ? this.#follow(heard) : this.#decide(now)
@@ -330,8 +331,8 @@ export class FastLeaderElection {
     return true
   }
 
-  #counts({ fresh }: DiskState): boolean {
-    return !fresh || this.#voterState.isFirstStart()
+  #counts({ unsynced }: DiskState): boolean {
+    return !unsynced || this.#voterState.isFirstStart()
   }
 
   #announce(): void {

@@ -1,7 +1,7 @@
 /**
  * Detects the bootstrap of an ensemble: its first start, when no voter has synced with a leader yet (Z29).
- * - An unsynced voter (`fresh` in its notification) has a new or wiped disk, so it may have lost earlier promises.
- * - Its vote therefore counts only at bootstrap: when every voter is reachable and has an empty log (`blank`).
+ * - An unsynced voter (`unsynced` in its notification) has a new or wiped disk, so it may have lost earlier promises.
+ * - Its vote therefore counts only at bootstrap: when every voter is reachable and has an empty log (`empty`).
  * - An operator may declare one voter the `origin`, to restart the ensemble from its data. All voters must then be
  *   unsynced, but may hold data from an earlier attempt. Two origins block the bootstrap.
  */
@@ -11,29 +11,29 @@ import type { FirstStartWait } from '../peer-status.js'
 import { isDamaged } from './vote.js'
 
 /** The disk state that a voter announces. */
-export type DiskState = Pick<Notification, 'fresh' | 'blank' | 'origin' | 'promised'>
+export type DiskState = Pick<Notification, 'unsynced' | 'empty' | 'origin' | 'promised'>
 
 /** Ids in ascending order. */
 export interface VoterStates {
   /** They count in no quorum. */
   readonly damaged: readonly PeerId[]
   /** They have never synced with a leader. */
-  readonly fresh: readonly PeerId[]
+  readonly unsynced: readonly PeerId[]
   readonly firstStart: FirstStartWait
 }
 
 /** All combinations, allocated once, because every step reads the disk state. */
 const DISK_STATES: readonly DiskState[] = Array.from({ length: 8 }, (_, announced) => ({
-  ...(announced & 1 ? { fresh: true } : {}),
-  ...(announced & 2 ? { blank: true } : {}),
+  ...(announced & 1 ? { unsynced: true } : {}),
+  ...(announced & 2 ? { empty: true } : {}),
   ...(announced & 4 ? { origin: true } : {}),
 }))
 
-export function diskStateOf(fresh: boolean, blank: boolean, origin: boolean): DiskState {
-  return DISK_STATES[(fresh ? 1 : 0) + (blank ? 2 : 0) + (origin ? 4 : 0)]!
+export function diskStateOf(unsynced: boolean, empty: boolean, origin: boolean): DiskState {
+  return DISK_STATES[(unsynced ? 1 : 0) + (empty ? 2 : 0) + (origin ? 4 : 0)]!
 }
 
-type Announced = Pick<Notification, 'role' | 'fresh' | 'blank' | 'origin'>
+type Announced = Pick<Notification, 'role' | 'unsynced' | 'empty' | 'origin'>
 
 /**
  * A restarted voter hears from the others over new links, so their notifications are newer than the loss of its disk.
@@ -77,19 +77,19 @@ export function describeWait(self: PeerId, { unheard, holding, origins }: FirstS
  * A looking voter with an empty log may have adopted an epoch in an attempt that failed before the first commit. A
  * voter that follows or leads may have committed entries since its notification, unless it is unsynced.
  */
-function isEmpty({ role, fresh, blank }: Announced): boolean {
-  return blank === true && (role === 'looking' || fresh === true)
+function isEmpty({ role, unsynced, empty }: Announced): boolean {
+  return empty === true && (role === 'looking' || unsynced === true)
 }
 
-function isUnsynced({ fresh }: Announced): boolean {
-  return fresh === true
+function isUnsynced({ unsynced }: Announced): boolean {
+  return unsynced === true
 }
 
 /** This voter's persistent state, kept by zab/epochs.ts. */
 interface BootstrapDisk {
   readonly current: number
   /** The voter has never synced with a leader and has no durable marker. */
-  readonly fresh: boolean
+  readonly unsynced: boolean
   /** As above, and no marker is being written. */
   readonly mayBootstrap: boolean
   saveBootstrapMarker(epoch: number): void
@@ -138,20 +138,20 @@ export class Bootstrap {
    *
    * An ensemble that starts from an origin's data writes no markers: their holders could elect a leader without it.
    *
-   * @param states `fresh` lists only voters whose release can write the marker.
+   * @param states `unsynced` lists only voters whose release can write the marker.
    */
-  lasts(states: Pick<VoterStates, 'firstStart' | 'fresh'>, { epoch, promised }: Highest, now: number): boolean {
-    const { firstStart, fresh } = states
+  lasts(states: Pick<VoterStates, 'firstStart' | 'unsynced'>, { epoch, promised }: Highest, now: number): boolean {
+    const { firstStart, unsynced } = states
     const { current, mayBootstrap } = this.#epochs
     if (current > 0 || firstStart.origins.length > 0) return false
     if (mayBootstrap && isFirstStart(firstStart)) this.#epochs.saveBootstrapMarker(promised)
     // Without the marker, follow only an established leader. Until there is one, the missing voters may still connect.
     if (this.#epochs.mayBootstrap) return epoch === 0
     // An unreachable voter may lack the marker.
-    const isComplete = fresh.length + firstStart.unheard.length === 0
+    const isComplete = unsynced.length + firstStart.unheard.length === 0
     if (isComplete) this.#waitsUntil = now
-    if (isComplete || epoch > 0) return this.#epochs.fresh
+    if (isComplete || epoch > 0) return this.#epochs.unsynced
     this.#waitsUntil ??= now + WAIT_MS
-    return now < this.#waitsUntil || this.#epochs.fresh
+    return now < this.#waitsUntil || this.#epochs.unsynced
   }
 }

@@ -48,7 +48,7 @@ export class HeardNotifications {
   /** `own` and `damaged` describe the disk of this peer. They matter only if it is a voter. */
   voterStates(own: DiskState, damaged: boolean): VoterStates {
     const before = this.#cachedFor
-    const same = own.fresh === before.fresh && own.blank === before.blank && own.origin === before.origin
+    const same = own.unsynced === before.unsynced && own.empty === before.empty && own.origin === before.origin
     if (this.#cached === undefined || !same || damaged !== this.#cachedForDamaged) {
       this.#cachedFor = own
       this.#cachedForDamaged = damaged
@@ -62,7 +62,7 @@ export class HeardNotifications {
     const voters = [...this.#voters].sort((a, b) => a - b)
     return {
       damaged: voters.filter(id => isDamaged(announced(id))),
-      fresh: voters.filter(id => announced(id)?.fresh),
+      unsynced: voters.filter(id => announced(id)?.unsynced),
       firstStart: waitsForFirstStart(voters, announced),
     }
   }

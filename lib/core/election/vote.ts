@@ -21,16 +21,16 @@ export interface Vote {
    * without knowing that configuration. Absent if the log has none. Empty if the peer is not a candidate and only
    * reports the end of its log.
    */
-  readonly electorates?: readonly VoterSet[]
+  readonly voterSets?: readonly VoterSet[]
 }
 
-export function hasCandidate({ electorates }: Vote): boolean {
-  return electorates?.length !== 0
+export function hasCandidate({ voterSets }: Vote): boolean {
+  return voterSets?.length !== 0
 }
 
 /** The vote in a notification. */
-export function voteOf({ leader, zxid, epoch, electorates }: Vote): Vote {
-  return { leader, zxid, epoch, ...(electorates && { electorates }) }
+export function voteOf({ leader, zxid, epoch, voterSets }: Vote): Vote {
+  return { leader, zxid, epoch, ...(voterSets && { voterSets }) }
 }
 
 export function isBetter(a: Vote, b: Vote): boolean {
@@ -59,28 +59,28 @@ export class VotingRules {
     this.#listCommitted = listCommitted
   }
 
-  quorumFor({ electorates }: Vote): Quorum {
-    return electorates === undefined ? this.#staticQuorum : quorumInEach(electorates)
+  quorumFor({ voterSets }: Vote): Quorum {
+    return voterSets === undefined ? this.#staticQuorum : quorumInEach(voterSets)
   }
 
   /** Former voter sets in which the candidate also needs a quorum. Of two records of an epoch, the shorter is newer. */
-  formerFor({ epoch, electorates }: Vote, records: readonly (FormerVoterSets | undefined)[]): readonly VoterSet[] {
-    if (electorates !== undefined) return []
+  formerFor({ epoch, voterSets }: Vote, records: readonly (FormerVoterSets | undefined)[]): readonly VoterSet[] {
+    if (voterSets !== undefined) return []
     let former: readonly VoterSet[] | undefined
     for (const lists of records)
-      if (lists?.epoch === epoch && !(former !== undefined && former.length <= lists.electorates.length))
-        former = lists.electorates
+      if (lists?.epoch === epoch && !(former !== undefined && former.length <= lists.voterSets.length))
+        former = lists.voterSets
     return former ?? []
   }
 
   /** With a dynamic configuration every peer takes part: it may have become a voter without knowing it. */
-  takesPart(peer: PeerId, { electorates }: Vote): boolean {
-    return electorates !== undefined || this.#staticQuorum.voters.has(peer)
+  takesPart(peer: PeerId, { voterSets }: Vote): boolean {
+    return voterSets !== undefined || this.#staticQuorum.voters.has(peer)
   }
 
   /** Once a configuration is committed, a log without one is out of date. */
   canWin(vote: Vote): boolean {
-    return vote.electorates === undefined ? !this.#listCommitted : hasCandidate(vote)
+    return vote.voterSets === undefined ? !this.#listCommitted : hasCandidate(vote)
   }
 }
 
@@ -121,7 +121,7 @@ export class BallotBox {
    */
   put(from: PeerId, ballot: Notification): void {
     if (isDamaged(ballot)) this.#ballots.delete(from)
-    else if (ballot.electorates !== undefined) this.#ballots.set(from, ballot)
+    else if (ballot.voterSets !== undefined) this.#ballots.set(from, ballot)
     else if (this.#quorum.voters.has(from) && this.#quorum.voters.has(ballot.leader)) this.#ballots.set(from, ballot)
   }
 

@@ -1,7 +1,7 @@
 /**
  * During a process pause, the other peers may have elected a new leader. So afterwards this peer has its leader, which
  * may be itself, confirm the leadership, and holds back reads until then (C20).
- * - The probe is a `revalidate`, which the leader answers only after a quorum has confirmed it (leader-requests.ts).
+ * - The request is a `revalidate`, which the leader answers only after a quorum has confirmed it (leader-requests.ts).
  *   It names a session that cannot exist, so peers of every release answer it, and it has no other effect.
  * - The leader's earlier commits arrive before the answer, and are applied first.
  */
@@ -27,10 +27,10 @@ export function stallMsMin({ tickMs }: Pick<ProtocolOptions, 'tickMs'>): number 
 }
 
 export class Confirmation {
-  /** The process was paused, and no probe has been sent since. */
+  /** The process was paused, and no request has been sent since. */
   #due = false
-  #probes = 0
-  /** The last probe is unanswered. */
+  #requests = 0
+  /** The last request is unanswered. */
   #asked = false
   /** The leader has answered. This peer is current once it has applied this zxid. */
   #until: Zxid | undefined
@@ -50,15 +50,15 @@ export class Confirmation {
     if (!this.#due || leader === undefined) return
     this.#due = false
     this.#asked = true
-    this.#probes += 1
+    this.#requests += 1
     // A leader that is a quorum by itself answers at once.
-    leader.revalidate({ kind: 'revalidate', session: sessionOf(this.#probes), password: PASSWORD }, now)
+    leader.revalidate({ kind: 'revalidate', session: sessionOf(this.#requests), password: PASSWORD }, now)
   }
 
-  /** False if the message answers a client's `revalidate`. The answer to an outdated probe is ignored. */
+  /** False if the message answers a client's `revalidate`. The answer to an outdated request is ignored. */
   answered({ session }: Revalidated, committed: Zxid): boolean {
     if (!isOfNoPeer(session)) return false
-    if (!this.#asked || session !== sessionOf(this.#probes)) return true
+    if (!this.#asked || session !== sessionOf(this.#requests)) return true
     this.#asked = false
     this.#until = committed
     return true
@@ -87,6 +87,6 @@ export function isOfNoPeer(session: SessionId): boolean {
   return session.startsWith(NO_PEER)
 }
 
-function sessionOf(probe: number): SessionId {
-  return (NO_PEER + probe.toString(16).padStart(14, '0')) as SessionId
+function sessionOf(request: number): SessionId {
+  return (NO_PEER + request.toString(16).padStart(14, '0')) as SessionId
 }

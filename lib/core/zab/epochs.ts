@@ -10,7 +10,7 @@
 import type { OperationNumber } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
 import { sameVoterSet, type VoterSet } from '../../model/members/ensemble-config.js'
-import type { Epochs, FormerVoterSets } from '../../model/messages/log-summary.js'
+import { type Epochs, type FormerVoterSets, storedVoterSets, withVoterSets } from '../../model/messages/log-summary.js'
 import type { Outbox } from '../outbox.js'
 
 const NONE: readonly VoterSet[] = []
@@ -32,7 +32,7 @@ export class EpochKeeper {
     this.#present = present
     this.#floor = floor
     this.#epochs = epochs
-    this.#former = epochs.electorates?.filter(each => !sameVoterSet(each, present))
+    this.#former = storedVoterSets(epochs)?.filter(each => !sameVoterSet(each, present))
   }
 
   get accepted(): number {
@@ -58,13 +58,12 @@ export class EpochKeeper {
   }
 
   /** This peer has never synced with a leader and has no bootstrap marker. It may have lost an earlier disk (Z29). */
-  get fresh(): boolean {
-    const { current, electorates } = this.#epochs
-    return current === 0 && (electorates === undefined || this.#savingMarker !== undefined)
+  get unsynced(): boolean {
+    return this.current === 0 && (storedVoterSets(this.#epochs) === undefined || this.#savingMarker !== undefined)
   }
   /** This peer is unsynced, and no bootstrap marker is being written. */
   get mayBootstrap(): boolean {
-    return this.fresh && this.#savingMarker === undefined
+    return this.unsynced && this.#savingMarker === undefined
   }
 
   /**
@@ -73,7 +72,7 @@ export class EpochKeeper {
    */
   saveBootstrapMarker(epoch: number): void {
     const accepted = Math.max(epoch, this.accepted)
-    this.#savingMarker = this.#save({ accepted, current: 0, electorates: [this.#present] })
+    this.#savingMarker = this.#save(withVoterSets({ accepted, current: 0 }, [this.#present]))
   }
 
   /** True when this operation has made the bootstrap marker durable. */
@@ -90,13 +89,13 @@ export class EpochKeeper {
 
   /** The former voter sets as announced to other voters. Undefined when they are unknown. */
   get lists(): FormerVoterSets | undefined {
-    return this.#former === undefined ? undefined : { epoch: this.current, electorates: this.#former }
+    return this.#former === undefined ? undefined : { epoch: this.current, voterSets: this.#former }
   }
 
   /** Adopts another voter's record of the same epoch if it is shorter, and so newer. Saved with the next epoch. */
-  hear({ epoch, electorates }: FormerVoterSets): void {
+  hear({ epoch, voterSets }: FormerVoterSets): void {
     if (epoch !== this.current) return
-    if (this.#former === undefined || electorates.length < this.#former.length) this.#former = electorates
+    if (this.#former === undefined || voterSets.length < this.#former.length) this.#former = voterSets
   }
 
   /** The repair of a damaged log ends when this operation completes, even if the role that started it has ended. */
@@ -121,7 +120,7 @@ export class EpochKeeper {
     )
     this.#former = former
     this.#hasSynced = true
-    const op = this.#save({ accepted: epoch, current: epoch, electorates: [...former, this.#present] }, endsRepair)
+    const op = this.#save(withVoterSets({ accepted: epoch, current: epoch }, [...former, this.#present]), endsRepair)
     if (endsRepair) this.#repairEnds = op
     return op
   }
@@ -130,7 +129,7 @@ export class EpochKeeper {
   settle(): void {
     if (this.former.length === 0) return
     this.#former = []
-    this.#save({ ...this.#epochs, electorates: [this.#present] })
+    this.#save(withVoterSets(this.#epochs, [this.#present]))
   }
 
   #save(epochs: Epochs, endsRepair = false): OperationNumber {

@@ -161,7 +161,7 @@ export class HandoverPause {
     return now < this.#endsAt
   }
 
-  standsAside(now: number): boolean {
+  isIneligible(now: number): boolean {
     return this.lasts(now) && !this.#needed
   }
 

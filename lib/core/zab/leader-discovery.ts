@@ -73,8 +73,8 @@ export class LeaderDiscovery {
     const promises = learner.acceptedEpoch < this.#leadership.epoch && learner.promisedBefore === undefined
     const uncounted = !message.counted && (this.#done || promises)
     // An unsynced disk may be damaged too. That voter joins as an observer, and votes after its repair.
-    learner.fresh = isUnsynced && (established || !firstStart || uncounted)
-    if (!established && learner.votes && !learner.fresh) {
+    learner.unsynced = isUnsynced && (established || !firstStart || uncounted)
+    if (!established && learner.votes && !learner.unsynced) {
       const newer =
         message.currentEpoch > this.#currentEpoch ||
         (message.currentEpoch === this.#currentEpoch && compareZxid(message.lastZxid, log.last) > 0)

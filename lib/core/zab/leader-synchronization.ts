@@ -75,7 +75,7 @@ export class LeaderSynchronization {
   synchronize(learner: LearnerProgress): void {
     // An observer gets only committed entries, and those are known once this leader is established.
     if (!learner.votes && !this.#leadership.established) return
-    if (learner.fresh) this.#unsynced.add(learner)
+    if (learner.unsynced) this.#unsynced.add(learner)
     else this.#begin(learner)
   }
 
@@ -179,7 +179,7 @@ export class LeaderSynchronization {
   onAckNewLeader(learner: LearnerProgress): void {
     learner.stage = 'synced'
     learner.acked = learner.syncedAt
-    learner.fresh = false
+    learner.unsynced = false
     // A voter that promised this epoch to another leader does not count, or it could establish both.
     if (learner.promisedBefore !== undefined) this.#synced.add(learner.peer)
     this.#adopt()

@@ -63,7 +63,7 @@ export class LearnerProgress {
   /** The first ping sent after it had promised this epoch over this link; undefined when it has not. */
   promisedBefore: number | undefined
   /** Its disk is new or wiped. It counts only once it has synced with this leader (Z29). */
-  fresh = false
+  unsynced = false
   /** For such a learner: the ping whose answers prove that this peer still led after the learner connected. */
   proof: number | undefined
   /**
@@ -90,7 +90,7 @@ export class LearnerProgress {
 
   /** Whether its pongs count for the quorum that follows this leader. */
   get counts(): boolean {
-    return this.votes && !this.fresh && this.has('accepted')
+    return this.votes && !this.unsynced && this.has('accepted')
   }
 
   /** It is active, and its state is not in doubt. If it is a voter, it could be the next leader. */

@@ -101,7 +101,7 @@ export class Learner {
     this.#heardAt = now
     this.#ages = deps.sessionAges
     // An older leader renews leases and relays no touches. An unsynced voter may have its copy from a deposed leader.
-    if (deps.protocol < SESSION_AGES_SINCE || deps.epochs.fresh) this.#ages.forget()
+    if (deps.protocol < SESSION_AGES_SINCE || deps.epochs.unsynced) this.#ages.forget()
   }
 
   get epoch(): number {
@@ -277,7 +277,7 @@ export class Learner {
       kind: 'ackEpoch',
       currentEpoch: this.#epochs.current,
       lastZxid: this.#log.last,
-      counted: counted && (!this.#epochs.fresh || this.#firstStart),
+      counted: counted && (!this.#epochs.unsynced || this.#firstStart),
       ...(this.#checksums.diverged ? { setAside: true } : {}),
     })
   }

@@ -4,7 +4,7 @@
  * in place of the read, and the data replaces the ping's reply.
  */
 
-import { FILTER_LENGTH_MAX, type Topic } from '../../model/messages/inspection.js'
+import { FILTER_LENGTH_MAX, type InspectionKind } from '../../model/messages/inspection.js'
 import { BACKUP_PATHS, INSPECT_PATHS, PEER_PATHS, UPGRADE_PATH } from '../../model/messages/peer-paths.js'
 import type { ClientRequest } from '../../model/messages/request.js'
 import { errorResponse, type Response } from '../../model/messages/response.js'
@@ -20,7 +20,7 @@ export interface PeerReadDependencies {
   readonly afterLoop: (callback: () => void) => void
 }
 
-const TOPICS: readonly Topic[] = [
+const TOPICS: readonly InspectionKind[] = [
   ...(['member', 'others', 'sessions', 'ephemerals', 'watches'] as const),
   ...(['lines', 'groups', 'queues', 'schedules', 'limits'] as const),
 ]

@@ -22,14 +22,14 @@ import type { Recovery } from './recovery/recovery.js'
 interface AdmissionDependencies {
   readonly host: MemberHost
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'id' | 'random'>
-  readonly initialVoters?: MemberState['founders']
+  readonly initialVoters?: MemberState['initialVoters']
   /** Absent with a fixed list. */
   readonly recovery?: Pick<Recovery, 'answer' | 'report'>
   /** Aborts when the peer closes or fails. */
   readonly signal: AbortSignal
 }
 
-interface Applicant {
+interface PendingJoin {
   readonly peer: PeerDescription
   /** Asked before each attempt, because the request may have waited. */
   readonly isWanted: (list: DynamicConfig) => boolean
@@ -46,7 +46,7 @@ const CONFLICTS_MAX = 3
 
 export class Admission {
   readonly #dependencies: AdmissionDependencies
-  readonly #waiting: Applicant[] = []
+  readonly #waiting: PendingJoin[] = []
   #isBusy = false
 
   constructor(dependencies: AdmissionDependencies) {
@@ -60,7 +60,7 @@ export class Admission {
   }
 
   /** Never rejects. */
-  admit(peer: PeerDescription, isWanted: Applicant['isWanted'] = () => true): Promise<JoinResponse> {
+  admit(peer: PeerDescription, isWanted: PendingJoin['isWanted'] = () => true): Promise<JoinResponse> {
     return new Promise(answer => {
       if (this.#waiting.length >= MAX_PEER_ID) return answer(refused(`${MAX_PEER_ID} peers are waiting already`))
       this.#waiting.push({ peer, isWanted, answer, conflicts: 0 })
@@ -70,8 +70,8 @@ export class Admission {
 
   async #answer(request: JoinRequest): Promise<JoinResponse> {
     if (request.kind !== 'admit') return this.#dependencies.recovery?.answer(request) ?? this.#state()
-    const { from, founding, update } = request
-    if (isForeign(this.#dependencies.host.core.status.appliedList, founding))
+    const { from, bootstrapId, update } = request
+    if (isForeign(this.#dependencies.host.core.status.appliedList, bootstrapId))
       return refused('it belongs to another ensemble of the same name')
     // A late update must not undo a graceful leave.
     return this.admit(from, list => !update || isStaying(entryOf(list, from)))
@@ -88,7 +88,7 @@ export class Admission {
       serving: host.isServing(),
       leader: host.isServing() ? leader : undefined,
       ...this.#dependencies.recovery?.report,
-      founders: committed === undefined && epoch === 0 ? initialVoters : undefined,
+      initialVoters: committed === undefined && epoch === 0 ? initialVoters : undefined,
     }
   }
 
@@ -104,10 +104,10 @@ export class Admission {
   }
 
   /** Answers each applicant, or queues it again. Resolves with the pause before the next change. */
-  async #admitTogether(applicants: readonly Applicant[]): Promise<number> {
+  async #admitTogether(pendingJoins: readonly PendingJoin[]): Promise<number> {
     const { host, options, signal } = this.#dependencies
     const before = host.core.status.appliedList
-    const { batch, join } = this.#draft(before, applicants)
+    const { batch, join } = this.#draft(before, pendingJoins)
     if (batch.size === 0) return 0
     const pauseMs = PAUSE_MS_PER_MEMBER * before.members.length
     try {
@@ -118,36 +118,36 @@ export class Admission {
       for (const [{ peer, answer }, entry] of batch) {
         if (entry !== 'displaced' && entryOf(before, peer) === undefined)
           host.logger.info('admitted a member', { member: entry.id, address: entry.address })
-        answer(entry === 'displaced' ? { kind: entry } : { kind: 'admitted', seat: { id: entry.id, list } })
+        answer(entry === 'displaced' ? { kind: entry } : { kind: 'admitted', memberConfig: { id: entry.id, list } })
       }
       return pauseMs
     } catch (error) {
       const isConflict = hasCode(error, 'BAD_VERSION') || hasCode(error, 'RECONFIG_IN_PROGRESS')
-      for (const applicant of batch.keys()) {
-        if (isConflict && ++applicant.conflicts < CONFLICTS_MAX) this.#waiting.push(applicant)
-        else applicant.answer(refused(isConflict ? 'another change of the members came first' : error))
+      for (const pending of batch.keys()) {
+        if (isConflict && ++pending.conflicts < CONFLICTS_MAX) this.#waiting.push(pending)
+        else pending.answer(refused(isConflict ? 'another change of the members came first' : error))
       }
       return Math.max(pauseMs, CONFLICT_PAUSE_MS)
     }
   }
 
   /** Makes the entries of one change, and answers the applicants that need none. */
-  #draft(list: DynamicConfig, applicants: readonly Applicant[]) {
-    const batch = new Map<Applicant, Member | 'displaced'>()
+  #draft(list: DynamicConfig, pendingJoins: readonly PendingJoin[]) {
+    const batch = new Map<PendingJoin, Member | 'displaced'>()
     const join = new Map<number, Member>()
     let draft = list
     // Returning members come first, so that no new member takes one of their ids.
-    const isNew = ({ peer }: Applicant) => Number(peer.id === undefined)
-    for (const applicant of applicants.toSorted((one, other) => isNew(one) - isNew(other))) {
-      const { peer, answer } = applicant
+    const isNew = ({ peer }: PendingJoin) => Number(peer.id === undefined)
+    for (const pending of pendingJoins.toSorted((one, other) => isNew(one) - isNew(other))) {
+      const { peer, answer } = pending
       const entry = entryFor(draft, peer)
-      const obstacle = this.#obstacle(list, applicant, entry)
-      if (obstacle !== undefined) answer(refused(obstacle))
-      else if (typeof entry === 'string') batch.set(applicant, 'displaced')
+      const blockingCause = this.#blockingCause(list, pending, entry)
+      if (blockingCause !== undefined) answer(refused(blockingCause))
+      else if (typeof entry === 'string') batch.set(pending, 'displaced')
       else if (!sameZxid(list.version, ZERO) && isCurrent(entryOf(list, peer), peer))
-        answer({ kind: 'admitted', seat: { id: entry.id, list } })
+        answer({ kind: 'admitted', memberConfig: { id: entry.id, list } })
       else {
-        batch.set(applicant, entry)
+        batch.set(pending, entry)
         join.set(entry.id, entry)
         draft = { ...draft, members: changedMembers(draft.members, { join: [entry] }) }
       }
@@ -155,7 +155,11 @@ export class Admission {
     return { batch, join: [...join.values()] }
   }
 
-  #obstacle(list: DynamicConfig, { isWanted }: Applicant, entry: ReturnType<typeof entryFor>): string | undefined {
+  #blockingCause(
+    list: DynamicConfig,
+    { isWanted }: PendingJoin,
+    entry: ReturnType<typeof entryFor>,
+  ): string | undefined {
     const { host, options, signal } = this.#dependencies
     if (signal.aborted) return 'it is stopping'
     if (!host.isServing()) return 'it has no quorum'

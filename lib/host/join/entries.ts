@@ -4,16 +4,19 @@
  *   addresses.
  * - A new entry is a standby observer. Ids are assigned round-robin, so a freed one is reused as late as possible.
  */
+
 import { MAX_PEER_ID, type PeerId } from '../../model/ids.js'
 import { type Member, sameVoterSet, voterSetOf } from '../../model/members/ensemble-config.js'
+import { bootstrapIdOf } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
+import { storedVoterSets } from '../../model/messages/log-summary.js'
 import { ZERO } from '../../model/zxid.js'
 import { hostOf } from '../links/link-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Addresses, PortAddress } from '../running-peer.js'
-import type { Membership, PeerDescription } from './messages.js'
-import type { ProbeResult } from './probe.js'
+import type { MemberConfig, PeerDescription } from './messages.js'
+import type { QueryResult } from './peer-query.js'
 
 const STATED = ['incarnation', 'zone', 'clientAddress', 'secureClientAddress', 'volatile'] as const
 
@@ -69,7 +72,7 @@ export function entryFor(list: DynamicConfig, peer: PeerDescription): Member | '
 
 /** Whether data with this bootstrap id belong to another ensemble than the list. */
 export function isForeign(list: DynamicConfig, bootstrapId: string | undefined): boolean {
-  return bootstrapId !== undefined && list.founding !== undefined && bootstrapId !== list.founding
+  return bootstrapId !== undefined && bootstrapIdOf(list) !== undefined && bootstrapId !== bootstrapIdOf(list)
 }
 
 /**
@@ -77,7 +80,8 @@ export function isForeign(list: DynamicConfig, bootstrapId: string | undefined):
  * If they have no id in common, all those members may have been replaced.
  */
 export function isSameEnsemble(one: DynamicConfig, other: DynamicConfig): boolean {
-  if (one.founding !== undefined && other.founding !== undefined) return one.founding === other.founding
+  if (bootstrapIdOf(one) !== undefined && bootstrapIdOf(other) !== undefined)
+    return bootstrapIdOf(one) === bootstrapIdOf(other)
   const matches = one.members.flatMap(({ id, incarnation, address }) => {
     const entry = other.members.find(each => each.id === id)
     if (entry === undefined) return []
@@ -111,12 +115,12 @@ export function mayList(list: DynamicConfig, data: EarlierData): boolean {
  * Returns the list of a running member, or else a list built from all former voters, which each of them builds alike.
  * A string is the reason to wait. Undefined means that there are members, and none of them lists this directory.
  */
-export function membershipInFixedList(
+export function memberConfigInFixedList(
   data: EarlierData,
-  { members, joiningPeers }: ProbeResult,
-): Membership | string | undefined {
+  { members, joiningPeers }: QueryResult,
+): MemberConfig | string | undefined {
   const { id, epochs } = data
-  const voters = epochs.electorates?.at(-1) ?? []
+  const voters = storedVoterSets(epochs)?.at(-1) ?? []
   // If this peer was the only voter, the voter set cannot have changed without it.
   const isLone = voters.length === 1 && voters[0]!.id === id
   const running = members
@@ -127,7 +131,7 @@ export function membershipInFixedList(
   const waits = 'this directory had a fixed list, and waits for a member with reconfigEnabled'
   if (!voters.some(voter => voter.id === id)) return waits
   const found = voters.flatMap((voter): Member[] => {
-    const holders = joiningPeers.filter(each => each.self.id === voter.id && each.pledges.witness)
+    const holders = joiningPeers.filter(each => each.self.id === voter.id && each.acceptor.witness)
     return holders.length === 1 ? [{ ...holders[0]!.self, ...voter, role: 'participant' }] : []
   })
   if (found.length === voters.length) return { id, list: { version: ZERO, members: found } }

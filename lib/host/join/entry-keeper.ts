@@ -7,6 +7,7 @@
  */
 
 import type { PeerId } from '../../model/ids.js'
+import { bootstrapIdOf } from '../../model/members/lineage.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { pause } from '../../platform/waits.js'
 import { spacingMs } from '../links/dial-targets.js'
@@ -20,7 +21,7 @@ import { type ExchangeDependencies, requester } from './exchange.js'
 import { areInMemory, hasNoMember } from './former-members.js'
 import { type JoinResponse, type MemberState, type PeerDescription, refused, type SendRequest } from './messages.js'
 import { lostVoters } from './missing-quorum.js'
-import { Probe, type ProbeResult, voterAddresses } from './probe.js'
+import { PeerQuery, type QueryResult, voterAddresses } from './peer-query.js'
 import { waitLog } from './wait-log.js'
 
 interface EntryKeeperDependencies {
@@ -119,10 +120,10 @@ export class EntryKeeper {
     if (at !== undefined && isStaying(entryOf(appliedList, self))) {
       const answer = await this.#sendRequest(
         at,
-        { kind: 'admit', founding: appliedList.founding, update: true },
+        { kind: 'admit', bootstrapId: bootstrapIdOf(appliedList), update: true },
         signal,
       )
-      if (answer.kind === 'admitted' && isCurrent(entryOf(answer.seat.list, self), self)) return answer
+      if (answer.kind === 'admitted' && isCurrent(entryOf(answer.memberConfig.list, self), self)) return answer
     }
     return admission.admit(self, () => this.#mustJoin)
   }
@@ -143,7 +144,7 @@ export class EntryKeeper {
     // Behind NAT a peer may not reach its own address.
     const sendRequest: SendRequest = async (at, ...rest) =>
       at === self.address ? { kind: 'member', id: options.id, list, serving: false } : this.#sendRequest(at, ...rest)
-    const view = await new Probe(options.clock, sendRequest, plan).of(others, signal)
+    const view = await new PeerQuery(options.clock, sendRequest, plan).of(others, signal)
     const members = view.members.filter(isOwn)
     const member = members.find(({ serving }) => serving)
     const hasQuorum = member !== undefined || members.length === 0 || host.core.status.serving
@@ -152,10 +153,10 @@ export class EntryKeeper {
     if (host.lostVoters.join() !== before.join()) host.publish()
     if (member === undefined) this.#failIfStranded({ ...view, members })
     if (member === undefined || !this.#mustJoin) return refused('no reachable member has a quorum')
-    return this.#sendRequest(member.at, { kind: 'admit', founding: member.list.founding }, signal)
+    return this.#sendRequest(member.at, { kind: 'admit', bootstrapId: bootstrapIdOf(member.list) }, signal)
   }
 
-  #failIfStranded({ members, answers }: ProbeResult): void {
+  #failIfStranded({ members, answers }: QueryResult): void {
     const { host, signal } = this.#dependencies
     if (signal.aborted || members.length === 0 || !sameZxid(host.core.status.logged, ZERO)) return
     const hasEnded = ({ list }: MemberState) =>

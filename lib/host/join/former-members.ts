@@ -3,13 +3,13 @@
  * - Only a member in memory can end for good: its process keeps one address, and takes its data with it.
  * - The proof is that its address refuses connections, or that a joining peer answers there. Silence proves nothing,
  *   because a partition is silent too.
- * - A proof counts only from a probe that began after the peer had heard of the member.
+ * - A proof counts only from a query that began after the peer had heard of the member.
  */
 import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
 import { entriesIn } from '../links/known-members.js'
 import { isSameEnsemble } from './entries.js'
 import type { InitialVoter, JoinResponse } from './messages.js'
-import type { ProbeResult } from './probe.js'
+import type { QueryResult } from './peer-query.js'
 
 interface Process {
   readonly address: string
@@ -37,7 +37,7 @@ export class FormerMembers {
     return this.#hasMetLasting ? undefined : this.#ensembles.flatMap(({ left }) => left.map(({ address }) => address))
   }
 
-  /** The addresses that the next probe should ask. Each call takes the next ones of a long list. */
+  /** The addresses that the next query should ask. Each call takes the next ones of a long list. */
   nextToAsk(): readonly string[] {
     const lists = [...this.#ensembles, ...(this.#initial ? [this.#initial] : [])]
     return lists.flatMap(each => {
@@ -47,8 +47,8 @@ export class FormerMembers {
     })
   }
 
-  /** Takes the proofs of a probe. Call it before `met` and `chosen` get the news of the same probe. */
-  review({ answers, members }: ProbeResult): void {
+  /** Takes the proofs of a query. Call it before `met` and `chosen` get the news of the same query. */
+  review({ answers, members }: QueryResult): void {
     for (const each of this.#ensembles)
       each.left = each.left.filter(({ address }) => !hasNoMember(answers.get(address)))
     this.#ensembles = this.#ensembles.filter(({ left }) => left.length > 0)
@@ -57,7 +57,7 @@ export class FormerMembers {
     initial.left = initial.left.filter(({ address, incarnation }) => {
       const answer = answers.get(address)
       // An initial voter answers as a joining peer until it has heard that it was chosen.
-      return answer?.kind === 'newcomer' ? answer.self.incarnation === incarnation : !hasNoMember(answer)
+      return answer?.kind === 'joining' ? answer.self.incarnation === incarnation : !hasNoMember(answer)
     })
     if (initial.left.length > 0) return
     this.#endedVoters.add(initial.key)
@@ -87,7 +87,7 @@ export class FormerMembers {
 
 /** Whether the outcome of a request proves that no member runs at that address. */
 export function hasNoMember(answer: JoinResponse | undefined): boolean {
-  return answer?.kind === 'newcomer' || (answer?.kind === 'refused' && answer.isVacant === true)
+  return answer?.kind === 'joining' || (answer?.kind === 'refused' && answer.isVacant === true)
 }
 
 export function areInMemory(members: readonly Process[]): boolean {

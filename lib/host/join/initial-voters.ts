@@ -1,4 +1,4 @@
-/** Decides whether a probe's result allows a bootstrap, chooses the initial voters, and agrees on them. */
+/** Decides whether a query's result allows a bootstrap, chooses the initial voters, and agrees on them. */
 import { blockingCause, type HealthCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { ZERO } from '../../model/zxid.js'
@@ -9,11 +9,11 @@ import type {
   InitialVoter,
   JoiningPeerState,
   JoinRequestBody,
-  Membership,
+  MemberConfig,
   PeerDescription,
   SendRequest,
 } from './messages.js'
-import { compareAddresses, type ProbeResult } from './probe.js'
+import { compareAddresses, type QueryResult } from './peer-query.js'
 
 const NAMED_MAX = 5
 const IF_LOST =
@@ -21,8 +21,8 @@ const IF_LOST =
   'all peers, empty their directories and start them: they then begin an empty ensemble'
 
 /** A reason to suspect an existing ensemble, although none of its running members has answered. */
-export function reasonToSuspectEnsemble({ joiningPeers, silent }: ProbeResult): HealthCause | undefined {
-  const witness = joiningPeers.find(each => each.pledges.witness)
+export function reasonToSuspectEnsemble({ joiningPeers, silent }: QueryResult): HealthCause | undefined {
+  const witness = joiningPeers.find(each => each.acceptor.witness)
   const unheard = silent.length === 0 ? undefined : `no answer from ${named(silent)}`
   if (witness === undefined) return unheard === undefined ? undefined : blockingCause('seed-silent', unheard)
   const why = `the ensemble exists, as ${witness.self.address} has seen, but ${unheard ?? 'join finds no member'}`
@@ -76,7 +76,7 @@ export function chooseInitialVoters(
   return voters
 }
 
-export function initialMembership(voters: readonly InitialVoter[], id: PeerId): Membership {
+export function initialMemberConfig(voters: readonly InitialVoter[], id: PeerId): MemberConfig {
   const members = voters.map(({ volatile, ...entry }) => ({
     ...entry,
     ...(volatile && { volatile }),
@@ -110,21 +110,21 @@ function isRestored({ self }: JoiningPeerState): boolean {
  */
 export class BootstrapBallot {
   readonly #sendRequest: SendRequest
-  readonly #acceptors: ProbeResult['joiningPeers']
+  readonly #acceptors: QueryResult['joiningPeers']
   readonly #ballot: Ballot
   readonly #haveEnded: (voters: readonly InitialVoter[]) => boolean
 
   /** @param acceptors includes the proposer, whose incarnation is `by` */
   constructor(
     sendRequest: SendRequest,
-    acceptors: ProbeResult['joiningPeers'],
+    acceptors: QueryResult['joiningPeers'],
     by: string,
     haveEnded: (voters: readonly InitialVoter[]) => boolean = () => false,
   ) {
     this.#haveEnded = haveEnded
     this.#sendRequest = sendRequest
     this.#acceptors = acceptors
-    this.#ballot = { round: 1 + Math.max(...acceptors.map(each => each.pledges.promised?.round ?? 0)), by }
+    this.#ballot = { round: 1 + Math.max(...acceptors.map(each => each.acceptor.promised?.round ?? 0)), by }
   }
 
   /** Resolves with the initial voters, which may be an earlier ballot's. Undefined if any acceptor does not agree. */
@@ -134,10 +134,10 @@ export class BootstrapBallot {
     if (!promises.every(({ promised }) => this.#isOwn(promised))) return undefined
     const earlier = promises
       .flatMap(({ accepted }) => accepted ?? [])
-      .filter(({ founders }) => !this.#haveEnded(founders))
+      .filter(({ initialVoters }) => !this.#haveEnded(initialVoters))
       .sort((a, b) => compareBallots(a.ballot, b.ballot))
-    const voters = earlier.at(-1)?.founders ?? wanted
-    const votes = await this.#requestAll({ kind: 'accept', plan: { ballot, founders: voters } }, signal)
+    const voters = earlier.at(-1)?.initialVoters ?? wanted
+    const votes = await this.#requestAll({ kind: 'accept', plan: { ballot, initialVoters: voters } }, signal)
     return votes.every(({ accepted }) => this.#isOwn(accepted?.ballot)) ? voters : undefined
   }
 
@@ -146,7 +146,7 @@ export class BootstrapBallot {
     return Promise.all(
       this.#acceptors.map(async ({ at, self }) => {
         const answer = await this.#sendRequest(at, body, signal)
-        return answer.kind === 'newcomer' && answer.self.incarnation === self.incarnation ? answer.pledges : {}
+        return answer.kind === 'joining' && answer.self.incarnation === self.incarnation ? answer.acceptor : {}
       }),
     )
   }

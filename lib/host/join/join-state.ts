@@ -5,14 +5,8 @@
  * - Changes are written one at a time. After one has failed, all later ones fail.
  */
 import type { DataLocation } from '../../storage/storage.js'
-import type { AcceptorState, Ballot, BootstrapProposal, Membership } from './messages.js'
-
-export interface StoredJoinState {
-  readonly ensemble: string
-  readonly incarnation: string
-  readonly pledges: AcceptorState
-  readonly seat?: Membership
-}
+import { encodeJoinState } from './message-codec.js'
+import type { AcceptorState, Ballot, BootstrapProposal, MemberConfig, StoredJoinState } from './messages.js'
 
 export class JoinState {
   readonly #location: Pick<DataLocation, 'saveNote'>
@@ -29,26 +23,26 @@ export class JoinState {
   }
 
   promise(ballot: Ballot): Promise<void> {
-    return this.#change(state => (isOpenTo(ballot, state) ? { pledges: { ...state, promised: ballot } } : {}))
+    return this.#change(state => (isOpenTo(ballot, state) ? { acceptor: { ...state, promised: ballot } } : {}))
   }
 
   accept(accepted: BootstrapProposal): Promise<void> {
     const { ballot } = accepted
-    return this.#change(state => (isOpenTo(ballot, state) ? { pledges: { promised: ballot, accepted } } : {}))
+    return this.#change(state => (isOpenTo(ballot, state) ? { acceptor: { promised: ballot, accepted } } : {}))
   }
 
   /** Records a fact after which this directory takes part in no further ballot. */
   learn(fact: Pick<AcceptorState, 'chosen' | 'witness'>): Promise<void> {
-    return this.#change(state => ({ pledges: { ...state, ...fact } }))
+    return this.#change(state => ({ acceptor: { ...state, ...fact } }))
   }
 
   /** Drops such a fact, once all members that it speaks of have ended. */
   forget(fact: 'chosen' | 'witness'): Promise<void> {
-    return this.#change(({ [fact]: _, ...pledges }) => ({ pledges }))
+    return this.#change(({ [fact]: _, ...acceptor }) => ({ acceptor }))
   }
 
-  saveMembership(membership: Membership, incarnation = this.#value.incarnation): Promise<void> {
-    return this.#change(() => ({ seat: membership, incarnation }))
+  saveMemberConfig(memberConfig: MemberConfig, incarnation = this.#value.incarnation): Promise<void> {
+    return this.#change(() => ({ memberConfig, incarnation }))
   }
 
   /** Waits for the changes in flight. Rejects if one has failed. */
@@ -58,9 +52,9 @@ export class JoinState {
 
   #change(change: (state: AcceptorState) => Partial<StoredJoinState>): Promise<void> {
     this.#last = this.#last.then(async () => {
-      const value = { ...this.#value, ...change(this.#value.pledges) }
-      const text = JSON.stringify(value)
-      if (text !== JSON.stringify(this.#value)) await this.#location.saveNote('join', text)
+      const value = { ...this.#value, ...change(this.#value.acceptor) }
+      const text = encodeJoinState(value)
+      if (text !== encodeJoinState(this.#value)) await this.#location.saveNote('join', text)
       this.#value = value
     })
     return this.#last

@@ -1,28 +1,32 @@
 /**
- * A peer that is not a member yet. In each attempt it probes the peers it can find, and joins, bootstraps or waits.
- * - A directory that has seen the ensemble never bootstraps one, and prevents the peers that probe it from doing so.
+ * A peer that is not a member yet. In each attempt it queries the peers it can find, and joins, bootstraps or waits.
+ * - A directory that has seen the ensemble never bootstraps one, and prevents the peers that query it from doing so.
  *   That ends only with the proof that all members were in memory and have ended (former-members.ts).
- * - It bootstraps only with the option `bootstrap`, when discovery works and every probed address has answered.
- * - It defers to a joining peer with an earlier address, and reports that peer's reason to wait. So one peer probes all
+ * - It bootstraps only with the option `bootstrap`, when discovery works and every queried address has answered.
+ * - It defers to a joining peer with an earlier address, and reports that peer's reason to wait. So one peer asks all
  *   addresses and proposes, and each of the others asks a few.
  */
+
 import { blockingCause, type HealthCause, healthCodes } from '../../model/health-causes.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
+import { bootstrapIdOf } from '../../model/members/lineage.js'
+import { storedVoterSets } from '../../model/messages/log-summary.js'
 import type { Logger } from '../../platform/logger.js'
 import { jitter, pause } from '../../platform/waits.js'
 import type { DataLocation } from '../../storage/storage.js'
 import { spacingMs } from '../links/dial-targets.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { ALL_IDS_TAKEN } from './admission.js'
+import { chooseEnsemble } from './choose-ensemble.js'
 import type { Discover } from './discovery.js'
-import { describePeer, type EarlierData, mayList, membershipInFixedList } from './entries.js'
+import { describePeer, type EarlierData, mayList, memberConfigInFixedList } from './entries.js'
 import { type ExchangeDependencies, requester } from './exchange.js'
 import { areInMemory, FormerMembers } from './former-members.js'
 import {
   BootstrapBallot,
   bootstrapBlocker,
   chooseInitialVoters,
-  initialMembership,
+  initialMemberConfig,
   named,
   reasonToSuspectEnsemble,
 } from './initial-voters.js'
@@ -33,16 +37,15 @@ import {
   type JoiningPeerState,
   type JoinRequestBody,
   type JoinResponse,
+  type MemberConfig,
   type MemberState,
-  type Membership,
   type PeerDescription,
   reasonOf,
   type SendRequest,
   whyNot,
 } from './messages.js'
 import { missingQuorum } from './missing-quorum.js'
-import { chooseEnsemble } from './namesakes.js'
-import { compareAddresses, type Found, Probe, type ProbeResult } from './probe.js'
+import { compareAddresses, type Found, PeerQuery, type QueryResult } from './peer-query.js'
 import { passConsent } from './recovery/requests.js'
 import { takeOver } from './recovery/takeover.js'
 import { foreignData } from './returning-member.js'
@@ -95,7 +98,7 @@ export class JoiningPeer {
     const sendRequest = requester(options, () => this.#self)
     this.#dependencies = dependencies
     this.#known = new KnownAddresses(options.clock)
-    this.#former = new FormerMembers(state.value.pledges.witness === true)
+    this.#former = new FormerMembers(state.value.acceptor.witness === true)
     this.#startedAt = options.clock.now()
     // Behind NAT a peer may not reach its own address.
     this.#sendRequest = (address, body, signal) =>
@@ -123,7 +126,7 @@ export class JoiningPeer {
   }
 
   get #mayBeChosen(): boolean {
-    return this.#isAmong(this.#dependencies.state.value.pledges.accepted?.founders)
+    return this.#isAmong(this.#dependencies.state.value.acceptor.accepted?.initialVoters)
   }
 
   async answer(body: JoinRequestBody, from: PeerDescription): Promise<JoinResponse> {
@@ -133,12 +136,12 @@ export class JoiningPeer {
     if (body.kind === 'accept') await state.accept(body.plan)
     const { code, message, next } = this.#waits
     return {
-      kind: 'newcomer',
+      kind: 'joining',
       self: this.#self,
       volatile,
       expect: options.join!.expect,
       knows: this.#known.addresses,
-      pledges: state.value.pledges,
+      acceptor: state.value.acceptor,
       waits: { code, message: reasonOf(message), next: reasonOf(next) },
       contact: this.#contact,
     }
@@ -156,42 +159,43 @@ export class JoiningPeer {
     if (failure === undefined) this.#known.forgetOld()
     for (const address of addresses) this.#known.add(address)
     if (data !== undefined && !data.epochs.origin) return this.#resume(data, signal)
-    const hasAskedChosen = state.value.pledges.chosen !== undefined
+    const hasAskedChosen = state.value.acceptor.chosen !== undefined
     const waitedMs = options.clock.now() - this.#startedAt
-    const view = await this.#probe(waitedMs, signal)
+    const view = await this.#queryPeers(waitedMs, signal)
     await this.#forgetEnded(view)
     const ahead = view.deferredTo
     this.#contact = (view.members.find(({ serving }) => serving) ?? view.members[0] ?? ahead)?.at
     const relayed = ahead && causeOf(ahead)
     // The other members may be another ensemble of the same name.
-    const awaiting = view.members.find(({ founders }) => this.#isAmong(founders))?.founders
+    const awaiting = view.members.find(({ initialVoters }) => this.#isAmong(initialVoters))?.initialVoters
     if (awaiting !== undefined) return this.#follow(awaiting, undefined, false)
     const electing = view.members.find(member => this.#mayBeElecting(member, waitedMs))
     if (electing !== undefined && !view.members.some(({ serving }) => serving)) return this.#awaitElection(electing)
-    if (view.members.some(member => member.founders === undefined)) return this.#join(view, addresses, relayed, signal)
+    if (view.members.some(member => member.initialVoters === undefined))
+      return this.#join(view, addresses, relayed, signal)
     const suspicion =
       failure === undefined ? this.#suspicion(view) : blockingCause('discovery-failed', `join has failed: ${failure}`)
     const chosen =
-      view.members[0]?.founders ??
-      view.joiningPeers.map(({ pledges }) => pledges.chosen).find(each => each && !this.#former.haveEnded(each))
+      view.members[0]?.initialVoters ??
+      view.joiningPeers.map(({ acceptor }) => acceptor.chosen).find(each => each && !this.#former.haveEnded(each))
     if (chosen !== undefined) return this.#follow(chosen, suspicion, hasAskedChosen && ahead === undefined)
-    if (relayed !== undefined && failure === undefined && !state.value.pledges.witness) return relayed
+    if (relayed !== undefined && failure === undefined && !state.value.acceptor.witness) return relayed
     // A peer that has deferred lacks the whole view, and must not propose.
     return suspicion ?? relayed ?? this.#bootstrap(view, signal)
   }
 
-  #probe(waitedMs: number, signal: AbortSignal): Promise<ProbeResult> {
+  #queryPeers(waitedMs: number, signal: AbortSignal): Promise<QueryResult> {
     const { clock } = this.#dependencies.options
     const { addresses } = this.#known
     const mayBeChosen = this.#mayBeChosen
     // Otherwise it could defer before it has heard them, and join another ensemble of the same name.
-    const proposed = mayBeChosen ? this.#dependencies.state.value.pledges.accepted!.founders : []
+    const proposed = mayBeChosen ? this.#dependencies.state.value.acceptor.accepted!.initialVoters : []
     const hasWaited = waitedMs >= ASK_FURTHER_AFTER_MS && addresses.length > 0
     const next = addresses.indexOf(this.#self.address) + 1
     const further = hasWaited ? [addresses[(next + this.#furtherAsked++) % addresses.length]!] : []
-    return new Probe(clock, this.#sendRequest, {
+    return new PeerQuery(clock, this.#sendRequest, {
       seeks: member => {
-        if (mayBeChosen) return this.#isAmong(member.founders)
+        if (mayBeChosen) return this.#isAmong(member.initialVoters)
         return member.serving ? !this.#refusing.has(member.at) : this.#mayBeElecting(member, waitedMs)
       },
       defersTo: peer => this.#defersTo(peer),
@@ -203,9 +207,9 @@ export class JoiningPeer {
    * A voter without a leader is most likely in an election, as in each rollout. So at first this peer only asks it
    * again, and not every member of a large fleet.
    */
-  #mayBeElecting({ id, list, founders }: MemberState, waitedMs: number): boolean {
+  #mayBeElecting({ id, list, initialVoters }: MemberState, waitedMs: number): boolean {
     const isEarly = waitedMs < spacingMs(list.members.length)
-    return isEarly && this.#dependencies.data === undefined && founders === undefined && votersOf(list).has(id)
+    return isEarly && this.#dependencies.data === undefined && initialVoters === undefined && votersOf(list).has(id)
   }
 
   async #awaitElection({ at }: Found<MemberState>): Promise<Wait> {
@@ -219,26 +223,26 @@ export class JoiningPeer {
   #defersTo({ self, expect, waits }: JoiningPeerState): boolean {
     const { options, data, state } = this.#dependencies
     if (waits === undefined || waits.code === 'discovery-failed' || (self.id ?? data) !== undefined) return false
-    if ((options.join!.expect ?? expect) !== expect || this.#predecessorIn(state.value.pledges.chosen)) return false
+    if ((options.join!.expect ?? expect) !== expect || this.#predecessorIn(state.value.acceptor.chosen)) return false
     return compareAddresses(self.address, options.transport!.address) < 0
   }
 
-  async #forgetEnded(view: ProbeResult): Promise<void> {
+  async #forgetEnded(view: QueryResult): Promise<void> {
     const { state, logger } = this.#dependencies
-    const { witness, chosen } = state.value.pledges
+    const { witness, chosen } = state.value.acceptor
     this.#former.review(view)
-    for (const { list, founders } of view.members) if (founders === undefined) this.#former.met(list)
+    for (const { list, initialVoters } of view.members) if (initialVoters === undefined) this.#former.met(list)
     if (chosen !== undefined && this.#former.haveEnded(chosen)) await state.forget('chosen')
     if (!witness || this.#former.unproven?.length !== 0) return
     logger.warn('the ensemble was in memory, and all its members have ended; its data are lost')
     await state.forget('witness')
   }
 
-  #suspicion(view: ProbeResult): Wait {
+  #suspicion(view: QueryResult): Wait {
     const { unproven } = this.#former
     if (unproven === undefined || unproven.length === 0) {
-      const other = view.joiningPeers.find(({ pledges, waits }) => pledges.witness && waits?.code === 'ensemble-gone')
-      return other && !this.#dependencies.state.value.pledges.witness ? causeOf(other) : reasonToSuspectEnsemble(view)
+      const other = view.joiningPeers.find(({ acceptor, waits }) => acceptor.witness && waits?.code === 'ensemble-gone')
+      return other && !this.#dependencies.state.value.acceptor.witness ? causeOf(other) : reasonToSuspectEnsemble(view)
     }
     const why = `its members at ${named(unproven.toSorted())} do not answer: they may have ended, or be cut off`
     return blockingCause(
@@ -250,14 +254,14 @@ export class JoiningPeer {
 
   async #resume(data: EarlierData, signal: AbortSignal): Promise<Wait> {
     const seeks = ({ serving, list }: MemberState) => serving && mayList(list, data)
-    const probe = new Probe(this.#dependencies.options.clock, this.#sendRequest, { seeks })
-    const view = await probe.of([this.#self.address], signal)
-    const membership = membershipInFixedList(data, view)
-    if (typeof membership === 'string')
-      return blockingCause('list-change', membership, 'Start a member with reconfigEnabled, or all former voters')
-    if (membership !== undefined) return this.#saveMembership(membership)
+    const query = new PeerQuery(this.#dependencies.options.clock, this.#sendRequest, { seeks })
+    const view = await query.of([this.#self.address], signal)
+    const memberConfig = memberConfigInFixedList(data, view)
+    if (typeof memberConfig === 'string')
+      return blockingCause('list-change', memberConfig, 'Start a member with reconfigEnabled, or all former voters')
+    if (memberConfig !== undefined) return this.#saveMemberConfig(memberConfig)
     // The data of a single voter exist nowhere else, so they must not be set aside.
-    if ((data.epochs.electorates?.at(-1)?.length ?? 1) === 1) throw foreignData(view.members[0]!.at)
+    if ((storedVoterSets(data.epochs)?.at(-1)?.length ?? 1) === 1) throw foreignData(view.members[0]!.at)
     const serving = view.members.find(each => each.serving)
     if (serving === undefined) return blockingCause('no-quorum', 'the members do not list it, and have no quorum')
     // Those members may be another ensemble of the same name, and its own may be at a silent address.
@@ -268,13 +272,13 @@ export class JoiningPeer {
     return blockingCause('seed-silent', `the ensemble at ${serving.at} does not list it, and no answer from ${unheard}`)
   }
 
-  async #join(view: ProbeResult, discovered: readonly string[], relayed: Wait, signal: AbortSignal): Promise<Wait> {
+  async #join(view: QueryResult, discovered: readonly string[], relayed: Wait, signal: AbortSignal): Promise<Wait> {
     const { options, state, data, logger, location } = this.#dependencies
     const serving = view.members.filter(each => each.serving)
     if (data !== undefined) {
       const dependencies = { location, data, options, self: this.#self, sendRequest: this.#sendRequest, signal }
-      const seat = await takeOver(view.members, dependencies)
-      return 'list' in seat ? this.#saveMembership(seat) : seat
+      const memberConfig = await takeOver(view.members, dependencies)
+      return 'list' in memberConfig ? this.#saveMemberConfig(memberConfig) : memberConfig
     }
     // This also saves the incarnation, by which the ensemble recognises a repeated request.
     await state.learn({ witness: true })
@@ -298,15 +302,15 @@ export class JoiningPeer {
     const atLeader = list.members.find(member => member.id === leader && leader !== id)?.address
     const at = atLeader === undefined || this.#refusing.has(atLeader) ? found : atLeader
     this.#former.met(list)
-    const answer = await this.#sendRequest(at, { kind: 'admit', founding: list.founding }, signal)
-    if (answer.kind === 'admitted') return this.#saveMembership(answer.seat)
+    const answer = await this.#sendRequest(at, { kind: 'admit', bootstrapId: bootstrapIdOf(list) }, signal)
+    if (answer.kind === 'admitted') return this.#saveMemberConfig(answer.memberConfig)
     this.#refusing.add(at)
     const why = whyNot(answer)
     const next = why === ALL_IDS_TAKEN ? 'Remove members that are gone, or use connect() in place of a peer' : undefined
     return blockingCause('joining', `${at} has not admitted it: ${why}`, next)
   }
 
-  async #bootstrap({ joiningPeers }: ProbeResult, signal: AbortSignal): Promise<Wait> {
+  async #bootstrap({ joiningPeers }: QueryResult, signal: AbortSignal): Promise<Wait> {
     const { options } = this.#dependencies
     const { expect, find } = options.join!
     if (expect === undefined)
@@ -331,14 +335,14 @@ export class JoiningPeer {
     return this.#follow(chosen, undefined, false)
   }
 
-  /** @param hasAskedAll the probe has asked every address, including those of these voters */
+  /** @param hasAskedAll the query has asked every address, including those of these voters */
   async #follow(chosen: readonly InitialVoter[], suspicion: Wait, hasAskedAll: boolean): Promise<Wait> {
     await this.#dependencies.state.learn({ chosen })
     this.#former.chosen(chosen)
     const own =
       chosen.find(voter => voter.incarnation === this.#self.incarnation) ??
       (hasAskedAll && suspicion === undefined ? this.#predecessorIn(chosen) : undefined)
-    if (own !== undefined) return this.#saveMembership(initialMembership(chosen, own.id), own.incarnation)
+    if (own !== undefined) return this.#saveMemberConfig(initialMemberConfig(chosen, own.id), own.incarnation)
     const why = `the initial voters must all start: ${named(chosen.map(each => each.address))}`
     if (suspicion === undefined) return blockingCause('first-start', why, START_VOTERS)
     if (!areInMemory(chosen) || suspicion.code !== 'seed-silent') return suspicion
@@ -358,8 +362,8 @@ export class JoiningPeer {
     return voters.some(({ incarnation }) => incarnation === this.#dependencies.state.value.incarnation)
   }
 
-  async #saveMembership(membership: Membership, incarnation?: string): Promise<Wait> {
-    await this.#dependencies.state.saveMembership(membership, incarnation)
+  async #saveMemberConfig(memberConfig: MemberConfig, incarnation?: string): Promise<Wait> {
+    await this.#dependencies.state.saveMemberConfig(memberConfig, incarnation)
     return undefined
   }
 }

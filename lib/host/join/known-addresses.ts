@@ -5,7 +5,7 @@
  */
 import type { Clock } from '../../platform/clock.js'
 import { SEEDS_MAX } from '../options/join-options.js'
-import { compareAddresses } from './probe.js'
+import { compareAddresses } from './peer-query.js'
 
 const KEPT_MS = 30_000
 
@@ -21,7 +21,7 @@ export class KnownAddresses {
     return [...this.#seenAt.keys()].sort(compareAddresses)
   }
 
-  /** Keeps one address more than the limit, so that a probe can detect that it is incomplete. */
+  /** Keeps one address more than the limit, so that a query can detect that it is incomplete. */
   add(address: string): void {
     if (this.#seenAt.has(address) || this.#seenAt.size <= SEEDS_MAX) this.#seenAt.set(address, this.#clock.now())
   }

@@ -1,5 +1,5 @@
 /**
- * Join requests and responses as JSON (docs/internals/format.md).
+ * Join requests, their responses and the metadata file `join` as JSON (docs/internals/format.md).
  * - Each field is checked. Unknown fields are dropped, so a later release can add some.
  * - No text has control characters, because texts are logged.
  */
@@ -9,7 +9,7 @@ import { isPeerId } from '../../model/ids.js'
 import { isDynamicConfig } from '../../model/members/member-list.js'
 import { isRecord } from '../../platform/option-checks.js'
 import { ADDRESS_LENGTH_MAX, SEEDS_MAX } from '../options/join-options.js'
-import type { JoinRequest, JoinResponse } from './messages.js'
+import type { JoinRequest, JoinResponse, StoredJoinState } from './messages.js'
 import { isCopy, isLoss, isToken } from './recovery/loss.js'
 
 /** Returns the checked value, or throws. */
@@ -17,6 +17,20 @@ type Read = (value: unknown, name: string) => unknown
 type Fields = Readonly<Record<string, Read>>
 
 const MESSAGE_BYTES_MAX = 1024 * 1024
+
+/** The fields and kinds that have another name in the JSON. */
+const JSON_NAMES = new Map([
+  ['acceptor', 'pledges'],
+  ['bootstrapId', 'founding'],
+  ['initialVoters', 'founders'],
+  ['joining', 'newcomer'],
+  ['memberConfig', 'seat'],
+  ['query', 'survey'],
+])
+
+function jsonName(name: string): string {
+  return JSON_NAMES.get(name) ?? name
+}
 
 function when(fits: (value: unknown) => boolean): Read {
   return (value, name) => {
@@ -37,7 +51,10 @@ function listOf(read: Read, min: number, max: number): Read {
 function record(fields: Fields): Read {
   return (value, name) => {
     const given = when(isRecord)(value, name) as Record<string, unknown>
-    const entries = Object.entries(fields).map(([field, read]) => [field, read(given[field], field)])
+    const entries = Object.entries(fields).map(([field, read]) => [
+      field,
+      read(given[jsonName(field)], jsonName(field)),
+    ])
     return Object.fromEntries(entries.filter(([, each]) => each !== undefined))
   }
 }
@@ -61,51 +78,74 @@ const description = {
 }
 const voters = listOf(record({ ...description, id, volatile: flag }), 1, 7)
 const ballot = record({ round: count, by: incarnation })
-const proposal = record({ ballot, founders: voters })
-const membership = { id, list: when(isDynamicConfig) }
+const proposal = record({ ballot, initialVoters: voters })
+const acceptor = record({
+  promised: optional(ballot),
+  accepted: optional(proposal),
+  chosen: optional(voters),
+  witness: optional(flag),
+})
+const memberConfig = { id, list: when(isDynamicConfig) }
 const sender = { ensemble: when(value => typeof value === 'string'), from: record(description) }
 
 const requests: Record<JoinRequest['kind'], Fields> = {
-  survey: sender,
+  query: sender,
   recover: { ...sender, token: optional(when(isToken)) },
-  supersede: { ...sender, list: membership.list, ifUnused: optional(flag) },
+  supersede: { ...sender, list: memberConfig.list, ifUnused: optional(flag) },
   prepare: { ...sender, ballot },
   accept: { ...sender, plan: proposal },
-  admit: { ...sender, founding: optional(text(255)), update: optional(flag) },
+  admit: { ...sender, bootstrapId: optional(text(255)), update: optional(flag) },
 }
 
 const responses: Record<JoinResponse['kind'], Fields> = {
-  newcomer: {
+  joining: {
     self: record(description),
     volatile: flag,
     expect: optional(count),
     knows: listOf(address, 0, SEEDS_MAX + 1),
-    pledges: record({
-      promised: optional(ballot),
-      accepted: optional(proposal),
-      chosen: optional(voters),
-      witness: optional(flag),
-    }),
+    acceptor,
     waits: optional(record({ code: text(100), message: text(1000), next: text(1000) })),
     contact: optional(address),
   },
   member: {
-    ...membership,
+    ...memberConfig,
     serving: flag,
     leader: optional(id),
     copy: optional(when(isCopy)),
     loss: optional(when(isLoss)),
-    founders: optional(voters),
+    initialVoters: optional(voters),
   },
-  admitted: { seat: record(membership) },
+  admitted: { memberConfig: record(memberConfig) },
   displaced: {},
   loss: { loss: when(isLoss) },
   recovered: {},
   refused: { reason: text(1000) },
 }
 
+function renameFields(value: unknown, names: ReadonlyMap<string, string>): unknown {
+  if (!isRecord(value)) return value
+  return Object.fromEntries(Object.entries(value).map(([name, each]) => [names.get(name) ?? name, each]))
+}
+
+function toJson(value: object): string {
+  return JSON.stringify(value, (field, each) => {
+    if (field === 'kind') return jsonName(each)
+    return renameFields(each, JSON_NAMES)
+  })
+}
+
+export function encodeJoinState(state: StoredJoinState): string {
+  return toJson(state)
+}
+
+/** The store has verified the file's checksum, so its values are not checked again. */
+export function decodeJoinState(json: string): StoredJoinState {
+  const names = new Map(['acceptor', 'initialVoters', 'memberConfig'].map(name => [jsonName(name), name]))
+  return JSON.parse(json, (_, each) => renameFields(each, names))
+}
+
 export function encodeJoinMessage(message: JoinRequest | JoinResponse): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(message))
+  return new TextEncoder().encode(toJson(message))
 }
 
 /** Throws PROTOCOL_ERROR. */
@@ -122,8 +162,9 @@ function decode(bytes: Uint8Array, kinds: Readonly<Record<string, Fields>>, what
   try {
     if (bytes.length > MESSAGE_BYTES_MAX) throw new Error(`it has more than ${MESSAGE_BYTES_MAX} bytes`)
     const message = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
-    const kind = when(value => typeof value === 'string' && Object.hasOwn(kinds, value))
-    return record({ kind, ...kinds[kind(message?.kind, 'kind') as string] })(message, what)
+    const kind = Object.keys(kinds).find(each => jsonName(each) === message?.kind)
+    if (kind === undefined) throw new Error('kind is invalid')
+    return record({ kind: () => kind, ...kinds[kind] })(message, what)
   } catch (cause) {
     throw new ZooKeeperError('PROTOCOL_ERROR', `malformed ${what}: ${(cause as Error).message}`)
   }

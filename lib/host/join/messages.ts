@@ -1,7 +1,6 @@
 /**
  * The requests that peers send each other outside a link, and their responses (docs/internals/format.md).
- * The field names and the values of `kind` are part of the wire format and of the metadata file `join`.
- * There `survey` is a probe, `newcomer` a joining peer, and `founders` are the initial voters.
+ * The names of fields and kinds are those on the wire and on disk, unless message-codec.ts maps them.
  */
 
 import type { PeerId } from '../../model/ids.js'
@@ -32,7 +31,7 @@ export interface Ballot {
 
 export interface BootstrapProposal {
   readonly ballot: Ballot
-  readonly founders: readonly InitialVoter[]
+  readonly initialVoters: readonly InitialVoter[]
 }
 
 /** The Paxos acceptor state of a joining peer. It is durable before another peer sees it. */
@@ -47,40 +46,48 @@ export interface AcceptorState {
 }
 
 /** A member id and the member list, which is all that a host needs to start. */
-export interface Membership {
+export interface MemberConfig {
   readonly id: PeerId
   readonly list: DynamicConfig
 }
 
+/** The metadata file `join`. */
+export interface StoredJoinState {
+  readonly ensemble: string
+  readonly incarnation: string
+  readonly acceptor: AcceptorState
+  readonly memberConfig?: MemberConfig
+}
+
 export type JoinRequestBody =
-  | { readonly kind: 'survey' }
+  | { readonly kind: 'query' }
   /** Asks what a recovery would lose. With the token of that loss, the member with the best copy recovers. */
   | { readonly kind: 'recover'; readonly token?: string | undefined }
   /** The ensemble of `list` replaces that of the receiver. With `ifUnused`, only if that has taken no write. */
   | { readonly kind: 'supersede'; readonly list: DynamicConfig; readonly ifUnused?: boolean | undefined }
   | { readonly kind: 'prepare'; readonly ballot: Ballot }
   | { readonly kind: 'accept'; readonly plan: BootstrapProposal }
-  /** `founding` is the bootstrap id that the sender expects. An `update` changes only the entry of a staying member. */
-  | { readonly kind: 'admit'; readonly founding?: string | undefined; readonly update?: boolean }
+  /** `bootstrapId` is the bootstrap id that the sender expects. An `update` changes only the entry of a staying member. */
+  | { readonly kind: 'admit'; readonly bootstrapId?: string | undefined; readonly update?: boolean }
 
 export type JoinRequest = JoinRequestBody & { readonly ensemble: string; readonly from: PeerDescription }
 
 export interface JoiningPeerState {
-  readonly kind: 'newcomer'
+  readonly kind: 'joining'
   readonly self: PeerDescription
   readonly volatile: boolean
   /** From `bootstrap`. */
   readonly expect?: number | undefined
   /** The addresses that it has discovered, and those of the peers that have contacted it. */
   readonly knows: readonly string[]
-  readonly pledges: AcceptorState
+  readonly acceptor: AcceptorState
   /** Why it waits, as in `health().causes`. Release 0.2 does not say. */
   readonly waits?: { readonly code: string; readonly message: string; readonly next: string }
   /** The address of a member that it has met, or else of the joining peer to which it defers. */
   readonly contact?: string | undefined
 }
 
-export interface MemberState extends Membership {
+export interface MemberState extends MemberConfig {
   readonly kind: 'member'
   readonly serving: boolean
   /** The leader of a serving member. Absent from an earlier release. */
@@ -89,13 +96,13 @@ export interface MemberState extends Membership {
   readonly copy?: Copy | undefined
   readonly loss?: Loss | undefined
   /** The initial voters. Set only while it waits for the others among them. */
-  readonly founders?: readonly InitialVoter[] | undefined
+  readonly initialVoters?: readonly InitialVoter[] | undefined
 }
 
 export type JoinResponse =
   | JoiningPeerState
   | MemberState
-  | { readonly kind: 'admitted'; readonly seat: Membership }
+  | { readonly kind: 'admitted'; readonly memberConfig: MemberConfig }
   | { readonly kind: 'loss'; readonly loss: Loss }
   /** The sender belongs to the recovered ensemble. */
   | { readonly kind: 'recovered' }

@@ -1,5 +1,5 @@
 /**
- * Explains a probe that has found members, but none that serves. A voter that does not answer may be slow to return.
+ * Explains a query that has found members, but none that serves. A voter that does not answer may be slow to return.
  * It counts as lost only on evidence:
  * - An empty peer answers at its address.
  * - It was in memory, and its address refuses connections.
@@ -12,10 +12,10 @@ import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
 import { quorumCause } from '../status/quorum-causes.js'
 import { hasNoMember } from './former-members.js'
-import type { ProbeResult } from './probe.js'
+import type { QueryResult } from './peer-query.js'
 
 /** The cause of a joining peer. `view` has at least one member. */
-export function missingQuorum(view: ProbeResult, discovered: readonly string[]): HealthCause {
+export function missingQuorum(view: QueryResult, discovered: readonly string[]): HealthCause {
   return quorumCause({
     list: newestList(view),
     present: view.members.map(({ id }) => id),
@@ -26,7 +26,7 @@ export function missingQuorum(view: ProbeResult, discovered: readonly string[]):
 }
 
 /** @param view has at least one member. */
-export function lostVoters(view: ProbeResult, discovered: readonly string[]): PeerId[] {
+export function lostVoters(view: QueryResult, discovered: readonly string[]): PeerId[] {
   const { members, joiningPeers, answers } = view
   const missing = voterEntries(newestList(view)).filter(voter => !members.some(({ id }) => id === voter.id))
   // An initial voter answers as a joining peer until it has learned its id.
@@ -50,7 +50,7 @@ export function lostVoters(view: ProbeResult, discovered: readonly string[]): Pe
     .map(({ id }) => id)
 }
 
-function newestList({ members }: ProbeResult): DynamicConfig {
+function newestList({ members }: QueryResult): DynamicConfig {
   return members.map(({ list }) => list).reduce((one, other) => (compareLists(one, other) < 0 ? other : one))
 }
 

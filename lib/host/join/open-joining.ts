@@ -15,7 +15,7 @@ import { discoverer, type LookUp } from './discovery.js'
 import { describePeer } from './entries.js'
 import { EntryKeeper } from './entry-keeper.js'
 import { JoinListener } from './exchange.js'
-import { MembershipSearch } from './find-membership.js'
+import { MemberConfigSearch } from './member-config-search.js'
 import { OtherEnsembles } from './other-ensembles.js'
 import { Recovery } from './recovery/recovery.js'
 
@@ -65,9 +65,9 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
   try {
     const location = await dependencies.location()
     const { waiting } = dependencies
-    const search = new MembershipSearch({ options: given, location, listener, discover, logger, waiting })
-    const { incarnation, pledges: acceptor, seat: membership } = await search.run()
-    const { id, list } = membership
+    const search = new MemberConfigSearch({ options: given, location, listener, discover, logger, waiting })
+    const { incarnation, acceptor, memberConfig } = await search.run()
+    const { id, list } = memberConfig
     const storage = location.storage(id, incarnation)
     const options = { ...given, id, config: list, storage, transport: listener }
     const peer = await open(options)

@@ -11,7 +11,7 @@ import type { Discover } from './discovery.js'
 import { isSameEnsemble } from './entries.js'
 import { requester } from './exchange.js'
 import type { MemberState, PeerDescription } from './messages.js'
-import { type Found, Probe } from './probe.js'
+import { type Found, PeerQuery } from './peer-query.js'
 import type { Recovery } from './recovery/recovery.js'
 
 interface OtherEnsemblesDependencies {
@@ -20,7 +20,7 @@ interface OtherEnsemblesDependencies {
   readonly discover: Discover
   readonly self: PeerDescription
   /** Absent with a fixed list. */
-  readonly recovery?: Pick<Recovery, 'mayHaveOtherSide' | 'survey'>
+  readonly recovery?: Pick<Recovery, 'mayHaveOtherSide' | 'query'>
   /** Aborts when the peer closes or fails. */
   readonly signal: AbortSignal
 }
@@ -75,12 +75,12 @@ export class OtherEnsembles {
     const { host, recovery } = this.#dependencies
     const linked = host.links.all.flatMap(({ address }) => address ?? [])
     if (!recovery?.mayHaveOtherSide && this.#round++ % ROUNDS !== 0) return
-    const members = await (recovery?.mayHaveOtherSide ? recovery.survey(linked) : this.#probe(linked))
+    const members = await (recovery?.mayHaveOtherSide ? recovery.query(linked) : this.#queryPeers(linked))
     this.#foundAt = members.find(member => this.#isOther(member))?.at
     if (this.#foundAt !== undefined) host.monitors.recentEvents.otherEnsemble(this.#foundAt)
   }
 
-  async #probe(linked: readonly string[]): Promise<readonly Found<MemberState>[]> {
+  async #queryPeers(linked: readonly string[]): Promise<readonly Found<MemberState>[]> {
     const { options, discover, self, signal } = this.#dependencies
     const own = new Set([self.address, ...linked])
     const others = (await discover(signal)).addresses.filter(at => !own.has(at))
@@ -94,7 +94,7 @@ export class OtherEnsembles {
       limit: ASKED_MAX,
     }
     const sendRequest = requester(options, () => self)
-    return (await new Probe(options.clock, sendRequest, plan).of(others, signal)).members
+    return (await new PeerQuery(options.clock, sendRequest, plan).of(others, signal)).members
   }
 
   #isOther({ serving, list }: MemberState): boolean {

@@ -4,17 +4,17 @@
  * - The directory is refused only if discovery shows another ensemble, and no address at which its own may be.
  * - It asks a few addresses, and the others only if these answers suggest such a refusal.
  */
+
 import { ZooKeeperError } from '../../model/errors.js'
-import { succeeds } from '../../model/members/lineage.js'
+import { bootstrapIdOf, succeeds } from '../../model/members/lineage.js'
 import type { Logger } from '../../platform/logger.js'
 import { within } from '../../platform/waits.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Discover, Discovered } from './discovery.js'
 import { describePeer, isSameEnsemble } from './entries.js'
 import { type ExchangeDependencies, requester } from './exchange.js'
-import type { StoredJoinState } from './join-state.js'
-import type { MemberState, SendRequest } from './messages.js'
-import { compareAddresses, type Found, Probe, type ProbeResult, voterAddresses } from './probe.js'
+import type { MemberState, SendRequest, StoredJoinState } from './messages.js'
+import { compareAddresses, type Found, PeerQuery, type QueryResult, voterAddresses } from './peer-query.js'
 
 interface ReturningMemberDependencies {
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'autopilot'>
@@ -40,17 +40,17 @@ export class ReturningMember {
     this.#dependencies = dependencies
     this.#stored = stored
     this.#sendRequest = requester(options, () =>
-      describePeer(options, { id: stored.seat.id, incarnation: stored.incarnation }),
+      describePeer(options, { id: stored.memberConfig.id, incarnation: stored.incarnation }),
     )
   }
 
   /** Undefined if the member may open its directory. Rejects with ENSEMBLE_MISMATCH. */
   check(): Promise<Stale | undefined> {
     const { options, discover, logger } = this.#dependencies
-    const { list } = this.#stored.seat
+    const { list } = this.#stored.memberConfig
     return within(options.clock, RETURN_MS, options.join!.signal, async signal => {
       const discovered = await discover(signal)
-      const view = await this.#probe(discovered, signal)
+      const view = await this.#queryPeers(discovered, signal)
       if (view.members.some(member => succeeds(member.list, list))) return 'superseded'
       const own = view.members.find(member => member.serving && this.#isOwn(member))
       if (own !== undefined) return this.#checkAt(own, signal)
@@ -62,30 +62,30 @@ export class ReturningMember {
     })
   }
 
-  async #probe(discovered: Discovered, signal: AbortSignal): Promise<ProbeResult> {
+  async #queryPeers(discovered: Discovered, signal: AbortSignal): Promise<QueryResult> {
     const { clock, transport } = this.#dependencies.options
     const found = new Set(discovered.addresses)
-    const voters = voterAddresses(this.#stored.seat.list)
+    const voters = voterAddresses(this.#stored.memberConfig.list)
     const addresses = [...voters, ...[...found].sort(compareAddresses)]
     const seeks = (member: MemberState) =>
-      (member.serving && this.#isOwn(member)) || succeeds(member.list, this.#stored.seat.list)
-    const probe = (mayAsk: (at: string) => boolean, limit: number) => {
+      (member.serving && this.#isOwn(member)) || succeeds(member.list, this.#stored.memberConfig.list)
+    const queryPeers = (mayAsk: (at: string) => boolean, limit: number) => {
       const plan = { seeks, limit, mayAsk: (at: string) => at !== transport!.address && mayAsk(at) }
-      return new Probe(clock, this.#sendRequest, plan).of(addresses, signal)
+      return new PeerQuery(clock, this.#sendRequest, plan).of(addresses, signal)
     }
     // If all members have moved, their listed addresses would delay each start.
-    const view = await probe(at => found.has(at), ASKED_MAX)
+    const view = await queryPeers(at => found.has(at), ASKED_MAX)
     const mayRefuse = view.members.some(({ serving }) => serving) && this.#showsOnlyOthers(view, discovered)
-    return mayRefuse && !signal.aborted ? probe(at => found.has(at) || voters.includes(at), Infinity) : view
+    return mayRefuse && !signal.aborted ? queryPeers(at => found.has(at) || voters.includes(at), Infinity) : view
   }
 
   #isOwn({ list }: MemberState): boolean {
-    return isSameEnsemble(this.#stored.seat.list, list)
+    return isSameEnsemble(this.#stored.memberConfig.list, list)
   }
 
   /** False if its own ensemble has answered, or may be at a discovered address that has not. */
-  #showsOnlyOthers({ members, answers }: ProbeResult, { addresses, failure }: Discovered): boolean {
-    const { id, list } = this.#stored.seat
+  #showsOnlyOthers({ members, answers }: QueryResult, { addresses, failure }: Discovered): boolean {
+    const { id, list } = this.#stored.memberConfig
     if (failure !== undefined || members.some(member => this.#isOwn(member))) return false
     const isOnlyVoter = list.members.every(each => each.id === id || each.role === 'observer')
     if (isOnlyVoter && addresses.includes(this.#dependencies.options.transport!.address)) return false
@@ -95,10 +95,10 @@ export class ReturningMember {
   }
 
   async #checkAt({ at, list }: Found<MemberState>, signal: AbortSignal): Promise<Stale | undefined> {
-    const { seat, incarnation } = this.#stored
-    const holder = list.members.find(each => each.id === seat.id)?.incarnation ?? incarnation
+    const { memberConfig, incarnation } = this.#stored
+    const holder = list.members.find(each => each.id === memberConfig.id)?.incarnation ?? incarnation
     if (holder === incarnation) return undefined
-    const { kind } = await this.#sendRequest(at, { kind: 'admit', founding: list.founding }, signal)
+    const { kind } = await this.#sendRequest(at, { kind: 'admit', bootstrapId: bootstrapIdOf(list) }, signal)
     return kind === 'displaced' ? kind : undefined
   }
 }

@@ -134,9 +134,9 @@ export class Link {
     return true
   }
 
-  heardNotification({ role, electorates = [] }: Notification): void {
+  heardNotification({ role, voterSets = [] }: Notification): void {
     this.hasLeader = role !== 'looking' && role !== 'repairing'
-    this.announcedVoters = electorates.flatMap(voters => voters.map(({ id }) => id))
+    this.announcedVoters = voterSets.flatMap(voters => voters.map(({ id }) => id))
   }
 
   /** Forgets silence from an earlier role, in which it may have been normal. An unanswered probe still counts. */

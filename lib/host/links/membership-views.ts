@@ -5,7 +5,9 @@
  * - No list is adopted from a separately bootstrapped ensemble, or from a peer whose certificate does not match.
  * - An entry with an incarnation admits only that data directory.
  */
+
 import type { PeerId } from '../../model/ids.js'
+import { bootstrapIdOf } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { membersHash } from '../../platform/transport/handshake.js'
 import {
@@ -52,11 +54,11 @@ export class MembershipViews {
 
   /** The addresses that the linked peers advertise. */
   get addresses(): readonly PeerAddress[] {
-    const founding = this.#known.committed?.founding
+    const bootstrapId = bootstrapIdOf(this.#known.committed)
     const addresses: PeerAddress[] = []
     for (const { peer, view, address } of this.#links.values()) {
       // A peer that has not adopted the list may belong to another ensemble, and be about to refuse this link.
-      const isOurs = view !== undefined && view.list?.founding === founding
+      const isOurs = view !== undefined && bootstrapIdOf(view.list) === bootstrapId
       if (isOurs && address !== undefined) addresses.push({ peer, incarnation: view.incarnation, address })
     }
     return addresses
@@ -133,7 +135,9 @@ export class MembershipViews {
   #foreign(peer: PeerId, list: DynamicConfig, hasSameOptions: boolean): LinkError | undefined {
     const { committed } = this.#known
     const isOurs =
-      committed === undefined ? hasSameOptions || this.#mayBeOurs(list) : committed.founding === list.founding
+      committed === undefined
+        ? hasSameOptions || this.#mayBeOurs(list)
+        : bootstrapIdOf(committed) === bootstrapIdOf(list)
     if (isOurs) return undefined
     const { id } = this.#dependencies.options
     const message =
@@ -144,14 +148,14 @@ export class MembershipViews {
     return { code: 'ENSEMBLE_MISMATCH', message }
   }
 
-  /** A peer that was down when the first list was logged does not know its ensemble's bootstrap id (`founding`). */
+  /** A peer that was down when the first list was logged does not know its ensemble's bootstrap id. */
   #mayBeOurs(list: DynamicConfig): boolean {
     const { options, members } = this.#dependencies
     const { epoch, list: logged } = this.#known.status
     // An initial voter knows the directories of the others, and its discovery may list another ensemble too.
-    const isBlank = !members.hasHistory && epoch === 0 && isListedInOptions(options)
-    if (options.protocol.reconfigEnabled && isBlank) return true
-    if (logged.founding !== undefined && logged.founding === list.founding) return true
+    const isEmpty = !members.hasHistory && epoch === 0 && isListedInOptions(options)
+    if (options.protocol.reconfigEnabled && isEmpty) return true
+    if (bootstrapIdOf(logged) !== undefined && bootstrapIdOf(logged) === bootstrapIdOf(list)) return true
     const sharing = (field: 'incarnation' | 'address') =>
       options.config.members.filter(
         own =>

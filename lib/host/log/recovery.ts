@@ -5,10 +5,12 @@
  * - Damaged data are set aside if other voters can replace them (D3). Otherwise they are refused.
  * - The member list in the options is used only if the peer knows of no logged one.
  */
+
 import { describeListChange, waitsForFormer } from '../../core/quorum/list-change.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import { type DynamicConfig, MEMBERS_PATH } from '../../model/members/member-list.js'
+import { storedVoterSets } from '../../model/messages/log-summary.js'
 import type { Recovered, Storage } from '../../storage/storage.js'
 import { entriesIn, newestOf, type RecoveredMembers } from '../links/known-members.js'
 import { readMemberMetadata } from '../links/member-metadata.js'
@@ -57,7 +59,7 @@ export function requireEnsemble(found: string, { ensemble }: Pick<RecoveryOption
 function requireOthers({ epochs, image, members }: RecoveredPeer, { id, config }: RecoveryOptions): void {
   const voters = votersOf(config)
   if (voters.size > 1 || !voters.has(id) || newestOf(members.logged, members.committed) !== undefined) return
-  const wait = waitsForFormer(epochs.electorates ?? [], voters, voters)
+  const wait = waitsForFormer(storedVoterSets(epochs) ?? [], voters, voters)
   if (wait === undefined) return
   for (const [path] of image.nodes) if (path === MEMBERS_PATH) return
   throw new ZooKeeperError('MEMBERS_MISMATCH', describeListChange(voters, wait))

@@ -18,12 +18,12 @@ import type { ResolvedAutopilot } from '../options/autopilot-options.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { AutopilotReport } from '../status/status-report.js'
 import { decide, mayNeed, type Step, stayCorrection } from './decide.js'
-import { Goodbyes } from './goodbyes.js'
+import { DepartureNotices } from './departure-notices.js'
 import { hasLeft } from './graceful-leave.js'
 import { released, type Stop } from './graceful-stop.js'
+import { LeaderState } from './leader-state.js'
 import { type ChangeOptions, committedList, type Departure, type MemberHost, submitChange } from './member-changes.js'
 import { MemberHealthTracker } from './member-health.js'
-import { Term } from './term.js'
 import { EnsembleHealth, idsOf, type Situation } from './voter-safety.js'
 
 type PeerOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'protocol' | 'autopilot'>
@@ -54,12 +54,12 @@ class Autopilot implements Departure {
   readonly #host: AutopilotHost
   readonly #peer: PeerOptions
   readonly #options: ResolvedAutopilot
-  readonly #goodbyes: Goodbyes
+  readonly #notices: DepartureNotices
   readonly #health: MemberHealthTracker
   /** The durations of a notice are current only when it arrives. */
   readonly #inherited = new WeakSet<object>()
   #report: AutopilotReport
-  #term: Term | undefined
+  #leaderState: LeaderState | undefined
   #isChanging = false
   /** A leader that stops keeps its vote meanwhile, because an election would delay the end of its sessions. */
   #isEndingSessions = false
@@ -70,7 +70,7 @@ class Autopilot implements Departure {
     this.#host = host
     this.#peer = peer
     this.#options = options
-    this.#goodbyes = new Goodbyes(host, peer.clock, peer.id, options.stay)
+    this.#notices = new DepartureNotices(host, peer.clock, peer.id, options.stay)
     this.#health = new MemberHealthTracker(peer.id, peer.protocol.tickMs)
     this.#report = { voters: options.voters, failuresSurvived: undefined, waiting: [], decisions: [] }
   }
@@ -94,21 +94,21 @@ class Autopilot implements Departure {
 
   get isHeard(): boolean {
     const { leader } = this.#host.core.status
-    return leader !== undefined && this.#goodbyes.notices.has(leader)
+    return leader !== undefined && this.#notices.notices.has(leader)
   }
 
   departs(member: PeerId): boolean {
-    return this.#goodbyes.notices.get(member)?.intent !== undefined
+    return this.#notices.notices.get(member)?.intent !== undefined
   }
 
   leaves(member: PeerId): boolean {
-    const intent = this.#goodbyes.notices.get(member)?.intent
+    const intent = this.#notices.notices.get(member)?.intent
     return intent === 'draining' || intent === 'leaving'
   }
 
   announce(intent: Intent, limitMs: number): void {
     this.#isEndingSessions = intent === 'draining' || intent === 'stopping'
-    this.#goodbyes.announce(intent, limitMs * LEADER_WAIT_SHARE)
+    this.#notices.announce(intent, limitMs * LEADER_WAIT_SHARE)
     this.#check()
   }
 
@@ -132,7 +132,7 @@ class Autopilot implements Departure {
   #stop(): Stop | undefined {
     if (this.#unlisten === undefined) return undefined
     const { id } = this.#peer
-    const { notices, linked } = this.#goodbyes
+    const { notices, linked } = this.#notices
     const { list, serving, confirming, leader } = this.#host.core.status
     return {
       self: id,
@@ -141,7 +141,7 @@ class Autopilot implements Departure {
       notices,
       linked,
       leader: serving || confirming ? leader : undefined,
-      answer: leader === id ? this.#term?.answers.get(id) : leader && notices.get(leader)?.answer,
+      answer: leader === id ? this.#leaderState?.answers.get(id) : leader && notices.get(leader)?.answer,
     }
   }
 
@@ -151,9 +151,9 @@ class Autopilot implements Departure {
     const { status, leadership } = this.#host.core
     const isOpen = this.#unlisten !== undefined
     const leads = isOpen && leadership !== undefined
-    if (!leads || this.#term?.epoch !== status.epoch) this.#endTerm()
+    if (!leads || this.#leaderState?.epoch !== status.epoch) this.#endLeadership()
     if (!isOpen) return
-    this.#goodbyes.read()
+    this.#notices.read()
     const voters = votersOf(status.list)
     this.#health.expire(clock.now())
     for (const link of this.#host.links.all) {
@@ -163,14 +163,14 @@ class Autopilot implements Departure {
       this.#health.inherit(durations, status.list.members, clock.now())
     }
     if (leads) {
-      this.#term ??= new Term(status.epoch, this.#health, this.#goodbyes)
-      const { gathersUntil, leadsUntil } = this.#goodbyes
+      this.#leaderState ??= new LeaderState(status.epoch, this.#health, this.#notices)
+      const { gathersUntil, leadsUntil } = this.#notices
       const waits = [gathersUntil, leadsUntil].map(at => Math.ceil(at - clock.now())).filter(ms => ms > 0)
       const nextMs = Math.min(protocol.tickMs / 2, CHECK_EVERY_MS_MAX, ...waits)
       this.#cancelCheck = clock.schedule(nextMs, () => this.#check())
-      this.#lead(this.#term, leadership)
+      this.#lead(this.#leaderState, leadership)
     } else this.#follow(voters.has(this.#peer.id))
-    this.#goodbyes.send(this.#term?.answers, peer => (voters.has(peer) ? this.#health.durations : undefined))
+    this.#notices.send(this.#leaderState?.answers, peer => (voters.has(peer) ? this.#health.durations : undefined))
   }
 
   #follow(isVoter: boolean): void {
@@ -178,7 +178,7 @@ class Autopilot implements Departure {
     const { core } = this.#host
     const [{ list, serving, epoch }, now] = [core.status, clock.now()]
     // It is empty while this peer suspects its leader.
-    const caughtUp = (isVoter && serving && core.inStep?.()) || []
+    const caughtUp = (isVoter && serving && core.caughtUpMembers?.()) || []
     if (!isVoter) this.#health.clear()
     else if (caughtUp.length === 0) this.#health.pause()
     else this.#health.follow({ now, epoch, members: list.members, heard: this.#heard(now) }, caughtUp)
@@ -200,25 +200,25 @@ class Autopilot implements Departure {
     return new Set(idsOf(list.members.filter(hasEnded)))
   }
 
-  #lead(term: Term, leadership: LeadershipStatus): void {
+  #lead(leaderState: LeaderState, leadership: LeadershipStatus): void {
     const { id, clock } = this.#peer
     const [{ status }, now] = [this.#host.core, clock.now()]
     const { list, appliedList, serving } = status
-    const observed = { ...term.observe(status, leadership, this.#heard(now), now), options: this.#options }
-    const isDelayed = this.#delaysOwnGoodbye(observed, now)
+    const observed = { ...leaderState.observe(status, leadership, this.#heard(now), now), options: this.#options }
+    const isDelayed = this.#delaysOwnNotice(observed, now)
     const intents = new Map([...(observed.intents ?? [])].filter(([member]) => member !== id || !isDelayed))
     const situation = { ...observed, intents, ended: this.#ended(observed) }
-    const isGathering = now < this.#goodbyes.gathersUntil
+    const isGathering = now < this.#notices.gathersUntil
     // A leader without a vote is about to hand over.
     const mayDecide =
       serving && votersOf(list).has(id) && !this.#isChanging && sameZxid(list.version, appliedList.version)
     const decision = mayDecide ? decide(situation) : undefined
-    const movesVotes = decision?.step?.movesVotes === true && term.refusal === undefined
+    const movesVotes = decision?.step?.movesVotes === true && leaderState.refusal === undefined
     const isBusy = decision === undefined || list.former !== undefined || movesVotes
-    const isNeeded = isBusy ? () => true : mayNeed(situation, this.#goodbyes.linked, isGathering || isDelayed)
-    const own = term.answers.get(id)
-    term.answer(situation.list.members, member => (isDelayed && member.id === id) || isNeeded(member))
-    if (term.answers.get(id) !== own) this.#host.publish()
+    const isNeeded = isBusy ? () => true : mayNeed(situation, this.#notices.linked, isGathering || isDelayed)
+    const own = leaderState.answers.get(id)
+    leaderState.answer(situation.list.members, member => (isDelayed && member.id === id) || isNeeded(member))
+    if (leaderState.answers.get(id) !== own) this.#host.publish()
     if (decision === undefined) return
     const { step = stayCorrection(list, situation), waiting, failuresSurvived } = decision
     // Logging the first list rules out a downgrade, so autopilot leaves that step to the operator.
@@ -226,36 +226,40 @@ class Autopilot implements Departure {
       this.#publish({ failuresSurvived, waiting: [UNCONFIRMED] })
       return
     }
-    if (step === undefined) term.refusal = undefined
-    this.#publish({ failuresSurvived, waiting: term.refusal === undefined ? waiting : [term.refusal.reason] })
-    if (step !== undefined && !isGathering && now >= (term.refusal?.until ?? now)) void this.#submit(step, term)
+    if (step === undefined) leaderState.refusal = undefined
+    this.#publish({
+      failuresSurvived,
+      waiting: leaderState.refusal === undefined ? waiting : [leaderState.refusal.reason],
+    })
+    if (step !== undefined && !isGathering && now >= (leaderState.refusal?.until ?? now))
+      void this.#submit(step, leaderState)
   }
 
   /** Whether this leader keeps its vote for now, although it leaves or stops. */
-  #delaysOwnGoodbye(situation: Situation, now: number): boolean {
-    const { intent, leadsUntil } = this.#goodbyes
+  #delaysOwnNotice(situation: Situation, now: number): boolean {
+    const { intent, leadsUntil } = this.#notices
     if (intent !== 'leaving' && intent !== 'stopping') return false
     const { standbys, isUp } = new EnsembleHealth(situation)
     return this.#isEndingSessions || (now < leadsUntil && standbys.some(isUp))
   }
 
-  #endTerm(): void {
-    if (this.#term === undefined) return
-    this.#term.ended.abort()
-    this.#term = undefined
+  #endLeadership(): void {
+    if (this.#leaderState === undefined) return
+    this.#leaderState.ended.abort()
+    this.#leaderState = undefined
     this.#publish({ failuresSurvived: undefined, waiting: [] })
   }
 
-  async #submit(step: Step, term: Term): Promise<void> {
+  async #submit(step: Step, leaderState: LeaderState): Promise<void> {
     const { change, reason } = step
     const { clock, protocol } = this.#peer
     this.#isChanging = true
     // Log the reason first, because a leader that removes itself may never get the response.
-    if (!term.refusal?.reason.endsWith(reason))
+    if (!leaderState.refusal?.reason.endsWith(reason))
       this.#host.logger[step.isSilent ? 'debug' : 'info'](`autopilot ${reason}`)
     try {
-      await submitChange(this.#host, this.#peer, change, { signal: term.ended.signal })
-      term.refusal = undefined
+      await submitChange(this.#host, this.#peer, change, { signal: leaderState.ended.signal })
+      leaderState.refusal = undefined
       const decisions = [...this.#report.decisions, { at: clock.wall(), reason }].slice(-DECISIONS_KEPT)
       if (!step.isSilent) this.#publish({ decisions })
     } catch (error) {
@@ -263,7 +267,7 @@ class Autopilot implements Departure {
         this.#host.logger.info('autopilot decides again: another change of the members came first')
       } else if (!hasCode(error, 'CLOSED') || !this.#isEndingSessions) {
         const failure = `a change failed (${(error as Error).message}); it ${reason}`
-        term.refusal = { reason: failure, until: clock.now() + protocol.tickMs }
+        leaderState.refusal = { reason: failure, until: clock.now() + protocol.tickMs }
       }
     }
     this.#isChanging = false

@@ -73,15 +73,15 @@ export function mayNeed(
 
 /**
  * The voters after `close()` of a member, which hands its vote over or leaves. Undefined if they stay the same.
- * @param inStep the voters and standbys that are caught up
+ * @param caughtUp the voters and standbys that are caught up
  */
 export function votersAfterStop(
   list: DynamicConfig,
   member: PeerId,
-  inStep: ReadonlySet<PeerId>,
+  caughtUp: ReadonlySet<PeerId>,
   options: ResolvedAutopilot,
 ): readonly Member[] | undefined {
-  const seen = (id: PeerId) => ({ caughtUp: inStep.has(id), forMs: Number.POSITIVE_INFINITY, awayMs: undefined })
+  const seen = (id: PeerId) => ({ caughtUp: caughtUp.has(id), forMs: Number.POSITIVE_INFINITY, awayMs: undefined })
   const { step } = decide({
     list,
     leader: member,

@@ -12,7 +12,7 @@ import { voterSetOf, votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import type { Clock } from '../../platform/clock.js'
-import type { Answer, Goodbyes } from './goodbyes.js'
+import type { Answer, DepartureNotices } from './departure-notices.js'
 import { type MemberHost, nextChange } from './member-changes.js'
 import { isStandby } from './voter-safety.js'
 
@@ -21,8 +21,8 @@ export interface Stop {
   readonly isLeaving: boolean
   /** The newest committed list, and the last one in the log. */
   readonly lists: readonly [committed: DynamicConfig, logged: DynamicConfig]
-  readonly notices: Goodbyes['notices']
-  readonly linked: Goodbyes['linked']
+  readonly notices: DepartureNotices['notices']
+  readonly linked: DepartureNotices['linked']
   /** Undefined while this peer does not serve. */
   readonly leader: PeerId | undefined
   readonly answer: Answer | undefined

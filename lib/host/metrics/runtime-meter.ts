@@ -9,7 +9,7 @@ import { getHeapStatistics } from 'node:v8'
 import type { Clock } from '../../platform/clock.js'
 import { Histogram, histogram, type Reading, value } from './readings.js'
 
-const PROBE_MS = 50
+const SAMPLE_MS = 50
 
 const KINDS = new Map([
   [constants.NODE_PERFORMANCE_GC_MAJOR, 'major'],
@@ -28,7 +28,7 @@ export class RuntimeMeter {
     weakcb: new Histogram(),
   }
   #observer: PerformanceObserver | undefined
-  #cancelProbe: (() => void) | undefined
+  #cancelSample: (() => void) | undefined
   #stopped = false
 
   constructor(clock: Pick<Clock, 'now' | 'schedule'>, thread: 'application' | 'peer') {
@@ -52,7 +52,7 @@ export class RuntimeMeter {
   stop(): void {
     this.#stopped = true
     this.#observer?.disconnect()
-    this.#cancelProbe?.()
+    this.#cancelSample?.()
   }
 
   #start(): void {
@@ -60,14 +60,14 @@ export class RuntimeMeter {
       for (const entry of list.getEntries()) this.#pauses[kindOf(entry)].observe(entry.duration)
     })
     this.#observer.observe({ entryTypes: ['gc'] })
-    this.#probe()
+    this.#sample()
   }
 
-  #probe(): void {
-    const dueAt = this.#clock.now() + PROBE_MS
-    this.#cancelProbe = this.#clock.schedule(PROBE_MS, () => {
+  #sample(): void {
+    const dueAt = this.#clock.now() + SAMPLE_MS
+    this.#cancelSample = this.#clock.schedule(SAMPLE_MS, () => {
       this.#delays.observe(Math.max(0, this.#clock.now() - dueAt))
-      this.#probe()
+      this.#sample()
     })
   }
 }

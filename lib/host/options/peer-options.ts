@@ -37,7 +37,7 @@ import {
   trueOrFalse,
   wholeNumber,
 } from '../../platform/option-checks.js'
-import type { PoolProbe } from '../../platform/pool-probe.js'
+import type { PoolSampler } from '../../platform/pool-sampler.js'
 import { systemRandom } from '../../platform/random.js'
 import type { Transport } from '../../platform/transport/transport.js'
 import { type LogRetention, type ResolvedRetention, retentionNumbers } from '../../storage/log-retention.js'
@@ -151,7 +151,7 @@ export interface ResolvedPeerOptions extends ResolvedRetention, HostNumbers, Res
   /** Further addresses at which members may be found, from the option `join`. */
   readonly seeds?: (() => Promise<readonly string[]>) | undefined
   /** Replaces the probe of libuv's pool. Virtual time has no pool to wait for. */
-  readonly poolProbe?: PoolProbe
+  readonly poolSampler?: PoolSampler
   /** Settings that are allowed, but deserve a warning. */
   readonly warnings: readonly string[]
 }

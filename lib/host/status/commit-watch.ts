@@ -10,7 +10,7 @@ import { causeFields, type HealthCause, type HealthCode, warningCause } from '..
 import { RateLimit } from '../../model/rate-limit.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
-import type { PoolProbe } from '../../platform/pool-probe.js'
+import type { PoolSampler } from '../../platform/pool-sampler.js'
 
 /** The maxima of the last 10 s, in milliseconds; 0 if nothing was written. */
 export interface CommitTimes {
@@ -29,7 +29,7 @@ type Cause = 'pool' | 'loop' | 'disk'
 
 interface CommitWatchDependencies {
   readonly clock: Pick<Clock, 'now'>
-  readonly probe: PoolProbe
+  readonly probe: PoolSampler
   readonly logger: Logger
 }
 

@@ -90,14 +90,14 @@ function whyNotServing(
 
 function* voterWarnings(status: BriefStatus, host: StatusSource, isLost: boolean): Generator<HealthCause> {
   const { serving, firstStart, members, reconfiguring } = status
-  const { damagedVoters, freshVoters } = host.core.status
+  const { damagedVoters, unsyncedVoters } = host.core.status
   if (damagedVoters.length > 0) {
     const quorum = quorumOf(host.core.status.list)
     const lost = !quorum.isQuorum([...quorum.voters].filter(id => !damagedVoters.includes(id)))
     const why = lost ? 'no quorum is left without them' : 'they do not vote until they are repaired'
     yield warningCause('voter-damaged', `damaged voters: ${damagedVoters.join(', ')}; ${why}`)
   }
-  const others = freshVoters.filter(id => id !== status.id)
+  const others = unsyncedVoters.filter(id => id !== status.id)
   if (others.length > 0 && firstStart === undefined) {
     const why = isLost
       ? 'no quorum is left without them'
@@ -194,8 +194,8 @@ function* peerWarnings({ state }: BriefStatus, host: StatusSource): Generator<He
       yield warningCause('too-many-watches', `too many watches: ${figures}`)
     }
   }
-  const { standsAside, handoverCause = 'slow-log' } = host.core.status
-  if (standsAside) {
+  const { isIneligible, handoverCause = 'slow-log' } = host.core.status
+  if (isIneligible) {
     const why = handoverReasons[handoverCause]
     yield warningCause('slow-leader', `this peer stepped down because ${why}; it avoids leading for a while`)
   }

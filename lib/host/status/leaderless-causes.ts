@@ -17,7 +17,7 @@ const WAIT = 'Wait. The peer serves when it has synchronized with a leader'
  * @param linkCauses a member that one of them is about does not answer.
  */
 export function quorumShortfall(host: StatusSource, linkCauses: readonly HealthCause[]): HealthCause | undefined {
-  const { list, role, phase, logged, freshVoters, damagedVoters, firstStartWait, listChangeWait } = host.core.status
+  const { list, role, phase, logged, unsyncedVoters, damagedVoters, firstStartWait, listChangeWait } = host.core.status
   if (host.lifecycle.state !== 'running' || (role !== 'looking' && phase !== 'discovery')) return undefined
   const answers = (id: PeerId) => !linkCauses.some(({ member }) => member === id)
   const linked = host.links.state.filter(({ connected }) => connected).map(({ peer }) => peer)
@@ -27,9 +27,9 @@ export function quorumShortfall(host: StatusSource, linkCauses: readonly HealthC
   const isLoss = hasData && listChangeWait === undefined && !firstStartWait?.origins.length
   // An empty peer that joins has no link, so only a probe finds it. A link is newer than the last probe.
   const probed = host.lostVoters.filter(id => !present.includes(id))
-  const lost = [...damagedVoters, ...(isLoss ? freshVoters : []), ...probed]
+  const lost = [...damagedVoters, ...(isLoss ? unsyncedVoters : []), ...probed]
   // Without any data, the first election needs every voter.
-  const needsAll = !hasData && freshVoters.length > 0
+  const needsAll = !hasData && unsyncedVoters.length > 0
   return quorumCause({ list, present, lost, needsAll, loss: host.loss })
 }
 

@@ -2,11 +2,11 @@
  * Lets the admin page inspect the application's peer, without a public method on `Peer`.
  * The key is a registered symbol, so another copy of this package finds it too.
  */
-import type { Inspections, Topic } from '../../model/messages/inspection.js'
+import type { InspectionKind, Inspections } from '../../model/messages/inspection.js'
 import type { Identities } from '../../model/tree/acl.js'
 
 export interface Question {
-  readonly topic: Topic
+  readonly topic: InspectionKind
   readonly filter: string
   /** Undefined grants all rights. */
   readonly identities?: Identities | undefined
@@ -14,7 +14,7 @@ export interface Question {
 }
 
 /** Undefined if the caller lacks permission. */
-export type Inspected = Inspections[Topic] | undefined
+export type Inspected = Inspections[InspectionKind] | undefined
 
 const INSPECT = Symbol.for('vivarium.inspect')
 

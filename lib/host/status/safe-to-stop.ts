@@ -22,12 +22,12 @@ export function stopSafety(host: StatusSource, causes: readonly HealthCause[]): 
   if (lifecycle.state !== 'running') return { whyNotSafeToStop: `the peer is ${lifecycle.state}` }
   const { list, leader } = core.status
   const quorum = quorumInEach(voterSetsOf(list))
-  const inStep = caughtUpMembers(host, causes)
-  const settling = whyUnsettled(host, quorum, inStep)
+  const caughtUp = caughtUpMembers(host, causes)
+  const settling = whyUnsettled(host, quorum, caughtUp)
   const rest = settling === undefined ? {} : { settling }
-  if (!quorum.voters.has(options.id) || survives(quorum, inStep, options.id)) return rest
-  if (keepsQuorumByHandover(host, inStep)) return rest
-  const lagging = [...quorum.voters].filter(id => id !== options.id && !inStep.includes(id))
+  if (!quorum.voters.has(options.id) || survives(quorum, caughtUp, options.id)) return rest
+  if (keepsQuorumByHandover(host, caughtUp)) return rest
+  const lagging = [...quorum.voters].filter(id => id !== options.id && !caughtUp.includes(id))
   const whyNotSafeToStop = !survives(quorum, quorum.voters, options.id)
     ? 'the other voters are no quorum without this one'
     : leader === undefined
@@ -52,15 +52,15 @@ export function inspectQuorum(host: StatusSource, causes: readonly HealthCause[]
 function caughtUpMembers({ core, departure }: StatusSource, causes: readonly HealthCause[]): PeerId[] {
   const leaving = core.status.list.members.map(each => each.leaving && each.id)
   const gone = new Set([...causes.map(({ member }) => member), ...leaving])
-  return (core.inStep?.() ?? []).filter(id => !gone.has(id) && !departure?.departs(id))
+  return (core.caughtUpMembers?.() ?? []).filter(id => !gone.has(id) && !departure?.departs(id))
 }
 
 /** Whether `close()` would hand the vote over or leave, so that the new voters have a quorum. */
-function keepsQuorumByHandover({ core, options, departure }: StatusSource, inStep: readonly PeerId[]): boolean {
+function keepsQuorumByHandover({ core, options, departure }: StatusSource, caughtUp: readonly PeerId[]): boolean {
   const { list } = core.status
   if (options.autopilot === undefined || !departure?.isHeard || sameZxid(list.version, ZERO)) return false
-  const members = votersAfterStop(list, options.id, new Set(inStep), options.autopilot)
-  return members !== undefined && quorumOf({ members }).isQuorum(inStep)
+  const members = votersAfterStop(list, options.id, new Set(caughtUp), options.autopilot)
+  return members !== undefined && quorumOf({ members }).isQuorum(caughtUp)
 }
 
 function survives(quorum: Quorum, present: Iterable<PeerId>, stopped: PeerId): boolean {
@@ -71,7 +71,7 @@ function survives(quorum: Quorum, present: Iterable<PeerId>, stopped: PeerId): b
  * Why the stop of some voter would cost a quorum that it need not cost, for a while after this member's start.
  * The time is limited, or a rolling update could never reach a member that is down.
  */
-function whyUnsettled(host: StatusSource, quorum: Quorum, inStep: readonly PeerId[]): string | undefined {
+function whyUnsettled(host: StatusSource, quorum: Quorum, caughtUp: readonly PeerId[]): string | undefined {
   const { id, clock, protocol, autopilot } = host.options
   const { list } = host.core.status
   const isStandby = list.members.some(member => member.id === id && member.standby) && !quorum.voters.has(id)
@@ -82,7 +82,7 @@ function whyUnsettled(host: StatusSource, quorum: Quorum, inStep: readonly PeerI
   if (host.firstServedAt === undefined || clock.now() - host.firstServedAt >= limitMs) return undefined
   const voters = [...quorum.voters]
   if (mayGetVote && voters.length === 2) return 'two voters survive no stop, and this standby has no vote yet'
-  if (voters.every(voter => survives(quorum, inStep, voter) || !survives(quorum, voters, voter))) return undefined
-  const lagging = voters.filter(voter => !inStep.includes(voter))
+  if (voters.every(voter => survives(quorum, caughtUp, voter) || !survives(quorum, voters, voter))) return undefined
+  const lagging = voters.filter(voter => !caughtUp.includes(voter))
   return `the quorum survives no further stop while it lacks ${namedVoters(lagging)}`
 }

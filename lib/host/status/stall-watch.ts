@@ -11,7 +11,7 @@ import type { ProtocolOptions } from '../../core/protocol-options.js'
 import { causeFields, type HealthCause, warningCause } from '../../model/health-causes.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
-import type { PoolProbe } from '../../platform/pool-probe.js'
+import type { PoolSampler } from '../../platform/pool-sampler.js'
 import type { Stall } from '../../platform/suspend-aware-clock.js'
 
 /** The stalls of this process. Stalls shorter than a quarter of `tickMs` or than 100 ms do not count. */
@@ -26,7 +26,7 @@ interface StallWatchDependencies {
   readonly clock: Pick<Clock, 'now' | 'wall' | 'takeStall'>
   readonly logger: Logger
   /** Without it, each stall counts as a blocked event loop. */
-  readonly probe?: Pick<PoolProbe, 'loopBusyMs'>
+  readonly probe?: Pick<PoolSampler, 'loopBusyMs'>
   readonly protocol: Pick<ProtocolOptions, 'tickMs' | 'syncLimitTicks' | 'probeTimeoutMs'> & {
     readonly ownThread?: boolean
   }

@@ -60,7 +60,7 @@ async function recipeOf(zk: Client<unknown>, { name, declaration, call }: FoundJ
     }
     case 'OnLeader': {
       checkNames('lead', declaration.options, ['name', 'acl', 'layout'])
-      const term = async (lease: Lease): Promise<void> => {
+      const whileLeading = async (lease: Lease): Promise<void> => {
         try {
           await call(lease)
         } catch (error) {
@@ -69,7 +69,7 @@ async function recipeOf(zk: Client<unknown>, { name, declaration, call }: FoundJ
         }
         await aborted(lease.signal)
       }
-      return signal => lead(zk, path, term, { ...declaration.options, signal })
+      return signal => lead(zk, path, whileLeading, { ...declaration.options, signal })
     }
     case 'QueueWorker': {
       const { concurrency, codec, ...options } = declaration.options

@@ -87,10 +87,10 @@ const messages = new UnionCodec<PeerMessage>({
       writer.uint(message.round)
       if (addedToVote(message) > 0) writer.uint(voterStateFlags(message))
       if (message.promised !== undefined) writer.uint(message.promised)
-      if (message.electorates) return writeVoterSets(writer, message.electorates)
+      if (message.voterSets) return writeVoterSets(writer, message.voterSets)
       if (message.lists === undefined) return
       writer.uint(message.lists.epoch)
-      writeVoterSets(writer, message.lists.electorates)
+      writeVoterSets(writer, message.lists.voterSets)
     },
     read(reader, added) {
       const role = readChoice(reader, roles)
@@ -104,13 +104,13 @@ const messages = new UnionCodec<PeerMessage>({
         return reader.fail('invalid voter-state flags')
       return {
         ...common,
-        ...(flags & 1 ? { fresh: true } : {}),
-        ...(flags & 2 ? { blank: true } : {}),
+        ...(flags & 1 ? { unsynced: true } : {}),
+        ...(flags & 2 ? { empty: true } : {}),
         ...(flags & 4 ? { origin: true } : {}),
         ...(flags & 8 ? { promised: reader.uint() } : {}),
         ...(flags & 16 ? { suspects: true } : {}),
-        ...(ofLists === 1 ? { electorates: readVoterSets(reader) } : {}),
-        ...(ofLists === 2 ? { lists: { epoch: reader.uint(), electorates: readVoterSets(reader) } } : {}),
+        ...(ofLists === 1 ? { voterSets: readVoterSets(reader) } : {}),
+        ...(ofLists === 2 ? { lists: { epoch: reader.uint(), voterSets: readVoterSets(reader) } } : {}),
       }
     },
   },
@@ -454,13 +454,15 @@ function without<T>(value: T, [name, ...inner]: readonly string[]): T {
   return (inner.length === 0 ? rest : { ...rest, [name]: without(field, inner) }) as T
 }
 
-function voterStateFlags({ fresh, blank, origin, promised, suspects }: Notification): number {
-  return (fresh ? 1 : 0) + (blank ? 2 : 0) + (origin ? 4 : 0) + (promised === undefined ? 0 : 8) + (suspects ? 16 : 0)
+function voterStateFlags({ unsynced, empty, origin, promised, suspects }: Notification): number {
+  return (
+    (unsynced ? 1 : 0) + (empty ? 2 : 0) + (origin ? 4 : 0) + (promised === undefined ? 0 : 8) + (suspects ? 16 : 0)
+  )
 }
 
 /** The number of optional items after the round. The voter-state flags come first if there is any other. */
 function addedToVote(message: Notification): number {
-  const others = (message.promised === undefined ? 0 : 1) + (message.electorates ? 1 : message.lists ? 2 : 0)
+  const others = (message.promised === undefined ? 0 : 1) + (message.voterSets ? 1 : message.lists ? 2 : 0)
   return others > 0 || voterStateFlags(message) !== 0 ? 1 + others : 0
 }
 

@@ -1,26 +1,36 @@
 /**
- * The bootstrap id (`founding`) of a recovered ensemble: its own id, then those that it has replaced, newest first.
+ * The bootstrap id, which tells ensembles of one name apart. The list's JSON and public type call it `founding`.
+ * That of a recovered ensemble is its own id, then those that it has replaced, newest first.
  * Its own id begins with the last zxid that it has kept. Earlier releases see only an id that differs from theirs.
  *
  * @example '0x20000000c-1a2b3c4d5e6f<9f86d081884c7d65'
  */
 import { type Zxid, zxidFromBigint } from '../zxid.js'
 
-type Founded = { readonly founding?: string | undefined }
+type List = { readonly founding?: string | undefined }
 
 /** With ids of at most 31 characters, the whole text fits into a join request. */
 const IDS_MAX = 7
+
+export function bootstrapIdOf(list: List | undefined): string | undefined {
+  return list?.founding
+}
+
+/** The field of a list that holds this bootstrap id. */
+export function bootstrapIdField(bootstrapId: string): { readonly founding: string } {
+  return { founding: bootstrapId }
+}
 
 export function isRecoveryId(text: string): boolean {
   return /^0x[\da-f]{1,16}-[\da-f]{12}$/.test(text)
 }
 
-export function successorOf(founding: string, recoveryId: string): string {
-  return [recoveryId, ...founding.split('<')].slice(0, IDS_MAX).join('<')
+export function successorOf(bootstrapId: string, recoveryId: string): string {
+  return [recoveryId, ...bootstrapId.split('<')].slice(0, IDS_MAX).join('<')
 }
 
 /** The ids of the recoveries that have led to this ensemble, newest first. */
-export function recoveriesOf({ founding = '' }: Founded): readonly string[] {
+export function recoveriesOf({ founding = '' }: List): readonly string[] {
   return founding.split('<').filter(isRecoveryId)
 }
 
@@ -29,7 +39,7 @@ export function zxidIn(recoveryId: string): Zxid {
 }
 
 /** Whether the ensemble of `list` has replaced that of `other`, by one recovery or by several. */
-export function succeeds(list: Founded, other: Founded): boolean {
+export function succeeds(list: List, other: List): boolean {
   if (list.founding === undefined || other.founding === undefined) return false
   return list.founding.split('<').includes(other.founding.split('<')[0]!, 1)
 }

@@ -129,7 +129,7 @@ export interface Inspections extends Readonly<Record<RecipeKind, Rows<string>>> 
   readonly watches: Rows<OwnedPath & { readonly kind: WatchKind; readonly member: number }>
 }
 
-export type Topic = keyof Inspections
+export type InspectionKind = keyof Inspections
 
 /** Attached clients first, so that each member's own rows survive truncation. Then by ephemerals plus watches. */
 export function bySessionWeight(a: InspectedSession, b: InspectedSession): number {

@@ -41,5 +41,14 @@ export interface Epochs {
 export interface FormerVoterSets {
   readonly epoch: number
   /** Empty if the current list is in effect. */
-  readonly electorates: readonly VoterSet[]
+  readonly voterSets: readonly VoterSet[]
+}
+
+/** Reads the field that the storage interface calls `electorates`. */
+export function storedVoterSets(epochs: Epochs): readonly VoterSet[] | undefined {
+  return epochs.electorates
+}
+
+export function withVoterSets(epochs: Epochs, voterSets: readonly VoterSet[]): Epochs {
+  return { ...epochs, electorates: voterSets }
 }

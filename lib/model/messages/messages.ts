@@ -28,10 +28,10 @@ export interface Notification {
   readonly epoch: number
   /** The sender's logical clock. */
   readonly round: number
-  /** The sender has never synced: its disk is new or wiped. It counts in no quorum, but see `blank` (Z29). */
-  readonly fresh?: true
+  /** The sender has never synced: its disk is new or wiped. It counts in no quorum, but see `empty` (Z29). */
+  readonly unsynced?: true
   /** The sender's log and tree are empty. If all voters are blank, the ensemble is bootstrapping, and all count. */
-  readonly blank?: true
+  readonly empty?: true
   /** An operator has declared that the ensemble restarts from the sender's data. */
   readonly origin?: true
   /** The epoch that a blank voter has accepted, if above its current one. An initial voter accepts it too. */
@@ -39,7 +39,7 @@ export interface Notification {
   /** The earlier voter sets that the sender knows at its current epoch. Empty disks and earlier releases omit it. */
   readonly lists?: FormerVoterSets
   /** Replaces `lists` under a dynamic configuration: see `Vote`. A leader sends the voter sets now in force. */
-  readonly electorates?: readonly VoterSet[]
+  readonly voterSets?: readonly VoterSet[]
   /** A learner's leader has not answered its probe in time, or a leader hears no quorum. Both keep their roles. */
   readonly suspects?: true
 }

@@ -195,7 +195,7 @@ td:has(> .actions), table:has(.actions) th:last-child { position: sticky; right:
 [aria-expanded] > .twisty::before { content: ''; width: 0.35rem; height: 0.35rem; rotate: -45deg; }
 [aria-expanded] > .twisty::before { border: solid var(--soft); border-width: 0 2px 2px 0; }
 [aria-expanded='true'] > .twisty::before { rotate: 45deg; }
-.remark { margin-left: auto; padding-left: 0.5rem; color: var(--soft); font-size: 0.8rem; font-weight: 400; }
+.annotation { margin-left: auto; padding-left: 0.5rem; color: var(--soft); font-size: 0.8rem; font-weight: 400; }
 .history td:nth-child(3) { width: 100%; max-width: 0; overflow: hidden; text-overflow: ellipsis; }
 .history td, .history .name { white-space: nowrap; }
 .crumbs { display: flex; flex-wrap: wrap; align-items: baseline; gap: 0.15rem; font-size: 1.1rem; }

@@ -6,7 +6,7 @@ import type { Client } from '../../client/client.js'
 import type { OpenedPeer } from '../../host/peer.js'
 import { inspectionOf } from '../../host/status/peer-inspection.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import type { InspectedMember, Inspections, RoleChange, Topic } from '../../model/messages/inspection.js'
+import type { InspectedMember, InspectionKind, Inspections, RoleChange } from '../../model/messages/inspection.js'
 import { type Clock, systemClock } from '../../platform/clock.js'
 import type { Remote } from '../../start/started-client.js'
 import { AdminService } from './admin-service.js'
@@ -96,7 +96,7 @@ class PeerSource implements Source {
     await Promise.all([this.#session.close(), this.#others?.close()])
   }
 
-  #inspect<T extends Topic>(topic: T, filter: string): Inspections[T] {
+  #inspect<T extends InspectionKind>(topic: T, filter: string): Inspections[T] {
     // The application itself may read the status of the members, whatever the page's identities.
     const identities = topic === 'member' || topic === 'others' ? undefined : this.#identities
     const answer = inspectionOf(this.#peer)({ topic, filter, identities })

@@ -6,7 +6,7 @@ import type { Client } from '../../client/client.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { blockingCause } from '../../model/health-causes.js'
 import { clientAddressOf, readConfigText } from '../../model/members/server-lines.js'
-import type { InspectedMember, Inspections, RoleChange, Topic } from '../../model/messages/inspection.js'
+import type { InspectedMember, InspectionKind, Inspections, RoleChange } from '../../model/messages/inspection.js'
 import { INSPECT_PATHS } from '../../model/messages/peer-paths.js'
 import type { Clock } from '../../platform/clock.js'
 import { type ConnectOptions, resolveConnectOptions } from '../../zookeeper/client/connect-options.js'
@@ -159,7 +159,7 @@ class RemoteMember {
     )
   }
 
-  async inspect<T extends Topic>(topic: T, filter: string): Promise<Inspections[T]> {
+  async inspect<T extends InspectionKind>(topic: T, filter: string): Promise<Inspections[T]> {
     const path = `${INSPECT_PATHS}${topic}${filter && `/${Buffer.from(filter).toString('hex')}`}`
     const { value } = await (await this.#session.get()).get(path).catch(error => {
       if (hasCode(error, 'NO_NODE')) throw notInspectable()

@@ -1,7 +1,7 @@
 /** The admin page's data source: the peer in its own process, or the client ports of an ensemble. */
 import type { Client } from '../../client/client.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import type { InspectedMember, Inspections, RoleChange, Topic } from '../../model/messages/inspection.js'
+import type { InspectedMember, InspectionKind, Inspections, RoleChange } from '../../model/messages/inspection.js'
 import type { Identities } from '../../model/tree/acl.js'
 import type { ConnectOptions } from '../../zookeeper/client/connect-options.js'
 import type { MemberStatus } from '../../zookeeper/client/member-status.js'
@@ -42,7 +42,7 @@ export interface MemberAnswer {
   readonly roles: readonly RoleChange[]
 }
 
-export type ListTopic = Exclude<Topic, 'member' | 'others'>
+export type ListTopic = Exclude<InspectionKind, 'member' | 'others'>
 
 /** Each member knows only its own clients and their watches. Any one member has the other lists. */
 export function needsAllMembers(topic: ListTopic): boolean {

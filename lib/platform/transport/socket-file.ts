@@ -8,7 +8,7 @@ import { lstatSync, mkdirSync, rmSync, type Stats, unlinkSync } from 'node:fs'
 import { connect } from 'node:net'
 import { ZooKeeperError } from '../../model/errors.js'
 
-const PROBE_MS = 1_000
+const CONNECT_MS = 1_000
 const LOCK_WAIT_MS = 20
 /** The total wait exceeds a probe and a bind, which is all that the lock is held for. */
 const LOCK_WAITS = 250
@@ -79,7 +79,7 @@ export function isOurs(found: Stats): boolean {
 
 function isAlive(path: string): Promise<boolean> {
   return new Promise(resolve => {
-    const socket = connect({ path, timeout: PROBE_MS })
+    const socket = connect({ path, timeout: CONNECT_MS })
     const settle = (alive: boolean) => {
       socket.destroy()
       resolve(alive)

@@ -5,7 +5,7 @@ import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { isTtl } from '../../model/tree/znode.js'
 import { onAbort } from '../../platform/waits.js'
 import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
-import { untilDone, type WaitOptions, within } from '../lease/scope.js'
+import { untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { type CountedZnode, CounterWriter, count, valuesAfter } from './counter-writer.js'
 
@@ -54,13 +54,13 @@ export class Counter {
   async add(amount = 1, options: WaitOptions = {}): Promise<number> {
     if (!Number.isSafeInteger(amount))
       throw new ZooKeeperError('BAD_ARGUMENTS', `Counter ${this.path}: amount must be a safe integer, not ${amount}`)
-    return within(this.#internals, `adding to ${this.path}`, options, signal => add(this.#znode, amount, signal))
+    return withLimits(this.#internals, `adding to ${this.path}`, options, signal => add(this.#znode, amount, signal))
   }
 
   /** The value, including every addition before this call. @example const total = await counter.get() */
   get(options: WaitOptions = {}): Promise<number> {
     const zk = this.#znode.zk.withCodec(count)
-    return within(this.#internals, `reading ${this.path}`, options, signal =>
+    return withLimits(this.#internals, `reading ${this.path}`, options, signal =>
       untilDone(this.#internals, signal, async () => {
         await zk.sync(this.path, { signal })
         try {

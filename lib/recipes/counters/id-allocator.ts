@@ -8,7 +8,7 @@ import { badArguments } from '../../client/values/client-options.js'
 import { isWhole } from '../../platform/option-checks.js'
 import { onAbort } from '../../platform/waits.js'
 import { type AclOptions, aclOption, checkNames } from '../lease/recipe-options.js'
-import { type WaitOptions, within } from '../lease/scope.js'
+import { type WaitOptions, withLimits } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { Counter } from './counter.js'
 
@@ -62,7 +62,7 @@ export class IdAllocator {
    * @example const id = await ids.next({ timeout: 5_000 })
    */
   next(options: WaitOptions = {}): Promise<number> {
-    return within(this.#internals, `waiting for an id of ${this.path}`, options, async signal => {
+    return withLimits(this.#internals, `waiting for an id of ${this.path}`, options, async signal => {
       if (this.#waiting.size === 0 && this.#next <= this.#last) return this.#next++
       return new Promise<number>((resolve, reject) => {
         const waiter = { resolve, reject }

@@ -9,7 +9,7 @@ import type { Acl } from '../../model/tree/acl.js'
 import { warnOfIgnored } from '../../platform/ignored-options.js'
 import { aclFor } from '../lease/protection.js'
 import { type AclOptions, aclOption, checkedPath } from '../lease/recipe-options.js'
-import { stateWhere, untilDone, type WaitOptions, within } from '../lease/scope.js'
+import { stateWhere, untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
 import { type AnyClient, inContainers } from '../lease/znodes.js'
 
 const OPTIONS = { names: ['acl'], related: { call: 'Barrier.wait', names: ['signal', 'timeout'] } }
@@ -39,7 +39,7 @@ export class Barrier {
 
   /** Sets the barrier, unless it is already set. @example await barrier.set({ timeout: 5_000 }) */
   set(options: WaitOptions = {}): Promise<void> {
-    return within(this.#internals, `setting ${this.path}`, options, async signal => {
+    return withLimits(this.#internals, `setting ${this.path}`, options, async signal => {
       await untilDone(this.#internals, signal, async () => {
         const acl = await aclFor(this.#zk, this.path, signal, this.#acl)
         const create = () => this.#zk.create(this.path, undefined, { ifMissing: true, acl, signal })
@@ -50,7 +50,7 @@ export class Barrier {
 
   /** Removes the barrier, if it is set, and so releases all waiters. @example await barrier.remove() */
   remove(options: WaitOptions = {}): Promise<void> {
-    return within(this.#internals, `removing ${this.path}`, options, signal =>
+    return withLimits(this.#internals, `removing ${this.path}`, options, signal =>
       untilDone(this.#internals, signal, () => this.#zk.delete(this.path, { ifExists: true, signal })),
     )
   }
@@ -63,7 +63,7 @@ export class Barrier {
    * @example await barrier.wait({ signal, timeout: 60_000 })
    */
   wait(options: WaitOptions = {}): Promise<void> {
-    return within(this.#internals, `waiting at ${this.path}`, options, async signal => {
+    return withLimits(this.#internals, `waiting at ${this.path}`, options, async signal => {
       // The sync makes an earlier `set()` visible, even one at another peer.
       await untilDone(this.#internals, signal, () => this.#zk.sync(this.path, { signal }))
       let set: bigint | undefined

@@ -25,7 +25,7 @@ import {
   untilDone,
   untilEnd,
   type WaitOptions,
-  within,
+  withLimits,
 } from '../lease/scope.js'
 import { type LineMember, membersBelow } from '../lease/wait-queue-view.js'
 import { type AnyClient, childrenOf } from '../lease/znodes.js'
@@ -94,7 +94,7 @@ export class DoubleBarrier {
     this.#endsRound = false
     let lease: Lease | undefined
     try {
-      lease = await within(this.#internals, `entering ${this.path}`, options, signal =>
+      lease = await withLimits(this.#internals, `entering ${this.path}`, options, signal =>
         untilDone(this.#internals, signal, () => this.#enter(signal)),
       )
       return lease
@@ -115,7 +115,7 @@ export class DoubleBarrier {
     if (!(member instanceof Lease)) throw this.#refusal(this.path, 'this object has not entered')
     this.#member = 'leaving'
     try {
-      await within(this.#internals, `leaving ${this.path}`, options, signal =>
+      await withLimits(this.#internals, `leaving ${this.path}`, options, signal =>
         this.#leave(member, signal).finally(() => unlessAborted(signal, member.release())),
       )
     } finally {

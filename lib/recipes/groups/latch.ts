@@ -17,7 +17,7 @@ import { ConcurrencyLimit } from '../lease/concurrency-limit.js'
 import { PerPath } from '../lease/per-path.js'
 import { aclFor } from '../lease/protection.js'
 import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
-import { stateWhere, untilDone, type WaitOptions, within } from '../lease/scope.js'
+import { stateWhere, untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
 import { type AnyClient, inContainers, uuid } from '../lease/znodes.js'
 
 /** Options of a `Latch`. */
@@ -76,7 +76,7 @@ export class Latch {
    * @example const left = await latch.countDown({ part: 'customers' })
    */
   countDown(options: PartOptions = {}): Promise<number> {
-    return within(
+    return withLimits(
       this.#internals,
       `counting down ${this.path}`,
       options,
@@ -102,7 +102,7 @@ export class Latch {
    * @example await latch.wait({ signal })
    */
   wait(options: WaitOptions = {}): Promise<void> {
-    return within(this.#internals, `waiting for ${this.path}`, options, async signal => {
+    return withLimits(this.#internals, `waiting for ${this.path}`, options, async signal => {
       // Before the client's first session, the replica may still have the latch of an earlier round.
       await this.#internals.nextSession({ signal })
       await stateWhere(this.#zk.exists$(joinPath(this.path, 'open')), ({ exists }) => exists, signal)

@@ -12,7 +12,7 @@ import { onAbort } from '../../platform/waits.js'
 import { ConcurrencyLimit, callsAtOnce } from '../lease/concurrency-limit.js'
 import { createContender } from '../lease/contender.js'
 import { Lease } from '../lease/lease.js'
-import { Retry, within } from '../lease/scope.js'
+import { Retry, withLimits } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { lead } from '../locks/lead.js'
 import {
@@ -95,7 +95,7 @@ export class PartitionRun {
     const join = (limits: AbortSignal) => createContender(zk, membersPath(path), MEMBER, name, limits, acl)
     const contender = await (timeout === undefined
       ? join(signal)
-      : within(internalsOf(zk), `joining ${path}`, { signal, timeout, background: true }, join))
+      : withLimits(internalsOf(zk), `joining ${path}`, { signal, timeout, background: true }, join))
     const member = new Lease({ zk, ...contender })
     // Leave the group first, so the others can take each share as soon as it is released.
     const leave = (): void => {

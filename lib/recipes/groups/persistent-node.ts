@@ -17,7 +17,7 @@ import { onAbort, waitFor } from '../../platform/waits.js'
 import { awaitWithin } from '../lease/once.js'
 import { aclFor } from '../lease/protection.js'
 import { checkedPath, checkNames } from '../lease/recipe-options.js'
-import { answered, Retry, unlessAborted, untilEnd, type WaitOptions, within } from '../lease/scope.js'
+import { answered, Retry, unlessAborted, untilEnd, type WaitOptions, withLimits } from '../lease/scope.js'
 import { inContainers } from '../lease/znodes.js'
 
 /** Options of a `PersistentNode`. */
@@ -97,7 +97,7 @@ export class PersistentNode<T> implements AsyncDisposable {
    * @example await online.present({ timeout: 5_000 })
    */
   present(options: WaitOptions = {}): Promise<void> {
-    return within(this.#internals, `waiting for ${this.path}`, options, signal =>
+    return withLimits(this.#internals, `waiting for ${this.path}`, options, signal =>
       waitFor<void>(
         this.#internals.clock,
         { signal },
@@ -151,7 +151,7 @@ export class PersistentNode<T> implements AsyncDisposable {
     if (limits === undefined) return closed
     // The call may end at a limit first. If the delete then fails, the znode goes with the session.
     closed.catch(() => undefined)
-    return within(this.#internals, `closing ${this.path}`, limits, signal => unlessAborted(signal, closed))
+    return withLimits(this.#internals, `closing ${this.path}`, limits, signal => unlessAborted(signal, closed))
   }
 
   [Symbol.asyncDispose](): Promise<void> {

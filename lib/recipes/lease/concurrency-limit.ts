@@ -3,7 +3,7 @@ import type { ClientInternals } from '../../client/session/client-internals.js'
 import { type Linked, LinkedQueue } from '../../client/session/linked-queue.js'
 import { onAbort } from '../../platform/waits.js'
 
-interface Arrival extends Linked<Arrival> {
+interface Waiter extends Linked<Waiter> {
   readonly admit: () => void
 }
 
@@ -14,7 +14,7 @@ export function callsAtOnce({ callsMax = Number.POSITIVE_INFINITY }: ClientInter
 
 export class ConcurrencyLimit {
   readonly #atOnce: number
-  readonly #waiting = new LinkedQueue<Arrival>()
+  readonly #waiting = new LinkedQueue<Waiter>()
   #running = 0
 
   constructor(atOnce: number) {
@@ -53,13 +53,13 @@ export class ConcurrencyLimit {
     signal.throwIfAborted()
     return new Promise((resolve, reject) => {
       const end = (settle: () => void): void => {
-        this.#waiting.remove(arrival)
+        this.#waiting.remove(waiter)
         unlisten()
         settle()
       }
-      const arrival: Arrival = { admit: () => end(resolve), queue: undefined, previous: undefined, next: undefined }
+      const waiter: Waiter = { admit: () => end(resolve), queue: undefined, previous: undefined, next: undefined }
       const unlisten = onAbort(signal, () => end(() => reject(signal.reason)))
-      this.#waiting.push(arrival)
+      this.#waiting.push(waiter)
     })
   }
 }

@@ -7,7 +7,7 @@
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import type { Clock } from '../../platform/clock.js'
 import { sharedRead } from './per-path.js'
-import { answered, pause } from './scope.js'
+import { answered, sleep } from './scope.js'
 import type { AnyClient } from './znodes.js'
 
 /** The maximum age of a reading. Between readings, the local clock extrapolates. */
@@ -58,7 +58,7 @@ export class LeaderTime {
     const clock: Pick<Clock, 'now'> & Partial<Clock> = this.#internals.clock
     const first = await this.#stamp()
     if (clock.wall === undefined || Math.abs(clock.wall() - first.time) <= CLOSE_MS) return first
-    await pause(this.#internals, ADVANCES_MS)
+    await sleep(this.#internals, ADVANCES_MS)
     const second = await this.#stamp()
     if (second.time !== first.time) return second
     const now = clock.now()

@@ -4,7 +4,7 @@
  */
 import type { ClientInternals, HeldSession } from '../../client/session/client-internals.js'
 import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
-import { answered, inDoubt, isUnknown, unlessAborted, type WaitOptions, within } from './scope.js'
+import { answered, inDoubt, isUnknown, unlessAborted, type WaitOptions, withLimits } from './scope.js'
 
 /**
  * Rejects with outcome `unknown` if the write may have taken effect.
@@ -51,14 +51,14 @@ export function inOneSession(internals: ClientInternals, write: () => Promise<un
   }
 }
 
-/** Like `within`, for a write that continues after a limit. The error of a limit then has the outcome `unknown`. */
+/** Like `withLimits`, for a write that continues after a limit. The error of a limit then has the outcome `unknown`. */
 export function awaitWithin(
   internals: ClientInternals,
   what: string,
   options: WaitOptions,
   write: () => Promise<void>,
 ): Promise<void> {
-  return within(internals, what, options, signal =>
+  return withLimits(internals, what, options, signal =>
     unlessAborted(signal, write()).catch(error => {
       throw signal.aborted ? inDoubt(error) : error
     }),

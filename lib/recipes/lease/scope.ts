@@ -34,13 +34,13 @@ export interface ScopeOptions extends WaitOptions {
 /** The failure that a call is retrying, by the signal of the call. */
 const failures = new WeakMap<AbortSignal, unknown>()
 /** Ends a call with `timeout: 0`, by the signal of the call. */
-const impatient = new WeakMap<AbortSignal, () => void>()
+const withoutWait = new WeakMap<AbortSignal, () => void>()
 /** How long the requests of a call with `timeout: 0` may take. It allows for twenty round trips between regions. */
 const REQUESTS_MS = 5000
 
 /** Throws OPERATION_TIMEOUT if this is the signal of a call with `timeout: 0`. Call it before a wait for others. */
 export function beforeWaiting(signal: AbortSignal): void {
-  impatient.get(signal)?.()
+  withoutWait.get(signal)?.()
   signal.throwIfAborted()
 }
 
@@ -51,7 +51,7 @@ export function beforeWaiting(signal: AbortSignal): void {
  * @param what names the call in messages
  * @param own the names of the call's options other than the limits
  */
-export async function within<R>(
+export async function withLimits<R>(
   { clock }: ClientInternals,
   what: string,
   options: ScopeOptions,
@@ -65,7 +65,7 @@ export async function within<R>(
   const end = (code: 'ABORTED' | 'OPERATION_TIMEOUT', message: string, cause?: unknown): void =>
     limits.abort(new ZooKeeperError(code, `${what}: ${message}`, { cause }))
   const ms = timeout === 0 ? REQUESTS_MS : timeout
-  if (timeout === 0) impatient.set(limits.signal, () => end('OPERATION_TIMEOUT', 'after 0 ms'))
+  if (timeout === 0) withoutWait.set(limits.signal, () => end('OPERATION_TIMEOUT', 'after 0 ms'))
   const cleanUp = onLimits(clock, { ms, signal, isAwaited: !background }, limit =>
     limit === 'signal'
       ? end('ABORTED', 'aborted by its signal', signal?.reason)
@@ -140,7 +140,7 @@ function backOffAfter(
   signal?: AbortSignal,
 ): Promise<void> {
   if (signal !== undefined) failures.set(signal, cause)
-  return pause(internals, backOff(attempt, FIRST_MS, LONGEST_MS), signal)
+  return sleep(internals, backOff(attempt, FIRST_MS, LONGEST_MS), signal)
 }
 
 /** Retries an idempotent call until it is answered. Rejects with a permanent error, such as the end of the session. */
@@ -159,7 +159,7 @@ export async function answered<R>(
     } catch (error) {
       // An answer can report the expiry before the client has ended the session. Leases must abort first.
       if (hasCode(error, 'SESSION_EXPIRED') && session !== undefined && session === internals.session)
-        await pause(internals, session.timeoutMs, signal)
+        await sleep(internals, session.timeoutMs, signal)
       unanswered ||= isUnknown(error)
       if (signal?.aborted === true) throw unanswered ? inDoubt(error) : error
       if (!(error instanceof ZooKeeperError) || !isTransient(error.code)) throw error
@@ -193,12 +193,12 @@ export async function untilDone<R>(
       if (signal !== undefined) failures.set(signal, error)
     }
     const longest = (internals.clock.now() - began) * backOff(conflicts++, 1, ROUNDS_MAX)
-    await pause(internals, jitter(longest, internals.random), signal)
+    await sleep(internals, jitter(longest, internals.random), signal)
   }
 }
 
 /** Waits on the client's clock. Ends early when the signal aborts, or the session or the client ends. */
-export function pause(internals: ClientInternals, ms: number, signal?: AbortSignal): Promise<void> {
+export function sleep(internals: ClientInternals, ms: number, signal?: AbortSignal): Promise<void> {
   const onEnd = (ended: () => void) => internals.session?.onEnd(ended) ?? onNextEnd(internals, ended)
   return waitFor<void>(
     internals.clock,
@@ -265,7 +265,7 @@ export function stateWhere<S>(
       states$.subscribe({
         next: state => {
           if (fits(state)) end(() => resolve(state))
-          else impatient.get(signal)?.()
+          else withoutWait.get(signal)?.()
         },
         error: fail,
         complete: () => fail(new ZooKeeperError('CLOSED', 'the client was closed')),

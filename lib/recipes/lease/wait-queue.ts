@@ -9,7 +9,7 @@ import { createContender, type OwnContender } from './contender.js'
 import { KnownContenders, type WaitQueue } from './known-contenders.js'
 import { Lease } from './lease.js'
 import { PerPath } from './per-path.js'
-import { Retry, type ScopeOptions, unlessAborted, untilDone, type WaitOptions, within } from './scope.js'
+import { Retry, type ScopeOptions, unlessAborted, untilDone, type WaitOptions, withLimits } from './scope.js'
 import type { AnyClient } from './znodes.js'
 
 export type { WaitQueue }
@@ -27,7 +27,7 @@ export function waitForGrant(
   options: ScopeOptions,
   beforeLeaving?: () => Promise<void>,
 ): Promise<Lease> {
-  return within(internalsOf(zk), `waiting for ${queue.path}`, options, signal =>
+  return withLimits(internalsOf(zk), `waiting for ${queue.path}`, options, signal =>
     contend(zk, queue, data, signal, async contender => {
       if (!(await reachFront(zk, queue, contender, signal))) return undefined
       return new Lease({ zk, ...contender, leave: () => leaveAfter(beforeLeaving, contender) })
@@ -121,7 +121,7 @@ export function tryGrant(
       (await isFirst(zk, queue, contender, signal)) ? new Lease({ zk, ...contender }) : undefined,
     )
   }
-  return within(internals, `trying ${queue.path}`, options, signal =>
+  return withLimits(internals, `trying ${queue.path}`, options, signal =>
     untilDone(internals, signal, () => attempt(signal)),
   )
 }

@@ -65,10 +65,10 @@ export async function lead<R>(
   const queue = { ...queueAt(path, layout === 'LeaderLatch' ? LATCH : LOCK), acl: aclOption('lead', options) }
   const retry = new Retry(internalsOf(zk), signal)
   for (;;) {
-    const end = await term(zk, queue, name, work, { signal, timeout })
+    const end = await leadOnce(zk, queue, name, work, { signal, timeout })
     if ('value' in end) return end.value
     if (isPermanent(end.lost.cause)) throw end.lost.cause
-    // The next term reports an abort.
+    // The next wait reports an abort.
     await retry.after(end.lost).catch(() => undefined)
   }
 }
@@ -98,8 +98,8 @@ function isPermanent(cause: unknown): boolean {
   )
 }
 
-/** One term of leadership, from the wait to the end of the function. */
-async function term<R>(
+/** One leadership, from the wait to the end of the function. */
+async function leadOnce<R>(
   zk: AnyClient,
   queue: WaitQueue,
   name: string,

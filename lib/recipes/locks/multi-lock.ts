@@ -14,7 +14,7 @@ import type { OwnContender } from '../lease/contender.js'
 import { holding, Lease } from '../lease/lease.js'
 import { aclFor } from '../lease/protection.js'
 import { aclOption, checkedPath, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
-import { answered, isUnknown, Retry, unlessAborted, untilEnd, type WaitOptions, within } from '../lease/scope.js'
+import { answered, isUnknown, Retry, unlessAborted, untilEnd, type WaitOptions, withLimits } from '../lease/scope.js'
 import { admits, isFirst, reachFront, type WaitQueue } from '../lease/wait-queue.js'
 import { type AnyClient, inContainers, ownPaths, uuid } from '../lease/znodes.js'
 import { KAZOO_LOCK, LOCK } from './lock.js'
@@ -63,7 +63,7 @@ export class MultiLock {
    */
   acquire(options: WaitOptions = {}): Promise<Lease> {
     const internals = internalsOf(this.#zk)
-    return within(internals, `waiting for ${this.paths.join(', ')}`, options, async signal => {
+    return withLimits(internals, `waiting for ${this.paths.join(', ')}`, options, async signal => {
       for (const retry = new Retry(internals, signal); ; ) {
         const lease = await this.#inSession(signal, session => this.#contend(session, reachFront, signal))
         if (lease !== undefined) return lease
@@ -90,7 +90,7 @@ export class MultiLock {
    */
   tryAcquire(options: WaitOptions = {}): Promise<Lease | undefined> {
     const zk = this.#zk
-    return within(internalsOf(zk), `trying ${this.paths.join(', ')}`, options, signal =>
+    return withLimits(internalsOf(zk), `trying ${this.paths.join(', ')}`, options, signal =>
       this.#inSession(signal, async session => {
         const free = await Promise.all(this.#queues.map(queue => admits(zk, session, queue, signal)))
         return free.every(Boolean) ? this.#contend(session, isFirst, signal) : undefined

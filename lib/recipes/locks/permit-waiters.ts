@@ -18,7 +18,7 @@ import { callsAtOnce } from '../lease/concurrency-limit.js'
 import type { OwnContender } from '../lease/contender.js'
 import { contendersIn, inOrderOfCreation } from '../lease/contender-order.js'
 import { sharedRead } from '../lease/per-path.js'
-import { answered, pause, stateWhere } from '../lease/scope.js'
+import { answered, sleep, stateWhere } from '../lease/scope.js'
 import { reachFront, type WaitQueue } from '../lease/wait-queue.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { LOCK } from './lock.js'
@@ -121,7 +121,7 @@ export class PermitWaiters {
     this.#isChecking = true
     try {
       for (;;) {
-        await pause(this.#internals, STALLED_MS, signal)
+        await sleep(this.#internals, STALLED_MS, signal)
         if (this.#waiters.size === 0) return
         const stat = await answered(this.#internals, signal, () => this.#zk.exists(this.#layout.leases, { signal }))
         if ((stat?.numChildren ?? 0) < this.#layout.total) await this.#passStalled(signal)

@@ -11,7 +11,7 @@ import { isWhole } from '../../platform/option-checks.js'
 import { holding, type Lease } from '../lease/lease.js'
 import { PerPath } from '../lease/per-path.js'
 import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
-import { beforeWaiting, untilDone, type WaitOptions, within } from '../lease/scope.js'
+import { beforeWaiting, untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
 import { contend, contendOnce, type WaitQueue } from '../lease/wait-queue.js'
 import { members$ } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
@@ -74,7 +74,7 @@ export class Semaphore {
    * @example await using lease = await semaphore.acquire({ permits: 2, signal })
    */
   acquire(options: PermitOptions = {}): Promise<Lease> {
-    return this.#within('waiting for', options, async (wanted, signal) => {
+    return this.#withLimits('waiting for', options, async (wanted, signal) => {
       const lease = options.timeout === 0 ? await this.#try(wanted, signal) : undefined
       if (lease !== undefined) return lease
       beforeWaiting(signal)
@@ -102,7 +102,7 @@ export class Semaphore {
    * @example await using lease = await semaphore.tryAcquire(); if (lease === undefined) return
    */
   tryAcquire(options: PermitOptions = {}): Promise<Lease | undefined> {
-    return this.#within('trying', options, (wanted, signal) => this.#try(wanted, signal))
+    return this.#withLimits('trying', options, (wanted, signal) => this.#try(wanted, signal))
   }
 
   /** The holders, oldest first. @example semaphore.holders$.subscribe(holders => console.log(holders.length)) */
@@ -119,13 +119,13 @@ export class Semaphore {
     )
   }
 
-  #within<R>(
+  #withLimits<R>(
     what: string,
     options: PermitOptions,
     work: (wanted: number, signal: AbortSignal) => Promise<R>,
   ): Promise<R> {
     const internals = internalsOf(this.#zk)
-    return within(
+    return withLimits(
       internals,
       `${what} ${this.path}`,
       options,

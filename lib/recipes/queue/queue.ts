@@ -13,7 +13,7 @@ import { isWhole } from '../../platform/option-checks.js'
 import { LeaderTime } from '../lease/leader-time.js'
 import { PerPath } from '../lease/per-path.js'
 import { aclOption, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
-import { answered, type WaitOptions, within } from '../lease/scope.js'
+import { answered, type WaitOptions, withLimits } from '../lease/scope.js'
 import { type DeadLetter, discard, idOf, putBack, readLetters } from './dead-letters.js'
 import { QueueFolders } from './queue-folders.js'
 import { checkDelay, type QueueContext, type QueueItem } from './queue-item.js'
@@ -121,7 +121,7 @@ export class Queue<T> {
       throw badArguments(`put: priority must be a whole number from 0 to ${PRIORITY_MAX}`)
     checkDelay('put', delay)
     if (values.length === 0) return
-    await this.#within('putting into', limits, signal => this.#writer.put({ values, priority, delay }, signal))
+    await this.#withLimits('putting into', limits, signal => this.#writer.put({ values, priority, delay }, signal))
   }
 
   /**
@@ -132,7 +132,7 @@ export class Queue<T> {
    */
   take(options: WaitOptions = {}): Promise<QueueItem<T>> {
     const { zk } = this.#context
-    return this.#within('taking from', options, signal =>
+    return this.#withLimits('taking from', options, signal =>
       takers.use(
         { zk, owner: zk, path: this.#takerKey },
         () => this.#taker,
@@ -158,7 +158,7 @@ export class Queue<T> {
   /** How many items there are, dead letters included. @example if ((await queue.size()) > 1000) … */
   size(options: WaitOptions = {}): Promise<number> {
     const { zk, layout } = this.#context
-    return this.#within('counting', options, async signal => {
+    return this.#withLimits('counting', options, async signal => {
       const stat = await answered(internalsOf(zk), signal, () => zk.exists(layout.entries, { signal }))
       return stat?.numChildren ?? 0
     })
@@ -182,7 +182,7 @@ export class Queue<T> {
 
   /** The dead letters. @example for (const { id, reason } of await queue.dead()) console.log(id, reason) */
   dead(options: WaitOptions = {}): Promise<DeadLetter<T>[]> {
-    return this.#within('reading the dead letters of', options, signal => readLetters<T>(this.#context, signal))
+    return this.#withLimits('reading the dead letters of', options, signal => readLetters<T>(this.#context, signal))
   }
 
   /**
@@ -192,18 +192,20 @@ export class Queue<T> {
    * @example for (const letter of await queue.dead()) await queue.putBack(letter)
    */
   putBack(letter: Pick<DeadLetter<T>, 'id'>, options: WaitOptions = {}): Promise<void> {
-    return this.#within('putting a dead letter back into', options, signal =>
+    return this.#withLimits('putting a dead letter back into', options, signal =>
       putBack(this.#context, idOf(letter), signal),
     )
   }
 
   /** Deletes a dead letter. Rejects with NO_NODE if there is no such letter. @example await queue.discard(letter) */
   discard(letter: Pick<DeadLetter<T>, 'id'>, options: WaitOptions = {}): Promise<void> {
-    return this.#within('deleting a dead letter of', options, signal => discard(this.#context, idOf(letter), signal))
+    return this.#withLimits('deleting a dead letter of', options, signal =>
+      discard(this.#context, idOf(letter), signal),
+    )
   }
 
-  #within<R>(what: string, options: WaitOptions, work: (signal: AbortSignal) => Promise<R>): Promise<R> {
+  #withLimits<R>(what: string, options: WaitOptions, work: (signal: AbortSignal) => Promise<R>): Promise<R> {
     const { zk, layout } = this.#context
-    return within(internalsOf(zk), `${what} ${layout.root}`, options, work)
+    return withLimits(internalsOf(zk), `${what} ${layout.root}`, options, work)
   }
 }

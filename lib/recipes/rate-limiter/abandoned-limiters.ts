@@ -11,7 +11,7 @@ import { text } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { EMPTY_LIMITER_MS } from '../../model/timing.js'
 import { joinPath, parentOf } from '../../model/tree/path.js'
-import { pause } from '../lease/scope.js'
+import { sleep } from '../lease/scope.js'
 import { foldersOf, intervalMsOf, sweep } from './key-sweeper.js'
 import { TOKENS } from './token-record.js'
 import { type TokenStore, WRITERS } from './token-store.js'
@@ -35,7 +35,7 @@ export async function sweepAbandoned(store: TokenStore, ownsParent: boolean): Pr
   clients.set(internals, { parents: parents.add(id), refused })
   const { session } = internals
   for (let ms = FIRST_MS, hasLimiters = true; hasLimiters; ms = INTERVAL_MS) {
-    await pause(internals, ms)
+    await sleep(internals, ms)
     if (session === undefined || session !== internals.session) break
     hasLimiters = await attempt(store, parent, () => search(store, parent, ownsParent))
   }

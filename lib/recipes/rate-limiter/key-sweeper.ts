@@ -8,7 +8,7 @@ import { text } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
-import { pause, untilDone } from '../lease/scope.js'
+import { sleep, untilDone } from '../lease/scope.js'
 import { ANSWER_MS } from './portion-plan.js'
 import { countAt } from './token-record.js'
 import type { TokenStore } from './token-store.js'
@@ -63,7 +63,7 @@ export class KeySweeper {
       }
       this.#sleep = new AbortController()
       // The tokens of the first key count a little longer than a window.
-      await pause(internals, this.#intervalMs + 2 * ANSWER_MS, this.#sleep.signal)
+      await sleep(internals, this.#intervalMs + 2 * ANSWER_MS, this.#sleep.signal)
     }
     this.#isRunning = false
   }

@@ -8,7 +8,7 @@
  */
 import { hasCode } from '../../model/errors.js'
 import { onAbort } from '../../platform/waits.js'
-import { isUnknown, pause } from '../lease/scope.js'
+import { isUnknown, sleep } from '../lease/scope.js'
 import { FIRST_WRITE_MS } from './answer-times.js'
 import type { KeySweeper } from './key-sweeper.js'
 import { ANSWER_MS, answerMsOf, covers, planOf } from './portion-plan.js'
@@ -145,7 +145,7 @@ export class KeyTokens {
       this.#isIdle = portion === undefined
       const ms = portion === undefined ? portionMsOf(this.#rate) : Math.max(0, portion.usableUntil - this.#now())
       this.#sleep = { until: this.#now() + ms, wake: new AbortController() }
-      await pause(this.#store.internals, ms, this.#sleep.wake.signal)
+      await sleep(this.#store.internals, ms, this.#sleep.wake.signal)
       if (portion === undefined || portion !== this.#portion) continue
       portion.usableUntil = Number.NEGATIVE_INFINITY
       if (portion.left === 0) this.#portion = undefined
@@ -167,7 +167,7 @@ export class KeyTokens {
       do {
         const waitMs = await this.#store.retrying(() => this.#attempt())
         this.answeredAt = times.now()
-        if (waitMs > 0) await pause(internals, waitMs)
+        if (waitMs > 0) await sleep(internals, waitMs)
       } while (this.#hasWork())
     } catch (error) {
       this.#portion = undefined
@@ -178,9 +178,9 @@ export class KeyTokens {
     this.#lateMs = 0
     this.#serving = undefined
     this.#isIdle = false
-    const [portion, sleep] = [this.#portion, this.#sleep]
-    if (portion !== undefined && sleep !== undefined && portion.left > 0 && portion.usableUntil < sleep.until)
-      sleep.wake.abort('a portion ends earlier')
+    const [portion, sleeping] = [this.#portion, this.#sleep]
+    if (portion !== undefined && sleeping !== undefined && portion.left > 0 && portion.usableUntil < sleeping.until)
+      sleeping.wake.abort('a portion ends earlier')
   }
 
   #hasWork(): boolean {

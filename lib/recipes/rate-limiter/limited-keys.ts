@@ -7,7 +7,7 @@ import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { RateLimit } from '../../model/rate-limit.js'
 import type { Acl } from '../../model/tree/acl.js'
 import type { ClientClock } from '../../platform/clock.js'
-import { inDoubt, untilDone, type WaitOptions, within } from '../lease/scope.js'
+import { inDoubt, untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { sweepAbandoned } from './abandoned-limiters.js'
 import { KeySweeper } from './key-sweeper.js'
@@ -84,7 +84,7 @@ export class LimitedKeys {
 
   async reset(key: string, options: WaitOptions = {}): Promise<void> {
     const store = this.#store
-    await within(this.internals, `resetting a key of ${store.path}`, options, signal =>
+    await withLimits(this.internals, `resetting a key of ${store.path}`, options, signal =>
       untilDone(this.internals, signal, () => store.delete(store.pathOf(key), signal)),
     )
     this.#keys.get(key)?.clear()
@@ -109,7 +109,7 @@ export class LimitedKeys {
         )
       },
     }
-    return within({ clock: timers } as ClientInternals, what, { signal, timeout }, ended => {
+    return withLimits({ clock: timers } as ClientInternals, what, { signal, timeout }, ended => {
       const { silentMs } = times
       if (silentMs > Math.max(timeout, this.#timeout) - 0.5)
         throw new ZooKeeperError('OPERATION_TIMEOUT', `${what}: no answer for ${Math.round(silentMs)} ms`)

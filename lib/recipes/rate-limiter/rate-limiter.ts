@@ -17,7 +17,7 @@ import {
 } from '../../platform/option-checks.js'
 import { ConcurrencyLimit } from '../lease/concurrency-limit.js'
 import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
-import { beforeWaiting, checkWait, pause, type WaitOptions, within } from '../lease/scope.js'
+import { beforeWaiting, checkWait, sleep, type WaitOptions, withLimits } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import type { RateLimitDecision } from './key-tokens.js'
 import { LimitedKeys, RETRY_MS } from './limited-keys.js'
@@ -123,7 +123,7 @@ export class RateLimiter {
       for (;;) {
         const decision = await take(signal)
         if (decision.allowed) return decision
-        await pause(internals, Math.min(RETRY_MS, decision.retryAfterMs), signal)
+        await sleep(internals, Math.min(RETRY_MS, decision.retryAfterMs), signal)
         await internals.nextSession({ signal })
       }
     }
@@ -139,7 +139,7 @@ export class RateLimiter {
         if (queue.calls === 0 && this.#acquiring.get(key) === queue) this.#acquiring.delete(key)
       }
     }
-    return within(internals, `waiting for a token of ${this.path}`, options, wait, ['cost'])
+    return withLimits(internals, `waiting for a token of ${this.path}`, options, wait, ['cost'])
   }
 
   /**

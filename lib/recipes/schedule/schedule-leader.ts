@@ -13,7 +13,7 @@ import { joinPath } from '../../model/tree/path.js'
 import { LeaderTime } from '../lease/leader-time.js'
 import type { Lease } from '../lease/lease.js'
 import { aclFor } from '../lease/protection.js'
-import { answered, pause } from '../lease/scope.js'
+import { answered, sleep } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import type { CronTimes } from './cron-times.js'
 import { interrupted, nextStep, type RunLimits, readState, type SavedRun, type SavedState } from './schedule-state.js'
@@ -78,7 +78,7 @@ export class ScheduleLeader {
         if ('run' in step)
           state = await this.#run(lease, job, state, { ...step.run, began: now, by: this.#context.name })
         else if ('settle' in step) state = await this.#save(lease, step.settle)
-        else await pause(this.#internals, Math.min(RECHECK_MS, awaited - now), signal)
+        else await sleep(this.#internals, Math.min(RECHECK_MS, awaited - now), signal)
       }
     } catch (error) {
       if (!signal.aborted) throw error

@@ -6,7 +6,7 @@ import { badArguments } from '../../client/values/client-options.js'
 import { type Codec, encodeValue } from '../../client/values/codec.js'
 import { isWhole } from '../../platform/option-checks.js'
 import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
-import { type WaitOptions, within } from '../lease/scope.js'
+import { type WaitOptions, withLimits } from '../lease/scope.js'
 import { TopicLayout } from './topic-layout.js'
 import { positionOf, TopicReader, type TopicRecord } from './topic-reader.js'
 import { TopicWriter } from './topic-writer.js'
@@ -74,7 +74,7 @@ export class Topic<T> {
    * @example await topic.publish({ id: 17 }, { timeout: 5_000 })
    */
   publish(value: T, options: WaitOptions = {}): Promise<void> {
-    return within(internalsOf(this.#zk), `publishing to ${this.path}`, options, signal =>
+    return withLimits(internalsOf(this.#zk), `publishing to ${this.path}`, options, signal =>
       this.#writer.publish(encodeValue(this.#codec, value, this.path) ?? undefined, signal),
     )
   }

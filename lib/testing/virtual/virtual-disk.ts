@@ -8,9 +8,11 @@
  *
  * Tests of the core alone use test/simulation/world/disk/simulated-disk.ts.
  */
+
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
+import { storedVoterSets } from '../../model/messages/log-summary.js'
 import type { Proposal } from '../../model/messages/txn.js'
 import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
@@ -78,7 +80,7 @@ export class VirtualDisk {
 
   /** Nothing acknowledged is missing, and the voter has synced with a leader or took part in the bootstrap (Z29). */
   get whole(): boolean {
-    return this.#damage === undefined && (this.epochs.current > 0 || this.epochs.electorates !== undefined)
+    return this.#damage === undefined && (this.epochs.current > 0 || storedVoterSets(this.epochs) !== undefined)
   }
 
   /** Damages the data. The next `open` finds it. Do not call it while a process runs. */

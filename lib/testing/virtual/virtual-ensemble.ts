@@ -33,7 +33,7 @@ export interface VirtualEnsembleOptions {
   /** Draws the delay of one direction, in place of `networkMs`. */
   readonly delayMs?: (random: SeededRandom) => number
   /** @default 0 */
-  readonly splitChance?: number
+  readonly splitProbability?: number
   readonly pace?: (peer: PeerId, random: SeededRandom) => Pace
   /** Options of every peer. */
   readonly peer?: Partial<PeerOptions> & LogRetention
@@ -64,14 +64,14 @@ export class VirtualEnsemble {
 
   constructor(options: VirtualEnsembleOptions) {
     this.#options = options
-    const { timeline, seed, voters, observers = 0, networkMs, splitChance = 0 } = options
+    const { timeline, seed, voters, observers = 0, networkMs, splitProbability = 0 } = options
     this.timeline = timeline
     const random = new SeededRandom(seed, 'network')
     this.network = new VirtualNetwork({
       timeline,
       random,
       delayMs: () => this.slowness * (options.delayMs?.(random) ?? draw(random, networkMs)),
-      splitChance,
+      splitProbability,
       arrived: (from, to, bytes) => this.#arrived(from, to, bytes),
     })
     const ids = Array.from({ length: voters + observers }, (_, index) => (index + 1) as PeerId)

@@ -25,7 +25,7 @@ export interface NetworkOptions {
   /** The delay in one direction, drawn once for each write. */
   readonly delayMs: () => number
   /** The probability that bytes sent together arrive in parts. */
-  readonly splitChance: number
+  readonly splitProbability: number
   /** Adds received bytes to the trace. */
   readonly arrived: (from: PeerId, to: PeerId, bytes: Uint8Array) => void
 }
@@ -50,7 +50,7 @@ export class VirtualNetwork {
 
   constructor(options: NetworkOptions) {
     this.#options = options
-    const { timeline, random, delayMs, splitChance } = options
+    const { timeline, random, delayMs, splitProbability } = options
     const endedDirections = new WeakMap<Wire, { readonly from: PeerId; readonly to: PeerId }>()
     const directionOf = (wire: Wire) => this.#wires.get(wire) ?? endedDirections.get(wire)
     const throttle = (wire: Wire): Throttle | undefined => {
@@ -63,7 +63,7 @@ export class VirtualNetwork {
       delayMs,
       cut: (wire, bytes) => {
         const most = Math.min(bytes, throttle(wire)?.bytes ?? bytes)
-        return most > 1 && random.chance(splitChance) ? 1 + random.below(most - 1) : most
+        return most > 1 && random.chance(splitProbability) ? 1 + random.below(most - 1) : most
       },
       restMs: wire => throttle(wire)?.everyMs ?? delayMs(),
       blocked: wire => {

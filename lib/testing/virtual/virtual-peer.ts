@@ -26,7 +26,7 @@ import type { HealthCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Random } from '../../model/random.js'
 import type { Logger } from '../../platform/logger.js'
-import type { PoolProbe } from '../../platform/pool-probe.js'
+import type { PoolSampler } from '../../platform/pool-sampler.js'
 import type { Timeline } from './timeline.js'
 import type { VirtualDisk } from './virtual-disk.js'
 import type { VirtualNetwork } from './virtual-network.js'
@@ -55,7 +55,7 @@ export interface PeerObserver {
 }
 
 /** Operations do not use the thread pool, so there is no queueing delay. */
-const noPool: PoolProbe = { ask: done => done(), loopBusyMs: () => 0, threads: 1 }
+const noPool: PoolSampler = { ask: done => done(), loopBusyMs: () => 0, threads: 1 }
 const noDns = () => Promise.reject(new ZooKeeperError('TRANSPORT_FAILED', 'a virtual network has no DNS'))
 
 export class VirtualPeer {
@@ -143,7 +143,7 @@ export class VirtualPeer {
 
   async #open(resolved: ResolvedPeerOptions, process: VirtualProcess): Promise<LocalPeer> {
     const { protocol, observer } = this.#dependencies
-    const host = await openHost({ ...resolved, poolProbe: noPool }, resolved.storage!, (initial, now) => {
+    const host = await openHost({ ...resolved, poolSampler: noPool }, resolved.storage!, (initial, now) => {
       const core = new PeerCore({ ...initial, options: { ...initial.options, ...protocol } }, now)
       observer?.started?.(this.id, initial)
       return boundToProcess(core, this.id, process, observer)
@@ -258,7 +258,7 @@ function boundToProcess(core: PeerCore, peer: PeerId, process: VirtualProcess, o
     heldUntil: (session, now) => core.heldUntil(session, now),
     lookUp: (client, request, now) => core.lookUp(client, request, now),
     watched: () => core.watched(),
-    inStep: () => core.inStep(),
+    caughtUpMembers: () => core.caughtUpMembers(),
     get marks() {
       return core.marks
     },

@@ -7,9 +7,9 @@
 
 import type { SyncRequest } from '../../model/messages/request.js'
 import type { ClientClock } from '../../platform/clock.js'
-import type { OpenedSession } from './admission.js'
 import { sendDirect, withQuorumSync } from './dialects/dialect.js'
 import { Level } from './dialects/server-capabilities.js'
+import type { OpenedSession } from './establish-session.js'
 import type { SessionLease } from './session-lease.js'
 import type { Answered } from './wire-connection.js'
 

@@ -7,8 +7,8 @@
  * finds a txn of the session that it did not submit, and drops the former connection (S6).
  */
 import type { ClientRequest } from '../../model/messages/request.js'
-import type { OpenedSession } from './admission.js'
 import { sendDirect } from './dialects/dialect.js'
+import type { OpenedSession } from './establish-session.js'
 import { identifyServer } from './handshake.js'
 import type { SessionLease } from './session-lease.js'
 

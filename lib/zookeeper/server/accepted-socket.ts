@@ -10,14 +10,14 @@ import type { ProvedByConnection } from '../../platform/auth/auth-scheme.js'
 import { ClientConnection } from './client-connection.js'
 import type { ConnectionDependencies, Origin } from './connection-dependencies.js'
 import { TLS_HANDSHAKE } from './incoming-frames.js'
-import type { Admission, Sessionless } from './limits/admission.js'
+import type { ConnectionLimiter, Sessionless } from './limits/connection-limiter.js'
 import type { ListenerKind } from './listeners.js'
 import { remoteOf } from './listening.js'
 import type { TlsHandshakes } from './tls/tls-handshakes.js'
 
 export interface SocketDependencies extends ConnectionDependencies {
   readonly handshakes: TlsHandshakes | undefined
-  readonly admission: Pick<Admission, 'promote'>
+  readonly limiter: Pick<ConnectionLimiter, 'promote'>
 }
 
 const NOT_TLS = 'a client sent plaintext to a TLS port: its connection is closed'
@@ -67,7 +67,7 @@ export class AcceptedSocket implements Origin, Sessionless {
   }
 
   connectRequested(): void {
-    this.#deps.admission.promote(this)
+    this.#deps.limiter.promote(this)
   }
 
   abort(): void {

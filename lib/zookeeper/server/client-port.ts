@@ -14,8 +14,8 @@ import type { ClientClock } from '../../platform/clock.js'
 import { answerWord } from '../words/four-letter-words.js'
 import type { ServerView } from '../words/server-view.js'
 import { AcceptedSocket, endOnError, type SocketDependencies } from './accepted-socket.js'
-import { Admission } from './limits/admission.js'
 import { type ClientPortLimits, WARNING_INTERVAL_MS } from './limits/client-port-limits.js'
+import { ConnectionLimiter } from './limits/connection-limiter.js'
 import { RequestThrottle } from './limits/request-throttle.js'
 import { SharedLimits } from './limits/shared-limits.js'
 import { ConnectionTokens } from './limits/token-bucket.js'
@@ -71,7 +71,7 @@ export class ClientPort {
   readonly #trace = { mask: TRACE_MASK }
   readonly #sockets = new Set<AcceptedSocket>()
   readonly #warnings = new RateLimit<string>(WARNING_INTERVAL_MS)
-  readonly #admission: Admission
+  readonly #limiter: ConnectionLimiter
   #cancelSweep: (() => void) | undefined
   #closing: Promise<void> | undefined
 
@@ -81,7 +81,7 @@ export class ClientPort {
     this.#shared = new SharedLimits(options)
     this.#throttle = new RequestThrottle(options, clock)
     this.#tokens = new ConnectionTokens(options, () => clock.now(), deps.random)
-    this.#admission = new Admission(options, () => clock.now(), deps.warn, deps.refused)
+    this.#limiter = new ConnectionLimiter(options, () => clock.now(), deps.warn, deps.refused)
     this.#listeners = new Listeners(deps, (socket, kind) => this.accept(socket, kind))
     const handshakes = options.tls && new TlsHandshakes(options.tls, clock, this.#warnLimited)
     this.#socketDeps = this.#socketDependencies(handshakes)
@@ -137,13 +137,13 @@ export class ClientPort {
     const now = this.#deps.clock.now()
     this.#cancelSweep ??= this.#deps.clock.schedule(SWEEP_MS, this.#sweep)
     endOnError(socket)
-    if (this.#closing !== undefined || address === '' || !this.#admission.admits(address, now))
+    if (this.#closing !== undefined || address === '' || !this.#limiter.admits(address, now))
       return void socket.destroy()
     const accepted = new AcceptedSocket(socket, address, now, this.#socketDeps)
     this.#sockets.add(accepted)
-    this.#admission.enter(accepted, address, now)
+    this.#limiter.enter(accepted, address, now)
     socket.on('close', () => {
-      if (this.#sockets.delete(accepted)) this.#admission.leave(accepted, accepted.address)
+      if (this.#sockets.delete(accepted)) this.#limiter.leave(accepted, accepted.address)
     })
     accepted.begin(kind)
   }
@@ -164,9 +164,9 @@ export class ClientPort {
       serves: () => this.#deps.mode() !== undefined,
       readOnly: () => this.#deps.mode() === 'read-only',
       word: received => this.#word(received),
-      refused: (limit, { address }) => this.#admission.refuse(limit, address),
+      refused: (limit, { address }) => this.#limiter.refuse(limit, address),
       warn: this.#warnLimited,
-      admission: this.#admission,
+      limiter: this.#limiter,
     }
   }
 
@@ -179,7 +179,7 @@ export class ClientPort {
     this.#cancelSweep = undefined
     const now = this.#deps.clock.now()
     for (const accepted of this.#sockets) accepted.sweep(now)
-    if (this.#admission.sweep(now)) this.#cancelSweep = this.#deps.clock.schedule(SWEEP_MS, this.#sweep)
+    if (this.#limiter.sweep(now)) this.#cancelSweep = this.#deps.clock.schedule(SWEEP_MS, this.#sweep)
   }
 
   /** A four-letter word that throws gets an empty response, as in ZooKeeper. */
@@ -202,10 +202,10 @@ export class ClientPort {
     return {
       traffic: this.#traffic,
       trace: this.#trace,
-      refused: this.#admission.refused,
+      refused: this.#limiter.refused,
       address: this.address,
       secureAddress: this.secureAddress,
-      dropChance: this.#tokens.dropChance,
+      dropProbability: this.#tokens.dropProbability,
       report: () => this.#deps.report(),
       lists,
       forgetProposalSizes,

@@ -23,7 +23,7 @@ export async function monitored(view: ServerView, report: ServerFacts): Promise<
     connection_rejected: view.refused,
     throttled_ops: view.traffic.throttledOps,
     stale_requests_dropped: view.traffic.dropped,
-    connection_drop_probability: new Fraction(view.dropChance),
+    connection_drop_probability: new Fraction(view.dropProbability),
     last_client_response_size: sizes.last,
     max_client_response_size: sizes.max,
     min_client_response_size: sizes.min,

@@ -19,7 +19,7 @@ export interface ServerView {
   /** Connections that a limit refused. */
   readonly refused: number
   /** The probability that the throttle drops a new session although it has tokens. */
-  readonly dropChance: number
+  readonly dropProbability: number
   /** The addresses of the plain and the TLS client port. */
   readonly address: ListeningAddress | undefined
   readonly secureAddress: ListeningAddress | undefined

@@ -43,6 +43,6 @@ describe('comments', () => {
 
   it("use the field's terms", () => {
     expect(comments.flatMap(({ text, at }) => adviceFor(text).map(advice => `${at}: ${advice}`))).to.deep.equal([])
-    expect(adviceFor('// The `founders` have a write under way.')).to.deep.equal(['under way → in flight'])
+    expect(adviceFor('// The `initialVoters` have a write under way.')).to.deep.equal(['under way → in flight'])
   })
 })

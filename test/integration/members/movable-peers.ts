@@ -32,7 +32,7 @@ export class World {
     const random = new SeededRandom(seed, 'world')
     this.random = random
     const delayMs = () => random.between(0, 2 * networkMs)
-    this.network = new VirtualNetwork({ timeline: this.time, random, delayMs, splitChance: 0.1, arrived() {} })
+    this.network = new VirtualNetwork({ timeline: this.time, random, delayMs, splitProbability: 0.1, arrived() {} })
   }
 
   /** Members 1 to 3 at the addresses after `base`. Resolves when they serve. */
@@ -131,7 +131,7 @@ export class Machine {
       ...ports,
       ...more,
     })
-    this.options = { ...given, seeds, poolProbe: { ask: done => done(), loopBusyMs: () => 0, threads: 1 } }
+    this.options = { ...given, seeds, poolSampler: { ask: done => done(), loopBusyMs: () => 0, threads: 1 } }
     this.host = await this.#world.of(openHost(this.options, storage, (initial, now) => new PeerCore(initial, now)))
     this.peer = new OpenedPeer(new LocalPeer(this.host, this.options), this.options)
     return this

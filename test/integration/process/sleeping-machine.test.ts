@@ -46,7 +46,7 @@ describe('a machine that sleeps', () => {
 
   beforeEach(async () => {
     time = new VirtualTime()
-    const options = { voters: 3, observers: 0, networkMs: 1, diskMs: 1, splitChance: 0, peer: { tickMs: 200 } }
+    const options = { voters: 3, observers: 0, networkMs: 1, diskMs: 1, splitProbability: 0, peer: { tickMs: 200 } }
     ensemble = new VirtualEnsemble({ timeline: time, seed: 1, ...options, pace: () => ({ sleeps: true }) })
     const opening = [...ensemble.peers.values()].map(peer => peer.start())
     await of(Promise.all(opening))
@@ -116,7 +116,7 @@ describe('a machine that sleeps', () => {
       observers: 0,
       networkMs: 1,
       diskMs: 1,
-      splitChance: 0,
+      splitProbability: 0,
       pace: () => ({ sleeps: true }),
     })
     const [peer] = [...alone.peers.values()]

@@ -30,7 +30,7 @@ describe('a lease whose holder has stalled', () => {
 
   beforeEach(async () => {
     time = new VirtualTime()
-    const options = { voters: 3, observers: 0, networkMs: 1, diskMs: 1, splitChance: 0 }
+    const options = { voters: 3, observers: 0, networkMs: 1, diskMs: 1, splitProbability: 0 }
     ensemble = new VirtualEnsemble({ timeline: time, seed: 1, ...options, pace: () => ({ sleeps: true }) })
     await of(Promise.all([...ensemble.peers.values()].map(peer => peer.start())))
     await time.run(time.now() + 60_000, () => ensemble.running.every(({ opened }) => opened!.status.serving))

@@ -59,7 +59,7 @@ for (const [what, sleeps] of [
       time = new VirtualTime()
       warnings = []
       const logger = { ...silentLogger, warn: (message: string) => void warnings.push(message) }
-      const options = { voters: 3, observers: 0, networkMs: 1, diskMs: 1, splitChance: 0, peer: { tickMs: 200 } }
+      const options = { voters: 3, observers: 0, networkMs: 1, diskMs: 1, splitProbability: 0, peer: { tickMs: 200 } }
       ensemble = new VirtualEnsemble({
         timeline: time,
         seed: 1,

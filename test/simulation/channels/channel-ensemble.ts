@@ -47,7 +47,7 @@ export class ChannelEnsemble extends Ensemble {
       process: home.process!,
       random: this.#random,
       wayMs: 0.2,
-      splitChance: 0.1,
+      splitProbability: 0.1,
       isCut: (_, peer) => !ensemble.network.joins(home.id, peer),
     })
     return machine.connect(servers, options)
@@ -62,7 +62,7 @@ export class ChannelEnsemble extends Ensemble {
       process: new VirtualProcess(ensemble.timeline, {}),
       random: this.#random,
       wayMs: 0.2,
-      splitChance: 0.1,
+      splitProbability: 0.1,
       isCut: (_, peer) => cut.has(peer),
     })
   }

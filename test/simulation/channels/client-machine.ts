@@ -25,7 +25,7 @@ export interface MachineOptions {
   /** Mean delay, one way. */
   readonly wayMs: number
   /** The probability that bytes sent together arrive in parts. */
-  readonly splitChance: number
+  readonly splitProbability: number
   readonly isCut: (way: Way, peer: PeerId) => boolean
 }
 
@@ -110,11 +110,11 @@ export class ClientMachine {
   }
 
   #route(way: Way, peer: VirtualPeer): Route {
-    const { name, ensemble, random, splitChance, isCut } = this.#options
+    const { name, ensemble, random, splitProbability, isCut } = this.#options
     return {
       timeline: ensemble.timeline,
       delayMs: () => this.#delayMs(),
-      cut: bytes => (bytes > 1 && random.chance(splitChance) ? 1 + random.below(bytes - 1) : bytes),
+      cut: bytes => (bytes > 1 && random.chance(splitProbability) ? 1 + random.below(bytes - 1) : bytes),
       isBlocked: () => isCut(way, peer.id),
       isDead: () => way === 'from' && peer.isSilent,
       arrived: what => ensemble.note(`${name} ${way} ${peer.id}: ${what}`),

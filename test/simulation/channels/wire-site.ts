@@ -39,7 +39,7 @@ export class WireSite implements Site {
       process: this.process,
       random,
       wayMs: random.pick([networkMs, 3]),
-      splitChance: random.pick([0, 0.05, 0.3]),
+      splitProbability: random.pick([0, 0.05, 0.3]),
       isCut: (way, peer) => [...this.cuts].some(cuts => cuts(way, peer)),
     })
     const each = [...ensemble.peers.keys()].map(id => `zk${id}`).join()

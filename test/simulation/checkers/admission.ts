@@ -2,9 +2,11 @@
  * Z29 while members change: a peer with an empty disk may be a voter in a list that this leader has never seen.
  * So an established leader gives it history only when a quorum has answered a ping that was sent after the peer came.
  */
+
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
 import type { LinkId, PeerId } from '../../../lib/model/ids.js'
+import { storedVoterSets } from '../../../lib/model/messages/log-summary.js'
 import { isQuorumOf } from '../faults/quorum.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { WorldObserver } from '../world/world.js'
@@ -57,7 +59,7 @@ export class AdmissionChecker implements WorldObserver {
   /** An initial voter has accepted no epoch either, but its disk has the bootstrap marker. */
   #isNew(id: PeerId, { acceptedEpoch }: { readonly acceptedEpoch: number }): boolean {
     const { disk } = this.#ledger.world.peer(id)
-    return acceptedEpoch === 0 && disk.epochs.electorates === undefined && disk.wiped !== undefined
+    return acceptedEpoch === 0 && storedVoterSets(disk.epochs) === undefined && disk.wiped !== undefined
   }
 
   performed({ id }: SimulatedPeer, effect: Effect): void {

@@ -9,9 +9,9 @@ import { StatChecker } from './calls/stats.js'
 import { CommitPointChecker } from './commit-point.js'
 import { DamageChecker } from './damage.js'
 import { DeposedChecker } from './deposed.js'
+import { EmptyDiskChecker } from './empty-disks.js'
 import { EpochChecker } from './epochs.js'
 import { FailStopChecker } from './fail-stop.js'
-import { FreshDiskChecker } from './fresh-disks.js'
 import { LeaseChecker } from './leases.js'
 import { Ledger } from './ledger.js'
 import { LinkChecker } from './links.js'
@@ -43,7 +43,7 @@ export function makeCheckers(world: World): { readonly all: readonly Check[]; re
     new RecoveryChecker(ledger),
     new CommitPointChecker(ledger),
     new FailStopChecker(ledger),
-    new FreshDiskChecker(ledger),
+    new EmptyDiskChecker(ledger),
     new BroadcastChecker(ledger),
     new LinkChecker(ledger),
     new StateChecker(ledger),

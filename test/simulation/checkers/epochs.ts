@@ -79,7 +79,7 @@ export class EpochChecker implements WorldObserver, LedgerListener {
     const { former, status } = this.#ledger.record(peer.id)
     // A peer is ineligible if its state has diverged (Z31) or its log was too slow to lead. Both statuses count,
     // because an election may begin and end within one step.
-    if (former.diverged || status.diverged || former.standsAside || status.standsAside) this.#ineligible.add(peer.id)
+    if (former.diverged || status.diverged || former.isIneligible || status.isIneligible) this.#ineligible.add(peer.id)
     else if (former.role !== 'looking' && status.role !== 'looking') this.#ineligible.delete(peer.id)
     if (input.kind === 'linked') this.#links.set(input.link, input.peer)
     if (input.kind === 'message' && input.message.kind === 'leaderInfo')

@@ -5,6 +5,7 @@
  * - So each entry keeps a holder in every quorum, and damage that must be detected can be.
  */
 
+import { storedVoterSets } from '../../../lib/model/messages/log-summary.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Ledger } from '../checkers/ledger.js'
 import type { Scenario } from '../scenario.js'
@@ -175,6 +176,6 @@ export class DiskFaults {
 export function isWhole(world: World, { id, disk }: SimulatedPeer): boolean {
   return (
     !disk.damaged &&
-    (disk.epochs.current > 0 || disk.epochs.electorates !== undefined || !world.voterIds().includes(id))
+    (disk.epochs.current > 0 || storedVoterSets(disk.epochs) !== undefined || !world.voterIds().includes(id))
   )
 }

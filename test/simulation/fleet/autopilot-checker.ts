@@ -42,7 +42,7 @@ export class AutopilotChecker {
       if (!ensemble.network.joins(addressNumber, leader.addressNumber)) continue
       const since = earlier.get(peer) ?? now
       this.#wellSince.set(peer, since)
-      if (now - since >= LATELY_MS && !host.departure?.isLeaving) this.#fleet.goodbyes.delete(peer)
+      if (now - since >= LATELY_MS && !host.departure?.isLeaving) this.#fleet.notices.delete(peer)
       if (now - since >= LATELY_MS) this.#steadyAt.set(peer, now)
     }
   }
@@ -54,7 +54,7 @@ export class AutopilotChecker {
   #verify(before: DynamicConfig, next: DynamicConfig): void {
     const { verdict, time } = this.#fleet
     const ago = (times: Map<PeerId, number>, id: PeerId) => time.now() - (times.get(id) ?? NEVER)
-    const hasAskedToLeave = (id: PeerId) => this.#fleet.goodbyes.has(id)
+    const hasAskedToLeave = (id: PeerId) => this.#fleet.notices.has(id)
     const staying = before.members.filter(({ id, leaving }) => !leaving && !hasAskedToLeave(id)).map(({ id }) => id)
     for (const id of staying) {
       if (next.members.some(member => member.id === id) || ago(this.#steadyAt, id) > REPLACE_AFTER_MS - TICK_MS)

@@ -1,7 +1,7 @@
 /** Mutants of a fleet, each with the row that it breaks and a seed that kills it. */
 import { Client } from '../../../lib/client/client.js'
 import { Alarm } from '../../../lib/host/alarm.js'
-import { MembershipSearch } from '../../../lib/host/join/find-membership.js'
+import { MemberConfigSearch } from '../../../lib/host/join/member-config-search.js'
 import { type HealthSample, type MemberHealth, MemberHealthTracker } from '../../../lib/host/members/member-health.js'
 import { EnsembleHealth } from '../../../lib/host/members/voter-safety.js'
 import { LocalPeer } from '../../../lib/host/running-peer.js'
@@ -16,7 +16,7 @@ export interface FleetMutant {
   readonly apply: () => () => void
 }
 
-function distortSightings(distort: (seen: Map<PeerId, MemberHealth>, look: HealthSample) => void): () => void {
+function distortHealth(distort: (seen: Map<PeerId, MemberHealth>, look: HealthSample) => void): () => void {
   return replaceMethod(MemberHealthTracker.prototype, 'take', take => {
     return function (this: MemberHealthTracker, look) {
       const seen = new Map(take.call(this, look))
@@ -32,13 +32,13 @@ export const fleetMutants: readonly FleetMutant[] = [
     row: 'P1',
     seed: 1,
     apply: () =>
-      replaceMethod(MembershipSearch.prototype, 'run', run => {
-        return async function (this: MembershipSearch) {
+      replaceMethod(MemberConfigSearch.prototype, 'run', run => {
+        return async function (this: MemberConfigSearch) {
           const found = await run.call(this)
-          const own = found.seat.list.members.find(({ id, standby }) => id === found.seat.id && standby)
+          const own = found.memberConfig.list.members.find(({ id, standby }) => id === found.memberConfig.id && standby)
           if (own === undefined) return found
           const list = { version: ZERO, members: [{ ...own, role: 'participant' as const }] }
-          return { ...found, seat: { ...found.seat, list } }
+          return { ...found, memberConfig: { ...found.memberConfig, list } }
         }
       }),
   },
@@ -59,7 +59,7 @@ export const fleetMutants: readonly FleetMutant[] = [
     row: 'P3',
     seed: 6,
     apply: () =>
-      distortSightings((seen, { members, learners }) => {
+      distortHealth((seen, { members, learners }) => {
         const dead = members.find(({ id, standby }) => standby && (seen.get(id)!.awayMs ?? 0) > 2000)
         const well = members.find(({ id, standby }) => !standby && learners.some(({ peer }) => peer === id))
         if (dead === undefined || well === undefined) return
@@ -72,7 +72,7 @@ export const fleetMutants: readonly FleetMutant[] = [
     row: 'P4',
     seed: 1,
     apply: () =>
-      distortSightings(seen => {
+      distortHealth(seen => {
         for (const [id, { awayMs }] of seen)
           if (awayMs) seen.set(id, { caughtUp: false, forMs: 60_000, awayMs: 60_000 })
       }),

@@ -85,7 +85,7 @@ class FleetRun {
     ensemble.note('CLOSE')
     const open = new Set(machines)
     for (const machine of machines) {
-      if (machine.options!.autopilot?.leaveOnClose) this.#fleet.goodbyes.add(machine.opened!.id)
+      if (machine.options!.autopilot?.leaveOnClose) this.#fleet.notices.add(machine.opened!.id)
       void machine.opened!.close().then(() => {
         open.delete(machine)
         const { timers } = machine.process!

@@ -24,7 +24,7 @@ export class Fleet {
   readonly machines = new Set<VirtualPeer>()
   readonly leaving = new Set<VirtualPeer>()
   /** The members that have begun to leave, until they serve in a later process. */
-  readonly goodbyes = new Set<PeerId>()
+  readonly notices = new Set<PeerId>()
   onOpened: (machine: VirtualPeer) => void = () => undefined
   readonly #downUntil = new Map<VirtualPeer, number>()
   #lastMachine = 0

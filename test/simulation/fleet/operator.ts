@@ -73,7 +73,7 @@ export class Operator {
     const { history, machines, verdict, ensemble } = this.#fleet
     const { opened, process } = machine
     ensemble.note(`machine ${machine.id} says goodbye`)
-    this.#fleet.goodbyes.add(opened!.id)
+    this.#fleet.notices.add(opened!.id)
     // Without autopilot, dead voters may leave the rest without a quorum. The member then gives up, and starts again.
     const timeout = this.#fleet.scenario.kind === 'listed' ? 10_000 : LEAVE_TIMEOUT_MS
     await opened!.leave({ timeout }).catch(error => {

@@ -120,7 +120,7 @@ class HostRun {
     const { trace, eventsMax = Number.POSITIVE_INFINITY } = options
     this.#seed = ofFaults
     this.#scenario = scenario
-    const { seed, voters, observers, networkMs, diskMs, splitChance, tickMs, checkpointLogBytes } = scenario
+    const { seed, voters, observers, networkMs, diskMs, splitProbability, tickMs, checkpointLogBytes } = scenario
     this.#chain = new Chain({
       durable: peer => this.#ensemble.peer(peer).disk.durable,
       wrote: (value, zxid) => this.#moves.wrote(value, zxid),
@@ -144,7 +144,7 @@ class HostRun {
       observers,
       networkMs,
       diskMs,
-      splitChance,
+      splitProbability,
       peer: {
         tickMs,
         probeTimeoutMs: scenario.probeTimeoutMs,

@@ -60,7 +60,7 @@ export interface HostScenario {
   readonly observers: number
   readonly networkMs: number
   readonly diskMs: number
-  readonly splitChance: number
+  readonly splitProbability: number
   readonly tickMs: number
   readonly probeTimeoutMs: number
   readonly checkpointLogBytes: number
@@ -146,7 +146,7 @@ export function hostScenarioOf(seed: number, change: HostScenarioChange = {}): H
     observers: random.pick([0, 0, 1]),
     networkMs: random.pick([0.3, 1, 3]),
     diskMs: random.pick([0.3, 1, 5]),
-    splitChance: random.pick([0, 0.05, 0.3]),
+    splitProbability: random.pick([0, 0.05, 0.3]),
     tickMs: 200,
     probeTimeoutMs: probeTimeoutOf(seed),
     checkpointLogBytes: random.pick([1024, 4096, 65_536]),

@@ -48,13 +48,13 @@ class FirstStart {
     if (aim === 'islands' || (this.#hasIslands && this.#random.chance(0.6))) this.#oneIslandAfterTheOther()
     else this.#faultsAtRandom()
     await machines.time.run(FAULTS_MS, () => machines.bootstraps.size > 1)
-    this.#checkFounding()
+    this.#checkBootstrap()
     if (aim === 'islands') return machines.world.traceHash
     this.#isCalm = true
     machines.world.network.heal()
     const stuck = await machines.join(...this.#all).catch((error: Error) => error)
     await machines.pass(1000)
-    this.#checkFounding()
+    this.#checkBootstrap()
     if (stuck) throw new Error(`J2: ${stuck.message}`)
     this.#checkMembers()
     machines.crash(...this.#all)
@@ -120,7 +120,7 @@ class FirstStart {
     this.#machines.time.after(this.#random.between(0, ms), () => this.#isCalm || act())
   }
 
-  #checkFounding(): void {
+  #checkBootstrap(): void {
     const { size } = this.#machines.bootstraps
     if (size > 1) throw new Error(`J1: ${size} ensembles were bootstrapped`)
   }

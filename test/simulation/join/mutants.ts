@@ -1,13 +1,13 @@
 /** Mutants of joining and bootstrap, most with a seed of first-start.ts that kills them. */
 import { BootstrapBallot } from '../../../lib/host/join/initial-voters.js'
 import { JoinState } from '../../../lib/host/join/join-state.js'
-import { Probe, type ProbeResult } from '../../../lib/host/join/probe.js'
+import { PeerQuery, type QueryResult } from '../../../lib/host/join/peer-query.js'
 import { VirtualStorage } from '../../../lib/testing/virtual/virtual-disk.js'
 import { type Mutant, replaceMethod } from '../mutants/mutant.js'
 
-function changeViews(change: (view: ProbeResult) => Partial<ProbeResult>): () => void {
-  return replaceMethod(Probe.prototype, 'of', of => {
-    return async function (this: Probe, addresses, signal) {
+function changeViews(change: (view: QueryResult) => Partial<QueryResult>): () => void {
+  return replaceMethod(PeerQuery.prototype, 'of', of => {
+    return async function (this: PeerQuery, addresses, signal) {
       const view = await of.call(this, addresses, signal)
       return { ...view, ...change(view) }
     }
@@ -45,7 +45,7 @@ export const bootstrapMutants: readonly (Mutant & { readonly seed: number })[] =
     apply: () =>
       replaceMethod(VirtualStorage.prototype, 'saveNote', save => {
         return function (this: VirtualStorage, name, text) {
-          return save.call(this, name, JSON.stringify({ ...JSON.parse(text), pledges: {} }))
+          return save.call(this, name, JSON.stringify({ ...JSON.parse(text), acceptor: {} }))
         }
       }),
   },
@@ -58,7 +58,7 @@ export const scriptedBugs: readonly Mutant[] = [
     rows: ['J1'],
     apply: () =>
       changeViews(({ members }) =>
-        members.length === 0 || members.some(({ serving, founders }) => serving || founders)
+        members.length === 0 || members.some(({ serving, initialVoters }) => serving || initialVoters)
           ? {}
           : { members: [], silent: [] },
       ),

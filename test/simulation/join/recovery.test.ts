@@ -1,6 +1,6 @@
 /** The recovery from a lost majority with `join`, case by case, on virtual time. */
 import { expect } from 'chai'
-import { Fence } from '../../../lib/host/join/recovery/fence.js'
+import { Succession } from '../../../lib/host/join/recovery/succession.js'
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { fenceOf } from '../../../lib/model/fence.js'
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'
@@ -234,10 +234,10 @@ describe('the recovery from a lost majority', function () {
   it('stops an old majority that has served behind a partition', stopsOldMajority)
 
   it('kills the mutant: members ignore the other side of a recovery', async () => {
-    const { review } = Fence.prototype
-    Fence.prototype.review = async () => {}
+    const { review } = Succession.prototype
+    Succession.prototype.review = async () => {}
     const outcome = await stopsOldMajority().catch(String)
-    Fence.prototype.review = review
+    Succession.prototype.review = review
     expect(outcome).to.match(/^AssertionError/)
   })
 

@@ -3,8 +3,8 @@ import { accessMutants } from './access.js'
 import { diskMutants } from './disks.js'
 import { durabilityMutants } from './durability.js'
 import { electionMutants } from './elections.js'
+import { emptyDiskMutants } from './empty-disks.js'
 import { failoverMutants } from './failover.js'
-import { freshDiskMutants } from './fresh-disks.js'
 import { historyMutants } from './history.js'
 import { lifetimeMutants } from './lifetimes.js'
 import { localSessionMutants } from './local-sessions.js'
@@ -33,7 +33,7 @@ export const mutants: readonly Mutant[] = [
   ...slownessMutants,
   ...failoverMutants,
   ...diskMutants,
-  ...freshDiskMutants,
+  ...emptyDiskMutants,
   ...accessMutants,
   ...localSessionMutants,
   ...lifetimeMutants,

@@ -16,7 +16,7 @@ export const slownessMutants: readonly Mutant[] = [
     name: 'who has handed over stands for the next election',
     rows: ['L4', 'L6'],
     scenario: slowLeader,
-    apply: () => replaceMethod(HandoverPause.prototype, 'standsAside', () => () => false),
+    apply: () => replaceMethod(HandoverPause.prototype, 'isIneligible', () => () => false),
   },
   {
     name: 'a leader hands over without asking whether the others are any faster',

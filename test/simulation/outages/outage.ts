@@ -161,7 +161,7 @@ export class Outage {
         process,
         random,
         wayMs: 1,
-        splitChance: 0,
+        splitProbability: 0,
         isCut: () => false,
       })
       const connected = new Application(name, member, await machine.connect(`zk${member.id}`, { codec: text }), time)

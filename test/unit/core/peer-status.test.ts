@@ -5,7 +5,7 @@ import { lookingStatus, otherStatus } from '../../support/peer-statuses.js'
 /** These fields are read on request. A change of these alone is not reported. */
 const asked: readonly string[] = [
   'peer',
-  'standsAside',
+  'isIneligible',
   'handoverCause',
   'logged',
   'committed',

@@ -78,10 +78,10 @@ describe('peer', () => {
     step({ kind: 'tick' })
     step({ kind: 'linked', peer: second, link })
     const vote = { kind: 'notification', role: 'looking', leader: first, round: 1, zxid: ZERO, epoch: 0 } as const
-    hear({ ...vote, fresh: true, blank: true })
+    hear({ ...vote, unsynced: true, empty: true })
     step({ kind: 'epochsSaved', op: op(1) })
     expect(core.status.role, 'the other has not saved that it was there').to.equal('looking')
-    hear({ ...vote, blank: true })
+    hear({ ...vote, empty: true })
     hear({ kind: 'learnerInfo', role: 'participant', acceptedEpoch: 0 })
     step({ kind: 'epochsSaved', op: op(2) })
     hear({ kind: 'ackEpoch', currentEpoch: 0, lastZxid: ZERO, counted: true })

@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { internalsOf } from '../../../lib/client/session/client-internals.js'
 import { type Client, json } from '../../../lib/index.js'
 import { DoubleBarrier, Lock, Queue, Semaphore } from '../../../lib/recipes/index.js'
-import { pause } from '../../../lib/recipes/lease/scope.js'
+import { sleep } from '../../../lib/recipes/lease/scope.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { codeOf, contentOf, watched } from '../../integration/channels/observations.js'
 
@@ -99,7 +99,7 @@ describe('a call of a recipe', () => {
     await ensemble.advance(10_000)
     ensemble.heal()
     await ensemble.until(() => ports.session === undefined)
-    const ended = watched(pause(ports, 60_000))
+    const ended = watched(sleep(ports, 60_000))
     await zk.close()
     await ensemble.advance(0)
     expect(ended()).to.equal(true)

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { BLANK_ZNODE } from '../../../lib/cli/migration/tree-copy.js'
+import { EMPTY_ZNODE } from '../../../lib/cli/migration/tree-copy.js'
 import { readDataDir } from '../../../lib/cli/migration/zookeeper/data-dir.js'
 import { FuzzyTree } from '../../../lib/cli/migration/zookeeper/fuzzy-tree.js'
 import { recordsOf } from '../../../lib/cli/migration/zookeeper/log-file.js'
@@ -92,13 +92,13 @@ describe("ZooKeeper's log", function () {
   })
 
   it('resets a znode that a fuzzy snapshot has from a later moment', () => {
-    const late = { ...BLANK_ZNODE, acl: UNLISTED_ACL, version: 7 }
+    const late = { ...EMPTY_ZNODE, acl: UNLISTED_ACL, version: 7 }
     const znodes = new Map([
-      ['/', BLANK_ZNODE],
+      ['/', EMPTY_ZNODE],
       ['/a', late],
     ])
     new FuzzyTree(znodes).apply(decodeTxn(first.subarray(12, -1)))
-    expect(znodes.get('/a')).to.deep.include({ acl: BLANK_ZNODE.acl, version: 0 })
+    expect(znodes.get('/a')).to.deep.include({ acl: EMPTY_ZNODE.acl, version: 0 })
     expect(znodes.get('/')!.cversion).to.equal(1)
   })
 

@@ -68,10 +68,10 @@ async function transportFor(address: string, variables: FlagsAndVariables) {
 
 /** A peer that waits to join leads to the members that it has found. */
 async function memberAt(peer: string, sendRequest: SendRequest, signal: AbortSignal): Promise<string | JoinResponse> {
-  const answer = await sendRequest(peer, { kind: 'survey' }, signal)
+  const answer = await sendRequest(peer, { kind: 'query' }, signal)
   if (answer.kind === 'member') return peer
-  if (answer.kind !== 'newcomer') return answer
-  const answers = await Promise.all(answer.knows.map(at => sendRequest(at, { kind: 'survey' }, signal)))
+  if (answer.kind !== 'joining') return answer
+  const answers = await Promise.all(answer.knows.map(at => sendRequest(at, { kind: 'query' }, signal)))
   const reason = `${peer} has no data, and has found no member. If no copy is left, restore a backup`
   return answer.knows[answers.findIndex(({ kind }) => kind === 'member')] ?? { kind: 'refused', reason }
 }

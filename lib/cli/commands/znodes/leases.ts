@@ -64,14 +64,14 @@ ${ABOUT_COMMAND}`,
     const last = new AbortController()
     const options = { name: flags.name, signal: AbortSignal.any([call.signal, last.signal]) }
     let exitCode = 0
-    const term = async (lease: Lease): Promise<void> => {
+    const whileLeading = async (lease: Lease): Promise<void> => {
       const end = await runWithLease(call, zk, lease)
       exitCode = end.exitCode
       if (!end.isLost || end.wasStopped || flags.once) last.abort()
     }
     try {
       // `lead` also returns if the program was stopped early for a loss that then did not happen.
-      while (!last.signal.aborted) await lead(zk, operands[0]!, term, options)
+      while (!last.signal.aborted) await lead(zk, operands[0]!, whileLeading, options)
     } catch (error) {
       if (!last.signal.aborted) throw error
     }

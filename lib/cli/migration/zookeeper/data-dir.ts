@@ -7,7 +7,7 @@
 import { ZooKeeperError } from '../../../model/errors.js'
 import { parentOf, validatePath } from '../../../model/tree/path.js'
 import { formatZxid, isAfter, later, sameZxid, ZERO, type Zxid } from '../../../model/zxid.js'
-import { BLANK_ZNODE, noteOn, type TreeCopy } from '../tree-copy.js'
+import { EMPTY_ZNODE, noteOn, type TreeCopy } from '../tree-copy.js'
 import { type DataFile, findDataFiles, snapshotZxid } from './data-files.js'
 import { owningSession } from './fuzzy-tree.js'
 import { damageOf, lossAfter, type Replayed, replay } from './replay.js'
@@ -86,7 +86,7 @@ function emptyBase(dataDir: string, logs: readonly DataFile[], damage: readonly 
     const why = `${dataDir} has no usable snapshot, and the logs begin only at ${formatZxid(first)}`
     throw corrupt([why, ...damage].join('. '))
   }
-  const znodes = new Map(['/', '/zookeeper', '/zookeeper/quota'].map(path => [path, BLANK_ZNODE]))
+  const znodes = new Map(['/', '/zookeeper', '/zookeeper/quota'].map(path => [path, EMPTY_ZNODE]))
   return { file: 'no snapshot', zxid: ZERO, znodes, reaches: ZERO, digest: undefined }
 }
 

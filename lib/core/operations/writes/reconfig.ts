@@ -7,6 +7,7 @@
 import { MAX_PEER_ID, type PeerId } from '../../../model/ids.js'
 import { changedMembers, memberChangeErrors } from '../../../model/members/changed-members.js'
 import { type Member, sameVoterSet, voterSetOf } from '../../../model/members/ensemble-config.js'
+import { bootstrapIdField, bootstrapIdOf } from '../../../model/members/lineage.js'
 import { bytesOfList, type DynamicConfig, MEMBERS_PATH } from '../../../model/members/member-list.js'
 import { configText } from '../../../model/members/server-lines.js'
 import type { ReconfigRequest } from '../../../model/messages/request.js'
@@ -74,7 +75,7 @@ export function beginChange(leader: LeaderMembers, members: readonly Member[], c
     members,
     ...(sameVoterSet(voterSetOf(before), voterSetOf({ members })) ? {} : { former: before.members }),
     lastId: added.map(({ id }) => id).reduce(laterId, before.lastId ?? before.members.at(-1)!.id),
-    founding: before.founding ?? leader.newBootstrapId(),
+    ...bootstrapIdField(bootstrapIdOf(before) ?? leader.newBootstrapId()),
   }
   context.overlay.dataSet(CONFIG_PATH, configData(list).length, CONFIG_VERSION, context.zxid)
   return listTxn(list, before.version, context)

@@ -4,10 +4,12 @@
  * - The best copy is the one that would win an election. It has every committed txn of the others.
  * - The token names the ensemble, that directory, its epoch and its last zxid. A new leader or a write changes it.
  */
+
 import { voterSetsOf } from '../../../core/quorum/member-lists.js'
 import { quorumInEach } from '../../../core/quorum/quorum.js'
 import { CRC_START, crcText, crcValue } from '../../../model/crc32.js'
 import { namedIds, type PeerId } from '../../../model/ids.js'
+import { bootstrapIdOf } from '../../../model/members/lineage.js'
 import { compareZxid, formatZxid } from '../../../model/zxid.js'
 import { entriesIn } from '../../links/known-members.js'
 import type { MemberState } from '../messages.js'
@@ -36,7 +38,8 @@ export function assess(members: readonly MemberState[], ensemble: string): Asses
   if (led !== undefined) return `member ${led.id} has a leader`
   const survivors = all.filter(({ copy }) => !copy.faulty && copy.epoch > 0).sort(bestFirst)
   const [best] = survivors
-  if (best?.list.founding === undefined) return 'no member that answers has a sound copy of a working ensemble'
+  if (best === undefined || bootstrapIdOf(best.list) === undefined)
+    return 'no member that answers has a sound copy of a working ensemble'
   const list = best.copy.logged ?? best.list
   const isListed = ({ id, copy: { incarnation } }: Survivor) =>
     entriesIn(list).some(entry => entry.id === id && (entry.incarnation ?? incarnation) === incarnation)
@@ -70,7 +73,7 @@ function lossOf(best: Survivor, missing: readonly PeerId[], faulty: readonly Pee
 }
 
 export function tokenOf({ list, copy: { incarnation, epoch, zxid } }: Survivor): string {
-  const checksum = crcValue(crcText(CRC_START, `${list.founding} ${incarnation} ${epoch}`)) >>> 0
+  const checksum = crcValue(crcText(CRC_START, `${bootstrapIdOf(list)} ${incarnation} ${epoch}`)) >>> 0
   return `${formatZxid(zxid)}-${incarnation.slice(0, 4)}${checksum.toString(16).padStart(8, '0')}`
 }
 

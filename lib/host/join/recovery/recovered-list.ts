@@ -1,7 +1,8 @@
 /** The first list of a recovered ensemble: one voter, and as standbys the members that keep their ids. */
+
 import { epochAt, successorEpoch } from '../../../model/fence.js'
 import type { Member } from '../../../model/members/ensemble-config.js'
-import { successorOf } from '../../../model/members/lineage.js'
+import { bootstrapIdField, bootstrapIdOf, successorOf } from '../../../model/members/lineage.js'
 import type { DynamicConfig } from '../../../model/members/member-list.js'
 import { type Zxid, zxid } from '../../../model/zxid.js'
 
@@ -24,7 +25,7 @@ export function recoveredList(replaced: DynamicConfig, recovered: Recovered): Dy
     version: zxid(epoch, 1),
     members: members.sort((one, other) => one.id - other.id),
     ...(replaced.lastId !== undefined && { lastId: replaced.lastId }),
-    founding: successorOf(replaced.founding!, recoveryId),
+    ...bootstrapIdField(successorOf(bootstrapIdOf(replaced)!, recoveryId)),
   }
 }
 

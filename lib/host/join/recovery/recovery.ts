@@ -1,11 +1,12 @@
 /**
  * Recovers a running ensemble from the loss of a majority, in place and under its name.
- * - A member without a leader surveys the others, and reports the loss with its token.
- * - The member with the best copy recovers when it gets that token, and after a survey of its own has confirmed it.
+ * - A member without a leader queries the others, and reports the loss with its token.
+ * - The member with the best copy recovers when it gets that token, and after a query of its own has confirmed it.
  */
+
 import { HIGH_EPOCHS_SINCE } from '../../../model/fence.js'
 import { type Member, votersOf } from '../../../model/members/ensemble-config.js'
-import { recoveriesOf, zxidIn } from '../../../model/members/lineage.js'
+import { bootstrapIdOf, recoveriesOf, zxidIn } from '../../../model/members/lineage.js'
 import { formatZxid, later, sameZxid, zxid } from '../../../model/zxid.js'
 import { aborted, pause } from '../../../platform/waits.js'
 import { submitChange } from '../../members/member-changes.js'
@@ -14,13 +15,13 @@ import type { Discover } from '../discovery.js'
 import { entryOf } from '../entries.js'
 import { requester } from '../exchange.js'
 import { type JoinRequest, type JoinResponse, type MemberState, refused, type SendRequest } from '../messages.js'
-import type { Found } from '../probe.js'
+import type { Found } from '../peer-query.js'
 import { type Assessment, assess, type Survivor } from './assessment.js'
-import { Fence, type FenceDependencies } from './fence.js'
 import { isToken, type Loss } from './loss.js'
 import { copyOf } from './own-copy.js'
 import { epochAfter, recoveredList } from './recovered-list.js'
-import { requestRecovery, SURVEY_MS, surveyMembers, whyNotRecovered } from './requests.js'
+import { QUERY_MS, queryMembers, requestRecovery, whyNotRecovered } from './requests.js'
+import { type FenceDependencies, Succession } from './succession.js'
 
 interface RecoveryDependencies extends Omit<FenceDependencies, 'sendRequest'> {
   readonly options: ResolvedPeerOptions
@@ -36,7 +37,7 @@ const WARN_EVERY_MS = 30_000
 export class Recovery {
   readonly #dependencies: RecoveryDependencies
   readonly #sendRequest: SendRequest
-  readonly #fence: Fence
+  readonly #succession: Succession
   /** From the option `recover`, until this member has served. */
   #token: string | undefined
   #isWatching = false
@@ -49,25 +50,25 @@ export class Recovery {
     const { options, self } = dependencies
     this.#dependencies = dependencies
     this.#sendRequest = requester(options, () => self)
-    this.#fence = new Fence({ ...dependencies, sendRequest: this.#sendRequest })
+    this.#succession = new Succession({ ...dependencies, sendRequest: this.#sendRequest })
     this.#token = [options.join?.recover].find(isToken)
   }
 
   start(): void {
-    this.#fence.complete()
+    this.#succession.complete()
     this.#dependencies.host.onChange(() => this.#check())
     this.#check()
   }
 
-  /** This member's part of the answer to a survey. */
+  /** This member's part of the answer to a query. */
   get report(): Pick<MemberState, 'loss'> & Pick<Survivor, 'copy'> {
     const { host, self } = this.#dependencies
-    return { copy: copyOf(host.core, self, this.#fence.list), loss: host.loss }
+    return { copy: copyOf(host.core, self, this.#succession.list), loss: host.loss }
   }
 
   /** Undefined for a request that is not about a recovery. */
   answer(request: JoinRequest): Promise<JoinResponse> | undefined {
-    if (request.kind === 'supersede') return this.#fence.supersede(request.list, request.ifUnused)
+    if (request.kind === 'supersede') return this.#succession.supersede(request.list, request.ifUnused)
     return request.kind === 'recover' ? this.#consider(request.token) : undefined
   }
 
@@ -82,7 +83,7 @@ export class Recovery {
   get #mustWatch(): boolean {
     const { host, signal } = this.#dependencies
     // An ensemble without a bootstrap id has not begun to serve, and can neither be recovered nor replaced.
-    return !signal.aborted && this.#fence.list.founding !== undefined && host.core.status.role === 'looking'
+    return !signal.aborted && bootstrapIdOf(this.#succession.list) !== undefined && host.core.status.role === 'looking'
   }
 
   /** For a leader: its ensemble is a recovered one, or a voter that it misses may have recovered. */
@@ -90,14 +91,14 @@ export class Recovery {
     const { host, self } = this.#dependencies
     const { list } = host.core.status
     const isMissing = (id: number) => id !== self.id && !host.links.all.some(({ peer }) => peer === id)
-    return list.founding !== undefined && (recoveriesOf(list).length > 0 || [...votersOf(list)].some(isMissing))
+    return bootstrapIdOf(list) !== undefined && (recoveriesOf(list).length > 0 || [...votersOf(list)].some(isMissing))
   }
 
   async #watch(): Promise<void> {
     const { options, self, signal } = this.#dependencies
     this.#isWatching = true
     for (;;) {
-      const { list } = this.#fence
+      const { list } = this.#succession
       const perMemberMs = PAUSE_MS_PER_MEMBER[votersOf(list).has(self.id!) ? 'voter' : 'observer']
       const ms = Math.max(PAUSE_MS, perMemberMs * list.members.length)
       this.#wasInterrupted = false
@@ -112,7 +113,7 @@ export class Recovery {
   async #tryToken(): Promise<void> {
     const { host, signal } = this.#dependencies
     const token = this.#token
-    this.#fence.complete()
+    this.#succession.complete()
     let answer = await this.#consider(token)
     if (token === undefined) return
     if (answer.kind === 'loss' && answer.loss.token === token)
@@ -134,13 +135,13 @@ export class Recovery {
 
   async #consider(token: string | undefined): Promise<JoinResponse> {
     const { host, self, signal } = this.#dependencies
-    const others = host.core.status.serving ? [] : await this.survey([])
+    const others = host.core.status.serving ? [] : await this.query([])
     if (signal.aborted) return refused('it is stopping')
     // Nothing is awaited from here to the decision, so this member's own copy cannot change.
     const assessment = this.#assess(others)
     if (typeof assessment === 'string') {
       this.#report(undefined)
-      const isDone = token !== undefined && recoveriesOf(this.#fence.list)[0] === token
+      const isDone = token !== undefined && recoveriesOf(this.#succession.list)[0] === token
       return isDone ? { kind: 'recovered' } : refused(assessment)
     }
     const { loss, survivors } = assessment
@@ -150,35 +151,35 @@ export class Recovery {
   }
 
   /** Asks all known and discovered addresses but these, and acts on the other side of a recovery. */
-  async survey(skipped: readonly string[]): Promise<readonly Found<MemberState>[]> {
+  async query(skipped: readonly string[]): Promise<readonly Found<MemberState>[]> {
     const { host, options, self, discover, signal } = this.#dependencies
     const { known, all } = host.links
     const entries = [...known.entries].flatMap(([id, entries]) => [...entries, known.lastSeen(id)])
     const listed = [...entries, ...all].flatMap(each => each?.address ?? [])
     const discovered = (limit: AbortSignal) =>
       Promise.race([discover(limit).then(({ addresses }) => addresses), aborted(limit).then(() => [])])
-    const survey = { clock: options.clock, sendRequest: this.#sendRequest, skipped: [self.address, ...skipped] }
-    const members = await surveyMembers({ ...survey, addresses: limit => [listed, discovered(limit)] }, signal)
-    await this.#fence.review(members)
+    const query = { clock: options.clock, sendRequest: this.#sendRequest, skipped: [self.address, ...skipped] }
+    const members = await queryMembers({ ...query, addresses: limit => [listed, discovered(limit)] }, signal)
+    await this.#succession.review(members)
     return members
   }
 
   #assess(found: readonly MemberState[]): Assessment | string {
     const { host, options, self } = this.#dependencies
-    const { list } = this.#fence
+    const { list } = this.#succession
     const own: MemberState = { kind: 'member', id: self.id!, list, serving: host.core.status.serving, ...this.report }
-    const ours = [...found.filter(each => each.list.founding === list.founding), own]
+    const ours = [...found.filter(each => bootstrapIdOf(each.list) === bootstrapIdOf(list)), own]
     const members = [...new Map(ours.map(each => [each.copy?.incarnation ?? each.id, each])).values()]
     const assessment = assess(members, options.ensemble)
     if (typeof assessment === 'string') return assessment
     const now = options.clock.now()
-    const slow = host.links.all.find(link => link.silentMs(now) < SURVEY_MS && !ours.some(({ id }) => id === link.peer))
+    const slow = host.links.all.find(link => link.silentMs(now) < QUERY_MS && !ours.some(({ id }) => id === link.peer))
     return slow === undefined ? assessment : `member ${slow.peer} runs, but has not reported its copy. Try again`
   }
 
   async #recover({ loss, survivors }: Assessment): Promise<JoinResponse> {
     const { host, options } = this.#dependencies
-    const { list: replaced } = this.#fence
+    const { list: replaced } = this.#succession
     const { copy } = survivors[0]!
     const newest = copy.logged ?? replaced
     const entries = survivors.map(({ id, copy: { incarnation, address } }) => {
@@ -194,8 +195,8 @@ export class Recovery {
     const fields = { kept: formatZxid(copy.zxid), without: loss.missing.join(), token: loss.token }
     host.logger.warn('recovering from the copy of this member; later writes are lost', fields)
     this.#report(undefined)
-    await this.#fence.found(list)
-    for (const { address } of standbys) void this.#fence.tell(address)
+    await this.#succession.found(list)
+    for (const { address } of standbys) void this.#succession.tell(address)
     return { kind: 'recovered' }
   }
 

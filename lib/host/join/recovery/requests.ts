@@ -3,13 +3,13 @@ import type { Clock } from '../../../platform/clock.js'
 import { within } from '../../../platform/waits.js'
 import { SEEDS_MAX } from '../../options/join-options.js'
 import { type JoinResponse, type MemberState, type SendRequest, whyNot } from '../messages.js'
-import type { Found } from '../probe.js'
+import type { Found } from '../peer-query.js'
 import { isToken } from './loss.js'
 
-/** Below the deadline of a join request, which may wait for a survey. */
-export const SURVEY_MS = 3000
+/** Below the deadline of a join request, which may wait for a query. */
+export const QUERY_MS = 3000
 
-interface Survey {
+interface MemberQuery {
   readonly clock: Clock
   readonly sendRequest: SendRequest
   /** Asked as soon as each list is known. */
@@ -17,20 +17,20 @@ interface Survey {
   readonly skipped: readonly string[]
 }
 
-/** Asks all addresses at once, and the members that their answers list. Unlike a probe, it never ends early. */
-export function surveyMembers(survey: Survey, outer: AbortSignal): Promise<readonly Found<MemberState>[]> {
-  const asked = new Set(survey.skipped)
+/** Asks all addresses at once, and the members that their answers list. Unlike a query, it never ends early. */
+export function queryMembers(query: MemberQuery, outer: AbortSignal): Promise<readonly Found<MemberState>[]> {
+  const asked = new Set(query.skipped)
   const members: Found<MemberState>[] = []
-  return within(survey.clock, SURVEY_MS, outer, async signal => {
+  return within(query.clock, QUERY_MS, outer, async signal => {
     const ask = async (at: string): Promise<void> => {
       if (asked.has(at) || asked.size >= 2 * SEEDS_MAX || signal.aborted) return
       asked.add(at)
-      const answer = await survey.sendRequest(at, { kind: 'survey' }, signal)
+      const answer = await query.sendRequest(at, { kind: 'query' }, signal)
       if (answer.kind !== 'member') return
       members.push({ ...answer, at })
       await Promise.all(answer.list.members.map(({ address }) => ask(address)))
     }
-    await Promise.all(survey.addresses(signal).map(async each => Promise.all((await each).map(ask))))
+    await Promise.all(query.addresses(signal).map(async each => Promise.all((await each).map(ask))))
     return members
   })
 }

@@ -3,16 +3,18 @@
  * - Its leader decides: it checks its log and leaves its ensemble in one step. Its members get a snapshot, and stay.
  * - The list that the leader has adopted records the decision. After a crash the restored peer finds it there.
  */
+
 import { applyTxn } from '../../../core/operations/apply-txn.js'
 import { Replica } from '../../../core/replica.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { blockingCause, type HealthCause } from '../../../model/health-causes.js'
+import { bootstrapIdOf } from '../../../model/members/lineage.js'
 import { isAfter, later, type Zxid, zxid } from '../../../model/zxid.js'
 import type { DataLocation, Storage } from '../../../storage/storage.js'
 import type { ResolvedPeerOptions } from '../../options/peer-options.js'
 import { type EarlierData, entryFor } from '../entries.js'
-import { type MemberState, type Membership, type PeerDescription, type SendRequest, whyNot } from '../messages.js'
-import type { Found } from '../probe.js'
+import { type MemberConfig, type MemberState, type PeerDescription, type SendRequest, whyNot } from '../messages.js'
+import type { Found } from '../peer-query.js'
 import { epochAfter, recoveredList } from './recovered-list.js'
 
 interface TakeoverDependencies {
@@ -32,23 +34,24 @@ interface TakeoverDependencies {
 export async function takeOver(
   found: readonly Found<MemberState>[],
   dependencies: TakeoverDependencies,
-): Promise<Membership | HealthCause> {
+): Promise<MemberConfig | HealthCause> {
   const { location, data, sendRequest, signal } = dependencies
-  const seat = found.flatMap(({ list }) => seatIn(list, data) ?? [])[0] ?? (await persuade(found, dependencies))
-  if (!('list' in seat)) return seat
-  const { id, list } = seat
+  const memberConfig =
+    found.flatMap(({ list }) => memberConfigIn(list, data) ?? [])[0] ?? (await persuade(found, dependencies))
+  if (!('list' in memberConfig)) return memberConfig
+  const { id, list } = memberConfig
   const others = list.members.filter(each => each.id !== id)
   await Promise.all(others.map(({ address }) => sendRequest(address, { kind: 'supersede', list }, signal)))
   await location.release()
   await advance(location.storage(data.id), zxid(list.version.epoch - 1, 1))
   await location.take()
   await location.renumber(id)
-  return seat
+  return memberConfig
 }
 
-function seatIn(list: Membership['list'], { incarnation }: EarlierData): Membership | undefined {
+function memberConfigIn(list: MemberConfig['list'], { incarnation }: EarlierData): MemberConfig | undefined {
   const entry = list.members.find(each => each.incarnation === incarnation)
-  return entry !== undefined && list.founding?.startsWith(recoveryIdOf(incarnation))
+  return entry !== undefined && bootstrapIdOf(list)?.startsWith(recoveryIdOf(incarnation))
     ? { id: entry.id, list }
     : undefined
 }
@@ -61,18 +64,18 @@ function recoveryIdOf(incarnation: string): string {
 async function persuade(
   found: readonly Found<MemberState>[],
   { data, self, sendRequest, signal, options }: TakeoverDependencies,
-): Promise<Membership | HealthCause> {
+): Promise<MemberConfig | HealthCause> {
   const known = found[0]!.list
   const voters = known.members.filter(({ role, address }) => role === 'participant' && address !== self.address)
   const ask = async ({ address: at }: { address: string }) => {
-    const answer = found.some(each => each.at === at) ? undefined : await sendRequest(at, { kind: 'survey' }, signal)
-    return answer?.kind === 'member' && answer.list.founding === known.founding ? [{ ...answer, at }] : []
+    const answer = found.some(each => each.at === at) ? undefined : await sendRequest(at, { kind: 'query' }, signal)
+    return answer?.kind === 'member' && bootstrapIdOf(answer.list) === bootstrapIdOf(known) ? [{ ...answer, at }] : []
   }
   const members = [...found, ...(await Promise.all(voters.map(ask))).flat()]
   const used = members.find(({ copy }) => !copy?.unused)
   if (used !== undefined) throw inUse(used.at)
   const leader = members.find(({ serving, copy }) => serving && copy!.role === 'leading')
-  if (leader?.list.founding === undefined)
+  if (leader === undefined || bootstrapIdOf(leader.list) === undefined)
     return waits('it has no leader', 'Start its voters, or stop its members and move their directories away')
   const { list: replaced, copy, at } = leader
   const entry = entryFor(replaced, { ...self, id: undefined })

@@ -35,9 +35,9 @@ function verdictCard(tone: Tone, question: string, answer: string, detail: strin
 function stateCard({ verdict, leader, members }: EnsembleView): Content {
   if (verdict === 'down') return verdictCard('bad', 'Now', 'Not serving', 'No member that answers can take a write.')
   const leads = leader === undefined ? '' : `${leader} leads. `
-  const troubled = members.filter(({ problems }) => problems.length > 0)
-  if (troubled.length > 0) {
-    const have = troubled.length === 1 ? `${troubled[0]!.name} has` : `${troubled.length} members have`
+  const unhealthy = members.filter(({ problems }) => problems.length > 0)
+  if (unhealthy.length > 0) {
+    const have = unhealthy.length === 1 ? `${unhealthy[0]!.name} has` : `${unhealthy.length} members have`
     return verdictCard('warn', 'Now', 'Serving, but needs attention', `${leads}${have} a problem.`)
   }
   const all = members.length === 1 ? 'It reports no problem.' : `All ${members.length} members are up.`

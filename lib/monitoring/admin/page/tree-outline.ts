@@ -196,9 +196,9 @@ export class TreeOutline {
 }
 
 function labelOf({ name, children, owner }: BranchRow): Content {
-  const remark =
+  const annotation =
     children === undefined ? 'no access' : owner !== undefined ? 'ephemeral' : children > 0 && count(children)
   const spoken =
-    remark && children ? h('span', { class: 'spoken' }, children === 1 ? ' child' : ' children') : undefined
-  return [typed(name), remark && h('span', { class: 'remark' }, ' ', remark, spoken)]
+    annotation && children ? h('span', { class: 'spoken' }, children === 1 ? ' child' : ' children') : undefined
+  return [typed(name), annotation && h('span', { class: 'annotation' }, ' ', annotation, spoken)]
 }

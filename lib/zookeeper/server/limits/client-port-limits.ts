@@ -2,7 +2,7 @@
  * All limits of a client port. 0 is no limit, where the option allows 0.
  * host/options/client-port-options.ts has their defaults, bounds and names in zoo.cfg.
  *
- * - New connections: admission.ts and token-bucket.ts.
+ * - New connections: connection-limiter.ts and token-bucket.ts.
  * - Requests of all connections: shared-limits.ts and request-throttle.ts.
  * - One connection: incoming-frames.ts, response-backpressure.ts and client-connection.ts.
  */

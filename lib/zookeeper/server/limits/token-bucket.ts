@@ -71,7 +71,7 @@ export class ConnectionTokens {
   readonly #random: () => number
   readonly #max: number
   readonly #bucket: TokenBucket
-  #dropChance = 0
+  #dropProbability = 0
   #adjustedAt: number
 
   constructor(limits: ConnectionTokenLimits, now: () => number, random: () => number) {
@@ -88,8 +88,8 @@ export class ConnectionTokens {
   }
 
   /** The probability that a session is refused although there are tokens. */
-  get dropChance(): number {
-    return this.#dropChance
+  get dropProbability(): number {
+    return this.#dropProbability
   }
 
   /** Whether a session of this kind may begin now. */
@@ -104,11 +104,11 @@ export class ConnectionTokens {
   #shouldDrop(tokens: number, now: number): boolean {
     const { connectionTokensFreezeMs, connectionDropIncrease, connectionDropDecrease } = this.#limits
     if (now - this.#adjustedAt > connectionTokensFreezeMs) {
-      if (tokens === 0) this.#dropChance = Math.min(1, this.#dropChance + connectionDropIncrease)
+      if (tokens === 0) this.#dropProbability = Math.min(1, this.#dropProbability + connectionDropIncrease)
       else if (this.#max - tokens <= Math.round(this.#max * this.#limits.connectionDropDecreaseRatio))
-        this.#dropChance = Math.max(0, this.#dropChance - connectionDropDecrease)
+        this.#dropProbability = Math.max(0, this.#dropProbability - connectionDropDecrease)
       this.#adjustedAt = now
     }
-    return this.#random() < this.#dropChance
+    return this.#random() < this.#dropProbability
   }
 }

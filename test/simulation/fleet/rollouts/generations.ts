@@ -18,7 +18,7 @@ const NOTICE_DELAYS = 40
 
 export interface Generation {
   /** The incarnations of the initial voters. */
-  readonly founders: string
+  readonly initialVoters: string
   readonly history: ListHistory
   /** The paths of the acknowledged writes. */
   acknowledged: string[]
@@ -56,9 +56,9 @@ export class Generations implements PeerObserver {
   started(machine: PeerId, { config }: CoreInitial): void {
     const { version, members } = config
     const { verdict } = this.#cluster
-    const founders = members.map(({ incarnation }) => incarnation).join()
+    const initialVoters = members.map(({ incarnation }) => incarnation).join()
     const generation = sameZxid(version, ZERO)
-      ? (this.all.find(each => each.founders === founders) ?? this.#found(machine, founders))
+      ? (this.all.find(each => each.initialVoters === initialVoters) ?? this.#found(machine, initialVoters))
       : this.all.find(({ history }) => history.possible.some(list => firstId(list) === firstId(config)))
     if (generation === undefined) verdict.report('P8', `machine ${machine} has joined the ensemble of another service`)
     else this.#running.set(machine, generation)
@@ -89,13 +89,13 @@ export class Generations implements PeerObserver {
     }
   }
 
-  #found(machine: PeerId, founders: string): Generation {
+  #found(machine: PeerId, initialVoters: string): Generation {
     const { verdict } = this.#cluster
     this.#cluster.note(`machine ${machine} founds an ensemble`)
     this.#cluster.count('foundings')
     if (this.hasCopy)
       verdict.report('P8', `machine ${machine} founds an ensemble, while machines ${[...this.#copies.keys()]} have one`)
-    const generation = { founders, history: new ListHistory(verdict), acknowledged: [] }
+    const generation = { initialVoters, history: new ListHistory(verdict), acknowledged: [] }
     generation.history.onProposed = (before, next) => this.#checkPromotions(generation, before, next)
     this.all.push(generation)
     return generation

@@ -1,9 +1,9 @@
 /** Mutants of the rules that rollouts rely on. Each has the row that it breaks, and the rollouts that show it. */
 import { EpochKeeper } from '../../../../lib/core/zab/epochs.js'
-import { Probe, type ProbeResult } from '../../../../lib/host/join/probe.js'
-import { Fence } from '../../../../lib/host/join/recovery/fence.js'
+import { PeerQuery, type QueryResult } from '../../../../lib/host/join/peer-query.js'
 import { Recovery } from '../../../../lib/host/join/recovery/recovery.js'
-import { Goodbyes } from '../../../../lib/host/members/goodbyes.js'
+import { Succession } from '../../../../lib/host/join/recovery/succession.js'
+import { DepartureNotices } from '../../../../lib/host/members/departure-notices.js'
 import { rules } from '../../../../lib/host/members/rules.js'
 import { EnsembleHealth, isStandby } from '../../../../lib/host/members/voter-safety.js'
 import { LocalPeer } from '../../../../lib/host/running-peer.js'
@@ -38,9 +38,9 @@ function changeRule(name: string, change: (rule: Rule) => Rule): Undo {
 
 const skipRule = (name: string) => changeRule(name, () => () => undefined)
 
-function changeViews(change: (view: ProbeResult) => Partial<ProbeResult>): Undo {
-  return replaceMethod(Probe.prototype, 'of', of => {
-    return async function (this: Probe, addresses, signal) {
+function changeViews(change: (view: QueryResult) => Partial<QueryResult>): Undo {
+  return replaceMethod(PeerQuery.prototype, 'of', of => {
+    return async function (this: PeerQuery, addresses, signal) {
       const view = await of.call(this, addresses, signal)
       return { ...view, ...change(view) }
     }
@@ -106,8 +106,8 @@ export const rolloutMutants: readonly RolloutMutant[] = [
     aim: { ...SMALL, kind: 'memory', sizeMax: 12, networkMs: 0.3, diskMs: 0.3, steps: ['scaleDownAtOnce'] },
     apply: () =>
       together(
-        replaceGetter(Goodbyes.prototype, 'gathersUntil', () => () => 0),
-        replaceGetter(Goodbyes.prototype, 'leadsUntil', () => () => 0),
+        replaceGetter(DepartureNotices.prototype, 'gathersUntil', () => () => 0),
+        replaceGetter(DepartureNotices.prototype, 'leadsUntil', () => () => 0),
       ),
   },
   {
@@ -163,7 +163,7 @@ export const rolloutMutants: readonly RolloutMutant[] = [
     row: 'P12',
     seed: 1,
     aim: { ...SMALL, kind: 'memory', steps: ['lostMajority'] },
-    apply: () => replaceMethod(Fence.prototype, 'supersede', () => async () => ({ kind: 'recovered' }) as const),
+    apply: () => replaceMethod(Succession.prototype, 'supersede', () => async () => ({ kind: 'recovered' }) as const),
   },
   {
     name: 'an ensemble on empty disks begins in epoch 1',
@@ -178,8 +178,8 @@ export const rolloutMutants: readonly RolloutMutant[] = [
     seed: 1,
     aim: { ...SMALL, kind: 'memory', steps: ['lostMajority', 'toZero'] },
     apply: () =>
-      replaceMethod(Fence.prototype, 'found', found => {
-        return function (this: Fence, list) {
+      replaceMethod(Succession.prototype, 'found', found => {
+        return function (this: Succession, list) {
           return found.call(this, { ...list, version: { ...list.version, epoch: list.version.epoch + 1000 } })
         }
       }),

@@ -17,7 +17,7 @@ interface RolloutRunOptions extends FleetRunOptions {
 export async function rolloutRun(seed: number, { apply, trace, aim }: RolloutRunOptions = {}): Promise<FleetResult> {
   const cluster = new Cluster({ ...rolloutScenarioOf(seed), ...aim }, trace)
   const { time, verdict, ensemble, scenario } = cluster
-  const services = Array.from({ length: scenario.kind === 'namesakes' ? 2 : 1 }, () => new Service(cluster))
+  const services = Array.from({ length: scenario.kind === 'twoEnsembles' ? 2 : 1 }, () => new Service(cluster))
   const undo = [apply?.(), watchForUncaught(verdict, () => undefined)]
   const begun: string[] = []
   let isOver = false

@@ -6,7 +6,7 @@ import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
  * - `hosts`: each has a disk and the default options. A host that is retired calls `leave()`.
  * - `memory`: each start is a new member.
  * - `scratch`: temporary members with a directory that ends with the pod.
- * - `namesakes`: two StatefulSets whose ensembles have one name, behind one name of discovery.
+ * - `twoEnsembles`: two StatefulSets whose ensembles have one name, behind one name of discovery.
  */
 export type Kind = keyof typeof stepsByKind
 
@@ -17,12 +17,12 @@ const stepsByKind = {
   hosts: [...common, 'newDisks', 'surge', 'surge', 'lostMajority'],
   memory: [...common, 'surge', 'allAtOnce', 'cutOff', 'toZero', 'lostMajority'],
   scratch: [...common, 'surge', 'cutOff'],
-  namesakes: ['rollingRestart', 'allAtOnce'],
+  twoEnsembles: ['rollingRestart', 'allAtOnce'],
 } as const
 
 export type StepName = (typeof stepsByKind)[Kind][number]
 
-const KINDS = ['statefulset', 'memory', 'hosts', 'statefulset', 'memory', 'hosts', 'scratch', 'namesakes'] as const
+const KINDS = ['statefulset', 'memory', 'hosts', 'statefulset', 'memory', 'hosts', 'scratch', 'twoEnsembles'] as const
 
 export interface RolloutScenario {
   readonly seed: number
@@ -64,6 +64,6 @@ export function rolloutScenarioOf(seed: number): RolloutScenario {
     stuckMs: 120_000,
     networkMs: random.pick([0.3, 2, 10]),
     diskMs: random.pick([0.3, 2, 10]),
-    steps: Array.from({ length: kind === 'namesakes' ? 2 : 4 }, () => random.pick<StepName>(stepsByKind[kind])),
+    steps: Array.from({ length: kind === 'twoEnsembles' ? 2 : 4 }, () => random.pick<StepName>(stepsByKind[kind])),
   }
 }

@@ -26,7 +26,7 @@ export class Service {
   constructor(cluster: Cluster) {
     const { kind } = cluster.scenario
     this.#cluster = cluster
-    this.hasOrdinals = kind === 'statefulset' || kind === 'namesakes'
+    this.hasOrdinals = kind === 'statefulset' || kind === 'twoEnsembles'
     this.hasVolumes = this.hasOrdinals || kind === 'hosts'
     this.generations = new Generations(cluster)
     this.writers = new Writers(cluster, this.generations)

@@ -73,7 +73,7 @@ describe('fast leader election', () => {
     const { elect } = election(1, vote(1, 1, 5), { round: 4 })
     elect.start(0)
     elect.onNotification(peer(3), says('looking', 4, vote(3, 1, 7)), 0)
-    elect.onNotification(peer(3), { ...says('looking', 1, vote(3, 0, 0)), fresh: true, blank: true }, 10)
+    elect.onNotification(peer(3), { ...says('looking', 1, vote(3, 0, 0)), unsynced: true, empty: true }, 10)
     expect(elect.tick(1000)).to.equal(undefined)
     expect(elect.notification()).to.include({ leader: 1, round: 5 })
   })
@@ -167,7 +167,7 @@ describe('fast leader election', () => {
   })
 
   describe('with empty disks', () => {
-    function fresh(isFirstStart: () => boolean, self = 1) {
+    function unsynced(isFirstStart: () => boolean, self = 1) {
       const said: Notification[] = []
       const peers = {
         announce: (heard: Notification) => void said.push(heard),
@@ -175,21 +175,21 @@ describe('fast leader election', () => {
         linked: () => [peer(2)],
       }
       const setup = { self: peer(self), quorum: majority([1, 2, 3].map(peer)), peers, options: defaultProtocolOptions }
-      const voterState = { own: { fresh: true, blank: true } as const, isFirstStart }
+      const voterState = { own: { unsynced: true, empty: true } as const, isFirstStart }
       return { elect: new FastLeaderElection({ ...setup, voterState }, vote(self, 0, 0), 1, 0), said }
     }
-    const freshly = (heard: Notification): Notification => ({ ...heard, fresh: true, blank: true })
+    const asUnsynced = (heard: Notification): Notification => ({ ...heard, unsynced: true, empty: true })
 
     it('Z29: announces that it has never synced, and elects no leader with another such voter', () => {
-      const { elect, said } = fresh(() => false)
+      const { elect, said } = unsynced(() => false)
       elect.start(0)
-      expect(said[0]).to.include({ fresh: true, blank: true })
-      expect(elect.onNotification(peer(2), freshly(says('looking', 1, vote(2, 0, 0))), 0)).to.equal(undefined)
+      expect(said[0]).to.include({ unsynced: true, empty: true })
+      expect(elect.onNotification(peer(2), asUnsynced(says('looking', 1, vote(2, 0, 0))), 0)).to.equal(undefined)
       expect(elect.tick(60_000)).to.equal(undefined)
     })
 
     it('E6: does not adopt a vote for itself that describes its lost disk (seed 26 with two wiped of five)', () => {
-      const { elect, said } = fresh(() => false)
+      const { elect, said } = unsynced(() => false)
       elect.start(0)
       elect.onNotification(peer(2), says('looking', 1, vote(1, 3, 7)), 0)
       elect.onNotification(peer(2), says('looking', 5, vote(1, 3, 7)), 0)
@@ -203,7 +203,7 @@ describe('fast leader election', () => {
       const { elect } = election(1, vote(1, 1, 5))
       elect.start(0)
       elect.onNotification(peer(2), says('looking', 1, vote(3, 1, 7)), 0)
-      elect.onNotification(peer(3), freshly(says('looking', 1, vote(2, 1, 6))), 0)
+      elect.onNotification(peer(3), asUnsynced(says('looking', 1, vote(2, 1, 6))), 0)
       expect(elect.notification()).to.include({ round: 1, leader: 3 })
       expect(elect.tick(60_000)).to.equal(undefined)
       expect(elect.notification()).to.include({ round: 2, leader: 1 })
@@ -211,32 +211,32 @@ describe('fast leader election', () => {
 
     it('Z29: counts all of them at bootstrap, including earlier votes', () => {
       let first = false
-      const { elect } = fresh(() => first)
+      const { elect } = unsynced(() => first)
       elect.start(0)
-      elect.onNotification(peer(2), freshly(says('looking', 1, vote(2, 0, 0))), 0)
+      elect.onNotification(peer(2), asUnsynced(says('looking', 1, vote(2, 0, 0))), 0)
       first = true
       expect(elect.tick(1)).to.deep.equal({ vote: vote(2, 0, 0), round: 1 })
     })
 
     it('L1: votes for itself as soon as it counts, whichever vote it had adopted (seed 800000561)', () => {
       let first = false
-      const { elect } = fresh(() => first, 3)
+      const { elect } = unsynced(() => first, 3)
       elect.start(0)
-      elect.onNotification(peer(1), freshly(says('looking', 3, vote(1, 0, 0))), 0)
+      elect.onNotification(peer(1), asUnsynced(says('looking', 3, vote(1, 0, 0))), 0)
       expect(elect.notification()).to.include({ round: 3, leader: 1 })
       first = true
-      elect.onNotification(peer(2), freshly(says('looking', 3, vote(3, 0, 0))), 0)
+      elect.onNotification(peer(2), asUnsynced(says('looking', 3, vote(3, 0, 0))), 0)
       expect(elect.notification()).to.include({ round: 3, leader: 3 })
     })
 
     it('Z29: follows the leader that a quorum of others has elected, and is not counted by a synced voter', () => {
-      const { elect } = fresh(() => false)
+      const { elect } = unsynced(() => false)
       elect.start(0)
       elect.onNotification(peer(2), says('looking', 1, vote(2, 3, 7)), 0)
       expect(elect.onNotification(peer(3), says('looking', 1, vote(2, 3, 7)), 0)?.vote).to.deep.equal(vote(2, 3, 7))
       const other = election(2, vote(2, 3, 7))
       other.elect.start(0)
-      other.elect.onNotification(peer(1), freshly(says('looking', 1, vote(2, 3, 7))), 0)
+      other.elect.onNotification(peer(1), asUnsynced(says('looking', 1, vote(2, 3, 7))), 0)
       expect(other.elect.tick(60_000)).to.equal(undefined)
     })
   })

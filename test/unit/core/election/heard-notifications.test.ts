@@ -16,10 +16,10 @@ describe('the last words of the members', () => {
   it('Z29: list the unsynced and the damaged voters, and what blocks the bootstrap, in ascending order', () => {
     const said = words()
     said.hear(three, says({ role: 'repairing' }))
-    said.hear(one, says({ fresh: true, blank: true }))
-    expect(said.voterStates({ fresh: true, blank: true }, false)).to.deep.equal({
+    said.hear(one, says({ unsynced: true, empty: true }))
+    expect(said.voterStates({ unsynced: true, empty: true }, false)).to.deep.equal({
       damaged: [three],
-      fresh: [one, two],
+      unsynced: [one, two],
       firstStart: { unheard: [], holding: [three], origins: [] },
     })
   })
@@ -36,10 +36,10 @@ describe('the last words of the members', () => {
 
   it('are evaluated again only when the disk state of this peer changes', () => {
     const said = words()
-    const before = said.voterStates({ fresh: true }, true)
-    expect(before).to.deep.include({ damaged: [two], fresh: [two] })
-    expect(said.voterStates({ fresh: true }, true)).to.equal(before)
-    expect(said.voterStates({ fresh: true }, false).damaged).to.deep.equal([])
-    expect(said.voterStates({}, false).fresh).to.deep.equal([])
+    const before = said.voterStates({ unsynced: true }, true)
+    expect(before).to.deep.include({ damaged: [two], unsynced: [two] })
+    expect(said.voterStates({ unsynced: true }, true)).to.equal(before)
+    expect(said.voterStates({ unsynced: true }, false).damaged).to.deep.equal([])
+    expect(said.voterStates({}, false).unsynced).to.deep.equal([])
   })
 })

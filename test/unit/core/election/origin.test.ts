@@ -43,7 +43,7 @@ describe('the origin of an ensemble', () => {
     const bench = begin({ accepted: 3, current: 3 }, FRESH, FRESH)
     bench.pass(60_000)
     expect([1, 2, 3].filter(id => bench.serving(id))).to.deep.equal([])
-    expect(bench.peer(1).core.status.freshVoters).to.deep.equal([2, 3])
+    expect(bench.peer(1).core.status.unsyncedVoters).to.deep.equal([2, 3])
     expect(bench.peer(2).core.status.firstStartWait).to.deep.equal({ unheard: [], holding: [1], origins: [] })
     expect(bench.peer(2).said).to.deep.include({
       kind: 'report',

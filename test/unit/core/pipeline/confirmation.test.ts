@@ -37,7 +37,7 @@ describe('a peer whose process has stalled', () => {
     expect(other).not.to.equal(session)
   })
 
-  it('C20: sends a new probe after each stall, and ignores the answer to an earlier one', () => {
+  it('C20: sends a new request after each stall, and ignores the answer to an earlier one', () => {
     world.pipeline.stalled(world.now)
     world.pipeline.stalled(world.now)
     world.ask(1, 1, read)

@@ -162,14 +162,14 @@ describe('the pause between two handovers of a peer', () => {
   it('L1: does not keep it ineligible when no other peer could lead', () => {
     const pause = new HandoverPause(TICK)
     pause.begin(0, 'slow-log')
-    expect(pause.standsAside(1000)).to.equal(true)
+    expect(pause.isIneligible(1000)).to.equal(true)
     pause.noLeaderEstablished()
-    expect(pause.standsAside(1000)).to.equal(false)
+    expect(pause.isIneligible(1000)).to.equal(false)
     expect(pause.lasts(1000)).to.equal(true)
     // An attempt to join had failed, and the next one has found a leader.
     pause.leaderEstablished()
-    expect(pause.standsAside(1000)).to.equal(true)
+    expect(pause.isIneligible(1000)).to.equal(true)
     pause.begin(100_000, 'slow-log')
-    expect(pause.standsAside(101_000)).to.equal(true)
+    expect(pause.isIneligible(101_000)).to.equal(true)
   })
 })

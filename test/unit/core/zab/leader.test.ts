@@ -75,14 +75,14 @@ describe('leader', () => {
   })
 
   describe('with a learner whose disk is empty', () => {
-    const fresh = { kind: 'ackEpoch', currentEpoch: 0, lastZxid: ZERO, counted: true } as const
+    const unsynced = { kind: 'ackEpoch', currentEpoch: 0, lastZxid: ZERO, counted: true } as const
     const whole = { kind: 'ackEpoch', currentEpoch: 1, lastZxid: zxid(1, 2), counted: true } as const
     function discover(world: ZabWorld): Leader {
       const leader = world.leader([1, 2, 3], false)
       leader.start()
       leader.join(peer(2), link(12), info(0), 0)
       leader.onEpochsSaved(op(1))
-      world.promises(leader, 2, fresh)
+      world.promises(leader, 2, unsynced)
       return leader
     }
 
@@ -199,17 +199,17 @@ describe('leader', () => {
   it('L6: continues the bootstrap when a late voter has already seen synced ones, and does not count it', () => {
     const world = new ZabWorld([], { accepted: 0, current: 0 })
     const leader = world.leader([1, 2, 3, 4, 5], true)
-    const blank = { kind: 'ackEpoch', currentEpoch: 0, lastZxid: ZERO } as const
+    const empty = { kind: 'ackEpoch', currentEpoch: 0, lastZxid: ZERO } as const
     leader.start()
     for (const id of [2, 3, 4]) leader.join(peer(id), link(10 + id), info(0), 0)
     leader.onEpochsSaved(op(1))
-    world.promises(leader, 2, { ...blank, counted: true })
-    world.promises(leader, 3, { ...blank, counted: true }, 2)
+    world.promises(leader, 2, { ...empty, counted: true })
+    world.promises(leader, 3, { ...empty, counted: true }, 2)
     leader.onMessage(peer(2), { kind: 'pong', number: 2, touched: [] }, 0)
     expect(leader.phase).to.equal('synchronization')
-    leader.onMessage(peer(4), { ...blank, counted: false }, 0)
+    leader.onMessage(peer(4), { ...empty, counted: false }, 0)
     expect(world.reported).to.deep.equal([])
-    expect(leader.learners.get(peer(4))).to.include({ fresh: true, stage: 'accepted' })
+    expect(leader.learners.get(peer(4))).to.include({ unsynced: true, stage: 'accepted' })
   })
 
   it('Z2: is established only when a quorum has persisted its log, itself included', () => {

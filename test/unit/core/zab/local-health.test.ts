@@ -32,7 +32,7 @@ describe('a leader whose disk is low', () => {
   it('hands over once, also with slowLeaderMs: 0', () => {
     const ensemble = new Ensemble({ slowLeaderMs: 0 }).low(3)
     expect(ensemble.run(2)).to.deep.equal([2, 2])
-    expect(ensemble.peer(3).core.status).to.include({ standsAside: true, handoverCause: 'low-disk', serving: true })
+    expect(ensemble.peer(3).core.status).to.include({ isIneligible: true, handoverCause: 'low-disk', serving: true })
     expect(ensemble.run(120)).to.deep.equal([2, 2])
   })
 
@@ -47,7 +47,7 @@ describe('a leader whose disk is low', () => {
     ensemble.settle()
     ensemble.held.delete('1 3')
     ensemble.settle()
-    expect(ensemble.peer(3).core.status.standsAside).to.equal(true)
+    expect(ensemble.peer(3).core.status.isIneligible).to.equal(true)
     ensemble.held.clear()
     expect(ensemble.run(3)).to.deep.equal([2, 2])
   })

@@ -8,7 +8,7 @@ import type { Learner } from '../../../../lib/core/zab/learner.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import { sameZxid, type Zxid, zxid } from '../../../../lib/model/zxid.js'
-import { askNobody, forgetNothing } from '../../../simulation/mutants/fresh-disks.js'
+import { askNobody, forgetNothing } from '../../../simulation/mutants/empty-disks.js'
 import { replaceMethod } from '../../../simulation/mutants/mutant.js'
 import { link, logOf, peer, ZabWorld } from './zab-world.js'
 

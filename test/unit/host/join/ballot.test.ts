@@ -8,17 +8,17 @@ import type { PeerId } from '../../../../lib/model/ids.js'
 import { joiningPeer } from './joining-peers.js'
 
 const { signal } = new AbortController()
-const blank = { ensemble: 'test', incarnation: '', pledges: {} }
+const empty = { ensemble: 'test', incarnation: '', acceptor: {} }
 const peers = [1, 2, 3].map(number => joiningPeer(number))
 
 function acceptors(): SendRequest {
-  const notes = peers.map(() => new JoinState({ saveNote: async () => undefined }, blank))
+  const notes = peers.map(() => new JoinState({ saveNote: async () => undefined }, empty))
   return async (address, body) => {
     const index = peers.findIndex(({ at }) => at === address)
     const state = notes[index]!
     if (body.kind === 'prepare') await state.promise(body.ballot)
     if (body.kind === 'accept') await state.accept(body.plan)
-    return { ...peers[index]!, pledges: state.value.pledges }
+    return { ...peers[index]!, acceptor: state.value.acceptor }
   }
 }
 
@@ -33,7 +33,7 @@ describe('a ballot on the founders', function () {
         const ballot = new BootstrapBallot(sendRequest, [own, peers[(index + 1) % 3]!], own.self.incarnation)
         return ballot.decide(chooseInitialVoters([own], 1), signal)
       })
-      const decided = (await scheduler.waitFor(Promise.all(ballots))).flatMap(founders => founders ?? [])
+      const decided = (await scheduler.waitFor(Promise.all(ballots))).flatMap(initialVoters => initialVoters ?? [])
       expect(new Set(decided.map(({ address }) => address)).size).to.equal(1)
     })
     await fc.assert(property, { numRuns: 300, seed: 1 })
@@ -45,15 +45,15 @@ describe('a ballot on the founders', function () {
   })
 
   it('gets no promise from a peer that has seen the ensemble', async () => {
-    const state = new JoinState({ saveNote: async () => undefined }, blank)
+    const state = new JoinState({ saveNote: async () => undefined }, empty)
     await Promise.all([state.learn({ witness: true }), state.promise({ round: 1, by: 'a' })])
-    expect(state.value.pledges).to.deep.equal({ witness: true })
+    expect(state.value.acceptor).to.deep.equal({ witness: true })
   })
 
   it('gets no promise before it is on disk', async () => {
-    const state: JoinState = new JoinState({ saveNote: async () => void expect(state.value).to.equal(blank) }, blank)
+    const state: JoinState = new JoinState({ saveNote: async () => void expect(state.value).to.equal(empty) }, empty)
     await state.promise({ round: 1, by: 'a' })
-    expect(state.value.pledges).to.have.property('promised')
+    expect(state.value.acceptor).to.have.property('promised')
   })
 })
 
@@ -61,8 +61,8 @@ describe('the founders', () => {
   const restored = (number: number) => joiningPeer(number, { id: 2 as PeerId })
 
   it('include a restored directory, with its id', () => {
-    const founders = chooseInitialVoters([...peers, restored(4)], 3).map(({ id, address }) => `${id} ${address}`)
-    expect(founders).to.deep.equal(['2 memory://4', '1 memory://1', '3 memory://2'])
+    const initialVoters = chooseInitialVoters([...peers, restored(4)], 3).map(({ id, address }) => `${id} ${address}`)
+    expect(initialVoters).to.deep.equal(['2 memory://4', '1 memory://1', '3 memory://2'])
   })
 
   it('are permanent members, unless a temporary one adds a zone beside a permanent majority', () => {

@@ -8,8 +8,7 @@ import { Machines } from '../../../simulation/join/machines.js'
 import { joiningPeer } from './joining-peers.js'
 
 const HEAD = Buffer.from('VIVA\x05\x01')
-const survey = (zone: string) =>
-  encodeJoinMessage({ kind: 'survey', ensemble: 'a', from: joiningPeer(2, { zone }).self })
+const query = (zone: string) => encodeJoinMessage({ kind: 'query', ensemble: 'a', from: joiningPeer(2, { zone }).self })
 
 /** The last frame that comes back before the connection closes. */
 async function answerTo(...frames: readonly Uint8Array[]): Promise<string> {
@@ -30,11 +29,11 @@ async function answerTo(...frames: readonly Uint8Array[]): Promise<string> {
 
 describe('the reception', () => {
   it('answers a join request', async () => {
-    expect(await answerTo(HEAD, survey('b'))).to.include('"kind":"newcomer"')
+    expect(await answerTo(HEAD, query('b'))).to.include('"kind":"newcomer"')
   })
 
   it('refuses a malformed one', async () => {
-    expect(await answerTo(HEAD, survey('two\nlines'))).to.include('zone is invalid')
+    expect(await answerTo(HEAD, query('two\nlines'))).to.include('zone is invalid')
     expect(await answerTo(HEAD, Buffer.from('{"kind":"constructor"}'))).to.include('kind is invalid')
     expect(await answerTo(HEAD, Buffer.alloc(2 ** 20 + 1))).to.include('more than 1048576 bytes')
   })

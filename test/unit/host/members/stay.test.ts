@@ -54,8 +54,8 @@ describe('autopilot, when a voter stops', () => {
 
   it('tells in advance which voters there will be', () => {
     const { list, options } = of(P, P, P, t)
-    const votersAfter = (inStep: number[], leaveOnClose = false) =>
-      votersAfterStop(list, 3 as PeerId, new Set(inStep as PeerId[]), { ...options, stay: 'permanent', leaveOnClose })
+    const votersAfter = (caughtUp: number[], leaveOnClose = false) =>
+      votersAfterStop(list, 3 as PeerId, new Set(caughtUp as PeerId[]), { ...options, stay: 'permanent', leaveOnClose })
     expect(votersAfter([1, 3, 4])?.map(({ id }) => id)).to.deep.equal([1, 2, 4])
     expect(votersAfter([1, 2, 3])).to.equal(undefined)
     expect(votersAfter([1, 2, 3], true)?.map(({ id }) => id)).to.deep.equal([1, 2])

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { CommitWatch, MEASURE_EVERY_MS } from '../../../../lib/host/status/commit-watch.js'
 import { silentLogger } from '../../../../lib/platform/logger.js'
-import { systemPoolProbe } from '../../../../lib/platform/pool-probe.js'
+import { systemPoolSampler } from '../../../../lib/platform/pool-sampler.js'
 import { ManualClock } from '../manual-clock.js'
 
 describe('commit watch', () => {
@@ -126,7 +126,7 @@ describe('commit watch', () => {
   })
 
   it('probes the real pool', async () => {
-    const probe = systemPoolProbe()
+    const probe = systemPoolSampler()
     await new Promise<void>(resolve => probe.ask(resolve))
     expect(probe.loopBusyMs()).to.be.at.least(0)
     const { UV_THREADPOOL_SIZE } = process.env

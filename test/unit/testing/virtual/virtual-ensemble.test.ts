@@ -20,7 +20,7 @@ class TestWorld {
       observers: 1,
       networkMs: 1,
       diskMs: 1,
-      splitChance: 0.2,
+      splitProbability: 0.2,
       peer: { tickMs: 200 },
     })
   }

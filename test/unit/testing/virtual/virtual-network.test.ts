@@ -11,13 +11,13 @@ import { runChecks } from '../../../support/run-checks.js'
 
 const idOf = (address: string): PeerId => Number(address.slice('memory://'.length)) as PeerId
 
-function makeNetwork(timeline: Timeline, delayMs: number, splitChance: number): VirtualNetwork {
+function makeNetwork(timeline: Timeline, delayMs: number, splitProbability: number): VirtualNetwork {
   const random = new SeededRandom(1, 'network')
   return new VirtualNetwork({
     timeline,
     random,
     delayMs: () => (delayMs === 0 ? 0 : random.between(0, delayMs)),
-    splitChance,
+    splitProbability,
     arrived: () => undefined,
   })
 }

@@ -95,15 +95,15 @@ describe('connection tokens', () => {
     const wanting = tokens({ connectionTokensFreezeMs: 100, connectionTokensFillMs: 3_600_000 })
     for (let n = 0; n < 2; n++) wanting.take('global')
     now = 101
-    expect([wanting.take('global'), wanting.dropChance]).to.deep.equal([false, 0.5])
+    expect([wanting.take('global'), wanting.dropProbability]).to.deep.equal([false, 0.5])
     now = 202
     wanting.take('global')
     now = 303
     wanting.take('global')
-    expect(wanting.dropChance).to.equal(1)
+    expect(wanting.dropProbability).to.equal(1)
     now = 8_000_000
     random = 0.95
-    expect([wanting.take('global'), wanting.dropChance]).to.deep.equal([true, 0.9])
+    expect([wanting.take('global'), wanting.dropProbability]).to.deep.equal([true, 0.9])
     random = 0.85
     expect(wanting.take('global')).to.equal(false)
   })
@@ -117,9 +117,9 @@ describe('connection tokens', () => {
     for (let n = 0; n < 2; n++) some.take('global')
     now = 101
     some.take('global')
-    expect(some.dropChance).to.equal(0.5)
+    expect(some.dropProbability).to.equal(0.5)
     now = 1001
     some.take('global')
-    expect(some.dropChance).to.equal(0.4)
+    expect(some.dropProbability).to.equal(0.4)
   })
 })

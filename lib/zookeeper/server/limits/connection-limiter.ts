@@ -22,7 +22,7 @@ export interface Sessionless {
   abort(): void
 }
 
-type AdmissionLimits = Pick<
+type ConnectionLimits = Pick<
   ClientPortLimits,
   Extract<keyof ClientPortLimits, `connections${string}`> | 'sessionlessMax'
 >
@@ -38,8 +38,8 @@ interface Address {
 /** The time a connection has for its connect request, however many others arrive. */
 const CONNECT_GRACE_MS = 100
 
-export class Admission {
-  readonly #limits: AdmissionLimits
+export class ConnectionLimiter {
+  readonly #limits: ConnectionLimits
   readonly #now: () => number
   readonly #warn: Warn
   readonly #warnings = new RateLimit<string>(WARNING_INTERVAL_MS)
@@ -51,7 +51,7 @@ export class Admission {
   #connections = 0
   #refused = 0
 
-  constructor(limits: AdmissionLimits, now: () => number, warn: Warn, onRefusal?: OnRefusal) {
+  constructor(limits: ConnectionLimits, now: () => number, warn: Warn, onRefusal?: OnRefusal) {
     this.#onRefusal = onRefusal
     this.#limits = limits
     this.#now = now

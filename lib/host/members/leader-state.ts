@@ -9,25 +9,25 @@ import { quorumOf } from '../../core/quorum/quorum.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { Intent } from '../../platform/transport/autopilot-notice.js'
-import type { Answer, Goodbyes } from './goodbyes.js'
+import type { Answer, DepartureNotices } from './departure-notices.js'
 import type { MemberHealthTracker } from './member-health.js'
 import type { Situation } from './voter-safety.js'
 
 const WITHOUT_LINK = { draining: 'leaving', leaving: 'leaving', stopping: 'closing', closing: 'closing' } as const
 
-export class Term {
+export class LeaderState {
   readonly epoch: number
   readonly ended = new AbortController()
   readonly answers = new Map<PeerId, Answer>()
   /** Why the last change failed, and when the next may be tried. */
   refusal: { readonly reason: string; readonly until: number } | undefined
-  readonly #goodbyes: Goodbyes
+  readonly #notices: DepartureNotices
   readonly #health: MemberHealthTracker
   #intents = new Map<PeerId, Intent>()
 
-  constructor(epoch: number, health: MemberHealthTracker, goodbyes: Goodbyes) {
+  constructor(epoch: number, health: MemberHealthTracker, notices: DepartureNotices) {
     this.epoch = epoch
-    this.#goodbyes = goodbyes
+    this.#notices = notices
     this.#health = health
   }
 
@@ -43,7 +43,7 @@ export class Term {
     const members = list.members.map(member => {
       const intent = this.#intentOf(member.id)
       if (intent !== undefined) intents.set(member.id, intent)
-      const { stay = member.stay } = this.#goodbyes.notices.get(member.id) ?? {}
+      const { stay = member.stay } = this.#notices.notices.get(member.id) ?? {}
       return stay === undefined || stay === member.stay ? member : { ...member, stay }
     })
     this.#intents = intents
@@ -67,10 +67,10 @@ export class Term {
   }
 
   #intentOf(member: PeerId): Intent | undefined {
-    const stated = this.#goodbyes.notices.get(member)?.intent
+    const stated = this.#notices.notices.get(member)?.intent
     if (stated === 'stopping') return this.answers.get(member) === 'go' ? 'closing' : stated
     this.answers.delete(member)
     const earlier = this.#intents.get(member)
-    return this.#goodbyes.linked.has(member) ? stated : earlier && WITHOUT_LINK[earlier]
+    return this.#notices.linked.has(member) ? stated : earlier && WITHOUT_LINK[earlier]
   }
 }

@@ -27,7 +27,7 @@ const GATHER_MS_MAX = 250
 const LEADER_WAITS_MS = 250
 const LEADER_QUIET_MS = 1000
 
-export class Goodbyes {
+export class DepartureNotices {
   readonly #host: Pick<MemberHost, 'core' | 'links'>
   readonly #clock: Pick<Clock, 'now'>
   readonly #self: PeerId

@@ -8,9 +8,9 @@ import { within } from '../../platform/waits.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { isSameEnsemble } from './entries.js'
 import type { MemberState, SendRequest } from './messages.js'
-import type { Found } from './probe.js'
+import type { Found } from './peer-query.js'
 
-interface NamesakeDependencies extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
+interface EnsembleChoiceDependencies extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
   readonly sendRequest: SendRequest
   readonly logger: Logger
 }
@@ -20,7 +20,7 @@ const ANSWER_MS = 500
 
 /** Resolves with the serving member to apply to. */
 export async function chooseEnsemble(
-  { clock, random, transport, sendRequest, logger }: NamesakeDependencies,
+  { clock, random, transport, sendRequest, logger }: EnsembleChoiceDependencies,
   first: Found<MemberState>,
   discovered: readonly string[],
   outer: AbortSignal,
@@ -32,7 +32,7 @@ export async function chooseEnsemble(
   while (unlisted.length > 0 && asked.length < ASKED_MAX)
     asked.push(...unlisted.splice(random.uint32() % unlisted.length, 1))
   const answers = await within(clock, ANSWER_MS, outer, signal =>
-    Promise.all(asked.map(async at => ({ ...(await sendRequest(at, { kind: 'survey' }, signal)), at }))),
+    Promise.all(asked.map(async at => ({ ...(await sendRequest(at, { kind: 'query' }, signal)), at }))),
   )
   const others = answers.flatMap(answer =>
     answer.kind === 'member' && answer.serving && !isSameEnsemble(answer.list, first.list) ? [answer] : [],

@@ -3,15 +3,16 @@
  * - An old member moves to the new ensemble only if that lists it, and has kept everything in its log.
  * - Any other old member fails. Its next start sets its data aside.
  */
+
 import { votersOf } from '../../../model/members/ensemble-config.js'
-import { recoveriesOf, succeeds, zxidIn } from '../../../model/members/lineage.js'
+import { bootstrapIdOf, recoveriesOf, succeeds, zxidIn } from '../../../model/members/lineage.js'
 import type { DynamicConfig } from '../../../model/members/member-list.js'
 import { RateLimit } from '../../../model/rate-limit.js'
 import { isAtMost, sameZxid } from '../../../model/zxid.js'
 import type { PeerHost } from '../../peer-host.js'
 import { entryOf } from '../entries.js'
 import { type JoinResponse, type MemberState, type PeerDescription, refused, type SendRequest } from '../messages.js'
-import type { Found } from '../probe.js'
+import type { Found } from '../peer-query.js'
 import { isUnused } from './own-copy.js'
 
 export interface FenceDependencies {
@@ -24,7 +25,7 @@ export interface FenceDependencies {
 
 const WARN_EVERY_MS = 60_000
 
-export class Fence {
+export class Succession {
   readonly #dependencies: FenceDependencies
   readonly #warnings = new RateLimit(WARN_EVERY_MS)
 
@@ -38,7 +39,7 @@ export class Fence {
     return links.known.committed ?? core.status.list
   }
 
-  /** Acts on the members that a survey has found: follows a successor, and tells the ensembles that are replaced. */
+  /** Acts on the members that a query has found: follows a successor, and tells the ensembles that are replaced. */
   async review(members: readonly Found<MemberState>[]): Promise<void> {
     for (const { list } of members) if (succeeds(list, this.list)) await this.supersede(list)
     await Promise.all(members.filter(({ list }) => succeeds(this.list, list)).map(({ at }) => this.tell(at)))
@@ -55,7 +56,7 @@ export class Fence {
   async supersede(list: DynamicConfig, ifUnused = false): Promise<JoinResponse> {
     const { host, self, signal } = this.#dependencies
     if (signal.aborted) return refused('it is stopping')
-    if (list.founding === this.list.founding) return { kind: 'recovered' }
+    if (bootstrapIdOf(list) === bootstrapIdOf(this.list)) return { kind: 'recovered' }
     if (!succeeds(list, this.list)) return refused('it belongs to another ensemble of the same name')
     const { role, logged, applied, repairing } = host.core.status
     const unused = isUnused(host.core.replica) && !repairing

@@ -5,10 +5,12 @@
  * - Only an established leader gives an empty disk its first history.
  * - A disk that replaces one lost after the first commit never gets the bootstrap marker.
  */
+
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Epochs } from '../../../lib/model/messages/log-summary.js'
+import { storedVoterSets } from '../../../lib/model/messages/log-summary.js'
 import { sameZxid, ZERO } from '../../../lib/model/zxid.js'
 import { isQuorumOf } from '../faults/quorum.js'
 import type { DiskChange } from '../world/disk/simulated-disk.js'
@@ -24,7 +26,7 @@ interface Promised {
   until: number
 }
 
-export class FreshDiskChecker implements WorldObserver {
+export class EmptyDiskChecker implements WorldObserver {
   readonly #ledger: Ledger
   /** The promises of each epoch. */
   readonly #promises = new Map<number, Promised[]>()
@@ -104,6 +106,6 @@ export class FreshDiskChecker implements WorldObserver {
 }
 
 /** The disk has the bootstrap marker, and no history yet. */
-function isInitialVoter({ current, electorates }: Epochs): boolean {
-  return current === 0 && electorates !== undefined
+function isInitialVoter(epochs: Epochs): boolean {
+  return epochs.current === 0 && storedVoterSets(epochs) !== undefined
 }

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { Admission, type Sessionless } from '../../../../../lib/zookeeper/server/limits/admission.js'
 import { type Refusal, reasonOf } from '../../../../../lib/zookeeper/server/limits/client-port-limits.js'
+import { ConnectionLimiter, type Sessionless } from '../../../../../lib/zookeeper/server/limits/connection-limiter.js'
 
 class Connection implements Sessionless {
   readonly openedAt: number
@@ -14,7 +14,7 @@ class Connection implements Sessionless {
 }
 
 describe('admission', () => {
-  let admission: Admission
+  let limiter: ConnectionLimiter
   let refused: (readonly [string, unknown])[]
   let now: number
 
@@ -29,7 +29,7 @@ describe('admission', () => {
     now = 0
     refused = []
     const onRefusal = (limit: Refusal, address: string) => void refused.push([reasonOf(limit), address])
-    admission = new Admission(
+    limiter = new ConnectionLimiter(
       { ...unlimited, ...limits },
       () => now,
       () => undefined,
@@ -37,14 +37,14 @@ describe('admission', () => {
     )
   }
   const come = (address: string): Connection | undefined => {
-    if (!admission.admits(address, now)) return undefined
+    if (!limiter.admits(address, now)) return undefined
     const connection = new Connection(now)
-    admission.enter(connection, address, now)
+    limiter.enter(connection, address, now)
     return connection
   }
   const known = (address: string): Connection => {
     const connection = come(address)!
-    admission.promote(connection)
+    limiter.promote(connection)
     return connection
   }
   const times = <T>(count: number, what: () => T): T[] => Array.from({ length: count }, what)
@@ -67,7 +67,7 @@ describe('admission', () => {
       ['connections of the address', 'a'],
       ['connections', 'c'],
     ])
-    admission.leave(first, 'a')
+    limiter.leave(first, 'a')
     expect(come('c')).not.to.equal(undefined)
   })
 
@@ -88,21 +88,21 @@ describe('admission', () => {
     const sessionless = times(2, () => come('a'))
     expect(come('a')).to.equal(undefined)
     expect(refused).to.deep.equal([['without a session', 'a']])
-    admission.promote(sessionless[0]!)
+    limiter.promote(sessionless[0]!)
     expect(come('a')).not.to.equal(undefined)
   })
 
   it('evicts idle connections after the grace period, oldest first, but none that sent a connect request', () => {
     open({ sessionlessMax: 3 })
     const [asking, quiet, second] = ['a', 'b', 'c'].map(address => come(address)!)
-    admission.promote(asking!)
+    limiter.promote(asking!)
     come('d')
     now = 99
     expect(come('e')).to.equal(undefined)
     now = 100
     const newcomer = come('e')!
     expect([asking!.closed, quiet!.closed, second!.closed]).to.deep.equal([false, true, false])
-    for (const each of [second!, newcomer]) admission.promote(each)
+    for (const each of [second!, newcomer]) limiter.promote(each)
     now = 10_000
     expect(times(3, () => come('f'))).not.to.include(undefined)
     expect([asking!.closed, second!.closed, newcomer.closed]).to.deep.equal([false, false, false])
@@ -124,7 +124,7 @@ describe('admission', () => {
     const newcomer = come('b')!
     expect(quiet.closed).to.equal(true)
     expect(come('a')).to.equal(undefined)
-    admission.leave(quiet, 'a')
+    limiter.leave(quiet, 'a')
     now = 200
     expect(come('a')).not.to.equal(undefined)
     expect(newcomer.closed).to.equal(true)
@@ -133,34 +133,34 @@ describe('admission', () => {
   it('forgets an address without connections once its token bucket is full, and not before (R2)', () => {
     open({ connectionsPerSecondPerAddressMax: 10 })
     const stays = known('stays')
-    for (let n = 0; n < 100; n++) admission.leave(known(`${n}`), `${n}`)
+    for (let n = 0; n < 100; n++) limiter.leave(known(`${n}`), `${n}`)
     now = 99
-    expect(admission.sweep(now)).to.equal(true)
-    expect(admission.addresses).to.equal(101)
+    expect(limiter.sweep(now)).to.equal(true)
+    expect(limiter.addresses).to.equal(101)
     now = 100
-    expect(admission.sweep(now)).to.equal(true)
-    expect(admission.addresses).to.equal(1)
-    admission.leave(stays, 'stays')
-    expect(admission.sweep(now)).to.equal(false)
+    expect(limiter.sweep(now)).to.equal(true)
+    expect(limiter.addresses).to.equal(1)
+    limiter.leave(stays, 'stays')
+    expect(limiter.sweep(now)).to.equal(false)
   })
 
   it('counts all refusals, and logs each limit once a minute under its log name', () => {
     let now = 0
     const logged: unknown[] = []
-    const admission = new Admission(
+    const limiter = new ConnectionLimiter(
       unlimited,
       () => now,
       (_, { of, closed, last }) => logged.push([of, closed, last]),
     )
-    for (let n = 0; n < 1000; n++) admission.refuse('connectionsPerSecondMax', `${n}`)
-    admission.refuse('connectionsMax', 'a')
+    for (let n = 0; n < 1000; n++) limiter.refuse('connectionsPerSecondMax', `${n}`)
+    limiter.refuse('connectionsMax', 'a')
     now = 60_000
-    admission.refuse('connectionsPerSecondMax', 'b')
+    limiter.refuse('connectionsPerSecondMax', 'b')
     expect(logged).to.deep.equal([
       ['pace', 1, '0'],
       ['connections', 1, 'a'],
       ['pace', 1000, 'b'],
     ])
-    expect(admission.refused).to.equal(1002)
+    expect(limiter.refused).to.equal(1002)
   })
 })

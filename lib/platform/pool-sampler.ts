@@ -5,7 +5,7 @@
 import { randomFill } from 'node:crypto'
 import { performance } from 'node:perf_hooks'
 
-export interface PoolProbe {
+export interface PoolSampler {
   /** Calls back when the job ran. */
   ask(done: () => void): void
   /** The event loop's busy time since the process started, in ms. */
@@ -17,7 +17,7 @@ export interface PoolProbe {
 const THREADS_DEFAULT = 4
 const THREADS_MAX = 1024
 
-export function systemPoolProbe(): PoolProbe {
+export function systemPoolSampler(): PoolSampler {
   const byte = new Uint8Array(1)
   const { UV_THREADPOOL_SIZE } = process.env
   const given = Number.parseInt(UV_THREADPOOL_SIZE ?? '', 10)

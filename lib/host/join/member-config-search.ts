@@ -7,6 +7,7 @@
 
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { HealthCause } from '../../model/health-causes.js'
+import { storedVoterSets } from '../../model/messages/log-summary.js'
 import type { Logger } from '../../platform/logger.js'
 import { pause, within } from '../../platform/waits.js'
 import type { DataLocation, StorageIdentity } from '../../storage/storage.js'
@@ -17,13 +18,15 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Discover } from './discovery.js'
 import type { EarlierData } from './entries.js'
 import type { ExchangeDependencies, JoinListener } from './exchange.js'
-import { JoinState, type StoredJoinState } from './join-state.js'
+import { JoinState } from './join-state.js'
 import { JoiningPeer } from './joining-peer.js'
+import { decodeJoinState } from './message-codec.js'
+import type { StoredJoinState } from './messages.js'
 import { refused } from './messages.js'
 import { ReturningMember, type Stale } from './returning-member.js'
 import { waitLog } from './wait-log.js'
 
-interface MembershipSearchDependencies {
+interface MemberConfigSearchDependencies {
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random' | 'autopilot' | 'protocol'>
   readonly location: DataLocation
   readonly listener: JoinListener
@@ -32,7 +35,7 @@ interface MembershipSearchDependencies {
   readonly waiting?: ((cause: HealthCause) => void) | undefined
 }
 
-type StoredMembership = Required<StoredJoinState>
+type StoredMemberConfig = Required<StoredJoinState>
 
 const SETTING_ASIDE: Record<Stale, string> = {
   displaced: 'these data belong to no member; moving them to before-rejoin/ and joining with a new id',
@@ -41,27 +44,27 @@ const SETTING_ASIDE: Record<Stale, string> = {
     'moving them to before-recovery-member/ and joining with a new id',
 }
 
-export class MembershipSearch {
-  readonly #dependencies: MembershipSearchDependencies
+export class MemberConfigSearch {
+  readonly #dependencies: MemberConfigSearchDependencies
 
-  constructor(dependencies: MembershipSearchDependencies) {
+  constructor(dependencies: MemberConfigSearchDependencies) {
     this.#dependencies = dependencies
   }
 
-  async run(): Promise<StoredMembership> {
+  async run(): Promise<StoredMemberConfig> {
     const { location, logger } = this.#dependencies
     try {
       for (let identity = await location.take(); ; ) {
-        const membership = await this.#find(identity)
-        if (typeof membership === 'object') return membership
+        const memberConfig = await this.#find(identity)
+        if (typeof memberConfig === 'object') return memberConfig
         if (identity === undefined && location.hasRestored && (await location.hasRestored())) {
           logger.info('taking the restored data in the data directory')
           await location.release()
           identity = await location.take()
           continue
         }
-        logger.warn(SETTING_ASIDE[membership ?? 'displaced'])
-        await location.setAside(membership === 'superseded')
+        logger.warn(SETTING_ASIDE[memberConfig ?? 'displaced'])
+        await location.setAside(memberConfig === 'superseded')
         identity = undefined
       }
     } finally {
@@ -70,12 +73,12 @@ export class MembershipSearch {
   }
 
   /** Without a membership, the directory's data must be set aside first. */
-  async #find(identity: StorageIdentity | undefined): Promise<StoredMembership | Stale | undefined> {
+  async #find(identity: StorageIdentity | undefined): Promise<StoredMemberConfig | Stale | undefined> {
     const stored = await this.#read(identity)
     const metadata = identity && (await readMemberMetadata(this.#dependencies.location.storage(identity.peer)))
     const known = metadata?.incarnation === stored.incarnation ? metadata.list : undefined
-    const membership = identity && known ? { id: identity.peer, list: known } : stored.seat
-    const member = membership && { ...stored, seat: membership }
+    const memberConfig = identity && known ? { id: identity.peer, list: known } : stored.memberConfig
+    const member = memberConfig && { ...stored, memberConfig }
     if (member !== undefined) return (await new ReturningMember(this.#dependencies, member).check()) ?? member
     if (identity === undefined) return this.#wait(stored, undefined)
     const data = await this.#examine(identity)
@@ -89,11 +92,11 @@ export class MembershipSearch {
       logger.warn("the metadata file 'join' is damaged; this peer takes its membership from its data", { error })
       return undefined
     })
-    const stored = text === undefined ? undefined : (JSON.parse(text) as StoredJoinState)
+    const stored = text === undefined ? undefined : decodeJoinState(text)
     const { ensemble } = identity ?? stored ?? options
     requireEnsemble(ensemble, options)
     const incarnation = (identity ?? stored)?.incarnation ?? Buffer.from(options.random.bytes(16)).toString('hex')
-    return stored?.incarnation === incarnation ? stored : { ensemble, incarnation, pledges: {} }
+    return stored?.incarnation === incarnation ? stored : { ensemble, incarnation, acceptor: {} }
   }
 
   /** Undefined for a store that was never part of an ensemble. */
@@ -105,11 +108,11 @@ export class MembershipSearch {
     await location.take()
     if (epochs.origin && options.join!.expect === undefined)
       throw new ZooKeeperError('BAD_OPTIONS', 'bootstrap is missing: restored data begin a new ensemble')
-    const isEmpty = epochs.accepted === 0 && !epochs.origin && epochs.electorates === undefined
+    const isEmpty = epochs.accepted === 0 && !epochs.origin && storedVoterSets(epochs) === undefined
     return isEmpty ? undefined : { id: identity.peer, incarnation: identity.incarnation, epochs }
   }
 
-  async #wait(stored: StoredJoinState, data: EarlierData | undefined): Promise<StoredMembership | undefined> {
+  async #wait(stored: StoredJoinState, data: EarlierData | undefined): Promise<StoredMemberConfig | undefined> {
     const { options, location, listener, discover, logger, waiting } = this.#dependencies
     const { clock, random } = options
     const { timeoutMs, signal: outer } = options.join!
@@ -142,7 +145,7 @@ export class MembershipSearch {
       }
       return false
     }).finally(() => state.saved())
-    if (isOver) return state.value.seat && { ...state.value, seat: state.value.seat }
+    if (isOver) return state.value.memberConfig && { ...state.value, memberConfig: state.value.memberConfig }
     const why = `${joiningPeer.waits.message}. ${joiningPeer.waits.next}`
     if (outer?.aborted)
       throw new ZooKeeperError('ABORTED', `aborted while waiting to join: ${why}`, { cause: outer.reason })

@@ -14,7 +14,7 @@ import { type JoiningPeerState, type JoinResponse, type MemberState, type SendRe
 
 export type Found<PeerState> = PeerState & { readonly at: string }
 
-export interface ProbeResult {
+export interface QueryResult {
   /** One for each data directory, even if it answered at several addresses. Sorted by incarnation. */
   readonly joiningPeers: readonly Found<JoiningPeerState>[]
   readonly members: readonly Found<MemberState>[]
@@ -22,14 +22,14 @@ export interface ProbeResult {
   readonly silent: readonly string[]
   /** The outcome at each address. */
   readonly answers: ReadonlyMap<string, JoinResponse>
-  /** The earliest peer that satisfied `defersTo`. If there is one, the probe has left addresses out. */
+  /** The earliest peer that satisfied `defersTo`. If there is one, the query has left addresses out. */
   readonly deferredTo: Found<JoiningPeerState> | undefined
 }
 
-export interface ProbePlan {
-  /** Such a member ends the probe at once. @default one that serves */
+export interface QueryPlan {
+  /** Such a member ends the query at once. @default one that serves */
   readonly seeks?: (member: Found<MemberState>) => boolean
-  /** After such a peer, the probe only waits for the addresses that are asked at once. */
+  /** After such a peer, the query only waits for the addresses that are asked at once. */
   readonly defersTo?: (peer: JoiningPeerState) => boolean
   /** Further addresses to ask at once. */
   readonly atOnce?: readonly string[]
@@ -39,31 +39,31 @@ export interface ProbePlan {
   readonly limit?: number
 }
 
-/** The number of requests in flight doubles after this time, so silent addresses delay a probe only a little. */
+/** The number of requests in flight doubles after this time, so silent addresses delay a query only a little. */
 const STEP_MS = 400
 
-export class Probe {
+export class PeerQuery {
   readonly #clock: Clock
   readonly #sendRequest: SendRequest
-  readonly #plan: ProbePlan
+  readonly #plan: QueryPlan
 
-  constructor(clock: Clock, sendRequest: SendRequest, plan: ProbePlan = {}) {
+  constructor(clock: Clock, sendRequest: SendRequest, plan: QueryPlan = {}) {
     this.#clock = clock
     this.#sendRequest = sendRequest
     this.#plan = plan
   }
 
   /** Asks the addresses in their order. */
-  of(addresses: readonly string[], outer: AbortSignal): Promise<ProbeResult> {
+  of(addresses: readonly string[], outer: AbortSignal): Promise<QueryResult> {
     return within(this.#clock, undefined, outer, signal =>
-      new ProbeRun(at => this.#sendRequest(at, { kind: 'survey' }, signal), this.#plan, addresses).run(this.#clock),
+      new QueryRun(at => this.#sendRequest(at, { kind: 'query' }, signal), this.#plan, addresses).run(this.#clock),
     )
   }
 }
 
-class ProbeRun {
-  readonly #survey: (at: string) => Promise<JoinResponse>
-  readonly #plan: ProbePlan
+class QueryRun {
+  readonly #query: (at: string) => Promise<JoinResponse>
+  readonly #plan: QueryPlan
   readonly #queue: Set<string>
   readonly #answers = new Map<string, JoinResponse>()
   readonly #inFlight = new Set<string>()
@@ -77,13 +77,13 @@ class ProbeRun {
   #isCut = false
   #ending: { resolve(): void; reject(error: unknown): void } | undefined
 
-  constructor(survey: (at: string) => Promise<JoinResponse>, plan: ProbePlan, addresses: readonly string[]) {
-    this.#survey = survey
+  constructor(query: (at: string) => Promise<JoinResponse>, plan: QueryPlan, addresses: readonly string[]) {
+    this.#query = query
     this.#plan = plan
     this.#queue = new Set(addresses)
   }
 
-  async run(clock: Clock): Promise<ProbeResult> {
+  async run(clock: Clock): Promise<QueryResult> {
     let widenedAt = clock.now()
     const widen = (): void => {
       cancel = clock.schedule(STEP_MS, widen)
@@ -107,7 +107,7 @@ class ProbeRun {
     this.#isCut ||= this.#answers.size + this.#inFlight.size >= SEEDS_MAX
     if (this.#isCut) return false
     this.#inFlight.add(at)
-    this.#survey(at)
+    this.#query(at)
       .then(answer => this.#ending && this.#receive(at, answer))
       .catch(error => this.#ending?.reject(error))
     return true
@@ -135,7 +135,7 @@ class ProbeRun {
       if (seeks({ ...answer, at })) return this.#end()
       for (const address of voterAddresses(answer.list)) this.#askAtOnce(address)
       for (const { address } of answer.list.members) this.#queue.add(address)
-    } else if (answer.kind === 'newcomer') {
+    } else if (answer.kind === 'joining') {
       const isEarlier = !this.#deferredTo || compareAddresses(answer.self.address, this.#deferredTo.self.address) < 0
       if (isEarlier && defersTo?.(answer)) this.#deferredTo = { ...answer, at }
       if (answer.contact !== undefined) this.#askAtOnce(answer.contact)
@@ -155,12 +155,12 @@ class ProbeRun {
     this.#ending = undefined
   }
 
-  #result(): ProbeResult {
+  #result(): QueryResult {
     const joiningPeers = new Map<string, Found<JoiningPeerState>>()
     const members: Found<MemberState>[] = []
     const silent = this.#isCut ? [`the addresses beyond the limit of ${SEEDS_MAX}`] : []
     for (const [at, answer] of this.#answers) {
-      if (answer.kind === 'newcomer') joiningPeers.set(answer.self.incarnation, { ...answer, at })
+      if (answer.kind === 'joining') joiningPeers.set(answer.self.incarnation, { ...answer, at })
       else if (answer.kind === 'member') members.push({ ...answer, at })
       else silent.push(`${at} (${whyNot(answer)})`)
     }

@@ -64,11 +64,11 @@ const forgetInitialVoters = (): (() => void) =>
   replaceMethod(HeardNotifications.prototype, 'get', get => {
     return function (this: HeardNotifications, peer) {
       const said = get.call(this, peer)
-      return said && said.epoch > 0 ? { ...said, fresh: true } : said
+      return said && said.epoch > 0 ? { ...said, unsynced: true } : said
     }
   })
 
-export const freshDiskMutants: readonly Mutant[] = [
+export const emptyDiskMutants: readonly Mutant[] = [
   {
     name: 'a voter with a wiped disk counts like any other',
     rows: ['Z29', 'Z12', 'Z13', 'Z8', 'Z20'],
@@ -76,7 +76,7 @@ export const freshDiskMutants: readonly Mutant[] = [
     apply: () => {
       const undoPromises = countPromises()
       const undoNotify = replaceMethod(FastLeaderElection.prototype, 'onNotification', onNotification => {
-        return function (this: FastLeaderElection, from, { fresh: _, ...heard }, now) {
+        return function (this: FastLeaderElection, from, { unsynced: _, ...heard }, now) {
           return onNotification.call(this, from, heard, now)
         }
       })
@@ -119,7 +119,7 @@ export const freshDiskMutants: readonly Mutant[] = [
       replaceMethod(LeaderDiscovery.prototype, 'onAckEpoch', onAckEpoch => {
         return function (this: LeaderDiscovery, learner, message, now) {
           const answer = onAckEpoch.call(this, learner, message, now)
-          learner.fresh = false
+          learner.unsynced = false
           return answer
         }
       }),

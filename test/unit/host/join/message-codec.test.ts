@@ -1,0 +1,45 @@
+import { readFileSync } from 'node:fs'
+import { expect } from 'chai'
+import {
+  decodeJoinRequest,
+  decodeJoinResponse,
+  decodeJoinState,
+  encodeJoinMessage,
+  encodeJoinState,
+} from '../../../../lib/host/join/message-codec.js'
+
+const incarnation = 'a'.repeat(32)
+const self = { incarnation, address: 'a:1' }
+const voters = [{ ...self, id: 1, volatile: false }]
+const ballot = { round: 1, by: incarnation }
+const sender = { ensemble: 'shop', from: self }
+
+describe('the JSON of joining keeps the names of earlier releases', () => {
+  const stored = readFileSync(new URL('../../../release/recovered/voter/join.note', import.meta.url), 'utf8')
+  const json = stored.split('\n')[0]!
+  const { seat } = JSON.parse(json)
+  const joining = { self, volatile: false, knows: [] }
+
+  for (const [decode, onWire, inCode] of [
+    [decodeJoinRequest, { kind: 'survey', ...sender }, { kind: 'query', ...sender }],
+    [decodeJoinRequest, { kind: 'admit', ...sender, founding: 'x' }, { kind: 'admit', ...sender, bootstrapId: 'x' }],
+    [decodeJoinResponse, { kind: 'admitted', seat }, { kind: 'admitted', memberConfig: seat }],
+    [
+      decodeJoinResponse,
+      { kind: 'newcomer', ...joining, pledges: { accepted: { ballot, founders: voters } } },
+      { kind: 'joining', ...joining, acceptor: { accepted: { ballot, initialVoters: voters } } },
+    ],
+  ] as const)
+    it(`in a message '${onWire.kind}'`, () => {
+      const message = decode(Buffer.from(JSON.stringify(onWire)))
+      expect(message).to.deep.equal(inCode)
+      expect(JSON.parse(Buffer.from(encodeJoinMessage(message)).toString())).to.deep.equal(onWire)
+    })
+
+  it('in the metadata file', () => {
+    const state = decodeJoinState(json)
+    expect(state.memberConfig).to.deep.equal(seat)
+    expect(state.acceptor.accepted!.initialVoters).to.have.length(3)
+    expect(encodeJoinState(state)).to.equal(json)
+  })
+})
