@@ -112,7 +112,7 @@ export class Ensemble {
 
   async open(isProxied: boolean, startOf: (member: Member) => Start): Promise<void> {
     // After a cut, every connection continues.
-    if (isProxied) this.proxy = await proxied(3, { next: () => 1 } as Parameters<typeof proxied>[1])
+    if (isProxied) this.proxy = await proxied(3, { chance: () => false })
     this.#ports = await freePorts(9)
     const ids = [1, 2, 3]
     const addressOf = (id: number) => this.proxy?.addresses[id - 1] ?? `tcp://127.0.0.1:${this.#ports[id - 1]}`

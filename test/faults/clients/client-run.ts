@@ -6,8 +6,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Client } from '../../../lib/client/client.js'
-import { until } from '../../../lib/testing/compliance/until.js'
-import { SeededRandom } from '../crash/random.js'
+import { until } from '../../support/until.js'
+import { FaultRandom } from '../fault-random.js'
 import { Application, connectTo } from './application.js'
 import { writeBeat } from './beats.js'
 import { serverFaults } from './server-faults.js'
@@ -29,7 +29,7 @@ const SHORT_MS = 1500
 const LONG_MS = 8000
 
 export async function clientRun(options: ClientRunOptions): Promise<Tally> {
-  const random = new SeededRandom(options.seed)
+  const random = new FaultRandom(options.seed, 'clients')
   const servers = await prepareServers(options.product, random)
   const run = new ClientRun(servers, random)
   const failed = (error: Error): void => void run.tally.violations.push(error.message)
@@ -42,14 +42,14 @@ export async function clientRun(options: ClientRunOptions): Promise<Tally> {
 class ClientRun {
   readonly tally = new Tally()
   readonly #servers: Servers
-  readonly #random: SeededRandom
+  readonly #random: FaultRandom
   /** The last one is replaced in every round. The others live through all faults. */
   readonly #applications: Application[] = []
   readonly #closing: Promise<void>[] = []
   #writer: Client<number> | undefined
   #beat = 0
 
-  constructor(servers: Servers, random: SeededRandom) {
+  constructor(servers: Servers, random: FaultRandom) {
     this.#servers = servers
     this.#random = random
   }
@@ -72,7 +72,7 @@ class ClientRun {
     const faults = Object.keys(serverFaults)
     for (let round = 0; round < rounds && this.tally.violations.length === 0; round++) {
       const fault = faults[round % faults.length]!
-      const ms = this.#random.between(100, FAULT_MS_MAX)
+      const ms = this.#random.integer(100, FAULT_MS_MAX)
       say(`${String(round + 1).padStart(4)}  ${fault} for ${ms} ms`)
       await this.#round(fault, ms)
       this.tally.count('rounds')
@@ -91,7 +91,7 @@ class ClientRun {
     const leader = await this.#leader()
     this.tally.isFaulty = true
     await serverFaults[fault]!(servers, { leader, follower: random.pick(IDS.filter(id => id !== leader)) })
-    const firstMs = random.between(0, ms)
+    const firstMs = random.integer(0, ms)
     await delay(firstMs)
     const beat = this.#nextBeat()
     this.#closing.push(this.#applications.pop()!.close())

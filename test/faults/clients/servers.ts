@@ -9,7 +9,7 @@ import { freePorts } from '../../support/free-ports.js'
 import { ApacheServer } from '../../support/zookeeper/apache-server.js'
 import { word } from '../../support/zookeeper/wire-client.js'
 import { compiledProgram } from '../crash/member-program.js'
-import type { SeededRandom } from '../crash/random.js'
+import type { FaultRandom } from '../fault-random.js'
 import { type ProxyNetwork, proxied } from '../network/proxy.js'
 
 export type Product = 'vivarium' | 'apache'
@@ -35,7 +35,7 @@ export const CLIENTS = 0
 const TICK_MS = 250
 
 /** `heal` starts them. */
-export async function prepareServers(product: Product, random: SeededRandom): Promise<Servers> {
+export async function prepareServers(product: Product, random: FaultRandom): Promise<Servers> {
   const network = await proxied(IDS.length, random)
   const taken = IDS.map(id => network.listen(id).port)
   const free = (await freePorts(30)).filter(port => !taken.includes(port))

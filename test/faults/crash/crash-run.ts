@@ -8,12 +8,12 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { until } from '../../../lib/testing/compliance/until.js'
+import { until } from '../../support/until.js'
+import { FaultRandom } from '../fault-random.js'
 import { Cluster } from './cluster.js'
 import { Ledger } from './ledger.js'
 import type { Mutant } from './mutants.js'
 import { loopback } from './network.js'
-import { SeededRandom } from './random.js'
 import { checkLive, pause, progress, startMissing, WAIT_TIMEOUT_MS } from './settled.js'
 import { verifyDisks } from './verify.js'
 
@@ -42,7 +42,7 @@ export async function runCrashTest({ kills, seed, mutant, say }: CrashOptions): 
   const directory = await mkdtemp(join(tmpdir(), 'vivarium-crash-'))
   const ledger = new Ledger()
   const cluster = new Cluster({ directory, seed, members: 3, network: await loopback(3), pace: PACE }, ledger)
-  const random = new SeededRandom(seed)
+  const random = new FaultRandom(seed, 'crash')
   const killed = { leader: 0, follower: 0, all: 0 }
   let foundInLog = 0
   try {
@@ -54,7 +54,7 @@ export async function runCrashTest({ kills, seed, mutant, say }: CrashOptions): 
       if (count === Math.floor(kills / 2) + 1) cluster.logBytesKept = () => 1024 ** 3
       // The first three kills are one of each kind, whatever the seed.
       const kind = count <= 3 ? (['leader', 'follower', 'all'] as const)[count - 1]! : random.weighted(kinds)
-      await pause(random.between(50, 1500))
+      await pause(random.integer(50, 1500))
       await until('leader', () => cluster.leader !== undefined && cluster.running.length > 1, WAIT_TIMEOUT_MS)
       const leader = cluster.leader!
       const followers = cluster.running.filter(each => each !== leader)
@@ -66,12 +66,12 @@ export async function runCrashTest({ kills, seed, mutant, say }: CrashOptions): 
       )
       // All members must forget the same entries. If only some did, the members would notice it themselves.
       activeMutant = mutant === 'lose-last-group' && kind !== 'all' ? undefined : mutant
-      if (random.next() < 0.3 && victims.length === 1) {
+      if (random.chance(0.3) && victims.length === 1) {
         // At the next kill this member is still down, or catching up.
-        void pause(random.between(0, 2000)).then(() => startMissing(cluster, activeMutant))
+        void pause(random.integer(0, 2000)).then(() => startMissing(cluster, activeMutant))
         continue
       }
-      await pause(random.between(0, 1000))
+      await pause(random.integer(0, 1000))
       startMissing(cluster, activeMutant)
       await progress(cluster, ledger)
       if (count % KILLS_PER_CHECK === 0 && count < kills) {

@@ -10,9 +10,9 @@ import type { DataState } from '../../../lib/client/streams/streams.js'
 import { text } from '../../../lib/client/values/codec.js'
 import type { OpenedPeer } from '../../../lib/host/peer.js'
 import type { ZooKeeperError } from '../../../lib/model/errors.js'
+import { FaultRandom } from '../fault-random.js'
 import type { FromMember, MemberConfig } from './protocol.js'
 import { WRITERS } from './protocol.js'
-import { SeededRandom } from './random.js'
 
 const READ_PAUSE_MS = 50
 const RETRY_PAUSE_MS = 50
@@ -31,7 +31,7 @@ export class Observers {
     this.#peer = peer
     this.#config = config
     this.#send = send
-    void this.#read(new SeededRandom(config.seed, config.id, config.start, 1))
+    void this.#read(new FaultRandom(config.seed, `reader ${config.id}.${config.start}`))
     void this.#watch()
   }
 
@@ -96,12 +96,12 @@ export class Observers {
     void this.#send({ kind: 'seen', beater: Number(number), beat: Number(state.value) })
   }
 
-  async #read(random: SeededRandom): Promise<never> {
+  async #read(random: FaultRandom): Promise<never> {
     let client: Client<string> | undefined
     for (;;) {
       try {
         client ??= await this.#peer.client({ codec: text, sessionTimeoutMs: 3000, timeout: 4000 })
-        const path = `/w/${random.between(0, WRITERS - 1)}/counter`
+        const path = `/w/${random.integer(0, WRITERS - 1)}/counter`
         const startedAt = process.hrtime.bigint()
         const zxid = await client.sync()
         const { stat } = await client.get(path)

@@ -1,5 +1,5 @@
 /** The steps between the faults of a test: wait for all members, wait for progress, check the quiet ensemble. */
-import { until } from '../../../lib/testing/compliance/until.js'
+import { until } from '../../support/until.js'
 import type { Cluster } from './cluster.js'
 import type { Ledger } from './ledger.js'
 import type { Mutant } from './mutants.js'

@@ -10,8 +10,8 @@ import type { Client } from '../../../lib/client/client.js'
 import { text } from '../../../lib/client/values/codec.js'
 import type { OpenedPeer } from '../../../lib/host/peer.js'
 import type { ZooKeeperError } from '../../../lib/model/errors.js'
+import { FaultRandom } from '../fault-random.js'
 import type { FromMember, MemberConfig, OperationKind, Written } from './protocol.js'
-import { SeededRandom } from './random.js'
 
 const weights = { create: 24, sequential: 8, set: 22, cas: 5, multi: 12, 'failing multi': 3, ephemeral: 6, delete: 26 }
 /** Large enough that a member that was down for a second has missed more than a peer with a short log retains. */
@@ -29,7 +29,7 @@ export class Writer {
   readonly number: number
   readonly #peer: OpenedPeer
   readonly #send: (message: FromMember) => Promise<void>
-  readonly #random: SeededRandom
+  readonly #random: FaultRandom
   readonly #config: Pick<MemberConfig, 'seed' | 'start' | 'pace' | 'mutant'>
   readonly #created: string[] = []
   #client: Client<string> | undefined
@@ -52,7 +52,7 @@ export class Writer {
     this.number = number
     this.#config = config
     this.#send = send
-    this.#random = new SeededRandom(config.seed, number, config.start)
+    this.#random = new FaultRandom(config.seed, `writer ${number}.${config.start}`)
   }
 
   /** Returns only after a violation. */
@@ -142,7 +142,7 @@ export class Writer {
 
   async #burst(client: Client<string>): Promise<void> {
     const calls: Promise<void>[] = []
-    for (let left = this.#random.between(1, 6); left > 0; left--) calls.push(this.#write(client))
+    for (let left = this.#random.integer(1, 6); left > 0; left--) calls.push(this.#write(client))
     await Promise.all(calls)
   }
 

@@ -7,10 +7,10 @@
  * - Or it is refused with DATA_CORRUPT, which only a damaged identity or durable watermark allows.
  * A worker process opens the images, because LevelDB may abort it. Every `--every`th also serves with the others.
  */
+
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { basename, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
@@ -27,6 +27,8 @@ import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import type { Recovered } from '../../../lib/storage/storage.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { temporaryFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
 import { writtenBytes } from '../../support/written-bytes.js'
 
 const { values } = parseArgs({
@@ -40,8 +42,12 @@ const { values } = parseArgs({
 const ids = [1, 2, 3]
 const members = Object.fromEntries(ids.map(id => [id, `memory://${id}`]))
 const random = new SeededRandom(Number(values.seed), 'damage')
-const root = values.worker ? '' : await mkdtemp(join(tmpdir(), 'vivarium-damage-'))
+const root = values.worker ? '' : temporaryFolder('vivarium-damage-')
 const started = performance.now()
+
+function caughtUp(peers: readonly Peer[]): Promise<void> {
+  return until('equal zxids', () => new Set(peers.map(peer => peer.status.applied)).size === 1, 60_000)
+}
 
 /** Three members over the directories 1, 2, 3 in `place`. */
 async function openAll(place: string): Promise<Peer[]> {
@@ -100,8 +106,7 @@ async function makeDataSet(place: string): Promise<string> {
     }
     await Promise.all(writes)
     await zk.close()
-    while (new Set(peers.map(peer => peer.status.applied)).size > 1)
-      await new Promise(resolve => setTimeout(resolve, 5))
+    await caughtUp(peers)
     all = contents(peers[0]!)
     await Promise.all(peers.map(peer => peer.close()))
     if (round === 1) for (const id of ids) await checkpoint(join(place, String(id)), id)
@@ -278,8 +283,7 @@ async function live(place: string, file: string, all: string): Promise<string> {
   try {
     const repaired = peers.some(peer => peer.status.state === 'repairing')
     await serving(peers)
-    while (new Set(peers.map(peer => peer.status.applied)).size > 1)
-      await new Promise(resolve => setTimeout(resolve, 5))
+    await caughtUp(peers)
     if (peers.some(peer => contents(peer) !== all)) return 'SILENT DIFFERENCE, live'
     return repaired ? 'repaired, live' : 'intact, live'
   } catch (error) {
@@ -342,7 +346,6 @@ async function work(): Promise<void> {
     }
   } finally {
     worker?.disconnect()
-    await rm(root, { recursive: true, force: true })
   }
   console.log([...counts].map(([result, times]) => `${result.slice(0, 60)} ${times}`).join(', '))
   for (const line of wrong.slice(0, 20)) console.log(`VIOLATION of D1, D3, D8 or D9: ${line}`)

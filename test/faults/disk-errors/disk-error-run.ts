@@ -5,13 +5,14 @@
  * - A failed call may be harmless, because LevelDB may retry it or not need it. It must still lose nothing.
  * - Half of the points start with an empty directory, the other half with one that an earlier run has filled.
  */
+
 import { spawn, spawnSync } from 'node:child_process'
-import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { keepFolder, removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
 import { compiledProgram } from '../crash/member-program.js'
-import { SeededRandom } from '../crash/random.js'
+import { FaultRandom } from '../fault-random.js'
 import { type Acknowledged, linesOf, type VictimConfig, type VictimLine, verify } from './evidence.js'
 import { callsIn, faults, straced } from './faults.js'
 
@@ -66,11 +67,11 @@ export function mountsMissing(): string | undefined {
 }
 
 export async function runDiskErrors({ points, seed, say, mutant = false }: DiskErrorOptions): Promise<DiskErrorResult> {
-  const random = new SeededRandom(seed)
+  const random = new FaultRandom(seed, 'disk errors')
   const violations: string[] = []
   const skipped: string[] = []
   const counts = { points: 0, failStops: 0, refusedStarts: 0, unharmed: 0, acknowledged: 0, fullDisks: 0 }
-  const root = await mkdtemp(join(tmpdir(), 'vivarium-disk-errors-'))
+  const root = temporaryFolder('vivarium-disk-errors-')
   const victim = (dataDir: string, run: number): VictimConfig => ({
     dataDir,
     run,
@@ -89,8 +90,8 @@ export async function runDiskErrors({ points, seed, say, mutant = false }: DiskE
     say(`calls of the busiest thread: ${[...before.calls].map(([call, count]) => `${call} ${count}`).join(', ')}`)
     for (let tries = 0; counts.points < points && tries < 2 * points && violations.length === 0; tries++) {
       const fault = faults[tries % faults.length]!
-      const fresh = random.next() < 0.5
-      const at = random.between(1, (fresh ? before : used).calls.get(fault.call) ?? 1)
+      const fresh = random.chance(0.5)
+      const at = random.integer(1, (fresh ? before : used).calls.get(fault.call) ?? 1)
       const directory = join(root, `point-${tries}`)
       await mkdir(directory)
       const dataDir = join(directory, 'data')
@@ -130,7 +131,8 @@ export async function runDiskErrors({ points, seed, say, mutant = false }: DiskE
       say(`      ${what}: ${outcome}, ${acknowledgedIn(ended).length} acknowledged`)
     }
   }
-  if (violations.length === 0) await rm(root, { recursive: true, force: true })
+  if (violations.length === 0) removeFolder(root)
+  else keepFolder(root)
   return { violations, skipped, ...counts }
 }
 
@@ -189,30 +191,14 @@ async function fullDisk(config: VictimConfig, kib: number, place: string, root: 
 }
 
 /** What low-space.ts reports for a disk of 16 MiB. */
-export async function lowSpace(): Promise<readonly string[]> {
-  const place = await mkdtemp(join(tmpdir(), 'vivarium-low-space-'))
-  const program = fileURLToPath(new URL('./low-space.ts', import.meta.url))
+export function lowSpace(): readonly string[] {
+  const place = temporaryFolder('vivarium-low-space-')
+  const program = [process.execPath, '--import', 'tsx', fileURLToPath(new URL('./low-space.ts', import.meta.url))]
   const script = 'mount -t tmpfs -o size=16m tmpfs "$0" && exec "$@"'
-  const command = [
-    'unshare',
-    ...inNamespace,
-    'sh',
-    '-c',
-    script,
-    place,
-    process.execPath,
-    '--import',
-    'tsx',
-    program,
-    place,
-  ]
-  try {
-    const { stdout, stderr, status } = spawnSync(command[0]!, command.slice(1), { encoding: 'utf8', timeout: 50_000 })
-    if (status !== 0) throw new Error(`low-space.ts ended with ${status}: ${stderr}`)
-    return JSON.parse(stdout) as string[]
-  } finally {
-    await rm(place, { recursive: true })
-  }
+  const args = [...inNamespace, 'sh', '-c', script, place, ...program, place]
+  const { stdout, stderr, status } = spawnSync('unshare', args, { encoding: 'utf8', timeout: 50_000 })
+  if (status !== 0) throw new Error(`low-space.ts ended with ${status}: ${stderr}`)
+  return JSON.parse(stdout) as string[]
 }
 
 function commandOf(config: VictimConfig): string[] {

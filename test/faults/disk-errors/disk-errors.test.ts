@@ -20,14 +20,14 @@ describe('a process whose disk fails', () => {
     expect(acknowledged).to.be.greaterThan(100)
   })
 
-  it('D7: refuses writes before its disk is full, and takes them again when there is room', async function () {
+  it('D7: refuses writes before its disk is full, and takes them again when there is room', function () {
     this.timeout(60_000)
     const reason = mountsMissing()
     if (reason !== undefined) {
       console.log(`skipped: ${reason}`)
       this.skip()
     }
-    expect(await lowSpace()).to.deep.equal([
+    expect(lowSpace()).to.deep.equal([
       'taken',
       'STORAGE_LOW not-applied',
       'low: true, running, health ok: true',

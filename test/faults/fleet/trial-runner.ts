@@ -1,5 +1,5 @@
 /** Runs trials and prints their steps. A trial that fails keeps its directory, with the log of all processes. */
-import { rmSync } from 'node:fs'
+import { keepFolder, removeFolder } from '../../support/temporary-folders.js'
 import { Trial } from './trial.js'
 import { table, violations } from './verdict.js'
 
@@ -28,6 +28,8 @@ export class TrialRunner {
     const { writePeriodMs, timing, keep } = this.#options
     const trial = new Trial(writePeriodMs)
     const killAll = () => void trial.close()
+    // The log also outlasts a trial that is interrupted.
+    keepFolder(trial.directory)
     const problems: string[] = []
     process.once('exit', killAll)
     await trial.site.open()
@@ -39,8 +41,8 @@ export class TrialRunner {
     console.log(table(name, trial.results))
     for (const problem of problems) console.log(`VIOLATION: ${problem}`)
     this.#failed ||= problems.length > 0
-    if (problems.length > 0 || keep) console.log(`the log is ${trial.logFile}`)
-    else rmSync(trial.directory, { recursive: true })
+    if (problems.length === 0 && !keep) removeFolder(trial.directory)
+    else console.log(`the log is ${trial.logFile}`)
   }
 
   /** Prints the verdict, and returns the exit code. */

@@ -4,12 +4,13 @@
  * - each of them has every write that any process has ever acknowledged;
  * - no process has exited unexpectedly.
  */
+
 import { randomBytes } from 'node:crypto'
-import { chmodSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { StatusReport } from '../../../lib/index.js'
+import { temporaryFolder } from '../../support/temporary-folders.js'
 import { Instance, type Launch, logLine } from './instance.js'
 import { Load } from './load.js'
 import { Site } from './site.js'
@@ -20,7 +21,7 @@ const POLL_MS = 100
 const WRITES_AFTER_STEP = 10
 
 export class Trial {
-  readonly directory = mkdtempSync(join(tmpdir(), 'vivarium-fleet-'))
+  readonly directory = temporaryFolder('vivarium-fleet-')
   readonly logFile = join(this.directory, 'log')
   readonly site = new Site(this.directory)
   readonly running = new Set<Instance>()

@@ -10,7 +10,7 @@ import { DigestMd5Client, DigestMd5Server } from '../../../lib/platform/auth/dig
 import { pemBlocks } from '../../../lib/platform/auth/key-store.js'
 import { readPkcs12 } from '../../../lib/platform/auth/pkcs12.js'
 import { subjectOf } from '../../../lib/platform/auth/x509-subject.js'
-import type { Decoder } from './decoders.js'
+import type { Decoder } from './decoder.js'
 
 const store = (name: string) => readFileSync(new URL(`stores/${name}.p12`, import.meta.url))
 const certificate = () => readPkcs12(store('plain'), '')[0]!.der

@@ -7,7 +7,7 @@ import { type BackupRecord, decodeBackupRecord, encodeBackupRecord } from '../..
 import { crc32 } from '../../../lib/model/codec/checksum.js'
 import { hasCode } from '../../../lib/model/errors.js'
 import { ZERO } from '../../../lib/model/zxid.js'
-import type { Decoder } from './decoders.js'
+import type { Decoder } from './decoder.js'
 
 const isTyped = (error: unknown) => hasCode(error, 'BACKUP_DAMAGED') || hasCode(error, 'DATA_TOO_NEW')
 

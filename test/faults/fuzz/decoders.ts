@@ -4,6 +4,7 @@
  * - `encode`: accepted input must be encoded to the same bytes (R5), because each value has one encoding.
  * - `loose`: for text that people write and an application's CBOR, it must at least not change a second time.
  */
+
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import fc, { type Arbitrary } from 'fast-check'
@@ -60,20 +61,9 @@ import { juteRequests, juteValues } from '../../support/zookeeper/jute-values.js
 import { decodeTxn, encodeTxn } from '../../unit/model/codec/txn-bytes.js'
 import { authDecoders } from './auth-decoders.js'
 import { backupDecoders } from './backup-decoders.js'
+import type { Decoder } from './decoder.js'
 import { joinDecoders } from './join-decoders.js'
 import { memberDecoders } from './member-decoders.js'
-
-export interface Decoder<T = unknown> {
-  readonly name: string
-  /** Returns about `count` valid encodings. */
-  samples(seed: number, count: number): readonly Uint8Array[]
-  decode(bytes: Buffer): T
-  encode?(value: T): Uint8Array
-  readonly loose?: boolean
-  isTyped(error: unknown): boolean
-  /** Corrects the checksums where they are expected. Accepts any bytes. */
-  repair?(bytes: Buffer): void
-}
 
 function row<T>(decoder: Decoder<T>): Decoder {
   return decoder as unknown as Decoder

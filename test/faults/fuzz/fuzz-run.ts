@@ -10,8 +10,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { SeededRandom } from '../crash/random.js'
-import type { Decoder } from './decoders.js'
+import { FaultRandom } from '../fault-random.js'
+import type { Decoder } from './decoder.js'
 import { Mutator } from './mutator.js'
 
 const CALL_MS_MAX = 10
@@ -48,7 +48,7 @@ export function fuzz(decoder: Decoder, frames: number, seed: number, options: Fu
   const { findingsMax = 3, warmUp = 3000, samples: count = 400 } = options
   const { name } = decoder
   const samples = decoder.samples(seed, count)
-  const random = new SeededRandom(seed, ...Buffer.from(name))
+  const random = new FaultRandom(seed, name)
   const mutator = new Mutator(random, samples, decoder.repair?.bind(decoder))
   const findings: string[] = []
   const began = process.cpuUsage()

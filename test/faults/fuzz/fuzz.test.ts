@@ -2,7 +2,8 @@
 import { expect } from 'chai'
 import { CborReader } from '../../../lib/model/codec/cbor-reader.js'
 import { ZooKeeperError } from '../../../lib/model/errors.js'
-import { codes, type Decoder, decoders } from './decoders.js'
+import type { Decoder } from './decoder.js'
+import { codes, decoders } from './decoders.js'
 import { fuzz } from './fuzz-run.js'
 
 const malformed = (): never => {

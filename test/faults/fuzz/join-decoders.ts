@@ -4,7 +4,7 @@ import { decodeJoinRequest, decodeJoinResponse, encodeJoinMessage } from '../../
 import type { JoinRequestBody, JoinResponse } from '../../../lib/host/join/messages.js'
 import { hasCode } from '../../../lib/model/errors.js'
 import { joiningPeer } from '../../unit/host/join/joining-peers.js'
-import type { Decoder } from './decoders.js'
+import type { Decoder } from './decoder.js'
 
 const joining = joiningPeer(1, { zone: 'zöne', clientAddress: '[::1]:2181' })
 const initialVoters = chooseInitialVoters([joining, joiningPeer(2), joiningPeer(3)], 3)

@@ -8,7 +8,7 @@ import { memberChange } from '../../../lib/zookeeper/jute/extensions.js'
 import { JuteReader } from '../../../lib/zookeeper/jute/reader.js'
 import { changeOf, recordOf } from '../../../lib/zookeeper/jute/reconfig-text.js'
 import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
-import type { Decoder } from './decoders.js'
+import type { Decoder } from './decoder.js'
 
 const LINES = ['server.1=a:1:2;3', 'server.2=[::1]:1:2:participant;;b:4', 'server.3=memory://c:observer;c:5;6']
 const WHOLE = [...LINES, 'group.1=1:2', 'weight.1=3', 'version=1a'].join('\n')

@@ -4,7 +4,7 @@
  * - An input is valid until the next one is requested.
  * - Checksums are corrected in three of four inputs (`repair`). Otherwise nothing behind a checksum would be reached.
  */
-import type { SeededRandom } from '../crash/random.js'
+import type { FaultRandom } from '../fault-random.js'
 
 const INPUT_BYTES_MAX = 96 * 1024
 
@@ -43,13 +43,13 @@ const PIECES = [
 ]
 
 export class Mutator {
-  readonly #random: SeededRandom
+  readonly #random: FaultRandom
   readonly #samples: readonly Uint8Array[]
   readonly #repair: ((bytes: Buffer) => void) | undefined
   readonly #scratch = Buffer.alloc(INPUT_BYTES_MAX)
   #length = 0
 
-  constructor(random: SeededRandom, samples: readonly Uint8Array[], repair?: (bytes: Buffer) => void) {
+  constructor(random: FaultRandom, samples: readonly Uint8Array[], repair?: (bytes: Buffer) => void) {
     this.#random = random
     this.#samples = samples
     this.#repair = repair
@@ -57,14 +57,14 @@ export class Mutator {
 
   next(): Buffer {
     const random = this.#random
-    if (random.next() < 0.04) this.#fillRandomly(random.between(0, random.next() < 0.05 ? 8192 : 96))
+    if (random.chance(0.04)) this.#fillRandomly(random.integer(0, random.chance(0.05) ? 8192 : 96))
     else {
       this.#take(random.pick(this.#samples))
       // Some inputs stay unchanged, because valid input must be accepted.
-      for (let left = random.between(0, 30) === 0 ? 0 : random.between(1, 4); left > 0; left--) this.#mutate()
+      for (let left = random.integer(0, 30) === 0 ? 0 : random.integer(1, 4); left > 0; left--) this.#mutate()
     }
     const input = this.#scratch.subarray(0, this.#length)
-    if (this.#repair !== undefined && random.next() < 0.75) this.#repair(input)
+    if (this.#repair !== undefined && random.chance(0.75)) this.#repair(input)
     return input
   }
 
@@ -75,45 +75,45 @@ export class Mutator {
 
   #fillRandomly(length: number): void {
     this.#length = length
-    for (let at = 0; at < length; at++) this.#scratch[at] = this.#random.next() * 256
+    for (let at = 0; at < length; at++) this.#scratch[at] = this.#random.fraction() * 256
   }
 
   #mutate(): void {
     const random = this.#random
     const scratch = this.#scratch
-    const at = random.between(0, Math.max(0, this.#length - 1))
-    switch (random.between(0, 13)) {
+    const at = random.integer(0, Math.max(0, this.#length - 1))
+    switch (random.integer(0, 13)) {
       case 0:
       case 1:
-        scratch[at] = scratch[at]! ^ (1 << random.between(0, 7))
+        scratch[at] = scratch[at]! ^ (1 << random.integer(0, 7))
         return
       case 2:
       case 3:
         scratch[at] = random.pick(SHARP)
         return
       case 4:
-        scratch[at] = scratch[at]! + random.between(-2, 2)
+        scratch[at] = scratch[at]! + random.integer(-2, 2)
         return
       case 5:
-        this.#length = random.next() < 0.5 ? at : Math.max(0, this.#length - random.between(1, 8))
+        this.#length = random.chance(0.5) ? at : Math.max(0, this.#length - random.integer(1, 8))
         return
       case 6:
-        this.#replace(at, random.between(1, 16), [])
+        this.#replace(at, random.integer(1, 16), [])
         return
       case 7:
         this.#replace(
           at,
           0,
-          Array.from({ length: random.between(1, 12) }, () => random.between(0, 255)),
+          Array.from({ length: random.integer(1, 12) }, () => random.integer(0, 255)),
         )
         return
       case 8:
         // Repeats a piece.
-        this.#replace(at, 0, scratch.subarray(at, Math.min(this.#length, at + random.between(1, 64))).slice())
+        this.#replace(at, 0, scratch.subarray(at, Math.min(this.#length, at + random.integer(1, 64))).slice())
         return
       case 9: {
         const other = random.pick(this.#samples)
-        this.#replace(at, this.#length - at, other.subarray(random.between(0, other.length)))
+        this.#replace(at, this.#length - at, other.subarray(random.integer(0, other.length)))
         return
       }
       case 10:
@@ -122,17 +122,17 @@ export class Mutator {
         const bytes = random.pick([1, 2, 4, 4])
         if (at + bytes > this.#length) return
         const known = scratch.readUIntBE(at, bytes)
-        const value = random.next() < 0.4 ? known + random.between(-3, 3) : random.pick(LENGTHS)
+        const value = random.chance(0.4) ? known + random.integer(-3, 3) : random.pick(LENGTHS)
         scratch.writeUIntBE(((value % 2 ** (8 * bytes)) + 2 ** (8 * bytes)) % 2 ** (8 * bytes), at, bytes)
         return
       }
       case 12: {
-        const depth = random.next() < 0.05 ? random.between(1, 20_000) : random.between(1, 80)
+        const depth = random.chance(0.05) ? random.integer(1, 20_000) : random.integer(1, 80)
         this.#replace(at, 0, Buffer.alloc(depth, random.pick(NESTING)))
         return
       }
       default:
-        this.#replace(at, random.between(0, 4), random.pick(PIECES))
+        this.#replace(at, random.integer(0, 4), random.pick(PIECES))
     }
   }
 

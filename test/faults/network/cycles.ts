@@ -3,12 +3,12 @@
  * - With a majority left, the fault lasts until the others serve again, which is measured, and then for a random time.
  * - Without a majority it lasts for a random time only.
  */
-import { until } from '../../../lib/testing/compliance/until.js'
+import { until } from '../../support/until.js'
 import type { Cluster, MemberNumber } from '../crash/cluster.js'
 import type { Mutant } from '../crash/mutants.js'
 import type { Network } from '../crash/network.js'
-import type { SeededRandom } from '../crash/random.js'
 import { pause, startMissing, WAIT_TIMEOUT_MS } from '../crash/settled.js'
+import type { FaultRandom } from '../fault-random.js'
 import type { ProxyNetwork, Shaping } from './proxy.js'
 import { partition, shapes } from './shapes.js'
 
@@ -18,7 +18,7 @@ export type PhaseKind = (typeof phaseKinds)[number]
 export interface CycleSetting {
   readonly cluster: Cluster
   readonly network: Network
-  readonly random: SeededRandom
+  readonly random: FaultRandom
   readonly mutant: Mutant | undefined
   /** The number of the cycle, starting at 0. */
   readonly cycle: number
@@ -57,7 +57,7 @@ async function kill({ cluster, random, mutant, cycle }: CycleSetting): Promise<F
   const before = now()
   await cluster.kill(...victims)
   const left = cluster.members.length - victims.length
-  await pause(random.between(0, 1000))
+  await pause(random.integer(0, 1000))
   // The mutant, if any, applies at every start.
   startMissing(cluster, mutant)
   const enough = Math.floor(cluster.members.length / 2) + 1
@@ -76,7 +76,7 @@ async function split({ cluster, network, random, cycle, resumed }: CycleSetting)
   let since = now()
   const { shape: kind, what, serving } = chosen
   if (serving.length > 0) await resumed(since, serving)
-  await pause(random.between(0, serving.length > 0 ? 3000 : 6000))
+  await pause(random.integer(0, serving.length > 0 ? 3000 : 6000))
   if (serving.length > 0) {
     await network.cut([])
     return { kind, what, since, at: serving }
@@ -94,7 +94,7 @@ async function standStill({ cluster, random, cycle, pauseMsMax, resumed }: Cycle
   const who =
     kind === 'leader' ? [leader] : kind === 'follower' ? [random.pick(followers)] : [leader, random.pick(followers)]
   // Every third pause has the maximum length, the others a random one.
-  const ms = cycle % 3 === 0 ? pauseMsMax : random.between(200, pauseMsMax)
+  const ms = cycle % 3 === 0 ? pauseMsMax : random.integer(200, pauseMsMax)
   cluster.stop(...who)
   let since = now()
   const rest = cluster.members.filter(each => !who.includes(each))
@@ -115,18 +115,18 @@ async function disturb({ cluster, network, random, cycle }: CycleSetting): Promi
   const proxy = network as ProxyNetwork
   const leader = cluster.leader!
   const shapings: Readonly<Record<string, () => Shaping>> = {
-    'late links': () => ({ delayMs: random.between(20, 200) }),
-    'slow links': () => ({ bytesPerSecond: random.between(20_000, 100_000) }),
+    'late links': () => ({ delayMs: random.integer(20, 200) }),
+    'slow links': () => ({ bytesPerSecond: random.integer(20_000, 100_000) }),
     'clogged links': () => ({ clogged: true }),
-    'links reset in the middle': () => ({ resetAfterBytes: random.between(1, 30_000) }),
+    'links reset in the middle': () => ({ resetAfterBytes: random.integer(1, 30_000) }),
   }
   const names = Object.keys(shapings)
   const name = names[cycle % names.length]!
   const shaping = shapings[name]!()
-  const victim = random.next() < 0.6 ? leader : random.pick(cluster.members)
-  const everywhere = name !== 'clogged links' && random.next() < 0.3
+  const victim = random.chance(0.6) ? leader : random.pick(cluster.members)
+  const everywhere = name !== 'clogged links' && random.chance(0.3)
   proxy.shaping((from, to) => (everywhere || from === victim || to === victim ? shaping : undefined))
-  await pause(random.between(1000, 5000))
+  await pause(random.integer(1000, 5000))
   const since = now()
   proxy.shaping(() => undefined)
   const what = `${everywhere ? 'all' : `of member ${victim}`}: ${JSON.stringify(shaping)}`

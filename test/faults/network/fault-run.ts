@@ -9,16 +9,16 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { until } from '../../../lib/testing/compliance/until.js'
+import { until } from '../../support/until.js'
 import { checkAnswers } from '../crash/answers.js'
 import { Cluster, type MemberNumber } from '../crash/cluster.js'
 import { Ledger } from '../crash/ledger.js'
 import type { Mutant } from '../crash/mutants.js'
 import type { Network } from '../crash/network.js'
 import { type Pace, TICK_MS } from '../crash/protocol.js'
-import { SeededRandom } from '../crash/random.js'
 import { checkLive, pause, startMissing, WAIT_TIMEOUT_MS } from '../crash/settled.js'
 import { verifyDisks } from '../crash/verify.js'
+import { FaultRandom } from '../fault-random.js'
 import { inflict, type PhaseKind, whoServes } from './cycles.js'
 
 export interface PhaseOptions {
@@ -28,7 +28,7 @@ export interface PhaseOptions {
   /** The number of earlier cycles of this kind. It continues the rotation of faults across ensembles. */
   readonly before?: number
   readonly seed: number
-  readonly network: (members: number, random: SeededRandom) => Promise<Network>
+  readonly network: (members: number, random: FaultRandom) => Promise<Network>
   readonly mutant?: Mutant | undefined
   readonly say: (line: string) => void
 }
@@ -60,7 +60,7 @@ const CYCLES_PER_CHECK = 10
 
 export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
   const { kind, members, cycles: count, before = 0, seed, mutant, say } = options
-  const random = new SeededRandom(seed)
+  const random = new FaultRandom(seed, 'faults')
   const directory = await mkdtemp(join(tmpdir(), 'vivarium-faults-'))
   const ledger = new Ledger()
   const network = await options.network(members, random)
@@ -98,7 +98,7 @@ export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
     startMissing(cluster, mutant)
     await everybodyWorks()
     for (let cycle = 0; cycle < count && ledger.violations.length === 0; cycle++) {
-      await pause(random.between(50, 1000))
+      await pause(random.integer(50, 1000))
       await until('leader', () => cluster.leader !== undefined, WAIT_TIMEOUT_MS)
       const setting = { cluster, network, random, mutant, cycle: before + cycle, pauseMsMax: PAUSE_MS_MAX, resumed }
       const { kind: what, what: details, since, at } = await inflict(kind, setting)

@@ -10,7 +10,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { until } from '../../../lib/testing/compliance/until.js'
+import { until } from '../../support/until.js'
 import { checkAnswers } from '../crash/answers.js'
 import { Cluster, type MemberNumber } from '../crash/cluster.js'
 import { Ledger } from '../crash/ledger.js'

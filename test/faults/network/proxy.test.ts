@@ -4,8 +4,8 @@ import { expect } from 'chai'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { frameHeader } from '../../../lib/platform/transport/frame.js'
 import { encodeHello } from '../../../lib/platform/transport/handshake.js'
-import { until } from '../../../lib/testing/compliance/until.js'
-import { SeededRandom } from '../crash/random.js'
+import { until } from '../../support/until.js'
+import { FaultRandom } from '../fault-random.js'
 import { type ProxyNetwork, proxied } from './proxy.js'
 
 describe('proxy', () => {
@@ -17,7 +17,7 @@ describe('proxy', () => {
 
   /** Member 2 connects to member 1 and sends its hello. */
   beforeEach(async () => {
-    network = await proxied(2, new SeededRandom(1))
+    network = await proxied(2, new FaultRandom(1, 'proxy'))
     heard.dialler = heard.acceptor = ''
     server = createServer()
     await new Promise<void>(resolve => server.listen(network.listen(1).port, '127.0.0.1', resolve))

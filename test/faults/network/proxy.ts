@@ -9,7 +9,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net'
 import { decodeHello } from '../../../lib/platform/transport/handshake.js'
 import { freePorts } from '../../support/free-ports.js'
 import type { Direction, Network } from '../crash/network.js'
-import type { SeededRandom } from '../crash/random.js'
+import type { FaultRandom } from '../fault-random.js'
 
 /** How a direction treats its bytes. */
 export interface Shaping {
@@ -35,7 +35,7 @@ export interface ProxyNetwork extends Network {
 const HELD_BYTES_MAX = 256 * 1024
 const SLICE_MS = 20
 
-export async function proxied(members: number, random: SeededRandom): Promise<ProxyNetwork> {
+export async function proxied(members: number, random: Pick<FaultRandom, 'chance'>): Promise<ProxyNetwork> {
   const ports = await freePorts(members * 2)
   const real = ports.slice(0, members)
   const shown = ports.slice(members)
@@ -64,7 +64,7 @@ export async function proxied(members: number, random: SeededRandom): Promise<Pr
     cut: async (directions: readonly Direction[]) => {
       const freed = [...pipes].filter(pipe => pipe.cut)
       conditions.cut = directions
-      for (const pipe of freed) if (!pipe.cut && random.next() < 0.5) pipe.break()
+      for (const pipe of freed) if (!pipe.cut && random.chance(0.5)) pipe.break()
       for (const pipe of pipes) pipe.move()
     },
     relay: (shown, port, direction) => listen(shown, socket => forward(socket, port, direction, conditions, pipes)),

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { SeededRandom } from '../crash/random.js'
+import { FaultRandom } from '../fault-random.js'
 import { partition, shapes } from './shapes.js'
 
 describe('shapes of partitions', () => {
@@ -9,7 +9,7 @@ describe('shapes of partitions', () => {
       it(`${shape}, of ${count}: the members that must serve are a majority that one of them can lead`, () => {
         for (let seed = 0; seed < 200; seed++) {
           const leader = members[seed % count]!
-          const { cut, serving } = partition(shape, members, leader, new SeededRandom(seed))
+          const { cut, serving } = partition(shape, members, leader, new FaultRandom(seed, 'shapes'))
           const passes = (from: number, to: number) => !cut.some(each => each[0] === from && each[1] === to)
           expect(cut).to.satisfy(() => cut.every(([from, to]) => from !== to) && cut.length > 0)
           // A member can lead the serving ones if it can exchange messages with all of them.

@@ -4,7 +4,7 @@
  */
 
 import type { Direction } from '../crash/network.js'
-import type { SeededRandom } from '../crash/random.js'
+import type { FaultRandom } from '../fault-random.js'
 
 export const shapes = ['leader isolated', 'minority', 'one way', 'bridge node', 'no majority'] as const
 export type Shape = (typeof shapes)[number]
@@ -17,7 +17,7 @@ export interface Partition {
   readonly what: string
 }
 
-export function partition(shape: Shape, members: readonly number[], leader: number, random: SeededRandom): Partition {
+export function partition(shape: Shape, members: readonly number[], leader: number, random: FaultRandom): Partition {
   const others = shuffled(
     members.filter(each => each !== leader),
     random,
@@ -28,15 +28,15 @@ export function partition(shape: Shape, members: readonly number[], leader: numb
     case 'minority': {
       // The leader may be on either side. It is alone only if the minority has one member.
       const small = Math.floor((members.length - 1) / 2)
-      const withLeader = small > 1 && random.next() < 0.5
+      const withLeader = small > 1 && random.chance(0.5)
       const minority = withLeader ? [leader, ...others.slice(0, small - 1)] : others.slice(0, small)
       const majority = members.filter(each => !minority.includes(each))
       return { shape, cut: between([minority, majority]), serving: majority, what: sides([minority, majority]) }
     }
     case 'one way': {
       // Either the messages from the leader are lost, or those to it. This affects all other members, or one.
-      const deaf = random.next() < 0.5
-      const whom = random.next() < 0.5 ? others : others.slice(0, 1)
+      const deaf = random.chance(0.5)
+      const whom = random.chance(0.5) ? others : others.slice(0, 1)
       const cut = whom.map((other): Direction => (deaf ? [other, leader] : [leader, other]))
       const what = deaf
         ? `leader ${leader} does not hear ${whom.join(', ')}`
@@ -44,7 +44,7 @@ export function partition(shape: Shape, members: readonly number[], leader: numb
       return { shape, cut, serving: whom === others ? others : members.filter(each => !whom.includes(each)), what }
     }
     case 'bridge node': {
-      const bridge = random.next() < 0.5 ? leader : others.at(-1)!
+      const bridge = random.chance(0.5) ? leader : others.at(-1)!
       const rest = shuffled(
         members.filter(each => each !== bridge),
         random,
@@ -75,9 +75,9 @@ function sides(parts: readonly (readonly number[])[]): string {
   return parts.map(part => part.join(',')).join(' | ')
 }
 
-function shuffled<T>(items: readonly T[], random: SeededRandom): T[] {
+function shuffled<T>(items: readonly T[], random: FaultRandom): T[] {
   return items
-    .map(item => ({ item, at: random.next() }))
+    .map(item => ({ item, at: random.fraction() }))
     .sort((a, b) => a.at - b.at)
     .map(({ item }) => item)
 }

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { PeerOptions } from '../../../lib/index.js'
-import { until } from '../../../lib/testing/compliance/until.js'
 import { builtFile } from '../../support/built.js'
+import { until } from '../../support/until.js'
 import type { Network } from '../crash/network.js'
-import type { SeededRandom } from '../crash/random.js'
+import type { FaultRandom } from '../fault-random.js'
 import { namespaces } from '../network/namespaces.js'
 import { proxied } from '../network/proxy.js'
 import { Member, WAIT_MS } from './member.js'
@@ -31,7 +31,7 @@ export interface Setup {
 
 export interface Setting {
   readonly thread: boolean
-  readonly random: SeededRandom
+  readonly random: FaultRandom
   /** The URL of the last release's code. */
   readonly release: string | undefined
 }

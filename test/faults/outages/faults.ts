@@ -5,13 +5,13 @@ import { rm, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Direction } from '../crash/network.js'
-import type { SeededRandom } from '../crash/random.js'
+import type { FaultRandom } from '../fault-random.js'
 import type { ProxyNetwork } from '../network/proxy.js'
 import type { Ensemble } from './ensemble.js'
 import type { Member } from './member.js'
 
 type Cure = () => Promise<unknown>
-export type Fault = (victim: Member, ensemble: Ensemble, random: SeededRandom) => Promise<Cure>
+export type Fault = (victim: Member, ensemble: Ensemble, random: FaultRandom) => Promise<Cure>
 type Range = readonly [lowMs: number, highMs: number]
 
 export const freeze: Fault = async victim => {
@@ -55,7 +55,7 @@ export const fillDisk: Fault = async ({ id }, ensemble) => {
 /** Delays each piece of each link by 80 ± 20 ms. */
 export const distance: Fault = async (_, { network }, random) => {
   const { shaping } = network as ProxyNetwork
-  shaping(() => ({ delayMs: random.between(60, 100) }))
+  shaping(() => ({ delayMs: random.integer(60, 100) }))
   return async () => shaping(() => undefined)
 }
 
@@ -82,9 +82,9 @@ export function flapping(fault: Fault, lasts: Range, rests: Range): Fault {
   return async (victim, ensemble, random) =>
     repeat(async () => {
       const cure = await fault(victim, ensemble, random)
-      await pause(random.between(...lasts))
+      await pause(random.integer(...lasts))
       await cure()
-      await pause(random.between(...rests))
+      await pause(random.integer(...rests))
     })
 }
 

@@ -7,12 +7,12 @@
  * - Checked unless --no-timing, since it needs an idle machine: times, elections, and that the others lose nothing.
  * - --rounds is the most of a row, and --minutes the length of each noise. --jobs ensembles run side by side.
  */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
-import { SeededRandom } from '../crash/random.js'
+import { temporaryFolder } from '../../support/temporary-folders.js'
+import { FaultRandom } from '../fault-random.js'
 import { insideNamespaces, namespacesMissing, prepareInside, runInside } from '../network/namespaces.js'
 import { table } from '../network/report.js'
 import { Ensemble } from './ensemble.js'
@@ -66,8 +66,7 @@ if (release === undefined) chosen = chosen.filter(({ old }) => old === undefined
 async function lastRelease(): Promise<string | undefined> {
   const { buildRelease, hasCommit } = await import('../../release/upgrade/releases.js')
   if (!hasCommit(LAST_RELEASE)) return void console.log(`skipped: old members: Git has no commit ${LAST_RELEASE}`)
-  const folder = mkdtempSync(join(tmpdir(), 'vivarium-outages-'))
-  process.once('exit', () => rmSync(folder, { recursive: true }))
+  const folder = temporaryFolder()
   await buildRelease(LAST_RELEASE, join(folder, 'release'))
   return pathToFileURL(join(folder, 'release', 'release.mjs')).href
 }
@@ -81,7 +80,7 @@ interface Trial {
 }
 
 async function run({ name, row, thread, rounds, violations }: Trial): Promise<void> {
-  const setting = { thread, release, random: new SeededRandom(seed, rows.indexOf(row), Number(thread)) }
+  const setting = { thread, release, random: new FaultRandom(seed, name) }
   let ensemble: Ensemble | undefined
   try {
     while (rounds.length < Math.min(row.rounds ?? 1, roundsMax)) {

@@ -3,7 +3,7 @@
  * It throws for what must hold on any machine. verdict.ts judges the figures that it returns.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { until } from '../../../lib/testing/compliance/until.js'
+import { until } from '../../support/until.js'
 import { machineNow } from '../blocked/writer.js'
 import type { Ensemble, Setting } from './ensemble.js'
 import { type Member, WAIT_MS } from './member.js'
@@ -30,7 +30,7 @@ export interface Round {
 export async function runRound(row: Row, ensemble: Ensemble, setting: Setting, noiseMs: number): Promise<Round> {
   const { random, thread } = setting
   // The fault may begin at any moment between two heartbeats.
-  await pause(random.between(0, HEARTBEAT_MS))
+  await pause(random.integer(0, HEARTBEAT_MS))
   const { leader, learners, members, elections } = ensemble
   const victim = { leader, follower: learners[0]!, observer: learners.at(-1)!, none: leader }[row.victim]
   const others = members.filter(member => row.victim === 'none' || member !== victim)

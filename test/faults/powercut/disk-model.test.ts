@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { SeededRandom } from '../crash/random.js'
+import { FaultRandom } from '../fault-random.js'
 import { type DataMode, DiskModel, type NameMode } from './disk-model.js'
 import type { Operation } from './trace.js'
 
@@ -23,7 +23,7 @@ function found(
   const disk = new DiskModel('/top', top, operations)
   const images = new Set<string>()
   for (let seed = 0; seed < 300; seed++) {
-    const image = disk.image(place, names, data, new SeededRandom(seed))
+    const image = disk.image(place, names, data, new FaultRandom(seed, 'image'))
     images.add(
       [...image]
         .map(([name, content]) => `${name}=${content}`)

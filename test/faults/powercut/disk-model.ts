@@ -7,7 +7,7 @@
  * Sources: IEEE Std 1003.1 fsync; Pillai and others, "All file systems are not created equal" (OSDI 2014).
  */
 import path from 'node:path'
-import type { SeededRandom } from '../crash/random.js'
+import type { FaultRandom } from '../fault-random.js'
 import type { Operation } from './trace.js'
 
 /**
@@ -70,7 +70,7 @@ export class DiskModel {
   }
 
   /** The files that may be found after a cut at `place`, by their path in the directory. */
-  image(place: number, names: NameMode, data: DataMode, random: SeededRandom): Map<string, Buffer> {
+  image(place: number, names: NameMode, data: DataMode, random: FaultRandom): Map<string, Buffer> {
     const found = new Map<string, Buffer>()
     const tables = this.#tablesAt(place, names, random)
     const contents = new Map<Inode, Buffer>()
@@ -92,7 +92,7 @@ export class DiskModel {
   }
 
   /** The entries of each directory after a cut: the synced name operations, and some of the later ones. */
-  #tablesAt(place: number, mode: NameMode, random: SeededRandom): Map<Inode, Map<string, Inode | undefined>> {
+  #tablesAt(place: number, mode: NameMode, random: FaultRandom): Map<Inode, Map<string, Inode | undefined>> {
     const begun = this.#nameOperations.filter(({ begin }) => begin < place)
     const syncs = (mode === 'journal' ? this.#inodes : this.#inodes.filter(inode => inode.directory)).flatMap(inode =>
       inode.syncs.filter(({ end }) => end < place).map(span => ({ inode, begin: span.begin })),
@@ -117,11 +117,11 @@ export class DiskModel {
           ({ name }) => name,
         )
         for (const changes of byName.values()) {
-          const kept = random.between(0, changes.length)
+          const kept = random.integer(0, changes.length)
           if (kept > 0) apply(rest[0]!.directory, changes[kept - 1]!)
         }
       } else {
-        const kept = random.next() < 0.5 ? 0 : random.between(0, rest.length)
+        const kept = random.chance(0.5) ? 0 : random.integer(0, rest.length)
         for (const { directory, changes } of rest.slice(0, kept)) for (const change of changes) apply(directory, change)
       }
     }
@@ -225,7 +225,7 @@ function whole(
 }
 
 /** The content of a file after a cut: the synced changes, and some of the later ones, whole or in part. */
-function contentAt(inode: Inode, place: number, mode: DataMode, random: SeededRandom): Buffer {
+function contentAt(inode: Inode, place: number, mode: DataMode, random: FaultRandom): Buffer {
   const begun = inode.changes.filter(({ begin }) => begin < place)
   const synced = Math.max(-1, ...inode.syncs.filter(({ end }) => end < place).map(({ begin }) => begin))
   const certain = (change: Change) => change.end < 0 || change.end < synced
@@ -247,7 +247,7 @@ function contentAt(inode: Inode, place: number, mode: DataMode, random: SeededRa
     return content
   }
   if (mode === 'prefix') {
-    const kept = random.between(0, rest.length - 1)
+    const kept = random.integer(0, rest.length - 1)
     for (const change of rest.slice(0, kept)) apply(change)
     for (const change of torn(rest[kept]!, random)) apply(change)
     return content
@@ -264,11 +264,11 @@ function contentAt(inode: Inode, place: number, mode: DataMode, random: SeededRa
 }
 
 /** The part of a write that reached the disk. It ends at any byte, or at the end of a sector or page. */
-function torn(change: Change, random: SeededRandom): Change[] {
-  if ('size' in change) return random.next() < 0.5 ? [change] : []
+function torn(change: Change, random: FaultRandom): Change[] {
+  if ('size' in change) return random.chance(0.5) ? [change] : []
   const { data, offset } = change
   const unit = random.pick([1, SECTOR, PAGE])
-  const cut = offset + random.between(0, data.length)
+  const cut = offset + random.integer(0, data.length)
   const end = Math.min(Math.max(Math.floor(cut / unit) * unit - offset, 0), data.length)
   return end === 0 ? [] : [{ ...change, data: data.subarray(0, end) }]
 }

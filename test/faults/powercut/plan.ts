@@ -3,12 +3,12 @@
  * Appends come in groups of all sizes. Some are large, so that LevelDB often starts new files.
  */
 import { isAfter, sameZxid, type Zxid, zxid } from '../../../lib/model/zxid.js'
-import type { SeededRandom } from '../crash/random.js'
+import type { FaultRandom } from '../fault-random.js'
 import { after, lastOf, type NodeChange, type Step, type Turn, type World } from './world.js'
 
 const PATHS = 60
 
-export function makePlan(random: SeededRandom, start: World, turns: number): Turn[] {
+export function makePlan(random: FaultRandom, start: World, turns: number): Turn[] {
   let world = start
   const plan: Turn[] = []
   const add = (...turn: Step[]) => {
@@ -39,13 +39,13 @@ export function makePlan(random: SeededRandom, start: World, turns: number): Tur
       // The truncated entries came from a deposed leader. Its successor has a new epoch.
       add(newEpoch(world))
     } else if (kind === 'install') {
-      const abort = random.next() < 0.3
+      const abort = random.chance(0.3)
       if (!abort) add(newEpoch(world))
       const { epoch, counter } = lastOf(world)
-      const at = abort ? zxid(epoch, counter + 1) : zxid(world.epochs.current, random.between(1, 1000))
-      add({ kind, zxid: at, nodes: random.between(1, 120), bytes: random.pick([10, 300, 3000]), abort })
+      const at = abort ? zxid(epoch, counter + 1) : zxid(world.epochs.current, random.integer(1, 1000))
+      add({ kind, zxid: at, nodes: random.integer(1, 120), bytes: random.pick([10, 300, 3000]), abort })
     } else if (kind === 'repair') add({ kind: world.repairing ? 'endRepair' : 'beginRepair' })
-    else if (kind === 'rest') add({ kind, ms: random.between(1, 80) })
+    else if (kind === 'rest') add({ kind, ms: random.integer(1, 80) })
     else add({ kind })
   }
   return plan
@@ -56,7 +56,7 @@ function newEpoch({ epochs }: World): Step {
   return { kind: 'epochs', accepted: epoch, current: epoch }
 }
 
-function append(random: SeededRandom, world: World): Step {
+function append(random: FaultRandom, world: World): Step {
   const last = lastOf(world)
   const { current } = world.epochs
   const count = random.weighted({ one: 6, some: 3, many: 1 })
@@ -69,21 +69,21 @@ function append(random: SeededRandom, world: World): Step {
 }
 
 /** No checkpoint if the log has nothing newer than the tree. */
-function checkpoint(random: SeededRandom, world: World): Step[] {
+function checkpoint(random: FaultRandom, world: World): Step[] {
   const places = world.log.filter(entry => isAfter(entry.zxid, world.checkpoint))
   if (places.length === 0) return []
   const at = random.pick(places).zxid
   // A checkpoint with more than 500 changes uses the journal.
-  const count = random.weighted({ few: 5, slices: 1 }) === 'few' ? random.between(1, 20) : 1100
+  const count = random.weighted({ few: 5, slices: 1 }) === 'few' ? random.integer(1, 20) : 1100
   const nodes = new Map<string, NodeChange[1]>()
   for (let i = 0; i < count; i++) {
-    const path = `/n${count > PATHS ? i : random.between(1, PATHS)}`
-    nodes.set(path, random.next() < 0.2 ? null : { n: at.counter % 1000, bytes: random.pick([0, 10, 200]) })
+    const path = `/n${count > PATHS ? i : random.integer(1, PATHS)}`
+    nodes.set(path, random.chance(0.2) ? null : { n: at.counter % 1000, bytes: random.pick([0, 10, 200]) })
   }
   return [{ kind: 'checkpoint', zxid: at, nodes: [...nodes], session: (at.counter % 40) + 1 }]
 }
 
-function cut(random: SeededRandom, world: World): Zxid | undefined {
+function cut(random: FaultRandom, world: World): Zxid | undefined {
   const places = world.log.filter(entry => !isAfter(world.checkpoint, entry.zxid)).slice(-30)
   const at = places.length === 0 ? undefined : random.pick(places).zxid
   return at === undefined || sameZxid(at, lastOf(world)) ? undefined : at

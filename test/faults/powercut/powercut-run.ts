@@ -5,10 +5,11 @@
  * - An image opens without something acknowledged, or with something never written.
  * - An image is refused. This is allowed only if names were kept in no order, which no journalling file system does.
  */
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+
+import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { SeededRandom } from '../crash/random.js'
+import { removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
+import { FaultRandom } from '../fault-random.js'
 import { DiskModel, dataModes, type NameMode } from './disk-model.js'
 import { readImage, writeImage } from './image-files.js'
 import type { Mutant } from './mutants.js'
@@ -52,15 +53,14 @@ interface Start {
 
 export async function runPowerCutTest(options: PowerCutOptions): Promise<PowerCutResult> {
   const { cuts, seed, say, cutsPerRound = Math.max(15, Math.ceil(cuts / 6)), turnsPerRound = 160 } = options
-  const memory = '/dev/shm'
-  const work = mkdtempSync(path.join(existsSync(memory) ? memory : tmpdir(), 'powercut-'))
+  const work = temporaryFolder(existsSync('/dev/shm') ? '/dev/shm/powercut-' : 'powercut-')
   const violations: string[] = []
   const verdicts = { found: 0, lost: 0, refused: 0 }
   let [acknowledged, operations, refusedUnordered, done] = [0, 0, 0, 0]
   let start = NEW
   try {
     for (let round = 0; done < cuts; round++) {
-      const random = new SeededRandom(seed, round)
+      const random = new FaultRandom(seed, `round ${round}`)
       const fresh = round % 3 === FIRST_START
       const from = fresh ? NEW : start
       const turns = makePlan(random, from.world, fresh ? 4 : turnsPerRound)
@@ -104,7 +104,7 @@ export async function runPowerCutTest(options: PowerCutOptions): Promise<PowerCu
     }
     return { violations, cuts: done, verdicts, refusedUnordered, acknowledged, operations }
   } finally {
-    rmSync(work, { recursive: true, force: true })
+    removeFolder(work)
   }
 }
 
@@ -171,9 +171,9 @@ class Timeline {
       throw new Error(`${done.length} steps of ${turns.flat().length} came to their end`)
   }
 
-  place(random: SeededRandom): number {
-    if (random.next() < 0.3) return random.between(this.#first, this.#last)
-    return random.pick(this.#tender) + random.between(1, 3)
+  place(random: FaultRandom): number {
+    if (random.chance(0.3)) return random.integer(this.#first, this.#last)
+    return random.pick(this.#tender) + random.integer(1, 3)
   }
 
   /** The states that a store may have after a cut at `place`. Each step in progress is either done or not. */

@@ -5,7 +5,7 @@
 import { openSync, writeSync } from 'node:fs'
 import { filter, firstValueFrom, ReplaySubject } from 'rxjs'
 import { type ChangeRecord, type Client, op, Peer } from '../../../../lib/index.js'
-import { SeededRandom } from '../random.js'
+import { FaultRandom } from '../../fault-random.js'
 import { journalLine, lastToken } from './feed-journal.js'
 
 export interface FollowerConfig {
@@ -35,14 +35,16 @@ zk.changes$('/feed', { since }).subscribe({
     throw error
   },
 })
-const writing = Promise.all(Array.from({ length: WRITERS }, (_, writer) => write(new SeededRandom(seed, writer))))
+const writing = Promise.all(
+  Array.from({ length: WRITERS }, (_, writer) => write(new FaultRandom(seed, `writer ${writer}`))),
+)
 process.on('message', () => void finish())
 
-async function write(random: SeededRandom): Promise<void> {
+async function write(random: FaultRandom): Promise<void> {
   let owner: Client | undefined
   while (!isOver) {
-    const path = `/feed/${random.between(0, 9)}`
-    const value = () => Uint8Array.from({ length: random.between(0, 700) }, () => random.between(0, 255))
+    const path = `/feed/${random.integer(0, 9)}`
+    const value = () => Uint8Array.from({ length: random.integer(0, 700) }, () => random.integer(0, 255))
     owner ??= await peer.client()
     const what = random.weighted({ create: 3, own: 2, set: 8, multi: 2, delete: 2, elsewhere: 2, leave: 1 })
     const made = {

@@ -11,8 +11,8 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
+import { FaultRandom } from '../../fault-random.js'
 import { compiledProgram } from '../member-program.js'
-import { SeededRandom } from '../random.js'
 import type { FollowerConfig } from './feed-follower.js'
 import { ExpectedRecords, journalRecords } from './feed-journal.js'
 
@@ -24,7 +24,7 @@ export interface FeedRun {
 
 export async function runFeedTest(kills: number, seed: number): Promise<FeedRun> {
   const directory = await mkdtemp(join(tmpdir(), 'vivarium-feed-'))
-  const random = new SeededRandom(seed)
+  const random = new FaultRandom(seed, 'feeds')
   const [dataDir, journal] = [join(directory, 'data'), join(directory, 'journal')]
   const start = (life: number): ChildProcess => {
     const config: FollowerConfig = { dataDir, journal, seed: seed + life }
@@ -35,8 +35,8 @@ export async function runFeedTest(kills: number, seed: number): Promise<FeedRun>
       const child = start(life)
       const exit = once(child, 'exit')
       // Some are killed while they open their data, or while they read what they missed.
-      await Promise.race([exit, untilReceived(child, random.next() < 0.2 ? 0 : random.between(1, 200))])
-      await pause(random.between(0, 30))
+      await Promise.race([exit, untilReceived(child, random.chance(0.2) ? 0 : random.integer(1, 200))])
+      await pause(random.integer(0, 30))
       child.kill('SIGKILL')
       const [code] = await exit
       if (code !== null) return { violation: `life ${life} ended by itself with code ${code}`, records: 0 }

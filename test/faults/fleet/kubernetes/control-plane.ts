@@ -3,6 +3,7 @@
  * - It works only inside the test's namespaces. Their loopback has no other listener, and the processes end with them.
  * - Each program gets the test's own kubeconfig, and no variable that could name another cluster.
  */
+
 import { spawn } from 'node:child_process'
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
@@ -12,7 +13,7 @@ import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
-import { setTimeout as pause } from 'node:timers/promises'
+import { eventually } from '../../../support/until.js'
 import { run } from '../site.js'
 import type { ApiObject } from './objects.js'
 
@@ -110,13 +111,7 @@ export class ControlPlane {
   }
 
   async #ready(): Promise<void> {
-    for (const began = performance.now(); ; await pause(500)) {
-      try {
-        return void (await text(await this.#request('GET', '/readyz')))
-      } catch (error) {
-        if (performance.now() - began > START_TIMEOUT_MS) throw error
-      }
-    }
+    await eventually(async () => text(await this.#request('GET', '/readyz')), START_TIMEOUT_MS, 500)
   }
 
   async #request(method: string, path: string, body?: object): Promise<IncomingMessage> {

@@ -5,7 +5,7 @@
 import { Peer } from '../../../../lib/index.js'
 import { tcp } from '../../../../transports/tcp/index.js'
 import type { Direction } from '../../../faults/crash/network.js'
-import { SeededRandom } from '../../../faults/crash/random.js'
+import { FaultRandom } from '../../../faults/fault-random.js'
 import { proxied } from '../../../faults/network/proxy.js'
 import { Pool } from './pool.js'
 import { PEER_OPTIONS, type PrivateRoute, type Site } from './site.js'
@@ -14,7 +14,7 @@ const VOTERS = 3
 const OBSERVERS = 6
 
 export async function embeddedSite(channel: 'in process' | 'thread'): Promise<Site> {
-  const network = await proxied(VOTERS + OBSERVERS, new SeededRandom(1))
+  const network = await proxied(VOTERS + OBSERVERS, new FaultRandom(1, 'proxy'))
   const ids = network.addresses.map((_, index) => index + 1)
   const members = Object.fromEntries(
     ids.map(id => [

@@ -6,7 +6,7 @@ import { memoryBytesOf } from '../../../../lib/storage/level/leveldb/database.js
 import { Level } from '../../../../lib/storage/level/leveldb/native-level.js'
 import { WriteAheadNames } from '../../../../lib/storage/level/leveldb/write-ahead-names.js'
 import { codeOf } from '../../../../lib/testing/compliance/storage-values.js'
-import { SeededRandom } from '../../../faults/crash/random.js'
+import { FaultRandom } from '../../../faults/fault-random.js'
 
 describe('names of write-ahead files', () => {
   let directory: string
@@ -33,12 +33,12 @@ describe('names of write-ahead files', () => {
       const database = new Level<string, Buffer>(directory, { valueEncoding: 'buffer' })
       await database.open({ writeBufferSize: bufferBytes })
       const names = await WriteAheadNames.open(directory, bufferBytes, () => memoryBytesOf(database))
-      const chance = new SeededRandom(sizes[0])
+      const chance = new FaultRandom(sizes[0], 'sizes')
       const files = new Set<number>()
       for (let n = 0; files.size < 5; n++) {
         const batch = database.batch()
         let room = 0
-        for (let at = chance.between(1, 30); at > 0; at--) {
+        for (let at = chance.integer(1, 30); at > 0; at--) {
           const [key, value] = [`key ${n} ${at}`, Buffer.alloc(chance.pick(sizes))]
           batch.put(key, value)
           room += WriteAheadNames.roomOf(key.length + value.length)
