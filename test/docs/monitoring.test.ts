@@ -8,9 +8,9 @@ import { parse } from 'yaml'
 import { catalog, OWN_LABELS } from '../../lib/host/metrics/catalog.js'
 import { Peer } from '../../lib/index.js'
 import { healthCodes } from '../../lib/model/health-causes.js'
-import { at, listOf } from '../integration/members/movable-peers.js'
-import { fixed, joining, type Options, Pods } from '../integration/monitoring/pods.js'
 import { root } from '../support/built.js'
+import { at, listOf } from '../support/peers/movable-peers.js'
+import { fixed, joining, type Options, Pods } from '../support/peers/pods.js'
 import { anchorsOf } from './markdown.js'
 
 interface Rule {

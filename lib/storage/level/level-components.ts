@@ -91,7 +91,7 @@ export interface Components {
  * | damaged/ with its `ready` | as above, and reported as damaged |
  * | discarded/ | as above, not damaged; discarded/ is deleted |
  *
- * test/integration/storage/leveldb/crash-pairs.test.ts enumerates the states, and crash-repair.test.ts the last three.
+ * In test/components/, crash-pairs.test.ts enumerates the states, and crash-repair.test.ts the last three.
  * crash-table.test.ts kills a store before each write and continues from there.
  */
 export class ComponentOpener {

@@ -10,7 +10,7 @@ import { expect } from 'chai'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { changes, codeOf, proposals, znode } from '../../../lib/testing/compliance/storage-values.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { DataDir } from '../../integration/storage/data-dir.js'
+import { DataDir } from '../../support/peers/data-dir.js'
 
 const PAGE = 4096
 

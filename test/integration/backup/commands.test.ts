@@ -11,7 +11,7 @@ import { MEMBERS_PATH } from '../../../lib/model/members/member-list.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { type Surroundings, vivarium } from '../../support/command-line.js'
-import { addLarge, KEY } from './backups.js'
+import { addLarge, KEY } from '../../support/peers/backups.js'
 
 const ALICE = { scheme: 'digest', id: digestOf('alice:secret'), perms: Permission.ALL }
 const anyone = (perms: number) => ({ scheme: 'world', id: 'anyone', perms })

@@ -8,7 +8,7 @@ import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
-import { addLarge, backupOf, codeOf, KEY, sink, znodesIn } from './backups.js'
+import { addLarge, backupOf, codeOf, KEY, sink, znodesIn } from '../../support/peers/backups.js'
 
 class CountingStorage extends MemoryStorage {
   readers = 0

@@ -10,7 +10,7 @@ import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { vivarium } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
-import { backupOf } from './backups.js'
+import { backupOf } from '../../support/peers/backups.js'
 
 const secret = 'a secret of the test only'
 const failureOf = (opening: Promise<unknown>) => opening.then(() => 'it has opened', String)

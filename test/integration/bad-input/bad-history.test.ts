@@ -12,10 +12,10 @@ import { Level } from 'level'
 import { Peer, text } from '../../../lib/index.js'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { checkpoint } from '../../components/cli/offline/data-directories.js'
+import { flipped, type Pass } from '../../support/peers/data-dir.js'
 import { contents, Heard } from '../../support/refusal.js'
 import { steadyClock } from '../../support/steady-clock.js'
-import { checkpoint } from '../cli/data-directories.js'
-import { flipped, type Pass } from '../storage/data-dir.js'
 
 const ids = [1, 2, 3]
 const members = Object.fromEntries(ids.map(id => [id, `memory://${id}`]))

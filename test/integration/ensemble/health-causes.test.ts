@@ -1,7 +1,7 @@
 /** The causes that health() names and the lines that the log gets, on virtual time and with the default timeouts. */
 import { expect } from 'chai'
 import { healthLog } from '../../../lib/host/status/health-log.js'
-import { type Machine, World } from '../members/movable-peers.js'
+import { type Machine, World } from '../../support/peers/movable-peers.js'
 
 for (const probeTimeoutMs of [300, 0])
   describe(`the causes of health(), with probeTimeoutMs ${probeTimeoutMs}`, () => causes(probeTimeoutMs))

@@ -7,10 +7,10 @@ import { OWN_LABELS } from '../../../lib/host/metrics/catalog.js'
 import { type Metric, type Metrics, Peer, type PeerId, text } from '../../../lib/index.js'
 import { Lock } from '../../../lib/recipes/index.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
+import { causesIn, figure, metricsWhen, times } from '../../support/peers/metric-samples.js'
 import { TappedStorage } from '../../support/tapped-storage.js'
 import { TestEnsemble } from '../../support/test-ensemble.js'
 import { word } from '../../support/zookeeper/wire-client.js'
-import { causesIn, figure, metricsWhen, times } from '../../unit/host/metrics/samples.js'
 
 const stationsOf = (metrics: Metrics, operation: string) =>
   metrics.vivarium_station_duration_seconds.samples

@@ -12,7 +12,7 @@ import { Client, type StartedClient } from '../../../lib/index.js'
 import { OnLeader, VivariumModule } from '../../../lib/integrations/nestjs/index.js'
 import { aborted } from '../../../lib/platform/waits.js'
 import { untilShutdown } from '../../../lib/recipes/index.js'
-import { jobClass, RecordedLog } from '../../unit/integrations/nestjs/application.js'
+import { jobClass, RecordedLog } from '../../support/peers/nest-application.js'
 
 /** A promise and the function that resolves it. */
 function event() {

@@ -8,7 +8,7 @@ import { until } from '../../../lib/testing/compliance/until.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { makeAuthority } from '../../support/certificates.js'
 import { freePorts } from '../../support/free-ports.js'
-import { at, listOf, Machine, World } from './movable-peers.js'
+import { at, listOf, Machine, World } from '../../support/peers/movable-peers.js'
 
 describe('members at new addresses', () => {
   let world: World

@@ -1,7 +1,7 @@
 /** Links between peers whose lists of members differ: the log decides, not the options. On virtual time. */
 import { expect } from 'chai'
 import { submitChange } from '../../../lib/host/members/member-changes.js'
-import { at, listOf, Machine, World } from './movable-peers.js'
+import { at, listOf, Machine, World } from '../../support/peers/movable-peers.js'
 
 describe('links while the members change', () => {
   let world: World

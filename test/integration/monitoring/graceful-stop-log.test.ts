@@ -1,7 +1,7 @@
 /** What the other members log about one that stops gracefully, on virtual time. */
 import { expect } from 'chai'
 import type { Logger } from '../../../lib/index.js'
-import { fixed, joining, Pods } from './pods.js'
+import { fixed, joining, Pods } from '../../support/peers/pods.js'
 
 for (const [kind, optionsOf] of [
   ['a fixed list', fixed],

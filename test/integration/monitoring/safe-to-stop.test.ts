@@ -3,8 +3,8 @@ import { expect } from 'chai'
 import { healthOf } from '../../../lib/model/health-causes.js'
 import type { InspectedMember } from '../../../lib/model/messages/inspection.js'
 import { ensembleView } from '../../../lib/monitoring/admin/views/ensemble-view.js'
-import { at, listOf } from '../members/movable-peers.js'
-import { fixed, joining, Pods } from './pods.js'
+import { at, listOf } from '../../support/peers/movable-peers.js'
+import { fixed, joining, Pods } from '../../support/peers/pods.js'
 
 describe('safeToStop', function () {
   this.timeout(120_000)

@@ -6,7 +6,7 @@ import type { Transport } from '../../../lib/index.js'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { ipc } from '../../../transports/ipc/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
-import { tcpWithoutPsk } from './secret-transports.js'
+import { tcpWithoutPsk } from '../../support/peers/secret-transports.js'
 
 describe('the bytes of an incomplete frame are reported', () => {
   const secret = 'marker-secret-3f9a'

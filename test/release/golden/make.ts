@@ -21,7 +21,7 @@ import { type Client, op, Peer, type PeerOptions, Permission, type Transport, te
 import type { PeerId } from '../../../lib/model/ids.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { KEY } from '../../integration/backup/backups.js'
+import { KEY } from '../../support/peers/backups.js'
 import { GOLDEN_ENSEMBLE, GOLDEN_PEER, HISTORY_KEPT, pastOf, servedBy, storedIn } from './contents.js'
 
 let members: NonNullable<PeerOptions['members']> = { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }

@@ -18,12 +18,12 @@ export const parts: readonly Part[] = [
   {
     files: [
       'release/golden/golden.test.ts',
-      'integration/storage/directory-lock.test.ts',
+      'components/storage/level/directory-lock.test.ts',
       'integration/transports/tcp.test.ts',
-      'integration/transports/tcp-encryption.test.ts',
-      'integration/transports/secret-file.test.ts',
+      'components/transports/tcp/tcp-encryption.test.ts',
+      'components/transports/tcp/secret-file.test.ts',
       'integration/transports/ipc.test.ts',
-      'integration/client-port/key-store.test.ts',
+      'components/platform/auth/key-store.test.ts',
       'unit/model/codec/checksum.test.ts',
       'integration/ensemble/tls-peers.test.ts',
       'integration/client-port/tls-clients.test.ts',

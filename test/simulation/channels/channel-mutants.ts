@@ -155,7 +155,7 @@ export const channelLeaseMutants: readonly RecipeMutant[] = [
   },
 ]
 
-/** Random runs do not reach this mutant, so test/integration/connect/failover.test.ts has its scenario. */
+/** Random runs do not reach this mutant, so test/simulation/channels/failover.test.ts has its scenario. */
 export const unconfirmedHeartbeat: Pick<HostMutant, 'name' | 'apply'> = {
   name: 'a deposed leader answers the heartbeat of a network client',
   apply: () =>

@@ -9,7 +9,7 @@ import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { groupKey } from '../../../../lib/storage/level/leveldb/keys.js'
 import { changes, codeOf, history, plain, proposals, znode } from '../../../../lib/testing/compliance/storage-values.js'
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import { DataDir, flipped, type Pass } from '../../../integration/storage/data-dir.js'
+import { DataDir, flipped, type Pass } from '../../../support/peers/data-dir.js'
 
 /** On Node.js, LevelDB is `classic-level`, which has more methods than `level` has on every platform. */
 interface Compactable {

@@ -9,8 +9,8 @@ import { TimedRead } from '../../../../lib/host/metrics/timed-read.js'
 import type { ClientId } from '../../../../lib/model/ids.js'
 import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import { zxid } from '../../../../lib/model/zxid.js'
+import { figure, times } from '../../../support/peers/metric-samples.js'
 import { VirtualClock } from '../../../support/virtual-clock.js'
-import { figure, times } from './samples.js'
 
 const CLIENT = 1 as ClientId
 const COMMIT = { kind: 'message', message: { kind: 'commit' } } as Input

@@ -2,8 +2,8 @@ import { expect } from 'chai'
 import { OpenedPeer } from '../../../../lib/host/peer.js'
 import { servePeer } from '../../../../lib/host/thread/peer-server.js'
 import { ThreadedPeer } from '../../../../lib/host/thread/threaded-peer.js'
+import { causesIn, figure } from '../../../support/peers/metric-samples.js'
 import { TwoThreads } from '../thread/two-threads.js'
-import { causesIn, figure } from './samples.js'
 
 describe('the metrics of a peer whose thread is silent', () => {
   it('O1: report that after 5 s, without a call that blocks the application', async () => {

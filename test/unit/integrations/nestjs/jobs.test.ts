@@ -15,8 +15,8 @@ import { aborted } from '../../../../lib/platform/waits.js'
 import { Queue } from '../../../../lib/recipes/index.js'
 import { cronTimes } from '../../../../lib/recipes/schedule/cron-times.js'
 import { openEnsemble } from '../../../../lib/testing/index.js'
+import { applications, decorate, jobClass } from '../../../support/peers/nest-application.js'
 import { refused } from '../../../support/refusal.js'
-import { applications, decorate, jobClass } from './application.js'
 
 const EACH_SECOND = '* * * * * *'
 /** A Tuesday. */

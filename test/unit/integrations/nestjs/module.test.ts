@@ -11,8 +11,8 @@ import {
 } from '../../../../lib/integrations/nestjs/index.js'
 import { Ensemble, VivariumTestingModule } from '../../../../lib/integrations/nestjs/testing/index.js'
 import { openEnsemble } from '../../../../lib/testing/index.js'
+import { applications } from '../../../support/peers/nest-application.js'
 import { refused } from '../../../support/refusal.js'
-import { applications } from './application.js'
 
 describe('VivariumModule', () => {
   const { boot } = applications()

@@ -1,0 +1,88 @@
+/**
+ * Data directories of peers for tests of the command line: created once, copied, damaged, and compared with the
+ * original.
+ */
+import { createHash } from 'node:crypto'
+import { cp, mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join, relative } from 'node:path'
+import { Examiner } from '../../../../lib/cli/offline/examiner.js'
+import { applyTxn } from '../../../../lib/core/operations/apply-txn.js'
+import { Replica } from '../../../../lib/core/replica.js'
+import { Peer, type PeerId, text } from '../../../../lib/index.js'
+import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
+import { DataDir } from '../../../support/peers/data-dir.js'
+
+export interface UsedDirectory {
+  /** A directory for other files of the test. */
+  readonly root: string
+  readonly original: string
+  /** A copy of the original for this test. */
+  readonly data: DataDir
+  readonly examiner: Examiner
+}
+
+/** A data directory that a peer has used. Each test of the calling `describe` gets a fresh copy. */
+export function usedDirectory(): UsedDirectory {
+  const examiner = new Examiner()
+  const used = { root: '', original: '', data: new DataDir(''), examiner }
+  before(async () => {
+    used.root = await mkdtemp(join(tmpdir(), 'vivarium-'))
+    used.original = join(used.root, 'original')
+    await makeUsed(used.original)
+  })
+  beforeEach(async () => {
+    used.data = new DataDir(join(used.root, 'data'))
+    await cp(used.original, used.data.location, { recursive: true })
+  })
+  afterEach(() => rm(used.data.location, { recursive: true, force: true }))
+  after(async () => {
+    await examiner.close()
+    await rm(used.root, { recursive: true, force: true })
+  })
+  return used
+}
+
+/** Ten znodes in the log and the checkpoint, ten more only in the log. The last zxid is 0x20000000c. */
+export async function makeUsed(dataDir: string, ensemble = 'shop'): Promise<void> {
+  await write(dataDir, ensemble, 'a')
+  await checkpoint(dataDir, ensemble)
+  await write(dataDir, ensemble, 'b')
+}
+
+export async function write(dataDir: string, ensemble: string, prefix: string): Promise<void> {
+  const peer = await Peer.open({ id: 1, ensemble, dataDir, epochFromClock: false })
+  const zk = await peer.client({ codec: text, sessionTimeoutMs: 4000 })
+  for (let n = 0; n < 10; n++) await zk.create(`/${prefix}${n}`, `${prefix} ${n}`)
+  await zk.close()
+  await peer.close()
+}
+
+/** Writes a checkpoint, as a running peer does when its log has grown. */
+export async function checkpoint(dataDir: string, ensemble: string, id = 1): Promise<void> {
+  const storage = new LevelStorage({ dataDir, ensemble, peer: id as PeerId })
+  const { image, suffix } = await storage.open()
+  const replica = Replica.from(image)
+  for (const proposal of suffix) applyTxn(replica, proposal)
+  await storage.checkpoint(replica.captureChanges())
+  await storage.close()
+}
+
+/** The name, size, time of change and content of every file and folder. */
+export async function fingerprint(directory: string): Promise<string> {
+  const lines: string[] = []
+  const entries = await readdir(directory, { withFileTypes: true, recursive: true })
+  for (const file of ['.', ...entries.map(entry => relative(directory, join(entry.parentPath, entry.name)))]) {
+    const { size, mtimeNs, mode } = await stat(join(directory, file), { bigint: true })
+    const isFile = entries.some(
+      entry => entry.isFile() && relative(directory, join(entry.parentPath, entry.name)) === file,
+    )
+    const hash = isFile
+      ? createHash('sha256')
+          .update(await readFile(join(directory, file)))
+          .digest('hex')
+      : '-'
+    lines.push([file, size, mtimeNs, mode, hash].join(' '))
+  }
+  return lines.sort().join('\n')
+}

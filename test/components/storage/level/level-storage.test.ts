@@ -1,0 +1,40 @@
+import { mkdtemp, rm, statfs } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { expect } from 'chai'
+import type { PeerId } from '../../../../lib/index.js'
+import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
+import { storageChecks } from '../../../../lib/testing/compliance/index.js'
+import { runChecks } from '../../../support/run-checks.js'
+
+runChecks(
+  'LevelStorage as a storage',
+  storageChecks({
+    async create(retention) {
+      const dataDir = await mkdtemp(path.join(tmpdir(), 'vivarium-storage-'))
+      return {
+        storage: () => new LevelStorage({ dataDir, ensemble: 'test', peer: 1 as PeerId, ...retention }),
+        destroy: () => rm(dataDir, { recursive: true, force: true }),
+      }
+    },
+    limitsHistory: true,
+  }),
+)
+
+describe('LevelStorage', () => {
+  it('reports the free and the used space of its disk', async () => {
+    const dataDir = await mkdtemp(path.join(tmpdir(), 'vivarium-storage-'))
+    const store = new LevelStorage({ dataDir, ensemble: 'test', peer: 1 as PeerId })
+    try {
+      await store.open()
+      const { bavail, bsize, blocks } = await statfs(dataDir)
+      const free = await store.freeBytes()
+      expect(free).to.be.within(0.5 * bavail * bsize, blocks * bsize)
+      const { tree, log } = await store.sizes()
+      expect([tree > 0, log > 0, tree + log < 1024 * 1024]).to.deep.equal([true, true, true])
+    } finally {
+      await store.close()
+      await rm(dataDir, { recursive: true, force: true })
+    }
+  })
+})

@@ -1,0 +1,49 @@
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { expect } from 'chai'
+import { readMemberMetadata } from '../../../../lib/host/links/member-metadata.js'
+import type { PeerId } from '../../../../lib/index.js'
+import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
+import { codeOf } from '../../../../lib/testing/compliance/storage-values.js'
+
+describe('the notes of a data directory', () => {
+  let root: string
+  let storage: LevelStorage
+  beforeEach(async () => {
+    root = await mkdtemp(path.join(tmpdir(), 'vivarium-notes-'))
+    storage = new LevelStorage({ dataDir: path.join(root, 'data'), ensemble: 'test', peer: 1 as PeerId })
+  })
+  afterEach(async () => {
+    await storage.close()
+    await rm(root, { recursive: true })
+  })
+
+  it('may precede the first start, and survive a repair', async () => {
+    expect(await storage.readNote('join')).to.equal(undefined)
+    await storage.saveNote('join', 'ä\ncrc32 0\n')
+    await storage.open()
+    for (const text of ['old', 'new']) await storage.saveNote('members', text)
+    await storage.beginRepair(new Error('damage'))
+    await storage.endRepair()
+    expect([await storage.readNote('join'), await storage.readNote('members')]).to.deep.equal(['ä\ncrc32 0\n', 'new'])
+  })
+
+  it('are not written after close', async () => {
+    await storage.close()
+    expect(await codeOf(storage.saveNote('members', '{}'))).to.equal('CLOSED')
+  })
+
+  it('are DATA_CORRUPT when cut or changed, which for the members is a warning', async () => {
+    await storage.saveNote('members', '{"seen":[]}')
+    const file = path.join(root, 'data', 'members.note')
+    const whole = await readFile(file, 'utf8')
+    for (const damaged of ['', whole.slice(0, -1), whole.replace('seen', 'been')]) {
+      await writeFile(file, damaged)
+      expect(await codeOf(storage.readNote('members'))).to.equal('DATA_CORRUPT')
+      const warnings: string[] = []
+      expect(await readMemberMetadata(storage, warnings)).to.equal(undefined)
+      expect(warnings.join()).to.include('members.note is damaged')
+    }
+  })
+})
