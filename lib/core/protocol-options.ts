@@ -1,8 +1,9 @@
 /** Timing and limits of one peer's core. One declaration of each option gives its type, meaning, default and bounds. */
+
+import { DAY_MS, DEFAULT_FINALIZE_WAIT_MS, DEFAULT_PROBE_TIMEOUT_MS, LEADERLESS_MS } from '../model/timing.js'
 import { readableByJava } from '../model/tree/znode-data.js'
 
 const MIB = 1024 * 1024
-const DAY_MS = 86_400_000
 
 /** The integer options. `cfg` is the key in a configuration file. */
 export const protocolNumbers = {
@@ -17,13 +18,13 @@ export const protocolNumbers = {
    * long, it elects another leader. 0: no probes, so only `syncLimitTicks` ends a silent leader.
    * @default 300
    */
-  probeTimeoutMs: { min: 0, max: 60_000, byDefault: 300, cfg: 'vivarium.probeTimeoutMs' },
+  probeTimeoutMs: { min: 0, max: 60_000, byDefault: DEFAULT_PROBE_TIMEOUT_MS, cfg: 'vivarium.probeTimeoutMs' },
   /** The shortest session timeout that a client gets. @default 2 × tickMs */
   sessionTimeoutMinMs: { min: 1, max: DAY_MS, byDefault: { ticks: 2 } },
   /** The longest session timeout that a client gets. @default 20 × tickMs */
   sessionTimeoutMaxMs: { min: 1, max: DAY_MS, byDefault: { ticks: 20 } },
   /** How long a voter that has decided waits for a better vote. @default 200 */
-  finalizeWaitMs: { min: 1, max: 60_000, byDefault: 200 },
+  finalizeWaitMs: { min: 1, max: 60_000, byDefault: DEFAULT_FINALIZE_WAIT_MS },
   /** After this time a vote without an answer is sent again. @default 200 */
   notificationMinMs: { min: 1, max: 60_000, byDefault: 200 },
   /** That time doubles with each repeat, up to this. @default 60_000 */
@@ -138,7 +139,7 @@ export function protocolOptions(choices: Partial<ProtocolChoices> = {}): Protoco
     applyAtOnce: 1000,
     emptyDiffMax: 10_000,
     emptyDiffMembersMax: 500,
-    readOnlyAfterMs: 2000,
+    readOnlyAfterMs: LEADERLESS_MS,
     ownThread: false,
     firstEpoch: 1,
   }

@@ -53,15 +53,17 @@ export const FIRST_ELECTION_WAIT_MS = above(5000, REVERSE_DIAL_MS + REDIAL_MS_MA
 /** A join request and its response use one new connection, and have its deadline. */
 export const JOIN_REQUEST_MS = CONNECT_MS
 /** A member asks all others about a lost majority while the request that has asked it is still open. */
-export const RECOVERY_SCAN_MS = below(3000, JOIN_REQUEST_MS)
+export const RECOVERY_QUERY_MS = below(3000, JOIN_REQUEST_MS)
 /** A restarting member tries this long to verify its id. It starts before a request to a silent address fails. */
 export const RESTART_CHECK_MS = below(2000, JOIN_REQUEST_MS)
-/** A scan doubles its requests in flight at this interval, so that a restart gets past two silent addresses. */
-export const SCAN_STEP_MS = below(400, RESTART_CHECK_MS / 2)
+/** A query doubles its requests in flight at this interval, so that a restart gets past two silent addresses. */
+export const QUERY_STEP_MS = below(400, RESTART_CHECK_MS / 2)
 /** Resolving the option `join` outlasts both tries of a DNS query. The second may take twice as long. */
 export const DISCOVERY_MS = above(10_000, 3 * DNS_TRY_MS)
 /** A member that searches for its leader waits for discovery, and goes on if even that deadline has failed. */
 export const SEARCH_ROUND_MS_MAX = above(30_000, DISCOVERY_MS)
+/** The peers must be the same for this long before a ballot. Each one that waits has made an attempt by then. */
+export const SETTLE_MS = REDIAL_MS_MAX
 /** A discovered address outlasts a slow attempt to join, so one partial answer of discovery hides no peer. */
 export const ADDRESS_KEPT_MS = above(30_000, DISCOVERY_MS + JOIN_REQUEST_MS)
 
@@ -84,7 +86,7 @@ export const START_CLOSE_MS = below(10_000, GRACE_PERIOD_MS - DEFAULT_DRAIN_MS -
 const FASTIFY_PLUGIN_MS = 10_000
 /** How long a reload delays `start()`, which may run in a plugin of Fastify. */
 export const RELOAD_WAIT_MS = below(8000, FASTIFY_PLUGIN_MS)
-/** After this time without a quorum, an instance removes the stopped ones. An election must not cause that. */
+/** After this time without a quorum, an instance removes the stopped ones. An election or a reload takes less. */
 export const PM2_WITHOUT_QUORUM_MS = above(3000, LEADERLESS_MS)
 /** The limit of each step of that removal. The first step opens the stopped member, which verifies its id. */
 export const PM2_STEP_MS = above(8000, RESTART_CHECK_MS)

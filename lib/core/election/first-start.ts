@@ -7,6 +7,7 @@
  */
 import { namedIds, type PeerId } from '../../model/ids.js'
 import type { Notification } from '../../model/messages/messages.js'
+import { FIRST_ELECTION_WAIT_MS } from '../../model/timing.js'
 import type { FirstStartWait } from '../peer-status.js'
 import { isDamaged } from './vote.js'
 
@@ -101,9 +102,6 @@ interface Highest {
   readonly promised: number
 }
 
-/** How long an election waits for voters without the marker. Peers redial once a second, and two may have no link. */
-const WAIT_MS = 5000
-
 /**
  * Persists the bootstrap of an ensemble as a marker on each voter's disk (Z29).
  *
@@ -151,7 +149,7 @@ export class Bootstrap {
     const isComplete = unsynced.length + firstStart.unheard.length === 0
     if (isComplete) this.#waitsUntil = now
     if (isComplete || epoch > 0) return this.#epochs.unsynced
-    this.#waitsUntil ??= now + WAIT_MS
+    this.#waitsUntil ??= now + FIRST_ELECTION_WAIT_MS
     return now < this.#waitsUntil || this.#epochs.unsynced
   }
 }

@@ -10,12 +10,13 @@ import { MAX_PEER_ID } from '../../model/ids.js'
 import { changedMembers } from '../../model/members/changed-members.js'
 import { type Member, memberErrors } from '../../model/members/ensemble-config.js'
 import { type DynamicConfig, isMember } from '../../model/members/member-list.js'
+import { JOIN_REQUEST_MS } from '../../model/timing.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { pause } from '../../platform/waits.js'
 import { type MemberHost, submitChange } from '../members/member-changes.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { entryFor, entryOf, isCurrent, isForeign } from './entries.js'
-import { answerOn, EXCHANGE_MS, type ExchangeDependencies } from './exchange.js'
+import { answerOn, type ExchangeDependencies } from './exchange.js'
 import { type JoinRequest, type JoinResponse, type MemberState, type PeerDescription, refused } from './messages.js'
 import type { Recovery } from './recovery/recovery.js'
 
@@ -112,7 +113,7 @@ export class Admission {
     const pauseMs = PAUSE_MS_PER_MEMBER * before.members.length
     try {
       // A displaced peer sets its data aside on the response. So even an empty change first proves the list current.
-      const list = await submitChange(host, options, { join, version: before.version }, { timeout: EXCHANGE_MS })
+      const list = await submitChange(host, options, { join, version: before.version }, { timeout: JOIN_REQUEST_MS })
       // The last voter may have begun to close meanwhile. Its new members would never get the data.
       if (signal.aborted) throw new Error('it is stopping')
       for (const [{ peer, answer }, entry] of batch) {

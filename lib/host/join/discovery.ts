@@ -3,6 +3,7 @@
  * A name that fails does not hide the other seeds' addresses. The failure is reported, because it forbids a bootstrap.
  */
 
+import { DISCOVERY_MS } from '../../model/timing.js'
 import { aborted, within } from '../../platform/waits.js'
 import { nameIn, SEEDS_MAX, type SeedName, validateSeeds } from '../options/join-options.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -19,8 +20,6 @@ export interface Discovered {
 
 /** Never rejects. */
 export type Discover = (signal: AbortSignal) => Promise<Discovered>
-
-const DISCOVERY_MS = 10_000
 
 export function discoverer(
   { join, clock, transport }: Pick<ResolvedPeerOptions, 'join' | 'clock' | 'transport'>,

@@ -4,6 +4,7 @@
  * - Both sides close the connection within a deadline.
  */
 
+import { JOIN_REQUEST_MS } from '../../model/timing.js'
 import {
   encodeRefusal,
   HANDSHAKE_HEAD_BYTES,
@@ -23,14 +24,12 @@ import { type JoinRequest, type JoinResponse, type PeerDescription, refused, typ
 export type ExchangeDependencies = Pick<ResolvedPeerOptions, 'ensemble' | 'clock' | 'transport'>
 type Respond = (request: JoinRequest) => Promise<JoinResponse>
 
-export const EXCHANGE_MS = 5000
-
 export function requester(
   { ensemble, clock, transport }: ExchangeDependencies,
   self: () => PeerDescription,
 ): SendRequest {
   return (address, body, outer) =>
-    within(clock, EXCHANGE_MS, outer, async signal => {
+    within(clock, JOIN_REQUEST_MS, outer, async signal => {
       let connection: Connection | undefined
       try {
         connection = await transport!.dial(address, { signal })
@@ -38,7 +37,7 @@ export function requester(
         send(connection, { ...body, ensemble, from: self() })
         return decodeJoinResponse(await answer)
       } catch (error) {
-        if (signal.aborted) return refused(`no answer within ${EXCHANGE_MS} ms`)
+        if (signal.aborted) return refused(`no answer within ${JOIN_REQUEST_MS} ms`)
         return { ...refused(error), isVacant: connection === undefined && isConnectionRefused(error) }
       } finally {
         connection?.destroy()
@@ -52,7 +51,7 @@ export function answerOn(
   dependencies: ExchangeDependencies,
   respond: Respond,
 ): ConnectionHandlers {
-  const cancelDeadline = dependencies.clock.schedule(EXCHANGE_MS, () => connection.destroy())
+  const cancelDeadline = dependencies.clock.schedule(JOIN_REQUEST_MS, () => connection.destroy())
   const answerTo = async (bytes: Uint8Array): Promise<JoinResponse> => {
     const request = decodeJoinRequest(bytes)
     const { address } = request.from
@@ -152,7 +151,7 @@ export class JoinListener implements Transport {
   }
 
   #receive(connection: Connection, respond: Respond): void {
-    const cancelDeadline = this.#dependencies.clock.schedule(EXCHANGE_MS, () => connection.destroy())
+    const cancelDeadline = this.#dependencies.clock.schedule(JOIN_REQUEST_MS, () => connection.destroy())
     let request: ConnectionHandlers | undefined
     connection.start({
       frame: bytes => {

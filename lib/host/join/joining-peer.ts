@@ -11,6 +11,7 @@ import { blockingCause, type HealthCause, healthCodes } from '../../model/health
 import { votersOf } from '../../model/members/ensemble-config.js'
 import { bootstrapIdOf } from '../../model/members/lineage.js'
 import { storedVoterSets } from '../../model/messages/log-summary.js'
+import { SETTLE_MS } from '../../model/timing.js'
 import type { Logger } from '../../platform/logger.js'
 import { jitter, pause } from '../../platform/waits.js'
 import type { DataLocation } from '../../storage/storage.js'
@@ -63,8 +64,6 @@ interface JoiningPeerDependencies {
 /** The reason to wait. Undefined when the peer has its membership, or when its data can never get one. */
 type Wait = HealthCause | undefined
 
-/** How long the set of peers must be stable before a ballot, so that peers which start together find each other. */
-const SETTLE_MS = 1000
 /** A peer that has waited so long also asks one further address each time. Its contact may reach fewer than it does. */
 const ASK_FURTHER_AFTER_MS = 3000
 const TURN_CHECK_MS = 250

@@ -3,11 +3,11 @@
  * - An address is kept for a while, so one partial answer of discovery hides no peer.
  * - Addresses that other peers report are not kept, so the address of a peer that is gone eventually expires.
  */
+
+import { ADDRESS_KEPT_MS } from '../../model/timing.js'
 import type { Clock } from '../../platform/clock.js'
 import { SEEDS_MAX } from '../options/join-options.js'
 import { compareAddresses } from './peer-query.js'
-
-const KEPT_MS = 30_000
 
 export class KnownAddresses {
   readonly #clock: Clock
@@ -27,6 +27,6 @@ export class KnownAddresses {
   }
 
   forgetOld(): void {
-    for (const [address, at] of this.#seenAt) if (this.#clock.now() - at > KEPT_MS) this.#seenAt.delete(address)
+    for (const [address, at] of this.#seenAt) if (this.#clock.now() - at > ADDRESS_KEPT_MS) this.#seenAt.delete(address)
   }
 }

@@ -4,6 +4,8 @@
  * - It asks all of them, and more often, while the other side of a recovery may run.
  * - The pause runs on each member in every role, so no election restarts it.
  */
+
+import { REDIAL_MS_MAX } from '../../model/timing.js'
 import { committedList } from '../members/member-changes.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { PeerHost } from '../peer-host.js'
@@ -26,8 +28,6 @@ interface OtherEnsemblesDependencies {
 }
 
 const PAUSE_MS = 5000
-/** A new leader may still lack links to its members, and would ask them all. */
-const LINKED_AFTER_MS = 1000
 /** Without a recovery, only one round of so many asks discovery. */
 const ROUNDS = 3
 const ASKED_MAX = 8
@@ -64,8 +64,9 @@ export class OtherEnsembles {
     const { host, options, signal } = this.#dependencies
     if (!this.#isDue || signal.aborted || host.core.leadership === undefined) return
     this.#isDue = false
+    // A new leader may still lack links to its members, and would ask them all.
     const lacksLinks = host.links.all.length < host.core.status.list.members.length - 1
-    this.#cancel = options.clock.schedule(lacksLinks ? LINKED_AFTER_MS : 0, () => {
+    this.#cancel = options.clock.schedule(lacksLinks ? REDIAL_MS_MAX : 0, () => {
       if (host.core.leadership === undefined) this.#isDue = true
       else void this.#search().then(() => this.#pause())
     })

@@ -1,11 +1,12 @@
 /**
  * Requests the state of the peers at some addresses, then of the addresses that those peers know, and so on.
  * - It ends when all have answered or failed, or as soon as it has found what its plan seeks.
- * - It asks one address at first, and more at a time with each answer and each STEP_MS. An early end saves dials.
+ * - It asks one address at first, and more at a time with each answer and each QUERY_STEP_MS. An early end saves dials.
  * - The voters of a member and the contact of a joining peer are asked at once, because they know most.
  */
 import { votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
+import { QUERY_STEP_MS } from '../../model/timing.js'
 import type { Clock } from '../../platform/clock.js'
 import { within } from '../../platform/waits.js'
 import { spacingMs } from '../links/dial-targets.js'
@@ -38,9 +39,6 @@ export interface QueryPlan {
   /** It asks only so many addresses, beside those that are asked at once. */
   readonly limit?: number
 }
-
-/** The number of requests in flight doubles after this time, so silent addresses delay a query only a little. */
-const STEP_MS = 400
 
 export class PeerQuery {
   readonly #clock: Clock
@@ -86,13 +84,13 @@ class QueryRun {
   async run(clock: Clock): Promise<QueryResult> {
     let widenedAt = clock.now()
     const widen = (): void => {
-      cancel = clock.schedule(STEP_MS, widen)
+      cancel = clock.schedule(QUERY_STEP_MS, widen)
       if (clock.now() - widenedAt < spacingMs(this.#queue.size)) return
       widenedAt = clock.now()
       this.#width = 2 * Math.max(this.#width, this.#inFlight.size)
       this.#advance()
     }
-    let cancel = clock.schedule(STEP_MS, widen)
+    let cancel = clock.schedule(QUERY_STEP_MS, widen)
     await new Promise<void>((resolve, reject) => {
       this.#ending = { resolve, reject }
       this.#askQueued()

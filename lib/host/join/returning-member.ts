@@ -7,6 +7,7 @@
 
 import { ZooKeeperError } from '../../model/errors.js'
 import { bootstrapIdOf, succeeds } from '../../model/members/lineage.js'
+import { RESTART_CHECK_MS } from '../../model/timing.js'
 import type { Logger } from '../../platform/logger.js'
 import { within } from '../../platform/waits.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -25,8 +26,6 @@ interface ReturningMemberDependencies {
 /** Another directory has the member's id, or a recovery has replaced its ensemble. */
 export type Stale = 'displaced' | 'superseded'
 
-/** How long a restarting peer tries to verify that its id is still its own. */
-const RETURN_MS = 2000
 /** Enough for every voter. */
 const ASKED_MAX = 8
 
@@ -48,7 +47,7 @@ export class ReturningMember {
   check(): Promise<Stale | undefined> {
     const { options, discover, logger } = this.#dependencies
     const { list } = this.#stored.memberConfig
-    return within(options.clock, RETURN_MS, options.join!.signal, async signal => {
+    return within(options.clock, RESTART_CHECK_MS, options.join!.signal, async signal => {
       const discovered = await discover(signal)
       const view = await this.#queryPeers(discovered, signal)
       if (view.members.some(member => succeeds(member.list, list))) return 'superseded'

@@ -7,6 +7,7 @@
  * - Other addresses are dialled only in a search. A voter dials all of them, and any other peer a few in each round.
  */
 import type { PeerId } from '../../model/ids.js'
+import { REVERSE_DIAL_MS } from '../../model/timing.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { KnownMembers } from './known-members.js'
 import type { Link } from './link.js'
@@ -34,8 +35,6 @@ interface DiallingPeer {
 type Round = Pick<Search, 'seeds' | 'round'>
 
 const SMALLER_WAITS_MS = 250
-/** Exceeds the maximum back-off of dialer.ts, because an older release refuses a dial from the smaller id. */
-const SMALLER_WAITS_UNLOGGED_MS = 1500
 /** An observer dials the voters as soon as it runs. A voter that serves dials it only in case those dials fail. */
 const SERVING_WAITS_MS = 1000
 const ADDRESSES_PER_MEMBER_MAX = 6
@@ -94,7 +93,7 @@ export function dialTargets(own: DiallingPeer, links: readonly Link[], search: R
 
 function waitMsFor(peer: PeerId, { options: { id }, known, needed }: DiallingPeer): number {
   if (!known.entries.has(id)) return 0
-  if (known.committed === undefined) return peer > id ? SMALLER_WAITS_UNLOGGED_MS : 0
+  if (known.committed === undefined) return peer > id ? REVERSE_DIAL_MS : 0
   if (!needed.all) return 0
   if (known.voters.has(peer)) return peer > id ? SMALLER_WAITS_MS : 0
   return seldomWaitMs(known, known.entries.size)

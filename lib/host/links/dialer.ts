@@ -1,13 +1,14 @@
 /**
  * Dials one address until it answers: immediately the first time, then with back-off.
  *
- * - Either one attempt is in flight or one timer is pending. An attempt ends within DIAL_MS_MAX.
+ * - Either one attempt is in flight or one timer is pending. An attempt ends within CONNECT_MS.
  * - stop() leaves no timer and no attempt.
  */
 import { hasCode } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
 import type { Random } from '../../model/random.js'
+import { CONNECT_MS, REDIAL_MS_MAX } from '../../model/timing.js'
 import type { Connection } from '../../platform/transport/transport.js'
 import { healthCodeOf, isConnectionRefused } from '../../platform/transport/transport-errors.js'
 import { jitter } from '../../platform/waits.js'
@@ -16,8 +17,6 @@ import type { DialTarget } from './dial-targets.js'
 import type { LastError } from './link-errors.js'
 
 const FIRST_PAUSE_MS = 50
-/** The longest that a returning peer waits for a dial. With seven members, one dial a second is cheap. */
-const PAUSE_MS_MAX = 1000
 const LIVED_MS = 1000
 
 /**
@@ -41,7 +40,7 @@ export class Redial {
    */
   next(growth = 2): number {
     const pause = this.#pauseMs
-    this.#pauseMs = Math.min(PAUSE_MS_MAX, Math.max(FIRST_PAUSE_MS, pause * growth))
+    this.#pauseMs = Math.min(REDIAL_MS_MAX, Math.max(FIRST_PAUSE_MS, pause * growth))
     if (pause === 0) return 0
     return pause / 2 + jitter(pause / 2, this.#random)
   }
@@ -61,7 +60,6 @@ interface DialerDependencies extends Pick<ResolvedPeerOptions, 'clock' | 'random
   readonly failed: (error: LastError, distrusted: boolean) => void
 }
 
-const DIAL_MS_MAX = 5000
 /**
  * The back-off grows slowly while the address does not answer. Such attempts are cheap, and a restarted member then
  * waits less than a tenth of its downtime for the next one.
@@ -101,7 +99,7 @@ export class Dialer {
     const { clock, transport, address } = this.#dependencies
     invariant(transport !== undefined, 'only a peer with a transport dials')
     const abort = new AbortController()
-    const cancelDeadline = clock.schedule(DIAL_MS_MAX, () => abort.abort())
+    const cancelDeadline = clock.schedule(CONNECT_MS, () => abort.abort())
     let isStopped = false
     this.#cancel = () => {
       isStopped = true

@@ -1,7 +1,7 @@
 /**
  * Turns a new connection into a link. The dialer sends its hello. The acceptor replies with its own hello or a refusal,
  * and the dialer validates the reply. If either side requests it, membership views are exchanged in the same way.
- * - Each side finishes within DEADLINE_MS. Frames that arrive with the last handshake frame reach the link.
+ * - Each side finishes within CONNECT_MS. Frames that arrive with the last handshake frame reach the link.
  * - Exactly one of `established` and `failed` is called, unless the handshake is abandoned or is a join request.
  * - After `failed` the connection is closed.
  */
@@ -9,6 +9,7 @@
 import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import { PROTOCOL_HIGHEST, PROTOCOL_LOWEST } from '../../model/messages/peer-protocol.js'
+import { CONNECT_MS } from '../../model/timing.js'
 import {
   checkHello,
   decodeHello,
@@ -78,7 +79,6 @@ interface LinkHandshakeDependencies {
   readonly failed: (peer: PeerId | undefined, failure: LinkError) => void
 }
 
-const DEADLINE_MS = 5000
 const LOG_THE_LIST = '. Lists may differ once the ensemble has logged its own: vivarium reconfig --unchanged'
 
 export class LinkHandshake {
@@ -104,8 +104,8 @@ export class LinkHandshake {
   }
 
   start(): void {
-    this.#cancelDeadline = this.#dependencies.options.clock.schedule(DEADLINE_MS, () => {
-      const message = `no hello within ${DEADLINE_MS} ms`
+    this.#cancelDeadline = this.#dependencies.options.clock.schedule(CONNECT_MS, () => {
+      const message = `no hello within ${CONNECT_MS} ms`
       this.#fail(undefined, { code: 'TRANSPORT_FAILED', message, health: 'member-silent' })
     })
     this.#connection.start({

@@ -12,6 +12,7 @@ import { type HealthCode, silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { Notification, PeerMessage } from '../../model/messages/messages.js'
+import { UNNEEDED_LINK_MS, USUAL_ELECTION_MS } from '../../model/timing.js'
 import { type AutopilotNotice, decodeNotice, isNotice } from '../../platform/transport/autopilot-notice.js'
 import { isRefusal, refusalIn } from '../../platform/transport/handshake.js'
 import {
@@ -53,11 +54,6 @@ export interface LinksDependencies extends KnownMembersDependencies {
   /** Called when `state` has changed. */
   readonly changed: () => void
 }
-
-/** Most elections are over within this time, so views that can wait do not slow them down. */
-const REVIEW_LATER_MS = 250
-/** A link that is not needed stays this long. The other side meanwhile dials the voters that it has learnt of. */
-const UNNEEDED_AFTER_MS = 2000
 
 const QUEUE_FULL: LastError = { text: 'its send queue is full', health: 'member-silent' }
 const down = (text: string): LastError => ({ text, health: 'member-down' })
@@ -225,7 +221,8 @@ export class Links {
 
   #reviewLater(): void {
     if (this.#closed) return
-    this.#cancelReview ??= this.#dependencies.options.clock.schedule(REVIEW_LATER_MS, () => {
+    // Views that can wait must not slow an election down.
+    this.#cancelReview ??= this.#dependencies.options.clock.schedule(USUAL_ELECTION_MS, () => {
       this.#cancelReview = undefined
       this.#review(true)
     })
@@ -235,7 +232,7 @@ export class Links {
   #update(link: Link, current: MembershipViews['current'], isLate: boolean): void {
     const { id, clock } = this.#dependencies.options
     const isNeeded = this.#needed.has(link.peer)
-    const unneeded = !isNeeded && clock.now() - link.openedAt >= UNNEEDED_AFTER_MS
+    const unneeded = !isNeeded && clock.now() - link.openedAt >= UNNEEDED_LINK_MS
     if (unneeded && link.view?.unneeded) return this.#end(link, down('neither side needs the link'), 'close')
     const view = unneeded ? { ...current, unneeded } : current
     const due = viewDue(link, view, id, this.known.voters)

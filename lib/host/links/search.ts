@@ -4,6 +4,8 @@
  * - If the source fails or hangs, its last answer is kept and the poll is retried.
  * - No timer is left once the search ends.
  */
+
+import { SEARCH_ROUND_MS_MAX, USUAL_ELECTION_MS } from '../../model/timing.js'
 import type { Logger } from '../../platform/logger.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 
@@ -14,10 +16,7 @@ interface SearchDependencies extends Pick<ResolvedPeerOptions, 'seeds' | 'clock'
   readonly roundBegan: () => void
 }
 
-/** After an election, most links are back within this time. */
-const FIRST_PAUSE_MS = 250
 const PAUSE_MS = 2000
-const ANSWER_MS_MAX = 30_000
 const ADDRESSES_MAX = 512
 
 export class Search {
@@ -42,7 +41,7 @@ export class Search {
   }
 
   start(): void {
-    if (this.#cancel === undefined) this.#pollAfter(FIRST_PAUSE_MS + this.#dependencies.delayMs())
+    if (this.#cancel === undefined) this.#pollAfter(USUAL_ELECTION_MS + this.#dependencies.delayMs())
   }
 
   stop(): void {
@@ -58,7 +57,7 @@ export class Search {
   }
 
   async #poll(): Promise<void> {
-    this.#pollAfter(ANSWER_MS_MAX)
+    this.#pollAfter(SEARCH_ROUND_MS_MAX)
     const poll = this.#cancel
     let seeds = this.#seeds
     try {

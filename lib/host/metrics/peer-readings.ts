@@ -2,12 +2,13 @@
  * Reads the meters and the current gauges of a running peer, in the peer's thread.
  *
  * - It iterates over members, never over znodes, sessions or watches.
- * - A figure that the disk does not return within DISK_WAIT_MS is omitted.
+ * - A figure that the disk does not return within DISK_READING_MS is omitted.
  * ZooKeeper: the gauges of ZooKeeperServer and its leader.
  */
 
 import { votersOf } from '../../model/members/ensemble-config.js'
 import type { HistorySummary } from '../../model/messages/log-summary.js'
+import { DISK_READING_MS } from '../../model/timing.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
@@ -32,8 +33,6 @@ interface PeerReadingsDependencies {
   readonly descriptors: () => Promise<{ readonly open: number; readonly max: number } | undefined>
 }
 
-const DISK_WAIT_MS = 500
-
 export class PeerReadings {
   readonly #dependencies: PeerReadingsDependencies
   readonly #openedAt: number
@@ -42,7 +41,7 @@ export class PeerReadings {
   constructor(dependencies: PeerReadingsDependencies) {
     this.#dependencies = dependencies
     this.#openedAt = dependencies.clock.now()
-    this.#files = new TimedRead(dependencies.clock, DISK_WAIT_MS, () => this.#measureFiles())
+    this.#files = new TimedRead(dependencies.clock, DISK_READING_MS, () => this.#measureFiles())
   }
 
   /** Never rejects. A peer that has ended gives no readings. */

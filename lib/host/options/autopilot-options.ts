@@ -1,9 +1,8 @@
 /** The option `autopilot` of Peer.open: its meaning, bounds and checks. */
 import { STAYS, type Stay } from '../../model/members/ensemble-config.js'
 import type { NumberOptions, WithDefaults } from '../../model/option-types.js'
+import { DAY_MS } from '../../model/timing.js'
 import { checksFor, chosen, oneOf, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
-
-const DAY_MS = 86_400_000
 
 export const autopilotNumbers = {
   /** After this many ms of absence, a voter is replaced and a standby is removed. @default 60_000 */

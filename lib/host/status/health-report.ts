@@ -18,6 +18,7 @@ import {
 } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
+import { REDIAL_MS_MAX } from '../../model/timing.js'
 import { displaced } from '../links/link-errors.js'
 import { firstStartCause, quorumShortfall } from './leaderless-causes.js'
 import { linkCauses } from './link-causes.js'
@@ -27,8 +28,6 @@ import { type BriefStatus, briefStatus, type StatusSource } from './status-repor
 /** A member counts as silent after four missed pings, with a minimum that allows for a busy machine. */
 const SILENT_TICKS = 2
 const SILENT_MS_MIN = 2000
-/** After a stall, the links to healthy members are back within this time. */
-const RELINK_MS = 1000
 /** The clocks of members may differ by this much without a warning. */
 const TIME_AHEAD_MS_MAX = 5000
 
@@ -136,7 +135,7 @@ function linkWarnings({ role, phase, leader, members }: BriefStatus, host: Statu
   const causeOf = (member: PeerId): HealthCode => {
     const code = links.causeOf(member)
     // A peer that wakes up closes its links for their silence, which its own stall explains.
-    return code === 'member-silent' && awakeMs < RELINK_MS ? 'member-down' : code
+    return code === 'member-silent' && awakeMs < REDIAL_MS_MAX ? 'member-down' : code
   }
   const needed = members
     .filter(({ linkNeeded }) => linkNeeded)

@@ -1,18 +1,15 @@
 /**
  * Fetches the reports of the other members over the links, so that every member's admin page has the same facts.
  *
- * - Nothing is sent unless a page asks. It gets a new round after ASK_EVERY_MS, or after a change of leader or links.
+ * - Nothing is sent unless a page asks. It gets a new round after REPORT_ASK_MS, or after a change of leader or links.
  * - A member without a link, such as another observer, is asked through the leader. A request is relayed once.
- * - A report is dropped when its link ends, or after KEPT_MS. So a frozen member does not look healthy.
+ * - A report is dropped when its link ends, or after REPORT_KEPT_MS. So a frozen member does not look healthy.
  */
 import type { InspectedMember, Inspections } from '../../model/messages/inspection.js'
+import { REPORT_ASK_MS, REPORT_KEPT_MS, REPORT_WAIT_MS } from '../../model/timing.js'
 import type { Clock } from '../../platform/clock.js'
 import { decodeReportFrame, encodeReportFrame, REPORTS_SINCE } from '../../platform/transport/report-frame.js'
 import type { Link } from '../links/link.js'
-
-const ASK_EVERY_MS = 400
-const AWAITED_MS = 300
-const KEPT_MS = 2500
 
 type ReportLink = Pick<Link, 'peer' | 'protocolHighest' | 'open' | 'sendFrame'>
 
@@ -41,11 +38,12 @@ export class MemberReports {
   collect(members: readonly number[], leader: number | undefined): Inspections['others'] {
     const now = this.#dependencies.clock.now()
     const situation = `${leader} ${this.#dependencies.links().map(({ peer }) => peer)}`
-    if (now - this.#askedAt >= ASK_EVERY_MS || situation !== this.#askedWith) this.#ask(members, leader, now)
+    if (now - this.#askedAt >= REPORT_ASK_MS || situation !== this.#askedWith) this.#ask(members, leader, now)
     this.#askedWith = situation
-    for (const [id, { at, link }] of this.#reports) if (now - at > KEPT_MS || !link.open) this.#reports.delete(id)
+    for (const [id, { at, link }] of this.#reports)
+      if (now - at > REPORT_KEPT_MS || !link.open) this.#reports.delete(id)
     const reports = [...this.#reports.values()].map(({ report }) => report)
-    return { reports, pending: this.#awaited.size > 0 && now - this.#askedAt < AWAITED_MS }
+    return { reports, pending: this.#awaited.size > 0 && now - this.#askedAt < REPORT_WAIT_MS }
   }
 
   received(link: ReportLink, frame: Uint8Array): void {

@@ -18,6 +18,7 @@ import {
   warningCause,
   withCause,
 } from '../../model/health-causes.js'
+import { THREAD_READINGS_MS } from '../../model/timing.js'
 import type { Certificates } from '../../platform/auth/client-tls.js'
 import type { ReplicaView } from '../clients/replica-view.js'
 import { refusalOf } from '../lifecycle.js'
@@ -52,9 +53,6 @@ interface ThreadedPeerOptions extends ThreadChannelOptions {
   readonly loggerFailure: () => unknown
 }
 
-/** Below Prometheus's scrape timeout of 10 s. */
-const READINGS_WAIT_MS = 5000
-
 export class ThreadedPeer implements RunningPeer {
   readonly view: ReplicaView
   readonly #thread: PeerThread
@@ -74,7 +72,7 @@ export class ThreadedPeer implements RunningPeer {
     this.#channels = new ThreadChannels(thread.mailbox, options)
     // The call fails if the thread has ended, which the status already reports.
     const ask = () => this.#channels.calls.make<readonly Reading[]>({ kind: 'readings' }).catch(() => [])
-    this.#readings = new TimedRead(options.clock, READINGS_WAIT_MS, ask)
+    this.#readings = new TimedRead(options.clock, THREAD_READINGS_MS, ask)
     this.#addresses = opened.addresses
     this.#published = unpackStatus(opened.status)
     thread.mailbox.on({ status: ({ status }) => this.#publish(unpackStatus(status)) })

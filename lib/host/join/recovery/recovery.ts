@@ -7,6 +7,7 @@
 import { HIGH_EPOCHS_SINCE } from '../../../model/fence.js'
 import { type Member, votersOf } from '../../../model/members/ensemble-config.js'
 import { bootstrapIdOf, recoveriesOf, zxidIn } from '../../../model/members/lineage.js'
+import { LEADERLESS_MS, RECOVERY_QUERY_MS } from '../../../model/timing.js'
 import { formatZxid, later, sameZxid, zxid } from '../../../model/zxid.js'
 import { aborted, pause } from '../../../platform/waits.js'
 import { submitChange } from '../../members/member-changes.js'
@@ -20,7 +21,7 @@ import { type Assessment, assess, type Survivor } from './assessment.js'
 import { isToken, type Loss } from './loss.js'
 import { copyOf } from './own-copy.js'
 import { epochAfter, recoveredList } from './recovered-list.js'
-import { QUERY_MS, queryMembers, requestRecovery, whyNotRecovered } from './requests.js'
+import { queryMembers, requestRecovery, whyNotRecovered } from './requests.js'
 import { type FenceDependencies, Succession } from './succession.js'
 
 interface RecoveryDependencies extends Omit<FenceDependencies, 'sendRequest'> {
@@ -28,8 +29,6 @@ interface RecoveryDependencies extends Omit<FenceDependencies, 'sendRequest'> {
   readonly discover: Discover
 }
 
-/** Longer than an election, and than members take that start together. */
-const PAUSE_MS = 2000
 /** Every member asks every other, so a large fleet pauses longer. Its few voters report the loss first. */
 const PAUSE_MS_PER_MEMBER = { voter: 100, observer: 500 }
 const WARN_EVERY_MS = 30_000
@@ -100,7 +99,7 @@ export class Recovery {
     for (;;) {
       const { list } = this.#succession
       const perMemberMs = PAUSE_MS_PER_MEMBER[votersOf(list).has(self.id!) ? 'voter' : 'observer']
-      const ms = Math.max(PAUSE_MS, perMemberMs * list.members.length)
+      const ms = Math.max(LEADERLESS_MS, perMemberMs * list.members.length)
       this.#wasInterrupted = false
       await pause(options.clock, ms, signal)
       if (!this.#mustWatch) break
@@ -173,7 +172,9 @@ export class Recovery {
     const assessment = assess(members, options.ensemble)
     if (typeof assessment === 'string') return assessment
     const now = options.clock.now()
-    const slow = host.links.all.find(link => link.silentMs(now) < QUERY_MS && !ours.some(({ id }) => id === link.peer))
+    const slow = host.links.all.find(
+      link => link.silentMs(now) < RECOVERY_QUERY_MS && !ours.some(({ id }) => id === link.peer),
+    )
     return slow === undefined ? assessment : `member ${slow.peer} runs, but has not reported its copy. Try again`
   }
 

@@ -1,13 +1,12 @@
 /** The requests of a recovery that members, joining peers and the command `vivarium recover` share. */
+
+import { RECOVERY_QUERY_MS } from '../../../model/timing.js'
 import type { Clock } from '../../../platform/clock.js'
 import { within } from '../../../platform/waits.js'
 import { SEEDS_MAX } from '../../options/join-options.js'
 import { type JoinResponse, type MemberState, type SendRequest, whyNot } from '../messages.js'
 import type { Found } from '../peer-query.js'
 import { isToken } from './loss.js'
-
-/** Below the deadline of a join request, which may wait for a query. */
-export const QUERY_MS = 3000
 
 interface MemberQuery {
   readonly clock: Clock
@@ -21,7 +20,7 @@ interface MemberQuery {
 export function queryMembers(query: MemberQuery, outer: AbortSignal): Promise<readonly Found<MemberState>[]> {
   const asked = new Set(query.skipped)
   const members: Found<MemberState>[] = []
-  return within(query.clock, QUERY_MS, outer, async signal => {
+  return within(query.clock, RECOVERY_QUERY_MS, outer, async signal => {
     const ask = async (at: string): Promise<void> => {
       if (asked.has(at) || asked.size >= 2 * SEEDS_MAX || signal.aborted) return
       asked.add(at)
