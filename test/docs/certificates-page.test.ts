@@ -3,22 +3,19 @@
  * openssl.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import type { Transport } from '../../lib/platform/transport/transport.js'
 import { tcp } from '../../transports/tcp/index.js'
 import { root } from '../support/built.js'
+import { testFolder } from '../support/temporary-folders.js'
 
 describe('the certificates of docs/operating/security.md', function () {
   this.timeout(60_000)
-  const folder = mkdtempSync(join(tmpdir(), 'vivarium-certificates-'))
+  const folder = testFolder()
   const transports: Transport[] = []
-  after(async () => {
-    await Promise.all(transports.map(transport => transport.close()))
-    rmSync(folder, { recursive: true, force: true })
-  })
+  after(() => Promise.all(transports.map(transport => transport.close())))
 
   it('connect two members', async function () {
     if (spawnSync('openssl', ['version']).status !== 0) {

@@ -1,12 +1,13 @@
 /** docs/operating/security.md: its commands make certificates that its program and its zoo.cfg work with. */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { saslChecks, tlsChecks } from '../../lib/host/options/client-tls-options.js'
 import { connect } from '../../lib/index.js'
 import { builtFile, root } from '../support/built.js'
 import { RunningProgram } from '../support/running-program.js'
+import { testFolder } from '../support/temporary-folders.js'
 import { rowsUnder } from './tables.js'
 
 const page = readFileSync(join(root, 'docs/operating/security.md'), 'utf8').split('\n## TLS and SASL for clients\n')[1]!
@@ -26,10 +27,9 @@ describe('docs/operating/security.md, with its certificates', function () {
     }
     builtFile('lib', 'index.js')
     // Inside the package, so that 'vivarium' resolves.
-    cwd = mkdtempSync(join(root, 'dist', 'client-tls-'))
+    cwd = testFolder(join(root, 'dist', 'client-tls-'))
     execFileSync('sh', ['-ec', blocks('sh')[0]!], { cwd, stdio: 'pipe' })
   })
-  after(() => rmSync(cwd, { recursive: true, force: true }))
 
   it('has a program that prints what its comment says', () => {
     const input = blocks('js')[0]!

@@ -1,10 +1,8 @@
 /** Runs the small programs of examples/ whose output no page shows. Checks that output, and that each one exits. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect } from 'chai'
 import { builtFile, root } from '../support/built.js'
 import { RunningProgram } from '../support/running-program.js'
+import { testFolder } from '../support/temporary-folders.js'
 import { freeBasePort } from './free-ports.js'
 
 describe('examples', function () {
@@ -17,22 +15,16 @@ describe('examples', function () {
     return program.lines
   }
   const run = (name: string, ...args: string[]) => runIn(root, name, ...args)
-  afterEach(async () => {
-    await Promise.all(started.splice(0).map(program => program.kill()))
-  })
+  afterEach(() => Promise.all(started.splice(0).map(program => program.kill())))
 
   it('audit-trail has the changes that were made while it did not run', async () => {
-    const cwd = mkdtempSync(join(tmpdir(), 'vivarium-audit-'))
-    try {
-      expect(await runIn(cwd, 'audit-trail')).to.deep.equal([
-        "snapshot { '/config/gateway': { retries: 2 } }",
-        'changed /config/gateway { retries: 2 } -> { retries: 3 }',
-        'changed /config/gateway { retries: 3 } -> { retries: 4 }',
-        'deleted /config/gateway { retries: 4 } -> undefined',
-      ])
-    } finally {
-      rmSync(cwd, { recursive: true })
-    }
+    const cwd = testFolder()
+    expect(await runIn(cwd, 'audit-trail')).to.deep.equal([
+      "snapshot { '/config/gateway': { retries: 2 } }",
+      'changed /config/gateway { retries: 2 } -> { retries: 3 }',
+      'changed /config/gateway { retries: 3 } -> { retries: 4 }',
+      'deleted /config/gateway { retries: 4 } -> undefined',
+    ])
   })
 
   it('tcp-cluster: every process sees all three', async () => {

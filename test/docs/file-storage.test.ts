@@ -1,17 +1,11 @@
 /** A peer on the storage of examples/file-storage.ts, which uses only the exports of the package. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect } from 'chai'
 import { FileStorage } from '../../examples/file-storage.js'
 import { json, Peer } from '../../lib/index.js'
+import { testFolder } from '../support/temporary-folders.js'
 
 describe('a peer with a storage of its own', () => {
-  let directory: string
-  before(() => {
-    directory = mkdtempSync(join(tmpdir(), 'vivarium-file-storage-'))
-  })
-  after(() => rmSync(directory, { recursive: true, force: true }))
+  const directory = testFolder()
 
   it('has after a restart what was written before', async () => {
     const open = () => Peer.open({ id: 1, storage: new FileStorage(directory, { ensemble: 'vivarium', peer: 1 }) })

@@ -1,10 +1,8 @@
 /** The examples that run as three processes: each keeps its promise to the fleet when a process leaves. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect } from 'chai'
 import { builtFile } from '../support/built.js'
 import { RunningProgram } from '../support/running-program.js'
+import { testFolder } from '../support/temporary-folders.js'
 import { freeBasePort } from './free-ports.js'
 
 const PORTS = 20
@@ -20,13 +18,10 @@ describe('examples of fleets', function () {
     fleet = [1, 2, 3].map(id => new RunningProgram(process.execPath, [file, `${id}`, ...args, `${base}`], { cwd }))
   }
   beforeEach(async () => {
-    cwd = mkdtempSync(join(tmpdir(), 'vivarium-fleet-'))
+    cwd = testFolder()
     base = await freeBasePort(PORTS)
   })
-  afterEach(async () => {
-    await Promise.all(fleet.map(program => program.kill()))
-    rmSync(cwd, { recursive: true })
-  })
+  afterEach(() => Promise.all(fleet.map(program => program.kill())))
 
   it('nightly-job runs once in the fleet, and another process takes over', async () => {
     start('nightly-job', '* * * * * *')

@@ -1,15 +1,15 @@
 /** Runs `npm start` as a user without a terminal would: plain lines, signals, an exit code. */
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { builtFile, root } from '../support/built.js'
 import { RunningProgram } from '../support/running-program.js'
+import { testFolder } from '../support/temporary-folders.js'
 import { freeBasePort } from './free-ports.js'
 
 describe('npm start', function () {
   this.timeout(120_000)
-  let folder: string
+  const folder = testFolder()
   let config: string
   let basePort: number
   const started: RunningProgram[] = []
@@ -46,16 +46,12 @@ describe('npm start', function () {
 
   before(async () => {
     builtFile('examples', 'main-job', 'main.js')
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-'))
     config = join(folder, 'config')
     cpSync(join(root, 'examples', 'config'), config, { recursive: true })
     basePort = await freeBasePort(3)
   })
 
   afterEach(() => Promise.all(started.splice(0).map(program => program.kill())))
-  after(() => {
-    rmSync(folder, { recursive: true, force: true })
-  })
 
   it('shows an edited file on every member, loses its leader to kill -9 and carries on, takes the killed one back, ends on SIGINT', async () => {
     const program = start('--for', '110s')

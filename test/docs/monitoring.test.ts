@@ -1,7 +1,6 @@
 /** The dashboard, the alert rules and the tables of docs/operating/monitoring.md fit the metrics of the code. */
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { parse } from 'yaml'
@@ -11,6 +10,7 @@ import { healthCodes } from '../../lib/model/health-causes.js'
 import { root } from '../support/built.js'
 import { at, listOf } from '../support/peers/movable-peers.js'
 import { fixed, joining, type Options, Pods } from '../support/peers/pods.js'
+import { testFolder } from '../support/temporary-folders.js'
 import { anchorsOf } from './markdown.js'
 
 interface Rule {
@@ -76,14 +76,14 @@ describe('the dashboard and the alert rules', () => {
 
 describe('promtool', function () {
   this.timeout(120_000)
-  let folder: string | undefined
+  const folder = testFolder()
   const promtool = (args: string[], input = ''): void => {
     const { status, stdout, stderr } = spawnSync('promtool', args, { input, encoding: 'utf8' })
     expect(status, stdout + stderr).to.equal(0)
   }
   const written = (name: string, content: object): string => {
-    writeFileSync(join(folder!, name), JSON.stringify(content))
-    return join(folder!, name)
+    writeFileSync(join(folder, name), JSON.stringify(content))
+    return join(folder, name)
   }
   const testRules = (tests: readonly object[]): void =>
     promtool(['test', 'rules', written('tests.yml', { rule_files: [join(root, 'docs/monitoring/alerts.yml')], tests })])
@@ -93,9 +93,7 @@ describe('promtool', function () {
       console.log("      skipped: promtool is not installed. Debian's package prometheus has it")
       this.skip()
     }
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-promtool-'))
   })
-  after(() => folder && rmSync(folder, { recursive: true, force: true }))
 
   it('takes the exposition, with any name of an ensemble', async () => {
     await using peer = await Peer.open({ id: 1, dataDir: ':memory:', clientPort: 0, ensemble: 'a"}\\\n# é' })

@@ -1,23 +1,15 @@
 /** examples/quiet-shutdown.ts as real processes that get SIGTERM. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect } from 'chai'
 import { builtFile } from '../support/built.js'
 import { RunningProgram } from '../support/running-program.js'
+import { testFolder } from '../support/temporary-folders.js'
 import { freeBasePort } from './free-ports.js'
 
 describe('the example quiet-shutdown', function () {
   this.timeout(120_000)
-  let cwd: string
+  const cwd = testFolder()
   let fleet: RunningProgram[] = []
-  before(() => {
-    cwd = mkdtempSync(join(tmpdir(), 'vivarium-shutdown-'))
-  })
-  after(async () => {
-    await Promise.all(fleet.map(program => program.kill()))
-    rmSync(cwd, { recursive: true })
-  })
+  after(() => Promise.all(fleet.map(program => program.kill())))
 
   it('exits with 0 and no error at SIGTERM: while it waits, while it leads, and without a quorum', async () => {
     const [file, base] = [builtFile('examples', 'quiet-shutdown.js'), await freeBasePort(4)]

@@ -1,11 +1,12 @@
 /** A page in headless Chromium, driven by the DevTools protocol over two pipes. It needs no package and no port. */
+
 import { type ChildProcess, spawn } from 'node:child_process'
-import { accessSync, constants, mkdtempSync } from 'node:fs'
+import { accessSync, constants } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 import { Page } from './browser-page.js'
+import { temporaryFolder } from './temporary-folders.js'
 
 const names = ['chromium', 'chromium-browser', 'google-chrome', 'chrome']
 
@@ -43,7 +44,7 @@ export class Browser {
   #calls = 0
 
   constructor(file: string) {
-    this.#profile = mkdtempSync(join(tmpdir(), 'vivarium-browser-'))
+    this.#profile = temporaryFolder()
     const options = ['headless', 'no-sandbox', 'disable-gpu', 'no-first-run', 'disable-background-networking']
     const others = [
       'disable-component-update',

@@ -9,6 +9,7 @@ import { resolve } from 'node:path'
 const folders = new Set<string>()
 const testFolders: string[] = []
 
+// A listener that kills a process which writes to a folder must come first: `process.prependOnceListener`.
 process.once('exit', () => {
   for (const folder of folders) removeFolder(folder)
 })
@@ -27,7 +28,7 @@ export function testFolder(prefix?: string): string {
   return folder
 }
 
-/** Removes a folder before its time. It retries, because a process that was killed may still write for a moment. */
+/** Removes a folder before its time. It retries, because Windows locks a killed process's files for a moment. */
 export function removeFolder(folder: string): void {
   rmSync(folder, { recursive: true, force: true, maxRetries: 10 })
   folders.delete(folder)

@@ -4,8 +4,6 @@
  * - Their clock leaves out the pauses of the process, so the leader stays until a test stops it.
  * - `cut` approximates a power failure. It closes the network first, so the peer cannot hand over.
  */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Client, Peer, type PeerOptions, type Transport, text } from '../../lib/index.js'
 import type { PeerId } from '../../lib/model/ids.js'
@@ -14,6 +12,7 @@ import { memory, memoryNetwork } from '../../transports/memory/index.js'
 import { tcp } from '../../transports/tcp/index.js'
 import { freePorts } from './free-ports.js'
 import { steadyClock } from './steady-clock.js'
+import { removeFolder, temporaryFolder } from './temporary-folders.js'
 
 export type EnsembleKind = 'memory' | 'tcp and LevelDB'
 
@@ -50,12 +49,12 @@ export class TestEnsemble {
       )
     }
     const ports = await freePorts(size)
-    const directory = await mkdtemp(join(tmpdir(), 'vivarium-scenario-'))
+    const directory = temporaryFolder()
     return new TestEnsemble(
       Object.fromEntries(ids.map(id => [id, `tcp://127.0.0.1:${ports[id - 1]}`])),
       id => tcp({ port: ports[id - 1]! }),
       id => ({ dataDir: join(directory, String(id)) }),
-      () => rm(directory, { recursive: true, force: true }),
+      async () => removeFolder(directory),
     )
   }
 

@@ -4,11 +4,12 @@
  *
  * One generated entry file has each entry point as a namespace. So a type counts as exported if any entry point has it.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Extractor, ExtractorConfig, ExtractorLogLevel } from '@microsoft/api-extractor'
 import { root } from '../../support/built.js'
+import { removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
 
 export const REPORT_FILE = fileURLToPath(new URL('vivarium.api.md', import.meta.url))
 
@@ -32,7 +33,7 @@ export function entryPoints(): Map<string, string> {
 
 /** Reads the declarations in `dist/modules/`. */
 export function makeReport(): Report {
-  const folder = mkdtempSync(join(root, 'dist', 'api-'))
+  const folder = temporaryFolder(join(root, 'dist', 'api-'))
   try {
     const lines = [...entryPoints()].map(
       ([name, file]) =>
@@ -51,7 +52,7 @@ export function makeReport(): Report {
     const text = readFileSync(join(folder, 'vivarium.api.md'), 'utf8')
     return { text, problems: errors.filter(error => !needsNoExport(error, text)) }
   } finally {
-    rmSync(folder, { recursive: true, force: true })
+    removeFolder(folder)
   }
 }
 

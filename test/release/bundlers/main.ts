@@ -4,10 +4,10 @@
  * Packs the package, and runs the trials of trials.ts with it, two at a time. Needs npm's registry.
  * `--keep` leaves their folders.
  */
-import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { keepFolder, removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
 import { lowestRxjs, npmInstall, pack, writeApplication } from './project.js'
 import { installTools } from './tools.js'
 import { trials } from './trials.js'
@@ -23,9 +23,11 @@ if (!names.every(name => all.includes(name))) {
 }
 
 // Outside the repository, whose node_modules would supply what a tool has left out.
-const folder = realpathSync(mkdtempSync(join(tmpdir(), 'vivarium-bundlers-')))
-const remove = (path: string) => rmSync(path, { recursive: true, force: true })
-process.once('exit', () => (values.keep ? console.log(`kept: ${folder}`) : remove(folder)))
+const folder = temporaryFolder()
+if (values.keep) {
+  keepFolder(folder)
+  console.log(`kept: ${folder}`)
+}
 
 const template = join(folder, 'template')
 const [tarball] = await Promise.all([installPackage(), installTools()])
@@ -41,7 +43,7 @@ async function runTrial(name: string): Promise<void> {
   const [project, deployed] = [join(folder, `${name}-project`), join(folder, name)]
   cpSync(template, project, { recursive: true, verbatimSymlinks: true })
   try {
-    await trials[name]!({ tarball, project, deployed, remove: () => remove(project) })
+    await trials[name]!({ tarball, project, deployed, remove: () => removeFolder(project) })
     console.log(`${name}: ok in ${Math.round((performance.now() - began) / 1000)} s`)
   } catch (error) {
     console.log(`${name}: FAILED\n${(error as Error).message}`)

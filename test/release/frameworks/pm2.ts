@@ -1,6 +1,6 @@
 /** The real PM2 in cluster mode: its commands under load lose no request and no acknowledged write. */
 import { execFile } from 'node:child_process'
-import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { get, type IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -11,6 +11,7 @@ import { expect } from 'chai'
 import { until } from '../../integration/start/until.js'
 import { root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
+import { temporaryFolder } from '../../support/temporary-folders.js'
 import { install } from './projects.js'
 
 const [shipped] = createRequire(import.meta.url)(join(root, 'examples/deploy/ecosystem.config.cjs')).apps
@@ -26,7 +27,7 @@ class Shop {
 
   constructor(project: string) {
     this.#project = project
-    this.#folder = mkdtempSync(join(project, 'shop-'))
+    this.#folder = temporaryFolder(join(project, 'shop-'))
   }
 
   get log(): string {

@@ -1,18 +1,16 @@
 /** Temporary projects that have installed the packed package. They are outside the repository and its node_modules. */
-import { cpSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { root } from '../../support/built.js'
+import { temporaryFolder } from '../../support/temporary-folders.js'
 import { npmInstall, pack } from '../bundlers/project.js'
 
-const folder = realpathSync(mkdtempSync(join(tmpdir(), 'vivarium-frameworks-')))
-process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
 let tarball: Promise<string> | undefined
 
 /** Returns the folder of a new project. @param more other fields of package.json */
 export async function install(dependencies: Readonly<Record<string, string>>, more = {}): Promise<string> {
-  tarball ??= pack(folder)
-  const project = mkdtempSync(join(folder, 'project-'))
+  tarball ??= pack(temporaryFolder())
+  const project = temporaryFolder()
   await npmInstall(project, { ...dependencies, vivarium: `file:${await tarball}` }, more)
   return project
 }

@@ -2,8 +2,7 @@
  * This release must open the data directories that earlier releases wrote (with make.ts), and read all their contents.
  * Never change 0.1/ or its siblings: if this test fails, the release cannot read its users' data.
  */
-import { cp, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
@@ -16,6 +15,7 @@ import { CHECKPOINT_KEY } from '../../../lib/storage/level/leveldb/keys.js'
 import { decodeWatermark } from '../../../lib/storage/level/log/durable-watermark.js'
 import { type CheckpointRecord, decodeCheckpoint } from '../../../lib/storage/level/tree/checkpoint-record.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { contentsOf, GOLDEN_ENSEMBLE, GOLDEN_PEER, HISTORY_KEPT, pastOf, servedBy, storedIn } from './contents.js'
 
 const here = fileURLToPath(new URL('.', import.meta.url))
@@ -32,11 +32,10 @@ describe('golden data directories', () => {
       let contents: { stored: Stored; served: { nodes: readonly (readonly [path: string, znode: object])[] } }
       beforeEach(async () => {
         contents = await contentsOf(version)
-        parent = await mkdtemp(join(tmpdir(), 'vivarium-golden-'))
+        parent = testFolder()
         dataDir = join(parent, 'data')
         await cp(join(here, version, 'directory'), dataDir, { recursive: true })
       })
-      afterEach(() => rm(parent, { recursive: true, force: true }))
 
       it('cover the features of the store', () => {
         const { epochs, checkpoint, suffix, history, log } = contents.stored
@@ -118,18 +117,14 @@ describe('golden data directories', () => {
       const contents = await contentsOf(name)
       const { log }: Stored = contents.stored
       expect(log.filter(({ txn }) => txn.kind === 'closeSession' && txn.deletes !== undefined)).to.not.deep.equal([])
-      const parent = await mkdtemp(join(tmpdir(), 'vivarium-golden-'))
-      try {
-        await cp(join(here, name, 'directory'), parent, { recursive: true })
-        const options = { id: GOLDEN_PEER, ensemble: GOLDEN_ENSEMBLE, dataDir: parent, historyKept: HISTORY_KEPT }
-        expect(contents.past['/config/n21']).to.have.length.greaterThan(10)
-        for (const start of ['the first start, which may migrate', 'the second start']) {
-          await using peer = await Peer.open({ ...options, ...linksFor(contents.stored) })
-          await peer.serving({ timeout: 10_000 })
-          expect(await pastOf(peer), start).to.deep.equal(contents.past)
-        }
-      } finally {
-        await rm(parent, { recursive: true, force: true })
+      const parent = testFolder()
+      await cp(join(here, name, 'directory'), parent, { recursive: true })
+      const options = { id: GOLDEN_PEER, ensemble: GOLDEN_ENSEMBLE, dataDir: parent, historyKept: HISTORY_KEPT }
+      expect(contents.past['/config/n21']).to.have.length.greaterThan(10)
+      for (const start of ['the first start, which may migrate', 'the second start']) {
+        await using peer = await Peer.open({ ...options, ...linksFor(contents.stored) })
+        await peer.serving({ timeout: 10_000 })
+        expect(await pastOf(peer), start).to.deep.equal(contents.past)
       }
     })
 })
@@ -145,17 +140,13 @@ function linksFor(stored: Stored) {
 }
 
 async function checkpointOf(version: string): Promise<CheckpointRecord> {
-  const parent = await mkdtemp(join(tmpdir(), 'vivarium-golden-'))
+  const parent = testFolder()
+  await cp(join(here, version, 'directory', 'tree'), parent, { recursive: true })
+  const database = await openDatabase(parent, false)
   try {
-    await cp(join(here, version, 'directory', 'tree'), parent, { recursive: true })
-    const database = await openDatabase(parent, false)
-    try {
-      return decodeCheckpoint(await database.get(CHECKPOINT_KEY), version)
-    } finally {
-      await database.close()
-    }
+    return decodeCheckpoint(await database.get(CHECKPOINT_KEY), version)
   } finally {
-    await rm(parent, { recursive: true, force: true })
+    await database.close()
   }
 }
 

@@ -12,8 +12,7 @@
  * Sessions are local until they own a znode. LevelDB's LOG (times, paths) and its lock are left out.
  */
 import { createWriteStream } from 'node:fs'
-import { cp, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
@@ -22,6 +21,7 @@ import type { PeerId } from '../../../lib/model/ids.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { KEY } from '../../support/peers/backups.js'
+import { temporaryFolder } from '../../support/temporary-folders.js'
 import { GOLDEN_ENSEMBLE, GOLDEN_PEER, HISTORY_KEPT, pastOf, servedBy, storedIn } from './contents.js'
 
 let members: NonNullable<PeerOptions['members']> = { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }
@@ -36,7 +36,7 @@ if (!/^\d+\.\d+(-[a-z]+)?$/.test(version))
 const target = fileURLToPath(new URL(version, import.meta.url))
 // Fails if the directory exists: a released format is never overwritten.
 await mkdir(target)
-const parent = await mkdtemp(join(tmpdir(), 'vivarium-golden-'))
+const parent = temporaryFolder()
 
 async function open(id: number): Promise<void> {
   const transport = memory({ network, name: String(id) })
@@ -186,5 +186,4 @@ try {
   console.log(await readdir(join(target, 'directory'), { recursive: true }))
 } finally {
   await Promise.all([...peers.values()].map(peer => peer.close()))
-  await rm(parent, { recursive: true, force: true })
 }

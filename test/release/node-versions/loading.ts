@@ -3,12 +3,12 @@
  * package.test.ts does the same with the packed package. Packing takes long, and is the same in all versions.
  */
 import { execFile } from 'node:child_process'
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { root } from '../../support/built.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: root })
 const { exports, bin, version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
@@ -35,10 +35,9 @@ const programOf = (load: string, names: readonly string[], dataDir: string): str
 describe('the built package', function () {
   this.timeout(120_000)
   let folder: string
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'vivarium-loading-'))
+  beforeEach(() => {
+    folder = testFolder()
   })
-  afterEach(() => rm(folder, { recursive: true, force: true }))
 
   for (const [way, load, names, ...flags] of [
     ['import', 'import', entries],

@@ -1,10 +1,10 @@
 /** What bundlers and file tracers rely on, without the tools of `npm run test:bundlers`. Needs a build. */
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { expect } from 'chai'
 import { type BuildOptions, build } from 'esbuild'
 import { builtFile, root } from '../../support/built.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import type { Failures } from '../bundlers/application.js'
 import { run, writeApplication } from '../bundlers/project.js'
 
@@ -12,7 +12,7 @@ const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
 describe('a bundle of the package', function () {
   this.timeout(120_000)
-  let folder: string
+  const folder = testFolder()
 
   /** Links the checkout and its rxjs into a folder. */
   function install(place: string): void {
@@ -40,11 +40,9 @@ describe('a bundle of the package', function () {
   const failuresOf = async (file: string): Promise<Failures> => JSON.parse(await run(folder, [process.execPath, file]))
 
   before(() => {
-    folder = realpathSync(mkdtempSync(join(tmpdir(), 'vivarium-bundle-')))
     install('project')
     writeApplication(join(folder, 'project'))
   })
-  after(() => rmSync(folder, { recursive: true, force: true }))
 
   it('finds the installed package where it runs, though import.meta.url is a path of the build', async () => {
     install('deployed')

@@ -1,12 +1,10 @@
 /** The cost of importing the package, counted in files, because time depends on the machine. Needs a build. */
 import { execFile } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { builtFile, root } from '../../support/built.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const run = promisify(execFile)
 const dataUrl = (source: string) => `data:text/javascript,${encodeURIComponent(source)}`
@@ -46,9 +44,8 @@ describe('importing the package', function () {
   this.timeout(60_000)
   let dataDir: string
   beforeEach(() => {
-    dataDir = mkdtempSync(join(tmpdir(), 'vivarium-import-'))
+    dataDir = testFolder()
   })
-  afterEach(() => rmSync(dataDir, { recursive: true, force: true }))
 
   it('loads few files: neither the peer nor the client, nor any dependency', async () => {
     const files = await filesLoadedBy('')

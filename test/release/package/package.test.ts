@@ -4,14 +4,14 @@
  * own dependencies.
  */
 import { execFile } from 'node:child_process'
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix, relative } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { build } from 'esbuild'
 import { importsOf } from '../../architecture/source-text.js'
 import { root } from '../../support/built.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const run = promisify(execFile)
 const tool = (name: string) => join(root, 'node_modules', '.bin', name)
@@ -87,7 +87,7 @@ export async function use(): Promise<bigint> {
 
 describe('the packed package', function () {
   this.timeout(600_000)
-  let folder: string
+  const folder = testFolder()
   let tarball: string
   let files: string[]
   let bytes: number
@@ -98,7 +98,6 @@ describe('the packed package', function () {
   }
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-package-'))
     const clone = join(folder, 'clone')
     const unversioned = ['.git', 'node_modules', 'dist', 'data', 'coverage']
     cpSync(root, clone, { recursive: true, filter: source => !unversioned.includes(relative(root, source)) })
@@ -112,7 +111,6 @@ describe('the packed package', function () {
     write('package.json', JSON.stringify({ name: 'user', private: true }))
     await run('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', tarball, 'rxjs@7'], { cwd: folder })
   })
-  after(() => rmSync(folder, { recursive: true, force: true }))
 
   it('has what a reader needs, and no sources and no tests', () => {
     expect(files).to.include.members([

@@ -1,10 +1,10 @@
 /** What compiled with a release compiles with the present declarations. */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { builtFile, root } from '../../support/built.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { hasCommit } from '../upgrade/releases.js'
 import { apiBreaks, type EntryPoints } from './api-breaks.js'
 
@@ -42,10 +42,10 @@ function compile(folder: string, compilerOptions: object, include: readonly stri
 for (const [release, commit] of Object.entries(RELEASES))
   describe(`programs of release ${release}`, function () {
     this.timeout(300_000)
-    let folder: string | undefined
+    const folder = testFolder()
     const against = (entries: EntryPoints, include: readonly string[]) => {
       const paths = Object.fromEntries([...entries].map(([name, file]) => [name, [file]]))
-      return compile(folder!, { noEmit: true, declaration: false, rootDir: '/', paths }, include)
+      return compile(folder, { noEmit: true, declaration: false, rootDir: '/', paths }, include)
     }
 
     before(function () {
@@ -54,7 +54,6 @@ for (const [release, commit] of Object.entries(RELEASES))
         this.skip()
       }
       builtFile('lib', 'index.d.ts')
-      folder = mkdtempSync(join(tmpdir(), 'vivarium-programs-'))
       const files = ['lib', 'transports', 'examples', 'package.json', 'tsconfig.json', 'tsconfig.build.json']
       const input = execFileSync('git', ['-C', root, 'archive', commit, ...files], { maxBuffer: 2 ** 28 })
       execFileSync('tar', ['-x', '-C', folder], { input })
@@ -63,15 +62,14 @@ for (const [release, commit] of Object.entries(RELEASES))
       copyFileSync(new URL(`release-${release}.ts`, import.meta.url), join(folder, 'own', 'program.ts'))
       expect(compile(folder, { emitDeclarationOnly: true, noCheck: true }, ['lib', 'transports'])).to.equal('')
     })
-    after(() => folder && rmSync(folder, { recursive: true, force: true }))
 
     it('compile with the present declarations: its examples, and one that implements its interfaces', () => {
-      expect(against(entryPointsIn(folder!), ['own']), 'with the release itself').to.equal('')
+      expect(against(entryPointsIn(folder), ['own']), 'with the release itself').to.equal('')
       expect(against(entryPointsIn(root), ['own', 'examples'])).to.equal('')
     })
 
     it('find every export and member, and have to implement nothing more', () => {
-      const breaks = apiBreaks(entryPointsIn(folder!), entryPointsIn(root))
+      const breaks = apiBreaks(entryPointsIn(folder), entryPointsIn(root))
       expect(breaks.filter(each => !HARMLESS.some(pattern => pattern.test(each)))).to.deep.equal([])
     })
   })
@@ -80,7 +78,7 @@ describe('the comparison of declarations', function () {
   this.timeout(120_000)
 
   it('finds each kind of break, and accepts what only adds', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'vivarium-programs-'))
+    const folder = testFolder()
     const entry = (name: string, text: string): EntryPoints => {
       writeFileSync(join(folder, `${name}.d.ts`), text)
       return new Map([['vivarium', join(folder, `${name}.d.ts`)]])
@@ -96,17 +94,13 @@ describe('the comparison of declarations', function () {
       export interface Reading { ok: boolean; safe: boolean }
       export interface Result { id?: number; added: string }
       export function open(source: Source, mode: 'a' | 'c', options: object): Result`
-    try {
-      expect(apiBreaks(entry('earlier', earlier), entry('present', present))).to.deep.equal([
-        'Reading.safe is required',
-        'Result.id may be undefined',
-        'Result.name is gone',
-        'limit is not exported',
-        'open() needs more arguments',
-        'open(mode) has lost "b"',
-      ])
-    } finally {
-      rmSync(folder, { recursive: true })
-    }
+    expect(apiBreaks(entry('earlier', earlier), entry('present', present))).to.deep.equal([
+      'Reading.safe is required',
+      'Result.id may be undefined',
+      'Result.name is gone',
+      'limit is not exported',
+      'open() needs more arguments',
+      'open(mode) has lost "b"',
+    ])
   })
 })

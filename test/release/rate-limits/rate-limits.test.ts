@@ -1,19 +1,17 @@
 /** Every later release must read the hits and blocks in directory/. Never change it. */
-import { cp, mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { cp } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
+import { testFolder } from '../../support/temporary-folders.js'
 import { withStore } from './stores.js'
 
 describe("the golden directory of a throttler's hits and blocks", function () {
   this.timeout(60_000)
   let dataDir: string
   beforeEach(async () => {
-    dataDir = await mkdtemp(join(tmpdir(), 'vivarium-golden-'))
+    dataDir = testFolder()
     await cp(fileURLToPath(new URL('directory', import.meta.url)), dataDir, { recursive: true })
   })
-  afterEach(() => rm(dataDir, { recursive: true, force: true }))
 
   it('has its hits an hour later', () =>
     withStore(dataDir, 1, async ({ limited, counted }) => {

@@ -1,17 +1,17 @@
 /** Directories that a recovery with `join` has left: of its voter, and of a member that was away. Never change them. */
-import { cp, mkdtemp, readdir, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { Peer } from '../../../lib/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 describe('golden directories of a recovery', function () {
   this.timeout(60_000)
 
   it('are a voter that serves alone, and an old member that it fences off', async () => {
-    const parent = await mkdtemp(join(tmpdir(), 'vivarium-recovered-'))
+    const parent = testFolder()
     const network = memoryNetwork()
     const options = { ensemble: 'golden', join: 'memory://a' }
     const open = (folder: string, name: string) =>
@@ -26,14 +26,10 @@ describe('golden directories of a recovery', function () {
       if (hasServed) return ['/old', '/new'].map(path => peer.view.get(path) !== undefined)
       return peer.close().then(rejoin)
     }
-    try {
-      await cp(fileURLToPath(new URL('.', import.meta.url)), parent, { recursive: true })
-      await using voter = await open('voter', 'a')
-      await voter.serving()
-      expect(await rejoin()).to.deep.equal([true, true])
-      expect(await readdir(join(parent, 'old-member', 'before-recovery-member'))).to.include('identity')
-    } finally {
-      await rm(parent, { recursive: true, force: true })
-    }
+    await cp(fileURLToPath(new URL('.', import.meta.url)), parent, { recursive: true })
+    await using voter = await open('voter', 'a')
+    await voter.serving()
+    expect(await rejoin()).to.deep.equal([true, true])
+    expect(await readdir(join(parent, 'old-member', 'before-recovery-member'))).to.include('identity')
   })
 })

@@ -4,8 +4,7 @@
  * Bun and Deno run the programs of the README, with the packed package. Needs npm's registry.
  * The runtimes come from their own npm packages, and stay below node_modules/.cache.
  */
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { joined, type Program, programsOf } from '../../docs/markdown.js'
@@ -13,6 +12,7 @@ import { textOf } from '../../docs/page-list.js'
 import { exactly, startMembers } from '../../docs/page-members.js'
 import { root } from '../../support/built.js'
 import { RunningProgram } from '../../support/running-program.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { npmInstall, pack, run, write } from '../bundlers/project.js'
 
 const runtimes = [
@@ -44,17 +44,15 @@ async function install(name: string, version: string): Promise<string> {
 
 describe('the programs of the README', function () {
   this.timeout(600_000)
-  let project: string
+  const project = testFolder()
 
   before(async () => {
     expect(programs).not.to.deep.equal([])
-    project = mkdtempSync(join(tmpdir(), 'vivarium-runtimes-'))
     await npmInstall(project, { vivarium: `file:${await pack(project)}` })
     // No check for updates, no crash reports, no warnings of a busy machine, and no files in the home directory.
     const quiet = { DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1', NO_COLOR: '1', VIVARIUM_LOG_LEVEL: 'error' }
     Object.assign(process.env, quiet, { DENO_DIR: join(project, 'deno'), BUN_RUNTIME_TRANSPILER_CACHE_PATH: '0' })
   })
-  after(() => rmSync(project, { recursive: true, force: true }))
 
   for (const { name, version, flags } of runtimes)
     describe(`with ${name} ${version}`, () => {
@@ -66,7 +64,7 @@ describe('the programs of the README', function () {
         binary = await install(name.toLowerCase(), version)
       })
       beforeEach(() => {
-        folder = mkdtempSync(join(project, 'program-'))
+        folder = testFolder(join(project, 'program-'))
         started = []
       })
       afterEach(() => Promise.all(started.map(program => program.kill())))

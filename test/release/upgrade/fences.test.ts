@@ -1,18 +1,17 @@
 /** Leases of the real code of release 0.2, in ensembles that this release begins. */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import type { Client, Peer } from '../../../lib/index.js'
 import { HIGH_EPOCH_MIN } from '../../../lib/model/fence.js'
 import { freePorts } from '../../support/free-ports.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { buildRelease, hasCommit, present, type Release } from './releases.js'
 
 const RELEASE_0_2 = '2a8db0b9'
 
 describe('J6: a program of release 0.2', function () {
   this.timeout(120_000)
-  let folder: string | undefined
+  const folder = testFolder()
   let old: Release
   const opened: (Client | Peer)[] = []
   before(async function () {
@@ -20,13 +19,11 @@ describe('J6: a program of release 0.2', function () {
       console.log(`      skipped: this copy of the repository does not have the commit ${RELEASE_0_2}`)
       this.skip()
     }
-    folder = await mkdtemp(join(tmpdir(), 'vivarium-old-fences-'))
     old = await buildRelease(RELEASE_0_2, join(folder, 'release'))
   })
   afterEach(async () => {
     for (const each of opened.splice(0).reverse()) await each.close()
   })
-  after(() => folder && rm(folder, { recursive: true, force: true }))
 
   async function expectGrowingFences(holders: readonly (readonly [Release, Client])[]): Promise<void> {
     let last = 0

@@ -1,14 +1,13 @@
 /** A fleet with `join`, `autopilot` and a secret, of this release and the real code of the last one. */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePorts } from '../../support/free-ports.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { MixedFleet } from './mixed-fleet.js'
 import { buildRelease, hasCommit, LAST_RELEASE, present, type Release } from './releases.js'
 
 describe(`a fleet beside ${LAST_RELEASE}`, function () {
   this.timeout(600_000)
-  let folder: string | undefined
+  const folder = testFolder()
   let old: Release
   let fleet: MixedFleet | undefined
   before(async function () {
@@ -16,14 +15,12 @@ describe(`a fleet beside ${LAST_RELEASE}`, function () {
       console.log(`      skipped: this copy of the repository does not have the commit ${LAST_RELEASE}`)
       this.skip()
     }
-    folder = await mkdtemp(join(tmpdir(), 'vivarium-fleet-upgrade-'))
     old = await buildRelease(LAST_RELEASE, join(folder, LAST_RELEASE))
   })
   afterEach(() => fleet?.close())
-  after(() => folder && rm(folder, { recursive: true, force: true }))
 
   async function begin(data: 'on disk' | 'in memory', releases: readonly Release[]): Promise<MixedFleet> {
-    fleet = new MixedFleet(await mkdtemp(join(folder!, 'data-')), await freePorts(MixedFleet.MACHINES), data)
+    fleet = new MixedFleet(testFolder(), await freePorts(MixedFleet.MACHINES), data)
     await fleet.begin(releases)
     return fleet
   }

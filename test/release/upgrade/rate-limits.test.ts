@@ -1,27 +1,24 @@
 /** Limiters and stores of the real code of release 0.3 share their keys with those of this release. */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { RateLimiter } from '../../../lib/recipes/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
 import { upTo } from '../../integration/channels/observations.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { buildRelease, hasCommit, RELEASE_0_3 } from './releases.js'
 
 describe('K12: a rate limiter of release 0.3', function () {
   this.timeout(120_000)
-  let folder: string | undefined
+  const folder = testFolder()
   let OldLimiter: typeof RateLimiter
   before(async function () {
     if (!hasCommit(RELEASE_0_3)) {
       console.log(`      skipped: this copy of the repository does not have the commit ${RELEASE_0_3}`)
       this.skip()
     }
-    folder = await mkdtemp(join(tmpdir(), 'vivarium-old-limits-'))
     const old: object = await buildRelease(RELEASE_0_3, join(folder, 'release'))
     OldLimiter = Reflect.get(old, 'RateLimiter')
   })
-  after(() => folder && rm(folder, { recursive: true, force: true }))
 
   for (const limit of [8, 150])
     it(`shares a limit of ${limit} with limiters of this release`, async () => {

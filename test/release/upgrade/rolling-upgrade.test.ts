@@ -1,6 +1,5 @@
 /** This release beside the real code of earlier ones. docs/operating/upgrades.md. */
-import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
@@ -11,6 +10,7 @@ import { Recorder } from '../../integration/tracing/recorder.js'
 import { vivarium } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
 import { addLarge, backupOf, codeOf } from '../../support/peers/backups.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { IDS, MixedEnsemble } from './mixed-ensemble.js'
 import { buildRelease, hasCommit, LAST_RELEASE, present, RELEASE_0_3, type Release } from './releases.js'
 
@@ -33,18 +33,16 @@ function membersOf(object: object | null): string[] {
 describe('a rolling upgrade', function () {
   this.timeout(120_000)
   const releases = new Map<string, Release>()
-  let folder: string
+  const folder = testFolder()
   let ensemble: MixedEnsemble
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'vivarium-upgrade-'))
     for (const commit of [RELEASE_0_3, LAST_RELEASE, PROTOCOL_4, FIRST_RELEASE].filter(hasCommit))
       releases.set(commit, await buildRelease(commit, join(folder, commit)))
   })
   beforeEach(async () => {
-    ensemble = new MixedEnsemble(await mkdtemp(join(folder, 'data-')), await freePorts(3))
+    ensemble = new MixedEnsemble(testFolder(), await freePorts(3))
   })
   afterEach(() => ensemble.close())
-  after(() => rm(folder, { recursive: true, force: true }))
 
   function from(commit: string, title: string, test: (old: Release) => Promise<void>): void {
     it(`from ${commit} ${title}`, function () {

@@ -1,6 +1,5 @@
 /** A shared secret between this release and the real code of 0.2, which cannot encrypt. docs/operating/security.md. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { silentLogger } from '../../../lib/platform/logger.js'
@@ -10,6 +9,7 @@ import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
 import { NEW, OLD, OTHER, SecretBench } from '../../support/peers/secret-transports.js'
 import { steadyClock } from '../../support/steady-clock.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { IDS, MixedEnsemble } from './mixed-ensemble.js'
 import { buildRelease, hasCommit, present, type Release } from './releases.js'
 
@@ -18,11 +18,10 @@ const WAIT_MS = 100_000
 
 describe(`a secret beside ${RELEASE}`, function () {
   this.timeout(120_000)
-  let folder: string
+  const folder = testFolder()
   let old: Release
   let bench: SecretBench
   before(async function () {
-    folder = await mkdtemp(join(tmpdir(), 'vivarium-upgrade-'))
     if (!hasCommit(RELEASE)) {
       console.log(`      skipped: this copy of the repository does not have the commit ${RELEASE}`)
       this.skip()
@@ -33,7 +32,6 @@ describe(`a secret beside ${RELEASE}`, function () {
     bench = new SecretBench()
   })
   afterEach(() => bench.close())
-  after(() => rm(folder, { recursive: true, force: true }))
 
   const former = (secret = OLD) => bench.listen(old.tcp({ port: 0, secret }))
 

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { createWriteStream } from 'node:fs'
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer, get, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { basename, join } from 'node:path'
@@ -14,6 +14,7 @@ import { ipc } from 'vivarium/transports/ipc'
 import { builtFile, root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
+import { removeFolder, testFolder } from '../../support/temporary-folders.js'
 
 const COMMAND = builtFile('lib', 'cli', 'main.js')
 
@@ -30,12 +31,12 @@ describe('on Windows', function () {
   let folder: string
   const programs: RunningProgram[] = []
   before(() => expect(process.platform).to.equal('win32'))
-  beforeEach(async () => {
-    folder = await mkdtemp(join(root, 'dist', 'windows', 'grün-'))
+  beforeEach(() => {
+    folder = testFolder(join(root, 'dist', 'windows', 'grün-'))
   })
   afterEach(async () => {
     await kill(...programs.splice(0))
-    await rm(folder, { recursive: true, maxRetries: 5 })
+    removeFolder(folder)
   })
 
   function node(...args: string[]): RunningProgram {
@@ -96,15 +97,11 @@ describe('on Windows', function () {
 
     it('starts again in a folder whose path is ASCII, where LevelDB writes its LOG', async () => {
       const { PUBLIC } = process.env
-      const dataDir = await mkdtemp(join(PUBLIC!, 'vivarium-'))
-      try {
-        for (const start of [1, 2]) expect(await count({ id: 1, dataDir })).to.equal(start)
-        expect(await readFile(join(dataDir, 'log', 'LOG'), 'utf8')).to.include('\r\n')
-        const acknowledged = await killWhileWriting(member({ id: 1, dataDir }))
-        expect(await count({ id: 1, dataDir })).to.be.within(acknowledged + 1, acknowledged + 2)
-      } finally {
-        await rm(dataDir, { recursive: true })
-      }
+      const dataDir = testFolder(join(PUBLIC!, 'vivarium-'))
+      for (const start of [1, 2]) expect(await count({ id: 1, dataDir })).to.equal(start)
+      expect(await readFile(join(dataDir, 'log', 'LOG'), 'utf8')).to.include('\r\n')
+      const acknowledged = await killWhileWriting(member({ id: 1, dataDir }))
+      expect(await count({ id: 1, dataDir })).to.be.within(acknowledged + 1, acknowledged + 2)
     })
 
     it('starts again after checkpoints and compactions', async () => {

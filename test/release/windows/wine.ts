@@ -1,12 +1,13 @@
 /** A new Windows 10 of Wine in a temporary folder. When this process exits, it ends the processes of that folder. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
+import { closeSync, openSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { temporaryFolder } from '../../support/temporary-folders.js'
 
 export class Wine {
-  readonly #folder = mkdtempSync(join(tmpdir(), 'vivarium-wine-'))
+  readonly #folder = temporaryFolder()
   readonly driveC = join(this.#folder, 'prefix', 'drive_c')
   readonly #env = {
     ...process.env,
@@ -27,7 +28,7 @@ export class Wine {
   static async start(): Promise<Wine> {
     if (spawnSync('wine', ['--version']).status !== 0) throw new Error('Wine is missing. On Debian: .ci/install wine')
     const wine = new Wine()
-    process.once('exit', () => wine.#remove())
+    process.prependOnceListener('exit', () => spawnSync('wineserver', ['--kill'], { env: wine.#env }))
     for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
     // Node.js refuses to start on the version of Windows that Wine reports by default.
     const code = await wine.run('winecfg', ['-v', 'win10'], tmpdir())
@@ -44,10 +45,5 @@ export class Wine {
     const [code] = await once(child, 'exit').finally(() => closeSync(output))
     process.stdout.write(readFileSync(file))
     return code ?? 1
-  }
-
-  #remove(): void {
-    spawnSync('wineserver', ['--kill'], { env: this.#env })
-    rmSync(this.#folder, { recursive: true, force: true })
   }
 }

@@ -1,8 +1,6 @@
 /** Shrinking removes what a violation does not need, and the rest still violates the same row. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect } from 'chai'
+import { testFolder } from '../../support/temporary-folders.js'
 import { readKills } from '../mutants/run/kills.js'
 import { type Job, type JobResult, runJob, scenarioOfJob } from './job.js'
 import { jobOf, saveRegression } from './regression.js'
@@ -74,19 +72,15 @@ describe('shrinking', function () {
   })
 
   it('keeps a scenario in a file as it is', () => {
-    const directory = mkdtempSync(join(tmpdir(), 'vivarium-'))
-    try {
-      for (const depth of [undefined, 'host'] as const)
-        for (let seed = 1; seed <= 20; seed++) {
-          const change = { ...scenarioOfJob({ seed, depth }), kept: ['fault 1'] }
-          const violation = { row: 'Z8', message: 'imagined', event: 1 }
-          const caused = new Map([['fault 1', 'crash 1 2']])
-          const after = { job: { seed, depth, change }, violation, caused } as unknown as JobResult
-          expect(jobOf(saveRegression({ before: after, after }, directory)).change).to.deep.equal(change)
-        }
-    } finally {
-      rmSync(directory, { recursive: true })
-    }
+    const directory = testFolder()
+    for (const depth of [undefined, 'host'] as const)
+      for (let seed = 1; seed <= 20; seed++) {
+        const change = { ...scenarioOfJob({ seed, depth }), kept: ['fault 1'] }
+        const violation = { row: 'Z8', message: 'imagined', event: 1 }
+        const caused = new Map([['fault 1', 'crash 1 2']])
+        const after = { job: { seed, depth, change }, violation, caused } as unknown as JobResult
+        expect(jobOf(saveRegression({ before: after, after }, directory)).change).to.deep.equal(change)
+      }
   })
 
   const mutants: readonly Pick<Job, 'mutant' | 'depth'>[] = [
@@ -105,15 +99,11 @@ describe('shrinking', function () {
       expect(after.violation!.row).to.equal(before.violation!.row)
       expect(after.caused.size).to.be.at.most(before.caused.size)
       expect(after.events).to.be.lessThan(before.events)
-      const directory = mkdtempSync(join(tmpdir(), 'vivarium-'))
-      try {
-        const again = await runJob({ ...jobOf(saveRegression(shrunk!, directory)), mutant })
-        expect(again.violation).to.deep.equal(after.violation)
-        expect(again.traceHash).to.equal(after.traceHash)
-        expect(again.caused).to.deep.equal(after.caused)
-      } finally {
-        rmSync(directory, { recursive: true })
-      }
+      const directory = testFolder()
+      const again = await runJob({ ...jobOf(saveRegression(shrunk!, directory)), mutant })
+      expect(again.violation).to.deep.equal(after.violation)
+      expect(again.traceHash).to.equal(after.traceHash)
+      expect(again.caused).to.deep.equal(after.caused)
     })
   }
 })

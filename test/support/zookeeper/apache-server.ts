@@ -7,10 +7,10 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { removeFolder, temporaryFolder } from '../temporary-folders.js'
 import { word } from './wire-client.js'
 
 const JAVA = '/usr/bin/java'
@@ -54,7 +54,7 @@ export class ApacheServer {
 
   /** Writes the files of a server. `start` runs it. */
   static async prepare(options: ApacheServerOptions): Promise<ApacheServer> {
-    const dataDir = await mkdtemp(join(tmpdir(), 'vivarium-apache-'))
+    const dataDir = temporaryFolder()
     const lines = [
       'tickTime=500',
       `dataDir=${dataDir}`,
@@ -86,7 +86,7 @@ export class ApacheServer {
     const child = spawn(JAVA, this.#arguments, { stdio: ['ignore', 'ignore', 'pipe'] })
     const kill = () => child.kill('SIGKILL')
     this.#process = child
-    process.once('exit', kill)
+    process.prependOnceListener('exit', kill)
     child.stderr.on('data', chunk => {
       this.#errorOutput = (this.#errorOutput + chunk).slice(-2000)
     })
@@ -119,6 +119,6 @@ export class ApacheServer {
   /** Kills the server and deletes its data. */
   async stop(): Promise<void> {
     await this.kill()
-    await rm(this.dataDir, { recursive: true, force: true })
+    removeFolder(this.dataDir)
   }
 }

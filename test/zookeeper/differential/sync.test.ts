@@ -1,9 +1,9 @@
 /** Runs `vivarium sync` against Apache ZooKeeper, which checks that the reference accepts our client's requests. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { vivarium } from '../../support/command-line.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { absence, Reference } from './reference.js'
 
 describe('vivarium sync with Apache ZooKeeper', function () {
@@ -15,7 +15,7 @@ describe('vivarium sync with Apache ZooKeeper', function () {
       console.log(`      skipped: ${why}`)
       this.skip()
     }
-    const folder = mkdtempSync(join(tmpdir(), 'vivarium-sync-'))
+    const folder = testFolder()
     const reference = await Reference.start()
     const run = async (...words: string[]): Promise<readonly string[]> => {
       const server = ['--server', `127.0.0.1:${reference.port}`]
@@ -34,7 +34,6 @@ describe('vivarium sync with Apache ZooKeeper', function () {
       expect(await run(config)).to.deep.equal(['in sync: nothing to change'])
     } finally {
       await reference.stop()
-      rmSync(folder, { recursive: true, force: true })
     }
   })
 })

@@ -1,12 +1,11 @@
 /** Each kind of grant, shared by services in Python (kazoo), Java (Curator) and Node.js (vivarium). K3, K4. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { filter, firstValueFrom, type Observable } from 'rxjs'
 import { type Client, text } from '../../../lib/index.js'
 import { type LineMember, Lock, leader$, Queue, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
 import type { RunningProgram } from '../../support/running-program.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { Fleet } from './fleet.js'
 import { type Entry, note, turnsIn, untilEntered } from './ledger.js'
 import { absence, curator, kazoo, vivarium } from './services.js'
@@ -37,13 +36,12 @@ describe('kazoo, Curator and vivarium', function () {
   after(() => fleet?.stop())
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-interop-'))
+    folder = testFolder()
     ledger = join(folder, 'ledger')
     running = new Map()
   })
   afterEach(async () => {
     for (const program of running.values()) await program.kill()
-    rmSync(folder, { recursive: true, force: true })
   })
 
   function start(shared: Pick<Turns, 'kind' | 'path'> & Partial<Turns>, names: readonly string[] = NAMES): void {

@@ -1,6 +1,5 @@
 /** The migration and the rollback of docs/zookeeper/migrating.md, with real servers of Apache ZooKeeper. */
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
@@ -11,6 +10,7 @@ import { ttlSentinel } from '../../../lib/model/tree/znode.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { vivarium } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { type ApacheEnsemble, apacheAbsence } from '../../support/zookeeper/apache-ensemble.js'
 import { connectAsOwner, contentOf, exits, OWNER, openPeer, type Tree, treeOf } from './trees.js'
 import { DAY_MS } from './workload.js'
@@ -18,7 +18,7 @@ import { filesOf, fuzzySnapshots, loadAndKill, startApache } from './written-by-
 
 describe('a move from and to Apache ZooKeeper', function () {
   this.timeout(300_000)
-  let folder: string
+  const folder = testFolder()
   let apache: ApacheEnsemble
   let expected: Tree
   const opened: (Peer | Client)[] = []
@@ -31,17 +31,13 @@ describe('a move from and to Apache ZooKeeper', function () {
       console.log(`    skipped: ${apacheAbsence()}`)
       this.skip()
     }
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-move-'))
     apache = await startApache(logDir())
     expected = await loadAndKill(apache, logDir(), join(folder, 'live'))
     for (const id of [1, 2, 3]) cpSync(apache.server(id).dataDir, join(folder, `server-${id}`), { recursive: true })
     cpSync(logDir(), join(folder, 'logs-2'), { recursive: true })
   })
   afterEach(() => Promise.all(opened.splice(0).map(each => each.close())))
-  after(async () => {
-    await apache?.stop()
-    if (folder !== undefined) rmSync(folder, { recursive: true })
-  })
+  after(() => apache?.stop())
 
   function copyOfServer(id = 1): string {
     const place = newPlace()

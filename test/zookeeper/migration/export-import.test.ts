@@ -1,6 +1,5 @@
 /** `vivarium export` and `vivarium import` between peers of vivarium. */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { expect } from 'chai'
@@ -13,6 +12,7 @@ import { readExport } from '../../../lib/cli/migration/export-file.js'
 import { CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, op, READ_ACL_UNSAFE } from '../../../lib/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { RunningCommand } from '../../support/command-line.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { word } from '../../support/zookeeper/wire-client.js'
 import { contentOf, exits, type OpenPeer, OWNER, openPeer, treeOf } from './trees.js'
 
@@ -27,7 +27,7 @@ describe('vivarium export and import', function () {
   let target: OpenPeer
 
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-export-'))
+    folder = testFolder()
     source = await openPeer()
     target = await openPeer({ dataBytesMax: 100_000 })
     await source.zk.multi([
@@ -41,10 +41,7 @@ describe('vivarium export and import', function () {
       op.create('/app/session', undefined, { ephemeral: true }),
     ])
   })
-  afterEach(async () => {
-    await Promise.all([source.peer.close(), target.peer.close()])
-    rmSync(folder, { recursive: true })
-  })
+  afterEach(() => Promise.all([source.peer.close(), target.peer.close()]))
 
   const copyWords = () => ['import', '--from', source.server, '--server', target.server]
   const copy = (code: number, ...flags: string[]) => exits(code, [...copyWords(), ...flags])

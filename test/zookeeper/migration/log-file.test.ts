@@ -1,6 +1,5 @@
 /** Logs that no healthy ZooKeeper writes: cut or damaged at every byte, or with a wrong digest. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { EMPTY_ZNODE } from '../../../lib/cli/migration/tree-copy.js'
@@ -12,6 +11,7 @@ import { UNLISTED_ACL } from '../../../lib/cli/migration/zookeeper/snapshot-read
 import { adler32 } from '../../../lib/zookeeper/jute/adler32.js'
 import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
 import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { exits } from './trees.js'
 
 const HEADER = Buffer.concat([Buffer.from('ZKLG\0\0\0\x02'), Buffer.alloc(8)])
@@ -41,11 +41,7 @@ function create(counter: number, path: string, ephemeral: boolean, ...digest: nu
 
 describe("ZooKeeper's log", function () {
   this.timeout(120_000)
-  let folder: string
-  before(() => {
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-log-'))
-  })
-  after(() => rmSync(folder, { recursive: true }))
+  const folder = testFolder()
 
   const write = (...parts: Buffer[]) => {
     // ext4 syncs a file that is truncated and written again.

@@ -1,7 +1,6 @@
 /** Moves from Apache ZooKeeper that go wrong, and the remedies that the messages name. */
 import { EventEmitter, once } from 'node:events'
-import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { expect } from 'chai'
 import { serve } from '../../../lib/cli/commands/ops/run-server.js'
@@ -9,6 +8,7 @@ import { otherCharsets } from '../../../lib/cli/migration/zookeeper/java-charset
 import { wordsOf } from '../../../lib/cli/shell/words.js'
 import { Peer } from '../../../lib/index.js'
 import { freePorts } from '../../support/free-ports.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { ApacheEnsemble, apacheAbsence } from '../../support/zookeeper/apache-ensemble.js'
 import { connectAsOwner, exits } from './trees.js'
 import { filesOf } from './written-by-apache.js'
@@ -18,12 +18,12 @@ const EMPTY = /serves an empty tree.* move (.*) away on each.*: vivarium (import
 
 describe('a move from a ZooKeeper whose JVM has the charset ISO 8859-1', function () {
   this.timeout(180_000)
-  let folder: string
+  const folder = testFolder()
   const running: Member[] = []
 
   /** `vivarium serve` with a copy of ZooKeeper's directory. */
   class Member {
-    readonly dataDir = mkdtempSync(join(folder, 'a member '))
+    readonly dataDir = testFolder('a member ')
     readonly log: string[] = []
     readonly server: string
     readonly #events = new EventEmitter()
@@ -74,7 +74,6 @@ describe('a move from a ZooKeeper whose JVM has the charset ISO 8859-1', functio
       console.log(`    skipped: ${apacheAbsence()}`)
       this.skip()
     }
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-mistakes-'))
     const apache = await ApacheEnsemble.start({
       size: 1,
       lines: ['preAllocSize=64'],
@@ -90,7 +89,6 @@ describe('a move from a ZooKeeper whose JVM has the charset ISO 8859-1', functio
     }
   })
   afterEach(() => Promise.all(running.splice(0).map(member => member.stop())))
-  after(() => folder && rmSync(folder, { recursive: true }))
 
   it('warns of a forgotten import at each start, with a command that works', async () => {
     const logDir = join(folder, 'logs')

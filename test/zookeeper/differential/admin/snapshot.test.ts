@@ -1,19 +1,17 @@
 /** Apache ZooKeeper starts from a peer's snapshot and must have the same tree, with every Stat equal. */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect } from 'chai'
 import { digestOf, Peer, text } from '../../../../lib/index.js'
 import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.js'
 import { JuteReader } from '../../../../lib/zookeeper/jute/reader.js'
 import * as records from '../../../../lib/zookeeper/jute/records.js'
+import { testFolder } from '../../../support/temporary-folders.js'
 import { WireClient } from '../../../support/zookeeper/wire-client.js'
 import { absence, Reference, TICK_MS } from '../reference.js'
 import { SUPER } from '../sequence.js'
 
 describe('the snapshot of a peer, taken to Apache ZooKeeper', function () {
   this.timeout(60_000)
-  let directory = ''
+  const directory = testFolder()
 
   before(async function () {
     const why = absence()
@@ -21,9 +19,7 @@ describe('the snapshot of a peer, taken to Apache ZooKeeper', function () {
       console.log(`      skipped: ${why}`)
       this.skip()
     }
-    directory = await mkdtemp(join(tmpdir(), 'vivarium-snapshot-'))
   })
-  after(() => rm(directory, { recursive: true, force: true }))
 
   for (const kind of ['LevelDB', ':memory:']) {
     it(`is the same tree there, from ${kind}`, async () => {

@@ -50,7 +50,7 @@ async function pytest(ensemble: Ensemble, tests: readonly string[], deselect: re
     lineWaitMs: RUN_MS,
   })
   const kill = () => program.signal('SIGKILL')
-  process.once('exit', kill)
+  process.prependOnceListener('exit', kill)
   try {
     // pytest exits with 1 if tests fail, and with more if it cannot run them.
     if ((await serveRequests(program, ensemble)) > 1) throw new Error(program.lines.join('\n'))
