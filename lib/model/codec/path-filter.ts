@@ -5,7 +5,7 @@
  * docs/internals/format.md "Znode history".
  */
 export const FILTER_BYTES = 1024
-const HASHES = 3
+const BITS_PER_PATH = 3
 const SLASH = 0x2f
 const FNV_START = 0x811c9dc5 | 0
 const FNV_PRIME = 0x01000193
@@ -20,7 +20,7 @@ export function addPath(filter: Uint8Array, paths: string, start: number, end: n
     const unit = paths.charCodeAt(at)
     hash = Math.imul(hash ^ unit, FNV_PRIME)
     if (unit !== SLASH && at < end - 1) continue
-    for (let hash = 0, mixed = hash; hash < HASHES; hash++) {
+    for (let round = 0, mixed = hash; round < BITS_PER_PATH; round++) {
       mixed = Math.imul(mixed, GOLDEN_RATIO)
       const bit = mixed >>> SHIFT
       filter[bit >>> 3]! |= 1 << (bit & 7)
@@ -32,7 +32,7 @@ export function addPath(filter: Uint8Array, paths: string, start: number, end: n
 export function mayHavePath(filter: Uint8Array, text: string): boolean {
   let hash = FNV_START
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), FNV_PRIME)
-  for (let hash = 0; hash < HASHES; hash++) {
+  for (let round = 0; round < BITS_PER_PATH; round++) {
     hash = Math.imul(hash, GOLDEN_RATIO)
     const bit = hash >>> SHIFT
     if ((filter[bit >>> 3]! & (1 << (bit & 7))) === 0) return false
