@@ -100,7 +100,9 @@ export const layers: readonly Layer[] = [
 
   {
     name: 'core/contracts',
-    files: ['input', 'effect', 'outbox', 'protocol-options', 'peer-status'].map(name => `lib/core/${name}.ts`),
+    files: ['input', 'effect', 'outbox', 'link-table', 'protocol-options', 'peer-status'].map(
+      name => `lib/core/${name}.ts`,
+    ),
     may: [],
     reason: 'the types that all parts of the core share',
   },
@@ -109,8 +111,14 @@ export const layers: readonly Layer[] = [
   { name: 'core/tree', may: ['model/crc32', 'core/table'], mayAsType: CONTRACTS },
   { name: 'core/session', may: [], mayAsType: CONTRACTS },
   { name: 'core/watch', may: [], mayAsType: CONTRACTS },
-  { name: 'core/election', may: ['core/quorum'], mayAsType: CONTRACTS },
   { name: 'core/zab', may: ['core/quorum'], mayAsType: CONTRACTS },
+  {
+    name: 'core/election',
+    may: ['core/quorum'],
+    mayAsType: [...CONTRACTS, 'core/zab'],
+    reason: 'a vote states the log',
+  },
+  { name: 'core/liveness', may: ['core/election', 'core/quorum', 'core/zab'], mayAsType: CONTRACTS },
   { name: 'core/replica', files: ['lib/core/replica.ts'], may: ['core/tree', 'core/session'], mayAsType: CONTRACTS },
   { name: 'core/operations', may: ['core/replica', 'core/quorum', ...STATE], mayAsType: CONTRACTS },
   { name: 'core/pipeline', may: ['core/operations', 'core/replica', 'core/quorum', ...STATE], mayAsType: CONTRACTS },

@@ -240,7 +240,7 @@ export class FastLeaderElection {
     return leads && this.#rules.quorumFor(announced).isQuorum(backers) ? this.#follow(heard) : this.#decide(now)
   }
 
-  /** A leader that suspects itself hears no quorum (core/quorum-check.ts). */
+  /** A leader that suspects itself hears no quorum (core/liveness/quorum-check.ts). */
   #leads(announced: Notification): boolean {
     return announced.role === 'leading' && !announced.suspects && this.#rules.canWin(announced)
   }

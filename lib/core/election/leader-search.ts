@@ -1,4 +1,4 @@
-/** When the search for a leader has stalled, so that voters ask for votes directly (core/campaign.ts). */
+/** When the search for a leader has stalled, so that voters ask for votes directly (core/election/campaign.ts). */
 import type { ProtocolOptions } from '../protocol-options.js'
 
 /** An election among fully linked voters is over within this time. */

@@ -10,15 +10,15 @@ import { nextEpoch } from '../../model/fence.js'
 import type { OperationNumber, PeerId } from '../../model/ids.js'
 import type { AckEpoch } from '../../model/messages/messages.js'
 import { compareZxid, formatZxid, MAX_EPOCH } from '../../model/zxid.js'
+import type { Heartbeat } from './heartbeat.js'
 import type { Leadership } from './leadership.js'
 import type { LearnerProgress } from './learner-progress.js'
-import type { Liveness } from './liveness.js'
 
 export class LeaderDiscovery {
   readonly #leadership: Leadership
   /** The accepted epochs from which the new epoch is computed. */
   readonly #accepted = new Map<PeerId, number>()
-  readonly #liveness: Liveness
+  readonly #heartbeat: Heartbeat
   /** The current epoch when this leadership began. */
   readonly #currentEpoch: number
   /** The ping that a quorum of the promising voters has to answer. */
@@ -27,9 +27,9 @@ export class LeaderDiscovery {
   #epochDurable = false
   #done = false
 
-  constructor(leadership: Leadership, liveness: Liveness) {
+  constructor(leadership: Leadership, heartbeat: Heartbeat) {
     this.#leadership = leadership
-    this.#liveness = liveness
+    this.#heartbeat = heartbeat
     this.#currentEpoch = leadership.epochs.current
   }
 
@@ -92,7 +92,7 @@ export class LeaderDiscovery {
         this.#leadership.stepDown(`peer ${learner.peer} has promised epoch ${this.#leadership.epoch} before`)
         return false
       }
-      if (!newer && message.counted) learner.promisedBefore = this.#liveness.number + 1
+      if (!newer && message.counted) learner.promisedBefore = this.#heartbeat.number + 1
     }
     // Once this leader is established, the extra entries of a longer log are uncommitted, and are truncated.
     learner.stage = 'accepted'
@@ -145,7 +145,7 @@ export class LeaderDiscovery {
     const round = this.#round
     if (round === undefined || !this.#isQuorum(each => each.promisedBefore! <= round)) {
       if (!this.#isQuorum(() => true)) return
-      this.#round = this.#liveness.ping(now)
+      this.#round = this.#heartbeat.ping(now)
     }
     // A voter of that round may have fallen silent. Those that promised later then count with a later heartbeat (L1).
     const later = [...this.#leadership.learners.values()].map(each => each.promisedBefore ?? 0)

@@ -10,9 +10,9 @@ import type { OperationNumber, PeerId } from '../../model/ids.js'
 import { isAfter, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { Divergence } from './divergence.js'
+import type { Heartbeat } from './heartbeat.js'
 import type { Leadership } from './leadership.js'
 import type { LearnerProgress } from './learner-progress.js'
-import type { Liveness } from './liveness.js'
 import { entriesUpTo, planSync, type SyncPlan } from './sync-plan.js'
 
 type DiffLimits = Pick<ProtocolOptions, 'emptyDiffMax' | 'emptyDiffMembersMax'>
@@ -29,19 +29,19 @@ export class LeaderSynchronization {
   readonly #wantSnapshot = new Set<LearnerProgress>()
   /** Learners with a new or wiped disk. Each waits until a quorum of others has answered a later ping (Z29). */
   readonly #unsynced = new Set<LearnerProgress>()
-  readonly #liveness: Liveness
+  readonly #heartbeat: Heartbeat
   readonly #divergence: Pick<Divergence, 'canSpare'>
   readonly #limits: DiffLimits
   #checkpointing: OperationNumber | undefined
 
   constructor(
     leadership: Leadership,
-    liveness: Liveness,
+    heartbeat: Heartbeat,
     divergence: Pick<Divergence, 'canSpare'>,
     limits: DiffLimits,
   ) {
     this.#leadership = leadership
-    this.#liveness = liveness
+    this.#heartbeat = heartbeat
     this.#divergence = divergence
     this.#limits = limits
   }
@@ -131,8 +131,8 @@ export class LeaderSynchronization {
    */
   #beginUnsynced(now: number): void {
     for (const learner of [...this.#unsynced]) {
-      learner.proof ??= this.#liveness.proof(now)
-      if (this.#liveness.confirmed < learner.proof) continue
+      learner.proof ??= this.#heartbeat.proof(now)
+      if (this.#heartbeat.confirmed < learner.proof) continue
       this.#unsynced.delete(learner)
       this.#begin(learner)
     }

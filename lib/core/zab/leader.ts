@@ -18,12 +18,12 @@ import { AgeRelay, type KnownSessions } from './age-relay.js'
 import { Divergence } from './divergence.js'
 import type { EpochKeeper } from './epochs.js'
 import { Handover, type HandoverPause } from './handover.js'
+import { Heartbeat, PING_NUMBER_MAX, Silence } from './heartbeat.js'
 import { LeaderBroadcast } from './leader-broadcast.js'
 import { LeaderDiscovery } from './leader-discovery.js'
 import { LeaderSynchronization } from './leader-synchronization.js'
 import type { Leadership, LeadershipDependencies } from './leadership.js'
 import { LearnerProgress } from './learner-progress.js'
-import { Liveness, PING_NUMBER_MAX, Silence } from './liveness.js'
 import type { LocalHealth } from './local-health.js'
 import type { SessionAges } from './session-ages.js'
 import type { StateChecksums } from './state-checksums.js'
@@ -60,7 +60,7 @@ export class Leader implements Leadership {
   readonly #discovery: LeaderDiscovery
   readonly #synchronization: LeaderSynchronization
   readonly #broadcast: LeaderBroadcast
-  readonly #liveness: Liveness
+  readonly #heartbeat: Heartbeat
   readonly #silence: Silence
   readonly #divergence: Divergence
   readonly #handover: Handover
@@ -84,17 +84,17 @@ export class Leader implements Leadership {
     this.isUnsynced = deps.isUnsynced
     this.#establishBy = now + deps.options.initLimitTicks * deps.options.tickMs
     this.ageRelay = new AgeRelay(this, deps.sessionAges, deps.options.tickMs)
-    this.#liveness = new Liveness(this, this.ageRelay, deps.options, now)
+    this.#heartbeat = new Heartbeat(this, this.ageRelay, deps.options, now)
     this.#silence = new Silence(this, deps.options, now)
     this.#handover = new Handover(this, deps.handoverPause, deps.health, deps.options)
-    this.#discovery = new LeaderDiscovery(this, this.#liveness)
+    this.#discovery = new LeaderDiscovery(this, this.#heartbeat)
     this.#divergence = new Divergence(this)
-    this.#synchronization = new LeaderSynchronization(this, this.#liveness, this.#divergence, deps.options)
+    this.#synchronization = new LeaderSynchronization(this, this.#heartbeat, this.#divergence, deps.options)
     this.#broadcast = new LeaderBroadcast(this)
   }
 
   get lagging(): readonly PeerId[] {
-    return this.#liveness.lagging
+    return this.#heartbeat.lagging
   }
 
   get quorum(): Quorum {
@@ -110,8 +110,8 @@ export class Leader implements Leadership {
 
   /** This leader has applied its whole log, and takes over these sessions. */
   serve(sessions: KnownSessions, now: number): void {
-    this.ageRelay.start(sessions, this.#liveness.number, now)
-    this.#liveness.serve(now)
+    this.ageRelay.start(sessions, this.#heartbeat.number, now)
+    this.#heartbeat.serve(now)
   }
 
   /** Handles LEARNERINFO, which may have arrived while this peer was still looking. */
@@ -149,7 +149,7 @@ export class Leader implements Leadership {
       case 'ackNewLeader':
         if (learner.stage !== 'streamed' || message.epoch !== this.epoch) return false
         this.#synchronization.onAckNewLeader(learner)
-        this.#liveness.pingSoon(now)
+        this.#heartbeat.pingSoon(now)
         if (this.established) {
           this.#synchronization.activate(learner)
           this.#broadcast.onSynced(learner)
@@ -161,7 +161,7 @@ export class Leader implements Leadership {
         this.#activateObservers()
         return true
       case 'pong':
-        this.#liveness.onPong(learner, message, now)
+        this.#heartbeat.onPong(learner, message, now)
         this.#discovery.onPong(now)
         this.#advance()
         if (message.mark !== undefined) this.#divergence.onChecksum(learner, message.mark)
@@ -226,7 +226,7 @@ export class Leader implements Leadership {
 
   /** The number of a ping that, once a quorum has answered it, proves that this peer still led after `now`. */
   proof(now: number): number {
-    return this.#liveness.proof(now)
+    return this.#heartbeat.proof(now)
   }
   get lastProposed(): Zxid {
     return this.log.last
@@ -237,7 +237,7 @@ export class Leader implements Leadership {
   }
 
   get confirmedPing(): number {
-    return this.#liveness.confirmed
+    return this.#heartbeat.confirmed
   }
 
   /** True when a leader that is closing can leave. */
@@ -249,9 +249,9 @@ export class Leader implements Leadership {
     const { tickMs, syncLimitTicks, initLimitTicks } = this.#deps.options
     this.#silence.step(now)
     // Checked in every step, because the pings for syncs keep postponing the next heartbeat (Z24).
-    if (this.established && this.#liveness.silentMs(now) > syncLimitTicks * tickMs)
+    if (this.established && this.#heartbeat.silentMs(now) > syncLimitTicks * tickMs)
       return this.stepDown(silenceReasons.quorum)
-    if (this.#liveness.number >= PING_NUMBER_MAX) return this.stepDown('the ping numbers of this epoch are used up')
+    if (this.#heartbeat.number >= PING_NUMBER_MAX) return this.stepDown('the ping numbers of this epoch are used up')
     this.#catchUp()
     this.#divergence.tick()
     this.#synchronization.tick(now)
@@ -261,14 +261,14 @@ export class Leader implements Leadership {
     if (!this.established && now >= this.#establishBy)
       return this.stepDown('no quorum was synchronised within initLimit')
     this.#silence.dropSilent(now)
-    this.#liveness.tick(now)
-    if (this.established && !this.quorum.isQuorum(this.#present()) && this.#liveness.silentMs(now) > tickMs) {
+    this.#heartbeat.tick(now)
+    if (this.established && !this.quorum.isQuorum(this.#present()) && this.#heartbeat.silentMs(now) > tickMs) {
       this.stepDown('the quorum is lost')
     }
   }
 
   get nextAt(): number {
-    return this.#ended ? Number.POSITIVE_INFINITY : this.#liveness.nextAt
+    return this.#ended ? Number.POSITIVE_INFINITY : this.#heartbeat.nextAt
   }
 
   stepDown(reason: string): void {

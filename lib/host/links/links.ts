@@ -6,7 +6,7 @@
  * - A link closes when neither side needs it. So a peer that still needs it never has to redial.
  * - Snapshot chunks go to the store, never to the core.
  */
-import { probeIntervalMs } from '../../core/failure-detector.js'
+import { probeIntervalMs } from '../../core/liveness/failure-detector.js'
 import { decodeMessage } from '../../model/codec/message-codec.js'
 import { type HealthCode, silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, PeerId } from '../../model/ids.js'

@@ -150,7 +150,7 @@ export interface Ping {
   readonly kind: 'ping'
   /** A sequence number, which the pong echoes. */
   readonly number: number
-  /** The last pong of this learner from which it may renew its leases (zab/liveness.ts). */
+  /** The last pong of this learner from which it may renew its leases (zab/heartbeat.ts). */
   readonly heard: number
   /** The members that do not keep up with the leader (zab/lagging-members.ts). Never empty. */
   readonly lagging?: readonly PeerId[]

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { numbered } from '../../../benchmarks/questions/fleet/rollouts.js'
 import { VirtualFleet } from '../../../benchmarks/questions/fleet/virtual-fleet.js'
-import { Liveness } from '../../../lib/core/zab/liveness.js'
+import { Heartbeat } from '../../../lib/core/zab/heartbeat.js'
 import { resolvePeerOptions } from '../../../lib/host/options/peer-options.js'
 import { isAtMost } from '../../../lib/model/zxid.js'
 import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
@@ -149,10 +149,10 @@ describe('a rollout of a large fleet', () => {
     const began = fleet.now()
     let rounds = 0
     const restore = replaceMethod(
-      Liveness.prototype,
+      Heartbeat.prototype,
       'ping',
       ping =>
-        function (this: Liveness, now) {
+        function (this: Heartbeat, now) {
           rounds++
           return ping.call(this, now)
         },

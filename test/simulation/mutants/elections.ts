@@ -1,9 +1,9 @@
 /** Mutants of elections: which peer leads, in which epoch, and for how long. */
 import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
 import { Outbox } from '../../../lib/core/outbox.js'
+import { Heartbeat } from '../../../lib/core/zab/heartbeat.js'
 import { LeaderDiscovery } from '../../../lib/core/zab/leader-discovery.js'
 import { LeaderSynchronization } from '../../../lib/core/zab/leader-synchronization.js'
-import { Liveness } from '../../../lib/core/zab/liveness.js'
 import { ZERO } from '../../../lib/model/zxid.js'
 import { changeEffects, type Mutant, replaceGetter, replaceMethod } from './mutant.js'
 
@@ -78,7 +78,7 @@ export const electionMutants: readonly Mutant[] = [
     name: 'a leader does not notice that its quorum has left',
     about: 'etcd-20418: it believes that it leads',
     rows: ['Z24', 'C8', 'C14'],
-    apply: () => replaceMethod(Liveness.prototype, 'silentMs', () => () => 0),
+    apply: () => replaceMethod(Heartbeat.prototype, 'silentMs', () => () => 0),
   },
   {
     name: 'the largest id leads, whatever its log has',

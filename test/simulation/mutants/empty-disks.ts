@@ -3,9 +3,9 @@
 import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
 import { Bootstrap } from '../../../lib/core/election/first-start.js'
 import { HeardNotifications } from '../../../lib/core/election/heard-notifications.js'
+import { Heartbeat } from '../../../lib/core/zab/heartbeat.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
 import { LeaderDiscovery } from '../../../lib/core/zab/leader-discovery.js'
-import { Liveness } from '../../../lib/core/zab/liveness.js'
 import { firstSecond, wipes } from '../scenario.js'
 import { type Mutant, replaceMethod } from './mutant.js'
 
@@ -29,8 +29,8 @@ export const forgetNothing = (): (() => void) =>
 /** Promises made at different times form a quorum. The leader does not confirm that all of them still hold. */
 export const askNobody = (): (() => void) => {
   let promising = false
-  const undoPing = replaceMethod(Liveness.prototype, 'ping', ping => {
-    return function (this: Liveness, now) {
+  const undoPing = replaceMethod(Heartbeat.prototype, 'ping', ping => {
+    return function (this: Heartbeat, now) {
       const number = ping.call(this, now)
       return promising ? 0 : number
     }

@@ -3,7 +3,7 @@ import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.js'
 import { LeaderRequests } from '../../../lib/core/pipeline/leader/leader-requests.js'
 import { Service } from '../../../lib/core/service.js'
 import { ExpiryQueue } from '../../../lib/core/session/expiry-queue.js'
-import { Liveness } from '../../../lib/core/zab/liveness.js'
+import { Heartbeat } from '../../../lib/core/zab/heartbeat.js'
 import { quickElections } from '../scenario.js'
 import { type Mutant, replaceMethod } from './mutant.js'
 
@@ -67,8 +67,8 @@ export const failoverMutants: readonly Mutant[] = [
     rows: ['Z33'],
     scenario: quickElections,
     apply: () =>
-      replaceMethod(Liveness.prototype, 'proof', () => {
-        return function (this: Liveness) {
+      replaceMethod(Heartbeat.prototype, 'proof', () => {
+        return function (this: Heartbeat) {
           return this.confirmed
         }
       }),

@@ -1,8 +1,8 @@
 /** Mutants of the failure detector. They cost elections, and break no promise of safety. */
 
-import { FailureDetector } from '../../../lib/core/failure-detector.js'
+import { FailureDetector } from '../../../lib/core/liveness/failure-detector.js'
+import { ProbeTimeout } from '../../../lib/core/liveness/probe-timeout.js'
 import { InFlightBytes } from '../../../lib/core/pipeline/in-flight-bytes.js'
-import { ProbeTimeout } from '../../../lib/core/probe-timeout.js'
 import { Roles } from '../../../lib/core/roles.js'
 import { Link } from '../../../lib/host/links/link.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'

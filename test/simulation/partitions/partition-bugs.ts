@@ -1,6 +1,6 @@
 /** Mutants of elections in a partial partition. Each leaves out one of the rules that together give L1. */
-import { Campaign } from '../../../lib/core/campaign.js'
-import { QuorumCheck } from '../../../lib/core/quorum-check.js'
+import { Campaign } from '../../../lib/core/election/campaign.js'
+import { QuorumCheck } from '../../../lib/core/liveness/quorum-check.js'
 import { Roles } from '../../../lib/core/roles.js'
 import { ZERO } from '../../../lib/model/zxid.js'
 import { replaceMethod } from '../mutants/mutant.js'

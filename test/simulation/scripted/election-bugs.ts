@@ -3,9 +3,9 @@ import { FastLeaderElection } from '../../../lib/core/election/fast-leader-elect
 import type { PeerCore } from '../../../lib/core/peer.js'
 import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.js'
 import { Roles } from '../../../lib/core/roles.js'
+import { Heartbeat } from '../../../lib/core/zab/heartbeat.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
 import { LearnerProgress } from '../../../lib/core/zab/learner-progress.js'
-import { Liveness } from '../../../lib/core/zab/liveness.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { zxid } from '../../../lib/model/zxid.js'
 import { changeEffects, replaceGetter, replaceMethod } from '../mutants/mutant.js'
@@ -114,8 +114,8 @@ export const latePongsCount: Bug = {
   name: 'a ping confirms a pong however late it came',
   rows: ['S15'],
   apply: () =>
-    replaceMethod(Liveness.prototype, 'heardFrom', () => {
-      return function (this: Liveness, learner) {
+    replaceMethod(Heartbeat.prototype, 'heardFrom', () => {
+      return function (this: Heartbeat, learner) {
         return Math.min(learner.pong, this.confirmed)
       }
     }),

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
+import { Heartbeat, PING_NUMBER_MAX } from '../../../../lib/core/zab/heartbeat.js'
 import { LeaderBroadcast } from '../../../../lib/core/zab/leader-broadcast.js'
-import { Liveness, PING_NUMBER_MAX } from '../../../../lib/core/zab/liveness.js'
 import { replaceGetter } from '../../../simulation/mutants/mutant.js'
 import { Bench } from '../core-bench.js'
 import { create } from '../pipeline/pipeline-world.js'
@@ -55,7 +55,7 @@ describe('an ensemble whose leader has used up the numbers of its pings', () => 
     const bench = new Bench(3)
     bench.startAll()
     bench.pass(1000, () => bench.serving(1, 2, 3))
-    const undo = replaceGetter(Liveness.prototype, 'number', () => () => PING_NUMBER_MAX)
+    const undo = replaceGetter(Heartbeat.prototype, 'number', () => () => PING_NUMBER_MAX)
     bench.pass(2000, () => !bench.serving(1, 2, 3))
     undo()
     bench.relink()

@@ -2,8 +2,9 @@
  * How long a learner waits for the peer that it has elected (L1). In a partial partition, that peer may never hear the
  * quorum that this one has heard, and the other voters may need this one.
  */
+
+import { stalledAfterMs } from '../election/leader-search.js'
 import type { ProtocolOptions } from '../protocol-options.js'
-import { stalledAfterMs } from './leader-search.js'
 
 /** On a slow network, the votes reach the candidate later. */
 const ROUND_TRIPS = 5

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { ProbeTimeout } from '../../../lib/core/probe-timeout.js'
-import { defaultProtocolOptions } from '../../../lib/core/protocol-options.js'
-import type { PeerId } from '../../../lib/model/ids.js'
-import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import { Bench } from './core-bench.js'
-import { create } from './pipeline/pipeline-world.js'
+import { ProbeTimeout } from '../../../../lib/core/liveness/probe-timeout.js'
+import { defaultProtocolOptions } from '../../../../lib/core/protocol-options.js'
+import type { PeerId } from '../../../../lib/model/ids.js'
+import type { PeerMessage } from '../../../../lib/model/messages/messages.js'
+import { Bench } from '../core-bench.js'
+import { create } from '../pipeline/pipeline-world.js'
 
 /** Three voters, of which 3 leads, and observer 4. Each has a client. */
 class Ensemble extends Bench {

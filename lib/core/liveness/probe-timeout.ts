@@ -7,9 +7,9 @@
  * - So does the second deposed leader that soon returns: the wait then outlasts such pauses for as long as they recur.
  *   The first one proves little, since the next leader may have no pauses.
  */
-import type { PeerId } from '../model/ids.js'
-import type { ProtocolOptions } from './protocol-options.js'
-import { DecayingTime } from './zab/decaying-time.js'
+import type { PeerId } from '../../model/ids.js'
+import type { ProtocolOptions } from '../protocol-options.js'
+import { DecayingTime } from '../zab/decaying-time.js'
 
 type Timing = Pick<ProtocolOptions, 'probeTimeoutMs' | 'tickMs' | 'initLimitTicks' | 'syncLimitTicks'>
 

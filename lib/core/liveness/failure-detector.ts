@@ -9,18 +9,18 @@
  *
  * Safety does not depend on any of this: a peer may leave its leader at any moment (docs/internals/design.md).
  */
-import { silenceReasons } from '../model/health-causes.js'
-import type { PeerId } from '../model/ids.js'
-import type { Notification, PeerMessage } from '../model/messages/messages.js'
-import { PROBES_SINCE } from '../model/messages/peer-protocol.js'
-import { isDamaged } from './election/vote.js'
-import type { LinkTable } from './link-table.js'
-import type { Outbox } from './outbox.js'
+import { silenceReasons } from '../../model/health-causes.js'
+import type { PeerId } from '../../model/ids.js'
+import type { Notification, PeerMessage } from '../../model/messages/messages.js'
+import { PROBES_SINCE } from '../../model/messages/peer-protocol.js'
+import { isDamaged } from '../election/vote.js'
+import type { LinkTable } from '../link-table.js'
+import type { Outbox } from '../outbox.js'
+import type { ProtocolOptions } from '../protocol-options.js'
+import type { Quorum } from '../quorum/quorum.js'
+import type { Learner } from '../zab/learner.js'
+import type { ZabLog } from '../zab/zab-log.js'
 import type { ProbeTimeout } from './probe-timeout.js'
-import type { ProtocolOptions } from './protocol-options.js'
-import type { Quorum } from './quorum/quorum.js'
-import type { Learner } from './zab/learner.js'
-import type { ZabLog } from './zab/zab-log.js'
 
 /** The requests of this peer's clients that are not answered yet. */
 export interface WaitingRequests {

@@ -4,12 +4,12 @@
  * - The suspicion ends nothing by itself. The leader and its followers give up only for a voter that needs a leader.
  * - The silence must show twice, `probeTimeoutMs` apart. So a leader that was paused first reads its links.
  */
-import type { PeerId } from '../model/ids.js'
-import { stalledAfterMs } from './election/leader-search.js'
-import type { LinkTable } from './link-table.js'
-import type { ProtocolOptions } from './protocol-options.js'
-import type { Leadership } from './zab/leadership.js'
-import type { LearnerProgress } from './zab/learner-progress.js'
+import type { PeerId } from '../../model/ids.js'
+import { stalledAfterMs } from '../election/leader-search.js'
+import type { LinkTable } from '../link-table.js'
+import type { ProtocolOptions } from '../protocol-options.js'
+import type { Leadership } from '../zab/leadership.js'
+import type { LearnerProgress } from '../zab/learner-progress.js'
 
 /** A busy leader checks this often in a tick. An idle one checks with each heartbeat. */
 const CHECKS_PER_TICK = 8

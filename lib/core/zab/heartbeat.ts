@@ -27,7 +27,7 @@ export const PING_NUMBER_MAX = 0xffff_0000
 /** With so many learners, one that joins waits for the regular heartbeats. */
 const NO_EARLY_PINGS_FROM = 150
 
-export class Liveness {
+export class Heartbeat {
   readonly #lagging: LaggingMembers
   readonly #leadership: Leadership
   readonly #relay: AgeRelay
@@ -198,7 +198,7 @@ export class Liveness {
   }
 }
 
-/** Times out silent learners: active ones after syncLimit, others after initLimit. `Liveness` times out the quorum. */
+/** Times out silent learners: active ones after syncLimit, others after initLimit. `Heartbeat` times out the quorum. */
 export class Silence {
   readonly #leadership: Leadership
   readonly #options: ProtocolOptions

@@ -5,31 +5,24 @@
  * - An ensemble whose log contains a configuration never bootstraps again (quorum/member-lists.ts).
  */
 
-import type { OperationNumber, PeerId } from '../model/ids.js'
-import type { MemberRole } from '../model/members/ensemble-config.js'
-import { DYNAMIC_CONFIG_SINCE, INITIAL_VOTERS_SINCE } from '../model/messages/peer-protocol.js'
-import { isAfter, MAX_EPOCH, sameZxid, ZERO } from '../model/zxid.js'
-import type { VoterState } from './election/fast-leader-election.js'
-import {
-  Bootstrap,
-  type DiskState,
-  describeWait,
-  diskStateOf,
-  isFirstStart,
-  type VoterStates,
-} from './election/first-start.js'
-import type { HeardNotifications } from './election/heard-notifications.js'
-import type { Vote } from './election/vote.js'
-import type { LinkTable } from './link-table.js'
-import type { Outbox } from './outbox.js'
-import type { FirstStartWait, ListChangeWait } from './peer-status.js'
-import type { ProtocolOptions } from './protocol-options.js'
-import { describeListChange, waitsForFormer } from './quorum/list-change.js'
-import { type MemberLists, voterSetsOf } from './quorum/member-lists.js'
-import type { Quorum } from './quorum/quorum.js'
-import type { EpochKeeper } from './zab/epochs.js'
-import type { StateChecksums } from './zab/state-checksums.js'
-import type { ZabLog } from './zab/zab-log.js'
+import type { OperationNumber, PeerId } from '../../model/ids.js'
+import type { MemberRole } from '../../model/members/ensemble-config.js'
+import { DYNAMIC_CONFIG_SINCE, INITIAL_VOTERS_SINCE } from '../../model/messages/peer-protocol.js'
+import { isAfter, MAX_EPOCH, sameZxid, ZERO } from '../../model/zxid.js'
+import type { LinkTable } from '../link-table.js'
+import type { Outbox } from '../outbox.js'
+import type { FirstStartWait, ListChangeWait } from '../peer-status.js'
+import type { ProtocolOptions } from '../protocol-options.js'
+import { describeListChange, waitsForFormer } from '../quorum/list-change.js'
+import { type MemberLists, voterSetsOf } from '../quorum/member-lists.js'
+import type { Quorum } from '../quorum/quorum.js'
+import type { EpochKeeper } from '../zab/epochs.js'
+import type { StateChecksums } from '../zab/state-checksums.js'
+import type { ZabLog } from '../zab/zab-log.js'
+import type { VoterState } from './fast-leader-election.js'
+import { Bootstrap, type DiskState, describeWait, diskStateOf, isFirstStart, type VoterStates } from './first-start.js'
+import type { HeardNotifications } from './heard-notifications.js'
+import type { Vote } from './vote.js'
 
 export interface CandidacyDependencies {
   readonly self: PeerId

@@ -7,17 +7,17 @@
  * - A grant proves that the link works both ways. It counts until its voter has a leader, or the link closes.
  * - Two candidates may win. A voter follows only one, and discovery needs a quorum of followers (Z1, Z13).
  */
-import type { PeerId } from '../model/ids.js'
-import type { Notification, VoteRequest } from '../model/messages/messages.js'
-import { CAMPAIGNS_SINCE } from '../model/messages/peer-protocol.js'
-import { compareZxid } from '../model/zxid.js'
-import type { HeardNotifications } from './election/heard-notifications.js'
-import { type LeaderSearch, stalledAfterMs } from './election/leader-search.js'
-import { isDamaged, type Vote } from './election/vote.js'
-import type { LinkTable } from './link-table.js'
-import type { Outbox } from './outbox.js'
-import type { ProtocolOptions } from './protocol-options.js'
-import type { Quorum } from './quorum/quorum.js'
+import type { PeerId } from '../../model/ids.js'
+import type { Notification, VoteRequest } from '../../model/messages/messages.js'
+import { CAMPAIGNS_SINCE } from '../../model/messages/peer-protocol.js'
+import { compareZxid } from '../../model/zxid.js'
+import type { LinkTable } from '../link-table.js'
+import type { Outbox } from '../outbox.js'
+import type { ProtocolOptions } from '../protocol-options.js'
+import type { Quorum } from '../quorum/quorum.js'
+import type { HeardNotifications } from './heard-notifications.js'
+import { type LeaderSearch, stalledAfterMs } from './leader-search.js'
+import { isDamaged, type Vote } from './vote.js'
 
 /** True for a peer whose vote counts, and that has no leader or suspects it. */
 export function needsLeader(heard: Notification | undefined): boolean {
