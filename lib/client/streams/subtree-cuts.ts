@@ -1,5 +1,5 @@
 /**
- * Builds consistent cuts of a subtree (its state at one zxid) from events and single reads. No request reads a subtree.
+ * Follows a subtree by events and single reads, and finds its consistent cuts (its state at one zxid).
  *
  * An event arrives before every reply that reflects its change (W1). So at each reply, every znode read so far is
  * current, except the dirty ones, which had an event since. Reads go in rounds, and each round ends in a cut.
@@ -36,6 +36,10 @@ interface CutDependencies {
    * @param isExact false if some of them may be newer than the cut.
    */
   found(cut: Cut, znodes: ReadonlyMap<string, FollowedZnode | undefined>, isExact: boolean): void
+  /** Reports every round at its end, exact or not, and never sends a `multiRead`. @default false */
+  readonly everyRound?: boolean
+  /** @default 256 */
+  readonly inFlightMax?: number
 }
 
 export class SubtreeCuts {
@@ -60,6 +64,11 @@ export class SubtreeCuts {
 
   constructor(dependencies: CutDependencies) {
     this.#dependencies = dependencies
+  }
+
+  /** True if no znode is dirty, and no single read is in flight. */
+  get isIdle(): boolean {
+    return this.#inFlight === 0 && this.#dirty.size === 0
   }
 
   /** Reads the whole subtree. Its watch must be registered. */
@@ -90,7 +99,8 @@ export class SubtreeCuts {
   }
 
   #readOn(): void {
-    while (this.#inFlight < IN_FLIGHT_MAX && this.#todo.length > 0) {
+    const { inFlightMax = IN_FLIGHT_MAX } = this.#dependencies
+    while (this.#inFlight < inFlightMax && this.#todo.length > 0) {
       const step = this.#todo.pop()!
       this.#inFlight++
       this.#dependencies.read(step, (response, zxid) => this.#answered(step, response, zxid))
@@ -112,6 +122,10 @@ export class SubtreeCuts {
       for (const name of response.children) this.#todo.push(...dataAndChildrenOf(joinPath(path, name)))
     this.#readOn()
     if (this.#inFlight > 0) return
+    if (this.#dependencies.everyRound) {
+      this.#found({ zxid, events: this.events }, this.#dirty.size === 0)
+      return this.#nextRound(undefined)
+    }
     this.#rounds++
     if (this.#dirty.size > 0 && this.#cut !== undefined && (!this.#isPastCut || this.#rounds >= ROUNDS_MAX))
       this.#found(this.#cut, !this.#isPastCut)
@@ -121,7 +135,7 @@ export class SubtreeCuts {
   #take(path: string, response: Response, zxid: Zxid): void {
     this.#znodes.set(path, response.kind === 'data' ? response : undefined)
     const from = this.#dirty.get(path)
-    if (from === undefined) return
+    if (from === undefined || this.#dependencies.everyRound) return
     this.#isPastCut = true
     if (!isAfter(from, zxid)) this.#dirty.delete(path)
   }
@@ -140,8 +154,5 @@ export class SubtreeCuts {
   }
 }
 
-export const dataOf = (path: string): ReadStep => ({ kind: 'getData', path, watch: false })
-export const dataAndChildrenOf = (path: string): ReadStep[] => [
-  dataOf(path),
-  { kind: 'getChildren', path, watch: false },
-]
+const dataOf = (path: string): ReadStep => ({ kind: 'getData', path, watch: false })
+const dataAndChildrenOf = (path: string): ReadStep[] => [dataOf(path), { kind: 'getChildren', path, watch: false }]
