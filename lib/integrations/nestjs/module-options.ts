@@ -1,9 +1,8 @@
 /** The options of `VivariumModule`, and their defaults. `start` validates those that it takes. */
-import type { ConfigurableModuleAsyncOptions } from '@nestjs/common'
-import type { Logger } from '../../platform/logger.js'
+import { type ConfigurableModuleAsyncOptions, Logger as NestLogger } from '@nestjs/common'
+import { type Logger, logLine } from '../../platform/logger.js'
 import { checkOptions, isRecord, must, throwIfAny, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
 import type { StartOptions } from '../../start/start-options.js'
-import { nestLogger } from './nest-logger.js'
 
 /** The options of `start`, and those of the jobs. Nest handles the signals, with `app.enableShutdownHooks()`. */
 export interface VivariumModuleOptions extends Omit<StartOptions, 'stopOnSignal' | 'logger'> {
@@ -37,4 +36,20 @@ export function resolveModuleOptions(options: VivariumModuleOptions = {}): Resol
   const { jobs = true, jobStopTimeoutMs = 5000, stopOnSignal, logger = nestLogger(), ...start } = given
   checkOptions('VivariumModule', { jobs, jobStopTimeoutMs, stopOnSignal }, checks)
   return { start: { ...start, logger }, jobs, jobStopTimeoutMs }
+}
+
+/** Writes vivarium's log to Nest's logger, under the context `Vivarium`. So `app.useLogger` and its levels apply. */
+function nestLogger(): Logger {
+  const nest = new NestLogger('Vivarium')
+  return {
+    debug: (message, fields) => nest.debug(logLine(message, fields)),
+    info: (message, fields) => nest.log(logLine(message, fields)),
+    warn: (message, fields) => nest.warn(logLine(message, fields)),
+    error(message, fields = {}) {
+      const { error } = fields
+      // Nest takes the stack as an argument of its own.
+      if (error instanceof Error) nest.error(logLine(message, { ...fields, error: String(error) }), error.stack)
+      else nest.error(logLine(message, fields))
+    },
+  }
 }

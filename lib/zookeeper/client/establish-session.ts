@@ -19,7 +19,7 @@ export interface OpenedSession {
   readonly connection: WireConnection
   readonly capabilities: ServerCapabilities
   readonly grant: Grant
-  /** The session has a former connection with unanswered requests (session-fence.ts). */
+  /** The session has a former connection with unanswered requests (wire-attachment.ts). */
   readonly needsFence: boolean
 }
 

@@ -35,7 +35,7 @@ const probes = new Map<Level, ClientRequest>([
   [Level.zookeeper35, { kind: 'checkWatches', path: '/', type: 'any' }],
 ])
 
-/** @param keepsOpen asks vivarium to keep the connection open during elections (session-fence.ts) */
+/** @param keepsOpen asks vivarium to keep the connection open during elections (wire-attachment.ts) */
 export function identifyServer(keepsOpen: boolean): WireCall<{ readonly kind: 'vivarium' | 'zookeeper37' }> {
   return {
     opCode: OpCode.whoAmI,

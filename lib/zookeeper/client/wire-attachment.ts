@@ -13,15 +13,15 @@ import { ZERO } from '../../model/zxid.js'
 import { Deliveries } from '../../platform/deliveries.js'
 import { PASSWORD_BYTES } from '../jute/records.js'
 import { formatServer } from './connect-string.js'
-import { type Send, withOrderedAuth, withQuorumSync } from './dialects/dialect.js'
+import { type Send, sendDirect, withOrderedAuth, withQuorumSync } from './dialects/dialect.js'
 import { OldServer } from './dialects/old-server.js'
 import { Level } from './dialects/server-capabilities.js'
 import { WatchModes } from './dialects/watch-modes.js'
 import { type OpenedSession, SessionOpener } from './establish-session.js'
-import type { ConnectError } from './handshake.js'
+import { type ConnectError, identifyServer } from './handshake.js'
 import { Heartbeat } from './heartbeat.js'
 import { type ClientState, ServerSearch } from './server-search.js'
-import { fenceFormerConnections } from './session-fence.js'
+import type { SessionLease } from './session-lease.js'
 import { CLOSED_BY_SERVER } from './wire-dependencies.js'
 
 interface Dialect {
@@ -181,4 +181,25 @@ function createsEphemeral(request: ClientRequest): boolean {
   return request.kind === 'create'
     ? request.mode.ephemeral
     : request.kind === 'multi' && request.steps.some(createsEphemeral)
+}
+
+/** It needs neither a permission nor disk space. */
+const FENCE: ClientRequest = { kind: 'multi', steps: [] }
+
+/**
+ * Keeps a connection to vivarium open during elections, and fences the session's former connections.
+ *
+ * A server that keeps a connection open submits its unanswered requests to the next leader. That leader does not know
+ * whether the session has moved meanwhile, and could apply a write after the client has found that it had no effect.
+ * So a client that leaves requests unanswered first commits an empty write on its next connection. The former server
+ * finds a txn of the session that it did not submit, and drops the former connection (S6).
+ * Call it before any other request. Later requests are answered after the fence, so the caller need not wait.
+ */
+function fenceFormerConnections({ connection, capabilities }: OpenedSession, lease: SessionLease): void {
+  sendDirect(connection, capabilities)(FENCE, answer => {
+    if ('code' in answer) return connection.fail(`the server answers with ${answer.code}`)
+    lease.needsFence = false
+    // Only now, because a server could take the next connection's fence for this one.
+    connection.send(identifyServer(true), () => undefined)
+  })
 }

@@ -10,7 +10,7 @@ import type { Translated } from '../jute/translate.js'
 export class OldClient {
   #release: 'other' | 'undecided' | '0.2' = 'other'
 
-  /** Later releases ask to keep the connection open, or else send an empty multi first (session-fence.ts). */
+  /** Later releases ask to keep the connection open, or else send an empty multi first (S6). */
   observe({ isMarked, keepsOpen, request }: Translated): void {
     if (isMarked) this.#release = keepsOpen ? 'other' : 'undecided'
     else if (this.#release === 'undecided' && request.kind !== 'ping')

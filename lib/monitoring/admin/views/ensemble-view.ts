@@ -2,8 +2,13 @@
  * The members as the admin page shows them, merged from the answers of those that responded.
  * A member's own report wins. The others add its links, the errors of those links, and its lag if they lead.
  */
-import type { InspectedLink, InspectedMember } from '../../../model/messages/inspection.js'
-import type { Election, ElectionsView, EnsembleView, MemberView, Problem } from '../page/answers.js'
+import {
+  ACTIVITY_STEP_MS,
+  type Activity,
+  type InspectedLink,
+  type InspectedMember,
+} from '../../../model/messages/inspection.js'
+import type { ActivityView, Election, ElectionsView, EnsembleView, MemberView, Problem } from '../page/answers.js'
 import type { MemberAnswer } from '../source.js'
 
 const roleNames = new Map([
@@ -171,4 +176,24 @@ export function electionsView(answers: readonly MemberAnswer[]): ElectionsView {
       byEpoch.set(epoch, { at, epoch, leader: leader === undefined ? name : nameOf({ id: leader }), leaderlessMs })
     }
   return { lanes, elections: [...byEpoch.values()].sort((a, b) => b.epoch - a.epoch) }
+}
+
+/** The last minutes of writes and latency, merged from the members' reports. Steps are matched from the newest. */
+export function activityView(answers: readonly MemberAnswer[]): ActivityView {
+  const reports = answers.flatMap(({ report }) => report ?? [])
+  const all = reports.flatMap(({ activity }) => activity ?? [])
+  // Every member logs every write, but one that catches up logs many at once. So prefer the longest run, then a leader.
+  const leader = reports.find(({ role }) => role === 'leading')?.activity
+  const longest = Math.max(0, ...all.map(({ logged }) => logged.length))
+  const { logged = [] } = [leader, ...all].find(each => (each?.logged.length ?? -2) >= longest - 1) ?? {}
+  const steps = logged.map((writes, index) => {
+    const ofAll = (name: keyof Activity) => all.map(activity => activity[name].at(index - logged.length) ?? 0)
+    const sum = (name: keyof Activity) => ofAll(name).reduce((total, each) => total + each, 0)
+    const latency = sum('answered') > 0 && {
+      meanMs: sum('sumMs') / sum('answered'),
+      maxMs: Math.max(...ofAll('maxMs')),
+    }
+    return { writesPerSecond: (writes * 1000) / ACTIVITY_STEP_MS, ...latency }
+  })
+  return { measured: all.length > 0, stepMs: ACTIVITY_STEP_MS, steps }
 }

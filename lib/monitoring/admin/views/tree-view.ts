@@ -2,16 +2,27 @@
  * One znode for the admin page: its stat, ACL and owner, one page of its children, and the lock that they form.
  * The value and the unfolded branches are views of their own. The page fetches the value when `mzxid` changes.
  */
+
+import type { PastData } from '../../../client/calls/history.js'
 import type { Client } from '../../../client/client.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { InspectedSession } from '../../../model/messages/inspection.js'
 import { PEER_PATHS } from '../../../model/messages/peer-paths.js'
 import { type AclEntry, Permission } from '../../../model/tree/acl.js'
 import { joinPath } from '../../../model/tree/path.js'
-import type { BranchView, ChildrenView, OpenBranch, Paged, TreeView, ValueView } from '../page/answers.js'
+import type {
+  BranchView,
+  ChildrenView,
+  HistoryRow,
+  HistoryView,
+  OpenBranch,
+  Paged,
+  TreeView,
+  ValueView,
+} from '../page/answers.js'
 import { lockView } from './lock-view.js'
 import { mergedSessions } from './merged-lists.js'
-import { hexOf, ifReadable, namesAt, pageIn, statView, type TreeReads, unless } from './tree-reads.js'
+import { hexOf, ifReadable, namesAt, pageIn, previewOf, statView, type TreeReads, unless } from './tree-reads.js'
 
 const PAGE_SIZE = 100
 const BRANCH_SIZE = 50
@@ -93,4 +104,30 @@ async function ownerOf({ list }: TreeReads, owner: string): Promise<InspectedSes
 function aclText({ scheme, id, perms }: AclEntry): string {
   const granted = letters.flatMap(([letter, bit]) => (perms & bit ? [letter] : [])).join('')
   return `${scheme}:${scheme === 'digest' ? id.split(':', 1)[0] : id}:${granted}`
+}
+
+export const HISTORY_SHOWN = 10
+export const HISTORY_SHOWN_MAX = 200
+
+/** The earlier values of a znode. Only a peer in this process has them, and only with `historyKept`. */
+export async function historyView(zk: Client, path: string, limit: number): Promise<HistoryView> {
+  // The system's znodes have no history.
+  if (`${path}/`.startsWith('/zookeeper/')) return { kept: true, rows: [], hasMore: false }
+  const changes = await unless(['UNIMPLEMENTED'], zk.history(path, { limit }))
+  if (changes === undefined) return { kept: false, rows: [], hasMore: false }
+  const rows = changes
+    .filter(({ kind }) => kind !== 'aclChanged')
+    .map(
+      ({ zxid, time, after }): HistoryRow => (after === undefined ? { zxid: hexOf(zxid), time } : rowOf(after, zxid)),
+    )
+  // The value that the oldest change replaced. Its own zxid may be older than the history.
+  const oldest = changes.at(-1)
+  if (oldest?.before !== undefined) rows.push(rowOf(oldest.before, oldest.zxid - 1n))
+  return { kept: true, rows, hasMore: changes.length === limit && limit < HISTORY_SHOWN_MAX }
+}
+
+function rowOf({ value, stat }: PastData<Uint8Array>, zxid: bigint): HistoryRow {
+  const { mtime: time, version, dataLength, ephemeralOwner } = stat
+  const state = { version, dataLength, preview: previewOf(value), ephemeral: ephemeralOwner !== 0n }
+  return { zxid: hexOf(zxid), time, state }
 }

@@ -12,19 +12,13 @@ import { Refusal } from '../http-answers.js'
 import type { Readers } from '../live-streams.js'
 import { badParameter, branchesIn, filterIn, pathIn, wholeNumberIn, zxidIn } from '../parameters.js'
 import type { ListTopic, MemberAnswer, Source } from '../source.js'
-import { activityView } from './activity-view.js'
-import { electionsView, ensembleView } from './ensemble-view.js'
-import { HISTORY_SHOWN, HISTORY_SHOWN_MAX, historyView } from './history-view.js'
-import { limitsView } from './limit-view.js'
+import { activityView, electionsView, ensembleView } from './ensemble-view.js'
 import { locksView } from './lock-view.js'
 import { mergedSessions, mergedWatches } from './merged-lists.js'
-import { lettersView, queuesView } from './queue-view.js'
 import { RecipeSearch } from './recipe-search.js'
-import { schedulesView } from './schedule-view.js'
-import { servicesView } from './service-view.js'
-import { SharedReads } from './shared-reads.js'
+import { lettersView, limitsView, queuesView, schedulesView, servicesView } from './recipe-views.js'
 import { ChildNames, type TreeReads } from './tree-reads.js'
-import { branchesView, treeView, valueView } from './tree-view.js'
+import { branchesView, HISTORY_SHOWN, HISTORY_SHOWN_MAX, historyView, treeView, valueView } from './tree-view.js'
 
 /** A live view rests this many times as long as its read took, and at most PAUSE_MS_MAX. */
 const PAUSE_FACTOR = 10
@@ -153,5 +147,43 @@ function treeReader(name: string, query: URLSearchParams, filter: string): (read
     }
     default:
       throw new Refusal(404, 'NOT_FOUND', 'There is no such view.')
+  }
+}
+
+interface Shared<T> {
+  readonly result: Promise<T>
+  until: number
+}
+
+/** Lets all open pages share a read: while it is in flight, and for a pause after it. */
+export class SharedReads<T> {
+  readonly #clock: Pick<Clock, 'now'>
+  readonly #pauseMs: (tookMs: number) => number
+  readonly #reads = new Map<string, Shared<T>>()
+
+  /** @param pauseMs for how long a result is used, from the time that its read took. */
+  constructor(clock: Pick<Clock, 'now'>, pauseMs: (tookMs: number) => number) {
+    this.#clock = clock
+    this.#pauseMs = pauseMs
+  }
+
+  get(key: string, read: () => Promise<T>): Promise<T> {
+    const began = this.#clock.now()
+    for (const [each, { until }] of this.#reads) if (until <= began) this.#reads.delete(each)
+    const known = this.#reads.get(key)
+    if (known !== undefined) return known.result
+    const shared = { result: read(), until: Number.POSITIVE_INFINITY }
+    const ended = (): void => {
+      const now = this.#clock.now()
+      shared.until = now + this.#pauseMs(now - began)
+    }
+    shared.result.then(ended, ended)
+    this.#reads.set(key, shared)
+    return shared.result
+  }
+
+  /** Drops the results. A read in flight stays shared. */
+  forget(): void {
+    for (const [key, { until }] of this.#reads) if (until !== Number.POSITIVE_INFINITY) this.#reads.delete(key)
   }
 }

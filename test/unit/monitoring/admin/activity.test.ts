@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { ActivityMeter } from '../../../../lib/host/metrics/activity-meter.js'
 import type { Activity } from '../../../../lib/model/messages/inspection.js'
 import type { MemberAnswer } from '../../../../lib/monitoring/admin/source.js'
-import { activityView } from '../../../../lib/monitoring/admin/views/activity-view.js'
+import { activityView } from '../../../../lib/monitoring/admin/views/ensemble-view.js'
 
 describe('the activity of the last minutes', () => {
   it('has a step for each 2 s, also while the peer is idle, and keeps five minutes', () => {

@@ -1,0 +1,184 @@
+/** The recipes as the admin page shows them, read with the code of each recipe. Locks are in lock-view.ts. */
+
+import { hasCode } from '../../../model/errors.js'
+import type { Rows } from '../../../model/messages/inspection.js'
+import { joinPath } from '../../../model/tree/path.js'
+import { memberOf } from '../../../recipes/groups/group.js'
+import { deliveriesOf, QueueLayout } from '../../../recipes/queue/queue-layout.js'
+import { countAt, spentIn, TOKENS, tokenRecord } from '../../../recipes/rate-limiter/token-record.js'
+import { cronTimes } from '../../../recipes/schedule/cron-times.js'
+import { readState, type SavedState } from '../../../recipes/schedule/schedule-state.js'
+import type {
+  InstanceView,
+  LettersView,
+  LetterView,
+  LimitView,
+  QueueView,
+  RunView,
+  ScheduleView,
+  ServiceView,
+} from '../page/answers.js'
+import { lockView } from './lock-view.js'
+import { readFound } from './recipe-search.js'
+import {
+  ifReadable,
+  jsonOf,
+  namesAt,
+  pageIn,
+  previewOf,
+  shortened,
+  statView,
+  type TreeReads,
+  unless,
+} from './tree-reads.js'
+
+const SERVICES_SHOWN = 50
+const INSTANCES_SHOWN = 20
+/** For the service whose whole path is the filter. */
+const INSTANCES_SHOWN_ALONE = 500
+
+/** Services: each `Group` with its members, read as the recipe reads them. */
+export async function servicesView(reads: TreeReads, filter: string): Promise<Rows<ServiceView>> {
+  return readFound(await reads.find('groups', filter), SERVICES_SHOWN, async path => {
+    const names = await namesAt(reads, path)
+    const shown = names.slice(0, path === filter ? INSTANCES_SHOWN_ALONE : INSTANCES_SHOWN)
+    const read = await Promise.all(shown.map(name => instanceAt(reads, joinPath(path, name))))
+    const rows = read.filter(instance => instance !== undefined)
+    const total = names.length - (shown.length - rows.length)
+    return rows.length === 0 ? undefined : { path, instances: { rows, total, partial: false } }
+  })
+}
+
+async function instanceAt({ zk }: TreeReads, path: string): Promise<InstanceView | undefined> {
+  const found = await ifReadable(zk.get(path))
+  const session = found && statView(found.stat).owner
+  if (found === undefined || session === undefined) return undefined
+  const { name, address = '', health, data } = memberOf(path, found.value, found.stat)
+  return { path, name, address: shortened(address), health, data: textOfData(data), since: found.stat.ctime, session }
+}
+
+function textOfData(data: unknown): string {
+  try {
+    return shortened(typeof data === 'string' ? data : (JSON.stringify(data) ?? ''))
+  } catch {
+    // JSON.parse takes deeper nesting than JSON.stringify does.
+    return '…'
+  }
+}
+
+const QUEUES_SHOWN = 100
+const LETTERS_A_PAGE = 20
+
+/** Queues and their dead letters. The depth comes from the Stats of four folders, so a long queue costs no more. */
+export async function queuesView(reads: TreeReads, filter: string): Promise<Rows<QueueView>> {
+  return readFound(await reads.find('queues', filter), QUEUES_SHOWN, path => queueView(reads, path))
+}
+
+async function queueView({ zk }: TreeReads, path: string): Promise<QueueView | undefined> {
+  const layout = new QueueLayout(path)
+  const folders = [layout.entries, layout.taken, layout.delayed, layout.dead]
+  const stats = await Promise.all(folders.map(folder => ifReadable(zk.exists(folder))))
+  // kazoo's queue has only the first two folders.
+  const [items, locked, delayed = 0, dead = 0] = stats.map(stat => stat?.numChildren)
+  if (items === undefined || locked === undefined) return undefined
+  // Delayed items and dead letters are locked too. A write may come between the reads.
+  return { path, waiting: Math.max(0, items - locked), inProgress: Math.max(0, locked - delayed - dead), delayed, dead }
+}
+
+export async function lettersView(reads: TreeReads, path: string, offset: number): Promise<LettersView> {
+  const layout = new QueueLayout(path)
+  const [queue, ids] = await Promise.all([queueView(reads, path), namesAt(reads, layout.dead)])
+  const page = pageIn(ids, offset, LETTERS_A_PAGE)
+  const letters = await Promise.all(page.rows.map(id => letterView(reads, layout, id)))
+  return { ...page, queue, rows: letters.filter(letter => letter !== undefined) }
+}
+
+async function letterView({ zk }: TreeReads, layout: QueueLayout, id: string): Promise<LetterView | undefined> {
+  const path = layout.entry(id)
+  const [letter, item] = await Promise.all([ifReadable(zk.get(layout.letter(id))), ifReadable(zk.get(path))])
+  if (letter === undefined || item === undefined) return undefined
+  const { reason, taker } = jsonOf(letter.value)
+  return {
+    ...{ id, path, value: previewOf(item.value), reason: shortened(reason), taker: shortened(taker) },
+    ...{ deliveries: deliveriesOf(item.stat), since: letter.stat.ctime },
+  }
+}
+
+const SCHEDULES_SHOWN = 100
+
+/** Schedules with their last, current and next run. Any client can write a state, so each field is checked. */
+export async function schedulesView(reads: TreeReads, filter: string): Promise<Rows<ScheduleView>> {
+  return readFound(await reads.find('schedules', filter), SCHEDULES_SHOWN, async path => {
+    const saved = await ifReadable(reads.zk.get(joinPath(path, 'state')))
+    const state = readState(new TextDecoder().decode(saved?.value))
+    if (typeof state?.cron !== 'string') return undefined
+    const [cron, timeZone] = [shortened(state.cron), shortened(state.timeZone)]
+    const election = await lockView(reads, joinPath(path, 'leader'), 1)
+    return {
+      ...{ path, cron, timeZone, running: runView(state.running), last: runView(state.last) },
+      next: nextRun(cron, timeZone, reads.now),
+      leader: election?.holders.rows[0]?.name,
+      processes: election === undefined ? 0 : election.holders.total + election.waiters.total,
+    }
+  })
+}
+
+function runView(run: Partial<NonNullable<SavedState['last']>> | undefined): RunView | undefined {
+  if (typeof run?.began !== 'number') return undefined
+  const { began, ended, attempt, by, outcome, error } = run
+  return {
+    began,
+    tookMs: typeof ended === 'number' ? ended - began : undefined,
+    attempt: typeof attempt === 'number' ? attempt : 1,
+    ...{ by: shortened(by), outcome: shortened(outcome), error: shortened(error) },
+  }
+}
+
+/** Undefined for an invalid expression or time zone, which any client may have written. */
+function nextRun(cron: string, timeZone: string, now: number): number | undefined {
+  try {
+    return cronTimes(cron, timeZone).next(now)
+  } catch (error) {
+    if (hasCode(error, 'BAD_ARGUMENTS')) return undefined
+    throw error
+  }
+}
+
+const LIMITS_SHOWN = 20
+const FOLDERS_MAX = 64
+/** How many keys are read and shown. There are more for the limiter whose whole path is the filter. */
+const AMONG_OTHERS = { read: 100, shown: 5 }
+const ALONE = { read: 3000, shown: 50 }
+
+/** Rate limiters with their busiest keys. A limiter may have millions of keys, so only some of them are read. */
+export async function limitsView(reads: TreeReads, filter: string): Promise<Rows<LimitView>> {
+  const found = await reads.find('limits', filter)
+  return readFound(found, LIMITS_SHOWN, path => limitView(reads, path, path === filter ? ALONE : AMONG_OTHERS))
+}
+
+async function limitView(reads: TreeReads, path: string, keysMax: typeof ALONE): Promise<LimitView | undefined> {
+  const root = joinPath(path, TOKENS)
+  const { limit, windowMs } = jsonOf((await ifReadable(reads.zk.get(root)))?.value)
+  if (typeof limit !== 'number' || typeof windowMs !== 'number') return undefined
+  const folders = (await namesAt(reads, root)).slice(0, FOLDERS_MAX).map(name => joinPath(root, name))
+  const stats = await Promise.all(folders.map(folder => ifReadable(reads.zk.exists(folder))))
+  const sizes = stats.map(stat => stat?.numChildren ?? 0)
+  // The folders whose keys are needed. Keys are spread by their hashes, so these are a fair sample.
+  let keys = 0
+  const needed = folders.filter((_, index) => {
+    keys += sizes[index]!
+    return sizes[index]! > 0 && keys - sizes[index]! < keysMax.read
+  })
+  const pathsIn = async (folder: string) =>
+    (await namesAt(reads, folder)).slice(0, keysMax.read).map(name => joinPath(folder, name))
+  const paths = (await Promise.all(needed.map(pathsIn))).flat().slice(0, keysMax.read)
+  const uses = (await Promise.all(paths.map(each => useAt(reads, each, limit)))).flat()
+  const busiest = uses.sort((a, b) => b.used - a.used).slice(0, keysMax.shown)
+  return { path, limit, windowMs, keys, keysRead: Math.min(keys, keysMax.read), busiest }
+}
+
+async function useAt({ zk, now }: TreeReads, path: string, limit: number): Promise<LimitView['busiest']> {
+  const found = await unless(['NO_NODE', 'NO_AUTH', 'CODEC_ERROR'], zk.withCodec(tokenRecord).get(path))
+  const used = found === undefined ? 0 : Math.min(limit, countAt(spentIn(found.value, found.stat), now))
+  return used === 0 ? [] : [{ key: shortened(found?.value?.key), path, used }]
+}
