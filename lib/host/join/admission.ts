@@ -13,21 +13,17 @@ import { type DynamicConfig, isMember } from '../../model/members/member-list.js
 import { JOIN_REQUEST_MS } from '../../model/timing.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { pause } from '../../platform/waits.js'
-import { type MemberHost, submitChange } from '../members/member-changes.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { submitChange } from '../members/member-changes.js'
+import type { MemberContext } from './context.js'
 import { entryFor, entryOf, isCurrent, isForeign } from './entries.js'
-import { answerOn, type ExchangeDependencies } from './exchange.js'
+import { answerOn } from './exchange.js'
 import { type JoinRequest, type JoinResponse, type MemberState, type PeerDescription, refused } from './messages.js'
 import type { Recovery } from './recovery/recovery.js'
 
-interface AdmissionDependencies {
-  readonly host: MemberHost
-  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'id' | 'random'>
+interface AdmissionContext extends Pick<MemberContext, 'host' | 'options' | 'signal'> {
   readonly initialVoters?: MemberState['initialVoters']
   /** Absent with a fixed list. */
-  readonly recovery?: Pick<Recovery, 'answer' | 'report'>
-  /** Aborts when the peer closes or fails. */
-  readonly signal: AbortSignal
+  readonly recovery?: Recovery
 }
 
 interface PendingJoin {
@@ -46,16 +42,16 @@ const CONFLICT_PAUSE_MS = 50
 const CONFLICTS_MAX = 3
 
 export class Admission {
-  readonly #dependencies: AdmissionDependencies
+  readonly #context: AdmissionContext
   readonly #waiting: PendingJoin[] = []
   #isBusy = false
 
-  constructor(dependencies: AdmissionDependencies) {
-    this.#dependencies = dependencies
+  constructor(context: AdmissionContext) {
+    this.#context = context
   }
 
   open(): void {
-    const { host, options } = this.#dependencies
+    const { host, options } = this.#context
     const respond = (request: JoinRequest) => this.#answer(request)
     host.links.answerJoinRequests(connection => answerOn(connection, options, respond))
   }
@@ -70,16 +66,16 @@ export class Admission {
   }
 
   async #answer(request: JoinRequest): Promise<JoinResponse> {
-    if (request.kind !== 'admit') return this.#dependencies.recovery?.answer(request) ?? this.#state()
+    if (request.kind !== 'admit') return this.#context.recovery?.answer(request) ?? this.#state()
     const { from, bootstrapId, update } = request
-    if (isForeign(this.#dependencies.host.core.status.appliedList, bootstrapId))
+    if (isForeign(this.#context.host.core.status.appliedList, bootstrapId))
       return refused('it belongs to another ensemble of the same name')
     // A late update must not undo a graceful leave.
     return this.admit(from, list => !update || isStaying(entryOf(list, from)))
   }
 
   #state(): MemberState {
-    const { host, options, initialVoters } = this.#dependencies
+    const { host, options, initialVoters } = this.#context
     const { appliedList, epoch, leader } = host.core.status
     const { committed } = host.links.known
     return {
@@ -88,13 +84,13 @@ export class Admission {
       list: committed ?? appliedList,
       serving: host.isServing(),
       leader: host.isServing() ? leader : undefined,
-      ...this.#dependencies.recovery?.report,
+      ...this.#context.recovery?.report,
       initialVoters: committed === undefined && epoch === 0 ? initialVoters : undefined,
     }
   }
 
   async #admitAll(): Promise<void> {
-    const { host, options, signal } = this.#dependencies
+    const { host, options, signal } = this.#context
     this.#isBusy = true
     await pause(options.clock, GATHER_MS_PER_MEMBER * host.core.status.appliedList.members.length, signal)
     while (this.#waiting.length > 0) {
@@ -104,9 +100,9 @@ export class Admission {
     this.#isBusy = false
   }
 
-  /** Answers each applicant, or queues it again. Resolves with the pause before the next change. */
+  /** Answers each request, or queues it again. Resolves with the pause before the next change. */
   async #admitTogether(pendingJoins: readonly PendingJoin[]): Promise<number> {
-    const { host, options, signal } = this.#dependencies
+    const { host, options, signal } = this.#context
     const before = host.core.status.appliedList
     const { batch, join } = this.#draft(before, pendingJoins)
     if (batch.size === 0) return 0
@@ -132,7 +128,7 @@ export class Admission {
     }
   }
 
-  /** Makes the entries of one change, and answers the applicants that need none. */
+  /** Makes the entries of one change, and answers the requests that need none. */
   #draft(list: DynamicConfig, pendingJoins: readonly PendingJoin[]) {
     const batch = new Map<PendingJoin, Member | 'displaced'>()
     const join = new Map<number, Member>()
@@ -142,8 +138,8 @@ export class Admission {
     for (const pending of pendingJoins.toSorted((one, other) => isNew(one) - isNew(other))) {
       const { peer, answer } = pending
       const entry = entryFor(draft, peer)
-      const blockingCause = this.#blockingCause(list, pending, entry)
-      if (blockingCause !== undefined) answer(refused(blockingCause))
+      const refusal = this.#refusal(list, pending, entry)
+      if (refusal !== undefined) answer(refused(refusal))
       else if (typeof entry === 'string') batch.set(pending, 'displaced')
       else if (!sameZxid(list.version, ZERO) && isCurrent(entryOf(list, peer), peer))
         answer({ kind: 'admitted', memberConfig: { id: entry.id, list } })
@@ -156,12 +152,8 @@ export class Admission {
     return { batch, join: [...join.values()] }
   }
 
-  #blockingCause(
-    list: DynamicConfig,
-    { isWanted }: PendingJoin,
-    entry: ReturnType<typeof entryFor>,
-  ): string | undefined {
-    const { host, options, signal } = this.#dependencies
+  #refusal(list: DynamicConfig, { isWanted }: PendingJoin, entry: ReturnType<typeof entryFor>): string | undefined {
+    const { host, options, signal } = this.#context
     if (signal.aborted) return 'it is stopping'
     if (!host.isServing()) return 'it has no quorum'
     if (!isWanted(list)) return 'the peer is leaving'

@@ -5,41 +5,32 @@
  */
 import type { Logger } from '../../platform/logger.js'
 import { within } from '../../platform/waits.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { isSameEnsemble } from './entries.js'
-import type { MemberState, SendRequest } from './messages.js'
-import type { Found } from './peer-query.js'
-
-interface EnsembleChoiceDependencies extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
-  readonly sendRequest: SendRequest
-  readonly logger: Logger
-}
+import type { MemberState } from './messages.js'
+import { addressesIn, type Found, membersAt, type Requester } from './peer-query.js'
 
 const ASKED_MAX = 2
 const ANSWER_MS = 500
 
-/** Resolves with the serving member to apply to. */
+/** Resolves with the serving member to ask for admission. */
 export async function chooseEnsemble(
-  { clock, random, transport, sendRequest, logger }: EnsembleChoiceDependencies,
+  context: Requester & { readonly logger: Logger },
   first: Found<MemberState>,
   discovered: readonly string[],
   outer: AbortSignal,
 ): Promise<Found<MemberState>> {
+  const { clock, random, transport } = context.options
   const own = transport!.address
-  const listed = new Set([first.at, ...first.list.members.map(({ address }) => address)])
+  const listed = new Set([first.at, ...addressesIn(first.list)])
   const unlisted = listed.has(own) ? [] : discovered.filter(address => address !== own && !listed.has(address))
   const asked: string[] = []
   while (unlisted.length > 0 && asked.length < ASKED_MAX)
     asked.push(...unlisted.splice(random.uint32() % unlisted.length, 1))
-  const answers = await within(clock, ANSWER_MS, outer, signal =>
-    Promise.all(asked.map(async at => ({ ...(await sendRequest(at, { kind: 'query' }, signal)), at }))),
-  )
-  const others = answers.flatMap(answer =>
-    answer.kind === 'member' && answer.serving && !isSameEnsemble(answer.list, first.list) ? [answer] : [],
-  )
+  const members = await within(clock, ANSWER_MS, outer, signal => membersAt(context, asked, signal))
+  const others = members.filter(({ serving, list }) => serving && !isSameEnsemble(list, first.list))
   if (others.length === 0) return first
-  const chosen = others.find(({ list }) => list.members.some(({ address }) => address === own)) ?? first
-  logger.warn('join finds two ensembles of the same name; give each its own name in the option ensemble', {
+  const chosen = others.find(({ list }) => addressesIn(list).includes(own)) ?? first
+  context.logger.warn('join finds two ensembles of the same name; give each its own name in the option ensemble', {
     found: `${first.at}, ${others[0]!.at}`,
     joins: chosen.at,
   })

@@ -6,48 +6,28 @@
  * - A peer in memory that has no data yet fails when all voters have ended, so that its next process can bootstrap.
  */
 
-import type { PeerId } from '../../model/ids.js'
 import { bootstrapIdOf } from '../../model/members/lineage.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { pause } from '../../platform/waits.js'
 import { spacingMs } from '../links/dial-targets.js'
 import { Redial } from '../links/dialer.js'
-import type { MemberHost } from '../members/member-changes.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { type Admission, isStaying } from './admission.js'
-import type { Discover } from './discovery.js'
+import type { MemberContext } from './context.js'
 import { entryOf, isCurrent, isSameEnsemble } from './entries.js'
-import { type ExchangeDependencies, requester } from './exchange.js'
 import { areInMemory, hasNoMember } from './former-members.js'
-import { type JoinResponse, type MemberState, type PeerDescription, refused, type SendRequest } from './messages.js'
+import { type JoinResponse, type MemberState, refused, type SendRequest } from './messages.js'
 import { lostVoters } from './missing-quorum.js'
-import { PeerQuery, type QueryResult, voterAddresses } from './peer-query.js'
+import { addressesIn, PeerQuery, type QueryResult, rotated, SAMPLE_SIZE, voterAddresses } from './peer-query.js'
 import { waitLog } from './wait-log.js'
-
-interface EntryKeeperDependencies {
-  readonly host: MemberHost & {
-    lostVoters: readonly PeerId[]
-    publish(): void
-    fail(code: 'DUPLICATE_PEER' | 'CONNECTION_LOSS', message: string): void
-  }
-  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'id' | 'random' | 'autopilot'>
-  readonly admission: Admission
-  readonly discover: Discover
-  readonly self: PeerDescription
-  /** Aborts when the peer closes or fails. */
-  readonly signal: AbortSignal
-}
 
 /** How often a peer that does not serve checks with the others whether it is still a member. */
 const CHECK_EVERY_MS = 5000
 /** Autopilot may remove an absent peer just as it returns. A removal within this time does not count as seen. */
 const RETURNED_MS = 5000
-/** A check asks the voters, and so many other addresses. */
-const ASKED_MAX = 8
 
 export class EntryKeeper {
-  readonly #dependencies: EntryKeeperDependencies
-  readonly #sendRequest: SendRequest
+  readonly #context: MemberContext
+  readonly #admission: Admission
   /** Since when the peer has continuously been serving and listed. */
   #presentSince: number | undefined
   #wasPresent = false
@@ -55,18 +35,18 @@ export class EntryKeeper {
   #staysOut = false
   #isJoining = false
 
-  constructor(dependencies: EntryKeeperDependencies) {
-    this.#dependencies = dependencies
-    this.#sendRequest = requester(dependencies.options, () => dependencies.self)
+  constructor(context: MemberContext, admission: Admission) {
+    this.#context = context
+    this.#admission = admission
   }
 
   start(): void {
-    this.#dependencies.host.onChange(() => this.#check())
+    this.#context.host.onChange(() => this.#check())
     this.#check()
   }
 
   #check(): void {
-    const { host, options, self } = this.#dependencies
+    const { host, options, self } = this.#context
     const { serving, list, appliedList } = host.core.status
     const [entry, now] = [entryOf(list, self), options.clock.now()]
     if (serving && entry !== undefined && !entry.leaving) {
@@ -85,13 +65,13 @@ export class EntryKeeper {
   }
 
   get #mustJoin(): boolean {
-    const { signal, host } = this.#dependencies
+    const { signal, host } = this.#context
     if (signal.aborted || host.departure?.isLeaving || this.#staysOut) return false
     return this.#presentSince === undefined || !this.#wasCurrent
   }
 
   async #join(): Promise<void> {
-    const { host, options, signal } = this.#dependencies
+    const { host, options, signal } = this.#context
     const { clock, random, id } = options
     const [pauses, log] = [new Redial(random), waitLog(clock, host.logger, 'waiting to renew its membership')]
     let requestedAt = clock.now()
@@ -114,37 +94,31 @@ export class EntryKeeper {
 
   /** The leader collects the updates of members that start together. A leader of release 0.2 drops newer fields. */
   async #renew(): Promise<JoinResponse> {
-    const { host, options, admission, self, signal } = this.#dependencies
+    const { host, options, self, sendRequest, signal } = this.#context
     const { appliedList, leader } = host.core.status
     const at = appliedList.members.find(({ id }) => id === leader && id !== options.id)?.address
     if (at !== undefined && isStaying(entryOf(appliedList, self))) {
-      const answer = await this.#sendRequest(
-        at,
-        { kind: 'admit', bootstrapId: bootstrapIdOf(appliedList), update: true },
-        signal,
-      )
+      const request = { kind: 'admit', bootstrapId: bootstrapIdOf(appliedList), update: true } as const
+      const answer = await sendRequest(at, request, signal)
       if (answer.kind === 'admitted' && isCurrent(entryOf(answer.memberConfig.list, self), self)) return answer
     }
-    return admission.admit(self, () => this.#mustJoin)
+    return this.#admission.admit(self, () => this.#mustJoin)
   }
 
   async #requestFromOthers(): Promise<JoinResponse> {
-    const { host, options, discover, self, signal } = this.#dependencies
+    const { host, options, discover, self, signal } = this.#context
     const list = host.links.known.committed ?? host.core.status.list
     const isOwn = (member: MemberState) => isSameEnsemble(list, member.list)
     const { addresses } = await discover(signal)
-    // Each check begins elsewhere, so that a large fleet is searched over time.
-    const others = [...new Set([...addresses, ...list.members.map(({ address }) => address)])]
-    others.push(...others.splice(0, options.random.uint32() % others.length))
-    const plan = {
-      seeks: (member: MemberState) => member.serving && isOwn(member),
-      atOnce: [self.address, ...voterAddresses(list)],
-      limit: ASKED_MAX,
-    }
+    const others = rotated([...new Set([...addresses, ...addressesIn(list)])], options.random)
     // Behind NAT a peer may not reach its own address.
     const sendRequest: SendRequest = async (at, ...rest) =>
-      at === self.address ? { kind: 'member', id: options.id, list, serving: false } : this.#sendRequest(at, ...rest)
-    const view = await new PeerQuery(options.clock, sendRequest, plan).of(others, signal)
+      at === self.address
+        ? { kind: 'member', id: options.id, list, serving: false }
+        : this.#context.sendRequest(at, ...rest)
+    const seeks = (member: MemberState) => member.serving && isOwn(member)
+    const plan = { seeks, atOnce: [self.address, ...voterAddresses(list)], limit: SAMPLE_SIZE }
+    const view = await new PeerQuery({ options, sendRequest }, plan).of(others, signal)
     const members = view.members.filter(isOwn)
     const member = members.find(({ serving }) => serving)
     const hasQuorum = member !== undefined || members.length === 0 || host.core.status.serving
@@ -153,11 +127,11 @@ export class EntryKeeper {
     if (host.lostVoters.join() !== before.join()) host.publish()
     if (member === undefined) this.#failIfStranded({ ...view, members })
     if (member === undefined || !this.#mustJoin) return refused('no reachable member has a quorum')
-    return this.#sendRequest(member.at, { kind: 'admit', bootstrapId: bootstrapIdOf(member.list) }, signal)
+    return this.#context.sendRequest(member.at, { kind: 'admit', bootstrapId: bootstrapIdOf(member.list) }, signal)
   }
 
   #failIfStranded({ members, answers }: QueryResult): void {
-    const { host, signal } = this.#dependencies
+    const { host, signal } = this.#context
     if (signal.aborted || members.length === 0 || !sameZxid(host.core.status.logged, ZERO)) return
     const hasEnded = ({ list }: MemberState) =>
       areInMemory(list.members) && voterAddresses(list).every(at => hasNoMember(answers.get(at)))

@@ -9,16 +9,13 @@ import { compareLists, type DynamicConfig } from '../../model/members/member-lis
 import { entriesIn } from '../links/known-members.js'
 import { isSameEnsemble } from './entries.js'
 import type { InitialVoter, JoinResponse } from './messages.js'
-import type { QueryResult } from './peer-query.js'
+import { type QueryResult, SAMPLE_SIZE } from './peer-query.js'
 
 interface Process {
   readonly address: string
   readonly incarnation?: string | undefined
   readonly volatile?: boolean | undefined
 }
-
-/** So many addresses of one list are asked in an attempt. */
-const ASKED_MAX = 8
 
 export class FormerMembers {
   /** The newest list of each ensemble that this peer has met, and those of its members that may be alive. */
@@ -41,8 +38,8 @@ export class FormerMembers {
   nextToAsk(): readonly string[] {
     const lists = [...this.#ensembles, ...(this.#initial ? [this.#initial] : [])]
     return lists.flatMap(each => {
-      const asked = each.left.slice(0, ASKED_MAX)
-      each.left = [...each.left.slice(ASKED_MAX), ...asked]
+      const asked = each.left.slice(0, SAMPLE_SIZE)
+      each.left = [...each.left.slice(SAMPLE_SIZE), ...asked]
       return asked.map(({ address }) => address)
     })
   }

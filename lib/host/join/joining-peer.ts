@@ -21,7 +21,7 @@ import { ALL_IDS_TAKEN } from './admission.js'
 import { chooseEnsemble } from './choose-ensemble.js'
 import type { Discover } from './discovery.js'
 import { describePeer, type EarlierData, mayList, memberConfigInFixedList } from './entries.js'
-import { type ExchangeDependencies, requester } from './exchange.js'
+import { requester } from './exchange.js'
 import { areInMemory, FormerMembers } from './former-members.js'
 import {
   BootstrapBallot,
@@ -52,7 +52,7 @@ import { takeOver } from './recovery/takeover.js'
 import { foreignData } from './returning-member.js'
 
 interface JoiningPeerDependencies {
-  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random' | 'autopilot' | 'protocol'>
+  readonly options: ResolvedPeerOptions
   readonly discover: Discover
   readonly state: JoinState
   readonly location: DataLocation
@@ -184,7 +184,7 @@ export class JoiningPeer {
   }
 
   #queryPeers(waitedMs: number, signal: AbortSignal): Promise<QueryResult> {
-    const { clock } = this.#dependencies.options
+    const { options } = this.#dependencies
     const { addresses } = this.#known
     const mayBeChosen = this.#mayBeChosen
     // Otherwise it could defer before it has heard them, and join another ensemble of the same name.
@@ -192,14 +192,17 @@ export class JoiningPeer {
     const hasWaited = waitedMs >= ASK_FURTHER_AFTER_MS && addresses.length > 0
     const next = addresses.indexOf(this.#self.address) + 1
     const further = hasWaited ? [addresses[(next + this.#furtherAsked++) % addresses.length]!] : []
-    return new PeerQuery(clock, this.#sendRequest, {
-      seeks: member => {
-        if (mayBeChosen) return this.#isAmong(member.initialVoters)
-        return member.serving ? !this.#refusing.has(member.at) : this.#mayBeElecting(member, waitedMs)
+    return new PeerQuery(
+      { options, sendRequest: this.#sendRequest },
+      {
+        seeks: member => {
+          if (mayBeChosen) return this.#isAmong(member.initialVoters)
+          return member.serving ? !this.#refusing.has(member.at) : this.#mayBeElecting(member, waitedMs)
+        },
+        defersTo: peer => this.#defersTo(peer),
+        atOnce: [...this.#former.nextToAsk(), ...proposed.map(({ address }) => address), ...further],
       },
-      defersTo: peer => this.#defersTo(peer),
-      atOnce: [...this.#former.nextToAsk(), ...proposed.map(({ address }) => address), ...further],
-    }).of([this.#self.address], signal)
+    ).of([this.#self.address], signal)
   }
 
   /**
@@ -253,7 +256,7 @@ export class JoiningPeer {
 
   async #resume(data: EarlierData, signal: AbortSignal): Promise<Wait> {
     const seeks = ({ serving, list }: MemberState) => serving && mayList(list, data)
-    const query = new PeerQuery(this.#dependencies.options.clock, this.#sendRequest, { seeks })
+    const query = new PeerQuery({ options: this.#dependencies.options, sendRequest: this.#sendRequest }, { seeks })
     const view = await query.of([this.#self.address], signal)
     const memberConfig = memberConfigInFixedList(data, view)
     if (typeof memberConfig === 'string')
@@ -292,7 +295,7 @@ export class JoiningPeer {
     }
     if (serving.every(({ at }) => this.#refusing.has(at))) this.#refusing.clear()
     const found = serving.find(({ at }) => !this.#refusing.has(at))!
-    const dependencies = { ...options, sendRequest: this.#sendRequest, logger }
+    const dependencies = { options, sendRequest: this.#sendRequest, logger }
     return this.#apply(await chooseEnsemble(dependencies, found, discovered, signal), signal)
   }
 

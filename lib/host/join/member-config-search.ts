@@ -6,18 +6,14 @@
  */
 
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import type { HealthCause } from '../../model/health-causes.js'
 import { storedVoterSets } from '../../model/messages/log-summary.js'
-import type { Logger } from '../../platform/logger.js'
 import { pause, within } from '../../platform/waits.js'
-import type { DataLocation, StorageIdentity } from '../../storage/storage.js'
+import type { StorageIdentity } from '../../storage/storage.js'
 import { Redial } from '../links/dialer.js'
 import { readMemberMetadata } from '../links/member-metadata.js'
 import { requireEnsemble } from '../log/recovery.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { Discover } from './discovery.js'
+import type { OpeningContext } from './context.js'
 import type { EarlierData } from './entries.js'
-import type { ExchangeDependencies, JoinListener } from './exchange.js'
 import { JoinState } from './join-state.js'
 import { JoiningPeer } from './joining-peer.js'
 import { decodeJoinState } from './message-codec.js'
@@ -25,15 +21,6 @@ import type { StoredJoinState } from './messages.js'
 import { refused } from './messages.js'
 import { ReturningMember, type Stale } from './returning-member.js'
 import { waitLog } from './wait-log.js'
-
-interface MemberConfigSearchDependencies {
-  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random' | 'autopilot' | 'protocol'>
-  readonly location: DataLocation
-  readonly listener: JoinListener
-  readonly discover: Discover
-  readonly logger: Logger
-  readonly waiting?: ((cause: HealthCause) => void) | undefined
-}
 
 type StoredMemberConfig = Required<StoredJoinState>
 
@@ -45,14 +32,14 @@ const SETTING_ASIDE: Record<Stale, string> = {
 }
 
 export class MemberConfigSearch {
-  readonly #dependencies: MemberConfigSearchDependencies
+  readonly #context: OpeningContext
 
-  constructor(dependencies: MemberConfigSearchDependencies) {
-    this.#dependencies = dependencies
+  constructor(context: OpeningContext) {
+    this.#context = context
   }
 
   async run(): Promise<StoredMemberConfig> {
-    const { location, logger } = this.#dependencies
+    const { location, logger } = this.#context
     try {
       for (let identity = await location.take(); ; ) {
         const memberConfig = await this.#find(identity)
@@ -75,18 +62,18 @@ export class MemberConfigSearch {
   /** Without a membership, the directory's data must be set aside first. */
   async #find(identity: StorageIdentity | undefined): Promise<StoredMemberConfig | Stale | undefined> {
     const stored = await this.#read(identity)
-    const metadata = identity && (await readMemberMetadata(this.#dependencies.location.storage(identity.peer)))
+    const metadata = identity && (await readMemberMetadata(this.#context.location.storage(identity.peer)))
     const known = metadata?.incarnation === stored.incarnation ? metadata.list : undefined
     const memberConfig = identity && known ? { id: identity.peer, list: known } : stored.memberConfig
     const member = memberConfig && { ...stored, memberConfig }
-    if (member !== undefined) return (await new ReturningMember(this.#dependencies, member).check()) ?? member
+    if (member !== undefined) return (await new ReturningMember(this.#context, member).check()) ?? member
     if (identity === undefined) return this.#wait(stored, undefined)
     const data = await this.#examine(identity)
     return data && this.#wait(stored, data)
   }
 
   async #read(identity: StorageIdentity | undefined): Promise<StoredJoinState> {
-    const { location, options, logger } = this.#dependencies
+    const { location, options, logger } = this.#context
     const text = await location.readNote('join').catch(error => {
       if (identity === undefined || !hasCode(error, 'DATA_CORRUPT')) throw error
       logger.warn("the metadata file 'join' is damaged; this peer takes its membership from its data", { error })
@@ -101,7 +88,7 @@ export class MemberConfigSearch {
 
   /** Undefined for a store that was never part of an ensemble. */
   async #examine(identity: StorageIdentity): Promise<EarlierData | undefined> {
-    const { location, options } = this.#dependencies
+    const { location, options } = this.#context
     await location.release()
     const storage = location.storage(identity.peer)
     const { epochs } = await storage.open().finally(() => storage.close())
@@ -113,7 +100,7 @@ export class MemberConfigSearch {
   }
 
   async #wait(stored: StoredJoinState, data: EarlierData | undefined): Promise<StoredMemberConfig | undefined> {
-    const { options, location, listener, discover, logger, waiting } = this.#dependencies
+    const { options, location, listener, discover, logger, waiting } = this.#context
     const { clock, random } = options
     const { timeoutMs, signal: outer } = options.join!
     const state = new JoinState(location, stored)

@@ -3,7 +3,6 @@
  * If that fails, directory and transport are released.
  */
 
-import type { HealthCause } from '../../model/health-causes.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { guardLogger } from '../../platform/logger.js'
 import { takeTransport } from '../../platform/transport/transport.js'
@@ -11,11 +10,13 @@ import type { DataLocation } from '../../storage/storage.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { LocalPeer } from '../running-peer.js'
 import { Admission } from './admission.js'
+import type { MemberContext, OpeningContext } from './context.js'
 import { discoverer, type LookUp } from './discovery.js'
 import { describePeer } from './entries.js'
 import { EntryKeeper } from './entry-keeper.js'
-import { JoinListener } from './exchange.js'
+import { JoinListener, requester } from './exchange.js'
 import { MemberConfigSearch } from './member-config-search.js'
+import type { PeerDescription } from './messages.js'
 import { OtherEnsembles } from './other-ensembles.js'
 import { Recovery } from './recovery/recovery.js'
 
@@ -24,8 +25,7 @@ interface JoinDependencies {
   readonly lookUp: LookUp
   /** Opens a peer whose options have an id and a list. */
   readonly open: (options: ResolvedPeerOptions) => Promise<LocalPeer>
-  /** Called when the peer begins to look for the others, and after each attempt that leaves it without an id. */
-  readonly waiting?: ((cause: HealthCause) => void) | undefined
+  readonly waiting?: OpeningContext['waiting']
 }
 
 /** Also opens a peer with `members` and `reconfigEnabled`, because that peer admits joining peers. */
@@ -44,14 +44,16 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
     abortIfEnded()
     return peer
   }
+  const contextOf = ({ host }: LocalPeer, options: ResolvedPeerOptions, self: PeerDescription): MemberContext => {
+    return { host, options, discover, self, sendRequest: requester(options, () => self), signal }
+  }
   if (given.join === undefined || given.join.isListed) {
     const peer = await open(given)
-    const { host } = peer
-    new Admission({ host, options: given, signal }).open()
+    new Admission({ host: peer.host, options: given, signal }).open()
     if (given.join !== undefined) {
       // The peers that it asks read only its address.
       const self = describePeer(given, { id: given.id, incarnation: '0'.repeat(32) })
-      new OtherEnsembles({ host, options: given, discover, self, signal }).start()
+      new OtherEnsembles(contextOf(peer, given, self)).start()
     }
     return peer
   }
@@ -71,16 +73,16 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
     const storage = location.storage(id, incarnation)
     const options = { ...given, id, config: list, storage, transport: listener }
     const peer = await open(options)
-    const { host } = peer
-    host.loggerFailure ??= loggerFailure
+    peer.host.loggerFailure ??= loggerFailure
     const initialVoters = sameZxid(list.version, ZERO) ? acceptor.chosen : undefined
     const self = describePeer(options, { id, incarnation, volatile: location.volatile }, peer.addresses())
-    const recovery = new Recovery({ host, options, discover, self, signal })
-    const admission = new Admission({ host, options, initialVoters, recovery, signal })
+    const context = contextOf(peer, options, self)
+    const recovery = new Recovery(context)
+    const admission = new Admission({ ...context, initialVoters, recovery })
     recovery.start()
     admission.open()
-    new OtherEnsembles({ host, options, discover, self, recovery, signal }).start()
-    new EntryKeeper({ host, options, admission, discover, self, signal }).start()
+    new OtherEnsembles(context, recovery).start()
+    new EntryKeeper(context, admission).start()
     return peer
   } catch (error) {
     await listener.close()

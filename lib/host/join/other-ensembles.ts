@@ -7,52 +7,40 @@
 
 import { REDIAL_MS_MAX } from '../../model/timing.js'
 import { committedList } from '../members/member-changes.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { PeerHost } from '../peer-host.js'
-import type { Discover } from './discovery.js'
+import type { MemberContext } from './context.js'
 import { isSameEnsemble } from './entries.js'
-import { requester } from './exchange.js'
-import type { MemberState, PeerDescription } from './messages.js'
-import { type Found, PeerQuery } from './peer-query.js'
+import type { MemberState } from './messages.js'
+import { type Found, PeerQuery, rotated, SAMPLE_SIZE } from './peer-query.js'
 import type { Recovery } from './recovery/recovery.js'
-
-interface OtherEnsemblesDependencies {
-  readonly host: PeerHost
-  readonly options: ResolvedPeerOptions
-  readonly discover: Discover
-  readonly self: PeerDescription
-  /** Absent with a fixed list. */
-  readonly recovery?: Pick<Recovery, 'mayHaveOtherSide' | 'query'>
-  /** Aborts when the peer closes or fails. */
-  readonly signal: AbortSignal
-}
 
 const PAUSE_MS = 5000
 /** Without a recovery, only one round of so many asks discovery. */
 const ROUNDS = 3
-const ASKED_MAX = 8
 
 export class OtherEnsembles {
-  readonly #dependencies: OtherEnsemblesDependencies
+  readonly #context: MemberContext
+  readonly #recovery: Recovery | undefined
   #cancel: (() => void) | undefined
   #isDue = true
   #round = 0
   /** Where the other ensemble has last answered. */
   #foundAt: string | undefined
 
-  constructor(dependencies: OtherEnsemblesDependencies) {
-    this.#dependencies = dependencies
+  /** @param recovery absent with a fixed list */
+  constructor(context: MemberContext, recovery?: Recovery) {
+    this.#context = context
+    this.#recovery = recovery
   }
 
   start(): void {
-    const { host, signal } = this.#dependencies
+    const { host, signal } = this.#context
     host.onChange(() => this.#check())
     signal.addEventListener('abort', () => this.#cancel?.())
     this.#check()
   }
 
   #pause(): void {
-    const { options, signal } = this.#dependencies
+    const { options, signal } = this.#context
     if (signal.aborted) return
     this.#cancel = options.clock.schedule(PAUSE_MS, () => {
       this.#isDue = true
@@ -61,7 +49,7 @@ export class OtherEnsembles {
   }
 
   #check(): void {
-    const { host, options, signal } = this.#dependencies
+    const { host, options, signal } = this.#context
     if (!this.#isDue || signal.aborted || host.core.leadership === undefined) return
     this.#isDue = false
     // A new leader may still lack links to its members, and would ask them all.
@@ -73,7 +61,7 @@ export class OtherEnsembles {
   }
 
   async #search(): Promise<void> {
-    const { host, recovery } = this.#dependencies
+    const [{ host }, recovery] = [this.#context, this.#recovery]
     const linked = host.links.all.flatMap(({ address }) => address ?? [])
     if (!recovery?.mayHaveOtherSide && this.#round++ % ROUNDS !== 0) return
     const members = await (recovery?.mayHaveOtherSide ? recovery.query(linked) : this.#queryPeers(linked))
@@ -82,23 +70,20 @@ export class OtherEnsembles {
   }
 
   async #queryPeers(linked: readonly string[]): Promise<readonly Found<MemberState>[]> {
-    const { options, discover, self, signal } = this.#dependencies
+    const { options, discover, self, signal } = this.#context
     const own = new Set([self.address, ...linked])
     const others = (await discover(signal)).addresses.filter(at => !own.has(at))
     if (others.length === 0) return []
-    // Each round begins elsewhere, so that a large fleet is searched over time.
-    others.push(...others.splice(0, options.random.uint32() % others.length))
     const plan = {
       seeks: (member: MemberState) => this.#isOther(member),
       mayAsk: (at: string) => !own.has(at),
       atOnce: others.filter(at => at === this.#foundAt),
-      limit: ASKED_MAX,
+      limit: SAMPLE_SIZE,
     }
-    const sendRequest = requester(options, () => self)
-    return (await new PeerQuery(options.clock, sendRequest, plan).of(others, signal)).members
+    return (await new PeerQuery(this.#context, plan).of(rotated(others, options.random), signal)).members
   }
 
   #isOther({ serving, list }: MemberState): boolean {
-    return serving && !isSameEnsemble(committedList(this.#dependencies.host), list)
+    return serving && !isSameEnsemble(committedList(this.#context.host), list)
   }
 }

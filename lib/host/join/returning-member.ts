@@ -8,44 +8,39 @@
 import { ZooKeeperError } from '../../model/errors.js'
 import { bootstrapIdOf, succeeds } from '../../model/members/lineage.js'
 import { RESTART_CHECK_MS } from '../../model/timing.js'
-import type { Logger } from '../../platform/logger.js'
 import { within } from '../../platform/waits.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { Discover, Discovered } from './discovery.js'
+import type { OpeningContext } from './context.js'
+import type { Discovered } from './discovery.js'
 import { describePeer, isSameEnsemble } from './entries.js'
-import { type ExchangeDependencies, requester } from './exchange.js'
-import type { MemberState, SendRequest, StoredJoinState } from './messages.js'
-import { compareAddresses, type Found, PeerQuery, type QueryResult, voterAddresses } from './peer-query.js'
-
-interface ReturningMemberDependencies {
-  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'autopilot'>
-  readonly discover: Discover
-  readonly logger: Logger
-}
+import { requester } from './exchange.js'
+import type { MemberState, StoredJoinState } from './messages.js'
+import {
+  addressesIn,
+  compareAddresses,
+  type Found,
+  PeerQuery,
+  type QueryResult,
+  type Requester,
+  SAMPLE_SIZE,
+  voterAddresses,
+} from './peer-query.js'
 
 /** Another directory has the member's id, or a recovery has replaced its ensemble. */
 export type Stale = 'displaced' | 'superseded'
 
-/** Enough for every voter. */
-const ASKED_MAX = 8
-
 export class ReturningMember {
-  readonly #dependencies: ReturningMemberDependencies
+  readonly #context: OpeningContext & Requester
   readonly #stored: Required<StoredJoinState>
-  readonly #sendRequest: SendRequest
 
-  constructor(dependencies: ReturningMemberDependencies, stored: Required<StoredJoinState>) {
-    const { options } = dependencies
-    this.#dependencies = dependencies
+  constructor(context: OpeningContext, stored: Required<StoredJoinState>) {
+    const self = () => describePeer(context.options, { id: stored.memberConfig.id, incarnation: stored.incarnation })
+    this.#context = { ...context, sendRequest: requester(context.options, self) }
     this.#stored = stored
-    this.#sendRequest = requester(options, () =>
-      describePeer(options, { id: stored.memberConfig.id, incarnation: stored.incarnation }),
-    )
   }
 
   /** Undefined if the member may open its directory. Rejects with ENSEMBLE_MISMATCH. */
   check(): Promise<Stale | undefined> {
-    const { options, discover, logger } = this.#dependencies
+    const { options, discover, logger } = this.#context
     const { list } = this.#stored.memberConfig
     return within(options.clock, RESTART_CHECK_MS, options.join!.signal, async signal => {
       const discovered = await discover(signal)
@@ -62,7 +57,7 @@ export class ReturningMember {
   }
 
   async #queryPeers(discovered: Discovered, signal: AbortSignal): Promise<QueryResult> {
-    const { clock, transport } = this.#dependencies.options
+    const { transport } = this.#context.options
     const found = new Set(discovered.addresses)
     const voters = voterAddresses(this.#stored.memberConfig.list)
     const addresses = [...voters, ...[...found].sort(compareAddresses)]
@@ -70,10 +65,10 @@ export class ReturningMember {
       (member.serving && this.#isOwn(member)) || succeeds(member.list, this.#stored.memberConfig.list)
     const queryPeers = (mayAsk: (at: string) => boolean, limit: number) => {
       const plan = { seeks, limit, mayAsk: (at: string) => at !== transport!.address && mayAsk(at) }
-      return new PeerQuery(clock, this.#sendRequest, plan).of(addresses, signal)
+      return new PeerQuery(this.#context, plan).of(addresses, signal)
     }
     // If all members have moved, their listed addresses would delay each start.
-    const view = await queryPeers(at => found.has(at), ASKED_MAX)
+    const view = await queryPeers(at => found.has(at), SAMPLE_SIZE)
     const mayRefuse = view.members.some(({ serving }) => serving) && this.#showsOnlyOthers(view, discovered)
     return mayRefuse && !signal.aborted ? queryPeers(at => found.has(at) || voters.includes(at), Infinity) : view
   }
@@ -87,8 +82,8 @@ export class ReturningMember {
     const { id, list } = this.#stored.memberConfig
     if (failure !== undefined || members.some(member => this.#isOwn(member))) return false
     const isOnlyVoter = list.members.every(each => each.id === id || each.role === 'observer')
-    if (isOnlyVoter && addresses.includes(this.#dependencies.options.transport!.address)) return false
-    const theirs = new Set(members.flatMap(member => member.list.members.map(({ address }) => address)))
+    if (isOnlyVoter && addresses.includes(this.#context.options.transport!.address)) return false
+    const theirs = new Set(members.flatMap(member => addressesIn(member.list)))
     for (const { address } of list.members) theirs.delete(address)
     return addresses.every(at => answers.get(at)?.kind !== 'refused' || theirs.has(at))
   }
@@ -97,7 +92,7 @@ export class ReturningMember {
     const { memberConfig, incarnation } = this.#stored
     const holder = list.members.find(each => each.id === memberConfig.id)?.incarnation ?? incarnation
     if (holder === incarnation) return undefined
-    const { kind } = await this.#sendRequest(at, { kind: 'admit', bootstrapId: bootstrapIdOf(list) }, signal)
+    const { kind } = await this.#context.sendRequest(at, { kind: 'admit', bootstrapId: bootstrapIdOf(list) }, signal)
     return kind === 'displaced' ? kind : undefined
   }
 }

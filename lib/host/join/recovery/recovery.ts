@@ -9,33 +9,26 @@ import { type Member, votersOf } from '../../../model/members/ensemble-config.js
 import { bootstrapIdOf, recoveriesOf, zxidIn } from '../../../model/members/lineage.js'
 import { LEADERLESS_MS, RECOVERY_QUERY_MS } from '../../../model/timing.js'
 import { formatZxid, later, sameZxid, zxid } from '../../../model/zxid.js'
-import { aborted, pause } from '../../../platform/waits.js'
+import { aborted, pause, within } from '../../../platform/waits.js'
 import { submitChange } from '../../members/member-changes.js'
-import type { ResolvedPeerOptions } from '../../options/peer-options.js'
-import type { Discover } from '../discovery.js'
+import { SEEDS_MAX } from '../../options/join-options.js'
+import type { MemberContext } from '../context.js'
 import { entryOf } from '../entries.js'
-import { requester } from '../exchange.js'
-import { type JoinRequest, type JoinResponse, type MemberState, refused, type SendRequest } from '../messages.js'
-import type { Found } from '../peer-query.js'
+import { type JoinRequest, type JoinResponse, type MemberState, refused } from '../messages.js'
+import { addressesIn, type Found, membersAt } from '../peer-query.js'
 import { type Assessment, assess, type Survivor } from './assessment.js'
 import { isToken, type Loss } from './loss.js'
 import { copyOf } from './own-copy.js'
 import { epochAfter, recoveredList } from './recovered-list.js'
-import { queryMembers, requestRecovery, whyNotRecovered } from './requests.js'
-import { type FenceDependencies, Succession } from './succession.js'
-
-interface RecoveryDependencies extends Omit<FenceDependencies, 'sendRequest'> {
-  readonly options: ResolvedPeerOptions
-  readonly discover: Discover
-}
+import { requestRecovery, whyNotRecovered } from './requests.js'
+import { Succession } from './succession.js'
 
 /** Every member asks every other, so a large fleet pauses longer. Its few voters report the loss first. */
 const PAUSE_MS_PER_MEMBER = { voter: 100, observer: 500 }
 const WARN_EVERY_MS = 30_000
 
 export class Recovery {
-  readonly #dependencies: RecoveryDependencies
-  readonly #sendRequest: SendRequest
+  readonly #context: MemberContext
   readonly #succession: Succession
   /** From the option `recover`, until this member has served. */
   #token: string | undefined
@@ -45,23 +38,21 @@ export class Recovery {
   #lastRefusal: string | undefined
   #warnedAt = 0
 
-  constructor(dependencies: RecoveryDependencies) {
-    const { options, self } = dependencies
-    this.#dependencies = dependencies
-    this.#sendRequest = requester(options, () => self)
-    this.#succession = new Succession({ ...dependencies, sendRequest: this.#sendRequest })
-    this.#token = [options.join?.recover].find(isToken)
+  constructor(context: MemberContext) {
+    this.#context = context
+    this.#succession = new Succession(context)
+    this.#token = [context.options.join?.recover].find(isToken)
   }
 
   start(): void {
     this.#succession.complete()
-    this.#dependencies.host.onChange(() => this.#check())
+    this.#context.host.onChange(() => this.#check())
     this.#check()
   }
 
   /** This member's part of the answer to a query. */
   get report(): Pick<MemberState, 'loss'> & Pick<Survivor, 'copy'> {
-    const { host, self } = this.#dependencies
+    const { host, self } = this.#context
     return { copy: copyOf(host.core, self, this.#succession.list), loss: host.loss }
   }
 
@@ -72,7 +63,7 @@ export class Recovery {
   }
 
   #check(): void {
-    const { host } = this.#dependencies
+    const { host } = this.#context
     if (host.core.status.role !== 'looking') this.#report(undefined)
     if (host.core.status.serving) this.#dropToken()
     if (!this.#mustWatch) this.#wasInterrupted = true
@@ -80,21 +71,21 @@ export class Recovery {
   }
 
   get #mustWatch(): boolean {
-    const { host, signal } = this.#dependencies
+    const { host, signal } = this.#context
     // An ensemble without a bootstrap id has not begun to serve, and can neither be recovered nor replaced.
     return !signal.aborted && bootstrapIdOf(this.#succession.list) !== undefined && host.core.status.role === 'looking'
   }
 
   /** For a leader: its ensemble is a recovered one, or a voter that it misses may have recovered. */
   get mayHaveOtherSide(): boolean {
-    const { host, self } = this.#dependencies
+    const { host, self } = this.#context
     const { list } = host.core.status
     const isMissing = (id: number) => id !== self.id && !host.links.all.some(({ peer }) => peer === id)
     return bootstrapIdOf(list) !== undefined && (recoveriesOf(list).length > 0 || [...votersOf(list)].some(isMissing))
   }
 
   async #watch(): Promise<void> {
-    const { options, self, signal } = this.#dependencies
+    const { options, self, signal } = this.#context
     this.#isWatching = true
     for (;;) {
       const { list } = this.#succession
@@ -110,13 +101,13 @@ export class Recovery {
   }
 
   async #tryToken(): Promise<void> {
-    const { host, signal } = this.#dependencies
+    const { host, sendRequest, signal } = this.#context
     const token = this.#token
     this.#succession.complete()
     let answer = await this.#consider(token)
     if (token === undefined) return
     if (answer.kind === 'loss' && answer.loss.token === token)
-      answer = await requestRecovery(this.#sendRequest, answer.loss.address, token, signal)
+      answer = await requestRecovery(sendRequest, answer.loss.address, token, signal)
     const why = whyNotRecovered(answer, token)
     if (why === undefined || signal.aborted) return
     if (why !== this.#lastRefusal) host.logger.warn('the option recover has no effect', { why })
@@ -125,7 +116,7 @@ export class Recovery {
 
   /** Without a new leader or a write since, the token would name the next loss too. So this member makes a write. */
   #dropToken(): void {
-    const { host, options } = this.#dependencies
+    const { host, options } = this.#context
     const token = this.#token
     this.#token = undefined
     if (token === undefined || !sameZxid(zxidIn(token), host.core.status.logged)) return
@@ -133,7 +124,7 @@ export class Recovery {
   }
 
   async #consider(token: string | undefined): Promise<JoinResponse> {
-    const { host, self, signal } = this.#dependencies
+    const { host, self, signal } = this.#context
     const others = host.core.status.serving ? [] : await this.query([])
     if (signal.aborted) return refused('it is stopping')
     // Nothing is awaited from here to the decision, so this member's own copy cannot change.
@@ -151,20 +142,24 @@ export class Recovery {
 
   /** Asks all known and discovered addresses but these, and acts on the other side of a recovery. */
   async query(skipped: readonly string[]): Promise<readonly Found<MemberState>[]> {
-    const { host, options, self, discover, signal } = this.#dependencies
+    const { host, options, self, discover, signal } = this.#context
     const { known, all } = host.links
     const entries = [...known.entries].flatMap(([id, entries]) => [...entries, known.lastSeen(id)])
     const listed = [...entries, ...all].flatMap(each => each?.address ?? [])
-    const discovered = (limit: AbortSignal) =>
-      Promise.race([discover(limit).then(({ addresses }) => addresses), aborted(limit).then(() => [])])
-    const query = { clock: options.clock, sendRequest: this.#sendRequest, skipped: [self.address, ...skipped] }
-    const members = await queryMembers({ ...query, addresses: limit => [listed, discovered(limit)] }, signal)
+    const members = await within(options.clock, RECOVERY_QUERY_MS, signal, limit =>
+      membersAt(this.#context, listed, limit, {
+        later: Promise.race([discover(limit).then(({ addresses }) => addresses), aborted(limit).then(() => [])]),
+        leadsTo: answer => (answer.kind === 'member' ? addressesIn(answer.list) : []),
+        mayAsk: at => at !== self.address && !skipped.includes(at),
+        totalMax: 2 * SEEDS_MAX,
+      }),
+    )
     await this.#succession.review(members)
     return members
   }
 
   #assess(found: readonly MemberState[]): Assessment | string {
-    const { host, options, self } = this.#dependencies
+    const { host, options, self } = this.#context
     const { list } = this.#succession
     const own: MemberState = { kind: 'member', id: self.id!, list, serving: host.core.status.serving, ...this.report }
     const ours = [...found.filter(each => bootstrapIdOf(each.list) === bootstrapIdOf(list)), own]
@@ -179,7 +174,7 @@ export class Recovery {
   }
 
   async #recover({ loss, survivors }: Assessment): Promise<JoinResponse> {
-    const { host, options } = this.#dependencies
+    const { host, options } = this.#context
     const { list: replaced } = this.#succession
     const { copy } = survivors[0]!
     const newest = copy.logged ?? replaced
@@ -203,7 +198,7 @@ export class Recovery {
 
   /** Whether a member has run release 0.2, which states no stay. */
   #isOld({ id, stay }: Member): boolean {
-    const { host, options } = this.#dependencies
+    const { host, options } = this.#context
     const protocol = host.links.stateOf(id)?.protocolHighest
     if (protocol !== undefined) return protocol < HIGH_EPOCHS_SINCE
     return id !== options.id && options.autopilot !== undefined && stay === undefined
@@ -211,7 +206,7 @@ export class Recovery {
 
   /** Warns only of a loss that lasts, because voters that restart cause one for a short time. */
   #report(loss: Loss | undefined): void {
-    const { host, options } = this.#dependencies
+    const { host, options } = this.#context
     const [before, now] = [host.loss, options.clock.now()]
     host.loss = loss
     if (loss?.message !== before?.message || loss?.token !== before?.token) host.publish()

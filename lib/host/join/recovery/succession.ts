@@ -9,33 +9,25 @@ import { bootstrapIdOf, recoveriesOf, succeeds, zxidIn } from '../../../model/me
 import type { DynamicConfig } from '../../../model/members/member-list.js'
 import { RateLimit } from '../../../model/rate-limit.js'
 import { isAtMost, sameZxid } from '../../../model/zxid.js'
-import type { PeerHost } from '../../peer-host.js'
+import type { MemberContext } from '../context.js'
 import { entryOf } from '../entries.js'
-import { type JoinResponse, type MemberState, type PeerDescription, refused, type SendRequest } from '../messages.js'
+import { type JoinResponse, type MemberState, refused } from '../messages.js'
 import type { Found } from '../peer-query.js'
 import { isUnused } from './own-copy.js'
-
-export interface FenceDependencies {
-  readonly host: PeerHost
-  readonly self: PeerDescription
-  readonly sendRequest: SendRequest
-  /** Aborts when the peer closes or fails. */
-  readonly signal: AbortSignal
-}
 
 const WARN_EVERY_MS = 60_000
 
 export class Succession {
-  readonly #dependencies: FenceDependencies
+  readonly #context: MemberContext
   readonly #warnings = new RateLimit(WARN_EVERY_MS)
 
-  constructor(dependencies: FenceDependencies) {
-    this.#dependencies = dependencies
+  constructor(context: MemberContext) {
+    this.#context = context
   }
 
   /** The list that names this member's ensemble. */
   get list(): DynamicConfig {
-    const { links, core } = this.#dependencies.host
+    const { links, core } = this.#context.host
     return links.known.committed ?? core.status.list
   }
 
@@ -46,7 +38,7 @@ export class Succession {
   }
 
   async tell(at: string): Promise<void> {
-    const { host, sendRequest, signal } = this.#dependencies
+    const { host, sendRequest, signal } = this.#context
     const answer = await sendRequest(at, { kind: 'supersede', list: this.list }, signal)
     if (answer.kind === 'recovered' || signal.aborted || this.#warnings.admit(host.options.clock.now()) === 0) return
     host.logger.warn('a member from before the recovery runs. Stop it, unless it stops by itself', { at })
@@ -54,7 +46,7 @@ export class Succession {
 
   /** Answers the request `supersede`. */
   async supersede(list: DynamicConfig, ifUnused = false): Promise<JoinResponse> {
-    const { host, self, signal } = this.#dependencies
+    const { host, self, signal } = this.#context
     if (signal.aborted) return refused('it is stopping')
     if (bootstrapIdOf(list) === bootstrapIdOf(this.list)) return { kind: 'recovered' }
     if (!succeeds(list, this.list)) return refused('it belongs to another ensemble of the same name')
@@ -81,14 +73,14 @@ export class Succession {
 
   /** Makes this member the voter of `list`. The metadata file decides that, and `complete` follows it after a crash. */
   async found(list: DynamicConfig): Promise<void> {
-    this.#dependencies.host.links.known.adoptFromPeer(list)
+    this.#context.host.links.known.adoptFromPeer(list)
     await this.#save()
     this.complete()
   }
 
   /** Logs the first list of a recovered ensemble, if this member is its voter and has not led it yet. */
   complete(): void {
-    const { host, self } = this.#dependencies
+    const { host, self } = this.#context
     const [list, { logged, epoch }] = [this.list, host.core.status]
     const voters = votersOf(list)
     const isOpen = isAtMost(logged, list.version) && epoch < list.version.epoch
@@ -97,7 +89,7 @@ export class Succession {
   }
 
   #save(): Promise<void> {
-    const { known } = this.#dependencies.host.links
+    const { known } = this.#context.host.links
     known.save([])
     return known.saved()
   }
@@ -106,7 +98,7 @@ export class Succession {
     const message =
       'the ensemble was recovered without this member, whose data may have writes that the recovery has lost. ' +
       'Start it again: it moves its data to before-recovery-member/, and joins with a new id'
-    this.#dependencies.host.fail('ENSEMBLE_MISMATCH', message)
+    this.#context.host.fail('ENSEMBLE_MISMATCH', message)
     return refused(message)
   }
 }

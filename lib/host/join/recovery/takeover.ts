@@ -14,7 +14,7 @@ import type { DataLocation, Storage } from '../../../storage/storage.js'
 import type { ResolvedPeerOptions } from '../../options/peer-options.js'
 import { type EarlierData, entryFor } from '../entries.js'
 import { type MemberConfig, type MemberState, type PeerDescription, type SendRequest, whyNot } from '../messages.js'
-import type { Found } from '../peer-query.js'
+import { type Found, membersAt } from '../peer-query.js'
 import { epochAfter, recoveredList } from './recovered-list.js'
 
 interface TakeoverDependencies {
@@ -23,7 +23,7 @@ interface TakeoverDependencies {
   readonly self: PeerDescription
   readonly sendRequest: SendRequest
   readonly signal: AbortSignal
-  readonly options: Pick<ResolvedPeerOptions, 'clock' | 'protocol'>
+  readonly options: ResolvedPeerOptions
 }
 
 /**
@@ -66,12 +66,10 @@ async function persuade(
   { data, self, sendRequest, signal, options }: TakeoverDependencies,
 ): Promise<MemberConfig | HealthCause> {
   const known = found[0]!.list
-  const voters = known.members.filter(({ role, address }) => role === 'participant' && address !== self.address)
-  const ask = async ({ address: at }: { address: string }) => {
-    const answer = found.some(each => each.at === at) ? undefined : await sendRequest(at, { kind: 'query' }, signal)
-    return answer?.kind === 'member' && bootstrapIdOf(answer.list) === bootstrapIdOf(known) ? [{ ...answer, at }] : []
-  }
-  const members = [...found, ...(await Promise.all(voters.map(ask))).flat()]
+  const asked = new Set([self.address, ...found.map(({ at }) => at)])
+  const voters = known.members.flatMap(({ role, address }) => (role === 'participant' ? [address] : []))
+  const further = await membersAt({ options, sendRequest }, voters, signal, { mayAsk: at => !asked.has(at) })
+  const members = [...found, ...further.filter(({ list }) => bootstrapIdOf(list) === bootstrapIdOf(known))]
   const used = members.find(({ copy }) => !copy?.unused)
   if (used !== undefined) throw inUse(used.at)
   const leader = members.find(({ serving, copy }) => serving && copy!.role === 'leading')

@@ -1,0 +1,31 @@
+/** What the parts of joining share, at each stage of a peer. */
+import type { HealthCause } from '../../model/health-causes.js'
+import type { Logger } from '../../platform/logger.js'
+import type { DataLocation } from '../../storage/storage.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { PeerHost } from '../peer-host.js'
+import type { Discover } from './discovery.js'
+import type { JoinListener } from './exchange.js'
+import type { PeerDescription, SendRequest } from './messages.js'
+
+/** A peer that looks for its id and member list. */
+export interface OpeningContext {
+  readonly options: ResolvedPeerOptions
+  readonly location: DataLocation
+  readonly listener: JoinListener
+  readonly discover: Discover
+  readonly logger: Logger
+  /** Called when the peer begins to look for the others, and after each attempt that leaves it without an id. */
+  readonly waiting: ((cause: HealthCause) => void) | undefined
+}
+
+/** A peer that runs. */
+export interface MemberContext {
+  readonly options: ResolvedPeerOptions
+  readonly host: PeerHost
+  readonly discover: Discover
+  readonly self: PeerDescription
+  readonly sendRequest: SendRequest
+  /** Aborts when the peer closes or fails. */
+  readonly signal: AbortSignal
+}
