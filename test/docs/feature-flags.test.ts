@@ -2,8 +2,8 @@
 import { expect } from 'chai'
 import { Browser, installedBrowser } from '../support/browser.js'
 import { builtFile, root } from '../support/built.js'
+import { freeBasePort } from '../support/free-ports.js'
 import { RunningProgram } from '../support/running-program.js'
-import { freeBasePort } from './free-ports.js'
 
 describe('the example feature-flags', function () {
   this.timeout(60_000)

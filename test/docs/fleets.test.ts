@@ -1,9 +1,9 @@
 /** The examples that run as three processes: each keeps its promise to the fleet when a process leaves. */
 import { expect } from 'chai'
 import { builtFile } from '../support/built.js'
+import { freeBasePort } from '../support/free-ports.js'
 import { RunningProgram } from '../support/running-program.js'
 import { testFolder } from '../support/temporary-folders.js'
-import { freeBasePort } from './free-ports.js'
 
 const PORTS = 20
 

@@ -3,9 +3,9 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { builtFile, root } from '../support/built.js'
+import { freeBasePort } from '../support/free-ports.js'
 import { RunningProgram } from '../support/running-program.js'
 import { testFolder } from '../support/temporary-folders.js'
-import { freeBasePort } from './free-ports.js'
 
 describe('npm start', function () {
   this.timeout(120_000)

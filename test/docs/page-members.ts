@@ -4,8 +4,8 @@
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { freeBasePort } from '../support/free-ports.js'
 import { RunningProgram } from '../support/running-program.js'
-import { freeBasePort } from './free-ports.js'
 
 const PORTS = 20
 

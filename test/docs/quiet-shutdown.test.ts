@@ -1,9 +1,9 @@
 /** examples/quiet-shutdown.ts as real processes that get SIGTERM. */
 import { expect } from 'chai'
 import { builtFile } from '../support/built.js'
+import { freeBasePort } from '../support/free-ports.js'
 import { RunningProgram } from '../support/running-program.js'
 import { testFolder } from '../support/temporary-folders.js'
-import { freeBasePort } from './free-ports.js'
 
 describe('the example quiet-shutdown', function () {
   this.timeout(120_000)

@@ -20,6 +20,11 @@ export async function freePorts(count: number): Promise<number[]> {
   }
 }
 
+/** A base port such that base + 1 … base + count are free. */
+export async function freeBasePort(count: number): Promise<number> {
+  return (await freePorts(count))[0]! - 1
+}
+
 function isFree(port: number): Promise<boolean> {
   const server = createServer()
   return new Promise(resolve => {

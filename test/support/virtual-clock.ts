@@ -1,27 +1,32 @@
 /**
  * A deterministic clock that advances only when a test says so. It also reports timers that were left behind.
  * - Timers fire in the order of their time, then of their creation.
- * - All microtasks run between two timers.
  */
-import type { ClientClock } from '../../lib/platform/clock.js'
+import type { Clock } from '../../lib/platform/clock.js'
 
 interface Timer {
   readonly at: number
-  readonly number: number
   readonly callback: () => void
 }
 
-export class VirtualClock implements ClientClock {
+export class VirtualClock implements Clock {
   #now = 0
-  #numbers = 0
   readonly #timers = new Set<Timer>()
 
   now(): number {
     return this.#now
   }
 
+  wall(): number {
+    return 1_700_000_000_000 + this.#now
+  }
+
+  afterLoop(callback: () => void): void {
+    setImmediate(callback)
+  }
+
   schedule(afterMs: number, callback: () => void): () => void {
-    const timer: Timer = { at: this.#now + Math.max(0, afterMs), number: this.#numbers++, callback }
+    const timer: Timer = { at: this.#now + Math.max(0, afterMs), callback }
     this.#timers.add(timer)
     return () => {
       this.#timers.delete(timer)
@@ -37,12 +42,14 @@ export class VirtualClock implements ClientClock {
   async advance(ms: number): Promise<void> {
     const until = this.#now + ms
     await settled()
-    for (let due = this.#next(until); due !== undefined; due = this.#next(until)) {
-      this.#timers.delete(due)
-      this.#now = Math.max(this.#now, due.at)
-      due.callback()
-      await settled()
-    }
+    while (this.#fireNext(until)) await settled()
+    this.#now = until
+  }
+
+  /** As `advance`, but no microtask runs before it returns. */
+  advanceSync(ms: number): void {
+    const until = this.#now + ms
+    while (this.#fireNext(until));
     this.#now = until
   }
 
@@ -51,14 +58,17 @@ export class VirtualClock implements ClientClock {
     this.#now += ms
   }
 
-  #next(until: number): Timer | undefined {
+  /** False if no timer is due by then. */
+  #fireNext(until: number): boolean {
     let first: Timer | undefined
     for (const timer of this.#timers) {
-      if (timer.at > until) continue
-      if (first === undefined || timer.at < first.at || (timer.at === first.at && timer.number < first.number))
-        first = timer
+      if (timer.at <= until && (first === undefined || timer.at < first.at)) first = timer
     }
-    return first
+    if (first === undefined) return false
+    this.#timers.delete(first)
+    this.#now = Math.max(this.#now, first.at)
+    first.callback()
+    return true
   }
 }
 

@@ -1,8 +1,8 @@
 /** One instance of an example, through all its restarts. */
 import { Agent, request } from 'node:http'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import { RunningProgram } from '../../support/running-program.js'
+import { eventually as repeat } from '../../support/until.js'
 
 const WAIT_MS = 120_000
 const CONNECTIONS = 24
@@ -44,12 +44,12 @@ export class Instance {
     return { status: response.status, text: await response.text() }
   }
 
-  ready(): Promise<void> {
+  ready(): Promise<unknown> {
     return eventually(async () => expect((await this.call('/readyz')).status).to.equal(200))
   }
 
   /** A write can fail during an election. */
-  setFlag(newCheckout: boolean): Promise<void> {
+  setFlag(newCheckout: boolean): Promise<unknown> {
     const init = { method: 'PUT', headers: JSON_BODY, body: JSON.stringify({ newCheckout }) }
     return eventually(async () => expect((await this.call('/flags', init)).status).to.be.within(200, 204))
   }
@@ -80,23 +80,13 @@ export class Instance {
     return outcomes
   }
 
-  hasFlag(newCheckout: boolean): Promise<void> {
+  hasFlag(newCheckout: boolean): Promise<unknown> {
     return eventually(async () => expect(JSON.parse((await this.call('/flags')).text)).to.include({ newCheckout }))
   }
 }
 
-/** Repeats the check until it passes. Rejects with its last error at the deadline. */
-export async function eventually(check: () => unknown): Promise<void> {
-  const deadline = performance.now() + WAIT_MS
-  for (;;) {
-    try {
-      return void (await check())
-    } catch (error) {
-      if (performance.now() > deadline) throw error
-    }
-    await sleep(POLL_MS)
-  }
-}
+/** With a deadline for programs that start slowly. */
+export const eventually = (check: () => unknown) => repeat(check, WAIT_MS, POLL_MS)
 
 /** An `afterEach` hook. After a failed test it ends the suite, with the last output of the instances. */
 export function endAtFailure(instances: () => readonly Instance[]): Mocha.Func {

@@ -22,6 +22,7 @@ import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { KEY } from '../../support/peers/backups.js'
 import { temporaryFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
 import { GOLDEN_ENSEMBLE, GOLDEN_PEER, HISTORY_KEPT, pastOf, servedBy, storedIn } from './contents.js'
 
 let members: NonNullable<PeerOptions['members']> = { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }
@@ -61,7 +62,7 @@ async function cut(id: number): Promise<void> {
 async function together(): Promise<void> {
   await Promise.all([...peers.values()].map(peer => peer.serving({ timeout: 20_000 })))
   const [first, ...others] = [...peers.values()].map(({ view }) => view)
-  while (others.some(view => view.zxid !== first!.zxid)) await new Promise(resolve => setTimeout(resolve, 10))
+  await until('all peers have the same zxid', () => others.every(view => view.zxid === first!.zxid), 20_000)
   if (others.some(view => view.digest !== first!.digest)) throw new Error('the peers differ')
 }
 

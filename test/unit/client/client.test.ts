@@ -8,7 +8,7 @@ import { errorResponse } from '../../../lib/model/messages/response.js'
 import { Permission } from '../../../lib/model/tree/acl.js'
 import { bytes, contents, FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
 import { settled, VirtualClock } from '../../support/virtual-clock.js'
-import { failOnUnhandledRejections, refused, steady, type World, world } from './world.js'
+import { closeWorld, failOnUnhandledRejections, refused, steady, type World, world } from './world.js'
 
 describe('client', () => {
   failOnUnhandledRejections()
@@ -18,14 +18,7 @@ describe('client', () => {
     w = await world()
     zk = w.zk
   })
-  afterEach(async () => {
-    w.channel.script = () => undefined
-    w.channel.release()
-    const closing = zk.close()
-    await w.clock.advance(60_000)
-    await closing
-    expect(w.clock.pending, 'R3: timers left after close').to.equal(0)
-  })
+  afterEach(() => closeWorld({ ...w, zk }))
 
   describe('create', () => {
     it('resolves with the path and stores the encoded value', async () => {

@@ -6,7 +6,7 @@ import type { Client } from '../../../lib/client/client.js'
 import type { ChildrenState, DataState, ExistsState, SubtreeState } from '../../../lib/client/streams/streams.js'
 import { errorResponse } from '../../../lib/model/messages/response.js'
 import { settled } from '../../support/virtual-clock.js'
-import { failOnUnhandledRejections, record, type World, world } from './world.js'
+import { closeWorld, failOnUnhandledRejections, record, type World, world } from './world.js'
 
 type State = DataState<string> | ExistsState | ChildrenState | SubtreeState<string>
 
@@ -32,14 +32,7 @@ describe('a late subscriber', () => {
     w.ensemble.create('/a', '1')
     w.ensemble.create('/b', '1')
   })
-  afterEach(async () => {
-    w.channel.script = () => undefined
-    w.channel.release()
-    const closing = w.zk.close()
-    await w.clock.advance(60_000)
-    await closing
-    expect(w.clock.pending, 'R3: timers left after close').to.equal(0)
-  })
+  afterEach(() => closeWorld(w))
   const reads = (): number => w.channel.kinds.filter(kind => /^get|^exists/.test(kind)).length
 
   for (const [kind, observe] of Object.entries(kinds)) {

@@ -26,6 +26,14 @@ export async function world(options: ClientOptions<string> = {}): Promise<World>
   return { clock, ensemble, channel, zk }
 }
 
+/** Closes the client, whatever the test has left of its channel, and checks that no timer is left. */
+export async function closeWorld({ channel, clock, zk }: World): Promise<void> {
+  channel.script = () => undefined
+  channel.release()
+  await Promise.all([zk.close(), clock.advance(60_000)])
+  expect(clock.pending, 'R3: timers left after close').to.equal(0)
+}
+
 /** Resolves with the error that a call must reject with. */
 export async function refused(call: Promise<unknown>, code: ErrorCode, outcome?: Outcome): Promise<ZooKeeperError> {
   const error = await call.then(

@@ -1,13 +1,13 @@
 import { expect } from 'chai'
 import { Alarm } from '../../../lib/host/alarm.js'
-import { ManualClock } from './manual-clock.js'
+import { VirtualClock } from '../../support/virtual-clock.js'
 
 describe('alarm', () => {
-  let clock: ManualClock
+  let clock: VirtualClock
   let rings: number[]
   let alarm: Alarm
   beforeEach(() => {
-    clock = new ManualClock()
+    clock = new VirtualClock()
     rings = []
     alarm = new Alarm(clock, () => rings.push(clock.now()))
   })
@@ -16,15 +16,15 @@ describe('alarm', () => {
     alarm.set(100)
     alarm.set(50)
     alarm.set(80)
-    clock.advance(200)
+    clock.advanceSync(200)
     expect(rings).to.deep.equal([80])
   })
 
   it('may be set again after it has fired', () => {
     alarm.set(10)
-    clock.advance(10)
+    clock.advanceSync(10)
     alarm.set(15)
-    clock.advance(10)
+    clock.advanceSync(10)
     expect(rings).to.deep.equal([10, 15])
   })
 
@@ -32,17 +32,21 @@ describe('alarm', () => {
     alarm.set(100)
     alarm.set(50)
     alarm.set(500)
-    expect(clock.timers).to.equal(1)
+    expect(clock.pending).to.equal(1)
     alarm.cancel()
-    expect(clock.timers).to.equal(0)
-    clock.advance(1000)
+    expect(clock.pending).to.equal(0)
+    clock.advanceSync(1000)
     expect(rings).to.deep.equal([])
   })
 
   it('does not fire before its deadline when a timer is early', () => {
-    clock.earlyByMs = 3
+    const schedule = clock.schedule.bind(clock)
+    clock.schedule = (afterMs, callback) => {
+      clock.schedule = schedule
+      return schedule(afterMs - 3, callback)
+    }
     alarm.set(10)
-    clock.advance(30)
+    clock.advanceSync(30)
     expect(rings).to.have.length(1)
     expect(rings[0]).to.be.at.least(10)
   })

@@ -21,8 +21,7 @@ import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { lookingStatus } from '../../support/peer-statuses.js'
-import { ManualClock } from './manual-clock.js'
-import { settle } from './settle.js'
+import { settled, VirtualClock } from '../../support/virtual-clock.js'
 
 /** A scripted core. It checks that it is never re-entered. */
 class ScriptedCore implements SteppedCore {
@@ -69,13 +68,13 @@ const saveEpochs = (op: number): Effect => ({
 
 describe('peer host', () => {
   let core: ScriptedCore
-  let clock: ManualClock
+  let clock: VirtualClock
   let storage: MemoryStorage
   let storageClosed: number
   let host: PeerHost | undefined
   beforeEach(() => {
     core = new ScriptedCore()
-    clock = new ManualClock()
+    clock = new VirtualClock()
     storage = new MemoryStorage({ ensemble: 'vivarium', peer: 1 as PeerId })
     storageClosed = 0
     const close = storage.close.bind(storage)
@@ -90,7 +89,7 @@ describe('peer host', () => {
       core.react = input => (input.kind === 'close' ? [stop] : [])
       await host.close()
     }
-    expect(clock.timers, 'timers left').to.equal(0)
+    expect(clock.pending, 'timers left').to.equal(0)
   })
 
   const resolve = (more: Partial<PeerOptions> = {}) => resolvePeerOptions({ id: 1, storage, clock, ...more })
@@ -122,7 +121,7 @@ describe('peer host', () => {
     await open({ logger: { debug() {}, info: note, warn() {}, error() {} } })
     attach([]).send(1, { kind: 'ping' })
     host!.push({ kind: 'checkpointDue' })
-    await settle()
+    await settled()
     const kinds = ['tick', 'clientAttached', 'request', 'checkpointDue']
     expect(order).to.deep.equal(kinds.flatMap(kind => [`step ${kind}`, `effect of ${kind}`]))
   })
@@ -141,7 +140,7 @@ describe('peer host', () => {
     const subscription = peer.status$.subscribe(again)
     const attachment = attach([], { reply: again })
     attachment.send(1, { kind: 'ping' })
-    await settle()
+    await settled()
     expect(core.kinds.filter(kind => kind === 'checkpointDue').length).to.be.above(2)
     subscription.unsubscribe()
   })
@@ -149,12 +148,12 @@ describe('peer host', () => {
   it('wakes the core at the requested time, and not before', async () => {
     core.react = input => (input.kind === 'tick' && core.inputs.length === 1 ? [{ kind: 'wakeAt', at: 500 }] : [])
     await open()
-    await settle()
-    clock.advance(499)
-    await settle()
+    await settled()
+    clock.advanceSync(499)
+    await settled()
     expect(core.kinds).to.deep.equal(['tick'])
-    clock.advance(1)
-    await settle()
+    clock.advanceSync(1)
+    await settled()
     expect(core.kinds).to.deep.equal(['tick', 'tick'])
   })
 
@@ -163,8 +162,8 @@ describe('peer host', () => {
     core.react = input => (input.kind === 'tick' || input.kind === 'epochsSaved' ? [saveEpochs(++op)] : [])
     await open()
     const before = op
-    await settle()
-    await settle()
+    await settled()
+    await settled()
     expect(op - before).to.be.within(1, 1000)
     core.react = () => []
   })
@@ -175,21 +174,21 @@ describe('peer host', () => {
       const peer = new OpenedPeer(new LocalPeer(host!, resolve()), resolve())
       const reported: string[] = []
       attach(reported).send(1, { kind: 'ping' })
-      await settle()
+      await settled()
       core.react = () => {
         throw error
       }
       host!.push({ kind: 'checkpointDue' })
       host!.push({ kind: 'checkpointDue' })
       await until('let go', () => storageClosed === 1)
-      await settle()
+      await settled()
       const { state, error: failure } = peer.status
       expect(state).to.equal('failed')
       expect(failure).to.include({ code: 'INTERNAL', cause: error })
       expect(reported).to.deep.equal(['detached CLOSED'])
       const steps = core.inputs.length
       host!.push({ kind: 'tick' })
-      await settle()
+      await settled()
       expect(core.inputs.length).to.equal(steps)
       expect(peer.health()).to.deep.equal({
         safeToStop: true,
@@ -223,13 +222,13 @@ describe('peer host', () => {
     await open()
     const reported: string[] = []
     attach(reported)
-    await settle()
+    await settled()
     let release = () => {}
     core.react = input => (input.kind === 'tick' ? [stop] : [])
     const closed = host!.close()
     release = () => host!.push({ kind: 'tick' })
     expect(host!.close()).to.equal(closed)
-    await settle()
+    await settled()
     expect(host!.lifecycle.state).to.equal('closing')
     expect(storageClosed).to.equal(0)
     release()
@@ -246,7 +245,7 @@ describe('peer host', () => {
     core.react = () => [{ kind: 'wakeAt', at: 10_000 }, report('before'), stop, report('behind')]
     await host!.close()
     expect(noted).to.deep.equal(['before'])
-    expect(clock.timers).to.equal(0)
+    expect(clock.pending).to.equal(0)
   })
 
   describe('with a link', () => {
@@ -263,7 +262,7 @@ describe('peer host', () => {
       await open({ members, transport: memory({ network, name: '1' }) })
       other = await openHost(resolvePeerOptions(otherOptions), otherStorage, () => otherCore)
       await until('linked', () => {
-        clock.advance(1)
+        clock.advanceSync(1)
         return core.kinds.includes('linked') && otherCore.kinds.includes('linked')
       })
       const linkOf = ({ inputs }: ScriptedCore) =>
@@ -293,7 +292,7 @@ describe('peer host', () => {
           : []
       say(other, otherCore, { kind: 'send', link: otherLink, message: begin })
       await until('begun', () => core.kinds.includes('message'))
-      await settle()
+      await settled()
       expect(core.kinds).to.not.include('epochsSaved')
       say(other, otherCore, { kind: 'disconnect', link: otherLink, reason: 'a test' })
       await until('aborted, and the log goes on', () => core.kinds.includes('epochsSaved'))
@@ -310,12 +309,12 @@ describe('peer host', () => {
         txn: { kind: 'error', code: 'NO_NODE' },
       }
       say(host!, core, { kind: 'sendHistory', link, after: ZERO, upTo: zxid(1, 1), as: 'proposal' })
-      await settle()
+      await settled()
       say(host!, core, { kind: 'disconnect', link, reason: 'a test' })
       await until('unlinked', () => core.kinds.includes('unlinked'))
       say(host!, core, { kind: 'append', op: 1 as OperationNumber, proposals: [proposal] })
       await until('logged', () => core.kinds.includes('logged'))
-      for (let turn = 0; turn < 5; turn++) await settle()
+      for (let turn = 0; turn < 5; turn++) await settled()
       expect(core.kinds).to.not.include('syncStreamEnded')
     })
   })
@@ -323,11 +322,11 @@ describe('peer host', () => {
   it('R3: forces a close that takes too long', async () => {
     await open({ closeTimeoutMs: 700 })
     const closed = host!.close()
-    await settle()
-    clock.advance(699)
-    await settle()
+    await settled()
+    clock.advanceSync(699)
+    await settled()
     expect(storageClosed).to.equal(0)
-    clock.advance(1)
+    clock.advanceSync(1)
     await closed
     expect(storageClosed).to.equal(1)
   })
@@ -373,7 +372,7 @@ describe('peer host', () => {
     ]
     abort.abort()
     expect(await bySignal).to.equal('ABORTED')
-    clock.advance(100)
+    clock.advanceSync(100)
     expect(await byTime).to.equal('OPERATION_TIMEOUT')
     core.serving = true
     core.react = input => (input.kind === 'checkpointDue' ? [{ kind: 'statusChanged', status: core.status }] : [])

@@ -1,5 +1,6 @@
 /** Writes that make Apache ZooKeeper log every type of txn, and change znodes while it writes its snapshots. */
 import { type Client, CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, op, ZooKeeperError } from '../../../lib/index.js'
+import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { connectAsOwner } from './trees.js'
 
 export const DAY_MS = 86_400_000
@@ -28,11 +29,8 @@ export async function furnish(zk: Client): Promise<void> {
 
 /** Random writes to few paths by one session, which ends with ephemerals. Many are refused, and logged as errors. */
 export async function churn(servers: string, seed: number, writes: number): Promise<void> {
-  let state = seed
-  const below = (bound: number) => {
-    state = (Math.imul(state, 1103515245) + 12345) >>> 0
-    return Math.floor((state / 2 ** 32) * bound)
-  }
+  const random = new SeededRandom(seed, 'churn')
+  const below = (bound: number) => random.below(bound)
   const path = () => `/churn/${times(1 + below(3), () => below(3)).join('/')}`
   const data = () => Buffer.alloc(below(40), below(256))
   const acl = () => [...OPEN_ACL_UNSAFE, { perms: 1, scheme: 'digest', id: `user${below(10_000)}:hash` }]

@@ -4,7 +4,7 @@ import type { Mirror } from '../../../../lib/client/mirror/mirror.js'
 import { type Codec, json } from '../../../../lib/client/values/codec.js'
 import { withSchema } from '../../../../lib/client/values/schema.js'
 import { settled } from '../../../support/virtual-clock.js'
-import { failOnUnhandledRejections, record, refused, type World, world } from '../world.js'
+import { closeWorld, failOnUnhandledRejections, record, refused, type World, world } from '../world.js'
 
 describe('mirror', () => {
   failOnUnhandledRejections()
@@ -14,14 +14,7 @@ describe('mirror', () => {
     w.ensemble.create('/config')
     w.ensemble.create('/config/gateway', '{ "retries": 2, "hosts": ["a"] }')
   })
-  afterEach(async () => {
-    w.channel.script = () => undefined
-    w.channel.release()
-    const closing = w.zk.close()
-    await w.clock.advance(60_000)
-    await closing
-    expect(w.clock.pending, 'R3: timers left after close').to.equal(0)
-  })
+  afterEach(() => closeWorld(w))
 
   interface Gateway {
     retries: number

@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { settings } from '../../../../lib/client/settings/settings.js'
 import { cbor } from '../../../../lib/peer.js'
 import { settled } from '../../../support/virtual-clock.js'
-import { failOnUnhandledRejections, record, refused, type World, world } from '../world.js'
+import { closeWorld, failOnUnhandledRejections, record, refused, type World, world } from '../world.js'
 
 describe('settings', () => {
   failOnUnhandledRejections()
@@ -14,14 +14,7 @@ describe('settings', () => {
     w = await world()
     w.ensemble.create('/config')
   })
-  afterEach(async () => {
-    w.channel.script = () => undefined
-    w.channel.release()
-    const closing = w.zk.close()
-    await w.clock.advance(60_000)
-    await closing
-    expect(w.clock.pending, 'R3: timers left after close').to.equal(0)
-  })
+  afterEach(() => closeWorld(w))
   const defaults = { retries: 2, name: 'gateway', on: true, tls: { port: 443, hosts: ['a'] } }
 
   it('W15: keep the last valid object as a whole, and say why', async () => {

@@ -4,9 +4,10 @@ import { TestScheduler } from 'rxjs/testing'
 import { openClient } from '../../../../lib/client/client.js'
 import { json } from '../../../../lib/client/values/codec.js'
 import { errorResponse } from '../../../../lib/model/messages/response.js'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import { contents } from '../../../support/fake-channel.js'
 import { settled } from '../../../support/virtual-clock.js'
-import { failOnUnhandledRejections, record, refused, steady, type World, world } from '../world.js'
+import { closeWorld, failOnUnhandledRejections, record, refused, steady, type World, world } from '../world.js'
 
 describe('state streams', () => {
   failOnUnhandledRejections()
@@ -14,14 +15,7 @@ describe('state streams', () => {
   beforeEach(async () => {
     w = await world()
   })
-  afterEach(async () => {
-    w.channel.script = () => undefined
-    w.channel.release()
-    const closing = w.zk.close()
-    await w.clock.advance(60_000)
-    await closing
-    expect(w.clock.pending, 'R3: timers left after close').to.equal(0)
-  })
+  afterEach(() => closeWorld(w))
 
   describe('data$', () => {
     it('emits the current state, then each change, a missing znode too', async () => {
@@ -111,25 +105,21 @@ describe('state streams', () => {
         const some = await world()
         some.ensemble.create('/a', '0')
         const data = record(some.zk.data$('/a'))
-        let random = seed
-        const next = (n: number): number => {
-          random = (random * 48_271) % 2_147_483_647
-          return random % n
-        }
+        const random = new SeededRandom(seed, 'steps')
         for (let step = 1; step <= 60; step++) {
-          const choice = next(10)
+          const choice = random.below(10)
           if (choice < 4) some.ensemble.set('/a', String(step))
           else if (choice === 4) some.channel.hold()
           else if (choice === 5) some.channel.release()
           else if (choice === 6) some.channel.cut()
-          else if (choice === 7) some.channel.setServing(next(2) === 0)
-          else if (choice === 8) await some.clock.advance(next(40))
+          else if (choice === 7) some.channel.setServing(random.below(2) === 0)
+          else if (choice === 8) await some.clock.advance(random.below(40))
           else {
             some.ensemble.delete('/a')
-            if (next(2) === 0) await settled()
+            if (random.below(2) === 0) await settled()
             some.ensemble.create('/a', String(step))
           }
-          if (next(3) === 0) await settled()
+          if (random.below(3) === 0) await settled()
         }
         some.channel.serving = true
         some.channel.setServing(true)
@@ -485,27 +475,23 @@ describe('state streams', () => {
       for (let seed = 1; seed <= 40; seed++) {
         const some = await world()
         const tree = record(some.zk.subtree$('/r'))
-        let random = seed
-        const next = (n: number): number => {
-          random = (random * 48_271) % 2_147_483_647
-          return random % n
-        }
+        const random = new SeededRandom(seed, 'steps')
         const paths = ['/r', '/r/a', '/r/b', '/r/a/x', '/r/a/y', '/r/b/z']
         for (let step = 1; step <= 80; step++) {
-          const path = paths[next(paths.length)]!
-          const choice = next(10)
+          const path = paths[random.below(paths.length)]!
+          const choice = random.below(10)
           try {
             if (choice < 3) some.ensemble.create(path, String(step))
             else if (choice < 5) some.ensemble.set(path, String(step))
             else if (choice < 7) some.ensemble.delete(path)
             else if (choice === 7) some.channel.cut()
-            else if (choice === 8) next(2) === 0 ? some.channel.hold() : some.channel.release()
-            else await some.clock.advance(next(40))
+            else if (choice === 8) random.below(2) === 0 ? some.channel.hold() : some.channel.release()
+            else await some.clock.advance(random.below(40))
           } catch {
             // The random change was not possible in this state.
           }
-          if (next(3) === 0) await new Promise<void>(resolve => process.nextTick(resolve))
-          if (next(5) === 0) await settled()
+          if (random.below(3) === 0) await new Promise<void>(resolve => process.nextTick(resolve))
+          if (random.below(5) === 0) await settled()
         }
         some.channel.release()
         await some.clock.advance(10_000)

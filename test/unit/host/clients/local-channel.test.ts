@@ -13,7 +13,7 @@ import { digestOf } from '../../../../lib/platform/auth/digest.js'
 import { systemClock } from '../../../../lib/platform/clock.js'
 import { silentLogger } from '../../../../lib/platform/logger.js'
 import { bytes } from '../../../support/fake-channel.js'
-import { settle } from '../settle.js'
+import { settled } from '../../../support/virtual-clock.js'
 
 const client = 1 as ClientId
 const reply = (cxid: number): ClientEffect => ({ kind: 'reply', client, cxid, zxid: zxid(1, cxid), response: DONE })
@@ -106,7 +106,7 @@ describe('local channel', () => {
     })
     attachment.send(4, { kind: 'sync', path: `/${'a'.repeat(100_000)}` })
     attachment.send(5, undefined as never)
-    await settle()
+    await settled()
     expect(inputs).to.deep.equal([])
     expect(received.slice(1)).to.deep.equal([
       'failed 1 BAD_ARGUMENTS not-applied',
@@ -141,7 +141,7 @@ describe('local channel', () => {
     attachment.send(1, { kind: 'auth', scheme: 'kerberos', auth: bytes('x') })
     attachment.send(2, { kind: 'ping' })
     attachment.send(3, { kind: 'auth', scheme: 'digest', auth: bytes('x') })
-    await settle()
+    await settled()
     expect(received.slice(1)).to.deep.equal(['failed 1 AUTH_FAILED not-applied', 'detached AUTH_FAILED'])
     expect(inputs).to.deep.equal([{ kind: 'clientDetached', client }])
     attachment.detach()
@@ -154,7 +154,7 @@ describe('local channel', () => {
     inputs.length = 0
     attachment.send(1, { kind: 'authenticated', identities: TRUSTED })
     attachment.send(2, { kind: 'auth', scheme: 'digest', auth: 'alice:secret' as never })
-    await settle()
+    await settled()
     expect(received.slice(1, 3)).to.deep.equal([
       'failed 1 BAD_ARGUMENTS not-applied',
       'failed 2 AUTH_FAILED not-applied',
@@ -170,7 +170,7 @@ describe('local channel', () => {
     for (let cxid = 1; cxid <= 64; cxid++) attachment.send(cxid, auth(`u${cxid}`))
     attachment.send(65, auth('u1'))
     for (let cxid = 1; cxid <= 65; cxid++) channels.perform(reply(cxid))
-    await settle()
+    await settled()
     expect(received.filter(each => !each.startsWith('reply'))).to.deep.equal([
       'serving false',
       'failed 64 IDENTITY_LIMIT not-applied',
@@ -191,7 +191,7 @@ describe('local channel', () => {
     room = true
     attachment.send(101, { kind: 'auth', scheme: 'digest', auth: bytes('u101') })
     channels.perform(reply(101))
-    await settle()
+    await settled()
     expect(received.at(-2)).to.equal('failed 100 OVERLOADED not-applied')
     expect(received.at(-1)).to.equal('reply 101')
   })
@@ -201,7 +201,7 @@ describe('local channel', () => {
     const attachment = attach(received)
     for (let at = 0; at < 1000; at++)
       attachment.send(at, { kind: 'auth', scheme: 'digest', auth: bytes('alice:secret') })
-    await settle()
+    await settled()
     expect(received.filter(each => each.startsWith('detached'))).to.deep.equal([])
   })
 
@@ -222,7 +222,7 @@ describe('local channel', () => {
       const received: string[] = []
       attach(received).send(1, { kind: 'auth', scheme: 'odd', auth: bytes('x') })
       channels.perform(reply(1))
-      await settle()
+      await settled()
       expect(received.at(-1), JSON.stringify(identities).slice(0, 40)).to.equal(last)
     }
   })
@@ -255,7 +255,7 @@ describe('local channel', () => {
     second.send(1, { kind: 'auth', scheme: 'digest', auth: bytes('a:b') })
     second.send(2, { kind: 'sync', path: '/' })
     inside.send(1, { kind: 'sync', path: '/' })
-    await settle()
+    await settled()
     const taken = inputs.map(input => (input.kind === 'request' ? `${input.client} ${input.request.kind}` : input.kind))
     expect(taken).to.deep.equal([
       'clientDetached',
@@ -297,7 +297,7 @@ describe('local channel', () => {
     attach(received)
     channels.perform(reply(1))
     expect(received).to.deep.equal([])
-    await settle()
+    await settled()
     expect(received).to.deep.equal(['serving false', 'reply 1'])
   })
 
@@ -317,7 +317,7 @@ describe('local channel', () => {
     channels.perform(notify('/a'))
     channels.perform(notify('/b'))
     await application
-    await settle()
+    await settled()
     expect(received).to.deep.equal(['serving false', 'the application saw the answer', 'event /a', 'event /b'])
   })
 
@@ -340,7 +340,7 @@ describe('local channel', () => {
     })()
     channels.perform(reply(1))
     await application
-    await settle()
+    await settled()
     expect(received).to.deep.equal(['serving false', 'the application saw the answer', 'event /a'])
   })
 
@@ -356,7 +356,7 @@ describe('local channel', () => {
     })
     channels.perform(notify('/a'))
     channels.perform(reply(1))
-    await settle()
+    await settled()
     expect(received).to.deep.equal(['serving false', 'the application saw /a', 'reply 1'])
   })
 
@@ -364,7 +364,7 @@ describe('local channel', () => {
     const received: string[] = []
     attach(received)
     for (let n = 1; n <= 100; n++) channels.perform(n % 7 === 0 ? notify(`/${n}`) : reply(n))
-    await settle()
+    await settled()
     expect(received.slice(1)).to.deep.equal(
       Array.from({ length: 100 }, (_, n) => ((n + 1) % 7 === 0 ? `event /${n + 1}` : `reply ${n + 1}`)),
     )
@@ -375,12 +375,12 @@ describe('local channel', () => {
     attach(received)
     channels.perform({ kind: 'detachClient', client, code: 'CONNECTION_LOSS' })
     channels.perform(reply(1))
-    await settle()
+    await settled()
     expect(received).to.deep.equal(['serving false', 'detached CONNECTION_LOSS'])
     const other: string[] = []
     const attachment = attach(other)
     attachment.detach()
-    await settle()
+    await settled()
     expect(other).to.deep.equal([])
   })
 
@@ -389,7 +389,7 @@ describe('local channel', () => {
     const attachment = attach(received)
     room = false
     attachment.send(1, { kind: 'ping' })
-    await settle()
+    await settled()
     expect(received).to.deep.equal(['serving false', 'failed 1 OVERLOADED not-applied'])
   })
 
@@ -403,7 +403,7 @@ describe('local channel', () => {
     attach(received)
     channels.perform(reply(1))
     channels.perform({ ...reply(1), client: 2 as ClientId })
-    await settle()
+    await settled()
     expect(errors).to.have.length(1)
     expect(inputs.at(-1)).to.deep.equal({ kind: 'clientDetached', client })
     expect(received).to.deep.equal(['serving false', 'reply 1'])
@@ -416,7 +416,7 @@ describe('local channel', () => {
     channels.close('CLOSED')
     const late: string[] = []
     attach(late)
-    await settle()
+    await settled()
     expect(received).to.deep.equal(['serving false', 'serving true', 'serving false', 'detached CLOSED'])
     expect(late).to.deep.equal(['detached CLOSED'])
     expect(channels.size).to.equal(0)

@@ -29,7 +29,7 @@ import { memory, memoryNetwork } from '../../../../transports/memory/index.js'
 import { SecretExchange } from '../../../../transports/tcp/secret-exchange.js'
 import { type Role, SharedSecret } from '../../../../transports/tcp/shared-secret.js'
 import { verifyCertificate } from '../../../../transports/tcp/tls-verdict.js'
-import { ManualClock } from '../manual-clock.js'
+import { VirtualClock } from '../../../support/virtual-clock.js'
 
 const [ONE, TWO] = [1, 2] as [PeerId, PeerId]
 const incarnation = '0'.repeat(32)
@@ -64,7 +64,7 @@ const secretErrors: Record<string, () => Error> = {
 
 /** The code that health() reports for peer 1 at peer 2, whose dial fails with this error. */
 async function reportedFor(error: Error): Promise<HealthCode | undefined> {
-  const clock = new ManualClock()
+  const clock = new VirtualClock()
   const transport = memory({ network: memoryNetwork(), name: '2' })
   transport.dial = () => Promise.reject(error)
   const members = { 1: 'memory://1', 2: 'memory://2' }
@@ -82,7 +82,7 @@ async function reportedFor(error: Error): Promise<HealthCode | undefined> {
     changed() {},
   })
   await links.start()
-  clock.advance(0)
+  clock.advanceSync(0)
   await until('the dial has failed', () => links.state[0]?.lastError === error.message)
   const [cause] = linkCauses({
     members: [{ id: ONE, self: false, connected: false, trouble: error.message }],

@@ -10,8 +10,7 @@ import { decodeRefusal, encodeHello, encodeRefusal, membersHash } from '../../..
 import type { Connection, Transport } from '../../../../lib/platform/transport/transport.js'
 import { until } from '../../../../lib/testing/compliance/until.js'
 import { type MemoryNetwork, memory, memoryNetwork } from '../../../../transports/memory/index.js'
-import { ManualClock } from '../manual-clock.js'
-import { settle } from '../settle.js'
+import { settled, VirtualClock } from '../../../support/virtual-clock.js'
 
 const members = { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }
 const incarnationOf = (n: number) => n.toString(16).padStart(32, '0')
@@ -31,16 +30,16 @@ interface Side {
 
 describe('links', () => {
   let network: MemoryNetwork
-  let clock: ManualClock
+  let clock: VirtualClock
   let sides: Side[]
   beforeEach(() => {
     network = memoryNetwork()
-    clock = new ManualClock()
+    clock = new VirtualClock()
     sides = []
   })
   afterEach(async () => {
     await Promise.all(sides.map(side => side.links.close()))
-    expect(clock.timers, 'timers left').to.equal(0)
+    expect(clock.pending, 'timers left').to.equal(0)
   })
 
   function side(
@@ -111,7 +110,7 @@ describe('links', () => {
 
   async function started(...made: Side[]): Promise<void> {
     for (const { links } of made) await links.start()
-    clock.advance(0)
+    clock.advanceSync(0)
   }
 
   it('E9: are dialled only by the larger id of each pair', async () => {
@@ -158,9 +157,9 @@ describe('links', () => {
     const pauses: number[] = []
     for (let attempt = 1; attempt <= 36; attempt++) {
       await until(`attempt ${attempt} has failed`, () => two.failed.length === attempt)
-      await settle()
+      await settled()
       const before = clock.now()
-      while (two.dialled.length === attempt && clock.now() < before + 10_000) clock.advance(1)
+      while (two.dialled.length === attempt && clock.now() < before + 10_000) clock.advanceSync(1)
       pauses.push(clock.now() - before)
     }
     for (const [index, pause] of pauses.entries()) {
@@ -170,7 +169,7 @@ describe('links', () => {
     const one = side(1)
     await one.links.start()
     await until('linked', () => {
-      clock.advance(100)
+      clock.advanceSync(100)
       return one.reported.includes('linked 2') && two.reported.includes('linked 1')
     })
   })
@@ -186,13 +185,13 @@ describe('links', () => {
     await drained
     expect(one.reported).to.deep.equal(['linked 2', 'unlinked 2'])
     await until('linked again', () => {
-      clock.advance(1)
+      clock.advanceSync(1)
       return one.reported.length === 3 && two.reported.length === 3
     })
     expect(one.messages).to.deep.equal([])
     expect(one.linkTo(2)).to.not.equal(former)
     one.links.send(former, ping(2))
-    for (let turn = 0; turn < 5; turn++) await settle()
+    for (let turn = 0; turn < 5; turn++) await settled()
     expect(two.messages).to.deep.equal([])
     expect(one.reported).to.deep.equal(['linked 2', 'unlinked 2', 'linked 2'])
     expect(two.reported).to.deep.equal(['linked 1', 'unlinked 1', 'linked 1'])
@@ -216,7 +215,7 @@ describe('links', () => {
         const before = one.reported.length
         await rawPeer(2, 2)
         await until('linked', () => one.reported.length > before && one.reported.at(-1) === 'linked 2')
-        clock.advance(1000)
+        clock.advanceSync(1000)
       }
     }
     await replace(5)
@@ -272,7 +271,7 @@ describe('links', () => {
       expect(one.reported).to.deep.equal([])
       expect(two.reported).to.deep.equal([])
       await until('tried again', () => {
-        clock.advance(10)
+        clock.advanceSync(10)
         return two.dialled.length > 4
       })
       expect(one.warnings, 'told once').to.have.length(1)
@@ -381,11 +380,11 @@ describe('links', () => {
     const silent = memory({ network, name: 'silent' })
     const connection = await silent.dial('memory://1', { signal: new AbortController().signal })
     connection.start({ frame() {}, drained() {}, closed: () => (closed = true) })
-    await until('accepted', () => clock.timers === 1)
-    clock.advance(4999)
-    await settle()
+    await until('accepted', () => clock.pending === 1)
+    clock.advanceSync(4999)
+    await settled()
     expect(closed).to.equal(false)
-    clock.advance(1)
+    clock.advanceSync(1)
     await until('closed', () => closed)
     await silent.close()
   })

@@ -2,10 +2,10 @@ import { expect } from 'chai'
 import { UnidentifiedPeers } from '../../../../lib/host/links/link-maker.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { silentLogger } from '../../../../lib/platform/logger.js'
-import { ManualClock } from '../manual-clock.js'
+import { VirtualClock } from '../../../support/virtual-clock.js'
 
 describe('refused strangers', () => {
-  const clock = new ManualClock()
+  const clock = new VirtualClock()
   const reported: string[] = []
   const unidentified = new UnidentifiedPeers({
     clock,
@@ -30,7 +30,7 @@ describe('refused strangers', () => {
     expect(refused(['two', 'elsewhere'], 'one')).to.equal('warn 2: HANDSHAKE_REFUSED: one')
     expect(refused(['two'], 'another')).to.equal('debug 2: HANDSHAKE_REFUSED: another')
     expect(refused(['three'], 'one')).to.equal('warn 3: HANDSHAKE_REFUSED: one')
-    clock.advance(60_000)
+    clock.advanceSync(60_000)
     expect(refused(['two'], 'later')).to.equal('warn 2: HANDSHAKE_REFUSED: later')
   })
 

@@ -4,8 +4,7 @@ import { Checkpointer } from '../../../../lib/host/log/checkpointer.js'
 import type { OperationNumber } from '../../../../lib/model/ids.js'
 import type { ReplicaChanges } from '../../../../lib/model/tree/replica-image.js'
 import { zxid } from '../../../../lib/model/zxid.js'
-import { ManualClock } from '../manual-clock.js'
-import { settle } from '../settle.js'
+import { settled, VirtualClock } from '../../../support/virtual-clock.js'
 
 const effect = (op: number) =>
   ({ kind: 'checkpoint', op: op as OperationNumber, changes: { zxid: zxid(1, op) } as ReplicaChanges }) as const
@@ -15,14 +14,14 @@ describe('checkpointer', () => {
   let inputs: Input[]
   let running: { resolve: () => void; reject: (error: unknown) => void }[]
   let checkpointer: Checkpointer
-  let clock: ManualClock
+  let clock: VirtualClock
   /** A second passes, in which the log grows to `total` bytes. */
   const second = (total: number) => {
     bytes = total
-    clock.advance(1000)
+    clock.advanceSync(1000)
   }
   beforeEach(() => {
-    clock = new ManualClock()
+    clock = new VirtualClock()
     bytes = 0
     inputs = []
     running = []
@@ -49,23 +48,23 @@ describe('checkpointer', () => {
   it('requests one after a sixteenth of that, once the log has been quiet for a second', () => {
     bytes = 6
     checkpointer.review()
-    expect(clock.timers, 'too little').to.equal(0)
+    expect(clock.pending, 'too little').to.equal(0)
     bytes = 7
     checkpointer.review()
     checkpointer.review()
     second(8)
-    expect([inputs, clock.timers], 'still growing').to.deep.equal([[], 1])
+    expect([inputs, clock.pending], 'still growing').to.deep.equal([[], 1])
     second(8)
-    expect([inputs, clock.timers]).to.deep.equal([[{ kind: 'checkpointDue' }], 0])
+    expect([inputs, clock.pending]).to.deep.equal([[{ kind: 'checkpointDue' }], 0])
     checkpointer.review()
-    expect([inputs.length, clock.timers], 'asked already').to.deep.equal([1, 0])
+    expect([inputs.length, clock.pending], 'asked already').to.deep.equal([1, 0])
   })
 
   it('leaves no timer when it stops', async () => {
     bytes = 50
     checkpointer.review()
     await checkpointer.stop()
-    expect(clock.timers).to.equal(0)
+    expect(clock.pending).to.equal(0)
   })
 
   it('runs one at a time, reports each, and requests none meanwhile', async () => {
@@ -75,10 +74,10 @@ describe('checkpointer', () => {
     checkpointer.review()
     expect(running).to.have.length(1)
     running[0]!.resolve()
-    await settle()
+    await settled()
     expect(running).to.have.length(2)
     running[1]!.resolve()
-    await settle()
+    await settled()
     const reported = [1, 2].map(op => ({ kind: 'checkpointed', op, zxid: zxid(1, op), base: zxid(1, 0) }))
     expect(inputs, 'and asks for the log that came meanwhile').to.deep.equal([...reported, { kind: 'checkpointDue' }])
   })
@@ -86,7 +85,7 @@ describe('checkpointer', () => {
   it('D2: reports a failure as a storage failure', async () => {
     checkpointer.submit(effect(1))
     running[0]!.reject(new Error('EIO'))
-    await settle()
+    await settled()
     expect(inputs).to.deep.equal([{ kind: 'storageFailed', code: 'STORAGE_FAILED', reason: 'EIO' }])
     checkpointer.submit(effect(2))
     expect(running).to.have.length(1)
@@ -124,7 +123,7 @@ describe('checkpointer', () => {
     it('writes it after the one in flight, and stops only then', async () => {
       const stopped = stopWithOneQueued().then(() => 'stopped')
       running[0]!.resolve()
-      expect(await Promise.race([stopped, settle()])).to.not.equal('stopped')
+      expect(await Promise.race([stopped, settled()])).to.not.equal('stopped')
       running[1]!.resolve()
       await stopped
     })
@@ -132,7 +131,7 @@ describe('checkpointer', () => {
     it('Z27: does not write it after one that has failed', async () => {
       const stopped = stopWithOneQueued()
       running[0]!.reject(new Error('EIO'))
-      await settle()
+      await settled()
       expect(running).to.have.length(1)
       await stopped
     })
@@ -147,7 +146,7 @@ describe('checkpointer', () => {
       })
       expect(inputs).to.deep.equal([{ kind: 'checkpointDue' }])
       running[0]!.resolve()
-      await settle()
+      await settled()
       expect(taken).to.equal(false)
       checkpointer.submit(effect(2))
       running[1]!.resolve()

@@ -1,11 +1,10 @@
 import { expect } from 'chai'
 import type { Input } from '../../../../lib/core/input.js'
 import { DISK_POLL_MS, DiskSpace } from '../../../../lib/host/log/disk-space.js'
-import { ManualClock } from '../manual-clock.js'
-import { settle } from '../settle.js'
+import { settled, VirtualClock } from '../../../support/virtual-clock.js'
 
 describe('disk space', () => {
-  let clock: ManualClock
+  let clock: VirtualClock
   let free: number | Error
   let looks: number
   let inputs: Input[]
@@ -34,11 +33,11 @@ describe('disk space', () => {
       freeBytesMin,
     })
   const look = async () => {
-    clock.advance(DISK_POLL_MS)
-    await settle()
+    clock.advanceSync(DISK_POLL_MS)
+    await settled()
   }
   beforeEach(() => {
-    clock = new ManualClock()
+    clock = new VirtualClock()
     free = 1000
     volume = undefined
     looks = 0
@@ -48,7 +47,7 @@ describe('disk space', () => {
   })
   afterEach(async () => {
     await space.stop()
-    expect(clock.timers, 'timers left').to.equal(0)
+    expect(clock.pending, 'timers left').to.equal(0)
   })
 
   it('D7: notifies the core once when space is low, even at the start', async () => {
@@ -131,7 +130,7 @@ describe('disk space', () => {
   it('R3: reports nothing after it was stopped, not even a measurement in flight', async () => {
     await space.start()
     free = 1
-    clock.advance(DISK_POLL_MS)
+    clock.advanceSync(DISK_POLL_MS)
     await space.stop()
     expect([inputs, space.low]).to.deep.equal([[], false])
   })

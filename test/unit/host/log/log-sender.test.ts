@@ -8,7 +8,7 @@ import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import { isAfter, ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.js'
 import type { SnapshotReader } from '../../../../lib/storage/storage.js'
 import { until } from '../../../../lib/testing/compliance/until.js'
-import { settle } from '../settle.js'
+import { settled } from '../../../support/virtual-clock.js'
 
 const link = 7 as LinkId
 const at = (counter: number) => zxid(1, counter)
@@ -90,7 +90,7 @@ describe('history sender', () => {
     grow(2)
     sender.sendHistory({ kind: 'sendHistory', link, after: ZERO, upTo: at(3), as: 'proposal' })
     await until('waits', () => sent.length === 2 && grown !== undefined)
-    await settle()
+    await settled()
     expect(inputs).to.deep.equal([])
     grow(3)
     await until('ended', () => inputs.length === 1)
@@ -112,10 +112,10 @@ describe('history sender', () => {
     grow(3)
     room = false
     sender.sendHistory({ kind: 'sendHistory', link, after: ZERO, upTo: at(3), as: 'proposal' })
-    await settle()
+    await settled()
     expect(sentZxids()).to.deep.equal([1])
     drain!()
-    await settle()
+    await settled()
     expect(sentZxids()).to.deep.equal([1, 2])
     room = true
     drain!()
@@ -126,7 +126,7 @@ describe('history sender', () => {
     grow(3)
     room = false
     sender.sendHistory({ kind: 'sendHistory', link, after: ZERO, upTo: at(3), as: 'proposal' })
-    await settle()
+    await settled()
     sender.stop(link)
     drain!()
     await sender.close()

@@ -5,7 +5,7 @@ import { ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { LinkId, OperationNumber, SessionId } from '../../../../lib/model/ids.js'
 import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import { zxid } from '../../../../lib/model/zxid.js'
-import { settle } from '../settle.js'
+import { settled } from '../../../support/virtual-clock.js'
 
 const proposal = (counter: number): Proposal => ({
   zxid: zxid(1, counter),
@@ -37,7 +37,7 @@ class SlowStorage {
     const next = this.#waiting.shift()!
     if (error === undefined) next.resolve()
     else next.reject(error)
-    await settle()
+    await settled()
   }
   #call(name: string): Promise<void> {
     this.calls.push(name)
@@ -87,7 +87,7 @@ describe('log writer', () => {
 
   it('Z17: reports nothing before the storage promise resolves', async () => {
     submit(append(1, 1))
-    await settle()
+    await settled()
     expect(storage.calls).to.deep.equal(['append 1'])
     expect(completed).to.deep.equal([])
     await storage.finish()
@@ -119,7 +119,7 @@ describe('log writer', () => {
     for (let n = 0; n < 4; n++) await storage.finish()
     expect(storage.calls).to.deep.equal(['append 1', 'saveEpochs', 'append 2', 'truncate', 'install'])
     installed({ kind: 'snapshotAborted', op: 5 as OperationNumber })
-    await settle()
+    await settled()
     expect(storage.calls.at(-1)).to.equal('saveEpochs')
     await storage.finish()
     expect(completed.map(input => input.kind)).to.deep.equal([
@@ -136,7 +136,7 @@ describe('log writer', () => {
     submit(append(1, 1), saveEpochs(2), append(3, 2))
     await storage.finish(new ZooKeeperError('STORAGE_LOW', 'the disk is full'))
     submit(append(4, 3))
-    await settle()
+    await settled()
     expect(storage.calls).to.deep.equal(['append 1'])
     expect(completed).to.deep.equal([
       { kind: 'storageFailed', code: 'STORAGE_LOW', reason: 'STORAGE_LOW: the disk is full' },

@@ -4,7 +4,7 @@ import { SnapshotReceiver } from '../../../../lib/host/log/snapshot-receiver.js'
 import type { LinkId, OperationNumber } from '../../../../lib/model/ids.js'
 import type { ReplicaImage } from '../../../../lib/model/tree/replica-image.js'
 import { zxid } from '../../../../lib/model/zxid.js'
-import { settle } from '../settle.js'
+import { settled } from '../../../support/virtual-clock.js'
 
 const link = 3 as LinkId
 const op = 5 as OperationNumber
@@ -52,9 +52,9 @@ describe('snapshot receiver', () => {
     receiver.begin(link)
     receiver.chunk(link, Uint8Array.of(1))
     const done = install()
-    await settle()
+    await settled()
     receiver.chunk(link, Uint8Array.of(2))
-    await settle()
+    await settled()
     expect(calls).to.deep.equal(['checkpoint settled', 'install 2.1', 'write 1', 'write 2'])
     receiver.end(link)
     expect(await done).to.deep.equal({ kind: 'snapshotInstalled', op, image })
@@ -65,14 +65,14 @@ describe('snapshot receiver', () => {
     slow = true
     receiver.begin(link)
     const done = install()
-    await settle()
+    await settled()
     for (let n = 1; n <= 4; n++) receiver.chunk(link, new Uint8Array(MIB).fill(n))
     expect(calls).to.include('pause').and.not.include('resume')
     for (let n = 1; n <= 4; n++) {
-      await settle()
+      await settled()
       release!()
     }
-    await settle()
+    await settled()
     expect(calls).to.include('resume')
     receiver.end(link)
     await done
@@ -83,7 +83,7 @@ describe('snapshot receiver', () => {
     receiver.begin(link)
     receiver.chunk(link, Uint8Array.of(1))
     const done = install()
-    await settle()
+    await settled()
     receiver.linkClosed(link)
     expect(await done).to.deep.equal({ kind: 'snapshotAborted', op })
     expect(calls.at(-1)).to.equal('abort')

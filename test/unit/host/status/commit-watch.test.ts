@@ -2,17 +2,17 @@ import { expect } from 'chai'
 import { CommitWatch, MEASURE_EVERY_MS } from '../../../../lib/host/status/commit-watch.js'
 import { silentLogger } from '../../../../lib/platform/logger.js'
 import { systemPoolSampler } from '../../../../lib/platform/pool-sampler.js'
-import { ManualClock } from '../manual-clock.js'
+import { VirtualClock } from '../../../support/virtual-clock.js'
 
 describe('commit watch', () => {
-  let clock: ManualClock
+  let clock: VirtualClock
   let busyMs: number
   let asked: (() => void)[]
   let warnings: string[]
   let watch: CommitWatch
   beforeEach(() => {
-    clock = new ManualClock()
-    clock.advance(1000)
+    clock = new VirtualClock()
+    clock.advanceSync(1000)
     busyMs = 0
     asked = []
     warnings = []
@@ -25,17 +25,17 @@ describe('commit watch', () => {
   /** Simulates a commit that waits, then syncs, long enough after the previous one. */
   const commit = (waitMs: number, syncMs: number, loopMs = 0) => {
     const durable = watch.begin()
-    clock.advance(waitMs)
+    clock.advanceSync(waitMs)
     asked.shift()!()
-    clock.advance(syncMs)
+    clock.advanceSync(syncMs)
     busyMs += loopMs
     durable()
-    clock.advance(MEASURE_EVERY_MS)
+    clock.advanceSync(MEASURE_EVERY_MS)
   }
 
   it('gives each of the three causes its code', () => {
     const codeAfter = (...times: Parameters<typeof commit>) => {
-      clock.advance(10_000)
+      clock.advanceSync(10_000)
       for (let count = 0; count < 3; count++) commit(...times)
       return watch.cause?.code
     }
@@ -46,15 +46,15 @@ describe('commit watch', () => {
 
   it('reports a stuck commit, even an unmeasured one, unless the process stalled', () => {
     const measured = watch.begin()
-    clock.advance(3000)
+    clock.advanceSync(3000)
     expect(watch.stuck(Number.POSITIVE_INFINITY)?.code).to.equal('pool-busy')
     measured()
     expect(watch.stuck(Number.POSITIVE_INFINITY)).to.equal(undefined)
     const unmeasured = watch.begin()
     asked.shift()!()
-    clock.advance(2999)
+    clock.advanceSync(2999)
     expect(watch.stuck(Number.POSITIVE_INFINITY)).to.equal(undefined)
-    clock.advance(1)
+    clock.advanceSync(1)
     expect([watch.stuck(3000)?.code, watch.stuck(10)]).to.deep.equal(['disk-slow', undefined])
     unmeasured()
     expect(watch.stuck(3000)).to.equal(undefined)
@@ -70,10 +70,10 @@ describe('commit watch', () => {
 
   it('does so also when the probe completes after the write', () => {
     const durable = watch.begin()
-    clock.advance(300)
+    clock.advanceSync(300)
     durable()
     expect(watch.times).to.deep.equal({ poolWaitMs: 0, syncMs: 0 })
-    clock.advance(1)
+    clock.advanceSync(1)
     asked.shift()!()
     expect(watch.times).to.deep.equal({ poolWaitMs: 300, syncMs: 0 })
   })
@@ -88,7 +88,7 @@ describe('commit watch', () => {
   it('names the disk when it is slow, and the event loop when that is blocked', () => {
     for (let count = 0; count < 3; count++) commit(20, 900)
     expect(watch.cause?.message).to.match(/the disk takes that long/)
-    clock.advance(20_000)
+    clock.advanceSync(20_000)
     for (let count = 0; count < 3; count++) commit(900, 20, 800)
     expect(watch.cause?.message).to.match(/the event loop is busy/)
   })
@@ -99,7 +99,7 @@ describe('commit watch', () => {
     expect(watch.cause?.message).to.equal(undefined)
     commit(900, 0)
     expect(watch.cause?.message).to.be.a('string')
-    clock.advance(10_000)
+    clock.advanceSync(10_000)
     expect([watch.cause?.message, watch.times]).to.deep.equal([undefined, { poolWaitMs: 0, syncMs: 0 }])
     for (let count = 0; count < 40; count++) commit(900, 0)
     expect(warnings.length).to.equal(1)
@@ -109,7 +109,7 @@ describe('commit watch', () => {
 
   it('measures one write at a time, ten in a second at most', () => {
     const first = watch.begin()
-    clock.advance(500)
+    clock.advanceSync(500)
     watch.begin()()
     expect(asked.length).to.equal(1)
     asked.shift()!()

@@ -2,17 +2,17 @@ import { expect } from 'chai'
 import { StallWatch } from '../../../../lib/host/status/stall-watch.js'
 import { silentLogger } from '../../../../lib/platform/logger.js'
 import type { Stall } from '../../../../lib/platform/suspend-aware-clock.js'
-import { ManualClock } from '../manual-clock.js'
+import { VirtualClock } from '../../../support/virtual-clock.js'
 
 describe('stall watch', () => {
-  let clock: ManualClock
+  let clock: VirtualClock
   let untaken: Stall | undefined
   let warnings: string[]
   let watch: StallWatch
   let busyMs = 0
   beforeEach(() => {
-    clock = new ManualClock()
-    clock.advance(1000)
+    clock = new VirtualClock()
+    clock.advanceSync(1000)
     untaken = undefined
     warnings = []
     const takeStall = (): Stall | undefined => {
@@ -21,7 +21,7 @@ describe('stall watch', () => {
       return stall
     }
     watch = new StallWatch({
-      clock: { now: clock.now, wall: clock.wall, takeStall },
+      clock: { now: () => clock.now(), wall: () => clock.wall(), takeStall },
       logger: { ...silentLogger, warn: message => void warnings.push(message) },
       probe: { loopBusyMs: () => busyMs },
       protocol: { tickMs: 2000, syncLimitTicks: 5, probeTimeoutMs: 300 },
@@ -29,7 +29,7 @@ describe('stall watch', () => {
   })
   const standStill = (ms: number): void => {
     untaken = { since: clock.now(), ms }
-    clock.advance(ms)
+    clock.advanceSync(ms)
   }
   const take = () => watch.take(clock.now())
 
@@ -45,7 +45,7 @@ describe('stall watch', () => {
   it('keeps a long stall, although a short one follows before the core runs', () => {
     standStill(3000)
     expect(watch.isPending).to.equal(true)
-    clock.advance(10)
+    clock.advanceSync(10)
     standStill(600)
     expect(watch.isPending).to.equal(true)
     expect(take()).to.deep.equal({ kind: 'stalled', ms: 3000 })
@@ -55,10 +55,10 @@ describe('stall watch', () => {
     standStill(600)
     const since = clock.now() - 600
     take()
-    clock.advance(400)
+    clock.advanceSync(400)
     untaken = { since, ms: 1000 }
     expect(take()).to.deep.equal({ kind: 'shortStall', ms: 400 })
-    clock.advance(100)
+    clock.advanceSync(100)
     untaken = { since, ms: 1100 }
     expect(take()).to.deep.equal({ kind: 'stalled', ms: 1100 })
     expect(watch.times.longestMs).to.equal(1100)
@@ -68,7 +68,7 @@ describe('stall watch', () => {
     const since = clock.now()
     standStill(100)
     expect(take()).to.deep.equal({ kind: 'shortStall', ms: 100 })
-    clock.advance(30)
+    clock.advanceSync(30)
     untaken = { since, ms: 130 }
     expect([take(), take()]).to.deep.equal([{ kind: 'shortStall', ms: 30 }, undefined])
     expect(watch.times.longestMs).to.equal(0)
@@ -79,21 +79,21 @@ describe('stall watch', () => {
     standStill(3000)
     busyMs += 3000
     take()
-    clock.advance(30_000)
+    clock.advanceSync(30_000)
     standStill(700.4)
     take()
     const last = { ms: 700, at: clock.wall() }
     expect(watch.times).to.deep.equal({ longestMs: 3000, last })
     expect(watch.causes[0]?.message).to.match(/stalled for 3000 ms.*10000 ms.*worker thread.*tickMs/)
-    clock.advance(40_000)
+    clock.advanceSync(40_000)
     expect(watch.times).to.deep.equal({ longestMs: 700, last })
-    clock.advance(30_000)
+    clock.advanceSync(30_000)
     expect([watch.times, watch.causes[0]?.message]).to.deep.equal([{ longestMs: 0, last }, undefined])
   })
 
   it('distinguishes a frozen process from a blocked event loop, and warns of each', () => {
     busyMs += 5000
-    clock.advance(6000)
+    clock.advanceSync(6000)
     take()
     standStill(3000)
     busyMs += 20
@@ -110,14 +110,14 @@ describe('stall watch', () => {
     for (let count = 0; count < 20; count++) {
       standStill(1000)
       take()
-      clock.advance(10_000)
+      clock.advanceSync(10_000)
     }
     expect(warnings.length).to.equal(1)
     standStill(2000)
     take()
     expect(warnings.length).to.equal(2)
     expect(warnings[1]).to.include('2000 ms')
-    clock.advance(600_000)
+    clock.advanceSync(600_000)
     standStill(500)
     take()
     expect(warnings.length).to.equal(3)

@@ -15,8 +15,7 @@ import { VirtualClock } from '../../../support/virtual-clock.js'
 const STEP_MS = 50
 
 class PeerClock extends VirtualClock {
-  wall = () => 1_700_000_000_000 + this.now()
-  afterLoop = (callback: () => void) => void this.schedule(0, callback)
+  override afterLoop = (callback: () => void) => void this.schedule(0, callback)
 }
 
 class Port extends EventEmitter {

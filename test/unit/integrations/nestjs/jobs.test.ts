@@ -17,6 +17,7 @@ import { cronTimes } from '../../../../lib/recipes/schedule/cron-times.js'
 import { openEnsemble } from '../../../../lib/testing/index.js'
 import { applications, decorate, jobClass } from '../../../support/peers/nest-application.js'
 import { refused } from '../../../support/refusal.js'
+import { turns } from '../../../support/until.js'
 
 const EACH_SECOND = '* * * * * *'
 /** A Tuesday. */
@@ -204,7 +205,7 @@ describe('the jobs of a Nest application', () => {
     await bootOn(1, jobs)
     await sleep(1500)
     const before = ensemble.clock.now()
-    for (let turn = 0; turn < 200; turn++) await new Promise(setImmediate)
+    await turns(200)
     expect(ensemble.clock.now() - before).to.be.below(100)
   })
 

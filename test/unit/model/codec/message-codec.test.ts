@@ -6,6 +6,7 @@ import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import type { PeerMessage } from '../../../../lib/model/messages/messages.js'
 import { zxid } from '../../../../lib/model/zxid.js'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import { bytes, peerMessage, peerMessages, proposal } from '../../../support/arbitraries.js'
 
 const frameOf = (message: PeerMessage): Uint8Array => new Uint8Array(Buffer.concat(encodeMessage(message)))
@@ -222,16 +223,12 @@ describe('message codec', () => {
 
   it('R5: answers random bytes with a message or PROTOCOL_ERROR, and is unharmed by a bad frame before a good one', () => {
     const good = frameOf({ kind: 'ack', zxid: zxid(3, 9) })
-    let seed = 12345
-    const random = () => {
-      seed = (Math.imul(seed, 1103515245) + 12345) >>> 0
-      return seed >>> 16
-    }
+    const random = new SeededRandom(1, 'frames')
     const before = Error.stackTraceLimit
     Error.stackTraceLimit = 0
     try {
       for (let i = 0; i < 100_000; i++) {
-        const frame = Uint8Array.from({ length: random() % 24 }, () => random())
+        const frame = random.bytes(random.below(24))
         // Make half of the frames pass the first two checks.
         if (i & 1 && frame.length > 2) {
           frame[0] = 0x80 | (1 + (frame[0]! % 7))

@@ -27,7 +27,7 @@ describe('connect', () => {
   })
   afterEach('no socket or timer is left', async () => {
     await servers.advance(0)
-    expect([servers.open.size, servers.clock.timers]).to.deep.equal([0, 0])
+    expect([servers.open.size, servers.clock.pending]).to.deep.equal([0, 0])
   })
 
   describe('the search for a server', () => {

@@ -13,8 +13,7 @@ import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.js'
 import { JuteReader } from '../../../../lib/zookeeper/jute/reader.js'
 import * as records from '../../../../lib/zookeeper/jute/records.js'
 import { JuteWriter } from '../../../../lib/zookeeper/jute/writer.js'
-import { ManualClock } from '../../host/manual-clock.js'
-import { settle } from '../../host/settle.js'
+import { settled, VirtualClock } from '../../../support/virtual-clock.js'
 
 /** `cut off`: a follower without its leader. `deposed`: a leader of Apache ZooKeeper without its followers. */
 export type Mood = 'serving' | 'refusing' | 'silent' | 'cut off' | 'deposed' | 'read-only' | 'foreign'
@@ -22,7 +21,7 @@ export type Mood = 'serving' | 'refusing' | 'silent' | 'cut off' | 'deposed' | '
 const STEP_MS = 10
 
 export class ScriptedServers {
-  readonly clock = new ManualClock()
+  readonly clock = new VirtualClock()
   /** By address. @default 'serving' */
   readonly moods = new Map<string, Mood>()
   /** A name that is not here is its own address. */
@@ -53,10 +52,10 @@ export class ScriptedServers {
   }
 
   async advance(ms: number): Promise<void> {
-    await settle()
+    await settled()
     for (let passed = 0; passed < ms; passed += STEP_MS) {
-      this.clock.advance(STEP_MS)
-      await settle()
+      this.clock.advanceSync(STEP_MS)
+      await settled()
     }
   }
 

@@ -2,6 +2,7 @@ import type { Socket } from 'node:net'
 import { expect } from 'chai'
 import type { JuteWriter } from '../../../../lib/zookeeper/jute/writer.js'
 import { OutQueue } from '../../../../lib/zookeeper/server/out-queue.js'
+import { settled } from '../../../support/virtual-clock.js'
 
 describe('the unsent frames of a client', () => {
   /** What was sent, in order: the number in each frame, or a name. */
@@ -16,7 +17,6 @@ describe('the unsent frames of a client', () => {
     for (let at = 4; at < view.length; at += 8) left.push(view.readInt32BE(at))
   }
   const frame = (number: number) => (writer: JuteWriter) => writer.int(number)
-  const loopEnds = () => new Promise<void>(resolve => setImmediate(resolve))
 
   beforeEach(() => {
     left = []
@@ -41,14 +41,14 @@ describe('the unsent frames of a client', () => {
     setImmediate(() => left.push('commit'))
     queue.event(frame(1))
     queue.event(frame(2))
-    await loopEnds()
+    await settled()
     expect({ left, writes }).to.deep.equal({ left: ['commit', 1, 2], writes: 1 })
   })
 
   it('keep their order when a response follows an event', async () => {
     queue.event(frame(1))
     queue.frame(frame(2))
-    await loopEnds()
+    await settled()
     expect({ left, writes }).to.deep.equal({ left: [1, 2], writes: 1 })
   })
 })
