@@ -1,10 +1,6 @@
 /**
- * The disk of one machine: a memory store whose operations take time, may fail, and are interrupted by a crash.
- *
- * - What a resolved promise reported as written is durable.
- * - After a crash, each pending operation has happened or not, at random. An append may have happened in part.
- * - After an error the content is unknown. The disk refuses writes until it is opened again (D2, D4).
- * - Damage is found at the next start, and repaired from the other members (D3).
+ * The disk of one machine: a memory store with faults. A process reaches it through virtual-storage.ts.
+ * Damage is found at the next start, and repaired from the other members (D3).
  *
  * Tests of the core alone use test/simulation/world/disk/simulated-disk.ts.
  */
@@ -13,37 +9,21 @@ import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
 import { storedVoterSets } from '../../model/messages/log-summary.js'
-import type { Proposal } from '../../model/messages/txn.js'
-import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
 import { defined } from '../../platform/option-checks.js'
 import type { LogRetention } from '../../storage/log-retention.js'
 import { MemoryStorage } from '../../storage/memory/memory-storage.js'
-import type {
-  DataLocation,
-  NoteName,
-  Recovered,
-  SnapshotHeader,
-  SnapshotInstaller,
-  SnapshotReader,
-  Storage,
-  StorageIdentity,
-} from '../../storage/storage.js'
-import type { HistoryKept, ZnodeHistory } from '../../storage/znode-history.js'
-import type { SeededRandom } from '../seeded-random.js'
-import type { Timeline } from './timeline.js'
+import type { DataLocation, NoteName, Recovered, Storage, StorageIdentity } from '../../storage/storage.js'
+import type { HistoryKept } from '../../storage/znode-history.js'
 import type { VirtualProcess } from './virtual-process.js'
+import { type OperationOptions, VirtualStorage } from './virtual-storage.js'
 
-export interface DiskOptions extends LogRetention {
+export interface DiskOptions extends LogRetention, OperationOptions {
   readonly ensemble: string
   readonly peer: PeerId
   readonly historyKept?: HistoryKept | undefined
-  readonly timeline: Timeline
-  readonly random: SeededRandom
   /** The latency of an operation, drawn once for each. */
   readonly latencyMs: () => number
-  /** Adds an operation to the trace. */
-  readonly done: (what: string) => void
 }
 
 const FREE_BYTES = 1024 * 1024 * 1024 * 1024
@@ -198,225 +178,6 @@ export class VirtualDisk {
     this.#handle = undefined
     void this.#store.close()
   }
-}
-
-interface Operation {
-  readonly perform: () => Promise<unknown>
-  /** Whether a crash may leave the operation done. A read leaves nothing on the disk. */
-  readonly writes: boolean
-  /** Performs the part that a crash may leave. */
-  readonly performPart: (() => Promise<unknown>) | undefined
-  readonly reject: (error: ZooKeeperError) => void
-  /** Starts or restarts the operation, with the current delay of the disk. */
-  readonly begin: () => void
-  readonly cancel: () => void
-  /** The disk has performed the operation, but the process does not know it yet. */
-  happened: boolean
-}
-
-/** The Storage of one process over its machine's disk. A paused process gets no results; a dead one changes nothing. */
-export class VirtualStorage implements Storage {
-  readonly #disk: VirtualDisk
-  readonly #process: VirtualProcess
-  readonly #options: DiskOptions
-  readonly #inFlight = new Set<Operation>()
-  #idle: (() => void)[] = []
-  #failed: ZooKeeperError | undefined
-  #gone = false
-
-  constructor(disk: VirtualDisk, process: VirtualProcess, options: DiskOptions) {
-    this.#disk = disk
-    this.#process = process
-    this.#options = options
-  }
-
-  open(): Promise<Recovered> {
-    return this.#read('open', () => {
-      if (this.#disk.full) throw new ZooKeeperError('STORAGE_FAILED', 'open: there is no room on the disk')
-      return this.#disk.open()
-    })
-  }
-  beginRepair(): Promise<Recovered> {
-    // After a crash the damage is still there, and is found again.
-    return this.#later('beginRepair', async () => (this.#gone ? Promise.reject(gone()) : this.#disk.beginRepair()))
-  }
-  endRepair(): Promise<void> {
-    return this.#write('endRepair', async () => this.#disk.endRepair())
-  }
-  append(proposals: readonly Proposal[]): Promise<void> {
-    return this.#write(
-      `append ${proposals.length}`,
-      () => {
-        this.#disk.durable = proposals.at(-1)!.zxid
-        return this.#disk.store.append(proposals)
-      },
-      () => this.#disk.store.append(proposals.slice(0, this.#options.random.below(proposals.length + 1))),
-    )
-  }
-  truncate(after: Zxid): Promise<void> {
-    return this.#write('truncate', () => {
-      this.#disk.durable = after
-      return this.#disk.store.truncate(after)
-    })
-  }
-  /** Takes no time, and survives a crash. */
-  markCommitted(zxid: Zxid): void {
-    if (!this.#gone && this.#failed === undefined) this.#disk.store.markCommitted(zxid)
-  }
-  saveEpochs(epochs: Epochs): Promise<void> {
-    return this.#write('saveEpochs', () => {
-      this.#disk.epochs = epochs
-      return this.#disk.store.saveEpochs(epochs)
-    })
-  }
-  /** Takes no time, so that a run without metadata files draws no delay for them. */
-  async readNote(name: NoteName): Promise<string | undefined> {
-    return this.#disk.notes.get(name)
-  }
-  saveNote(name: NoteName, text: string): Promise<void> {
-    return this.#write('saveNote', async () => void this.#disk.notes.set(name, text))
-  }
-  checkpoint(changes: ReplicaChanges): Promise<{ readonly base: Zxid }> {
-    return this.#write('checkpoint', () => this.#disk.store.checkpoint(changes))
-  }
-
-  readHistory(after: Zxid): AsyncIterable<readonly Proposal[]> {
-    return this.#readEach(() => this.#disk.store.readHistory(after))
-  }
-
-  async readSnapshot(): Promise<SnapshotReader> {
-    const reader = await this.#read('readSnapshot', () => this.#disk.store.readSnapshot())
-    return { ...reader, chunks: { [Symbol.asyncIterator]: () => this.#readEach(() => reader.chunks) } }
-  }
-
-  async installSnapshot(snapshot: SnapshotHeader): Promise<SnapshotInstaller> {
-    const installer = await this.#write('installSnapshot', () => this.#disk.store.installSnapshot(snapshot))
-    return {
-      write: chunk => this.#write('snapshotChunk', () => installer.write(chunk)),
-      finish: () =>
-        this.#write<ReplicaImage>('finishSnapshot', () => {
-          this.#disk.durable = snapshot.zxid
-          return installer.finish()
-        }),
-      abort: () => installer.abort(),
-    }
-  }
-
-  get znodeHistory(): ZnodeHistory | undefined {
-    const history = this.#disk.store.znodeHistory
-    return history && { since: history.since, read: query => this.#readEach(() => history.read(query)) }
-  }
-
-  logBytesSinceCheckpoint(): number {
-    return this.#disk.store.logBytesSinceCheckpoint()
-  }
-
-  freeBytes(): Promise<number> {
-    return this.#later('freeBytes', async () => this.#disk.freeBytes)
-  }
-
-  async close(): Promise<void> {
-    if (this.#gone) return
-    while (this.#inFlight.size > 0) await new Promise<void>(resolve => this.#idle.push(resolve))
-    this.#gone = true
-    await this.#disk.store.close()
-  }
-
-  /** Restarts the pending operations in their order. */
-  hurry(): void {
-    for (const { begin, cancel, happened } of this.#inFlight) {
-      if (happened) continue
-      cancel()
-      begin()
-    }
-  }
-
-  crash(): void {
-    this.#gone = true
-    const { random } = this.#options
-    const error = gone()
-    for (const { writes, perform, performPart, reject, cancel, happened } of this.#inFlight) {
-      cancel()
-      const left = happened || !writes ? 2 : random.below(3)
-      if (left === 0) perform().catch(() => undefined)
-      else if (left === 1) performPart?.().catch(() => undefined)
-      reject(error)
-    }
-    this.#inFlight.clear()
-    this.#settled()
-  }
-
-  /** Like `#later`. If it fails, no later write is accepted. */
-  #write<T>(what: string, perform: () => Promise<T>, performPart?: () => Promise<unknown>): Promise<T> {
-    if (this.#failed !== undefined) return Promise.reject(this.#failed)
-    return this.#later(what, perform, performPart, true)
-  }
-
-  #read<T>(what: string, perform: () => Promise<T>): Promise<T> {
-    return this.#later(what, async () => {
-      if (!this.#disk.failRead) return perform()
-      this.#disk.failRead = false
-      throw new ZooKeeperError('STORAGE_FAILED', `${what}: the disk does not read`)
-    })
-  }
-
-  /** Each batch of `source` takes one read of the disk. */
-  async *#readEach<T>(source: () => AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
-    for await (const batch of source()) {
-      await this.#read('read', async () => undefined)
-      yield batch
-    }
-  }
-
-  #later<T>(what: string, perform: () => Promise<T>, performPart?: () => Promise<unknown>, writes = false): Promise<T> {
-    if (this.#gone) return Promise.reject(new ZooKeeperError('CLOSED', 'the store is closed'))
-    const { timeline, random, done } = this.#options
-    return new Promise<T>((resolve, reject) => {
-      // A paused process gets the result later.
-      const enter = (settle: () => void): void =>
-        this.#process.enter(() => {
-          this.#inFlight.delete(operation)
-          settle()
-          this.#settled()
-        })
-      const work = (): void => {
-        operation.happened = true
-        if (writes && (this.#disk.failNext || this.#disk.full)) {
-          this.#disk.failNext = false
-          const failed = new ZooKeeperError('STORAGE_FAILED', `${what}: the disk does not write any more`)
-          this.#failed = failed
-          const left = random.below(3)
-          if (left === 0) perform().catch(() => undefined)
-          else if (left === 1) performPart?.().catch(() => undefined)
-          done(`${what} fails`)
-          enter(() => reject(failed))
-          return
-        }
-        done(what)
-        perform().then(
-          value => enter(() => resolve(value)),
-          error => enter(() => reject(error)),
-        )
-      }
-      let stop = (): void => undefined
-      const begin = (): void => {
-        stop = timeline.after(this.#disk.latencyMs(), work)
-      }
-      const cancel = (): void => stop()
-      const operation: Operation = { writes, perform, performPart, reject, begin, cancel, happened: false }
-      begin()
-      this.#inFlight.add(operation)
-    })
-  }
-
-  #settled(): void {
-    if (this.#inFlight.size > 0) return
-    for (const resolve of this.#idle.splice(0)) resolve()
-  }
-}
-
-function gone(): ZooKeeperError {
-  return new ZooKeeperError('CLOSED', 'the process of this store is gone')
 }
 
 function newIncarnation({ random }: DiskOptions): string {

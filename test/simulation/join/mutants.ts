@@ -2,7 +2,7 @@
 import { BootstrapBallot } from '../../../lib/host/join/initial-voters.js'
 import { JoinState } from '../../../lib/host/join/join-state.js'
 import { PeerQuery, type QueryResult } from '../../../lib/host/join/peer-query.js'
-import { VirtualStorage } from '../../../lib/testing/virtual/virtual-disk.js'
+import { VirtualStorage } from '../../../lib/testing/virtual/virtual-storage.js'
 import { type Mutant, replaceMethod } from '../mutants/mutant.js'
 
 function changeViews(change: (view: QueryResult) => Partial<QueryResult>): () => void {
