@@ -8,10 +8,10 @@ import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
 import { connect } from '../../lib/index.js'
 import { Lock } from '../../lib/recipes/index.js'
-import { eventually } from '../faults/breakdowns/eventually.js'
 import { builtFile, root } from '../support/built.js'
 import { freeBasePort } from '../support/free-ports.js'
 import { RunningProgram } from '../support/running-program.js'
+import { eventually } from '../support/until.js'
 import { textOf } from './page-list.js'
 
 const PAGE = 'docs/guide/getting-started.md'
@@ -89,7 +89,7 @@ describe(PAGE, function () {
       return { status: response.status, text: await response.text() }
     }
     const readiness = (shown: number, wanted: number) =>
-      eventually(`${wanted} from /readyz`, 30_000, async () => (await ask(shown, '/readyz')).status === wanted)
+      eventually(async () => expect((await ask(shown, '/readyz')).status).to.equal(wanted))
     const fleet = run('service')
     await Promise.all([2891, 2892, 2893].map(shown => readiness(shown, 200)))
 
@@ -101,7 +101,7 @@ describe(PAGE, function () {
     expect(await ask(2893, '/greeting/bye', 'PUT')).to.deep.equal({ status: 200, text: '{"greeting":"bye"}' })
 
     await fleet[1]!.kill()
-    await eventually('no quorum', 30_000, async () => (await ask(2893, '/readyz')).text.includes('no-quorum'))
+    await eventually(async () => expect((await ask(2893, '/readyz')).text).to.include('no-quorum'))
     await readiness(2893, 200)
     expect(await ask(2893)).to.deep.equal({ status: 200, text: '{"greeting":"bye"}' })
   })

@@ -2,7 +2,7 @@
  * A program under test as its user sees it: the printed lines and the exit code.
  * A test waits for a specific line, with a deadline. A program that a failed test leaves behind is killed.
  */
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 
 const LINE_WAIT_MS = 30_000
@@ -20,12 +20,15 @@ export interface ProgramOptions {
   readonly input?: boolean
   /** The deadline of `line`. @default 30000 */
   readonly lineWaitMs?: number
+  readonly onLine?: (line: string) => void
+  /** These replace the options that the others lead to. Standard output and error must stay pipes. */
+  readonly spawnOptions?: SpawnOptions
 }
 
 export class RunningProgram {
   readonly lines: string[] = []
   readonly ended: Promise<Ended>
-  readonly #child: ChildProcess
+  readonly child: ChildProcess
   readonly #listeners = new Set<() => void>()
   readonly #lineWaitMs: number
   #end: Ended | undefined
@@ -33,25 +36,27 @@ export class RunningProgram {
   constructor(
     command: string,
     args: readonly string[],
-    { cwd, env, input, lineWaitMs = LINE_WAIT_MS }: ProgramOptions,
+    { cwd, env, input, lineWaitMs = LINE_WAIT_MS, onLine, spawnOptions }: ProgramOptions,
   ) {
     this.#lineWaitMs = lineWaitMs
-    this.#child = spawn(command, args, {
+    this.child = spawn(command, args, {
       cwd,
       env: { ...process.env, ...env },
       stdio: [input ? 'pipe' : 'ignore', 'pipe', 'pipe'],
       detached: true,
+      ...spawnOptions,
     })
-    this.#child.stdin?.on('error', error => this.lines.push(`(standard input: ${error.message})`))
-    for (const stream of [this.#child.stdout, this.#child.stderr]) {
+    this.child.stdin?.on('error', error => this.lines.push(`(standard input: ${error.message})`))
+    for (const stream of [this.child.stdout, this.child.stderr]) {
       createInterface({ input: stream! }).on('line', line => {
         this.lines.push(line)
+        onLine?.(line)
         this.#notify()
       })
     }
     this.ended = new Promise((resolve, reject) => {
-      this.#child.on('error', reject)
-      this.#child.on('close', (code, signal) => {
+      this.child.on('error', reject)
+      this.child.on('close', (code, signal) => {
         this.#end = { code, signal }
         resolve(this.#end)
         this.#notify()
@@ -88,22 +93,22 @@ export class RunningProgram {
 
   /** Writes a line to standard input. */
   type(line: string): void {
-    this.#child.stdin!.write(`${line}\n`)
+    this.child.stdin!.write(`${line}\n`)
   }
 
   /** Signals only the program, as a supervisor would. */
   signal(signal: NodeJS.Signals): void {
-    this.#child.kill(signal)
+    this.child.kill(signal)
   }
 
   /** Signals the program and its children, as a terminal does. */
   signalAll(signal: NodeJS.Signals): void {
-    process.kill(-this.#child.pid!, signal)
+    process.kill(-this.child.pid!, signal)
   }
 
   /** For hooks: kills the program and its children, also stopped ones. The program leads a process group of its own. */
   async kill(): Promise<void> {
-    const { pid } = this.#child
+    const { pid } = this.child
     if (this.#end === undefined && pid !== undefined) process.kill(-pid, 'SIGKILL')
     await this.ended
   }

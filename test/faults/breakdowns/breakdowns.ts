@@ -12,8 +12,8 @@ import { makeAuthority } from '../../support/certificates.js'
 import { writtenBytes } from '../../support/written-bytes.js'
 import { WireClient } from '../../support/zookeeper/wire-client.js'
 import { mountsMissing } from '../disk-errors/disk-error-run.js'
-import { type Ensemble, type Member, type Start, WATCHES_WARN_ABOVE } from './ensemble.js'
-import { eventually } from './eventually.js'
+import { between } from '../harness/network.js'
+import { type Ensemble, type Member, type Start, timeUntil, WATCHES_WARN_ABOVE } from './ensemble.js'
 
 export interface Breakdown {
   readonly name: string
@@ -21,7 +21,7 @@ export interface Breakdown {
   /** Why this machine cannot try it. */
   readonly missing?: () => string | undefined
   readonly isProxied?: boolean
-  readonly start?: (member: Member) => Start
+  readonly start?: (member: Member, ensemble: Ensemble) => Start
   /** The member that breaks. @default a follower */
   readonly victim?: (ensemble: Ensemble) => Member
   /** Whose health, metrics and page must name the cause. @default the victim */
@@ -37,10 +37,15 @@ export interface Breakdown {
 const leader = ({ leader }: Ensemble) => leader
 const follower = ({ follower }: Ensemble) => follower
 
-async function restart(member: Member, start: Start = {}, meanwhile = () => {}): Promise<void> {
-  await member.stop('SIGTERM')
+const suffer =
+  (fault: 'block' | 'setClock' | 'fillDisk'): Breakdown['strike'] =>
+  ({ id }, ensemble) =>
+    ensemble.process(id).order(fault)
+
+async function restart(member: Member, ensemble: Ensemble, start: Start, meanwhile = () => {}): Promise<void> {
+  await ensemble.process(member.id).stop('SIGTERM')
   meanwhile()
-  await member.start(start)
+  await ensemble.start(member, start)
 }
 
 const slowSyncs = ['strace', '-D', '-f', '--seccomp-bpf', '-qq', '-o', '/dev/null', '-e', 'trace=fdatasync']
@@ -51,7 +56,7 @@ const authority = makeAuthority()
 const certified = (by = authority): Start => ({ tls: { ...by.issue({ names: ['ip:127.0.0.1'] }), ca: authority.cert } })
 
 /** Zeroes the middle of the files of the log. */
-function damage({ dataDir }: Member): void {
+function damage(dataDir: string): void {
   for (const name of readdirSync(join(dataDir, 'log')).filter(each => /\.(log|ldb)$/.test(each))) {
     const bytes = readFileSync(join(dataDir, 'log', name))
     const length = writtenBytes(name, bytes)
@@ -62,9 +67,8 @@ function damage({ dataDir }: Member): void {
 const cutOff: Omit<Breakdown, 'name'> = {
   cause: 'cut-off',
   isProxied: true,
-  strike: ({ id }, { proxy, members }) =>
-    proxy!.cut(members.flatMap(other => [[id, other.id] as const, [other.id, id] as const])),
-  cure: (_, { proxy }) => proxy!.cut([]),
+  strike: ({ id }, { network, ids }) => network.cut(between(id, ids)),
+  cure: (_, { network }) => network.cut([]),
 }
 
 export const breakdowns: readonly Breakdown[] = [
@@ -73,50 +77,52 @@ export const breakdowns: readonly Breakdown[] = [
     cause: 'member-down',
     victim: leader,
     witness: follower,
-    strike: victim => victim.stop('SIGKILL'),
-    cure: victim => victim.start(),
+    strike: ({ id }, ensemble) => ensemble.kill(id),
+    cure: (victim, ensemble) => ensemble.start(victim),
   },
   {
     name: 'frozen',
     cause: 'member-silent',
     victim: leader,
     witness: follower,
-    strike: victim => victim.signal('SIGSTOP'),
-    cure: victim => victim.signal('SIGCONT'),
+    strike: ({ id }, ensemble) => ensemble.signal('SIGSTOP', id),
+    cure: ({ id }, ensemble) => ensemble.signal('SIGCONT', id),
   },
   {
     name: 'slow-disk',
     cause: 'disk-slow',
     missing: () => (spawnSync(slowSyncs[0]!, [...slowSyncs.slice(1), 'true']).status === 0 ? undefined : 'no strace'),
-    strike: victim => restart(victim, { under: [...slowSyncs, '-e', 'inject=fdatasync:delay_enter=300000'] }),
+    strike: (victim, ensemble) =>
+      restart(victim, ensemble, { under: [...slowSyncs, '-e', 'inject=fdatasync:delay_enter=300000'] }),
   },
   {
     name: 'full-disk',
     cause: 'disk-full',
     missing: mountsMissing,
-    start: ({ volume }) => ({ under: [...ownMounts, 'sh', '-c', SMALL_VOLUME, volume] }),
-    strike: victim => victim.suffer('fillDisk'),
+    start: ({ id }, ensemble) => ({ under: [...ownMounts, 'sh', '-c', SMALL_VOLUME, ensemble.volumeOf(id)] }),
+    strike: suffer('fillDisk'),
   },
   {
     name: 'damaged-disk',
     cause: 'disk-damaged',
-    async strike(victim) {
+    async strike(victim, ensemble) {
       const hasWrites = async () => Number(/^zk_znode_count (\d+)$/m.exec(await victim.get('/metrics'))?.[1]) >= 30
-      await eventually('the log has entries to damage', 60_000, hasWrites)
-      await restart(victim, {}, () => damage(victim))
+      await timeUntil('the log has entries to damage', 60_000, hasWrites)
+      await restart(victim, ensemble, {}, () => damage(ensemble.dataDirOf(victim.id)))
     },
     cure: () => {},
   },
   { ...cutOff, name: 'cut-off', victim: leader },
   { ...cutOff, name: 'cut-off-follower' },
-  { name: 'clock-set', cause: 'clock-set', strike: victim => victim.suffer('setClock') },
+  { name: 'clock-set', cause: 'clock-set', strike: suffer('setClock') },
   {
     name: 'wrong-list',
     cause: 'wrong-list',
     isOfTwoEnds: true,
-    strike: (victim, { list, leader }) => {
+    strike: (victim, ensemble) => {
+      const { list, leader } = ensemble
       const members = Object.fromEntries(Object.entries(list).filter(([id]) => [victim.id, leader.id].includes(+id)))
-      return restart(victim, { options: { members } })
+      return restart(victim, ensemble, { options: { members } })
     },
   },
   {
@@ -124,10 +130,10 @@ export const breakdowns: readonly Breakdown[] = [
     cause: 'wrong-certificate',
     isOfTwoEnds: true,
     start: () => certified(),
-    strike: victim => restart(victim, certified(makeAuthority('another authority'))),
-    cure: victim => restart(victim, certified()),
+    strike: (victim, ensemble) => restart(victim, ensemble, certified(makeAuthority('another authority'))),
+    cure: (victim, ensemble) => restart(victim, ensemble, certified()),
   },
-  { name: 'blocked-event-loop', cause: 'event-loop-blocked', strike: victim => victim.suffer('block'), cure: () => {} },
+  { name: 'blocked-event-loop', cause: 'event-loop-blocked', strike: suffer('block'), cure: () => {} },
   {
     name: 'too-many-watches',
     cause: 'too-many-watches',

@@ -1,20 +1,16 @@
 /** Three member processes on loopback, with their logs. */
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
+import { ok } from 'node:assert/strict'
 import type { Health } from '../../../lib/index.js'
 import { freePorts } from '../../support/free-ports.js'
-import { type ProxyNetwork, proxied } from '../network/proxy.js'
-import { eventually } from './eventually.js'
+import { eventually } from '../../support/until.js'
+import { WAIT_MS } from '../harness/member-process.js'
+import { loopback, type Network } from '../harness/network.js'
+import { ProcessEnsemble } from '../harness/process-ensemble.js'
+import { proxied } from '../network/proxy.js'
 
 export const TOKEN = 'token-of-the-breakdowns'
 export const WATCHES_WARN_ABOVE = 10_000
-const PROGRAM = fileURLToPath(new URL('./member.mjs', import.meta.url))
-const SETTLES_MS = 90_000
+const POLL_MS = 200
 
 /** How one start of a member differs from the usual one. */
 export interface Start {
@@ -24,69 +20,28 @@ export interface Start {
   readonly tls?: object
 }
 
+/** The faults that member.mjs injects into its own process. */
+type Orders = Record<'block' | 'setClock' | 'fillDisk', () => void>
+
+/** Resolves with the milliseconds that it took. An error of `holds` counts as false: the member may not answer. */
+export async function timeUntil(what: string, withinMs: number, holds: () => Promise<boolean>): Promise<number> {
+  const began = performance.now()
+  await eventually(async () => ok(await holds()), withinMs, POLL_MS).catch(error => {
+    throw new Error(`not within ${withinMs} ms: ${what}${error.code === 'ERR_ASSERTION' ? '' : ` (${error})`}`)
+  })
+  return performance.now() - began
+}
+
+/** A member as its operator reaches it. It outlasts its processes. */
 export class Member {
   readonly id: number
-  readonly volume: string
   readonly url: string
   readonly clientPort: number
-  readonly #plan: { readonly options: object; readonly listen: object }
-  readonly #logged: (line: string) => void
-  #child: ChildProcess | undefined
 
-  constructor(id: number, ensemble: Ensemble, [httpPort, clientPort]: readonly number[]) {
+  constructor(id: number, [httpPort, clientPort]: readonly number[]) {
     this.id = id
-    this.volume = join(ensemble.directory, String(id))
     this.url = `http://127.0.0.1:${httpPort}`
     this.clientPort = clientPort!
-    const options = {
-      id,
-      dataDir: this.dataDir,
-      members: ensemble.list,
-      clientPort,
-      watchesWarnAbove: WATCHES_WARN_ABOVE,
-    }
-    this.#plan = { options, listen: ensemble.listenOf(id) }
-    this.#logged = line => ensemble.log.push({ member: id, at: performance.now(), line })
-    mkdirSync(this.volume)
-  }
-
-  get dataDir(): string {
-    return join(this.volume, 'data')
-  }
-
-  /** Resolves when the peer is open and answers by HTTP. */
-  async start({ under = [], options, tls }: Start = {}): Promise<void> {
-    const plan = {
-      options: { ...this.#plan.options, ...options },
-      listen: { ...this.#plan.listen, tls },
-      httpPort: Number(new URL(this.url).port),
-      token: TOKEN,
-      volume: this.volume,
-    }
-    const [command, ...args] = [...under, process.execPath, PROGRAM, JSON.stringify(plan)]
-    const child = spawn(command!, args, { stdio: ['ignore', 'pipe', 'pipe', 'ipc'] })
-    this.#child = child
-    for (const input of [child.stdout!, child.stderr!]) createInterface({ input }).on('line', this.#logged)
-    await new Promise((resolve, reject) => {
-      child.once('message', resolve).once('error', reject)
-      child.once('exit', code => reject(new Error(`member ${this.id} has ended with ${code} before it was open`)))
-    })
-  }
-
-  signal(signal: NodeJS.Signals): void {
-    this.#child?.kill(signal)
-  }
-
-  async stop(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
-    const child = this.#child
-    if (child?.pid === undefined || child.exitCode !== null || child.signalCode !== null) return
-    child.kill(signal)
-    await once(child, 'exit')
-  }
-
-  /** Makes the process inject one of the faults of member.mjs. */
-  suffer(fault: 'block' | 'setClock' | 'fillDisk'): void {
-    this.#child!.send(fault)
   }
 
   async get(path: string): Promise<string> {
@@ -99,31 +54,35 @@ export class Member {
   }
 }
 
-export class Ensemble {
-  readonly directory = mkdtempSync(join(tmpdir(), 'vivarium-breakdown-'))
-  readonly members: Member[] = []
+export class Ensemble extends ProcessEnsemble<Orders> {
+  readonly members: readonly Member[]
   /** The lines of all members, in the order of their arrival. */
   readonly log: { readonly member: number; readonly at: number; readonly line: string }[] = []
   /** Closed with the ensemble. */
   readonly clients: { close(): Promise<void> }[] = []
-  list: Readonly<Record<number, string>> = {}
-  proxy: ProxyNetwork | undefined
-  #ports: readonly number[] = []
 
-  async open(isProxied: boolean, startOf: (member: Member) => Start): Promise<void> {
-    // After a cut, every connection continues.
-    if (isProxied) this.proxy = await proxied(3, { chance: () => false })
-    this.#ports = await freePorts(9)
-    const ids = [1, 2, 3]
-    const addressOf = (id: number) => this.proxy?.addresses[id - 1] ?? `tcp://127.0.0.1:${this.#ports[id - 1]}`
-    this.list = Object.fromEntries(ids.map(id => [id, addressOf(id)]))
-    this.members.push(...ids.map(id => new Member(id, this, this.#ports.slice(1 + 2 * id))))
-    await Promise.all(this.members.map(member => member.start(startOf(member))))
-    await this.whole()
+  private constructor(network: Network, ports: readonly number[]) {
+    super(new URL('./member.mjs', import.meta.url), network)
+    this.members = this.ids.map(id => new Member(id, ports.slice(2 * (id - 1))))
   }
 
-  listenOf(id: number): object {
-    return this.proxy?.listen(id) ?? { port: this.#ports[id - 1] }
+  static async prepare(isProxied = false): Promise<Ensemble> {
+    // After a cut, every connection continues.
+    return new Ensemble(await (isProxied ? proxied(3, { chance: () => false }) : loopback(3)), await freePorts(6))
+  }
+
+  /** Resolves when the peer is open and answers by HTTP. */
+  start({ id, url, clientPort }: Member, { under = [], options, tls }: Start = {}): Promise<void> {
+    const plan = {
+      clientPort,
+      watchesWarnAbove: WATCHES_WARN_ABOVE,
+      ...options,
+      listen: { ...this.network.listen(id), tls },
+      httpPort: Number(new URL(url).port),
+      token: TOKEN,
+    }
+    const onLine = (line: string) => this.log.push({ member: id, at: performance.now(), line })
+    return this.launch(id, plan, { under, onLine }).ready()
   }
 
   /** Resolves when all members are ready and connected to each other. */
@@ -133,7 +92,7 @@ export class Ensemble {
       return ok && causes.every(({ member }) => member === undefined)
     }
     const all = async () => (await Promise.all(this.members.map(isWell))).every(Boolean)
-    await eventually('all members are ready', SETTLES_MS, all)
+    await timeUntil('all members are ready', WAIT_MS, all)
   }
 
   /** The member that most recently logged that it leads. */
@@ -145,10 +104,8 @@ export class Ensemble {
     return this.members.find(member => member !== this.leader)!
   }
 
-  async close(): Promise<void> {
+  override async close(): Promise<void> {
     await Promise.allSettled(this.clients.map(client => client.close()))
-    await Promise.all(this.members.map(member => member.stop('SIGKILL')))
-    await this.proxy?.close()
-    rmSync(this.directory, { recursive: true, force: true })
+    await super.close()
   }
 }

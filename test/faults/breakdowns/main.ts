@@ -11,8 +11,7 @@ import { parseArgs } from 'node:util'
 import { Browser, installedBrowser } from '../../support/browser.js'
 import { builtFile } from '../../support/built.js'
 import { type Breakdown, breakdowns } from './breakdowns.js'
-import { Ensemble, type Member, TOKEN } from './ensemble.js'
-import { eventually } from './eventually.js'
+import { Ensemble, type Member, TOKEN, timeUntil } from './ensemble.js'
 
 const flag = { type: 'boolean', default: false } as const
 const { values } = parseArgs({ options: { only: { type: 'string' }, 'no-timing': flag, logs: flag } })
@@ -48,18 +47,19 @@ async function signsOf(
 
 /** Resolves with the milliseconds that each column took. */
 async function attempt(breakdown: Breakdown, ensemble: Ensemble): Promise<number[]> {
-  const { cause, isProxied = false, start = () => ({}) } = breakdown
-  await ensemble.open(isProxied, start)
-  await eventually('the leader has logged', CLEAN_MS, async () => ensemble.leader !== undefined)
+  const { cause, start } = breakdown
+  await Promise.all(ensemble.members.map(member => ensemble.start(member, start?.(member, ensemble))))
+  await ensemble.whole()
+  await timeUntil('the leader has logged', CLEAN_MS, async () => ensemble.leader !== undefined)
   const victim = breakdown.victim?.(ensemble) ?? ensemble.follower
   let from = 0
   const logged = () => ensemble.log.slice(from).filter(({ line }) => line.includes(` health=${cause} `))
   const signs = await signsOf(breakdown, breakdown.witness?.(ensemble) ?? victim, logged, ensemble)
   const isClean = async () => !(await signs.health()) && !(await signs.metrics()) && !(await signs.page())
-  await eventually(`nothing names ${cause} before the breakdown`, CLEAN_MS, isClean)
+  await timeUntil(`nothing names ${cause} before the breakdown`, CLEAN_MS, isClean)
   from = ensemble.log.length
   await breakdown.strike(victim, ensemble)
-  const times = await Promise.all(columns.map(name => eventually(`${name} names ${cause}`, withinMs, signs[name])))
+  const times = await Promise.all(columns.map(name => timeUntil(`${name} names ${cause}`, withinMs, signs[name])))
   if (Math.max(...times) > withinMs) throw new Error(`it took ${Math.max(...times)} ms`)
   if (!logged().every(({ line }) => line.includes(' next='))) throw new Error('the log does not say what to do')
   const speakers = new Set(logged().map(({ member }) => member))
@@ -77,13 +77,10 @@ function row(name: string, cause: string, cells: readonly string[]): string {
 
 async function passes(breakdown: Breakdown): Promise<boolean> {
   const { name, cause } = breakdown
-  const ensemble = new Ensemble()
-  const killAll = () => ensemble.members.map(member => member.signal('SIGKILL'))
-  process.once('exit', killAll)
+  const ensemble = await Ensemble.prepare(breakdown.isProxied)
   const began = performance.now()
   const times = await attempt(breakdown, ensemble).catch((error: Error) => error)
   await ensemble.close()
-  process.off('exit', killAll)
   const seconds = (ms: number) => `${(ms / 1000).toFixed(1)} s`
   const failed = times instanceof Error
   console.log(row(name, cause, failed ? [`FAILED (O1): ${times.message}`] : times.map(seconds)))

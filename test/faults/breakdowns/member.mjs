@@ -1,19 +1,26 @@
 // One member as a service runs it: the built package, default timeouts, a write every 100 ms, and the three handlers.
-// Its argument is the plan of Member.start. The faults that come from within the process arrive as messages.
+// Ensemble.start writes its plan. The faults that come from within the process are its orders.
+
+import { once } from 'node:events'
 import { statfsSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { consoleLogger, Peer } from 'vivarium'
 import { adminHandler, healthHandler, metricsHandler } from 'vivarium/http'
 import { tcp } from 'vivarium/transports/tcp'
+import { plan, takeOrders } from '../harness/parent.mjs'
 
 const MIB = 1024 ** 2
-const { options, listen, httpPort, token, volume } = JSON.parse(process.argv[2])
+const { listen, httpPort, token, ...options } = plan
+const volume = dirname(options.dataDir)
 
 const faults = {
   block() {
-    for (const end = performance.now() + 4000; performance.now() < end; );
+    // The block begins after the answer.
+    setImmediate(() => {
+      for (const end = performance.now() + 4000; performance.now() < end; );
+    })
   },
   // The clock of this process only.
   setClock() {
@@ -30,15 +37,15 @@ const faults = {
     }
   },
 }
-process.on('message', name => faults[name]())
-process.on('disconnect', () => process.exit(1))
 
 const peer = await Peer.open({ ...options, transport: tcp(listen), logger: consoleLogger() })
 process.on('SIGTERM', () => peer.close().finally(() => process.exit(0)))
 const [probes, metrics, admin] = [healthHandler(peer), metricsHandler(peer), adminHandler(peer, { token })]
-createServer((request, response) =>
+const server = createServer((request, response) =>
   probes(request, response, () => (request.url === '/metrics' ? metrics : admin)(request, response)),
-).listen(httpPort, '127.0.0.1', () => process.send('open'))
+)
+await once(server.listen(httpPort, '127.0.0.1'), 'listening')
+takeOrders(faults)
 
 let zk
 for (;;) {

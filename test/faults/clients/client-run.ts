@@ -8,6 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Client } from '../../../lib/client/client.js'
 import { until } from '../../support/until.js'
 import { FaultRandom } from '../fault-random.js'
+import { WAIT_MS } from '../harness/member-process.js'
 import { Application, connectTo } from './application.js'
 import { writeBeat } from './beats.js'
 import { serverFaults } from './server-faults.js'
@@ -21,8 +22,6 @@ export interface ClientRunOptions {
   readonly say: (line: string) => void
 }
 
-/** Far beyond every time limit of clients and servers, so that a busy machine causes no violation. */
-const WAIT_TIMEOUT_MS = 90_000
 const FAULT_MS_MAX = 4000
 /** Short sessions often expire during a fault. Long ones move to another server. */
 const SHORT_MS = 1500
@@ -64,7 +63,7 @@ class ClientRun {
         this.#writer = await connectTo(direct, LONG_MS).catch(() => undefined)
         return this.#writer !== undefined
       },
-      WAIT_TIMEOUT_MS,
+      WAIT_MS,
     )
     await this.#nextBeat()
     for (const servers of [direct, proxied, proxied]) for (const ms of [SHORT_MS, LONG_MS]) this.#open(servers, ms)
@@ -111,7 +110,7 @@ class ClientRun {
   /** Writes a beat, and waits until every stream shows it. */
   async #nextBeat(): Promise<void> {
     const beat = this.#beat++
-    await until(`beat ${beat} is written`, () => writeBeat(this.#writer!, beat), WAIT_TIMEOUT_MS)
+    await until(`beat ${beat} is written`, () => writeBeat(this.#writer!, beat), WAIT_MS)
     await none(`streams show beat ${beat}`, () => this.#applications.flatMap(each => each.behind(beat)))
   }
 
@@ -130,7 +129,7 @@ class ClientRun {
         leader = await delay(50).then(() => this.#servers.leader())
         return leader !== undefined
       },
-      WAIT_TIMEOUT_MS,
+      WAIT_MS,
     )
     return leader!
   }
@@ -140,6 +139,6 @@ function none(what: string, exceptions: () => readonly string[]): Promise<void> 
   return until(
     () => `${what}: ${exceptions().join(', ')}`,
     () => exceptions().length === 0,
-    WAIT_TIMEOUT_MS,
+    WAIT_MS,
   )
 }

@@ -1,16 +1,8 @@
 /** The faults of client-run.ts, by name. Each lasts until `Servers.heal`. */
-import type { Direction } from '../crash/network.js'
+import { between } from '../harness/network.js'
 import { CLIENTS, IDS, type Servers } from './servers.js'
 
 type Fault = (servers: Servers, roles: { readonly leader: number; readonly follower: number }) => Promise<unknown>
-
-/** Both directions between one side and each of the others. */
-function between(one: number, others: readonly number[]): Direction[] {
-  return others.flatMap((other): Direction[] => [
-    [one, other],
-    [other, one],
-  ])
-}
 
 export const serverFaults: Readonly<Record<string, Fault>> = {
   'leader killed': (servers, { leader }) => servers.kill([leader]),

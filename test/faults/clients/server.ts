@@ -1,8 +1,8 @@
-/** The program of one vivarium server. servers.ts starts it, with its options as JSON. */
+/** The program of one vivarium server of servers.ts. */
 import { Peer } from '../../../lib/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
+import { plan } from '../harness/parent.mjs'
+import type { BasePlan } from '../harness/process-ensemble.js'
 
-process.on('disconnect', () => process.exit(1))
-
-const { listen, ...options } = JSON.parse(process.argv[2]!)
+const { listen, ...options } = plan as BasePlan
 await Peer.open({ ...options, transport: tcp(listen) })

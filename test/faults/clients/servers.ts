@@ -1,15 +1,9 @@
 /** Three servers of vivarium or Apache ZooKeeper, with their links and client ports behind ../network/proxy.ts. */
-import { type ChildProcess, fork } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { freePorts } from '../../support/free-ports.js'
 import { ApacheServer } from '../../support/zookeeper/apache-server.js'
 import { word } from '../../support/zookeeper/wire-client.js'
-import { compiledProgram } from '../crash/member-program.js'
 import type { FaultRandom } from '../fault-random.js'
+import { ProcessEnsemble } from '../harness/process-ensemble.js'
 import { type ProxyNetwork, proxied } from '../network/proxy.js'
 
 export type Product = 'vivarium' | 'apache'
@@ -40,10 +34,7 @@ export async function prepareServers(product: Product, random: FaultRandom): Pro
   const taken = IDS.map(id => network.listen(id).port)
   const free = (await freePorts(30)).filter(port => !taken.includes(port))
   const nextPort = (): number => free.pop()!
-  const servers =
-    product === 'apache'
-      ? await apacheServers(network, nextPort)
-      : IDS.map(id => vivariumServer(id, network, nextPort()))
+  const servers = await { apache: apacheServers, vivarium: vivariumServers }[product](network, nextPort)
   const shown = IDS.map(nextPort)
   for (const id of IDS) await network.relay(shown[id - 1]!, servers[id - 1]!.port, [CLIENTS, id])
   return {
@@ -67,31 +58,15 @@ export async function prepareServers(product: Product, random: FaultRandom): Pro
   }
 }
 
-function vivariumServer(id: number, network: ProxyNetwork, port: number): Server {
-  const dataDir = mkdtempSync(join(tmpdir(), 'vivarium-clients-'))
-  const options = {
-    id,
-    dataDir,
-    members: Object.fromEntries(IDS.map(each => [each, network.addresses[each - 1]])),
-    listen: network.listen(id),
-    clientPort: { port },
-    tickMs: TICK_MS,
-    sessionTimeoutMinMs: 1000,
-    sessionTimeoutMaxMs: 60_000,
-  }
-  let child: ChildProcess | undefined
-  const kill = async (): Promise<void> => {
-    if (child?.kill('SIGKILL')) await once(child, 'exit')
-    child = undefined
-  }
-  return {
-    port,
-    start() {
-      child ??= fork(compiledProgram('../clients/server'), [JSON.stringify(options)], { execArgv: [] })
-    },
-    kill,
-    stop: () => kill().then(() => rm(dataDir, { recursive: true, force: true })),
-  }
+function vivariumServers(network: ProxyNetwork, nextPort: () => number): Server[] {
+  const ensemble = new ProcessEnsemble(new URL('./server.ts', import.meta.url), network)
+  const options = { tickMs: TICK_MS, sessionTimeoutMinMs: 1000, sessionTimeoutMaxMs: 60_000 }
+  return IDS.map(id => {
+    const [port, kill] = [nextPort(), () => ensemble.kill(id)]
+    const start = () =>
+      void (ensemble.running.includes(id) || ensemble.launch(id, { ...options, clientPort: { port } }))
+    return { port, start, kill, stop: kill }
+  })
 }
 
 /** Each server dials the others at relays of its own, so that the proxy knows the direction. */

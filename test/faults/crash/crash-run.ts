@@ -4,17 +4,15 @@
  * - In the second half all members keep everything, so the log has every write of that half.
  * - A seed fixes the kills and the writes, but not their interleaving. It often reproduces a bug, but not always.
  */
-
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { until } from '../../support/until.js'
 import { FaultRandom } from '../fault-random.js'
+import { WAIT_MS } from '../harness/member-process.js'
+import { loopback } from '../harness/network.js'
 import { Cluster } from './cluster.js'
 import { Ledger } from './ledger.js'
 import type { Mutant } from './mutants.js'
-import { loopback } from './network.js'
-import { checkLive, pause, progress, startMissing, WAIT_TIMEOUT_MS } from './settled.js'
+import { checkLive, progress, startMissing } from './settled.js'
 import { verifyDisks } from './verify.js'
 
 export interface CrashOptions {
@@ -39,9 +37,8 @@ const KILLS_PER_CHECK = 10
 const PACE = { burstPauseMs: 0, sessionTimeoutMs: 3000, observe: false }
 
 export async function runCrashTest({ kills, seed, mutant, say }: CrashOptions): Promise<CrashResult> {
-  const directory = await mkdtemp(join(tmpdir(), 'vivarium-crash-'))
   const ledger = new Ledger()
-  const cluster = new Cluster({ directory, seed, members: 3, network: await loopback(3), pace: PACE }, ledger)
+  const cluster = new Cluster({ seed, network: await loopback(3), pace: PACE }, ledger)
   const random = new FaultRandom(seed, 'crash')
   const killed = { leader: 0, follower: 0, all: 0 }
   let foundInLog = 0
@@ -55,7 +52,7 @@ export async function runCrashTest({ kills, seed, mutant, say }: CrashOptions): 
       // The first three kills are one of each kind, whatever the seed.
       const kind = count <= 3 ? (['leader', 'follower', 'all'] as const)[count - 1]! : random.weighted(kinds)
       await pause(random.integer(50, 1500))
-      await until('leader', () => cluster.leader !== undefined && cluster.running.length > 1, WAIT_TIMEOUT_MS)
+      await until('leader', () => cluster.leader !== undefined && cluster.running.length > 1, WAIT_MS)
       const leader = cluster.leader!
       const followers = cluster.running.filter(each => each !== leader)
       const victims = kind === 'all' ? cluster.running : [kind === 'leader' ? leader : random.pick(followers)]
@@ -76,7 +73,7 @@ export async function runCrashTest({ kills, seed, mutant, say }: CrashOptions): 
       await progress(cluster, ledger)
       if (count % KILLS_PER_CHECK === 0 && count < kills) {
         await checkLive(cluster, ledger)
-        cluster.resume()
+        await cluster.resume()
       }
     }
     await pause(2000)
@@ -84,7 +81,7 @@ export async function runCrashTest({ kills, seed, mutant, say }: CrashOptions): 
     const live = await checkLive(cluster, ledger)
     await cluster.kill(...cluster.running)
     const verified = await verifyDisks(
-      cluster.members.map(member => cluster.dataDir(member)),
+      cluster.ids.map(member => cluster.dataDirOf(member)),
       live,
       cluster.established,
       ledger,
@@ -94,7 +91,7 @@ export async function runCrashTest({ kills, seed, mutant, say }: CrashOptions): 
   } catch (error) {
     ledger.violation(error instanceof Error ? (error.stack ?? error.message) : String(error))
   } finally {
-    await cluster.kill(...cluster.running)
+    await cluster.close({ keepData: ledger.violations.length > 0 })
   }
   const { acknowledged, refused, notApplied, unknown } = ledger.counts
   say(
@@ -106,8 +103,7 @@ export async function runCrashTest({ kills, seed, mutant, say }: CrashOptions): 
     `writes: acknowledged ${acknowledged} (${foundInLog} of them found in the log), unknown ${unknown}, ` +
       `not applied ${notApplied}, refused as they should ${refused}; seed ${seed}`,
   )
-  if (ledger.violations.length === 0) await rm(directory, { recursive: true, force: true })
-  else say(`the data of the members are in ${directory}`)
+  if (ledger.violations.length > 0) say(`the data of the members are in ${cluster.directory}`)
   return {
     violations: ledger.violations,
     killed,

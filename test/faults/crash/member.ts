@@ -1,7 +1,6 @@
 /**
  * One member process of the ensemble under test: a TCP peer with its data on disk, its writers and its observers.
- * It runs until the parent kills it or exits.
- * Run by cluster.ts: `member.ts <MemberConfig as JSON>`.
+ * cluster.ts runs it.
  */
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Proposal } from '../../../lib/model/messages/txn.js'
@@ -10,21 +9,15 @@ import { Peer } from '../../../lib/peer.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import type { Recovered, SnapshotHeader, SnapshotInstaller } from '../../../lib/storage/storage.js'
 import { tcp } from '../../../transports/tcp/index.js'
+import { plan, report, takeOrders } from '../harness/parent.mjs'
 import { mutateProcess, tapped } from './mutants.js'
 import { Observers } from './observers.js'
-import { type FromMember, type MemberConfig, TICK_MS, type ToMember } from './protocol.js'
+import { type FromMember, type MemberConfig, type MemberState, TICK_MS } from './protocol.js'
 import { Writer } from './writer.js'
 
-const config = JSON.parse(process.argv[2]!) as MemberConfig
-const { id, dataDir, addresses, listen, pace, checkpointLogBytes, logBytesKept, mutant } = config
-/** Resolves when the operating system has the message. It then arrives even if this process is killed. */
-const send = (message: FromMember): Promise<void> =>
-  new Promise(resolve =>
-    process.connected ? process.send!(message, undefined, undefined, () => resolve()) : resolve(),
-  )
-
-// The parent has exited, so this process has no purpose.
-process.on('disconnect', () => process.exit(1))
+const config = plan as MemberConfig
+const { id, dataDir, members, listen, pace, checkpointLogBytes, logBytesKept, mutant } = config
+const send: (message: FromMember) => Promise<void> = report
 
 mutateProcess(mutant)
 
@@ -60,7 +53,7 @@ const peer = await Peer.open({
     else if (call === 'truncate') void send({ kind: 'synchronized', by: 'truncation' })
   }),
   transport: tcp(listen),
-  members: Object.fromEntries(addresses.map((address, index) => [index + 1, address])),
+  members,
   checkpointLogBytes,
   tickMs: TICK_MS,
   sessionTimeoutMinMs: 1000,
@@ -78,22 +71,20 @@ const observers = pace.observe ? new Observers(peer, config, send) : undefined
 const writers = config.writers.map(number => new Writer(peer, number, config, send))
 for (const writer of writers) void writer.run()
 
-process.on('message', async (message: ToMember) => {
-  if (message.kind === 'pause') {
-    const sessions = await Promise.all(
-      writers.map(async writer => ({ writer: writer.number, session: await writer.pause() })),
-    )
-    await send({ kind: 'paused', sessions })
-  } else if (message.kind === 'resume') for (const writer of writers) writer.resume()
-  else if (message.kind === 'beat') await observers?.beat(message.beat)
-  else {
-    const ephemerals: { path: string; owner: bigint }[] = []
-    for (const name of peer.view.children('/eph') ?? []) {
-      const path = `/eph/${name}`
-      ephemerals.push({ path, owner: peer.view.get(path)!.stat.ephemeralOwner })
-    }
-    const unseen = observers?.unseen() ?? []
-    const { zxid, digest } = peer.view
-    await send({ kind: 'state', zxid, digest, isLogged: store.durable >= zxid, ephemerals, unseen })
-  }
-})
+const orders = {
+  /** Resolves with the sessions of the writers. */
+  pause: () => Promise.all(writers.map(writer => writer.pause())),
+  resume() {
+    for (const writer of writers) writer.resume()
+  },
+  beat: (beat: number) => observers?.beat(beat),
+  state(): MemberState {
+    const { view } = peer
+    const paths = (view.children('/eph') ?? []).map(name => `/eph/${name}`)
+    const ephemerals = paths.map(path => ({ path, owner: view.get(path)!.stat.ephemeralOwner }))
+    const { zxid, digest } = view
+    return { zxid, digest, isLogged: store.durable >= zxid, ephemerals, unseen: observers?.unseen() ?? [] }
+  },
+}
+export type Orders = typeof orders
+takeOrders(orders)

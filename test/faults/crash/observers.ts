@@ -4,6 +4,7 @@
  * - One watches every writer's counter and every member's beat. Its streams must show the last value in the end.
  * - A session that expires is followed by another with new streams. Nothing else may end a stream.
  */
+import { setTimeout as pause } from 'node:timers/promises'
 import { firstValueFrom, lastValueFrom, merge, tap } from 'rxjs'
 import type { Client } from '../../../lib/client/client.js'
 import type { DataState } from '../../../lib/client/streams/streams.js'
@@ -64,7 +65,7 @@ export class Observers {
 
   #paths(): string[] {
     const counters = Array.from({ length: WRITERS }, (_, writer) => `/w/${writer}/counter`)
-    return [...counters, ...this.#config.addresses.map((_, index) => beatPath(index + 1))]
+    return [...counters, ...Object.keys(this.#config.members).map(id => beatPath(Number(id)))]
   }
 
   /** The session for the streams and the beat. */
@@ -132,8 +133,4 @@ export class Observers {
 
 function beatPath(member: number): string {
   return `/beat/${member}`
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise(resolve => setTimeout(resolve, ms))
 }

@@ -1,5 +1,5 @@
 /** The messages between the parent of a crash or fault test and its members. Structured clone lets bigints pass. */
-import type { TcpOptions } from '../../../transports/tcp/index.js'
+import type { BasePlan } from '../harness/process-ensemble.js'
 import type { Mutant } from './mutants.js'
 
 /** The tick of every member. */
@@ -16,12 +16,7 @@ export interface Pace {
   readonly observe: boolean
 }
 
-export interface MemberConfig {
-  readonly id: number
-  readonly dataDir: string
-  /** The address of every member, in the order of their numbers, as in each member's list. */
-  readonly addresses: readonly string[]
-  readonly listen: TcpOptions
+export interface MemberConfig extends BasePlan {
   readonly seed: number
   readonly pace: Pace
   /** Counts the starts of this member, so that the tokens of its writers are unique. */
@@ -60,7 +55,6 @@ export interface Written {
 }
 
 export interface MemberState {
-  readonly kind: 'state'
   readonly zxid: bigint
   readonly digest: bigint
   readonly ephemerals: readonly { readonly path: string; readonly owner: bigint }[]
@@ -94,7 +88,6 @@ export type FromMember =
       readonly at: bigint
     }
   | Written
-  | MemberState
   | ConfirmedRead
   /** A stream of this member shows the last value that `beater` wrote. */
   | { readonly kind: 'seen'; readonly beater: number; readonly beat: number }
@@ -102,11 +95,4 @@ export type FromMember =
   | { readonly kind: 'deleting'; readonly path: string }
   | { readonly kind: 'expired'; readonly writer: number }
   | { readonly kind: 'synchronized'; readonly by: 'snapshot' | 'truncation' }
-  | { readonly kind: 'paused'; readonly sessions: readonly { readonly writer: number; readonly session: bigint }[] }
   | { readonly kind: 'violation'; readonly what: string }
-
-export type ToMember =
-  | { readonly kind: 'pause' }
-  | { readonly kind: 'resume' }
-  | { readonly kind: 'state' }
-  | { readonly kind: 'beat'; readonly beat: number }

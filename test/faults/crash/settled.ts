@@ -1,14 +1,13 @@
 /** The steps between the faults of a test: wait for all members, wait for progress, check the quiet ensemble. */
+import { setTimeout as pause } from 'node:timers/promises'
 import { until } from '../../support/until.js'
+import { WAIT_MS } from '../harness/member-process.js'
 import type { Cluster } from './cluster.js'
 import type { Ledger } from './ledger.js'
 import type { Mutant } from './mutants.js'
 
-/** On a busy machine, starting a process alone takes seconds. */
-export const WAIT_TIMEOUT_MS = 90_000
-
 export function startMissing(cluster: Cluster, mutant: Mutant | undefined): void {
-  for (const member of cluster.members) if (!cluster.running.includes(member)) cluster.start(member, mutant)
+  for (const member of cluster.ids) if (!cluster.running.includes(member)) cluster.start(member, mutant)
 }
 
 /** Resolves when writes are acknowledged again. */
@@ -19,7 +18,7 @@ export async function progress(cluster: Cluster, ledger: Ledger): Promise<void> 
     since += ledger.progress()
     return since >= 50 || ledger.violations.length > 0
   }
-  await until(`acknowledged write with members ${cluster.running.join(', ')} running`, again, WAIT_TIMEOUT_MS)
+  await until(`acknowledged write with members ${cluster.running.join(', ')} running`, again, WAIT_MS)
 }
 
 /**
@@ -34,13 +33,13 @@ export async function progress(cluster: Cluster, ledger: Ledger): Promise<void> 
 export async function checkLive(cluster: Cluster, ledger: Ledger): Promise<{ zxid: bigint; digest: bigint }> {
   await until(
     'whole ensemble',
-    () => cluster.leader !== undefined && cluster.running.length === cluster.members.length,
-    WAIT_TIMEOUT_MS,
+    () => cluster.leader !== undefined && cluster.running.length === cluster.ids.length,
+    WAIT_MS,
   )
   const sessions = await cluster.pause()
-  const giveUpAt = performance.now() + WAIT_TIMEOUT_MS
+  const giveUpAt = performance.now() + WAIT_MS
   for (;;) {
-    const states = [...(await cluster.states()).values()]
+    const states = await cluster.states()
     const [first] = states
     const settled =
       states.every(({ zxid, isLogged }) => zxid === first!.zxid && isLogged) &&
@@ -70,8 +69,4 @@ export async function checkLive(cluster: Cluster, ledger: Ledger): Promise<{ zxi
     }
     return first!
   }
-}
-
-export function pause(ms: number): Promise<void> {
-  return new Promise(resolve => setTimeout(resolve, ms))
 }

@@ -5,14 +5,13 @@
  * - A failed call may be harmless, because LevelDB may retry it or not need it. It must still lose nothing.
  * - Half of the points start with an empty directory, the other half with one that an earlier run has filled.
  */
-
 import { spawn, spawnSync } from 'node:child_process'
 import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { keepFolder, removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
-import { compiledProgram } from '../crash/member-program.js'
 import { FaultRandom } from '../fault-random.js'
+import { nodeCommand } from '../harness/node-command.js'
 import { type Acknowledged, linesOf, type VictimConfig, type VictimLine, verify } from './evidence.js'
 import { callsIn, faults, straced } from './faults.js'
 
@@ -202,7 +201,7 @@ export function lowSpace(): readonly string[] {
 }
 
 function commandOf(config: VictimConfig): string[] {
-  return [process.execPath, compiledProgram('../disk-errors/victim'), JSON.stringify(config)]
+  return nodeCommand(new URL('./victim.ts', import.meta.url), config)
 }
 
 /** Waits for the process to exit, and kills it after the deadline. */

@@ -1,12 +1,10 @@
 /** One process with the HTTP interface of examples/deploy/http-api.ts. Its output goes to a file, with times. */
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { appendFileSync } from 'node:fs'
 import { type IncomingMessage, request } from 'node:http'
-import { createInterface } from 'node:readline'
 import { json } from 'node:stream/consumers'
-import type { StatusReport } from '../../../lib/index.js'
+import type { Peer, StatusReport } from '../../../lib/index.js'
 import { type Health, isOfEnsemble } from '../../../lib/model/health-causes.js'
+import { MemberProcess } from '../harness/member-process.js'
 import { hasUsers, localized, type Machine } from './site.js'
 
 export const HTTP_PORT = 8080
@@ -21,33 +19,26 @@ export interface Launch {
   readonly ipc?: boolean
 }
 
-export class Instance {
+/** The orders of member.mjs. The examples take none. */
+type Orders = { reconfigure(change: Parameters<Peer['reconfigure']>[0]): string | undefined }
+
+export class Instance extends MemberProcess<Orders> {
   readonly launch: Launch
-  readonly child: ChildProcess
-  /** The exit code, or the signal that ended the process. */
-  readonly exited: Promise<number | string>
-  /** Its output. */
-  readonly lines: string[] = []
   /** Whether the load is sent here. */
   inService = false
   /** Whether the test is stopping it, or it has ended. */
   ending = false
 
   constructor(launch: Launch, logFile: string) {
-    const { name, machine, ipc } = launch
+    const { name, machine, ipc = false } = launch
     const { program, args, env } = processOf(launch)
+    const log = (line: string) => logLine(logFile, `${name}: ${line}`)
+    super(name, [program, ...args], { cwd: '/', env, ipc, onLine: log })
     this.launch = launch
-    this.child = spawn(program, args, { cwd: '/', env, stdio: ['ignore', 'pipe', 'pipe', ipc ? 'ipc' : 'ignore'] })
-    const log = (line: string) => {
-      this.lines.push(line)
-      logLine(logFile, `${name}: ${line}`)
-    }
     log(`started at ${machine.address}`)
-    for (const input of [this.child.stdout!, this.child.stderr!]) createInterface({ input }).on('line', log)
-    this.exited = once(this.child, 'close').then(([code, signal]) => {
+    void this.ended.then(({ code, signal }) => {
       this.inService = false
       log(`ended with ${code ?? signal}`)
-      return code ?? signal
     })
   }
 
@@ -65,30 +56,21 @@ export class Instance {
       send()
     })
     const body = await json(response)
-    if (response.statusCode !== 200) throw new Error(`${this.launch.name}: ${JSON.stringify(body)}`)
+    if (response.statusCode !== 200) throw new Error(`${this.name}: ${JSON.stringify(body)}`)
     return body
   }
 
   /** Rejects with the reasons if the instance is not ready, or stays ready without a quorum. Zxids arrive as text. */
   async status(): Promise<StatusReport> {
     const { causes, reasons } = (await this.ask('GET', '/readyz')) as Health
-    if (causes.some(isOfEnsemble)) throw new Error(`${this.launch.name}: ${reasons.join('; ')}`)
+    if (causes.some(isOfEnsemble)) throw new Error(`${this.name}: ${reasons.join('; ')}`)
     return (await this.ask('GET', '/status')) as StatusReport
   }
 
-  /** Rejects unless the process ends with code 0 within the grace period. */
-  async stop(signal: NodeJS.Signals, graceMs: number): Promise<void> {
-    const limit = setTimeout(() => this.child.kill('SIGKILL'), graceMs)
-    const outcome = await this.kill(signal)
-    clearTimeout(limit)
-    if (outcome !== 0) throw new Error(`${this.launch.name} ended with ${outcome} after ${signal}`)
-  }
-
-  kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<number | string> {
+  override signal(signal: NodeJS.Signals): void {
     this.inService = false
     this.ending = true
-    this.child.kill(signal)
-    return this.exited
+    super.signal(signal)
   }
 }
 

@@ -1,6 +1,5 @@
 /** Starts and stops processes of member.mjs. A member's name is its data directory. The name `peers` has them all. */
 import { randomUUID } from 'node:crypto'
-import { once } from 'node:events'
 import { join } from 'node:path'
 import type { Peer, PeerOptions } from '../../../lib/index.js'
 import { HTTP_PORT, type Instance } from './instance.js'
@@ -50,9 +49,8 @@ export class Members {
     await Promise.all(instances.map(each => each.launch.machine.unplug()))
   }
 
-  async reconfigure({ child, exited }: Instance, change: Parameters<Peer['reconfigure']>[0]): Promise<void> {
-    child.send(change)
-    const [error] = await Promise.race([once(child, 'message'), exited.then(outcome => [`ended with ${outcome}`])])
-    if (error !== null) throw new Error(error)
+  async reconfigure(instance: Instance, change: Parameters<Peer['reconfigure']>[0]): Promise<void> {
+    const error = await instance.order('reconfigure', change)
+    if (error !== undefined) throw new Error(error)
   }
 }

@@ -27,14 +27,11 @@ export class TrialRunner {
   async run(name: string, scenario: Scenario): Promise<void> {
     const { writePeriodMs, timing, keep } = this.#options
     const trial = new Trial(writePeriodMs)
-    const killAll = () => void trial.close()
     // The log also outlasts a trial that is interrupted.
     keepFolder(trial.directory)
     const problems: string[] = []
-    process.once('exit', killAll)
     await trial.site.open()
     await scenario(trial).catch(error => problems.push(error.message))
-    process.off('exit', killAll)
     await trial.close()
     for (const step of trial.results) this.#writes += step.writes
     problems.push(...trial.results.flatMap(step => violations(step, trial.results, timing)))

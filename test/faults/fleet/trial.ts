@@ -4,7 +4,6 @@
  * - each of them has every write that any process has ever acknowledged;
  * - no process has exited unexpectedly.
  */
-
 import { randomBytes } from 'node:crypto'
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -56,11 +55,11 @@ export class Trial {
     this.#ended.signal.throwIfAborted()
     const instance = new Instance(launch, this.logFile)
     this.running.add(instance)
-    void instance.exited.then(outcome => {
+    void instance.ended.then(({ code, signal }) => {
       this.running.delete(instance)
       const isExpected = instance.ending || this.#expected.startsEmpty
       instance.ending = true
-      if (!isExpected) this.#ended.abort(new Error(`${launch.name} ended by itself, with ${outcome}`))
+      if (!isExpected) this.#ended.abort(new Error(`${launch.name} ended by itself, with ${code ?? signal}`))
     })
     return instance
   }

@@ -3,13 +3,13 @@
  * - They write and read at a slow, steady pace, and every request must be answered.
  * - Now and then a new client connects. If it is turned away it tries again, as ZooKeeper's clients do.
  * - Only one client has a request in flight, so the time that its answer waited for a processor is known.
- *
- * Arguments: the port and the server's pid. On request, the process reports what it has measured since the last report.
  */
+import { setTimeout as pause } from 'node:timers/promises'
 import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
 import * as records from '../../../lib/zookeeper/jute/records.js'
 import type { Jute } from '../../../lib/zookeeper/jute/schema.js'
 import { WireClient } from '../../support/zookeeper/wire-client.js'
+import { plan, takeOrders } from '../harness/parent.mjs'
 import { ProcessorWait } from './processor-wait.js'
 
 /** The measurements since the last report. */
@@ -30,7 +30,7 @@ const PACE_MS = 10
 const NEW_SESSION_ROUNDS = 8
 const ATTEMPT_AGAIN_MS = 50
 const ACL = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }]
-const [port, serverPid] = process.argv.slice(2).map(Number) as [number, number]
+const { port, serverPid } = plan as { port: number; serverPid: number }
 const wait = new ProcessorWait([serverPid, process.pid])
 let times: number[] = []
 let served: number[] = []
@@ -81,23 +81,22 @@ function p99(all: number[]): number {
   return all.sort((a, b) => a - b)[Math.floor(all.length * 0.99)] ?? 0
 }
 
-function pause(ms: number): Promise<void> {
-  return new Promise(resolve => setTimeout(resolve, ms))
-}
-
-process.on('message', () => {
-  process.send?.({
+function takeReport(): Report {
+  const report = {
     answered: times.length,
     p99Ms: p99(times),
     servedP99Ms: p99(served),
     newSessions: connectTimes.length,
     turnedAway,
     connectP99Ms: p99(connectTimes),
-  } satisfies Report)
+  }
   times = []
   served = []
   connectTimes = []
   turnedAway = 0
-})
-process.on('disconnect', () => process.exit())
+  return report
+}
+
+export type ClientOrders = { takeReport: typeof takeReport }
+takeOrders({ takeReport })
 void behave()

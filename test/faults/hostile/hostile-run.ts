@@ -6,11 +6,13 @@
  * The server, the well-behaved clients and the attackers are three processes. The attackers get only the processor time
  * that the others leave; attackers.ts has the reason.
  */
+import { setTimeout as pause } from 'node:timers/promises'
 import { word } from '../../support/zookeeper/wire-client.js'
-import type { Progress } from './attackers.js'
-import { Child } from './child.js'
-import type { Report } from './good-clients.js'
-import type { Answer, Memory, Question } from './server.js'
+import { type AnyOrders, MemberProcess } from '../harness/member-process.js'
+import { nodeCommand } from '../harness/node-command.js'
+import type { AttackerOrders } from './attackers.js'
+import type { ClientOrders, Report } from './good-clients.js'
+import type { Memory, ServerOrders } from './server.js'
 
 export interface HostileOptions {
   readonly connections: number
@@ -47,55 +49,49 @@ const SETTLE_MS = 3000
 
 export async function runHostile(options: HostileOptions): Promise<HostileResult> {
   const { connections, warmUp, seed, niceness, pace, progress } = options
-  const server = new Child('server.ts', [String(pace)])
-  const children = [server]
-  const look = (question: Question) => server.ask(question) as Promise<Answer>
+  const children: { kill(): Promise<void> }[] = []
+  const start = <Orders extends AnyOrders>(name: string, plan: object, onReport = (_count: number) => {}) => {
+    const command = nodeCommand(new URL(`./${name}.ts`, import.meta.url), plan, ['--expose-gc'])
+    const child = new MemberProcess<Orders, number>(name, command, { onReport, answerWithinMs: Infinity })
+    children.push(child)
+    return child
+  }
   try {
-    const { port, pid } = (await server.next()) as { readonly port: number; readonly pid: number }
-    const good = new Child('good-clients.ts', [port, pid].map(String))
-    const attackers = new Child('attackers.ts', [port, seed, niceness].map(String))
-    children.push(good, attackers)
+    const server = start<ServerOrders>('server', { pace })
+    const port = await server.order('port')
+    const good = start<ClientOrders>('good-clients', { port, serverPid: server.child.pid })
+    const attackers = start<AttackerOrders>('attackers', { port, seed, niceness }, async count =>
+      progress(count, (await server.order('measure', 'as it is')).memory),
+    )
     await pause(WARM_MS)
-    await good.ask('report')
+    await good.order('takeReport')
     await pause(QUIET_MS)
-    const quiet = (await good.ask('report')) as Report
-    const before = await look('settled')
+    const quiet = await good.order('takeReport')
+    const before = await server.order('measure', 'settled')
 
     const began = performance.now()
-    const wave = async (until: number): Promise<ReadonlyMap<string, number>> => {
-      attackers.send(until)
-      for (;;) {
-        const { connections, byKind } = (await attackers.next()) as Progress
-        if (byKind !== undefined) return new Map(byKind)
-        progress(connections, (await look('as it is')).memory)
-      }
-    }
-    await wave(warmUp)
+    await attackers.order('continueTo', warmUp)
     await pause(SETTLE_MS)
-    const warm = await look('settled')
-    const byKind = await wave(connections)
+    const warm = await server.order('measure', 'settled')
+    const byKind = await attackers.order('continueTo', connections)
     const seconds = (performance.now() - began - SETTLE_MS) / 1000
-    const attacked = (await good.ask('report')) as Report
+    const attacked = await good.order('takeReport')
     await pause(SETTLE_MS)
-    const after = await look('settled')
-    await good.ask('report')
+    const after = await server.order('measure', 'settled')
+    await good.order('takeReport')
     await pause(QUIET_MS)
     return {
       byKind,
       memory: { before: before.memory, warm: warm.memory, after: after.memory },
       quiet,
       attacked,
-      quietAgain: (await good.ask('report')) as Report,
+      quietAgain: await good.order('takeReport'),
       clientsLeft: after.clients,
       rejected: Number(/zk_connection_rejected\t(\d+)/.exec(await word(port, 'mntr'))?.[1]),
       perSecond: Math.round(connections / seconds),
       cpuMsPerConnection: (after.cpuMs - before.cpuMs) / connections,
     }
   } finally {
-    await Promise.all(children.map(child => child.end()))
+    await Promise.all(children.map(child => child.kill()))
   }
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise(resolve => setTimeout(resolve, ms))
 }

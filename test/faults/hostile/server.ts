@@ -1,11 +1,10 @@
 /**
  * The peer under attack. It has a process of its own, so that its memory can be measured alone.
- * The argument is its limit on connections a second. A message over IPC says what to measure. It exits with its parent.
+ * Its plan has the limit on connections a second.
  */
+import { setTimeout as pause } from 'node:timers/promises'
 import { Peer } from '../../../lib/index.js'
-
-/** After a garbage collection, or at once. */
-export type Question = 'settled' | 'as it is'
+import { plan, takeOrders } from '../harness/parent.mjs'
 
 export interface Memory {
   readonly rss: number
@@ -15,7 +14,7 @@ export interface Memory {
   readonly external: number
 }
 
-export interface Answer {
+interface Answer {
   readonly memory: Memory
   readonly clients: number
   /** CPU time since the start of the process. */
@@ -34,7 +33,7 @@ const peer = await Peer.open({
   clientPort: {
     port: 0,
     host: '127.0.0.1',
-    connectionsPerSecondMax: Number(process.argv[2]),
+    connectionsPerSecondMax: (plan as { pace: number }).pace,
     sessionlessTimeoutMs: 1000,
     frameTimeoutMs: 1000,
     fourLetterWords: ['srvr', 'mntr'],
@@ -49,18 +48,18 @@ await peer.serving()
 async function settle(): Promise<void> {
   for (let round = 0; round < 3; round++) {
     globalThis.gc?.()
-    await new Promise(resolve => setTimeout(resolve, GIVEN_BACK_MS))
+    await pause(GIVEN_BACK_MS)
   }
 }
 
-process.on('message', async (question: Question) => {
-  const { user, system } = process.cpuUsage()
-  if (question === 'settled') await settle()
-  process.send?.({
-    memory: process.memoryUsage(),
-    clients: peer.status.clients,
-    cpuMs: (user + system) / 1000,
-  } satisfies Answer)
-})
-process.on('disconnect', () => process.exit())
-process.send?.({ port: peer.clientPort!.port, pid: process.pid })
+const orders = {
+  port: () => peer.clientPort!.port,
+  /** After a garbage collection, or at once. */
+  async measure(when: 'settled' | 'as it is'): Promise<Answer> {
+    const { user, system } = process.cpuUsage()
+    if (when === 'settled') await settle()
+    return { memory: process.memoryUsage(), clients: peer.status.clients, cpuMs: (user + system) / 1000 }
+  },
+}
+export type ServerOrders = typeof orders
+takeOrders(orders)

@@ -3,12 +3,14 @@
  * - With a majority left, the fault lasts until the others serve again, which is measured, and then for a random time.
  * - Without a majority it lasts for a random time only.
  */
+import { setTimeout as pause } from 'node:timers/promises'
 import { until } from '../../support/until.js'
 import type { Cluster, MemberNumber } from '../crash/cluster.js'
 import type { Mutant } from '../crash/mutants.js'
-import type { Network } from '../crash/network.js'
-import { pause, startMissing, WAIT_TIMEOUT_MS } from '../crash/settled.js'
+import { startMissing } from '../crash/settled.js'
 import type { FaultRandom } from '../fault-random.js'
+import { WAIT_MS } from '../harness/member-process.js'
+import type { Network } from '../harness/network.js'
 import type { ProxyNetwork, Shaping } from './proxy.js'
 import { partition, shapes } from './shapes.js'
 
@@ -46,7 +48,7 @@ async function kill({ cluster, random, mutant, cycle }: CycleSetting): Promise<F
   const followers = cluster.running.filter(each => each !== leader)
   const kinds = { leader: 4, follower: 3, 'leader and followers': 2, all: 2 }
   const kind = cycle < 4 ? (Object.keys(kinds) as (keyof typeof kinds)[])[cycle]! : random.weighted(kinds)
-  const minority = Math.floor((cluster.members.length - 1) / 2)
+  const minority = Math.floor((cluster.ids.length - 1) / 2)
   const victims = {
     leader: () => [leader],
     follower: () => [random.pick(followers)],
@@ -56,22 +58,22 @@ async function kill({ cluster, random, mutant, cycle }: CycleSetting): Promise<F
   }[kind]()
   const before = now()
   await cluster.kill(...victims)
-  const left = cluster.members.length - victims.length
+  const left = cluster.ids.length - victims.length
   await pause(random.integer(0, 1000))
   // The mutant, if any, applies at every start.
   startMissing(cluster, mutant)
-  const enough = Math.floor(cluster.members.length / 2) + 1
+  const enough = Math.floor(cluster.ids.length / 2) + 1
   const what = victims.join(', ')
-  const { members } = cluster
+  const members = cluster.ids
   if (left >= enough) return { kind, what, since: before, at: members.filter(each => !victims.includes(each)) }
   const open = (): bigint[] =>
     cluster.running.flatMap(each => cluster.openedAt(each) ?? []).sort((a, b) => (a < b ? -1 : 1))
-  await until('majority of open peers', () => open().length >= enough, WAIT_TIMEOUT_MS)
+  await until('majority of open peers', () => open().length >= enough, WAIT_MS)
   return { kind, what, since: open()[enough - 1]!, at: members }
 }
 
 async function split({ cluster, network, random, cycle, resumed }: CycleSetting): Promise<Fault> {
-  const chosen = partition(shapes[cycle % shapes.length]!, cluster.members, cluster.leader!, random)
+  const chosen = partition(shapes[cycle % shapes.length]!, cluster.ids, cluster.leader!, random)
   await network.cut(chosen.cut)
   let since = now()
   const { shape: kind, what, serving } = chosen
@@ -83,31 +85,31 @@ async function split({ cluster, network, random, cycle, resumed }: CycleSetting)
   }
   await network.cut([])
   since = now()
-  return { kind, what, since, at: cluster.members }
+  return { kind, what, since, at: cluster.ids }
 }
 
 async function standStill({ cluster, random, cycle, pauseMsMax, resumed }: CycleSetting): Promise<Fault> {
   const leader = cluster.leader!
-  const followers = cluster.members.filter(each => each !== leader)
+  const followers = cluster.ids.filter(each => each !== leader)
   const kinds = { leader: 6, follower: 2, 'leader and a follower': 2 }
   const kind = cycle === 0 ? 'leader' : random.weighted(kinds)
   const who =
     kind === 'leader' ? [leader] : kind === 'follower' ? [random.pick(followers)] : [leader, random.pick(followers)]
   // Every third pause has the maximum length, the others a random one.
   const ms = cycle % 3 === 0 ? pauseMsMax : random.integer(200, pauseMsMax)
-  cluster.stop(...who)
+  cluster.signal('SIGSTOP', ...who)
   let since = now()
-  const rest = cluster.members.filter(each => !who.includes(each))
-  const majority = rest.length > cluster.members.length / 2
+  const rest = cluster.ids.filter(each => !who.includes(each))
+  const majority = rest.length > cluster.ids.length / 2
   const began = performance.now()
   // A short pause may go unnoticed. The old leader then continues.
   const noticed = ms >= pauseMsMax / 2
   const demanded = majority && noticed
   if (demanded) await resumed(since, rest)
   await pause(Math.max(0, ms - (performance.now() - began)))
-  cluster.continue(...who)
+  cluster.signal('SIGCONT', ...who)
   if (!demanded) since = now()
-  const at = demanded ? rest : cluster.members
+  const at = demanded ? rest : cluster.ids
   return { kind: `${kind} stands still`, what: `${who.join(', ')} for ${ms} ms`, since, at }
 }
 
@@ -123,14 +125,14 @@ async function disturb({ cluster, network, random, cycle }: CycleSetting): Promi
   const names = Object.keys(shapings)
   const name = names[cycle % names.length]!
   const shaping = shapings[name]!()
-  const victim = random.chance(0.6) ? leader : random.pick(cluster.members)
+  const victim = random.chance(0.6) ? leader : random.pick(cluster.ids)
   const everywhere = name !== 'clogged links' && random.chance(0.3)
   proxy.shaping((from, to) => (everywhere || from === victim || to === victim ? shaping : undefined))
   await pause(random.integer(1000, 5000))
   const since = now()
   proxy.shaping(() => undefined)
   const what = `${everywhere ? 'all' : `of member ${victim}`}: ${JSON.stringify(shaping)}`
-  return { kind: name, what, since, at: cluster.members }
+  return { kind: name, what, since, at: cluster.ids }
 }
 
 function now(): bigint {

@@ -5,20 +5,18 @@
  * - Every few cycles, and at the end, all digests are equal and the streams show what is there.
  * - At the end the disks are read, and all reports of the clients are checked (../crash/verify.ts).
  */
-
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { until } from '../../support/until.js'
 import { checkAnswers } from '../crash/answers.js'
 import { Cluster, type MemberNumber } from '../crash/cluster.js'
 import { Ledger } from '../crash/ledger.js'
 import type { Mutant } from '../crash/mutants.js'
-import type { Network } from '../crash/network.js'
 import { type Pace, TICK_MS } from '../crash/protocol.js'
-import { checkLive, pause, startMissing, WAIT_TIMEOUT_MS } from '../crash/settled.js'
+import { checkLive, startMissing } from '../crash/settled.js'
 import { verifyDisks } from '../crash/verify.js'
 import { FaultRandom } from '../fault-random.js'
+import { WAIT_MS } from '../harness/member-process.js'
+import type { Network } from '../harness/network.js'
 import { inflict, type PhaseKind, whoServes } from './cycles.js'
 
 export interface PhaseOptions {
@@ -61,11 +59,10 @@ const CYCLES_PER_CHECK = 10
 export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
   const { kind, members, cycles: count, before = 0, seed, mutant, say } = options
   const random = new FaultRandom(seed, 'faults')
-  const directory = await mkdtemp(join(tmpdir(), 'vivarium-faults-'))
   const ledger = new Ledger()
   const network = await options.network(members, random)
   const pace: Pace = { burstPauseMs: 100, sessionTimeoutMs: SESSION_TIMEOUT_MS, observe: true }
-  const cluster = new Cluster({ directory, seed, members, network, pace }, ledger)
+  const cluster = new Cluster({ seed, network, pace }, ledger)
   const firstServed = (since: bigint, at: readonly MemberNumber[]) =>
     ledger.firstEndAfter(
       since,
@@ -75,7 +72,7 @@ export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
     until(
       () => `acknowledged write at ${at.join(' or ')}; ${describe(cluster)}`,
       () => firstServed(since, at) !== undefined || ledger.violations.length > 0,
-      WAIT_TIMEOUT_MS,
+      WAIT_MS,
     )
   const cycles: CycleResult[] = []
   let beat = 0
@@ -83,15 +80,14 @@ export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
     await until(
       () => `ensemble in which all members serve; ${describe(cluster)}`,
       () => whoServes(cluster).length === members || ledger.violations.length > 0,
-      WAIT_TIMEOUT_MS,
+      WAIT_MS,
     )
     cluster.beat(++beat)
-    const seen = () =>
-      cluster.members.every(member => cluster.members.every(beater => cluster.seen(member, beater) >= beat))
+    const seen = () => cluster.ids.every(member => cluster.ids.every(beater => cluster.seen(member, beater) >= beat))
     await until(
       () => `beat ${beat} of every member in the streams of every member; ${describe(cluster)}`,
       () => seen() || ledger.violations.length > 0,
-      WAIT_TIMEOUT_MS,
+      WAIT_MS,
     )
   }
   try {
@@ -99,7 +95,7 @@ export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
     await everybodyWorks()
     for (let cycle = 0; cycle < count && ledger.violations.length === 0; cycle++) {
       await pause(random.integer(50, 1000))
-      await until('leader', () => cluster.leader !== undefined, WAIT_TIMEOUT_MS)
+      await until('leader', () => cluster.leader !== undefined, WAIT_MS)
       const setting = { cluster, network, random, mutant, cycle: before + cycle, pauseMsMax: PAUSE_MS_MAX, resumed }
       const { kind: what, what: details, since, at } = await inflict(kind, setting)
       await resumed(since, at)
@@ -122,13 +118,13 @@ export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
       await everybodyWorks()
       if ((cycle + 1) % CYCLES_PER_CHECK === 0 && cycle + 1 < count) {
         await checkLive(cluster, ledger)
-        cluster.resume()
+        await cluster.resume()
       }
     }
     if (ledger.violations.length === 0) {
       const live = await checkLive(cluster, ledger)
       await cluster.kill(...cluster.running)
-      const dataDirs = cluster.members.map(member => cluster.dataDir(member))
+      const dataDirs = cluster.ids.map(member => cluster.dataDirOf(member))
       await verifyDisks(dataDirs, live, cluster.established, ledger)
     }
     checkAnswers(cluster.established, ledger)
@@ -136,11 +132,9 @@ export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
     checkAnswers(cluster.established, ledger)
     ledger.violation(error instanceof Error ? (error.stack ?? error.message) : String(error))
   } finally {
-    await cluster.kill(...cluster.running)
-    await network.close()
+    await cluster.close({ keepData: ledger.violations.length > 0 })
   }
-  if (ledger.violations.length === 0) await rm(directory, { recursive: true, force: true })
-  else say(`the data of the members are in ${directory}`)
+  if (ledger.violations.length > 0) say(`the data of the members are in ${cluster.directory}`)
   const { acknowledged, unknown } = ledger.counts
   return {
     options,

@@ -8,7 +8,7 @@
  */
 import { parseArgs } from 'node:util'
 import { type Mutant, mutants } from '../crash/mutants.js'
-import { loopback } from '../crash/network.js'
+import { loopback } from '../harness/network.js'
 import type { PhaseKind } from './cycles.js'
 import { type PhaseOptions, type PhaseResult, runPhase } from './fault-run.js'
 import { changeMembers } from './members-change.js'

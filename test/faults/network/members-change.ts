@@ -6,17 +6,15 @@
  *
  * As in fault-run.ts, the answers are checked, and the disks at the end.
  */
-
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { until } from '../../support/until.js'
 import { checkAnswers } from '../crash/answers.js'
 import { Cluster, type MemberNumber } from '../crash/cluster.js'
 import { Ledger } from '../crash/ledger.js'
-import { loopback } from '../crash/network.js'
-import { checkLive, pause, progress, WAIT_TIMEOUT_MS } from '../crash/settled.js'
+import { checkLive, progress } from '../crash/settled.js'
 import { verifyDisks } from '../crash/verify.js'
+import { WAIT_MS } from '../harness/member-process.js'
+import { loopback } from '../harness/network.js'
 import { whoServes } from './cycles.js'
 import { LEADER_WITHIN_MS } from './fault-run.js'
 
@@ -29,18 +27,18 @@ export async function changeMembers(options: {
   readonly say: (line: string) => void
 }): Promise<readonly string[]> {
   const { seed, say } = options
-  const directory = await mkdtemp(join(tmpdir(), 'vivarium-members-'))
   const ledger = new Ledger()
   const five = await loopback(5)
-  let listed = 3
+  let listed = 5
   const network = {
     ...five,
     get addresses() {
       return five.addresses.slice(0, listed)
     },
   }
-  const cluster = new Cluster({ directory, seed, members: 5, network, pace: PACE }, ledger)
+  const cluster = new Cluster({ seed, network, pace: PACE }, ledger)
   try {
+    listed = 3
     start(cluster, OLD)
     await progress(cluster, ledger)
 
@@ -58,7 +56,7 @@ export async function changeMembers(options: {
     await until(
       'link of 3 with 4 and 5',
       () => NEW.every(member => !cluster.status(3)!.linkErrors.some(each => each.startsWith(`${member}:`))),
-      WAIT_TIMEOUT_MS,
+      WAIT_MS,
     )
     // These are three of five, two of them empty. Allow enough time for an election.
     await pause(LEADER_WITHIN_MS)
@@ -72,15 +70,11 @@ export async function changeMembers(options: {
 
     await cluster.kill(...cluster.running)
     start(cluster, [...OLD, ...NEW])
-    await until(
-      'ensemble of five',
-      () => whoServes(cluster).length === 5 || ledger.violations.length > 0,
-      WAIT_TIMEOUT_MS,
-    )
+    await until('ensemble of five', () => whoServes(cluster).length === 5 || ledger.violations.length > 0, WAIT_MS)
     await progress(cluster, ledger)
     const live = await checkLive(cluster, ledger)
     await cluster.kill(...cluster.running)
-    const dataDirs = cluster.members.map(member => cluster.dataDir(member))
+    const dataDirs = cluster.ids.map(member => cluster.dataDirOf(member))
     await verifyDisks(dataDirs, live, cluster.established, ledger)
     say(
       `all stopped, all started with the list of five: five serve, ${ledger.counts.acknowledged} acknowledged writes in all`,
@@ -88,11 +82,9 @@ export async function changeMembers(options: {
   } catch (error) {
     ledger.violation(error instanceof Error ? (error.stack ?? error.message) : String(error))
   } finally {
-    await cluster.kill(...cluster.running)
-    await five.close()
+    await cluster.close({ keepData: ledger.violations.length > 0 })
   }
-  if (ledger.violations.length === 0) await rm(directory, { recursive: true, force: true })
-  else say(`the data of the members are in ${directory}`)
+  if (ledger.violations.length > 0) say(`the data of the members are in ${cluster.directory}`)
   return ledger.violations
 }
 
@@ -109,6 +101,6 @@ function refuses(cluster: Cluster, member: MemberNumber, other: MemberNumber): P
       return `report of member ${member} that the list of ${other} differs (${cluster.status(member)?.linkErrors.join('; ')})`
     },
     said,
-    WAIT_TIMEOUT_MS,
+    WAIT_MS,
   )
 }

@@ -8,8 +8,8 @@
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { decodeHello } from '../../../lib/platform/transport/handshake.js'
 import { freePorts } from '../../support/free-ports.js'
-import type { Direction, Network } from '../crash/network.js'
 import type { FaultRandom } from '../fault-random.js'
+import type { Direction, Network } from '../harness/network.js'
 
 /** How a direction treats its bytes. */
 export interface Shaping {

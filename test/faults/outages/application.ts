@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Client } from '../../../lib/index.js'
 import type { Lease, Lock } from '../../../lib/recipes/index.js'
-import { machineNow } from '../blocked/writer.js'
+import { machineNow } from './writer.js'
 
 const RETRY_MS = 20
 
@@ -41,7 +41,11 @@ export class Application {
   async hold(): Promise<void> {
     if (this.#lease?.signal.aborted === false) return
     this.#lease = await this.#lock.acquire()
-    void this.#lease.lost.then(() => this.#losses.leases++)
+    void this.#lease.lost.then(reason => reason && this.#losses.leases++)
+  }
+
+  async release(): Promise<void> {
+    await this.#lease?.release()
   }
 
   checkLease(): void {

@@ -1,17 +1,19 @@
 /** The member processes of one row, with their network and their data on disk. */
 import { execFileSync } from 'node:child_process'
-import { mkdir, mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { PeerOptions } from '../../../lib/index.js'
+import { type Client, connect, type PeerOptions, text } from '../../../lib/index.js'
 import { builtFile } from '../../support/built.js'
 import { until } from '../../support/until.js'
-import type { Network } from '../crash/network.js'
 import type { FaultRandom } from '../fault-random.js'
+import { type MemberProcess, WAIT_MS } from '../harness/member-process.js'
+import { loopback } from '../harness/network.js'
+import { ProcessEnsemble } from '../harness/process-ensemble.js'
 import { namespaces } from '../network/namespaces.js'
 import { proxied } from '../network/proxy.js'
-import { Member, WAIT_MS } from './member.js'
+import type { Orders, Plan, Status } from './member-program.js'
+import { Writer, type Written } from './writer.js'
+
+export type Member = MemberProcess<Orders, Status> & { readonly id: number }
 
 /** How the ensemble of a row differs from three voters with default options, whose applications write all the time. */
 export interface Setup {
@@ -21,6 +23,8 @@ export interface Setup {
   readonly isIdle?: boolean
   /** The links lead through the proxy, which can delay them. Not every kernel has netem. */
   readonly isProxied?: boolean
+  /** Each member has two more writers: one in its process, and one of the test at its client port, on loopback. */
+  readonly isLoaded?: boolean
   /** Each member has a tmpfs of its own. */
   readonly hasSmallDisks?: boolean
   /** The members that run the last release. */
@@ -32,28 +36,30 @@ export interface Setup {
 export interface Setting {
   readonly thread: boolean
   readonly random: FaultRandom
+  readonly isTimed: boolean
+  /** The length of a fault that lasts as `noise`. */
+  readonly noiseMs: number
+  /** Of the test's own writers. */
+  readonly sessionTimeoutMs: number
   /** The URL of the last release's code. */
   readonly release: string | undefined
 }
 
-export class Ensemble {
+export class Ensemble extends ProcessEnsemble<Orders, Status> {
   readonly members: Member[] = []
-  readonly directory: string
-  readonly network: Network
+  /** Each leader and epoch that each member has reported, also those of elections that led to nothing. */
+  readonly views = new Set<string>()
+  readonly #statuses = new Map<number, Status>()
+  readonly #writers: { readonly zk: Client<string>; readonly writer: Writer }[] = []
   /** The leader of each epoch in which a member has served. */
   readonly #leaders = new Map<number, number>()
   readonly #mounted: string[] = []
   #beat = 0
 
-  private constructor(directory: string, network: Network) {
-    this.directory = directory
-    this.network = network
-  }
-
   static async open(setup: Setup, setting: Setting): Promise<Ensemble> {
     const size = (setup.voters ?? 3) + (setup.hasObserver ? 1 : 0)
-    const network = await (setup.isProxied ? proxied(size, setting.random) : namespaces(size))
-    const ensemble = new Ensemble(await mkdtemp(join(tmpdir(), 'vivarium-outages-')), network)
+    const network = setup.isProxied ? proxied(size, setting.random) : (setup.isLoaded ? loopback : namespaces)(size)
+    const ensemble = new Ensemble(new URL('./member-program.ts', import.meta.url), await network)
     try {
       await ensemble.#start(setup, setting)
       return ensemble
@@ -77,16 +83,12 @@ export class Ensemble {
     return this.members.filter(member => member !== this.leader)
   }
 
-  volumeOf(id: number): string {
-    return join(this.directory, `${id}`)
-  }
-
   /** Resolves when all members serve one leader, and all applications hold their locks and have seen a new write. */
   async whole(): Promise<void> {
     const { members } = this
     await until(
-      () => `all members serve one leader: ${JSON.stringify(members.map(({ status }) => status))}`,
-      () => members.every(({ status }) => status?.serving && status.epoch === this.#epoch),
+      () => `all members serve one leader: ${JSON.stringify([...this.#statuses])}`,
+      () => this.ids.map(id => this.#statuses.get(id)).every(status => status?.serving && status.epoch === this.#epoch),
       WAIT_MS,
     )
     await Promise.all(members.map(member => member.order('write')))
@@ -104,52 +106,61 @@ export class Ensemble {
     }
   }
 
-  async close(): Promise<void> {
-    await Promise.all(this.members.map(member => member.kill()))
-    await this.network.close()
+  /** The load of all writers outside this member's process, since the last call. A lost session shows as errors. */
+  async writtenBeside(member: Member): Promise<Written> {
+    const embedded = this.members.filter(each => each !== member).map(each => each.order('written'))
+    const all = await Promise.all([...embedded, ...this.#writers.map(({ writer }) => writer.take())])
+    return { latenciesMs: all.flatMap(({ latenciesMs }) => latenciesMs), errors: all.flatMap(({ errors }) => errors) }
+  }
+
+  override async close(): Promise<void> {
+    for (const { writer } of this.#writers) writer.stop()
+    await Promise.all(this.#writers.map(({ zk }) => zk.close()))
+    await this.kill(...this.running)
     for (const volume of this.#mounted) execFileSync('umount', [volume])
-    await rm(this.directory, { recursive: true })
+    await super.close()
   }
 
   get #epoch(): number {
     return Math.max(...this.#leaders.keys())
   }
 
-  async #start(setup: Setup, { thread, release }: Setting): Promise<void> {
-    const { voters = 3, old = [], isIdle = false, sessionTimeoutMs } = setup
-    const { network } = this
-    const ids = network.addresses.map((_, index) => index + 1)
+  async #start(setup: Setup, setting: Setting): Promise<void> {
+    const { thread, release } = setting
+    const { voters = 3, old = [], isIdle = false, isLoaded = false, sessionTimeoutMs } = setup
     const members = Object.fromEntries(
-      ids.map(id => [
-        id,
-        { address: network.addresses[id - 1]!, role: id > voters ? 'observer' : 'participant' } as const,
-      ]),
+      this.ids.map(id => [id, { address: this.list[id]!, role: id > voters ? 'observer' : 'participant' } as const]),
     )
-    for (const volume of ids.map(id => this.volumeOf(id))) {
-      await mkdir(volume)
-      if (!setup.hasSmallDisks) continue
-      execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64m', 'tmpfs', volume])
-      this.#mounted.push(volume)
-    }
-    for (const id of ids) {
+    for (const id of this.ids) {
+      if (setup.hasSmallDisks) {
+        execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64m', 'tmpfs', this.volumeOf(id)])
+        this.#mounted.push(this.volumeOf(id))
+      }
       const isOld = old.includes(id)
-      const dataDir = join(this.volumeOf(id), 'data')
-      const plan = {
+      const plan: Plan = {
         built: pathToFileURL(builtFile()).href,
         release: isOld ? release : undefined,
         // The last release is one bundled file, without the script of a thread.
-        options: { id, members, dataDir, thread: thread && !isOld, ...setup.options },
-        listen: network.listen(id),
+        options: { members, thread: thread && !isOld, ...setup.options },
         sessionTimeoutMs,
         isIdle,
+        isLoaded,
       }
-      this.members.push(
-        new Member(plan, network.prefix(id), ({ leader, epoch, serving }) => {
-          if (serving && leader !== undefined) this.#leaders.set(epoch, leader)
-        }),
-      )
+      this.members.push(Object.assign(this.launch(id, plan, { onReport: status => this.#hear(id, status) }), { id }))
     }
-    await Promise.all(this.members.map(({ ready }) => ready))
+    await Promise.all(this.members.map(member => member.ready()))
+    for (const member of isLoaded ? this.members : []) {
+      const options = { codec: text, sessionTimeoutMs: setting.sessionTimeoutMs }
+      const zk = await connect(`127.0.0.1:${await member.order('clientPort')}`, options)
+      this.#writers.push({ zk, writer: new Writer(zk, await zk.create(`/network-${member.id}`)) })
+    }
     await this.whole()
+  }
+
+  #hear(id: number, status: Status): void {
+    const { leader, epoch, serving } = status
+    this.#statuses.set(id, status)
+    this.views.add(`member ${id} has leader ${leader} in epoch ${epoch}`)
+    if (serving && leader !== undefined) this.#leaders.set(epoch, leader)
   }
 }

@@ -4,11 +4,10 @@ import { once } from 'node:events'
 import { rm, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Direction } from '../crash/network.js'
 import type { FaultRandom } from '../fault-random.js'
+import { between, type Direction } from '../harness/network.js'
 import type { ProxyNetwork } from '../network/proxy.js'
-import type { Ensemble } from './ensemble.js'
-import type { Member } from './member.js'
+import type { Ensemble, Member } from './ensemble.js'
 
 type Cure = () => Promise<unknown>
 export type Fault = (victim: Member, ensemble: Ensemble, random: FaultRandom) => Promise<Cure>
@@ -19,12 +18,17 @@ export const freeze: Fault = async victim => {
   return async () => victim.signal('SIGCONT')
 }
 
-export const block: Fault = async (victim, { directory }) => {
-  const file = join(directory, 'blocked')
-  await writeFile(file, '')
-  await victim.order('blockWhile', file)
-  return () => rm(file)
+function blocking(pauseMs?: number): Fault {
+  return async (victim, { directory }) => {
+    const file = join(directory, 'blocked')
+    await writeFile(file, '')
+    await victim.order('blockWhile', file, pauseMs)
+    return () => rm(file)
+  }
 }
+
+export const block = blocking()
+export const compute = blocking(0)
 
 function cut(directionsOf: (victim: number, other: number, leader: number) => Direction[]): Fault {
   return async ({ id }, { network, members, leader }) => {
@@ -33,10 +37,7 @@ function cut(directionsOf: (victim: number, other: number, leader: number) => Di
   }
 }
 
-const bothWays = (a: number, b: number): Direction[] => [
-  [a, b],
-  [b, a],
-]
+const bothWays = (a: number, b: number) => between(a, [b])
 export const cutOff = cut(bothWays)
 export const onlySends = cut((victim, other) => [[other, victim]])
 export const onlyReceives = cut((victim, other) => [[victim, other]])

@@ -6,8 +6,8 @@
  * - Always checked: writes continue, watches fire, members catch up, and a lease ends before another gets the lock.
  * - Checked unless --no-timing, since it needs an idle machine: times, elections, and that the others lose nothing.
  * - --rounds is the most of a row, and --minutes the length of each noise. --jobs ensembles run side by side.
+ * - The rows `computes` need a thread. With `--thread without` they fail, and show what it prevents.
  */
-
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
@@ -18,7 +18,7 @@ import { table } from '../network/report.js'
 import { Ensemble } from './ensemble.js'
 import { type Round, runRound } from './round.js'
 import { type Row, rows } from './rows.js'
-import { columns, figuresOf, violationsOf } from './verdict.js'
+import { columns, figuresOf, latencyLines, violationsOf } from './verdict.js'
 
 const LAST_RELEASE = '2a8db0b9'
 
@@ -80,17 +80,19 @@ interface Trial {
 }
 
 async function run({ name, row, thread, rounds, violations }: Trial): Promise<void> {
-  const setting = { thread, release, random: new FaultRandom(seed, name) }
+  // 4 s are the shortest that the default ticks allow.
+  const sessionTimeoutMs = isTimed ? 4000 : 8000
+  const setting = { thread, release, isTimed, noiseMs, sessionTimeoutMs, random: new FaultRandom(seed, name) }
   let ensemble: Ensemble | undefined
   try {
     while (rounds.length < Math.min(row.rounds ?? 1, roundsMax)) {
       // The second leader that soon returns lengthens the wait, and the bounds are those of a calm ensemble.
-      if (rounds.length % 2 === 0) {
+      if (row.elections > 0 && rounds.length % 2 === 0) {
         await ensemble?.close()
         ensemble = undefined
       }
       ensemble ??= await Ensemble.open(row, setting)
-      rounds.push(await runRound(row, ensemble, setting, noiseMs))
+      rounds.push(await runRound(row, ensemble, setting, rounds.length))
     }
   } catch (error) {
     violations.push((error as Error).message)
@@ -98,10 +100,11 @@ async function run({ name, row, thread, rounds, violations }: Trial): Promise<vo
   await ensemble?.close()
   if (isTimed) violations.push(...violationsOf(row, thread, rounds))
   console.log(`${name}: ${violations.length === 0 ? 'ok' : `VIOLATION: ${violations.join('; ')}`}`)
+  for (const line of latencyLines(rounds)) console.log(line)
 }
 
 const trials = chosen.flatMap(row =>
-  modes.map((mode): Trial => {
+  (row.isLoaded && modes.includes('with') ? ['with'] : modes).map((mode): Trial => {
     const thread = mode === 'with'
     return { name: thread ? `${row.name}, thread` : row.name, row, thread, rounds: [], violations: [] }
   }),

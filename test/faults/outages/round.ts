@@ -4,16 +4,19 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { until } from '../../support/until.js'
-import { machineNow } from '../blocked/writer.js'
-import type { Ensemble, Setting } from './ensemble.js'
-import { type Member, WAIT_MS } from './member.js'
+import { WAIT_MS } from '../harness/member-process.js'
+import type { Ensemble, Member, Setting } from './ensemble.js'
+import { LoadCheck } from './load-check.js'
 import type { Row } from './rows.js'
+import { machineNow } from './writer.js'
 
 /** Longer than `syncLimitTicks` and the session timeout, by more than a tick. */
 const LIMITS_MS = 13_000
 /** A member that returns after a long fault has more than a tick to cause an election. */
 const AFTERWARDS_MS = 2500
 const HEARTBEAT_MS = 1000
+/** Cold code would make the usual latency look worse than it is. */
+const WARM_UP_MS = 10_000
 
 export interface Round {
   /** From the beginning of the fault until each application of the others has had a new write acknowledged. */
@@ -25,36 +28,56 @@ export interface Round {
   readonly failedCalls: readonly string[]
   readonly sessionsLost: number
   readonly leasesLost: number
+  /** Of the victim's embedded client, if the ensemble is loaded. */
+  readonly hasLostLease: boolean
+  /** The latencies of the load before and during the fault, if the ensemble is loaded. */
+  readonly usualMs: readonly number[]
+  readonly duringMs: readonly number[]
 }
 
-export async function runRound(row: Row, ensemble: Ensemble, setting: Setting, noiseMs: number): Promise<Round> {
-  const { random, thread } = setting
+/** @param number counts the rounds of the row from 0 */
+export async function runRound(row: Row, ensemble: Ensemble, setting: Setting, number: number): Promise<Round> {
+  const { random, thread, isTimed, noiseMs } = setting
   // The fault may begin at any moment between two heartbeats.
   await pause(random.integer(0, HEARTBEAT_MS))
   const { leader, learners, members, elections } = ensemble
-  const victim = { leader, follower: learners[0]!, observer: learners.at(-1)!, none: leader }[row.victim]
+  const each = members[number % members.length]!
+  const victim = { leader, follower: learners[0]!, observer: learners.at(-1)!, each, none: leader }[row.victim]
   const others = members.filter(member => row.victim === 'none' || member !== victim)
+  const load = row.isLoaded ? new LoadCheck(ensemble, victim) : undefined
+  if (isTimed && number === 0) await load?.usual(WARM_UP_MS)
+  const usualMs = isTimed ? await load?.usual(row.lastsMs!) : undefined
   await Promise.all(members.map(member => member.order('losses')))
+  await load?.take()
 
   const cure = await row.fault(victim, ensemble, random)
   const began = machineNow()
   let writtenAt: number[][]
-  let takenAt: number[] = []
+  let duringMs: readonly number[] | undefined
+  let takenAt = Promise.resolve<number[]>([])
   try {
     if (row.isIdle) await pause(LIMITS_MS)
     writtenAt = await Promise.all(others.map(member => member.order('write')))
-    if (row.lasts === 'expiry') takenAt = await others[0]!.order('contend', victim.id)
+    if (row.lasts === 'expiry' || row.keepsLease) takenAt = others[0]!.order('contend', victim.id)
+    // `checkLeases` reports its error.
+    takenAt.catch(() => {})
+    if (row.lasts === 'expiry') await takenAt
     if (row.lasts === 'handover' && !(thread && row.sparesThread))
       await until('another member leads', () => ensemble.leader !== victim, WAIT_MS)
     if (row.lasts === 'handover' || (row.lasts === 'limits' && !row.isIdle)) await pause(LIMITS_MS)
     if (row.lasts === 'noise') await pause(noiseMs)
+    if (row.lastsMs !== undefined) await pause(Math.max(0, began + row.lastsMs - machineNow()))
     await ensemble.watchedBy(others)
+    duringMs = await load?.take()
   } finally {
     await cure()
   }
   if (row.lasts !== 'write') await pause(AFTERWARDS_MS)
-  await checkLeases(victim, takenAt)
+  const [own] = row.isLoaded ? await victim.order('losses') : []
+  if (row.keepsLease) await victim.order('release')
+  await checkLeases(victim, await takenAt)
   await ensemble.whole()
+  await load?.finish()
 
   const losses = (await Promise.all(others.map(member => member.order('losses')))).flat()
   return {
@@ -64,6 +87,9 @@ export async function runRound(row: Row, ensemble: Ensemble, setting: Setting, n
     failedCalls: losses.flatMap(({ calls }) => calls),
     sessionsLost: losses.reduce((sum, { sessions }) => sum + sessions, 0),
     leasesLost: losses.reduce((sum, { leases }) => sum + leases, 0),
+    hasLostLease: own !== undefined && own.leases > 0,
+    usualMs: usualMs ?? [],
+    duringMs: duringMs ?? [],
   }
 }
 

@@ -5,8 +5,8 @@ import * as faults from './faults.js'
 
 export interface Row extends Setup {
   readonly name: string
-  /** The member that suffers the fault. The applications of all others must lose nothing. */
-  readonly victim: 'leader' | 'follower' | 'observer' | 'none'
+  /** The member that suffers the fault. The applications of all others must lose nothing. `each` is in turn. */
+  readonly victim: 'leader' | 'follower' | 'observer' | 'each' | 'none'
   readonly fault: Fault
   /**
    * - `write`: until the others have written again.
@@ -16,6 +16,8 @@ export interface Row extends Setup {
    * - `noise`: for the minutes of `--minutes`.
    */
   readonly lasts: 'write' | 'expiry' | 'handover' | 'limits' | 'noise'
+  /** The fault also lasts for this long. */
+  readonly lastsMs?: number
   /** @default 1 */
   readonly rounds?: number
   /** The most elections of a round, the time after the fault included. */
@@ -26,6 +28,8 @@ export interface Row extends Setup {
   readonly writesAgain?: { readonly medianMs: number; readonly worstMs: number }
   /** The failures of calls that are expected, as `client: code`. */
   readonly refusals?: readonly string[]
+  /** The victim's embedded client must keep its lease. */
+  readonly keepsLease?: boolean
   /** No other row may run beside it. */
   readonly runsAlone?: boolean
 }
@@ -45,6 +49,18 @@ const noise = { victim: 'none', lasts: 'noise', elections: 0 } as const
 const handover = { victim: 'leader', lasts: 'handover', elections: 1 } as const
 const mixed = { ...failover, fault: faults.freeze, rounds: 2, writesAgain: atTheLimit } as const
 const blocked = { fault: faults.block, sparesThread: true } as const
+const computes = {
+  victim: 'each',
+  fault: faults.compute,
+  rounds: 3,
+  elections: 0,
+  isLoaded: true,
+  runsAlone: true,
+  sessionTimeoutMs: 6000,
+  // A busy machine would make the leader hand over, or pause it long enough to be replaced.
+  // The rows `blocked` count elections with the default options.
+  options: { slowLeaderMs: 0, probeTimeoutMs: 0 },
+} as const
 const flaps = (fault: Fault) => faults.flapping(fault, [100, 1500], [100, 1500])
 /** ZooKeeper's protocol has no code for a low disk. */
 const lowDiskRefusals = ['embedded: STORAGE_LOW', 'connect: QUOTA_EXCEEDED']
@@ -75,6 +91,9 @@ export const rows: readonly Row[] = [
   { ...observerAway, name: 'observer-frozen', fault: faults.freeze },
   { ...observerAway, name: 'observer-cut-off', fault: faults.cutOff },
   { ...observerAway, name: 'observer-blocked', ...blocked },
+
+  { ...computes, name: 'computes', lasts: 'write', lastsMs: 3000, keepsLease: true },
+  { ...computes, name: 'computes-long', lasts: 'expiry', lastsMs: 10_000 },
 
   { name: 'only-sends', victim: 'leader', fault: faults.onlySends, lasts: 'handover', elections: 1 },
   { name: 'only-receives', victim: 'leader', fault: faults.onlyReceives, lasts: 'handover', elections: 1 },

@@ -20,8 +20,8 @@ import {
 import { silentLogger } from '../../../lib/platform/logger.js'
 import { untilShutdown } from '../../../lib/recipes/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
-import { eventually } from '../../faults/breakdowns/eventually.js'
 import { freePorts } from '../../support/free-ports.js'
+import { eventually } from '../../support/until.js'
 
 describe('healthHandler', function () {
   this.timeout(60_000)
@@ -162,9 +162,9 @@ describe('healthHandler', function () {
       const zk = members[0]!
       try {
         const { ask, statuses } = await listening(healthHandler(zk, { stayReadyWithoutQuorum: true }))
-        await eventually('readiness', 30_000, async () => (await ask('/readyz')).ok)
+        await eventually(async () => expect((await ask('/readyz')).ok).to.equal(true))
         for (const other of members.slice(1)) await other.close()
-        await eventually('no quorum', 30_000, async () => zk.health().causes[0]?.code === 'no-quorum')
+        await eventually(() => expect(zk.health().causes[0]?.code).to.equal('no-quorum'))
         expect(await (await ask('/readyz')).json()).to.nested.include({ ok: true, 'causes[0].code': 'no-quorum' })
         await untilShutdown(zk, async () => {
           void zk.close()

@@ -6,6 +6,7 @@ import { openSync, writeSync } from 'node:fs'
 import { filter, firstValueFrom, ReplaySubject } from 'rxjs'
 import { type ChangeRecord, type Client, op, Peer } from '../../../../lib/index.js'
 import { FaultRandom } from '../../fault-random.js'
+import { plan, report, takeOrders } from '../../harness/parent.mjs'
 import { journalLine, lastToken } from './feed-journal.js'
 
 export interface FollowerConfig {
@@ -15,7 +16,7 @@ export interface FollowerConfig {
 }
 
 const WRITERS = 3
-const { dataDir, journal, seed } = JSON.parse(process.argv[2]!) as FollowerConfig
+const { dataDir, journal, seed } = plan as FollowerConfig
 let isOver = false
 
 const peer = await Peer.open({ id: 1, dataDir, tickMs: 100, checkpointLogBytes: 64 * 1024, logBytesKept: 2 ** 30 })
@@ -29,7 +30,7 @@ zk.changes$('/feed', { since }).subscribe({
   next: (record: ChangeRecord<Uint8Array>) => {
     writeSync(file, journalLine(record))
     received.next(record.zxid)
-    process.send?.('received')
+    void report('received')
   },
   error: error => {
     throw error
@@ -38,7 +39,8 @@ zk.changes$('/feed', { since }).subscribe({
 const writing = Promise.all(
   Array.from({ length: WRITERS }, (_, writer) => write(new FaultRandom(seed, `writer ${writer}`))),
 )
-process.on('message', () => void finish())
+export type Orders = { finish: typeof finish }
+takeOrders({ finish })
 
 async function write(random: FaultRandom): Promise<void> {
   let owner: Client | undefined
@@ -71,5 +73,6 @@ async function finish(): Promise<void> {
   const { mzxid } = await zk.set('/feed', new Uint8Array([0]))
   await firstValueFrom(received.pipe(filter(zxid => zxid === mzxid)))
   await peer.close()
-  process.disconnect()
+  // The process must end by itself.
+  process.channel!.unref()
 }

@@ -2,19 +2,21 @@
  * Kills a subscriber of `changes$` with SIGKILL at random points, and restarts it with its last token.
  * In the end, the records that it received must equal its committed log, byte for byte (W11, W12).
  */
-import { type ChildProcess, fork } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
+import { temporaryFolder } from '../../../support/temporary-folders.js'
 import { FaultRandom } from '../../fault-random.js'
-import { compiledProgram } from '../member-program.js'
-import type { FollowerConfig } from './feed-follower.js'
+import { MemberProcess } from '../../harness/member-process.js'
+import { nodeCommand } from '../../harness/node-command.js'
+import type { FollowerConfig, Orders } from './feed-follower.js'
 import { ExpectedRecords, journalRecords } from './feed-journal.js'
+
+const PROGRAM = new URL('./feed-follower.ts', import.meta.url)
 
 export interface FeedRun {
   /** The first difference. Undefined if there is none. */
@@ -23,34 +25,28 @@ export interface FeedRun {
 }
 
 export async function runFeedTest(kills: number, seed: number): Promise<FeedRun> {
-  const directory = await mkdtemp(join(tmpdir(), 'vivarium-feed-'))
+  const directory = temporaryFolder('vivarium-feed-')
   const random = new FaultRandom(seed, 'feeds')
   const [dataDir, journal] = [join(directory, 'data'), join(directory, 'journal')]
-  const start = (life: number): ChildProcess => {
+  /** Resolves when the subscriber has received so many records, or has ended. */
+  const start = async (life: number, records: number) => {
     const config: FollowerConfig = { dataDir, journal, seed: seed + life }
-    return fork(compiledProgram('feeds/feed-follower'), [JSON.stringify(config)], { stdio: 'inherit' as const })
+    const follower = new MemberProcess<Orders>(`life ${life}`, nodeCommand(PROGRAM, config))
+    await Promise.race([follower.ended, untilReceived(follower.child, records)])
+    return follower
   }
-  try {
-    for (let life = 0; life < kills; life++) {
-      const child = start(life)
-      const exit = once(child, 'exit')
-      // Some are killed while they open their data, or while they read what they missed.
-      await Promise.race([exit, untilReceived(child, random.chance(0.2) ? 0 : random.integer(1, 200))])
-      await pause(random.integer(0, 30))
-      child.kill('SIGKILL')
-      const [code] = await exit
-      if (code !== null) return { violation: `life ${life} ended by itself with code ${code}`, records: 0 }
-    }
-    const child = start(kills)
-    const exit = once(child, 'exit')
-    await Promise.race([once(child, 'message'), exit])
-    if (child.connected) child.send('finish')
-    const [code] = await exit
-    if (code !== 0) return { violation: `the last life ended with code ${code}`, records: 0 }
-    return await compare(dataDir, journal)
-  } finally {
-    await rm(directory, { recursive: true, force: true })
+  for (let life = 0; life < kills; life++) {
+    // Some are killed while they open their data, or while they read what they missed.
+    const follower = await start(life, random.chance(0.2) ? 0 : random.integer(1, 200))
+    await pause(random.integer(0, 30))
+    await follower.kill()
+    const { code } = await follower.ended
+    if (code !== null) return { violation: `life ${life} ended by itself with code ${code}`, records: 0 }
   }
+  const last = await start(kills, 1)
+  await last.order('finish')
+  const { code } = await last.ended
+  return code === 0 ? compare(dataDir, journal) : { violation: `the last life ended with code ${code}`, records: 0 }
 }
 
 async function untilReceived(child: ChildProcess, records: number): Promise<void> {

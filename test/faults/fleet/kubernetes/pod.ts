@@ -86,7 +86,7 @@ export class Pod {
     const demandAlive = (alive: boolean) => ok(alive, `the liveness probe of ${this.name} failed`)
     this.#trial.background(this.#probe(instance, readinessProbe, ready => this.#setReady(ready)))
     this.#trial.background(this.#probe(instance, livenessProbe, demandAlive))
-    this.#trial.background(instance.exited.then(() => this.#restart()))
+    this.#trial.background(instance.ended.then(() => this.#restart()))
     return instance
   }
 

@@ -4,8 +4,8 @@
  */
 import { Peer } from '../../../../lib/index.js'
 import { tcp } from '../../../../transports/tcp/index.js'
-import type { Direction } from '../../../faults/crash/network.js'
 import { FaultRandom } from '../../../faults/fault-random.js'
+import type { Direction } from '../../../faults/harness/network.js'
 import { proxied } from '../../../faults/network/proxy.js'
 import { Pool } from './pool.js'
 import { PEER_OPTIONS, type PrivateRoute, type Site } from './site.js'

@@ -1,4 +1,4 @@
-/** The load of the campaign: a client that writes at a fixed rate, whether its earlier writes are answered or not. */
+/** The load of an ensemble: a client that writes at a fixed rate, whether its earlier writes are answered or not. */
 import type { Client } from '../../../lib/index.js'
 
 const EVERY_MS = 10

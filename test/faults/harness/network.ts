@@ -8,6 +8,14 @@ import { freePorts } from '../../support/free-ports.js'
 /** From the first member to the second only. */
 export type Direction = readonly [from: number, to: number]
 
+/** Both directions between one side and each of the others. */
+export function between(one: number, others: readonly number[]): Direction[] {
+  return others.flatMap((other): Direction[] => [
+    [one, other],
+    [other, one],
+  ])
+}
+
 export interface Network {
   /** The address of every member, in the order of their numbers, as in each member's list. */
   readonly addresses: readonly string[]
