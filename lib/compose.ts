@@ -1,6 +1,7 @@
 /** The composition root: chooses the storage (LevelDB or memory) and the core. Loads only what the options need. */
 import { hostname } from 'node:os'
 import { PeerCore } from './core/peer.js'
+import { healthSignals } from './host/links/health-signals.js'
 import { followListedPorts } from './host/members/listed-client-ports.js'
 import { openHost } from './host/open-peer.js'
 import { type PeerOptions, type ResolvedPeerOptions, resolvePeerOptions } from './host/options/peer-options.js'
@@ -54,6 +55,7 @@ async function openMember(resolved: ResolvedPeerOptions, opener: string): Promis
   const host = await openHost(resolved, storage, (initial, now) => new PeerCore(initial, now))
   host.hostname = hostname()
   await host.openEndpoint(healthLog(host, resolved))
+  await host.openEndpoint(healthSignals(host))
   await host.parts.commitPoint.replayed
   await autopilot?.startAutopilot(host, resolved)
   if (server === undefined) return new LocalPeer(host, resolved)

@@ -1,6 +1,5 @@
 /** Reads the status of a peer (peer-status.ts) from the parts of its core. It changes nothing. */
 import type { PeerId } from '../model/ids.js'
-import type { LinkTable } from './link-table.js'
 import type { LeadershipStatus, PeerStatus } from './peer-status.js'
 import type { MemberLists } from './quorum/member-lists.js'
 import type { Roles } from './roles.js'
@@ -13,7 +12,6 @@ export interface StatusParts {
   readonly service: Service
   readonly log: ZabLog
   readonly members: MemberLists
-  readonly links: LinkTable
 }
 
 export function statusOf(parts: StatusParts, replaying: boolean, now: number): PeerStatus {
@@ -35,8 +33,8 @@ export function statusOf(parts: StatusParts, replaying: boolean, now: number): P
     diverged,
     repairing,
     damagedVoters: voterStates.damaged,
-    isIneligible: roles.isIneligible(now),
-    handoverCause: roles.handoverCause,
+    isIneligible: roles.handoverPause.isIneligible(now),
+    handoverCause: roles.handoverPause.cause,
     unsyncedVoters: voterStates.unsynced,
     firstStartWait: serving ? undefined : candidacy.firstStartWait,
     listChangeWait: candidacy.listChangeWait,
@@ -51,7 +49,7 @@ export function statusOf(parts: StatusParts, replaying: boolean, now: number): P
 }
 
 /** Undefined unless the peer is an established leader. */
-export function leadershipOf({ roles: { leader }, service, links }: StatusParts): LeadershipStatus | undefined {
+export function leadershipOf({ roles: { leader }, service }: StatusParts): LeadershipStatus | undefined {
   if (leader?.establishedAt === undefined) return undefined
   const { pendingSyncs = 0, deadlines = [] } = service.leaderRequests ?? {}
   const { voters } = leader.quorum
@@ -61,13 +59,7 @@ export function leadershipOf({ roles: { leader }, service, links }: StatusParts)
   return {
     followers,
     observers: active.length - followers,
-    learners: all.map(({ peer, link, couldLead, acked, heardAt }) => ({
-      peer,
-      caughtUp: couldLead,
-      acked,
-      heardAt,
-      protocol: links.protocolOf(link),
-    })),
+    learners: all.map(({ peer, acked }) => ({ peer, acked })),
     pendingSyncs,
     since: leader.establishedAt,
     deadlines,

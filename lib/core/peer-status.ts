@@ -67,7 +67,8 @@ export interface LeadershipStatus {
   /** The numbers of voters and observers that are synced and receive the broadcast. */
   readonly followers: number
   readonly observers: number
-  readonly learners: readonly LearnerStatus[]
+  /** Each peer that is linked to this leader as a learner, member or not, with the end of its durable log. */
+  readonly learners: readonly { readonly peer: PeerId; readonly acked: Zxid }[]
   /** Syncs that wait for earlier proposals. */
   readonly pendingSyncs: number
   /** Monotonic time at which it was established. */
@@ -79,16 +80,16 @@ export interface LeadershipStatus {
   readonly deadlines: Iterable<readonly [at: number, sessions: ReadonlySet<SessionId>]>
 }
 
-/** A peer that is linked to its leader, member or not. */
-export interface LearnerStatus {
-  readonly peer: PeerId
-  /** It is synced, has not diverged, and acknowledges proposals. So it could vote. */
+/** What this peer knows of a linked member, or of itself (liveness/liveness.ts). */
+export interface MemberLiveness {
+  /** The time since it was last heard. */
+  readonly silentMs: number
+  /** It has been asked for a sign of life, and has not answered. */
+  readonly isAsked: boolean
+  /** It has been silent for longer than a healthy member would be. */
+  readonly isSilent: boolean
+  /** It keeps up with this peer's leader, and acknowledges proposals. So it could vote. */
   readonly caughtUp: boolean
-  /** The end of its durable log. */
-  readonly acked: Zxid
-  /** Monotonic time of its last message. */
-  readonly heardAt: number
-  readonly protocol: number
 }
 
 /** What blocks the bootstrap. Ids are in ascending order. */

@@ -28,7 +28,7 @@ import type { Input, Now } from './input.js'
 import { LinkTable } from './link-table.js'
 import { isRead } from './operations/operations.js'
 import { Outbox } from './outbox.js'
-import { type LeadershipStatus, type PeerStatus, sameStatus } from './peer-status.js'
+import { type LeadershipStatus, type MemberLiveness, type PeerStatus, sameStatus } from './peer-status.js'
 import type { ClientSummary } from './pipeline/request-pipeline.js'
 import type { ProtocolOptions } from './protocol-options.js'
 import { MemberLists } from './quorum/member-lists.js'
@@ -143,7 +143,10 @@ export class PeerCore {
         this.#route(input)
         return this.#outbox.take()
       }
-      if (input.kind === 'stalled') this.#roles.stalled(input.ms, now.monotonic)
+      if (input.kind === 'stalled') {
+        this.#roles.health.stalled(input.ms, now.monotonic)
+        this.#roles.liveness.stalled(now.monotonic)
+      }
       if (input.kind === 'request' || input.kind === 'stalled') this.#expireBeforeInput()
       this.#route(input)
       this.#settle()
@@ -210,9 +213,9 @@ export class PeerCore {
     return leadershipOf(this.#statusParts)
   }
 
-  /** The members that keep up with this peer's leader, as far as this peer can tell. */
-  caughtUpMembers(): readonly PeerId[] {
-    return this.#roles.caughtUpMembers
+  /** The record of each linked member, and of this peer. */
+  liveness(now: number): ReadonlyMap<PeerId, MemberLiveness> {
+    return this.#roles.liveness.records(this.#roles.serving, now)
   }
 
   /** Sessions with the paths that they watch. */
@@ -249,7 +252,7 @@ export class PeerCore {
         return this.#onLinked(input.peer, input.link, input.protocol)
       case 'linksPaused':
         this.#links.paused = input.paused
-        return
+        return this.#roles.liveness.restartSilence(now.monotonic)
       case 'listCommitted':
         return this.#roles.onListCommitted()
       case 'recovered':
@@ -259,17 +262,20 @@ export class PeerCore {
         if (peer !== undefined) this.#roles.onUnlinked(peer, input.link, now.monotonic)
         return
       }
+      case 'asked':
       case 'receiving':
       case 'message': {
         const peer = this.#links.peerOf(input.link)
         if (peer === undefined) return
+        if (input.kind === 'asked') return this.#roles.liveness.onAsked(peer, now.monotonic)
         if (input.kind === 'receiving') return this.#roles.onReceiving(peer, input.link, now.monotonic)
         return this.#roles.onMessage(peer, input.link, input.message, now.monotonic)
       }
       case 'logged':
         this.#outbox.completed(input.op)
         this.#log.logged(input.zxid)
-        this.#roles.onLogged()
+        this.#roles.leader?.onLogged()
+        this.#roles.learner?.onLogged()
         return
       case 'truncated':
         this.#outbox.completed(input.op)
@@ -283,7 +289,7 @@ export class PeerCore {
         return
       case 'checkpointed':
         this.#log.trim(input.base)
-        this.#roles.onCheckpointed(input.op, input.zxid)
+        this.#roles.leader?.onCheckpointed(input.op, input.zxid)
         return
       case 'historyLost':
         this.#log.trim(input.base)
@@ -294,14 +300,14 @@ export class PeerCore {
         if (!this.#state.replace(input.image, now.monotonic))
           return this.#stop({ code: 'DATA_CORRUPT', message: DIGEST_MISMATCH })
         this.#reports.snapshotInstalled()
-        this.#roles.onSnapshotInstalled()
+        this.#roles.learner?.onSnapshotInstalled()
         return
       case 'snapshotAborted':
         this.#outbox.completed(input.op)
         this.#log.snapshotAborted(input.op)
         return
       case 'syncStreamEnded':
-        this.#roles.onSyncStreamEnded(input.link, input.zxid)
+        this.#roles.leader?.onSyncStreamEnded(input.link, input.zxid)
         return
       case 'storageFailed':
         return this.#stop({ code: input.code, message: input.reason })
@@ -440,7 +446,7 @@ export class PeerCore {
     this.#ending = undefined
     this.#mayServe = false
     this.#service.suspend()
-    this.#roles.look(reason)
+    this.#roles.look(reason, this.#now.monotonic)
     this.#outbox.report('info', `back to the election: ${reason}`)
     this.#roles.tick(this.#now.monotonic)
   }

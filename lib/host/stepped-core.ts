@@ -3,12 +3,10 @@ import type { Effect } from '../core/effect.js'
 import type { Input, Now } from '../core/input.js'
 import type { PeerCore } from '../core/peer.js'
 
-type Reads = 'status' | 'replica' | 'log' | 'counts' | 'leadership' | 'heldUntil' | 'lookUp' | 'watched' | 'marks'
+type Getters = 'status' | 'replica' | 'log' | 'counts' | 'leadership' | 'marks'
 
-export interface SteppedCore extends Pick<PeerCore, Reads> {
+export interface SteppedCore extends Pick<PeerCore, Getters | 'liveness' | 'heldUntil' | 'lookUp' | 'watched'> {
   step(input: Input, now: Now): readonly Effect[]
   /** For the admin page. A core of the simulation has none. */
   readonly attached?: PeerCore['attached']
-  /** For `health()`. A scripted core has none. */
-  readonly caughtUpMembers?: PeerCore['caughtUpMembers']
 }

@@ -64,9 +64,28 @@ export class Candidacy implements VoterState {
   get repairing(): boolean {
     return this.#damaged
   }
+  /** Whether this peer's vote counts outside a bootstrap. */
+  get counts(): boolean {
+    return !this.#damaged && !this.own.unsynced
+  }
   /** The disk state that each voter has announced, this peer included. */
   get voterStates(): VoterStates {
     return this.#heard.voterStates(this.own, this.#damaged)
+  }
+
+  /**
+   * The linked voters that are damaged or unsynced, if the others have no quorum until this peer has helped them to
+   * sync. Empty if the others have a quorum without this peer, or would have none even then.
+   */
+  neededBy(isEstablished: boolean): readonly PeerId[] {
+    const { damaged, unsynced } = this.voterStates
+    const { self } = this.#deps
+    const uncounted = new Set([...damaged, ...unsynced])
+    const helps = isEstablished ? this.#quorum.voters.has(self) && !uncounted.has(self) : this.isFirstStart()
+    const others = [...this.#heard.all()].map(([peer]) => peer)
+    if (!helps || !this.#quorum.isQuorum(others)) return []
+    const counted = others.filter(id => !uncounted.has(id))
+    return this.#quorum.isQuorum(counted) ? [] : others.filter(id => uncounted.has(id))
   }
 
   onEpochsSaved(op: OperationNumber): void {

@@ -6,13 +6,13 @@
  *    It goes on following, and takes the suspicion back when it hears from the leader.
  * 3. **Pre-vote.** It leaves only when a quorum of voters has given up on the leader. So one bad link is harmless.
  * 4. **Local health.** Only time in which this peer ran and read its links counts as silence. A transfer does not.
- *
- * Safety does not depend on any of this: a peer may leave its leader at any moment (docs/internals/design.md).
  */
 import { silenceReasons } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
-import type { Notification, PeerMessage } from '../../model/messages/messages.js'
+import type { PeerMessage } from '../../model/messages/messages.js'
 import { PROBES_SINCE } from '../../model/messages/peer-protocol.js'
+import type { Candidacy } from '../election/candidacy.js'
+import type { HeardNotifications } from '../election/heard-notifications.js'
 import { isDamaged } from '../election/vote.js'
 import type { LinkTable } from '../link-table.js'
 import type { Outbox } from '../outbox.js'
@@ -37,11 +37,8 @@ export interface DetectorDependencies {
   readonly log: Pick<ZabLog, 'installing'>
   readonly members: { readonly quorum: Quorum }
   readonly requests: WaitingRequests
-  readonly timeout: ProbeTimeout
-  /** The last notification of each linked member. */
-  notifications(): Iterable<readonly [PeerId, Notification]>
-  /** Whether this peer's vote would count in an election. */
-  hasVote(): boolean
+  readonly heard: HeardNotifications
+  readonly candidacy: Pick<Candidacy, 'counts'>
   /** `suspects` has changed. */
   announce(): void
 }
@@ -65,6 +62,7 @@ export function probeIntervalMs({ probeTimeoutMs }: Pick<ProtocolOptions, 'probe
 
 export class FailureDetector {
   readonly #deps: DetectorDependencies
+  readonly #timeout: ProbeTimeout
   readonly #learner: Learner
   readonly #intervalMs: number
   readonly #isOn: boolean
@@ -76,9 +74,10 @@ export class FailureDetector {
   #probe: Probe | undefined
   #suspects = false
 
-  constructor(deps: DetectorDependencies, learner: Learner, now: number) {
+  constructor(deps: DetectorDependencies, timeout: ProbeTimeout, learner: Learner, now: number) {
     const { options, links } = deps
     this.#deps = deps
+    this.#timeout = timeout
     this.#learner = learner
     this.#intervalMs = probeIntervalMs(options)
     this.#isOn = options.probeTimeoutMs > 0 && links.protocolWith(learner.leader) >= PROBES_SINCE
@@ -99,7 +98,7 @@ export class FailureDetector {
     if (probe === undefined) return
     if (message.kind === 'commit' || message.kind === 'inform') probe.stuckMs = 0
     if (message.kind !== 'probeAck') return
-    if (!probe.wasQueued) this.#deps.timeout.measured(probe.ageMs)
+    if (!probe.wasQueued) this.#timeout.measured(probe.ageMs)
     this.#probe = undefined
   }
 
@@ -114,7 +113,7 @@ export class FailureDetector {
     const probe = this.#probe
     if (probe === undefined) return
     this.#count(probe, now)
-    if (this.#learner.established) this.#deps.timeout.heardAfter(probe.silentMs, now)
+    if (this.#learner.established) this.#timeout.heardAfter(probe.silentMs, now)
     probe.silentMs = 0
   }
 
@@ -147,7 +146,7 @@ export class FailureDetector {
     if (!this.#isOn || this.#suspects) return Number.POSITIVE_INFINITY
     if (this.#probe === undefined) return this.#probeAt
     const { checkedAt, silentMs } = this.#probe
-    const leftMs = Math.ceil(this.#deps.timeout.ms(checkedAt) - silentMs)
+    const leftMs = Math.ceil(this.#timeout.ms(checkedAt) - silentMs)
     return checkedAt + (leftMs > 0 ? Math.min(leftMs, this.#intervalMs) : this.#intervalMs)
   }
 
@@ -180,8 +179,8 @@ export class FailureDetector {
   }
 
   #isOverdue({ silentMs, stuckMs }: Probe, now: number): boolean {
-    const { timeout, log, options } = this.#deps
-    const timeoutMs = timeout.ms(now)
+    const { log, options } = this.#deps
+    const timeoutMs = this.#timeout.ms(now)
     // The leader may wait for its disk between two chunks, and a new leader would begin the snapshot again.
     if (log.installing) return silentMs >= timeoutMs + options.tickMs
     return silentMs >= timeoutMs || (this.#learner.established && stuckMs >= timeoutMs + options.tickMs)
@@ -197,17 +196,16 @@ export class FailureDetector {
   #quorumHasGivenUp(): boolean {
     const { self, members } = this.#deps
     const { leader } = this.#learner
-    const voters = this.#deps.hasVote() ? [self] : []
-    for (const [peer, heard] of this.#deps.notifications())
+    const voters = this.#deps.candidacy.counts ? [self] : []
+    for (const [peer, heard] of this.#deps.heard.all())
       if (peer !== leader && (heard.suspects || heard.leader !== leader) && !heard.unsynced && !isDamaged(heard))
         voters.push(peer)
     return members.quorum.isQuorum(voters)
   }
 
   #leave({ silentMs }: Probe, now: number): void {
-    const { timeout, requests } = this.#deps
-    timeout.deposed(this.#learner.established, requests.firstRequests(), now)
-    timeout.left(this.#learner.leader, silentMs, now)
+    this.#timeout.deposed(this.#learner.established, this.#deps.requests.firstRequests(), now)
+    this.#timeout.left(this.#learner.leader, silentMs, now)
     this.#learner.leave(silenceReasons.suspected)
   }
 }

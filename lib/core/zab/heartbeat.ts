@@ -9,15 +9,14 @@
  * - Only a leader that serves renews leases. Until then, the log of its predecessor may still win, with their expiry.
  * - A touch after a long silence renews a lease only once a quorum knows of it (age-relay.ts).
  */
-import { silenceReasons } from '../../model/health-causes.js'
 import type { PeerId, SessionId } from '../../model/ids.js'
 import type { Pong } from '../../model/messages/messages.js'
 import { pongDelayMsMax } from '../../model/tree/session-record.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { AgeRelay } from './age-relay.js'
-import { LaggingMembers } from './lagging-members.js'
 import type { Leadership } from './leadership.js'
 import type { LearnerProgress, ReceivedPong } from './learner-progress.js'
+import type { LearnerTimeouts } from './learner-timeouts.js'
 
 /**
  * A ping's number has 32 bits on the wire, and constant syncs use them up in days. The leader steps down at this
@@ -28,9 +27,9 @@ export const PING_NUMBER_MAX = 0xffff_0000
 const NO_EARLY_PINGS_FROM = 150
 
 export class Heartbeat {
-  readonly #lagging: LaggingMembers
   readonly #leadership: Leadership
   readonly #relay: AgeRelay
+  readonly #timeouts: LearnerTimeouts
   readonly #intervalMs: number
   readonly #soonMs: number
   /** A tick after the election. */
@@ -50,10 +49,17 @@ export class Heartbeat {
   /** The send time of each ping that no quorum has answered yet. */
   readonly #sentAt = new Map<number, number>()
 
-  constructor(leadership: Leadership, relay: AgeRelay, { tickMs, probeTimeoutMs }: ProtocolOptions, now: number) {
+  constructor(
+    leadership: Leadership,
+    relay: AgeRelay,
+    timeouts: LearnerTimeouts,
+    options: ProtocolOptions,
+    now: number,
+  ) {
+    const { tickMs, probeTimeoutMs } = options
+    this.#timeouts = timeouts
     this.#relay = relay
     this.#leadership = leadership
-    this.#lagging = new LaggingMembers(leadership, tickMs)
     this.#intervalMs = tickMs / 2
     this.#soonMs = probeTimeoutMs === 0 ? this.#intervalMs : Math.ceil(probeTimeoutMs / 4)
     this.#pongDelayMsMax = pongDelayMsMax(tickMs)
@@ -69,11 +75,6 @@ export class Heartbeat {
   /** The number of the last ping that a quorum has answered. */
   get confirmed(): number {
     return this.#confirmed
-  }
-
-  /** The members that the last ping named as lagging. */
-  get lagging(): readonly PeerId[] {
-    return this.#lagging.ids
   }
 
   /** The number of the last ping sent. */
@@ -145,8 +146,7 @@ export class Heartbeat {
     const { learners, outbox, events } = this.#leadership
     this.#touch(events.takeTouches(this.#number))
     this.#relay.relay(this.#number, now)
-    this.#lagging.review(now)
-    const { lagging } = this
+    const lagging = this.#timeouts.lagging(now)
     for (const learner of learners.values()) {
       const ping = { kind: 'ping', number: this.#number, heard: this.heardFrom(learner) } as const
       outbox.send(learner.link, lagging.length === 0 ? ping : { ...ping, lagging })
@@ -194,50 +194,6 @@ export class Heartbeat {
       if (number >= this.#servesFrom) events.pinged(number)
       if (this.#wanted && this.#confirmed === this.#number) this.ping(now)
       return
-    }
-  }
-}
-
-/** Times out silent learners: active ones after syncLimit, others after initLimit. `Heartbeat` times out the quorum. */
-export class Silence {
-  readonly #leadership: Leadership
-  readonly #options: ProtocolOptions
-  #steppedAt: number
-
-  constructor(leadership: Leadership, options: ProtocolOptions, now: number) {
-    this.#leadership = leadership
-    this.#options = options
-    this.#steppedAt = now
-  }
-
-  /** Monotonic time of the last step. */
-  get steppedAt(): number {
-    return this.#steppedAt
-  }
-
-  /**
-   * After a process pause, the learners' messages may still be unread, so each learner gets one more tick. Otherwise
-   * its link would close and its session touches would be lost (S2). The quorum timeout has no such grace (Z24).
-   */
-  step(now: number): void {
-    const { tickMs, syncLimitTicks } = this.#options
-    const wasPaused = now - this.#steppedAt > tickMs
-    this.#steppedAt = now
-    if (!wasPaused) return
-    for (const learner of this.#leadership.learners.values())
-      learner.heardAt = Math.max(learner.heardAt, now - (syncLimitTicks - 1) * tickMs)
-  }
-
-  /** Whether the learner sent a message within the last tick, which covers two pings. */
-  isRecent({ heardAt }: { readonly heardAt: number }): boolean {
-    return this.#steppedAt - heardAt <= this.#options.tickMs
-  }
-
-  dropSilent(now: number): void {
-    const { tickMs, syncLimitTicks, initLimitTicks } = this.#options
-    for (const learner of [...this.#leadership.learners.values()]) {
-      const limit = learner.stage === 'active' ? syncLimitTicks : initLimitTicks
-      if (now - learner.heardAt > limit * tickMs) this.#leadership.drop(learner, silenceReasons.learner)
     }
   }
 }

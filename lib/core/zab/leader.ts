@@ -18,12 +18,13 @@ import { AgeRelay, type KnownSessions } from './age-relay.js'
 import { Divergence } from './divergence.js'
 import type { EpochKeeper } from './epochs.js'
 import { Handover, type HandoverPause } from './handover.js'
-import { Heartbeat, PING_NUMBER_MAX, Silence } from './heartbeat.js'
+import { Heartbeat, PING_NUMBER_MAX } from './heartbeat.js'
 import { LeaderBroadcast } from './leader-broadcast.js'
 import { LeaderDiscovery } from './leader-discovery.js'
 import { LeaderSynchronization } from './leader-synchronization.js'
 import type { Leadership, LeadershipDependencies } from './leadership.js'
 import { LearnerProgress } from './learner-progress.js'
+import { LearnerTimeouts } from './learner-timeouts.js'
 import type { LocalHealth } from './local-health.js'
 import type { SessionAges } from './session-ages.js'
 import type { StateChecksums } from './state-checksums.js'
@@ -49,6 +50,7 @@ export class Leader implements Leadership {
   readonly isUnsynced: (voter: PeerId) => boolean
   readonly learners = new Map<PeerId, LearnerProgress>()
   readonly ageRelay: AgeRelay
+  readonly timeouts: LearnerTimeouts
   epoch = 0
   phase: PeerPhase = 'discovery'
   established = false
@@ -61,7 +63,6 @@ export class Leader implements Leadership {
   readonly #synchronization: LeaderSynchronization
   readonly #broadcast: LeaderBroadcast
   readonly #heartbeat: Heartbeat
-  readonly #silence: Silence
   readonly #divergence: Divergence
   readonly #handover: Handover
   /**
@@ -84,17 +85,13 @@ export class Leader implements Leadership {
     this.isUnsynced = deps.isUnsynced
     this.#establishBy = now + deps.options.initLimitTicks * deps.options.tickMs
     this.ageRelay = new AgeRelay(this, deps.sessionAges, deps.options.tickMs)
-    this.#heartbeat = new Heartbeat(this, this.ageRelay, deps.options, now)
-    this.#silence = new Silence(this, deps.options, now)
+    this.timeouts = new LearnerTimeouts(this, deps.options, now)
+    this.#heartbeat = new Heartbeat(this, this.ageRelay, this.timeouts, deps.options, now)
     this.#handover = new Handover(this, deps.handoverPause, deps.health, deps.options)
     this.#discovery = new LeaderDiscovery(this, this.#heartbeat)
     this.#divergence = new Divergence(this)
     this.#synchronization = new LeaderSynchronization(this, this.#heartbeat, this.#divergence, deps.options)
     this.#broadcast = new LeaderBroadcast(this)
-  }
-
-  get lagging(): readonly PeerId[] {
-    return this.#heartbeat.lagging
   }
 
   get quorum(): Quorum {
@@ -247,7 +244,7 @@ export class Leader implements Leadership {
 
   tick(now: number): void {
     const { tickMs, syncLimitTicks, initLimitTicks } = this.#deps.options
-    this.#silence.step(now)
+    this.timeouts.step(now)
     // Checked in every step, because the pings for syncs keep postponing the next heartbeat (Z24).
     if (this.established && this.#heartbeat.silentMs(now) > syncLimitTicks * tickMs)
       return this.stepDown(silenceReasons.quorum)
@@ -260,7 +257,7 @@ export class Leader implements Leadership {
     if (!this.established && this.#synchronization.streaming) this.#establishBy = now + initLimitTicks * tickMs
     if (!this.established && now >= this.#establishBy)
       return this.stepDown('no quorum was synchronised within initLimit')
-    this.#silence.dropSilent(now)
+    this.timeouts.dropSilent(now)
     this.#heartbeat.tick(now)
     if (this.established && !this.quorum.isQuorum(this.#present()) && this.#heartbeat.silentMs(now) > tickMs) {
       this.stepDown('the quorum is lost')
@@ -294,7 +291,7 @@ export class Leader implements Leadership {
 
   /** This peer and the synced followers that sent a message within the last tick. An open link alone proves little. */
   get responsive(): PeerId[] {
-    return this.#present().filter(peer => peer === this.self || this.#silence.isRecent(this.learners.get(peer)!))
+    return this.#present().filter(peer => peer === this.self || this.timeouts.isRecent(this.learners.get(peer)!))
   }
 
   #present(): PeerId[] {
@@ -323,7 +320,7 @@ export class Leader implements Leadership {
     if (this.checksums.diverged) return this.stepDown('its state has diverged')
     this.established = true
     this.epochs.settle()
-    this.establishedAt = this.#silence.steppedAt
+    this.establishedAt = this.timeouts.steppedAt
     this.phase = 'broadcast'
     this.#broadcast.start()
     this.events.advanced()

@@ -46,7 +46,9 @@ export class Link {
   hasLeader = false
   /** The voters that the other side's candidate or leader needs, as it last announced. */
   announcedVoters: readonly PeerId[] = []
-  /** When this side last resent its election notification (peer-probe.ts). */
+  /** A notification has arrived since health-signals.ts last looked. */
+  hasNotified = false
+  /** When this side last resent its election notification. */
   repeatedAt = Number.NEGATIVE_INFINITY
   readonly #connection: Connection
   readonly #protocol: number
@@ -54,11 +56,6 @@ export class Link {
   readonly #pauses = new Set<PauseReason>()
   #drained: (() => void)[] = []
   #open = true
-  /** Whether a frame has arrived since the last call of `silentMs`. A flag is cheaper than a clock read per frame. */
-  #isHeard = false
-  #hasAnswered = false
-  #isProbed = false
-  #silentSince: number
   #notification: Notification | undefined
   #transferredBytes = 0
   #transferReportedAt = Number.NEGATIVE_INFINITY
@@ -71,7 +68,6 @@ export class Link {
     this.peer = peer
     this.incarnation = incarnation
     this.openedAt = openedAt
-    this.#silentSince = openedAt
     this.#protocol = protocol
     this.#queueBytesMax = queueBytesMax
   }
@@ -114,11 +110,6 @@ export class Link {
     if (this.#open) this.#connection.send([frame])
   }
 
-  heard(): void {
-    this.#isHeard = true
-    this.#hasAnswered = true
-  }
-
   /**
    * Bytes have arrived that are no message for the core yet. True if the core should hear of that, which is at most
    * once in `everyMs`. The other side then gets the last notification again, a no-op for the cores of all releases.
@@ -129,51 +120,19 @@ export class Link {
     if (this.#transferredBytes < TRANSFER_BYTES_MIN || now - this.#transferReportedAt < everyMs) return false
     this.#transferredBytes = 0
     this.#transferReportedAt = now
-    this.heard()
     this.repeatNotification(now)
     return true
   }
 
   heardNotification({ role, voterSets = [] }: Notification): void {
+    this.hasNotified = true
     this.hasLeader = role !== 'looking' && role !== 'repairing'
     this.announcedVoters = voterSets.flatMap(voters => voters.map(({ id }) => id))
-  }
-
-  /** Forgets silence from an earlier role, in which it may have been normal. An unanswered probe still counts. */
-  roleChanged(): void {
-    if (this.awaitsAnswer) return
-    this.#isProbed = false
-    this.#isHeard = true
-    this.#hasAnswered = false
   }
 
   repeatNotification(now: number): void {
     this.repeatedAt = now
     if (this.#notification !== undefined) this.send(this.#notification)
-  }
-
-  /** Probes the other side. Silence is counted from the first unanswered probe. */
-  probe(now: number): void {
-    if (!this.awaitsAnswer) this.#silentSince = now
-    this.#isProbed = true
-    this.#hasAnswered = false
-    this.repeatNotification(now)
-  }
-
-  get awaitsAnswer(): boolean {
-    return this.#isProbed && !this.#hasAnswered
-  }
-
-  /** Whether a frame has arrived since the last role change and the last probe. */
-  get hasAnswered(): boolean {
-    return this.#hasAnswered
-  }
-
-  /** A lower bound for the time since the last frame, as precise as calls are frequent. Zero while paused. */
-  silentMs(now: number): number {
-    if (this.#isHeard || this.#pauses.size > 0) this.#silentSince = now
-    this.#isHeard = false
-    return now - this.#silentSince
   }
 
   get overfull(): boolean {

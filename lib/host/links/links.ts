@@ -49,7 +49,7 @@ export interface LinksDependencies extends KnownMembersDependencies {
     readonly chunk: (link: LinkId, bytes: Uint8Array) => boolean
     readonly end: (link: LinkId) => boolean
   }
-  /** Gets the frames of the admin page. They are no sign of life, so an open page changes no health cause. */
+  /** Gets the frames of the admin page. */
   readonly reportFrame?: (link: Link, frame: Uint8Array) => void
   /** Called when `state` has changed. */
   readonly changed: () => void
@@ -69,7 +69,6 @@ export class Links {
   #cancelReview: (() => void) | undefined
   #lastLink = 0
   #paused = false
-  #role: ListStatus['role'] | undefined
   #listening = false
   #closed = false
 
@@ -121,11 +120,6 @@ export class Links {
     return this.#neighbours.hasStopped(peer)
   }
 
-  /** Undefined without a link. */
-  silenceOf(peer: PeerId): Pick<Link, 'silentMs' | 'hasAnswered' | 'awaitsAnswer'> | undefined {
-    return this.#neighbours.linkTo(peer)
-  }
-
   get all(): readonly Link[] {
     return [...this.#links.values()]
   }
@@ -144,8 +138,6 @@ export class Links {
 
   /** Applies the core's status, which has the member lists in its log. */
   follow(status: ListStatus): void {
-    if (status.role !== this.#role) for (const link of this.#links.values()) link.roleChanged()
-    this.#role = status.role
     if (this.known.follow(status)) this.#review()
   }
 
@@ -282,7 +274,6 @@ export class Links {
   #frame(link: Link, bytes: Uint8Array): void {
     if (!link.open) return
     if (isReportFrame(bytes)) return this.#dependencies.reportFrame?.(link, bytes)
-    link.heard()
     let message: PeerMessage | MembershipView | AutopilotNotice
     try {
       if (isMembershipView(bytes)) message = this.#views.decode(bytes)

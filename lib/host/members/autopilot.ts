@@ -177,17 +177,11 @@ class Autopilot implements Departure {
     const { clock, protocol } = this.#peer
     const { core } = this.#host
     const [{ list, serving, epoch }, now] = [core.status, clock.now()]
-    // It is empty while this peer suspects its leader.
-    const caughtUp = (isVoter && serving && core.caughtUpMembers?.()) || []
     if (!isVoter) this.#health.clear()
-    else if (caughtUp.length === 0) this.#health.pause()
-    else this.#health.follow({ now, epoch, members: list.members, heard: this.#heard(now) }, caughtUp)
+    else if (!serving) this.#health.pause()
+    else this.#health.follow({ now, epoch, members: list.members, liveness: core.liveness(now) })
     if (isVoter && serving)
       this.#cancelCheck = scheduleCheck(clock, Math.min(protocol.tickMs / 2, FOLLOW_EVERY_MS_MAX), () => this.#check())
-  }
-
-  #heard(now: number): PeerId[] {
-    return this.#host.links.all.filter(link => link.silentMs(now) < this.#peer.protocol.tickMs).map(({ peer }) => peer)
   }
 
   /** The address of such a member refuses connections, or its link was closed. A partition is only silent. */
@@ -204,7 +198,10 @@ class Autopilot implements Departure {
     const { id, clock } = this.#peer
     const [{ status }, now] = [this.#host.core, clock.now()]
     const { list, appliedList, serving } = status
-    const observed = { ...leaderState.observe(status, leadership, this.#heard(now), now), options: this.#options }
+    const observed = {
+      ...leaderState.observe(status, leadership, this.#host.core.liveness(now), now),
+      options: this.#options,
+    }
     const isDelayed = this.#delaysOwnNotice(observed, now)
     const intents = new Map([...(observed.intents ?? [])].filter(([member]) => member !== id || !isDelayed))
     const situation = { ...observed, intents, ended: this.#ended(observed) }

@@ -10,7 +10,7 @@ import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { Intent } from '../../platform/transport/autopilot-notice.js'
 import type { Answer, DepartureNotices } from './departure-notices.js'
-import type { MemberHealthTracker } from './member-health.js'
+import type { HealthSample, MemberHealthTracker } from './member-health.js'
 import type { Situation } from './voter-safety.js'
 
 const WITHOUT_LINK = { draining: 'leaving', leaving: 'leaving', stopping: 'closing', closing: 'closing' } as const
@@ -35,10 +35,10 @@ export class LeaderState {
   observe(
     status: PeerStatus,
     { learners }: LeadershipStatus,
-    heard: readonly PeerId[],
+    liveness: HealthSample['liveness'],
     now: number,
   ): Omit<Situation, 'options'> {
-    const { peer: leader, list, committed, epoch } = status
+    const { peer: leader, list, epoch } = status
     const intents = new Map<PeerId, Intent>()
     const members = list.members.map(member => {
       const intent = this.#intentOf(member.id)
@@ -53,8 +53,7 @@ export class LeaderState {
       epoch,
       members,
       learners: staying,
-      committed,
-      heard,
+      liveness,
       quorum: quorumOf(list),
     })
     return { list: { ...list, members }, leader, ledMs: this.#health.ledMs, health, intents }

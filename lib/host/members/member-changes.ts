@@ -36,7 +36,7 @@ export interface Departure {
 
 /** What the code that changes the member list needs of the running peer. */
 export interface MemberHost {
-  readonly core: Pick<SteppedCore, 'status' | 'leadership' | 'caughtUpMembers'>
+  readonly core: Pick<SteppedCore, 'status' | 'leadership' | 'liveness'>
   readonly lifecycle: Pick<Lifecycle, 'ended' | 'refusal'>
   readonly logger: Logger
   readonly links: Pick<Links, 'all' | 'known' | 'moves' | 'errorsOf' | 'answerJoinRequests'>

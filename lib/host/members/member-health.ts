@@ -1,16 +1,14 @@
 /**
- * Tracks for how long each member has been caught up, lagging or away. Each voter does so, also while it follows.
+ * Adds durations to the core's records: for how long each member has been caught up, lagging or away.
  *
- * - No duration begins again at an election. It does when a new data directory takes over an id.
+ * - Each voter keeps them, so no duration begins again at an election. It does when a new directory takes an id.
  * - A voter that has restarted, or was cut off for long, continues with the durations of another voter.
  * - Only time counts in which this peer ran and had a leader. So no stall or election adds to a member's absence.
  */
-import type { LeadershipStatus } from '../../core/peer-status.js'
+import type { MemberLiveness } from '../../core/peer-status.js'
 import type { Quorum } from '../../core/quorum/quorum.js'
-import { LagLimit } from '../../core/zab/lagging-members.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
-import type { Zxid } from '../../model/zxid.js'
 import type { MemberDurations } from '../../platform/transport/autopilot-notice.js'
 
 /** How long a lagging member is expected to catch up. Most members lag briefly after an election. */
@@ -20,7 +18,6 @@ const GAP_TICKS_MAX = 4
 const GAP_MS_MIN = 2000
 
 export interface MemberHealth {
-  /** It follows the leader, was heard from within a tick, and has logged what was committed a tick or two ago. */
   readonly caughtUp: boolean
   /** For how long `caughtUp` has had its current value. The time to reach a new leader does not interrupt it. */
   readonly forMs: number
@@ -32,13 +29,11 @@ interface Sample {
   readonly now: number
   readonly epoch: number
   readonly members: readonly Member[]
-  /** The linked members that this peer has heard within a tick. */
-  readonly heard: readonly PeerId[]
+  readonly liveness: ReadonlyMap<PeerId, Pick<MemberLiveness, 'silentMs' | 'caughtUp'>>
 }
 
 export interface HealthSample extends Sample {
-  readonly learners: LeadershipStatus['learners']
-  readonly committed: Zxid
+  readonly learners: readonly { readonly peer: PeerId }[]
   readonly quorum: Pick<Quorum, 'isQuorum'>
 }
 
@@ -51,7 +46,6 @@ interface Tracked extends MemberHealth {
 export class MemberHealthTracker {
   readonly #self: PeerId
   readonly #tickMs: number
-  readonly #lag: LagLimit
   #seen = new Map<PeerId, Tracked>()
   #last: { readonly at: number; readonly epoch: number } | undefined
   #sampledAt = 0
@@ -60,7 +54,6 @@ export class MemberHealthTracker {
   constructor(self: PeerId, tickMs: number) {
     this.#self = self
     this.#tickMs = tickMs
-    this.#lag = new LagLimit(tickMs)
   }
 
   /** For how long this peer has watched its present leader, which may be itself. */
@@ -96,22 +89,23 @@ export class MemberHealthTracker {
 
   /** On the leader. Call this, `follow` or `pause` at least twice a tick. */
   take(sample: HealthSample): ReadonlyMap<PeerId, MemberHealth> {
-    const { now, learners, committed, heard, quorum } = sample
+    const { now, liveness, quorum } = sample
     const watchedMs = this.#advance(sample)
-    this.#lag.advance(now, committed)
-    const caughtUp = learners.filter(learner => learner.caughtUp && this.#lag.isMetBy(learner)).map(({ peer }) => peer)
+    const learners = sample.learners.map(({ peer }) => peer)
+    const up = new Set([this.#self, ...learners.filter(peer => liveness.get(peer)?.caughtUp)])
     // A silent learner counts as present. It would see its removal, assume an operator made it, and never rejoin.
-    const present = [...learners.map(({ peer }) => peer), ...(this.#ledMs < EXPECTED_MS ? heard : [])]
-    const up = new Set([this.#self, ...caughtUp])
+    const present = [...learners, ...(this.#ledMs < EXPECTED_MS ? this.#heard(sample) : [])]
     const seen = this.#next(sample.members, up, new Set(present), watchedMs)
     // A leader without a quorum is most likely cut off or deposed, and what it sees says nothing about the members.
     if (quorum.isQuorum(up)) this.#keep(seen, now)
     return seen
   }
 
-  /** On a follower, which has the members that keep up from their notifications and from its leader's pings. */
-  follow(sample: Sample, caughtUp: readonly PeerId[]): void {
-    this.#keep(this.#next(sample.members, new Set(caughtUp), new Set(sample.heard), this.#advance(sample)), sample.now)
+  /** On a follower. No member is caught up while it suspects its leader, and that time does not count. */
+  follow(sample: Sample): void {
+    const up = new Set([...sample.liveness].filter(([, { caughtUp }]) => caughtUp).map(([peer]) => peer))
+    if (up.size === 0) return this.pause()
+    this.#keep(this.#next(sample.members, up, new Set(this.#heard(sample)), this.#advance(sample)), sample.now)
   }
 
   /** This peer has no leader. */
@@ -123,6 +117,10 @@ export class MemberHealthTracker {
   clear(): void {
     this.pause()
     this.#seen = new Map()
+  }
+
+  #heard({ liveness }: Sample): PeerId[] {
+    return [...liveness].filter(([, { silentMs }]) => silentMs < this.#tickMs).map(([peer]) => peer)
   }
 
   /** Returns the time that counts since the last sample. */

@@ -7,14 +7,11 @@
  * - A member that has stopped gracefully gets a warning only if it stays away for a minute.
  */
 
-import type { PeerStatus } from '../../core/peer-status.js'
 import type { Health, HealthCause, HealthCode } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Logger } from '../../platform/logger.js'
-import { encodeNotice, NOTICES_SINCE } from '../../platform/transport/autopilot-notice.js'
 import { scheduleCheck } from '../../platform/waits.js'
-import type { Link } from '../links/link.js'
-import { healthCauses, silentAfterMs } from './health-report.js'
+import { healthCauses } from './health-report.js'
 import { type BriefStatus, briefStatus, type StatusSource } from './status-report.js'
 
 const CHECK_MS = 500
@@ -134,17 +131,17 @@ function reporterOf(member: number, { status: { leader, members } }: HealthCheck
   return Math.min(...(voters.length > 0 ? voters : linked).map(({ id }) => id))
 }
 
-type Host = StatusSource & { readonly logger: Logger; readonly links: { readonly all: readonly Link[] } }
-
 /** The endpoint that runs the checks until the peer starts to close, which is the last line that it logs. */
-export function healthLog(host: Host, options: Pick<StatusSource['options'], 'clock' | 'protocol'>) {
+export function healthLog(
+  host: StatusSource & { readonly logger: Logger },
+  options: Pick<StatusSource['options'], 'clock'>,
+) {
   const log = new HealthLog(host.logger)
   const hasStopped = (member: PeerId) => host.links.hasStopped(member)
   let cancel: (() => void) | undefined
   const check = (): void => {
     cancel = scheduleCheck(options.clock, CHECK_MS, check)
     const now = options.clock.now()
-    probePeers(host.core.status, host.links.all, now, silentAfterMs(options) / 2)
     const status = briefStatus(host)
     log.check(now, { causes: healthCauses(host, status), status, logged: host.monitors.commits.warned, hasStopped })
   }
@@ -153,50 +150,10 @@ export function healthLog(host: Host, options: Pick<StatusSource['options'], 'cl
       cancel = scheduleCheck(options.clock, CHECK_MS, check)
     },
     close: async () => {
-      if (cancel !== undefined && host.lifecycle.state === 'closing') {
+      if (cancel !== undefined && host.lifecycle.state === 'closing')
         host.logger.info('closing: this peer stops serving')
-        if (host.departure === undefined) announceStop(host.links.all)
-      }
       cancel?.()
       cancel = undefined
     },
-  }
-}
-
-/**
- * Autopilot announces its own stop. Without it, the notice is only for the logs of the others.
- * So a member that has sent a notice gets none: its autopilot would act on it.
- */
-function announceStop(links: readonly Link[]): void {
-  const frame = encodeNotice({ stay: 'permanent', intent: 'closing' })
-  for (const link of links)
-    if (link.protocolHighest >= NOTICES_SINCE && link.notice === undefined) link.sendFrame(frame)
-}
-
-const REPLIES_SINCE_PROTOCOL = 5
-/** A reply looks like a probe. A peer that sent either within this time does not reply, so the exchange ends. */
-const ECHO_MS = 2000
-
-/**
- * Lets a learner whose leader is silent find out whether the other members are reachable.
- *
- * - Both the probe and its reply repeat the sender's last election notification, which is a no-op for the other core.
- * - Nothing is sent while the leader responds. TCP keep-alive detects a dead machine only on an idle connection.
- * - The failure detector cannot tell: it gets answers from the leader only. Members of protocol 5 expect the reply.
- * - Only `health()` depends on the replies. Members below protocol 5 do not reply, and are not probed.
- */
-function probePeers(
-  { role, phase, leader }: PeerStatus,
-  links: readonly Link[],
-  now: number,
-  probeAfterMs: number,
-): void {
-  if (role === 'leading' || phase !== 'broadcast') return
-  const missesLeader = links.some(link => link.peer === leader && link.silentMs(now) >= probeAfterMs)
-  for (const link of links) {
-    if (link.peer === leader || link.protocolHighest < REPLIES_SINCE_PROTOCOL) continue
-    const silentMs = link.silentMs(now)
-    if (missesLeader && (link.awaitsAnswer || silentMs >= probeAfterMs)) link.probe(now)
-    else if (link.hasAnswered && silentMs < CHECK_MS && now - link.repeatedAt > ECHO_MS) link.repeatNotification(now)
   }
 }

@@ -21,19 +21,12 @@ import { votersOf } from '../../model/members/ensemble-config.js'
 import { REDIAL_MS_MAX } from '../../model/timing.js'
 import { displaced } from '../links/link-errors.js'
 import { firstStartCause, quorumShortfall } from './leaderless-causes.js'
-import { linkCauses } from './link-causes.js'
+import { type LinkFacts, linkCauses } from './link-causes.js'
 import { stopSafety } from './safe-to-stop.js'
 import { type BriefStatus, briefStatus, type StatusSource } from './status-report.js'
 
-/** A member counts as silent after four missed pings, with a minimum that allows for a busy machine. */
-const SILENT_TICKS = 2
-const SILENT_MS_MIN = 2000
 /** The clocks of members may differ by this much without a warning. */
 const TIME_AHEAD_MS_MAX = 5000
-
-export function silentAfterMs({ protocol }: Pick<StatusSource['options'], 'protocol'>): number {
-  return Math.max(SILENT_TICKS * protocol.tickMs, SILENT_MS_MIN)
-}
 
 /** The warnings whose usual step, to start a member or to wait for it, does not help once its data are gone. */
 const NEEDS_DATA: readonly HealthCode[] = ['member-down', 'voter-empty', 'voter-damaged']
@@ -112,26 +105,11 @@ function* voterWarnings(status: BriefStatus, host: StatusSource, isLost: boolean
     yield warningCause('not-member', 'this peer is not a member: it follows without a vote')
 }
 
-function linkWarnings({ role, phase, leader, members }: BriefStatus, host: StatusSource): HealthCause[] {
-  const { options, links, monitors } = host
-  const { notificationMaxMs } = options.protocol
-  const pingTimeoutMs = silentAfterMs(options)
-  const syncing = new Set(host.core.leadership?.learners.filter(each => !each.caughtUp).map(({ peer }) => peer))
-  const [now, { awakeMs }] = [options.clock.now(), monitors.stalls]
-  // A stall of this process does not count as silence: messages wait unread during it.
-  const silentMs = (member: PeerId) => Math.min(links.silenceOf(member)?.silentMs(now) ?? 0, awakeMs)
-  const missesLeader = role === 'looking' || (leader !== undefined && silentMs(leader) >= pingTimeoutMs)
-  const silenceLimitMs = (member: PeerId): number => {
-    if (missesLeader && links.silenceOf(member)?.awaitsAnswer) return pingTimeoutMs
-    if (role === 'looking') {
-      if (!members.some(({ id, role }) => id === member && role === 'participant')) return Number.POSITIVE_INFINITY
-      // A voter replies to the first vote at once. It resends its own vote with a growing back-off.
-      return links.silenceOf(member)?.hasAnswered ? Math.max(pingTimeoutMs, 2 * notificationMaxMs) : pingTimeoutMs
-    }
-    // A learner that receives a snapshot may be silent for a long time.
-    const sendsPings = role === 'leading' ? !syncing.has(member) : member === leader
-    return sendsPings && phase === 'broadcast' ? pingTimeoutMs : Number.POSITIVE_INFINITY
-  }
+function linkWarnings({ members }: BriefStatus, host: StatusSource): HealthCause[] {
+  const { options, core, links, monitors } = host
+  const { awakeMs } = monitors.stalls
+  // The core has yet to hear of a stall that has just ended.
+  const liveness: LinkFacts['liveness'] = awakeMs > 0 ? core.liveness(options.clock.now()) : new Map()
   const causeOf = (member: PeerId): HealthCode => {
     const code = links.causeOf(member)
     // A peer that wakes up closes its links for their silence, which its own stall explains.
@@ -142,7 +120,7 @@ function linkWarnings({ role, phase, leader, members }: BriefStatus, host: Statu
     .map(each =>
       links.hasStopped(each.id) ? { ...each, trouble: `it has stopped gracefully; ${each.trouble}` } : each,
     )
-  const causes = linkCauses({ members: needed, silenceLimitMs, silentMs, causeOf })
+  const causes = linkCauses({ members: needed, liveness, causeOf })
   return causes.map(cause => withSuccessor(cause, members, host))
 }
 

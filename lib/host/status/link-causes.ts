@@ -1,9 +1,9 @@
 /**
  * Derives health causes from the state of the links: a member is down, silent or refused, or all are unreachable.
  *
- * - A member counts as silent only if messages are expected from it: as leader or follower, in an election, or probed.
- * - A frozen member looks the same as a network partition. Only a peer that hears from no member reports `cut-off`.
+ * A frozen member looks the same as a network partition. Only a peer that hears from no member reports `cut-off`.
  */
+import type { MemberLiveness } from '../../core/peer-status.js'
 import { type HealthCause, type HealthCode, warningCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 
@@ -18,20 +18,17 @@ export interface LinkFacts {
   readonly members: readonly LinkedMember[]
   /** Why a member has no link. */
   readonly causeOf: (member: PeerId) => HealthCode
-  /** For how long a linked member has sent nothing. */
-  readonly silentMs: (member: PeerId) => number
-  /** How long a healthy member may send nothing. Infinity if no messages are expected from it. */
-  readonly silenceLimitMs: (member: PeerId) => number
+  readonly liveness: ReadonlyMap<PeerId, MemberLiveness>
 }
 
-export function linkCauses({ members, causeOf, silentMs, silenceLimitMs }: LinkFacts): HealthCause[] {
+export function linkCauses({ members, causeOf, liveness }: LinkFacts): HealthCause[] {
   const others = members.filter(({ self }) => !self)
   const causes = others.flatMap(({ id, connected, trouble }) => {
     if (!connected)
       return warningCause(causeOf(id), `no link with peer ${id}${trouble === undefined ? '' : `: ${trouble}`}`, id)
-    const ms = silentMs(id)
-    if (ms < silenceLimitMs(id)) return []
-    const what = `peer ${id} has been silent for ${Math.round(ms / 1000)} s`
+    const record = liveness.get(id)
+    if (!record?.isSilent) return []
+    const what = `peer ${id} has been silent for ${Math.round(record.silentMs / 1000)} s`
     return warningCause('member-silent', `${what}: it is frozen or blocked, or the network loses its messages`, id)
   })
   const silent = causes.filter(({ code }) => code === 'member-silent')

@@ -1,7 +1,7 @@
 /**
  * Whether this member can stop without costing the quorum, and whether a rolling update may go on to the next one.
  *
- * - Every member answers by itself, from the notifications of the others and the pings of its leader.
+ * - Every member answers by itself, from the records of its core (core/liveness/liveness.ts).
  * - A voter that is stopping counts as stopped already. During a change, the former and the new voters need a quorum.
  * - The answer reserves nothing: two members that ask at the same time may both get a yes.
  */
@@ -49,10 +49,11 @@ export function inspectQuorum(host: StatusSource, causes: readonly HealthCause[]
   return { voters, caughtUp, needed: caughtUp.filter(id => !survives(quorum, caughtUp, id)) }
 }
 
-function caughtUpMembers({ core, departure }: StatusSource, causes: readonly HealthCause[]): PeerId[] {
+function caughtUpMembers({ core, options, departure }: StatusSource, causes: readonly HealthCause[]): PeerId[] {
   const leaving = core.status.list.members.map(each => each.leaving && each.id)
   const gone = new Set([...causes.map(({ member }) => member), ...leaving])
-  return (core.caughtUpMembers?.() ?? []).filter(id => !gone.has(id) && !departure?.departs(id))
+  const liveness = core.liveness(options.clock.now())
+  return [...liveness.keys()].filter(id => liveness.get(id)!.caughtUp && !gone.has(id) && !departure?.departs(id))
 }
 
 /** Whether `close()` would hand the vote over or leave, so that the new voters have a quorum. */

@@ -136,10 +136,7 @@ export interface StatusSource {
   >
   readonly core: Omit<SteppedCore, 'step' | 'lookUp'>
   readonly lifecycle: Pick<Lifecycle, 'state' | 'error' | 'ended'>
-  readonly links: Pick<
-    Links,
-    'state' | 'stateOf' | 'neighboursAmong' | 'known' | 'silenceOf' | 'causeOf' | 'hasStopped'
-  >
+  readonly links: Pick<Links, 'state' | 'stateOf' | 'neighboursAmong' | 'known' | 'causeOf' | 'hasStopped'>
   readonly monitors: {
     readonly space: Pick<DiskSpace, 'low' | 'freeBytes' | 'freeBytesMin'>
     readonly commits: Omit<CommitWatch, 'begin'>

@@ -152,7 +152,7 @@ export interface Ping {
   readonly number: number
   /** The last pong of this learner from which it may renew its leases (zab/heartbeat.ts). */
   readonly heard: number
-  /** The members that do not keep up with the leader (zab/lagging-members.ts). Never empty. */
+  /** The members that do not keep up with the leader (zab/learner-timeouts.ts). Never empty. */
   readonly lagging?: readonly PeerId[]
 }
 export interface Pong {

@@ -258,7 +258,7 @@ function boundToProcess(core: PeerCore, peer: PeerId, process: VirtualProcess, o
     heldUntil: (session, now) => core.heldUntil(session, now),
     lookUp: (client, request, now) => core.lookUp(client, request, now),
     watched: () => core.watched(),
-    caughtUpMembers: () => core.caughtUpMembers(),
+    liveness: now => core.liveness(now),
     get marks() {
       return core.marks
     },

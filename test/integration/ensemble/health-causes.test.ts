@@ -1,5 +1,6 @@
 /** The causes that health() names and the lines that the log gets, on virtual time and with the default timeouts. */
 import { expect } from 'chai'
+import { healthSignals } from '../../../lib/host/links/health-signals.js'
 import { healthLog } from '../../../lib/host/status/health-log.js'
 import { type Machine, World } from '../../support/peers/movable-peers.js'
 
@@ -14,7 +15,8 @@ function causes(probeTimeoutMs: number): void {
   let two: Machine
   const options = { tickMs: 2000, watchesWarnAbove: 3, probeTimeoutMs }
 
-  const logging = (machine: Machine) => machine.host.openEndpoint(healthLog(machine.host, machine.options))
+  const logging = ({ host, options }: Machine) =>
+    Promise.all([healthLog(host, options), healthSignals(host)].map(each => host.openEndpoint(each)))
   const causesOf = ({ peer }: Machine) =>
     peer.health().causes.map(({ code, member }) => (member === undefined ? code : `${code} ${member}`))
   /** The member of each line with this field. */

@@ -72,7 +72,7 @@ async function pauseBeside(older: readonly number[], voters: number, trouble: Tr
     const own = (id: PeerId) => (older.includes(id) ? { probeTimeoutMs: 0 } : {})
     const outage = await Outage.begin({ seed: 1, voters, observers: 0, writers: 'none', own })
     const { script, leader } = outage
-    const protocols = leader.host!.core.leadership!.learners.map(({ protocol }) => protocol)
+    const protocols = leader.host!.links.all.map(({ protocolHighest }) => protocolHighest)
     script.reached('the leader has an older link', protocols.includes(OLDER_PROTOCOL))
     const since = outage.now
     const end = trouble(outage, leader)

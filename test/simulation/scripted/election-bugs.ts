@@ -46,7 +46,8 @@ export const mindChanged: Bug = {
       return function (this: Roles, peer, link, message, now) {
         const { leaderId } = this
         const looks = message.kind === 'notification' && message.role === 'looking'
-        if (looks && leaderId !== undefined && !this.serving && message.leader > leaderId) this.look('a better vote')
+        if (looks && leaderId !== undefined && !this.serving && message.leader > leaderId)
+          this.look('a better vote', now)
         onMessage.call(this, peer, link, message, now)
       }
     }),

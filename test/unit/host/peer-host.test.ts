@@ -27,6 +27,7 @@ import { settled, VirtualClock } from '../../support/virtual-clock.js'
 class ScriptedCore implements SteppedCore {
   readonly counts = { clients: 0, watches: 0, outstanding: 0, localSessions: 0 }
   readonly leadership = undefined
+  liveness = () => new Map()
   watched = () => []
   heldUntil = () => undefined
   lookUp = () => undefined

@@ -166,11 +166,9 @@ export class Recovery {
     const members = [...new Map(ours.map(each => [each.copy?.incarnation ?? each.id, each])).values()]
     const assessment = assess(members, options.ensemble)
     if (typeof assessment === 'string') return assessment
-    const now = options.clock.now()
-    const slow = host.links.all.find(
-      link => link.silentMs(now) < RECOVERY_QUERY_MS && !ours.some(({ id }) => id === link.peer),
-    )
-    return slow === undefined ? assessment : `member ${slow.peer} runs, but has not reported its copy. Try again`
+    const runs = [...host.core.liveness(options.clock.now())].filter(([, { silentMs }]) => silentMs < RECOVERY_QUERY_MS)
+    const slow = runs.find(([peer]) => !ours.some(({ id }) => id === peer))?.[0]
+    return slow === undefined ? assessment : `member ${slow} runs, but has not reported its copy. Try again`
   }
 
   async #recover({ loss, survivors }: Assessment): Promise<JoinResponse> {

@@ -87,8 +87,7 @@ async function reportedFor(error: Error): Promise<HealthCode | undefined> {
   const [cause] = linkCauses({
     members: [{ id: ONE, self: false, connected: false, trouble: error.message }],
     causeOf: member => links.causeOf(member),
-    silentMs: () => 0,
-    silenceLimitMs: () => 1,
+    liveness: new Map(),
   })
   await links.close()
   return cause?.code

@@ -1,11 +1,9 @@
 import { expect } from 'chai'
-import type { LearnerStatus } from '../../../../lib/core/peer-status.js'
 import { MemberHealthTracker } from '../../../../lib/host/members/member-health.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
-import { ZERO, zxidFromBigint } from '../../../../lib/model/zxid.js'
 
 describe("a leader's sightings of a member", () => {
-  const [id, committed] = [2 as PeerId, zxidFromBigint(0x100000005n)]
+  const id = 2 as PeerId
   const member = { id, address: 'memory://2', role: 'observer', incarnation: 'first' } as const
   let health: MemberHealthTracker
   let hasQuorum: boolean
@@ -14,14 +12,11 @@ describe("a leader's sightings of a member", () => {
     health = new MemberHealthTracker(1 as PeerId, 1000)
   })
 
-  function look(now: number, learner?: Partial<LearnerStatus>, incarnation = 'first', epoch = 1) {
+  function look(now: number, learner?: { caughtUp?: boolean }, incarnation = 'first', epoch = 1) {
     const members = [{ ...member, incarnation }]
-    const learners = learner
-      ? [{ peer: id, caughtUp: true, acked: committed, heardAt: now, protocol: 5, ...learner }]
-      : []
-    return health
-      .take({ now, epoch, members, learners, committed, heard: [], quorum: { isQuorum: () => hasQuorum } })
-      .get(id)
+    const learners = learner ? [{ peer: id }] : []
+    const liveness = new Map(learner && [[id, { silentMs: 0, caughtUp: true, ...learner }]])
+    return health.take({ now, epoch, members, learners, liveness, quorum: { isQuorum: () => hasQuorum } }).get(id)
   }
 
   it('begin at zero, and count a stall of the leader as one tick', () => {
@@ -31,7 +26,8 @@ describe("a leader's sightings of a member", () => {
   })
 
   it('P14: continue those that it made as a follower, without the time in which it had no leader', () => {
-    for (const now of [0, 900]) health.follow({ now, epoch: 1, members: [member], heard: [] }, [])
+    const liveness = new Map([[1 as PeerId, { silentMs: 0, caughtUp: true }]])
+    for (const now of [0, 900]) health.follow({ now, epoch: 1, members: [member], liveness })
     health.pause()
     expect(look(50_000, undefined, 'first', 2)).to.include({ forMs: 900, awayMs: 900 })
   })
@@ -59,13 +55,9 @@ describe("a leader's sightings of a member", () => {
     expect(look(500, undefined, 'second')).to.include({ forMs: 0, awayMs: 0 })
   })
 
-  it('find it lagging after a tick of silence, and away when its link has ended', () => {
-    expect(look(1000, { heardAt: 0 })).to.include({ caughtUp: true })
-    expect(look(1001, { heardAt: 0 })).to.include({ caughtUp: false, awayMs: undefined })
+  it('find a lagging learner present, and away when its link has ended', () => {
+    expect(look(1000, {})).to.include({ caughtUp: true })
+    expect(look(1001, { caughtUp: false })).to.include({ caughtUp: false, awayMs: undefined })
     expect(look(1002)).to.include({ caughtUp: false, awayMs: 0 })
-  })
-
-  it('give its log a tick to catch up', () => {
-    expect([0, 999, 1000].map(now => look(now, { acked: ZERO })?.caughtUp)).to.deep.equal([true, true, false])
   })
 })
