@@ -1,6 +1,14 @@
 /** Checks source texts against the rules of layers.ts. Returns the violations as sentences. */
 import { dirname, posix } from 'node:path'
-import { bannedInCore, clockAndRandom, importedOnlyBy, type Layer, layers, mayUseClockAndRandom } from './layers.js'
+import {
+  bannedInCore,
+  clockAndRandom,
+  importedOnlyBy,
+  integrationTestsMay,
+  type Layer,
+  layers,
+  mayUseClockAndRandom,
+} from './layers.js'
 import { importsOf, lineAt, maskCommentsAndStrings } from './source-text.js'
 
 export function filesOf({ name, files }: Layer): readonly string[] {
@@ -46,6 +54,18 @@ export function importViolations(path: string, source: string): string[] {
     )
   }
   return violations
+}
+
+/**
+ * Reports the imports of an integration test that a refactoring of the product could break.
+ * @param entryPoints the sources of the package's `exports`
+ */
+export function integrationViolations(path: string, source: string, entryPoints: readonly string[]): string[] {
+  return importsOf(source).flatMap(({ from, line }) => {
+    const target = posix.join(dirname(path), from).replace(/\.js$/, '.ts')
+    if (!from.startsWith('.') || matches([...entryPoints, ...integrationTestsMay], target)) return []
+    return `${path}:${line}: imports ${target}. Use an entry point or test/support/, or move it to test/components/`
+  })
 }
 
 /** Reports words that the rules ban from code in this place. */

@@ -2,6 +2,7 @@
  * Enforces the structure of the sources:
  * - Imports point down.
  * - The core is synchronous and reads no clock.
+ * - Integration tests reach the product through its entry points.
  * - An index.ts has no logic, and no file is a collection of unrelated helpers.
  *
  * The rules run over the real sources first, then over sample violations, which must be found.
@@ -9,7 +10,14 @@
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { expect } from 'chai'
-import { filesOf, importViolations, indexViolations, layerOf, wordViolations } from './check-layers.js'
+import {
+  filesOf,
+  importViolations,
+  indexViolations,
+  integrationViolations,
+  layerOf,
+  wordViolations,
+} from './check-layers.js'
 import { bannedFileNames, FILES_PER_FOLDER_MAX, folders, layers, mayUseClockAndRandom } from './layers.js'
 import { importGraph, root, sourcesIn } from './source-files.js'
 import { importsOf, maskCommentsAndStrings } from './source-text.js'
@@ -28,6 +36,17 @@ describe('architecture', () => {
 
   it('imports only what its layer may', () => {
     expect(everywhere(importViolations)).to.deep.equal([])
+  })
+
+  it('has integration tests that import only entry points and shared helpers', () => {
+    const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+    const entryPoints = Object.values<{ default?: string }>(exports).flatMap(
+      ({ default: built }) => built?.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts') ?? [],
+    )
+    const check = ([path, source]: [string, string]) => integrationViolations(path, source, entryPoints)
+    expect([...sourcesIn('test/integration')].flatMap(check)).to.deep.equal([])
+    for (const inner of ['lib/peer.js', 'lib/model/ids.js', 'transports/stream-link.js', 'test/unit/client/world.js'])
+      expect(check(['test/integration/a.ts', `import type { A } from '../../${inner}'`]), inner).to.have.lengthOf(1)
   })
 
   it('keeps time, randomness and promises out of the core, the clock in its place, and default exports nowhere', () => {

@@ -387,3 +387,12 @@ export const bannedFileNames: readonly string[] = ['utils.ts', 'types.ts', 'help
 
 /** The aim is twenty. A folder past this limit needs a subfolder. */
 export const FILES_PER_FOLDER_MAX = 24
+
+/** What test/integration/ may import beside the entry points. The last three are the networks of its benches. */
+export const integrationTestsMay = [
+  'test/integration/*',
+  'test/support/*',
+  'test/simulation/channels/channel-ensemble.ts',
+  'test/faults/network/proxy.ts',
+  'test/faults/fault-random.ts',
+]

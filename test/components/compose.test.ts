@@ -1,18 +1,15 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect } from 'chai'
 import { Peer } from '../../lib/index.js'
 import { LogSegments } from '../../lib/storage/level/log/log-segments.js'
 import { DEFAULT_RETENTION, type ResolvedRetention } from '../../lib/storage/log-retention.js'
 import type { LogRetention } from '../../lib/testing/compliance/index.js'
+import { testFolder } from '../support/temporary-folders.js'
 
 describe('a peer that is put together', () => {
   let dataDir: string
-  beforeEach(async () => {
-    dataDir = await mkdtemp(join(tmpdir(), 'vivarium-'))
+  beforeEach(() => {
+    dataDir = testFolder()
   })
-  afterEach(() => rm(dataDir, { recursive: true, force: true }))
 
   /** The retention that a peer with these options requests from the store at a checkpoint. */
   async function retentionOf(options: LogRetention): Promise<ResolvedRetention> {

@@ -27,6 +27,20 @@ export function vivarium(words: readonly string[], surroundings: Surroundings = 
   return new RunningCommand(words, surroundings).ended
 }
 
+/** Makes a data directory the first member of a new ensemble. Rejects if the command fails. */
+export async function recover(dataDir: string, lastZxid: string, ensemble: string): Promise<void> {
+  const { code, stderr } = await vivarium([
+    'recover',
+    dataDir,
+    '--accept-loss-after',
+    lastZxid,
+    '--ensemble',
+    ensemble,
+    '--yes',
+  ])
+  if (code !== 0) throw new Error(`recover ended with ${code}: ${stderr}`)
+}
+
 export class RunningCommand {
   readonly stop = new Stop()
   readonly ended: Promise<Ended>

@@ -1,8 +1,7 @@
 /** Imitates Windows for the command and the sync of a folder. test/release/windows/ has the Windows build of Node. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { link, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { link, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { startProgram } from '../../../lib/cli/commands/znodes/child-program.js'
@@ -11,18 +10,18 @@ import type { Output } from '../../../lib/cli/output.js'
 import { readZooCfg } from '../../../lib/cli/zoo-cfg/zoo-cfg.js'
 import { listFolder } from '../../../lib/client/folder/folder-listing.js'
 import { FolderSide } from '../../../lib/client/folder/folder-side.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 describe('as on Windows', () => {
   const { platform, env } = process
   let folder: string
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'vivarium-windows-'))
+  beforeEach(() => {
+    folder = testFolder()
     Object.defineProperty(process, 'platform', { value: 'win32' })
   })
-  afterEach(async () => {
+  afterEach(() => {
     Object.defineProperty(process, 'platform', { value: platform })
     process.env = env
-    await rm(folder, { recursive: true })
   })
 
   async function write(name: string, listing = listFolder(folder)): Promise<string> {

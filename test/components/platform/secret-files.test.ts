@@ -1,18 +1,14 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { readSecretText } from '../../../lib/platform/secret-files.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 describe('a secret in a file', () => {
   function read(bytes: Uint8Array): string {
-    const folder = mkdtempSync(join(tmpdir(), 'vivarium-secret-'))
-    try {
-      writeFileSync(join(folder, 'secret'), bytes)
-      return readSecretText(join(folder, 'secret'))
-    } finally {
-      rmSync(folder, { recursive: true })
-    }
+    const folder = testFolder()
+    writeFileSync(join(folder, 'secret'), bytes)
+    return readSecretText(join(folder, 'secret'))
   }
 
   it('may be UTF-16 of either byte order, without a mark', () => {

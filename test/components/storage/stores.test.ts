@@ -1,6 +1,4 @@
 /** Behaviour of this package's stores beyond the checks that every storage must pass. */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import type { PeerId, Storage } from '../../../lib/index.js'
@@ -8,6 +6,7 @@ import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 import { changes, codeOf, proposal, proposals } from '../../../lib/testing/compliance/storage-values.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const identity = { ensemble: 'test', peer: 1 as PeerId }
 const stores: Readonly<Record<string, (dataDir: string) => Storage>> = {
@@ -20,13 +19,12 @@ for (const [name, make] of Object.entries(stores)) {
     let directory: string
     let storage: Storage
     beforeEach(async () => {
-      directory = await mkdtemp(join(tmpdir(), 'vivarium-stores-'))
+      directory = testFolder()
       storage = make(join(directory, 'data'))
       await storage.open()
     })
     afterEach(async () => {
       await storage.close()
-      await rm(directory, { recursive: true, force: true })
     })
     const batches = async () => {
       const sizes: number[] = []

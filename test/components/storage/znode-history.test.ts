@@ -1,6 +1,5 @@
 /** The znode history of both stores, and what is left of it after a restart. */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import type { HistoryKept, PeerId, Storage } from '../../../lib/index.js'
@@ -12,21 +11,20 @@ import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 import { historyLimits } from '../../../lib/storage/znode-history.js'
 import { changes, codeOf, proposals, znode } from '../../../lib/testing/compliance/storage-values.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const peer = { ensemble: 'test', peer: 1 as PeerId }
 
 interface Medium {
   /** Opens a store over the data of the previous one, which is closed. */
   open(kept?: HistoryKept): Storage
-  remove(): void
 }
 
 const media: Readonly<Record<string, () => Medium>> = {
   disk() {
-    const dataDir = mkdtempSync(join(tmpdir(), 'vivarium-'))
+    const dataDir = testFolder()
     return {
       open: historyKept => new LevelStorage({ ...peer, dataDir, historyKept }),
-      remove: () => rmSync(dataDir, { recursive: true }),
     }
   },
   memory() {
@@ -36,7 +34,6 @@ const media: Readonly<Record<string, () => Medium>> = {
         storage ??= new MemoryStorage({ ...peer, historyKept })
         return storage
       },
-      remove: () => undefined,
     }
   },
 }
@@ -71,7 +68,6 @@ for (const [name, create] of Object.entries(media)) {
     })
     afterEach(async () => {
       await storage.close()
-      medium.remove()
     })
 
     const begin = async (kept?: HistoryKept, entries = 100) => {
@@ -132,7 +128,6 @@ for (const [name, create] of Object.entries(media)) {
         for (let at = 50; at <= 1000; at += 50) await checkpoint(at, all.slice(at - 50, at))
         expect(storage.znodeHistory!.since.counter).to.be.within(900, 950)
         await storage.close()
-        medium.remove()
         medium = create()
       }
     })
@@ -157,9 +152,8 @@ describe('the directory of a history', () => {
   }
 
   beforeEach(() => {
-    dataDir = mkdtempSync(join(tmpdir(), 'vivarium-'))
+    dataDir = testFolder()
   })
-  afterEach(() => rmSync(dataDir, { recursive: true }))
 
   it('exists only while the history is kept', async () => {
     const { storage: first } = await open()

@@ -5,9 +5,9 @@ import { hasCode } from '../../../lib/index.js'
 import { frameHeader } from '../../../lib/platform/transport/frame.js'
 import { healthCodeOf } from '../../../lib/platform/transport/transport-errors.js'
 import { Recorder } from '../../../lib/testing/compliance/transport-bench.js'
-import { until } from '../../../lib/testing/compliance/until.js'
 import { StreamLink } from '../../../transports/stream/index.js'
 import { nextUncaught } from '../../support/next-uncaught.js'
+import { until } from '../../support/until.js'
 
 /** A stream that records each write separately. The test feeds it with `push`. */
 class Wire extends Duplex {

@@ -7,7 +7,7 @@ import { Group, Lock, Queue, RateLimiter } from '../../../lib/recipes/index.js'
 import { Browser, installedBrowser } from '../../support/browser.js'
 import type { Page } from '../../support/browser-page.js'
 import { builtFile } from '../../support/built.js'
-import { cleanUp, later, openPeers, type Site, serve, TOKEN } from './served.js'
+import { cleanUp, later, openPeers, type Site, serve, TOKEN } from '../../support/peers/admin-site.js'
 import { openShop } from './shop.js'
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
 import { builtFile } from '../../support/built.js'
-import { cleanUp, later, listen, openPeers, Site } from './served.js'
+import { cleanUp, later, listen, openPeers, Site } from '../../support/peers/admin-site.js'
 
 const forms = {
   'ES modules': () => import(pathToFileURL(builtFile('lib', 'http', 'index.js')).href),

@@ -1,13 +1,21 @@
 /** `adminHandler` over HTTP: where it can be mounted, which requests it answers, and what a change needs. */
-import { createServer, type IncomingMessage } from 'node:http'
+import { createServer } from 'node:http'
 import { createRequire } from 'node:module'
 import { expect } from 'chai'
 import { fastify } from 'fastify'
 import { type Client, digestOf, type Peer, start, text } from '../../../lib/index.js'
-import { Guard } from '../../../lib/monitoring/admin/guard.js'
-import { STREAMS_MAX } from '../../../lib/monitoring/admin/live-streams.js'
 import { type AdminOptions, adminHandler } from '../../../lib/monitoring/index.js'
-import { cleanUp, later, listen, openPeers, outcomeOf, Site, serve, serversOf, TOKEN } from './served.js'
+import {
+  cleanUp,
+  later,
+  listen,
+  openPeers,
+  outcomeOf,
+  Site,
+  serve,
+  serversOf,
+  TOKEN,
+} from '../../support/peers/admin-site.js'
 
 // express has no types of its own.
 const express = createRequire(import.meta.url)('express')
@@ -94,17 +102,6 @@ describe('adminHandler', function () {
       expect(outcomeOf(await named.ask('', { host })), host).to.equal('403 UNKNOWN_HOST')
   })
 
-  it('answers only this machine, whatever a header says, unless allowRemote is set', () => {
-    const headers = { host: 'localhost', 'x-forwarded-for': '127.0.0.1' }
-    const check = (socket: object, allowRemote = false) =>
-      new Guard({ token: TOKEN, allowRemote }).checkAddress({ socket, headers } as unknown as IncomingMessage)
-    const from = (remoteAddress: string) => ({ remoteAddress, localAddress: '192.0.2.1' })
-    for (const socket of [from('192.0.2.7'), from('::ffff:192.0.2.7'), { destroyed: true }])
-      expect(() => check(socket)).to.throw('only on its own machine')
-    for (const socket of [from('::1'), from('::ffff:127.0.0.1'), { destroyed: false }]) check(socket)
-    check(from('192.0.2.7'), true)
-  })
-
   it('refuses a change of a version that the operator has not seen', async () => {
     await zk.create('/raced', 'first')
     const replaced = await seen(site, '/raced')
@@ -150,7 +147,7 @@ describe('adminHandler', function () {
     const before = (await site.view('sessions')).total
     await own.view('tree', { path: '/' })
     const open = () => fetch(`${own.url}-/api/live`, { headers: { authorization: `Bearer ${admin.token}` } })
-    const streams = await Promise.all(Array.from({ length: STREAMS_MAX }, open))
+    const streams = await Promise.all(Array.from({ length: 32 }, open))
     expect(outcomeOf(await own.ask('-/api/live'))).to.equal('503 OVERLOADED')
     await admin.close()
     for (const stream of streams) expect(await stream.text()).to.match(/^event: ensemble\ndata: \{.*\}\n\n/m)

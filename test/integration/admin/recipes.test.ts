@@ -1,9 +1,8 @@
 /** How the admin page finds recipes, in large trees and within an ACL, and what it changes in a queue. */
 import { expect } from 'chai'
 import { type Client, digestOf, json, op, type Peer, READ_ACL_UNSAFE } from '../../../lib/index.js'
-import { WALKED_MAX } from '../../../lib/monitoring/admin/views/recipe-search.js'
 import { Group, Queue, RateLimiter } from '../../../lib/recipes/index.js'
-import { cleanUp, openPeers, outcomeOf, type Site, serve } from './served.js'
+import { cleanUp, openPeers, outcomeOf, type Site, serve } from '../../support/peers/admin-site.js'
 import { openShop } from './shop.js'
 
 const [alice, bob] = ['alice', 'bob'].map(name => ({ scheme: 'digest', id: digestOf(`${name}:secret`) }))
@@ -112,7 +111,7 @@ describe('the recipes on the admin page', function () {
     expect(byPeer.paths).to.include('/accounts/9999/queue')
     expect([byPeer.partial, byPeer.reads < 100]).to.deep.equal([false, true])
     expect(byWalk.paths).to.include('/queues/mails')
-    expect([byWalk.partial, byWalk.reads < WALKED_MAX + 100]).to.deep.equal([true, true])
+    expect([byWalk.partial, byWalk.reads < 3100]).to.deep.equal([true, true])
     expect((await search(walking, '/accounts/9999/queue')).paths).to.deep.equal(['/accounts/9999/queue'])
   })
 

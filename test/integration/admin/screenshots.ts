@@ -9,7 +9,7 @@ import { parseArgs } from 'node:util'
 import { json, type Peer } from '../../../lib/index.js'
 import { Browser, installedBrowser } from '../../support/browser.js'
 import { root } from '../../support/built.js'
-import { cleanUp, openPeers, serve, TOKEN } from './served.js'
+import { cleanUp, openPeers, serve, TOKEN } from '../../support/peers/admin-site.js'
 import { openShop } from './shop.js'
 
 const { values } = parseArgs({ options: { all: { type: 'string' }, seconds: { type: 'string', default: '75' } } })

@@ -2,7 +2,7 @@
 import { filter, firstValueFrom } from 'rxjs'
 import { json, type Peer } from '../../../lib/index.js'
 import { Group, Lock, lead, Queue, RateLimiter, Schedule, Semaphore } from '../../../lib/recipes/index.js'
-import { later } from './served.js'
+import { later } from '../../support/peers/admin-site.js'
 
 export async function openShop(peer: Peer) {
   const zk = await peer.client({ codec: json, sessionTimeoutMs: 40_000 })

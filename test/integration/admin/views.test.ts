@@ -5,18 +5,25 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { type AuditEvent, connect, digestOf, type Peer, READ_ACL_UNSAFE, text } from '../../../lib/index.js'
-import type { InspectedMember } from '../../../lib/model/messages/inspection.js'
-import type { Answers, EnsembleView, LockView } from '../../../lib/monitoring/admin/page/answers.js'
-import { ensembleView } from '../../../lib/monitoring/admin/views/ensemble-view.js'
 import { Lock, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
 import { root } from '../../support/built.js'
 import { RunningCommand, vivarium } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
-import { cleanUp, later, openPeers, outcomeOf, Site, serve, serversOf, TOKEN } from './served.js'
+import {
+  cleanUp,
+  later,
+  openPeers,
+  outcomeOf,
+  Site,
+  serve,
+  serversOf,
+  TOKEN,
+  type View,
+} from '../../support/peers/admin-site.js'
 
 const clientPort = { port: 0 }
 const long = { sessionTimeoutMs: 40_000 }
-const rolesOf = ({ members }: EnsembleView) => `${members.map(({ role }) => role).sort()}`
+const rolesOf = ({ members }: View<'ensemble'>) => `${members.map(({ role }) => role).sort()}`
 const idOf = ({ session }: { session: { id: bigint } }) => session.id.toString(16).padStart(16, '0')
 
 async function command(peers: readonly Peer[], ...flags: string[]): Promise<Site> {
@@ -35,7 +42,7 @@ describe('the views of the admin page', function () {
     const [site, zk] = [await serve(peer!), await peer!.client(long)]
     const waiting = new AbortController()
     later(() => waiting.abort())
-    const placesOf = ({ holders, waiters }: LockView) =>
+    const placesOf = ({ holders, waiters }: View<'locks'>['rows'][number]) =>
       [holders, waiters].map(({ rows }) => rows.map(({ name }) => name).join(' ')).join(' < ')
     type Grant = { acquire(options: { signal: AbortSignal }): Promise<unknown> }
     const enter = async (grant: Grant, filter: string, places: string) => {
@@ -79,7 +86,7 @@ describe('the views of the admin page', function () {
     const peers = await openPeers(3)
     for (const peer of peers)
       for (let index = 0; index < peer.id; index++) await (await peer.client(long)).set('/', undefined)
-    const factsOf = ({ quorum, members }: EnsembleView) =>
+    const factsOf = ({ quorum, members }: View<'ensemble'>) =>
       JSON.stringify([
         quorum,
         members.map(({ clients, lag, safeToStop, links }) => [clients, lag, safeToStop, links.length]),
@@ -121,23 +128,6 @@ describe('the views of the admin page', function () {
     expect((await site.view('history', { path: '/zookeeper/config' })).rows).to.deep.equal([])
   })
 
-  it('count the lag of a follower from what it has acknowledged to the leader, and name earlier releases', () => {
-    const link = (id: number, acked?: string) => ({ id, address: `${id}`, votes: true, connected: true, acked })
-    const report: InspectedMember = {
-      ...{ id: 1, ensemble: 'e', state: 'running', role: 'leading', serving: true, leader: 1, epoch: 2 },
-      ...{ applied: '0x200000009', znodes: 0, sessions: 0, clients: 0, watches: 0, causes: [], roles: [] },
-      links: [link(1), link(2, '0x200000002'), link(3, '0x1000000ff'), link(4)],
-    }
-    const { members } = ensembleView([{ id: 1, report, roles: [] }], false)
-    const reported = members.map(({ role, lag }) => `${role} ${lag}`)
-    expect(reported).to.deep.equal(['leader 0', 'follower 7', 'follower 9', 'looking undefined'])
-    const releaseOf = (answer: object) =>
-      ensembleView([{ id: 1, report: undefined, roles: [], ...answer }], false).members[0]!.release
-    const apache = { status: { server: 'zk:2181', role: 'leader', version: '3.8.0-5a02a05, built on 2022-02-25' } }
-    const releases = [{ report }, { report: { ...report, safeToStop: true } }, apache].map(releaseOf)
-    expect(releases).to.deep.equal(['0.2', '0.3', 'ZooKeeper 3.8.0'])
-  })
-
   it('of vivarium admin merge the reports of all members, including the time before it started', async () => {
     const peers = await openPeers(3, { clientPort })
     const leader = peers.find(({ status }) => status.role === 'leading')!
@@ -152,7 +142,7 @@ describe('the views of the admin page', function () {
     const began = Date.now()
 
     const site = await command(peers)
-    const isWhole = (view: EnsembleView) =>
+    const isWhole = (view: View<'ensemble'>) =>
       view.members.every(({ asked, lag, links }) => asked && lag === 0 && links.length === 2)
     await site.viewWhere('ensemble', view => rolesOf(view) === 'follower,follower,leader' && isWhole(view))
     const { owner } = await site.viewWhere('tree', view => view.owner?.client !== undefined, { path: '/worker' })
@@ -179,7 +169,7 @@ describe('the views of the admin page', function () {
       const watching = (await peer.client(long)).events$('/').subscribe({ error() {} })
       later(() => watching.unsubscribe())
     }
-    const membersOf = ({ rows }: Answers['watches']) => rows.flatMap(row => (row.path === '/' ? [row.member] : []))
+    const membersOf = ({ rows }: View<'watches'>) => rows.flatMap(row => (row.path === '/' ? [row.member] : []))
     const watches = await site.viewWhere('watches', view => new Set(membersOf(view)).size === 3)
     expect([membersOf(watches).sort(), watches.total]).to.deep.equal([[1, 2, 3], watches.rows.length])
   })

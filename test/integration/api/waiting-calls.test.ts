@@ -1,20 +1,13 @@
 /** Every public call that waits takes `signal` and `timeout`, and an abort means the same in each. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Client } from '../../../lib/client/client.js'
-import { Mirror } from '../../../lib/client/mirror/mirror.js'
-import { Settings } from '../../../lib/client/settings/live-settings.js'
-import { ZnodeHandle } from '../../../lib/client/znode-handle.js'
 import { Peer, settings, syncFolder } from '../../../lib/index.js'
 import { Ensemble } from '../../../lib/integrations/nestjs/testing/index.js'
-import { Membership } from '../../../lib/recipes/groups/group.js'
 import * as recipes from '../../../lib/recipes/index.js'
-import { FairLock } from '../../../lib/recipes/locks/lock.js'
-import { QueueItem } from '../../../lib/recipes/queue/queue-item.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
 import { refused } from '../../support/refusal.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { allCalls, type Call, clientCalls, endOf, localCalls, loops, recipeCalls, subjectsAt } from './inventory.js'
 
 /** They wait for nothing but this process, or their argument is their duration. */
@@ -58,26 +51,27 @@ describe('calls that wait', () => {
     Object.entries(ends).filter(([, end]) => end !== expected)
 
   it('are all in the inventory', async () => {
-    const classes = {
-      Client,
-      Peer,
-      Mirror,
-      Settings,
-      ZnodeHandle,
-      Ensemble,
-      FairLock,
-      Membership,
-      QueueItem,
-      ...recipes,
+    const subjects = await subjectsAt(ensemble, '/a')
+    const { zk, mirror, members, items } = subjects
+    const { getPrototypeOf } = Object
+    const prototypes = {
+      ...Object.fromEntries(
+        Object.entries({ Peer, Ensemble, ...recipes }).map(([name, { prototype }]) => [name, prototype]),
+      ),
+      Client: getPrototypeOf(getPrototypeOf(zk)),
+      Mirror: getPrototypeOf(mirror),
+      Settings: getPrototypeOf(subjects.settings),
+      ZnodeHandle: getPrototypeOf(zk.at('/a')),
+      FairLock: getPrototypeOf(recipes.Lock.prototype),
+      Membership: getPrototypeOf(members[0]),
+      QueueItem: getPrototypeOf(items[0]),
     }
-    const methods = Object.entries(classes).flatMap(([owner, { prototype = {} }]) =>
-      Object.entries(
-        Object.getOwnPropertyDescriptors(owner === 'Client' ? Object.getPrototypeOf(prototype) : prototype),
-      )
+    const methods = Object.entries(prototypes).flatMap(([owner, prototype = {}]) =>
+      Object.entries(Object.getOwnPropertyDescriptors(prototype))
         .filter(([name, { value }]) => typeof value === 'function' && name !== 'constructor' && !name.endsWith('$'))
         .map(([name]) => `${owner}.${name}`),
     )
-    const listed = [...Object.keys(allCalls(await subjectsAt(ensemble, '/a'))), ...WITHOUT_LIMITS, ...ENDING_THE_PEER]
+    const listed = [...Object.keys(allCalls(subjects)), ...WITHOUT_LIMITS, ...ENDING_THE_PEER]
     expect(methods).to.have.members(listed.filter(name => name.includes('.')))
   })
 
@@ -146,16 +140,12 @@ describe('calls that wait', () => {
     // Virtual time does not wait for the disk.
     await ensemble.close()
     ensemble = await openEnsemble(3, { clock: 'real' })
-    const folder = mkdtempSync(join(tmpdir(), 'sync-'))
-    try {
-      writeFileSync(join(folder, 'a.json'), '1')
-      const zk = await ensemble.client(1)
-      ensemble.partition([[1], [2, 3]])
-      zk.sync().catch(() => undefined)
-      await refused(syncFolder(zk, folder, '/a', { once: true, settleMs: 1, timeout: 50 }), 'CONNECTION_LOSS')
-    } finally {
-      rmSync(folder, { recursive: true })
-    }
+    const folder = testFolder()
+    writeFileSync(join(folder, 'a.json'), '1')
+    const zk = await ensemble.client(1)
+    ensemble.partition([[1], [2, 3]])
+    zk.sync().catch(() => undefined)
+    await refused(syncFolder(zk, folder, '/a', { once: true, settleMs: 1, timeout: 50 }), 'CONNECTION_LOSS')
   })
 
   it('settings have the ready and the state of their mirror', async () => {

@@ -1,17 +1,17 @@
 /** `vivarium backup`, `verify` and `restore`, and the other ways from an ensemble with a logged list to a new one. */
 import { EventEmitter, on } from 'node:events'
-import { chown, cp, mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { chown, cp, mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
-import { type Client, digestOf, Peer, type PeerId, type PeerOptions, Permission, text } from '../../../lib/index.js'
-import { epochAt } from '../../../lib/model/fence.js'
-import { MEMBERS_PATH } from '../../../lib/model/members/member-list.js'
-import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
+import { type Client, digestOf, Peer, type PeerOptions, Permission, text } from '../../../lib/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { type Surroundings, vivarium } from '../../support/command-line.js'
 import { addLarge, KEY } from '../../support/peers/backups.js'
+import { levelStorage } from '../../support/peers/storages.js'
+import { testFolder } from '../../support/temporary-folders.js'
+
+const MEMBERS_PATH = '/zookeeper/vivarium-members'
 
 const ALICE = { scheme: 'digest', id: digestOf('alice:secret'), perms: Permission.ALL }
 const anyone = (perms: number) => ({ scheme: 'world', id: 'anyone', perms })
@@ -69,7 +69,7 @@ describe('from an ensemble with a logged list to a new one', function () {
   }
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'vivarium-backup-'))
+    folder = testFolder()
     old = await start('shop', {
       reconfigEnabled: true,
       clientPort: { port: 0 },
@@ -93,7 +93,6 @@ describe('from an ensemble with a logged list to a new one', function () {
   })
   after(async () => {
     await Promise.all(opened.map(peer => peer.close()))
-    await rm(folder, { recursive: true, force: true })
   })
 
   it('backup writes a private file or a pipe, and verify takes the key from each place', async () => {
@@ -157,10 +156,13 @@ describe('from an ensemble with a logged list to a new one', function () {
     const client = await expectNew(peers)
     const { view } = peers[2]!
     for (const path of ['/app/config', '/app/lasting']) expect(view.get(path)).to.deep.equal(old[0]!.view.get(path))
+    expect(old[0]!.view.exists(MEMBERS_PATH)).to.equal(true)
     expect([view.get('/app/alive'), view.get(MEMBERS_PATH)]).to.deep.equal([undefined, undefined])
     expect((await client.get('/zookeeper/quota/app/zookeeper_stats')).value).to.equal('count=3,bytes=4')
     expect((await client.getAcl('/zookeeper/config')).acl).to.deep.equal((await zk.getAcl('/zookeeper/config')).acl)
-    expect(peers[2]!.status.epoch).to.be.at.least(Math.max(old[0]!.status.epoch + 2, epochAt(restoredAt)))
+    expect(peers[2]!.status.epoch).to.be.at.least(
+      Math.max(old[0]!.status.epoch + 2, Math.floor((restoredAt - Date.UTC(2020, 0)) / 1000)),
+    )
   })
 
   it('a restored directory bootstraps a fleet without a list', async () => {
@@ -246,12 +248,7 @@ describe('from an ensemble with a logged list to a new one', function () {
     await (await Peer.open({ id: 1, ensemble: 'staged', dataDir: used })).close()
     await cp(join(late, 'restored'), join(used, 'restored'), { recursive: true })
     expect(await hasData(used)).to.equal(false)
-    const joined = new LevelStorage({
-      dataDir: late,
-      ensemble: 'staged',
-      peer: 1 as PeerId,
-      incarnation: 'a'.repeat(32),
-    })
+    const joined = levelStorage(late, 1, { ensemble: 'staged', incarnation: 'a'.repeat(32) })
     await joined.open().finally(() => joined.close())
     expect(await hasData(late)).to.equal(false)
   })

@@ -1,16 +1,16 @@
 /** `peer.backup` with streams that are slow, fail or stop, and what the peer holds meanwhile. */
 import { Writable } from 'node:stream'
 import { expect } from 'chai'
-import { decodeBackupRecord } from '../../../lib/host/backup/backup-records.js'
-import { Peer, type PeerId, text } from '../../../lib/index.js'
-import { BACKUP_PATHS } from '../../../lib/model/messages/peer-paths.js'
-import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
+import { Peer, text } from '../../../lib/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
-import { addLarge, backupOf, codeOf, KEY, sink, znodesIn } from '../../support/peers/backups.js'
+import { addLarge, backupOf, codeOf, KEY, kindOfRecord, sink, znodesIn } from '../../support/peers/backups.js'
+import { memoryStorage } from '../../support/peers/storages.js'
+import { TappedStorage } from '../../support/tapped-storage.js'
+import { turns } from '../../support/until.js'
 
-class CountingStorage extends MemoryStorage {
+class CountingStorage extends TappedStorage {
   readers = 0
   chunks = 0
 
@@ -28,15 +28,14 @@ class CountingStorage extends MemoryStorage {
   }
 }
 
-async function turns(count: number): Promise<void> {
-  for (let n = 0; n < count; n++) await new Promise(resolve => setImmediate(resolve))
-}
+/** A peer serves the records of a backup at these paths. */
+const BACKUP_PATHS = '/zookeeper/vivarium-peer/backup/'
 
 describe('peer.backup', () => {
   let storage: CountingStorage
   let peer: Peer
   beforeEach(async () => {
-    storage = new CountingStorage({ ensemble: 'vivarium', peer: 1 as PeerId })
+    storage = new CountingStorage(memoryStorage(), () => {})
     peer = await Peer.open({ id: 1, storage })
     await using zk = await peer.client({ codec: text })
     await addLarge(zk, 10)
@@ -103,7 +102,7 @@ describe('peer.backup', () => {
     const answered: string[] = []
     const answers = await Promise.all(paths.map(path => zk.get(path).finally(() => answered.push(path))))
     expect(answered).to.deep.equal(paths)
-    expect(decodeBackupRecord(answers[2]!.value!)).to.include({ kind: 'failure' })
+    expect(kindOfRecord(answers[2]!.value!)).to.equal('failure')
   })
 
   it('writes to a stream of the web', async () => {

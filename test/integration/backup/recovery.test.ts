@@ -1,16 +1,16 @@
 /** A lost majority and a late restore with `join`: real directories, sockets, threads and commands. */
-import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { expect } from 'chai'
 import { type Logger, Peer, type PeerOptions } from '../../../lib/index.js'
-import { silentLogger } from '../../../lib/platform/logger.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { vivarium } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
 import { backupOf } from '../../support/peers/backups.js'
+import { loggerWith } from '../../support/peers/loggers.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const secret = 'a secret of the test only'
 const failureOf = (opening: Promise<unknown>) => opening.then(() => 'it has opened', String)
@@ -52,13 +52,12 @@ describe('recovery with join', function () {
   }
 
   beforeEach(() => {
-    folder = mkdtempSync(path.join(tmpdir(), 'vivarium-recovery-'))
+    folder = testFolder()
     ending = new AbortController()
   })
   afterEach(async () => {
     ending.abort()
     await Promise.all(peers.splice(0).map(peer => peer.close()))
-    rmSync(folder, { recursive: true })
   })
 
   it('recovers a survivor in a thread by the command, and keeps the data of old members aside', async () => {
@@ -144,7 +143,7 @@ describe('recovery with join', function () {
   it("lets empty peers wait for the restored directory with recover: 'backup'", async () => {
     const waits = new AbortController()
     const info: Logger['info'] = (_, { why } = {}) => String(why).includes('no peer has a restored') && waits.abort()
-    const options = { recover: 'backup', logger: { ...silentLogger, info, warn: info } }
+    const options = { recover: 'backup', logger: loggerWith({ info, warn: info }) }
     const waiting = [1, 2, 3].map(name => open(name, options))
     await new Promise(resolve => waits.signal.addEventListener('abort', resolve))
     await restore(4)

@@ -1,19 +1,19 @@
 /** Errors of a peer whose port or data directory is unusable. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { crc32 } from 'node:zlib'
 import { expect } from 'chai'
 import { Peer, text } from '../../../lib/index.js'
-import { crc32 } from '../../../lib/model/codec/checksum.js'
 import { ipc } from '../../../transports/ipc/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { contents, leavesNothing, refused } from '../../support/refusal.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const index = new URL('../../../lib/index.ts', import.meta.url).href
@@ -33,10 +33,9 @@ describe('bad input: places', () => {
   leavesNothing()
   describe('that are taken or damaged', () => {
     let dataDir: string
-    beforeEach(async () => {
-      dataDir = await mkdtemp(join(tmpdir(), 'vivarium-bad-input-'))
+    beforeEach(() => {
+      dataDir = testFolder()
     })
-    afterEach(() => rm(dataDir, { recursive: true, force: true }))
 
     /** Fills the directory and returns its contents. */
     const used = async (): Promise<ReturnType<typeof contents>> => {

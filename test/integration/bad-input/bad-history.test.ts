@@ -3,19 +3,18 @@
  * - The member votes and serves.
  * - A member that lags further behind gets a snapshot instead.
  */
-
-import { cp, mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { Level } from 'level'
 import { Peer, text } from '../../../lib/index.js'
-import { until } from '../../../lib/testing/compliance/until.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { checkpoint } from '../../components/cli/offline/data-directories.js'
 import { flipped, type Pass } from '../../support/peers/data-dir.js'
+import { checkpoint } from '../../support/peers/storages.js'
 import { contents, Heard } from '../../support/refusal.js'
 import { steadyClock } from '../../support/steady-clock.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
 
 const ids = [1, 2, 3]
 const members = Object.fromEntries(ids.map(id => [id, `memory://${id}`]))
@@ -66,7 +65,7 @@ describe('old history that has rotted', function () {
 
   /** Member 3 was away while the others wrote, made a checkpoint and wrote again. */
   beforeEach(async () => {
-    root = await mkdtemp(join(tmpdir(), 'vivarium-bad-history-'))
+    root = testFolder()
     network = memoryNetwork()
     await start(...ids)
     await serving()
@@ -87,7 +86,6 @@ describe('old history that has rotted', function () {
   })
   afterEach(async () => {
     await closeAll()
-    await rm(root, { recursive: true, force: true })
   })
 
   /** A key from the middle of the log. Member 3 lacks its group, and the checkpoints of the others contain it. */

@@ -1,20 +1,18 @@
 /** Peers that must not join, garbage on a raw socket, and an ensemble without a quorum. */
-
 import { once } from 'node:events'
-import { cp, mkdtemp, rm } from 'node:fs/promises'
+import { cp } from 'node:fs/promises'
 import { connect, type Socket } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { type Client, op, Peer, type PeerId, type PeerOptions, text, type ZooKeeperError } from '../../../lib/index.js'
-import { ZERO } from '../../../lib/model/zxid.js'
-import { encodeHello, encodeRefusal, membersHash } from '../../../lib/platform/transport/handshake.js'
-import { until } from '../../../lib/testing/compliance/until.js'
+import { type Client, op, Peer, type PeerOptions, text, type ZooKeeperError } from '../../../lib/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
+import { helloOf, refusalWith } from '../../support/peers/handshakes.js'
 import { contents, Heard, leavesNothing, refused } from '../../support/refusal.js'
 import { steadyClock } from '../../support/steady-clock.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
 
 const members = { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }
 const timing = { tickMs: 100, clock: steadyClock, closeTimeoutMs: 1000 } as const
@@ -103,7 +101,7 @@ describe('bad neighbours', () => {
     })
 
     it('D10: from a copy of the data directory of a member: DUPLICATE_PEER, and the member stays', async () => {
-      const place = await mkdtemp(join(tmpdir(), 'vivarium-copied-'))
+      const place = testFolder()
       try {
         const [original, copy] = [join(place, 'original'), join(place, 'copy')]
         const three = await open(3, { dataDir: original })
@@ -118,7 +116,6 @@ describe('bad neighbours', () => {
         expect(member.health().ok).to.equal(true)
       } finally {
         await Promise.all(peers.map(peer => peer.close()))
-        await rm(place, { recursive: true, force: true })
       }
     })
 
@@ -168,22 +165,7 @@ describe('bad neighbours', () => {
       zk = await peers[0]!.client({ codec: text })
       await zk.create('/a', 'one')
       before = contents(peers[0]!)
-      const known = Object.entries(list).map(([id, address]) => ({
-        id: Number(id) as PeerId,
-        address,
-        role: 'participant' as const,
-      }))
-      hello = frame(
-        encodeHello({
-          protocolLowest: 1,
-          protocolHighest: 1,
-          ensemble: 'vivarium',
-          peer: 3 as PeerId,
-          incarnation: 'ab'.repeat(16),
-          membersHash: membersHash({ version: ZERO, members: known }),
-          role: 'participant',
-        }),
-      )
+      hello = frame(helloOf(3, list))
     })
     afterEach(async () => {
       await Promise.all(peers.map(peer => peer.close()))
@@ -222,7 +204,7 @@ describe('bad neighbours', () => {
         'a hello of another layout',
         () => frame(Buffer.concat([hello.subarray(4, 9), Buffer.of(9), hello.subarray(10)])),
       ],
-      ['a refusal of nothing', () => frame(encodeRefusal({ code: 'CLOSED', reason: 'none \u0007' }))],
+      ['a refusal of nothing', () => frame(refusalWith('none \u0007'))],
     ]
     it('are disconnected for anything but a hello, and the peer keeps running', async () => {
       for (const [what, bytes] of first) {
@@ -383,7 +365,7 @@ describe('bad neighbours', () => {
   })
 
   it('the longest request that a client may send goes through a follower into every log', async () => {
-    const [directory, ports] = [await mkdtemp(join(tmpdir(), 'vivarium-bad-input-')), await freePorts(3)]
+    const [directory, ports] = [testFolder(), await freePorts(3)]
     const list = Object.fromEntries(ports.map((port, n) => [n + 1, `tcp://127.0.0.1:${port}`]))
     const dataBytesMax = 2 * 1024 * 1024
     const open = (id: number) =>
@@ -414,7 +396,6 @@ describe('bad neighbours', () => {
       expect(peers.map(peer => peer.health().ok)).to.deep.equal([true, true, true])
     } finally {
       await Promise.all(peers.map(peer => peer.close()))
-      await rm(directory, { recursive: true, force: true })
     }
   })
 })

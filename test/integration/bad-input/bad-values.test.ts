@@ -3,7 +3,6 @@
  * closes.
  */
 import { execFile } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -12,6 +11,7 @@ import { expect } from 'chai'
 import fc from 'fast-check'
 import { type Client, json, op, Peer, raw, ZooKeeperError } from '../../../lib/index.js'
 import { contents, leavesNothing } from '../../support/refusal.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const index = new URL('../../../lib/index.ts', import.meta.url).href
@@ -75,41 +75,35 @@ describe('bad input: values', () => {
 
   describe('of any kind', () => {
     it('end in a result or a ZooKeeperError, and never fail the peer', async () => {
-      const dataDir = await mkdtemp(join(tmpdir(), 'vivarium-bad-input-'))
-      try {
-        let written: ReturnType<typeof contents>
-        {
-          await using peer = await Peer.open({ id: 1, dataDir, outstandingMax: 100_000 })
-          const clients = [await peer.client({ codec: raw }), await peer.client({ codec: json })] as Client<unknown>[]
-          const codes = new Map<string, number>()
-          await fc.assert(
-            fc.asyncProperty(fc.nat(1), fc.array(call, { maxLength: 5 }), async (which, calls) => {
-              const zk = clients[which]!
-              const called = calls.map(async ([name, ...args]) =>
-                (zk[name] as (...args: unknown[]) => unknown)(...args),
-              )
-              for (const result of await Promise.allSettled(called)) {
-                const code = result.status === 'fulfilled' ? 'OK' : (result.reason as ZooKeeperError).code
-                codes.set(code, (codes.get(code) ?? 0) + 1)
-                if (result.status === 'rejected') expect(result.reason).to.be.instanceOf(ZooKeeperError)
-              }
-              expect(peer.health().ok).to.equal(true)
-            }),
-            { numRuns: 1500 },
-          )
-          // The test proves something only if some calls also succeeded.
-          for (const code of ['OK', 'BAD_ARGUMENTS', 'INVALID_ACL', 'CODEC_ERROR', 'NO_NODE', 'BAD_VERSION'])
-            expect(codes.get(code), `${code} of ${JSON.stringify([...codes])}`).to.be.above(5)
-          await Promise.all(clients.map(zk => zk.sync()))
-          for (const zk of clients) await zk.close()
-          written = contents(peer)
-        }
-        await using again = await Peer.open({ id: 1, dataDir })
-        await again.serving({ timeout: 5000 })
-        expect(contents(again)).to.deep.equal(written)
-      } finally {
-        await rm(dataDir, { recursive: true, force: true })
+      const dataDir = testFolder()
+      let written: ReturnType<typeof contents>
+      {
+        await using peer = await Peer.open({ id: 1, dataDir, outstandingMax: 100_000 })
+        const clients = [await peer.client({ codec: raw }), await peer.client({ codec: json })] as Client<unknown>[]
+        const codes = new Map<string, number>()
+        await fc.assert(
+          fc.asyncProperty(fc.nat(1), fc.array(call, { maxLength: 5 }), async (which, calls) => {
+            const zk = clients[which]!
+            const called = calls.map(async ([name, ...args]) => (zk[name] as (...args: unknown[]) => unknown)(...args))
+            for (const result of await Promise.allSettled(called)) {
+              const code = result.status === 'fulfilled' ? 'OK' : (result.reason as ZooKeeperError).code
+              codes.set(code, (codes.get(code) ?? 0) + 1)
+              if (result.status === 'rejected') expect(result.reason).to.be.instanceOf(ZooKeeperError)
+            }
+            expect(peer.health().ok).to.equal(true)
+          }),
+          { numRuns: 1500 },
+        )
+        // The test proves something only if some calls also succeeded.
+        for (const code of ['OK', 'BAD_ARGUMENTS', 'INVALID_ACL', 'CODEC_ERROR', 'NO_NODE', 'BAD_VERSION'])
+          expect(codes.get(code), `${code} of ${JSON.stringify([...codes])}`).to.be.above(5)
+        await Promise.all(clients.map(zk => zk.sync()))
+        for (const zk of clients) await zk.close()
+        written = contents(peer)
       }
+      await using again = await Peer.open({ id: 1, dataDir })
+      await again.serving({ timeout: 5000 })
+      expect(contents(again)).to.deep.equal(written)
     })
 
     it('R3: let the process exit by itself, whatever was refused', async () => {

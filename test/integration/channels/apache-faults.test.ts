@@ -3,15 +3,15 @@
  * a follower without a leader keeps answering, and the leader's `sync` does not wait for proposals in flight.
  * The simulation has such faults for peers.
  */
+import { setTimeout as delay } from 'node:timers/promises'
 import { expect } from 'chai'
 import { type Client, connect, json, op } from '../../../lib/index.js'
 import { Counter, type Lease, Lock, PersistentNode, Queue, Semaphore } from '../../../lib/recipes/index.js'
-import { RealDriver } from '../../../lib/testing/virtual/driver.js'
-import { realTimeline } from '../../../lib/testing/virtual/timeline.js'
 import { freePorts } from '../../support/free-ports.js'
+import { record, upTo } from '../../support/peers/observations.js'
+import { until } from '../../support/until.js'
 import { ApacheEnsemble, apacheAbsence } from '../../support/zookeeper/apache-ensemble.js'
 import { Relay } from './benches/relay.js'
-import { record, upTo } from './observations.js'
 
 const IDS = [1, 2, 3]
 
@@ -20,7 +20,6 @@ describe('recipes on Apache ZooKeeper', function () {
   const absence = apacheAbsence()
   if (absence !== undefined) return void it(`skipped, because ${absence}`)
 
-  const time = new RealDriver(realTimeline())
   /** By server id: its relays to the quorum ports of all servers. */
   const uplinks = new Map<number, Relay[]>()
   const opened: { close(): Promise<void> }[] = []
@@ -55,8 +54,7 @@ describe('recipes on Apache ZooKeeper', function () {
   })
 
   const uplink = (follower: number) => uplinks.get(follower)![leader - 1]!
-  const until = async (condition: () => boolean) =>
-    expect(await time.wait(60_000, condition), `${condition}`).to.equal(true)
+  const reached = (condition: () => boolean) => until(`${condition}`, condition, 60_000)
 
   /** A client whose connections rotate through these servers. */
   async function clientOf(ids: readonly number[], sessionTimeoutMs = 60_000) {
@@ -71,7 +69,7 @@ describe('recipes on Apache ZooKeeper', function () {
     const holder = await clientOf([followers[0]!], 8000)
     const rival = await clientOf([leader])
     const lease = await new Lock(holder.zk, '/cut').acquire()
-    await time.wait(holder.zk.session.timeoutMs)
+    await delay(holder.zk.session.timeoutMs)
     expect(lease.signal.aborted, 'heartbeats extend the lease').to.equal(false)
     uplink(followers[0]!).cut()
     await new Lock(rival.zk, '/cut').acquire()
@@ -88,12 +86,12 @@ describe('recipes on Apache ZooKeeper', function () {
     const states = record(zk.state$)
     for (const id of followers) uplink(id).cutAnswers()
     const begun = begin(zk)
-    await until(() => uplink(followers[1]!).holds(parent))
+    await reached(() => uplink(followers[1]!).holds(parent))
     relay.reset()
     const ended = goOn(begun)
-    await until(() => states.values.includes('connecting'))
+    await reached(() => states.values.includes('connecting'))
     // A correct client waits for the commit here. A wrong one needs a moment to attach and act on what it reads.
-    await time.wait(1000)
+    await delay(1000)
     for (const id of followers) uplink(id).heal()
     await ended
     await zk.set(parent, 'after all earlier writes')
@@ -142,7 +140,7 @@ describe('recipes on Apache ZooKeeper', function () {
     const disturb = async () => {
       for (const round of upTo(24)) {
         const before = counted.length
-        await until(() => counted.length > before + 3)
+        await reached(() => counted.length > before + 3)
         if (round === 12) await ensemble.kill(await ensemble.leader())
         else clients[round % 3]!.relay.reset()
       }

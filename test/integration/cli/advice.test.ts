@@ -1,7 +1,5 @@
 /** The hints that commands print after a server error, and the warning about a digest that is not a hash. */
 import { expect } from 'chai'
-import { adviceFor } from '../../../lib/cli/run.js'
-import { connectionOf } from '../../../lib/cli/server-flags.js'
 import { digestOf } from '../../../lib/index.js'
 import { Workplace } from './servers.js'
 
@@ -26,19 +24,6 @@ describe('the advice of the commands', function () {
   it('says how to find the current version', async () => {
     await place.run('create /versioned')
     expect(await said('set /versioned x --version 7')).to.match(/^BAD_VERSION: .*\nstat /)
-  })
-
-  it('says how to name a server only if the default one does not answer', () => {
-    const advice = (flags: object, hadSession = false) =>
-      adviceFor('CONNECTION_LOSS', {
-        hints: undefined,
-        connection: connectionOf(flags, {}),
-        isShell: false,
-        hadSession,
-      })
-    expect(advice({}).join()).to.match(/--server.*vivarium dev/)
-    expect(advice({}, true)).to.deep.equal([])
-    expect(advice({ server: place.server })).to.deep.equal([])
   })
 
   it('names the chroot in which a znode is missing', async () => {

@@ -1,5 +1,4 @@
 /** TLS, authentication and Unix sockets of the commands, by flag, variable and file. */
-
 import { createPrivateKey } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,7 +1,6 @@
 /** `vivarium dev` and `status`, and commands whose servers fail. */
 import { expect } from 'chai'
 import { Peer } from '../../../lib/index.js'
-import { clientAddresses, lagOf } from '../../../lib/zookeeper/client/member-status.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { freePorts } from '../../support/free-ports.js'
 import { startDev, Workplace } from './servers.js'
@@ -47,20 +46,5 @@ describe('vivarium dev and status', function () {
     expect([code, ...roles]).to.deep.equal([1, 'ROLE', 'unreachable', 'looking', 'standalone'])
     expect((await run(`status -s ${failing}`)).code).to.equal(69)
     expect((await run(`exists / --timeout 200 -s ${failing}`)).code).to.equal(69)
-  })
-
-  it('counts the lag within an epoch and across epochs', () => {
-    const at = (zxid: bigint) => ({ server: '', role: 'follower', zxid })
-    const lags = [0x200000004n, 0x200000009n, 0x1000000ffn].map(zxid => lagOf(at(zxid), at(0x200000007n)))
-    expect(lags).to.deep.equal([3, 0, 7])
-  })
-
-  it('reads the client ports of a dynamic configuration', () => {
-    const config = `server.1=a:1:2:participant;0.0.0.0:2181
-server.2=[::1]:1:2:observer;[0:0:0:0:0:0:0:0]:2182
-server.3=c:1:2:participant;d:2183
-server.4=e:1:2:participant
-version=0`
-    expect(clientAddresses(config)).to.deep.equal(['a:2181', '[::1]:2182', 'd:2183', undefined])
   })
 })

@@ -5,9 +5,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { expect } from 'chai'
-import { warningOf } from '../../../lib/cli/commands/znodes/leased-program.js'
 import type { RunningProgram } from '../../support/running-program.js'
-import { VirtualClock } from '../../support/virtual-clock.js'
 import { Workplace } from './servers.js'
 
 /** The child announces itself, so it has its own signal handlers by then. */
@@ -40,17 +38,6 @@ describe('vivarium lock and elect', function () {
     proxy.close()
     for (const socket of sockets) socket.unpipe()
     expect((await holder.ended).code).to.equal(79)
-  })
-
-  it('warns a grace period before the lease runs out, and not while it is renewed', async () => {
-    const clock = new VirtualClock()
-    const session = { id: 1n, timeoutMs: 10_000, heldUntil: clock.now() + 10_000, onEnd: () => () => undefined }
-    const warning = warningOf({ path: '/a', signal: new AbortController().signal }, { clock, session }, 1000)
-    session.heldUntil += 5000
-    await clock.advance(13_999)
-    expect(warning.aborted).to.equal(false)
-    await clock.advance(1)
-    expect(warning.reason).to.include({ code: 'LEASE_LOST' })
   })
 
   it('holds the lock while the program handles a signal, and passes on its exit code', async () => {

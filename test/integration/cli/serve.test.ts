@@ -3,17 +3,16 @@
  * A raw client checks it, and also zkCli and kazoo where they are installed.
  */
 import { spawn, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
-import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
 import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
-import { bodyOf, WireClient, word } from '../../support/zookeeper/wire-client.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
+import { responseTo, WireClient, word } from '../../support/zookeeper/wire-client.js'
 
 const MAIN = fileURLToPath(new URL('../../../lib/cli/main.ts', import.meta.url))
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
@@ -26,11 +25,10 @@ describe('vivarium serve', function () {
   const running: RunningProgram[] = []
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-serve-'))
+    folder = testFolder()
   })
   afterEach(async () => {
     for (const program of running.splice(0)) await program.kill()
-    rmSync(folder, { recursive: true, force: true })
   })
 
   function serve(name: string, ...lines: string[]): RunningProgram {
@@ -42,11 +40,7 @@ describe('vivarium serve', function () {
   }
 
   async function serving(port: number): Promise<void> {
-    const deadline = Date.now() + 30_000
-    while (!(await word(port, 'srvr')).includes('Mode: ')) {
-      if (Date.now() > deadline) throw new Error('does not serve')
-      await new Promise(resolve => setTimeout(resolve, 50))
-    }
+    await until('it serves', async () => (await word(port, 'srvr')).includes('Mode: '), 30_000)
   }
 
   const create = (path: string) => ({ path, data: Buffer.from('x'), acl: open, flags: 0 })
@@ -106,7 +100,7 @@ describe('vivarium serve', function () {
     const first = serve('zoo.cfg', ...lines, 'autopurge.purgeInterval=1', 'audit.enable=true')
     await serving(port!)
     const client = await WireClient.connect(port!)
-    expect((await client.ask(OpCode.create, records.createRequest, create('/kept'))).err).to.equal(0)
+    expect((await client.call('create', create('/kept'))).err).to.equal(0)
     first.signal('SIGTERM')
     expect(await first.ended).to.deep.equal({ code: 0, signal: null })
     expect(first.lines.join('\n')).to.include(`peer 1: clients at 127.0.0.1:${port}, standalone`)
@@ -117,8 +111,8 @@ describe('vivarium serve', function () {
     serve('zoo.cfg', ...lines)
     await serving(port!)
     const again = await WireClient.connect(port!)
-    const answer = await again.ask(OpCode.getData, records.watchRequest, { path: '/kept', watch: false })
-    expect(Buffer.from(bodyOf(answer, records.dataResponse).data!).toString()).to.equal('x')
+    const answer = await again.call('getData', { path: '/kept', watch: false })
+    expect(Buffer.from(responseTo('getData', answer).data!).toString()).to.equal('x')
   })
 
   it('serves from the lines that docs/zookeeper/zoo-cfg.md shows', async () => {
@@ -147,9 +141,9 @@ describe('vivarium serve', function () {
     }
     await Promise.all([3, 4, 5].map(at => serving(ports[at]!)))
     const [one, two] = [await WireClient.connect(ports[3]!), await WireClient.connect(ports[4]!)]
-    await one.ask(OpCode.create, records.createRequest, create('/shared'))
-    await two.ask(OpCode.sync, records.syncRequest, { path: '/' })
-    expect((await two.ask(OpCode.exists, records.watchRequest, { path: '/shared', watch: false })).err).to.equal(0)
+    await one.call('create', create('/shared'))
+    await two.call('sync', { path: '/' })
+    expect((await two.call('exists', { path: '/shared', watch: false })).err).to.equal(0)
     const modes = await Promise.all([3, 4, 5].map(at => word(ports[at]!, 'srvr')))
     expect(modes.map(answer => /Mode: (\w+)/.exec(answer)?.[1]).sort()).to.deep.equal([
       'follower',

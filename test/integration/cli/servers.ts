@@ -1,10 +1,8 @@
 /** What the tests of the client's commands share: a server, a folder, and commands that end with their test. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { builtFile } from '../../support/built.js'
 import { RunningCommand, type Surroundings } from '../../support/command-line.js'
 import { RunningProgram } from '../../support/running-program.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 export interface Started {
   readonly connectString: string
@@ -24,7 +22,7 @@ export class Workplace {
 
   constructor(start: () => Promise<Started> = () => startDev('1')) {
     before(async () => {
-      this.folder = mkdtempSync(join(tmpdir(), 'vivarium-'))
+      this.folder = testFolder()
       this.#started = await start()
     })
     afterEach(async () => {
@@ -32,7 +30,6 @@ export class Workplace {
     })
     after(async () => {
       await this.#started?.stop()
-      rmSync(this.folder, { recursive: true, force: true })
     })
   }
 

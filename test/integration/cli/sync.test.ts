@@ -1,6 +1,5 @@
 /** Runs `vivarium sync` as an operator would, against the client port of a peer. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
@@ -9,6 +8,7 @@ import { type Client, json, Peer } from '../../../lib/index.js'
 import { RunningCommand, vivarium } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const MAIN = fileURLToPath(new URL('../../../lib/cli/main.ts', import.meta.url))
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
@@ -40,7 +40,7 @@ describe('vivarium sync', function () {
   }
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-sync-'))
+    folder = testFolder()
     port = (await freePorts(1))[0]!
     peer = await open()
     zk = await peer.client({ codec: json })
@@ -53,7 +53,6 @@ describe('vivarium sync', function () {
   after(async () => {
     await zk.close()
     await peer.close()
-    rmSync(folder, { recursive: true, force: true })
   })
 
   it('prints what it would change, then changes it, and then has nothing to do', async () => {

@@ -1,7 +1,5 @@
 /** Values arrive in a znode as they were typed, and names cannot forge a line of output. */
 import { expect } from 'chai'
-import fc from 'fast-check'
-import { wordsOf } from '../../../lib/cli/shell/words.js'
 import { connect } from '../../../lib/index.js'
 import { Lock } from '../../../lib/recipes/index.js'
 import { Workplace } from './servers.js'
@@ -46,20 +44,9 @@ describe('values and names on the command line', function () {
     }
   })
 
-  it('takes every JSON object and array for one word', () => {
-    const nested = fc.jsonValue().filter(value => typeof value === 'object' && value !== null)
-    const property = fc.property(nested, fc.constantFrom(0, 1), (value, indent) => {
-      const json = JSON.stringify(value, null, indent).replaceAll('\n', ' ')
-      expect(wordsOf(`set /a ${json} -v 1`, expect.fail)).to.deep.equal(['set', '/a', json, '-v', '1'])
-    })
-    fc.assert(property, { seed: 1 })
-  })
-
   it('warns where the rules of sh remove what looks like part of a value', async () => {
     for (const value of ['{"a":1,}', "{'a':1}", 'name="x"', 'C:\\data', '#ff0000'])
       expect((await run('shell', { stdin: `create /a ${value} \n` })).stderr, value).to.include('removed, as in sh')
-    const meant = String.raw`{\"a\":1} 'it'\''s' a\ b --acl="x y" /a/"b c" # why`
-    expect(wordsOf(meant, expect.fail)).to.deep.equal(['{"a":1}', "it's", 'a b', '--acl=x y', '/a/b c'])
   })
 
   it('shows the control characters of a name as escapes', async () => {

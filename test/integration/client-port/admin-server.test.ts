@@ -2,9 +2,9 @@
 import { request } from 'node:http'
 import { connect } from 'node:net'
 import { expect } from 'chai'
-import { type AdminServerOptions, type AuditEvent, digestOf, Peer, type PeerId, text } from '../../../lib/index.js'
-import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
+import { type AdminServerOptions, type AuditEvent, digestOf, Peer, text } from '../../../lib/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { memoryStorage } from '../../support/peers/storages.js'
 import { steadyClock } from '../../support/steady-clock.js'
 import { WireClient } from '../../support/zookeeper/wire-client.js'
 
@@ -212,7 +212,7 @@ describe('the AdminServer', () => {
     })
 
     it('may take longer to start than the idle timeout', async () => {
-      const storage = new MemoryStorage({ ensemble: 'vivarium', peer: 1 as PeerId })
+      const storage = memoryStorage()
       const peer = await open({ port: 0, snapshots: true, idleTimeoutMs: 50 }, { dataDir: undefined, storage })
       await peer.serving()
       const readSnapshot = storage.readSnapshot.bind(storage)

@@ -3,21 +3,21 @@
  * - These tests cover the life cycle of a connection and its limits.
  * - test/zookeeper/differential compares the response to each request with ZooKeeper's.
  */
-
 import { expect } from 'chai'
 import type { ClientPortOptions, Logger } from '../../../lib/index.js'
-import { hasCode, Peer, type PeerId, text } from '../../../lib/index.js'
-import { ZERO, zxid } from '../../../lib/model/zxid.js'
-import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
-import { until } from '../../../lib/testing/compliance/until.js'
-import { OpCode, Xid } from '../../../lib/zookeeper/jute/op-codes.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
+import { hasCode, Peer, text } from '../../../lib/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { loggerWith } from '../../support/peers/loggers.js'
+import { memoryStorage } from '../../support/peers/storages.js'
 import { steadyClock } from '../../support/steady-clock.js'
-import { bodyOf, WireClient, word } from '../../support/zookeeper/wire-client.js'
+import { until } from '../../support/until.js'
+import { responseTo, WireClient, word } from '../../support/zookeeper/wire-client.js'
 
 const acl = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }]
 const create = (path: string, flags = 0, data: Uint8Array | null = null) => ({ path, data, acl, flags })
+
+/** The reserved xids of ZooKeeper's protocol. */
+const Xid = { notification: -1, ping: -2, auth: -4, setWatches: -8 }
 
 describe('the client port', () => {
   let peer: Peer
@@ -68,7 +68,7 @@ describe('the client port', () => {
         { ...owner.session, session: '0001'.repeat(4) as never },
       ]) {
         const refused = await WireClient.connect(port, wrong)
-        expect(refused.response).to.deep.include({ timeOut: 0, sessionId: records.NO_SESSION })
+        expect(refused.response).to.deep.include({ timeOut: 0, sessionId: '0000000000000000' })
         expect([...refused.response.passwd!]).to.deep.equal([...passwd])
         await refused.until(() => refused.ended)
       }
@@ -76,12 +76,12 @@ describe('the client port', () => {
     })
 
     it('closes without a response if the client has seen a newer zxid than this peer (C3)', async () => {
-      const ahead = await WireClient.connect(port, { lastZxidSeen: zxid(9, 9) })
+      const ahead = await WireClient.connect(port, { lastZxidSeen: { epoch: 9, counter: 9 } })
       expect([ahead.ended, ahead.responseBytes]).to.deep.equal([true, undefined])
     })
 
     it('treats a negative lastZxidSeen as zero', async () => {
-      const client = await WireClient.connect(port, { lastZxidSeen: zxid(0xffffffff, 0xffffffff) })
+      const client = await WireClient.connect(port, { lastZxidSeen: { epoch: 0xffffffff, counter: 0xffffffff } })
       expect(client.response.timeOut).to.equal(2000)
     })
 
@@ -100,11 +100,11 @@ describe('the client port', () => {
     })
 
     it('gets responses in request order, each with its xid, pings included (C2)', async () => {
-      client.send(OpCode.create, records.createRequest, create('/a', 2))
-      client.send(OpCode.ping, undefined, undefined, Xid.ping)
-      client.send(OpCode.exists, records.watchRequest, { path: '/none', watch: false })
-      client.send(OpCode.sync, records.syncRequest, { path: '/any' })
-      client.send(OpCode.create, records.createRequest, create('/a', 2))
+      client.post('create', create('/a', 2))
+      client.post('ping', undefined, Xid.ping)
+      client.post('exists', { path: '/none', watch: false })
+      client.post('sync', { path: '/any' })
+      client.post('create', create('/a', 2))
       await client.until(() => client.frames.length === 5)
       expect(client.frames.map(({ xid, err }) => [xid, err])).to.deep.equal([
         [1, 0],
@@ -113,28 +113,23 @@ describe('the client port', () => {
         [3, 0],
         [4, 0],
       ])
-      expect(bodyOf(client.frames[4]!, records.pathResponse).path).to.equal('/a0000000001')
+      expect(responseTo('create', client.frames[4]!).path).to.equal('/a0000000001')
     })
 
     it('gets a watch event, with its zxid, before the response to the write that caused it (W1)', async () => {
-      await client.ask(OpCode.create, records.createRequest, create('/a'))
-      await client.ask(OpCode.getData, records.watchRequest, { path: '/a', watch: true })
-      const set = await client.ask(OpCode.setData, records.setDataRequest, { path: '/a', data: null, version: -1 })
+      await client.call('create', create('/a'))
+      await client.call('getData', { path: '/a', watch: true })
+      const set = await client.call('setData', { path: '/a', data: null, version: -1 })
       expect(client.frames.slice(-2).map(({ xid }) => xid)).to.deep.equal([Xid.notification, 3])
       expect(client.events).to.deep.equal([{ type: 3, path: '/a', zxid: set.zxid }])
     })
 
     it('gets missed events on setWatches, before the response and without a zxid', async () => {
-      await client.ask(OpCode.create, records.createRequest, create('/a'))
+      await client.call('create', create('/a'))
       const lists = { dataWatches: ['/a', '/gone'], existWatches: [], childWatches: [] }
-      const xid = client.send(
-        OpCode.setWatches,
-        records.setWatchesRequest,
-        { relativeZxid: ZERO, ...lists },
-        Xid.setWatches,
-      )
+      const xid = client.post('setWatches', { relativeZxid: { epoch: 0, counter: 0 }, ...lists }, Xid.setWatches)
       await client.answer(xid)
-      const none = zxid(0xffffffff, 0xffffffff)
+      const none = { epoch: 0xffffffff, counter: 0xffffffff }
       expect(client.events).to.deep.equal([
         { type: 3, path: '/a', zxid: none },
         { type: 2, path: '/gone', zxid: none },
@@ -147,21 +142,21 @@ describe('the client port', () => {
         ['/null', null],
         ['/empty', new Uint8Array(0)],
       ] as const) {
-        await client.ask(OpCode.create, records.createRequest, create(path, 0, data))
-        const answer = await client.ask(OpCode.getData, records.watchRequest, { path, watch: false })
-        expect(bodyOf(answer, records.dataResponse).data?.length).to.equal(data?.length)
+        await client.call('create', create(path, 0, data))
+        const answer = await client.call('getData', { path, watch: false })
+        expect(responseTo('getData', answer).data?.length).to.equal(data?.length)
       }
     })
 
     it('gets a ping response with the ping xid, whatever xid it sent', async () => {
-      client.send(OpCode.ping, undefined, undefined, 77)
+      client.post('ping', undefined, 77)
       await client.until(() => client.frames.length > 0)
       expect(client.frames.map(({ xid }) => xid)).to.deep.equal([Xid.ping])
     })
 
     it('gets MARSHALLING_ERROR for a malformed request, and keeps its connection', async () => {
-      expect((await client.ask(OpCode.getData)).err).to.equal(-5)
-      expect((await client.ask(OpCode.create)).err).to.equal(-5)
+      expect((await client.call('getData')).err).to.equal(-5)
+      expect((await client.call('create')).err).to.equal(-5)
       expect((await client.ping()).err).to.equal(0)
     })
 
@@ -170,16 +165,16 @@ describe('the client port', () => {
       await zk.create('/large', new Uint8Array(1_048_486))
       const code = await zk.set('/large', new Uint8Array(1_048_487)).catch(error => error.code)
       expect(code).to.equal('DATA_TOO_LARGE')
-      const answer = await client.ask(OpCode.getData, records.watchRequest, { path: '/large', watch: false })
+      const answer = await client.call('getData', { path: '/large', watch: false })
       // The header takes 16 bytes. Java's limit is 1,048,575 bytes, and some versions do not accept that many.
       expect(16 + answer.body.length).to.equal(1_048_574)
     })
 
     it('is refused an identity over the limit, and keeps its ephemerals', async () => {
-      await client.ask(OpCode.create, records.createRequest, create('/mine', 1))
+      await client.call('create', create('/mine', 1))
       const prove = async (name: string): Promise<number> => {
         const before = client.frames.length
-        client.send(OpCode.auth, records.authPacket, { type: 0, scheme: 'digest', auth: Buffer.from(name) }, Xid.auth)
+        client.post('auth', { type: 0, scheme: 'digest', auth: Buffer.from(name) }, Xid.auth)
         await client.until(() => client.frames.length > before || client.ended)
         return client.frames.at(-1)!.err
       }
@@ -187,7 +182,7 @@ describe('the client port', () => {
       for (let count = 1; count < 64; count++) expect(await prove(`u${count}:p`)).to.equal(0)
       expect(await prove('u64:p')).to.equal(-8)
       expect(await prove('u1:p')).to.equal(0)
-      expect((await client.ask(OpCode.exists, records.watchRequest, { path: '/mine', watch: false })).err).to.equal(0)
+      expect((await client.call('exists', { path: '/mine', watch: false })).err).to.equal(0)
     })
 
     it('is disconnected after the response to an unknown opcode, and stays alive', async () => {
@@ -198,8 +193,8 @@ describe('the client port', () => {
     })
 
     it('answers closeSession, deletes the ephemerals and closes', async () => {
-      await client.ask(OpCode.create, records.createRequest, create('/mine', 1))
-      expect((await client.ask(OpCode.closeSession)).err).to.equal(0)
+      await client.call('create', create('/mine', 1))
+      expect((await client.call('closeSession')).err).to.equal(0)
       await client.until(() => client.ended)
       expect(peer.view.exists('/mine')).to.equal(false)
     })
@@ -219,13 +214,13 @@ describe('the client port', () => {
 
     it('and clients in the process see one order and one tree', async () => {
       const inside = await peer.client({ codec: text })
-      await client.ask(OpCode.create, records.createRequest, create('/a', 0, Buffer.from('out')))
+      await client.call('create', create('/a', 0, Buffer.from('out')))
       expect((await inside.get('/a')).value).to.equal('out')
-      await client.ask(OpCode.exists, records.watchRequest, { path: '/a', watch: true })
+      await client.call('exists', { path: '/a', watch: true })
       await inside.set('/a', 'in')
       await client.until(() => client.events.length === 1)
-      const answer = await client.ask(OpCode.getData, records.watchRequest, { path: '/a', watch: false })
-      expect(Buffer.from(bodyOf(answer, records.dataResponse).data!).toString()).to.equal('in')
+      const answer = await client.call('getData', { path: '/a', watch: false })
+      expect(Buffer.from(responseTo('getData', answer).data!).toString()).to.equal('in')
     })
   })
 
@@ -266,7 +261,7 @@ describe('the client port', () => {
     it('closes connections over the rate limit, and logs one warning for all of them', async () => {
       const reported: unknown[] = []
       const warn = (message: string, fields?: object) => reported.push({ message, ...fields })
-      await open({ connectionsPerSecondPerAddressMax: 5 }, { debug() {}, info() {}, error() {}, warn })
+      await open({ connectionsPerSecondPerAddressMax: 5 }, loggerWith({ warn }))
       const clients = await Promise.all(Array.from({ length: 20 }, () => WireClient.connect(port)))
       const served = clients.filter(({ responseBytes }) => responseBytes !== undefined)
       expect(served.length).to.be.within(5, 19)
@@ -282,10 +277,10 @@ describe('the client port', () => {
     it('logs an oversized request with its length, the limit and the client', async () => {
       const reported: unknown[] = []
       const warn = (message: string, fields?: object) => reported.push({ message, ...fields })
-      await open({ frameBytesMax: 2048 }, { debug() {}, info() {}, error() {}, warn })
+      await open({ frameBytesMax: 2048 }, loggerWith({ warn }))
       const client = await WireClient.connect(port)
       const { localPort } = client.socket
-      client.send(OpCode.create, records.createRequest, create('/long', 0, new Uint8Array(3000)))
+      client.post('create', create('/long', 0, new Uint8Array(3000)))
       await client.until(() => client.ended)
       const other = await WireClient.open(port)
       other.socket.write('GET / HTTP/1.1\r\n\r\n')
@@ -317,14 +312,13 @@ describe('the client port', () => {
       }
       const client = await WireClient.connect(port)
       const data = new Uint8Array(1900)
-      expect((await client.ask(OpCode.create, records.createRequest, create('/a', 0, data))).err).to.equal(0)
+      expect((await client.call('create', create('/a', 0, data))).err).to.equal(0)
     })
 
     it('resumes reading as responses go out: a thousand requests at once with a limit of three', async () => {
       await open({ outstandingMax: 3, connectionOutstandingMax: 2 })
       const clients = [await WireClient.connect(port), await WireClient.connect(port)]
-      for (let n = 0; n < 500; n++)
-        for (const client of clients) client.send(OpCode.create, records.createRequest, create('/s-', 2))
+      for (let n = 0; n < 500; n++) for (const client of clients) client.post('create', create('/s-', 2))
       await Promise.all(clients.map(client => client.until(() => client.frames.length === 500)))
       for (const { frames } of clients) {
         expect(frames.map(({ xid }) => xid)).to.deep.equal(frames.map((_, index) => index + 1))
@@ -335,13 +329,12 @@ describe('the client port', () => {
     it('throttles to one request at a time, in order per client, and closes sessions of departed clients', async () => {
       await open({ requestThrottleMax: 1 })
       const clients = [await WireClient.connect(port), await WireClient.connect(port)]
-      for (let n = 0; n < 200; n++)
-        for (const client of clients) client.send(OpCode.create, records.createRequest, create('/s-', 3))
+      for (let n = 0; n < 200; n++) for (const client of clients) client.post('create', create('/s-', 3))
       await Promise.all(clients.map(client => client.until(() => client.frames.length === 200)))
       for (const { frames } of clients)
         expect(frames.map(({ xid }) => xid)).to.deep.equal(frames.map((_, index) => index + 1))
       for (const client of clients) {
-        client.send(OpCode.closeSession)
+        client.post('closeSession')
         client.socket.end()
       }
       await until('the ephemerals are gone', () => peer.view.children('/')?.length === 1)
@@ -366,11 +359,11 @@ describe('the client port', () => {
         await WireClient.connect(port),
       ]
       announces.socket.write(Buffer.from([0, 0, 0x13, 0x89, 0]))
-      sends.send(OpCode.create, records.createRequest, create('/b', 0, new Uint8Array(5000)))
+      sends.post('create', create('/b', 0, new Uint8Array(5000)))
       await Promise.all([announces, sends].map(each => each.until(() => each.ended)))
       for (const path of ['/a', '/b']) {
         const data = new Uint8Array(4900)
-        expect((await kept.ask(OpCode.create, records.createRequest, create(path, 0, data))).err).to.equal(0)
+        expect((await kept.call('create', create(path, 0, data))).err).to.equal(0)
       }
     })
 
@@ -379,23 +372,20 @@ describe('the client port', () => {
       const client = await WireClient.connect(port)
       // All requests are sent at once, so that no response frees capacity in between.
       client.socket.cork()
-      for (let n = 0; n < 16; n++) client.send(OpCode.getData, records.watchRequest, { path: '/', watch: false })
-      for (let n = 0; n < 10; n++)
-        client.send(OpCode.create, records.createRequest, create(`/${n}`, 0, new Uint8Array(1100)))
+      for (let n = 0; n < 16; n++) client.post('getData', { path: '/', watch: false })
+      for (let n = 0; n < 10; n++) client.post('create', create(`/${n}`, 0, new Uint8Array(1100)))
       client.socket.uncork()
       await client.until(() => client.ended)
       const other = await WireClient.connect(port)
-      const { err } = await other.ask(OpCode.exists, records.watchRequest, { path: '/9', watch: false })
+      const { err } = await other.call('exists', { path: '/9', watch: false })
       expect(err, 'the last one was taken').to.equal(-101)
     })
 
     it('sends large responses to many pipelined requests, however small the out queue is', async () => {
       await open({ outQueueBytesMax: 100_000 })
       const client = await WireClient.connect(port)
-      await client.ask(OpCode.create, records.createRequest, create('/large', 0, new Uint8Array(1_000_000)))
-      const asked = Array.from({ length: 40 }, () =>
-        client.send(OpCode.getData, records.watchRequest, { path: '/large', watch: false }),
-      )
+      await client.call('create', create('/large', 0, new Uint8Array(1_000_000)))
+      const asked = Array.from({ length: 40 }, () => client.post('getData', { path: '/large', watch: false }))
       for (const xid of asked) expect((await client.answer(xid)).body.length).to.be.greaterThan(1_000_000)
     })
 
@@ -409,15 +399,15 @@ describe('the client port', () => {
         [slow, '/slow'],
         [silent, '/silent'],
       ] as const)
-        await client.ask(OpCode.create, records.createRequest, create(path, 1))
-      await slow.ask(OpCode.create, records.createRequest, create('/large', 0, new Uint8Array(1_000_000)))
+        await client.call('create', create(path, 1))
+      await slow.call('create', create('/large', 0, new Uint8Array(1_000_000)))
       slow.socket.pause()
-      for (let n = 0; n < 20; n++) slow.send(OpCode.getData, records.watchRequest, { path: '/large', watch: false })
-      const pings = setInterval(() => slow.send(OpCode.ping, undefined, undefined, Xid.ping), 100)
+      for (let n = 0; n < 20; n++) slow.post('getData', { path: '/large', watch: false })
+      const pings = setInterval(() => slow.post('ping', undefined, Xid.ping), 100)
       await until('the silent session has expired', () => peer.view.get('/silent') === undefined)
       await until('one client is left', () => peer.status.clients === 1)
       expect(peer.view.get('/slow')).to.not.equal(undefined)
-      slow.send(OpCode.create, records.createRequest, create('/last'))
+      slow.post('create', create('/last'))
       clearInterval(pings)
       await slow.close()
       await until('the last create is applied', () => peer.view.get('/last') !== undefined)
@@ -426,10 +416,10 @@ describe('the client port', () => {
     it('does not run the frame timeout while the connection is paused', async () => {
       await open({ frameTimeoutMs: 300, connectionOutstandingMax: 1, outQueueBytesMax: 1024 })
       const [client, late] = [await WireClient.connect(port, { timeOut: 2000 }), await WireClient.connect(port)]
-      await client.ask(OpCode.create, records.createRequest, create('/large', 0, new Uint8Array(1_000_000)))
+      await client.call('create', create('/large', 0, new Uint8Array(1_000_000)))
       client.socket.pause()
-      for (let n = 0; n < 8; n++) client.send(OpCode.getData, records.watchRequest, { path: '/large', watch: false })
-      const exists = Buffer.from([0, 0, 0, 14, 0, 0, 0, 99, 0, 0, 0, OpCode.exists, 0, 0, 0, 1, '/'.charCodeAt(0), 0])
+      for (let n = 0; n < 8; n++) client.post('getData', { path: '/large', watch: false })
+      const exists = Buffer.from([0, 0, 0, 14, 0, 0, 0, 99, 0, 0, 0, 3, 0, 0, 0, 1, '/'.charCodeAt(0), 0])
       for (const { socket } of [client, late]) socket.write(exists.subarray(0, 2))
       await late.until(() => late.ended)
       client.socket.write(exists.subarray(2))
@@ -440,10 +430,10 @@ describe('the client port', () => {
     it('stops reading from a client that does not read its responses, and finally disconnects it', async () => {
       await open({ outQueueBytesMax: 512 * 1024 })
       const client = await WireClient.connect(port)
-      await client.ask(OpCode.create, records.createRequest, create('/large', 0, new Uint8Array(100_000)))
-      await client.ask(OpCode.addWatch, records.addWatchRequest, { path: '/', mode: 1 })
+      await client.call('create', create('/large', 0, new Uint8Array(100_000)))
+      await client.call('addWatch', { path: '/', mode: 1 })
       client.socket.pause()
-      for (let n = 0; n < 300; n++) client.send(OpCode.getData, records.watchRequest, { path: '/large', watch: false })
+      for (let n = 0; n < 300; n++) client.post('getData', { path: '/large', watch: false })
       // Responses and unread requests wait, but events keep coming.
       const inside = await peer.client()
       const path = `/${'x'.repeat(10_000)}`
@@ -522,7 +512,7 @@ describe('the client port', () => {
       expect(await word(leader.clientPort!.port, 'srst')).to.equal('Server stats reset.\n')
       expect(await sizes()).to.equal('Proposal sizes last/min/max: -1/-1/-1')
       const length = 1000
-      await client.ask(OpCode.create, records.createRequest, create('/sized', 0, new Uint8Array(length)))
+      await client.call('create', create('/sized', 0, new Uint8Array(length)))
       expect(Number(/(\d+)$/.exec((await sizes())!)?.[1])).to.be.within(length, length + 200)
       await other.close()
       await client.until(() => client.ended)
@@ -553,7 +543,7 @@ describe('the client port', () => {
       const warnings: unknown[][] = []
       const quiet = () => {}
       const logger: Logger = { debug: quiet, info: quiet, warn: (...reported) => warnings.push(reported), error: quiet }
-      const storage = new MemoryStorage({ ensemble: 'vivarium', peer: 1 as PeerId })
+      const storage = memoryStorage()
       Object.assign(storage, { sizes: () => Promise.reject(new Error('EIO')) })
       peer = await Peer.open({ id: 1, storage, clientPort: { port: 0, fourLetterWords: ['*'] }, logger })
       await peer.serving()
@@ -565,10 +555,10 @@ describe('the client port', () => {
     it('can all be enabled, and may arrive in pieces', async () => {
       await open({ fourLetterWords: ['*'] })
       const client = await WireClient.connect(port)
-      await client.ask(OpCode.create, records.createRequest, create('/mine', 1))
+      await client.call('create', create('/mine', 1))
       expect(await word(port, 'isro')).to.equal('rw')
-      await client.ask(OpCode.exists, records.watchRequest, { path: '/none', watch: true })
-      await client.ask(OpCode.addWatch, records.addWatchRequest, { path: '/', mode: 1 })
+      await client.call('exists', { path: '/none', watch: true })
+      await client.call('addWatch', { path: '/', mode: 1 })
       expect(await word(port, 'wchs')).to.equal('1 connections watching 2 paths\nTotal watches:2\n')
       expect(await word(port, 'wchp')).to.match(/^\/none\n\t0x1[0-9a-f]+\n\/\n\t0x1[0-9a-f]+\n/)
       expect(await word(port, 'wchc')).to.match(/^0x1[0-9a-f]+\n\t\/none\n\t\/\n/)
@@ -610,7 +600,7 @@ describe('the client port', () => {
     it('count themselves, and report the last xid of a request, not of a ping', async () => {
       await open({ fourLetterWords: ['*'] })
       const client = await WireClient.connect(port)
-      await client.ask(OpCode.exists, records.watchRequest, { path: '/', watch: false })
+      await client.call('exists', { path: '/', watch: false })
       await client.ping()
       expect(await word(port, 'cons')).to.match(/,lop=PING,.*,lcxid=0x1,/)
       await word(port, 'srst')

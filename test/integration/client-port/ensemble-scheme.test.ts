@@ -1,6 +1,5 @@
 /** What ZooKeeper's clients use to tell one ensemble or server from another. */
 import { expect } from 'chai'
-import { readZooCfg } from '../../../lib/cli/zoo-cfg/zoo-cfg.js'
 import { connect, type Peer } from '../../../lib/index.js'
 import { word } from '../../support/zookeeper/wire-client.js'
 import { messageOf, PortFixture } from './port-fixture.js'
@@ -33,19 +32,6 @@ describe('the scheme ensemble', () => {
     const [any, none] = [await fixture.open({ port: 0, ensembleNames: [] }), await fixture.open({ port: 0 })]
     await (await connect(addressOf(any), { auth: [named('bank')] })).close()
     expect(await messageOf(connect(addressOf(none), { auth: [named('bank')] }))).to.include('AUTH_FAILED')
-  })
-
-  it('is read from zoo.cfg', () => {
-    const provider = 'authProvider.1=org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider'
-    for (const [lines, ensembleNames] of [
-      [`${provider}\nensembleAuthName=old, shop`, ['old', 'shop']],
-      ['zookeeper.ensembleAuthName=shop', ['shop']],
-      [provider, []],
-    ] as const) {
-      const { options, warnings } = readZooCfg(`dataDir=:memory:\nclientPort=0\n${lines}`, () => '1', expect.fail)
-      expect(options.clientPort).to.deep.include({ ensembleNames })
-      expect(warnings).to.deep.equal([])
-    }
   })
 })
 

@@ -6,8 +6,6 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { expect } from 'chai'
 import { Peer } from '../../../lib/index.js'
-import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
 import { WireClient, word } from '../../support/zookeeper/wire-client.js'
 
 const WORDS =
@@ -45,7 +43,7 @@ describe('a client that closes its half of the connection', () => {
   it('gets the whole response to its four-letter word', async () => {
     // Without a transaction, `hash` has an empty answer.
     const client = await WireClient.connect(port)
-    await client.ask(OpCode.create, records.createRequest, { path: '/a', data: null, acl, flags: 0 })
+    await client.call('create', { path: '/a', data: null, acl, flags: 0 })
     for (const text of WORDS.split(' ')) {
       const [whole, answer] = [await word(port, text), await answerTo(port, text)]
       expect([text, linesOf(answer)]).to.deep.equal([text, linesOf(whole)])
@@ -60,9 +58,7 @@ describe('a client that closes its half of the connection', () => {
 
   it('gets every response before the connection ends, and its session stays alive', async () => {
     const client = await WireClient.connect(port)
-    const xids = Array.from({ length: 500 }, () =>
-      client.send(OpCode.create, records.createRequest, { path: '/a', data: null, acl, flags: 3 }),
-    )
+    const xids = Array.from({ length: 500 }, () => client.post('create', { path: '/a', data: null, acl, flags: 3 }))
     client.socket.end()
     await client.until(() => client.ended)
     expect(client.frames.map(({ xid, err }) => [xid, err])).to.deep.equal(xids.map(xid => [xid, 0]))
@@ -73,9 +69,8 @@ describe('a client that closes its half of the connection', () => {
 
   it('has its closeSession performed, however many requests came before it', async () => {
     const client = await WireClient.connect(port)
-    for (let i = 0; i < 500; i++)
-      client.send(OpCode.create, records.createRequest, { path: '/a', data: null, acl, flags: 3 })
-    client.send(OpCode.closeSession)
+    for (let i = 0; i < 500; i++) client.post('create', { path: '/a', data: null, acl, flags: 3 })
+    client.post('closeSession')
     client.socket.end()
     await client.until(() => client.ended)
     expect(client.frames.length).to.equal(501)

@@ -1,14 +1,10 @@
 /** Peers with a client port, their log and a folder, for the tests of TLS, SASL and the Unix socket. */
-import { mkdtempSync, rmSync } from 'node:fs'
 import type { Socket } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { setTimeout as pause } from 'node:timers/promises'
 import { inspect } from 'node:util'
 import { type ClientPortOptions, Peer, type PeerOptions } from '../../../lib/index.js'
-import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
-import { bodyOf, type WireClient } from '../../support/zookeeper/wire-client.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
+import { responseTo, type WireClient } from '../../support/zookeeper/wire-client.js'
 
 export const [NO_AUTH, AUTH_FAILED] = [-102, -115]
 export const LOOPBACK = 'ip:127.0.0.1'
@@ -21,12 +17,11 @@ export class PortFixture {
 
   constructor() {
     beforeEach(() => {
-      this.folder = mkdtempSync(join(tmpdir(), 'port-'))
+      this.folder = testFolder()
     })
     afterEach(async () => {
       await Promise.all(this.#peers.splice(0).map(peer => peer.close()))
       this.log.splice(0)
-      rmSync(this.folder, { recursive: true, force: true })
     })
   }
 
@@ -40,18 +35,15 @@ export class PortFixture {
   }
 
   /** Waits for a line of the log that has all these parts. */
-  async logged(...parts: readonly string[]): Promise<void> {
-    const deadline = Date.now() + 15_000
-    while (!this.log.some(line => parts.every(part => line.includes(part)))) {
-      if (Date.now() > deadline) throw new Error(`the log lacks ${parts.join(', ')}:\n${this.log.join('\n')}`)
-      await pause(5)
-    }
+  logged(...parts: readonly string[]): Promise<void> {
+    const isThere = () => this.log.some(line => parts.every(part => line.includes(part)))
+    return until(() => `the log has ${parts.join(', ')}:\n${this.log.join('\n')}`, isThere, 15_000)
   }
 }
 
 /** @example ['ip:127.0.0.1', 'x509:CN=alice'] */
 export async function identitiesOf(client: WireClient): Promise<string[]> {
-  const { clientInfo } = bodyOf(await client.ask(OpCode.whoAmI), records.clientInfos)
+  const { clientInfo } = responseTo('whoAmI', await client.call('whoAmI'))
   return clientInfo.map(({ authScheme, user }) => `${authScheme}:${user}`)
 }
 
@@ -63,7 +55,7 @@ export async function createOwn(peer: Peer, scheme: string, id: string): Promise
 
 /** The error code of the response. */
 export async function readOwn(client: WireClient): Promise<number> {
-  return (await client.ask(OpCode.getData, records.watchRequest, { path: '/own', watch: false })).err
+  return (await client.call('getData', { path: '/own', watch: false })).err
 }
 
 export function closed(socket: Socket): Promise<unknown> {

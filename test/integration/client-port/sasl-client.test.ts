@@ -1,12 +1,7 @@
 /** Clients that authenticate by SASL, at peers with users and without. */
 import { expect } from 'chai'
-import { connect as connectClient, type Peer } from '../../../lib/index.js'
-import { ZERO } from '../../../lib/model/zxid.js'
-import { saslScheme } from '../../../lib/platform/auth/authenticator.js'
-import { DigestMd5Client } from '../../../lib/platform/auth/digest-md5.js'
-import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
-import { bodyOf, WireClient } from '../../support/zookeeper/wire-client.js'
+import { type AuthScheme, connect as connectClient, type Peer } from '../../../lib/index.js'
+import { responseTo, saslUser, WireClient } from '../../support/zookeeper/wire-client.js'
 import {
   AUTH_FAILED,
   createOwn,
@@ -20,15 +15,15 @@ import {
 
 const PASSWORD = 'correct horse'
 const sasl = { users: { alice: PASSWORD, bob: PASSWORD, root: PASSWORD, super: PASSWORD }, superUsers: ['root'] }
-const REFUSAL = { zxid: ZERO, err: AUTH_FAILED, token: null }
+const NO_ZXID = { epoch: 0, counter: 0 }
+const REFUSAL = { zxid: NO_ZXID, err: AUTH_FAILED, token: null }
 
 const connect = (peer: Peer) => WireClient.connect(peer.clientPort!.port)
-const userOf = (username: string, password = PASSWORD) =>
-  new DigestMd5Client({ username, password }, new Uint8Array(16))
+const userOf = (username: string, password = PASSWORD) => saslUser(username, password)
 
 async function step(client: WireClient, token: Uint8Array = new Uint8Array(0)) {
-  const answer = await client.ask(OpCode.sasl, records.saslToken, { token })
-  return { zxid: answer.zxid, err: answer.err, ...bodyOf(answer, records.saslToken) }
+  const answer = await client.call('sasl', { token })
+  return { zxid: answer.zxid, err: answer.err, ...responseTo('sasl', answer) }
 }
 
 async function logIn(peer: Peer, name: string): Promise<WireClient> {
@@ -96,7 +91,7 @@ describe('a client that asks for SASL', () => {
     await step(other)
     expect(await step(other, userOf('alice').respond((await step(one)).token))).to.deep.equal(REFUSAL)
     const packet = { type: 0, scheme: 'sasl', auth: Buffer.from('alice') }
-    expect((await one.ask(OpCode.auth, records.authPacket, packet)).err).to.equal(AUTH_FAILED)
+    expect((await one.call('auth', packet)).err).to.equal(AUTH_FAILED)
   })
 
   it('gets AuthFailed for another mechanism, and its token stays out of the log', async () => {
@@ -110,7 +105,7 @@ describe('a client that asks for SASL', () => {
   describe('at a peer without users', () => {
     it('gets a response without a token, then AuthFailed, and the log says what to do', async () => {
       const client = await connect(await fixture.open({ port: 0 }))
-      expect(await step(client)).to.deep.equal({ zxid: ZERO, err: 0, token: null })
+      expect(await step(client)).to.deep.equal({ zxid: NO_ZXID, err: 0, token: null })
       await fixture.logged('zookeeper.sasl.client=false')
       expect((await client.ping()).err).to.equal(0)
       expect(await step(client)).to.deep.equal(REFUSAL)
@@ -118,13 +113,21 @@ describe('a client that asks for SASL', () => {
 
     it('gets the same where authentication is enforced', async () => {
       const client = await connect(await fixture.open({ port: 0 }, { enforceAuthSchemes: ['digest'] }))
-      expect(await step(client)).to.deep.equal({ zxid: ZERO, err: 0, token: null })
+      expect(await step(client)).to.deep.equal({ zxid: NO_ZXID, err: 0, token: null })
     })
 
     it("can use an application's own scheme of that name", async () => {
-      const authSchemes = [{ ...saslScheme, authenticate: () => [{ scheme: 'sasl', id: 'own' }] }]
+      const own: AuthScheme = {
+        name: 'sasl',
+        authenticates: true,
+        acceptsId: () => true,
+        matches: (id, identity) => id === identity,
+        userName: identity => identity,
+        authenticate: () => [{ scheme: 'sasl', id: 'own' }],
+      }
+      const authSchemes = [own]
       const client = await connect(await fixture.open({ port: 0 }, { authSchemes }))
-      await client.ask(OpCode.auth, records.authPacket, { type: 0, scheme: 'sasl', auth: null })
+      await client.call('auth', { type: 0, scheme: 'sasl', auth: null })
       expect(await identitiesOf(client)).to.include('sasl:own')
       expect(await messageOf(fixture.open({ port: 0, sasl }, { authSchemes }))).to.match(/^BAD_OPTIONS/)
     })

@@ -8,9 +8,6 @@ import { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as dialTls, type TLSSocket } from 'node:tls'
 import { expect } from 'chai'
 import type { ClientPortOptions, ClientTlsOptions, Peer } from '../../../lib/index.js'
-import { vivariumMark } from '../../../lib/zookeeper/jute/extensions.js'
-import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
 import { type Credentials, makeAuthority } from '../../support/certificates.js'
 import { WireClient, word } from '../../support/zookeeper/wire-client.js'
 import {
@@ -84,10 +81,10 @@ describe('TLS at the client port', () => {
     // Node emits the content of each record by itself.
     let received = 0
     client.socket.on('data', () => received++)
-    const exists = () => client.send(OpCode.exists, records.watchRequest, { path: '/', watch: false })
+    const exists = () => client.post('exists', { path: '/', watch: false })
     await client.answer(Array.from({ length: 50 }, exists).at(-1)!)
     expect(received).to.equal(50)
-    await client.ask(OpCode.whoAmI, vivariumMark, true)
+    await client.call('whoAmI', true)
     received = 0
     await client.answer(Array.from({ length: 50 }, exists).at(-1)!)
     expect(received).to.be.below(50)
@@ -103,9 +100,9 @@ describe('TLS at the client port', () => {
     const peer = await open({ clientAuth: 'want' })
     const packet = { type: 0, scheme: 'x509', auth: Buffer.from('CN=alice') }
     const [known, unknown] = [await connect(peer, bob), await connect(peer)]
-    expect((await known.ask(OpCode.auth, records.authPacket, packet)).err).to.equal(0)
+    expect((await known.call('auth', packet)).err).to.equal(0)
     expect(await identitiesOf(known)).to.deep.equal([LOOPBACK, 'x509:CN=bob'])
-    expect((await unknown.ask(OpCode.auth, records.authPacket, packet)).err).to.equal(AUTH_FAILED)
+    expect((await unknown.call('auth', packet)).err).to.equal(AUTH_FAILED)
   })
 
   it('trusts an intermediate authority without its root, and none from the key store', async () => {

@@ -1,8 +1,4 @@
 /** `changes$` as an application sees it: on one peer, over restarts with a token, and when history is gone. */
-
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect } from 'chai'
 import { type Observable, Subscription } from 'rxjs'
 import {
@@ -16,6 +12,7 @@ import {
   text,
 } from '../../../lib/index.js'
 import { steadyClock } from '../../support/steady-clock.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 /** Records what a feed emits. */
 class Feed {
@@ -68,10 +65,9 @@ describe('changes$', () => {
   let dataDir: string
   const open = (options: Partial<PeerOptions> = {}) =>
     Peer.open({ id: 1, dataDir, tickMs: 100, clock: steadyClock, ...options })
-  beforeEach(async () => {
-    dataDir = await mkdtemp(join(tmpdir(), 'vivarium-feeds-'))
+  beforeEach(() => {
+    dataDir = testFolder()
   })
-  afterEach(() => rm(dataDir, { recursive: true, force: true }))
 
   const work = async (zk: Client<string>, n: number): Promise<void> => {
     await zk.create(`/a/${n}`, 'new')

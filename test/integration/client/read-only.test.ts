@@ -2,14 +2,11 @@
  * Local sessions (S10) and read-only mode (C15), as ZooKeeper's clients see them. The peers are real. A majority of
  * them is lost and comes back.
  */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { Peer, type PeerOptions, zookeeperCodes } from '../../../lib/index.js'
-import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
-import * as records from '../../../lib/zookeeper/jute/records.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { WireClient, word } from '../../support/zookeeper/wire-client.js'
 
 const acl = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }]
@@ -18,11 +15,7 @@ const get = { path: '/kept', watch: false }
 
 describe('a member that is left alone', () => {
   const network = memoryNetwork()
-  let directory: string
-  before(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'vivarium-read-only-'))
-  })
-  after(() => rm(directory, { recursive: true }))
+  const directory = testFolder()
   const peers = new Map<number, Peer>()
   const open = async (id: number, options: Partial<PeerOptions> = {}): Promise<Peer> => {
     const members = { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }
@@ -67,10 +60,8 @@ describe('a member that is left alone', () => {
     await zk.close()
     const writer = await WireClient.connect(port, { readOnly: true })
     expect(writer.response.readOnly).to.equal(false)
-    expect((await writer.ask(OpCode.create, records.createRequest, create('/mine', 1))).err).to.equal(
-      zookeeperCodes.EPHEMERAL_ON_LOCAL_SESSION,
-    )
-    expect((await writer.ask(OpCode.create, records.createRequest, create('/plain'))).err).to.equal(0)
+    expect((await writer.call('create', create('/mine', 1))).err).to.equal(zookeeperCodes.EPHEMERAL_ON_LOCAL_SESSION)
+    expect((await writer.call('create', create('/plain'))).err).to.equal(0)
     await Promise.all([peers.get(2)!.close(), peers.get(3)!.close()])
     await writer.until(() => writer.ended)
 
@@ -85,9 +76,9 @@ describe('a member that is left alone', () => {
     const reader = await looking()
     expect(reader.response.readOnly).to.equal(true)
     expect(await word(port, 'isro')).to.equal('ro')
-    expect((await reader.ask(OpCode.getData, records.watchRequest, get)).err).to.equal(0)
+    expect((await reader.call('getData', get)).err).to.equal(0)
     for (const write of [create('/no'), create('/no', 1)])
-      expect((await reader.ask(OpCode.create, records.createRequest, write)).err).to.equal(zookeeperCodes.NOT_READ_ONLY)
+      expect((await reader.call('create', write)).err).to.equal(zookeeperCodes.NOT_READ_ONLY)
     const admin = `http://127.0.0.1:${left!.adminServer!.port}/commands`
     expect(await (await fetch(`${admin}/zabstate`)).json()).to.deep.include({ voting: false, zabstate: '' })
     expect(await (await fetch(`${admin}/voting_view`)).json()).to.deep.include({ current_config: {} })
@@ -100,8 +91,6 @@ describe('a member that is left alone', () => {
     expect(await word(port, 'isro')).to.equal('rw')
     const again = await WireClient.connect(port, { readOnly: true })
     expect(again.response.readOnly).to.equal(false)
-    expect((await again.ask(OpCode.exists, records.watchRequest, { path: '/no', watch: false })).err).to.equal(
-      zookeeperCodes.NO_NODE,
-    )
+    expect((await again.call('exists', { path: '/no', watch: false })).err).to.equal(zookeeperCodes.NO_NODE)
   })
 })

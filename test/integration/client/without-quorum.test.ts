@@ -1,6 +1,4 @@
 /** `peer.client({ wait: false })` at the start of a peer: on real disks and threads, and with an empty replica. */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
@@ -9,7 +7,8 @@ import { openEnsemble } from '../../../lib/testing/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
-import { record, refused } from '../../unit/client/world.js'
+import { record, refused } from '../../support/peers/observations.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const defaults = { retries: 0 }
 const starting = { codec: json, wait: false, onExpiry: 'renew', timeout: 100_000 } as const
@@ -26,12 +25,11 @@ describe('a service that starts without a quorum', function () {
   }
   const closeAll = () => Promise.all(peers.splice(0).map(peer => peer.close()))
 
-  beforeEach(async () => {
-    root = await mkdtemp(join(tmpdir(), 'vivarium-without-quorum-'))
+  beforeEach(() => {
+    root = testFolder()
   })
   afterEach(async () => {
     await closeAll()
-    await rm(root, { recursive: true, force: true })
   })
 
   it('C27: has its last settings in a peer that has joined, and runs in a thread', async () => {

@@ -1,10 +1,8 @@
 /** The znode history, as the clients of a peer see it: in memory, on disk, after a restart and after a snapshot. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect } from 'chai'
 import { type Client, Peer, type PeerOptions, Permission, text } from '../../../lib/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const codeOf = (work: Promise<unknown>) =>
   work.then(
@@ -22,11 +20,10 @@ describe('the history of znodes', () => {
     zk = await peer.client({ codec: text })
   }
   beforeEach(() => {
-    dataDir = mkdtempSync(join(tmpdir(), 'vivarium-'))
+    dataDir = testFolder()
   })
   afterEach(async () => {
     await peer.close()
-    rmSync(dataDir, { recursive: true })
   })
 
   for (const store of ['on disk', 'in memory'])

@@ -1,10 +1,9 @@
 /** `connect` over real sockets: TLS and a Unix socket. */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { type ConnectOptions, connect, Peer } from '../../../lib/index.js'
 import { makeAuthority } from '../../support/certificates.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 describe('the sockets of connect', () => {
   const authority = makeAuthority()
@@ -14,7 +13,7 @@ describe('the sockets of connect', () => {
   let address: string
 
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'vivarium-'))
+    folder = testFolder()
     const own = { ca: authority.cert, ...authority.issue({ names: ['zk.test'] }) }
     const clientPort = { host: '127.0.0.1', port: 0, path: join(folder, 'zk.sock'), tls: own }
     peer = await Peer.open({ id: 1, dataDir: ':memory:', clientPort })
@@ -23,7 +22,6 @@ describe('the sockets of connect', () => {
   })
   after(async () => {
     await peer.close()
-    await rm(folder, { recursive: true })
   })
 
   /** Why the first attempt fails. */

@@ -6,25 +6,15 @@
  *
  * The peers are real, with the memory transport and LevelDB on disk.
  */
-
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import {
-  type Client,
-  type Connection,
-  Peer,
-  type PeerId,
-  type PeerOptions,
-  type Transport,
-  text,
-} from '../../../lib/index.js'
-import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
-import { until } from '../../../lib/testing/compliance/until.js'
+import { type Client, type Connection, Peer, type PeerOptions, type Transport, text } from '../../../lib/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { levelStorage } from '../../support/peers/storages.js'
 import { steadyClock } from '../../support/steady-clock.js'
 import { type TappedCall, TappedStorage } from '../../support/tapped-storage.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
 
 /** A log retention that 3 MB of writes exceed. */
 const LITTLE_LOG = { logBytesKept: 1, checkpointLogBytes: 256 * 1024 }
@@ -57,7 +47,7 @@ class Ensemble {
     observers?: readonly number[]
     size?: number
   } = {}): Promise<Ensemble> {
-    return new Ensemble(await mkdtemp(join(tmpdir(), 'vivarium-catch-up-')), observers, size)
+    return new Ensemble(testFolder(), observers, size)
   }
 
   async open(id: number, { logBytesKept, checkpointLogBytes }: OpenOptions = {}): Promise<Peer> {
@@ -65,7 +55,7 @@ class Ensemble {
     const transport = new MutedTransport(memory({ network: this.#network, name: String(id) }))
     const dataDir = join(this.#directory, String(id))
     const kept = logBytesKept === undefined ? {} : { logBytesKept }
-    const store = new LevelStorage({ dataDir, ensemble: 'catch-up', peer: id as PeerId, ...kept })
+    const store = levelStorage(dataDir, id, { ensemble: 'catch-up', ...kept })
     this.#calls.set(id, calls)
     this.#transports.set(id, transport)
     const peer = await Peer.open({
@@ -129,7 +119,6 @@ class Ensemble {
 
   async end(): Promise<void> {
     await Promise.all([...this.peers.values()].map(peer => peer.close()))
-    await rm(this.#directory, { recursive: true, force: true })
   }
 }
 

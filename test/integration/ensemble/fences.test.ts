@@ -1,14 +1,13 @@
-import { cp, mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { Peer, type PeerId, type PeerOptions } from '../../../lib/index.js'
-import { HIGH_EPOCH_MIN } from '../../../lib/model/fence.js'
-import { systemClock } from '../../../lib/platform/clock.js'
+import { Peer, type PeerOptions } from '../../../lib/index.js'
 import { Lock } from '../../../lib/recipes/index.js'
-import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { vivarium } from '../../support/command-line.js'
+import { levelStorage } from '../../support/peers/storages.js'
+import { steadyClock } from '../../support/steady-clock.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 /** Takes a lock twice at the first peer, and closes all. */
 async function fencesOf(options: readonly PeerOptions[]): Promise<number[]> {
@@ -31,13 +30,7 @@ function expectGrowing(fences: readonly number[]): void {
 }
 
 function clockAt(wall: number): NonNullable<PeerOptions['clock']> {
-  const clock = systemClock()
-  return {
-    now: () => clock.now(),
-    wall: () => wall,
-    schedule: (...all) => clock.schedule(...all),
-    afterLoop: (...all) => clock.afterLoop(...all),
-  }
+  return { ...steadyClock, wall: () => wall }
 }
 
 describe('fences', function () {
@@ -54,10 +47,9 @@ describe('fences', function () {
 
   describe('of a directory', () => {
     let dataDir: string
-    beforeEach(async () => {
-      dataDir = await mkdtemp(join(tmpdir(), 'vivarium-fences-'))
+    beforeEach(() => {
+      dataDir = testFolder()
     })
-    afterEach(() => rm(dataDir, { recursive: true }))
 
     const ids = [1, 2, 3]
     const members = Object.fromEntries(ids.map(id => [id, `memory://${id}`]))
@@ -130,12 +122,12 @@ describe('fences', function () {
 
     // Release 0.2 left such epochs when it restored a backup of that age.
     for (const [age, accepted] of [
-      ['24 days', HIGH_EPOCH_MIN - 2],
+      ['24 days', 2 ** 21 - 2],
       ['five years', 5 * 365 * 86_400],
     ] as const) {
       it(`K1: grow across restarts in the epochs of a restore after ${age}`, async () => {
         const fences = await fencesOf([{ id: 1, dataDir, epochFromClock: false }])
-        const storage = new LevelStorage({ dataDir, ensemble: 'vivarium', peer: 1 as PeerId })
+        const storage = levelStorage(dataDir)
         await storage.saveEpochs({ ...(await storage.open()).epochs, accepted })
         await storage.close()
         for (let start = 0; start < 3; start++) fences.push(...(await fencesOf([{ id: 1, dataDir }])))

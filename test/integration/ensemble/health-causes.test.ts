@@ -1,7 +1,5 @@
 /** The causes that health() names and the lines that the log gets, on virtual time and with the default timeouts. */
 import { expect } from 'chai'
-import { healthSignals } from '../../../lib/host/links/health-signals.js'
-import { healthLog } from '../../../lib/host/status/health-log.js'
 import { type Machine, World } from '../../support/peers/movable-peers.js'
 
 for (const probeTimeoutMs of [300, 0])
@@ -15,8 +13,7 @@ function causes(probeTimeoutMs: number): void {
   let two: Machine
   const options = { tickMs: 2000, watchesWarnAbove: 3, probeTimeoutMs }
 
-  const logging = ({ host, options }: Machine) =>
-    Promise.all([healthLog(host, options), healthSignals(host)].map(each => host.openEndpoint(each)))
+  const logging = (machine: Machine) => machine.logHealth()
   const causesOf = ({ peer }: Machine) =>
     peer.health().causes.map(({ code, member }) => (member === undefined ? code : `${code} ${member}`))
   /** The member of each line with this field. */
@@ -60,7 +57,7 @@ function causes(probeTimeoutMs: number): void {
     const seen: string[] = []
     leader.process.pause()
     await world.pass(15_000)
-    leader.host.onChange(() => seen.push(...causesOf(leader)))
+    leader.onChange(() => seen.push(...causesOf(leader)))
     leader.process.resume()
     await world.pass(5000)
     expect(seen).to.include('no-quorum').and.not.include('cut-off')
@@ -102,7 +99,7 @@ function causes(probeTimeoutMs: number): void {
   })
 
   it('leave the link between two followers idle again when their leader is back', async () => {
-    const lastRepeats = () => all.flatMap(({ host }) => host.parts.links.all.map(({ repeatedAt }) => repeatedAt))
+    const lastRepeats = () => all.flatMap(machine => machine.repeatedAt)
     await world.pass(30_000)
     const before = lastRepeats()
     leader.process.pause()

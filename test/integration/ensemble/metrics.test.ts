@@ -1,14 +1,12 @@
 /** `peer.metrics()` on real peers. Counts are lower bounds where a loaded machine may add an election. */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect } from 'chai'
-import { OWN_LABELS } from '../../../lib/host/metrics/catalog.js'
-import { type Metric, type Metrics, Peer, type PeerId, text } from '../../../lib/index.js'
+import { type Metric, type Metrics, Peer, text } from '../../../lib/index.js'
 import { Lock } from '../../../lib/recipes/index.js'
-import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 import { causesIn, figure, metricsWhen, times } from '../../support/peers/metric-samples.js'
+import { memoryStorage } from '../../support/peers/storages.js'
+import { refused } from '../../support/refusal.js'
 import { TappedStorage } from '../../support/tapped-storage.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { TestEnsemble } from '../../support/test-ensemble.js'
 import { word } from '../../support/zookeeper/wire-client.js'
 
@@ -24,13 +22,12 @@ for (const thread of [false, true])
     let peer: Peer
 
     before(async () => {
-      dataDir = await mkdtemp(join(tmpdir(), 'vivarium-metrics-'))
+      dataDir = testFolder()
       const clientPort = { port: 0, fourLetterWords: ['mntr'] }
       peer = await Peer.open({ id: 1, dataDir, thread, clientPort, checkpointLogBytes: 1024 })
     })
     after(async () => {
       await peer.close()
-      await rm(dataDir, { recursive: true, force: true })
     })
 
     it('count requests, errors, watches and sessions, and agree with mntr', async () => {
@@ -50,7 +47,10 @@ for (const thread of [false, true])
       const labels = Object.values<Metric>(metrics).flatMap(({ samples }) =>
         samples.flatMap(each => Object.keys(each.labels)),
       )
-      expect(OWN_LABELS).to.include.members([...new Set(labels)])
+      for (const name of new Set(labels)) {
+        const { message } = await refused(() => peer.metrics({ labels: { [name]: 'x' } }), 'BAD_OPTIONS')
+        expect(message).to.include("is one of vivarium's own")
+      }
 
       const mntr = await word(peer.clientPort!.port, 'mntr', 60_000)
       for (const name of [
@@ -108,7 +108,7 @@ describe('the metrics of a peer', function () {
 
   it('O1: name the cause when it has failed', async () => {
     let isFull = false
-    const storage = new TappedStorage(new MemoryStorage({ ensemble: 'vivarium', peer: 1 as PeerId }), () => {
+    const storage = new TappedStorage(memoryStorage(), () => {
       if (isFull) throw new Error('ENOSPC: no space left on device')
     })
     await using peer = await Peer.open({ id: 1, storage })
@@ -120,7 +120,7 @@ describe('the metrics of a peer', function () {
   })
 
   it('are returned while the disk hangs', async () => {
-    const store = new MemoryStorage({ ensemble: 'vivarium', peer: 1 as PeerId })
+    const store = memoryStorage()
     await using peer = await Peer.open({
       id: 1,
       storage: Object.assign(store, { sizes: () => new Promise<never>(() => {}) }),

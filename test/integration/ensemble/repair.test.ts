@@ -2,16 +2,15 @@
  * D3: the other members repair a member with damaged data before it counts again. A member refuses to start if it is
  * alone, or if its identity or epochs are in doubt.
  */
-
-import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { Peer, text } from '../../../lib/index.js'
-import { until } from '../../../lib/testing/compliance/until.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { contents, refused } from '../../support/refusal.js'
 import { steadyClock } from '../../support/steady-clock.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
 import { writtenBytes } from '../../support/written-bytes.js'
 
 const ids = [1, 2, 3]
@@ -47,7 +46,7 @@ describe('a damaged member', function () {
   }
 
   beforeEach(async () => {
-    root = await mkdtemp(join(tmpdir(), 'vivarium-repair-'))
+    root = testFolder()
     network = memoryNetwork()
     const peers = await Promise.all(ids.map(start))
     await Promise.all(peers.map(peer => peer.serving({ timeout: 10_000 })))
@@ -58,7 +57,6 @@ describe('a damaged member', function () {
   })
   afterEach(async () => {
     await closeAll()
-    await rm(root, { recursive: true, force: true })
   })
 
   for (const name of ['log', 'tree'] as const) {

@@ -1,14 +1,12 @@
 /** D11: a member on disk remembers over a restart how far its log is committed. */
-import { cp, mkdtemp, readFile, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { connect, Peer, type PeerId, type PeerOptions, text } from '../../../lib/index.js'
-import { ZERO, zxidToBigint } from '../../../lib/model/zxid.js'
-import { decodeWatermark } from '../../../lib/storage/level/log/durable-watermark.js'
-import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
-import { until } from '../../../lib/testing/compliance/until.js'
+import { connect, Peer, type PeerOptions, text } from '../../../lib/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { commitPointIn, memoryStorage } from '../../support/peers/storages.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
 
 const members = { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }
 /** More than the core applies in one step. */
@@ -44,13 +42,12 @@ describe('a member that restarts', function () {
   }
   const closeAll = () => Promise.all(open.splice(0).map(peer => peer.close()))
 
-  beforeEach(async () => {
-    root = await mkdtemp(join(tmpdir(), 'vivarium-restart-'))
+  beforeEach(() => {
+    root = testFolder()
     network = memoryNetwork()
   })
   afterEach(async () => {
     await closeAll()
-    await rm(root, { recursive: true, force: true })
   })
 
   it('D11: without a majority shows all that it had applied, to its view and to read-only clients', async () => {
@@ -70,10 +67,7 @@ describe('a member that restarts', function () {
 
   it('D11: has its commit point on disk without a close, when the writes have stopped', async () => {
     const zxid = await write(await serving(1, 2, 3), 100)
-    for (const id of [1, 2, 3]) {
-      const onDisk = async () => decodeWatermark(await readFile(join(place(id), 'mark')))!.mark.committed ?? ZERO
-      while (zxidToBigint(await onDisk()) !== zxid) await new Promise(resolve => setImmediate(resolve))
-    }
+    for (const id of [1, 2, 3]) await until('it is on disk', async () => (await commitPointIn(place(id))) === zxid)
   })
 
   it('D11: stops with HISTORY_CONFLICT at every start, if it has the only copy of acknowledged writes', async () => {
@@ -95,9 +89,7 @@ describe('a member that restarts', function () {
   })
 
   it('needs a leader to apply its log if its storage keeps no commit point', async () => {
-    const storage = Object.assign(new MemoryStorage({ ensemble: 'vivarium', peer: 1 as PeerId }), {
-      markCommitted: undefined,
-    }) as unknown as MemoryStorage
+    const storage = Object.assign(memoryStorage(), { markCommitted: undefined })
     const [first] = await Promise.all([start(1, { storage }), serving(2, 3)])
     await write([first], 100)
     await closeAll()

@@ -2,8 +2,8 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect } from 'chai'
-import { Peer, type PeerId, text } from '../../../lib/index.js'
-import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
+import { Peer, text } from '../../../lib/index.js'
+import { memoryStorage } from '../../support/peers/storages.js'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
@@ -25,7 +25,7 @@ async function isCollected(reference: WeakRef<object>): Promise<boolean> {
 
 describe('the memory of a peer', () => {
   it('has the log of a store in memory as bytes only', async () => {
-    const storage = new MemoryStorage({ ensemble: 'vivarium', peer: 1 as PeerId })
+    const storage = memoryStorage()
     const append = storage.append.bind(storage)
     let first: WeakRef<object> | undefined
     storage.append = proposals => {
@@ -38,7 +38,7 @@ describe('the memory of a peer', () => {
   })
 
   it('does not have the image and the log that it started from', async () => {
-    const storage = new MemoryStorage({ ensemble: 'vivarium', peer: 1 as PeerId })
+    const storage = memoryStorage()
     {
       await using peer = await Peer.open({ id: 1, storage })
       await write(peer)

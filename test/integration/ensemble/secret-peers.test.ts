@@ -6,10 +6,10 @@
 import { inspect } from 'node:util'
 import { expect } from 'chai'
 import { Peer } from '../../../lib/index.js'
-import { until } from '../../../lib/testing/compliance/until.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
 import { steadyClock } from '../../support/steady-clock.js'
+import { until } from '../../support/until.js'
 
 const SECRET = 'marker-secret-3f9a'
 

@@ -1,25 +1,24 @@
 /** The commands of docs/operating/security.md change the secret of a running ensemble. Needs sh and openssl. */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { copyFileSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { copyFileSync, readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { type LogFields, Peer } from '../../../lib/index.js'
-import { silentLogger } from '../../../lib/platform/logger.js'
-import { until } from '../../../lib/testing/compliance/until.js'
 import { tcp } from '../../../transports/tcp/index.js'
-import { textOf } from '../../docs/page-list.js'
+import { root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
+import { loggerWith } from '../../support/peers/loggers.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
 
 const WAIT_MS = 100_000
 
 describe('the change of a secret in docs/operating/security.md', function () {
   this.timeout(120_000)
-  const cwd = mkdtempSync(join(tmpdir(), 'vivarium-rotation-'))
+  const cwd = testFolder()
   const peers: Peer[] = []
   after(async () => {
     await Promise.all(peers.map(peer => peer.close()))
-    rmSync(cwd, { recursive: true, force: true })
   })
 
   it('lets peers write and join at each step, also in a thread, and then refuses the old secret', async function () {
@@ -27,7 +26,9 @@ describe('the change of a secret in docs/operating/security.md', function () {
       console.log('      skipped: there is no openssl')
       return this.skip()
     }
-    const blocks = textOf('docs/operating/security.md').matchAll(/```sh\n([^`]*> secret[^`]*)```/g)
+    const blocks = readFileSync(join(root, 'docs/operating/security.md'), 'utf8').matchAll(
+      /```sh\n([^`]*> secret[^`]*)```/g,
+    )
     const [create, add, withdraw] = [...blocks].map(block => () => execFileSync('sh', ['-ec', block[1]!], { cwd }))
     const ports = await freePorts(3)
     /** The number of secrets that each peer has last logged. */
@@ -45,7 +46,7 @@ describe('the change of a secret in docs/operating/security.md', function () {
         dataDir: ':memory:',
         transport: tcp({ port: ports[index]!, secretFile: copyTo(index), requireEncryption: true }),
         ...(index === 0 ? { bootstrap: 'single' } : { join: `tcp://127.0.0.1:${ports[0]}` }),
-        logger: { ...silentLogger, info },
+        logger: loggerWith({ info }),
         thread,
       })
       peers.push(peer)

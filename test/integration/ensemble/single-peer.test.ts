@@ -1,11 +1,9 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect } from 'chai'
 import { firstValueFrom, toArray } from 'rxjs'
 import { cbor, hasCode, json, op, Peer } from '../../../lib/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
 import { steadyClock } from '../../support/steady-clock.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const rejection = (promise: Promise<unknown>): Promise<unknown> =>
   promise.then(
@@ -54,60 +52,46 @@ describe('a single peer', () => {
   })
 
   it('recovers its data after a restart on the same directory, in the next epoch', async () => {
-    const dataDir = await mkdtemp(join(tmpdir(), 'vivarium-scenario-'))
-    try {
-      let epoch = 0
-      for (let round = 1; round <= 3; round++) {
-        await using peer = await Peer.open({ id: 1, dataDir })
-        await using zk = await peer.client({ codec: cbor })
-        if (round > 1) expect((await zk.get('/n')).value).to.deep.equal({ round: round - 1 })
-        await zk.set('/n', { round }, { upsert: true })
-        expect(peer.status.epoch).to.be.above(epoch)
-        epoch = peer.status.epoch
-      }
-    } finally {
-      await rm(dataDir, { recursive: true })
+    const dataDir = testFolder()
+    let epoch = 0
+    for (let round = 1; round <= 3; round++) {
+      await using peer = await Peer.open({ id: 1, dataDir })
+      await using zk = await peer.client({ codec: cbor })
+      if (round > 1) expect((await zk.get('/n')).value).to.deep.equal({ round: round - 1 })
+      await zk.set('/n', { round }, { upsert: true })
+      expect(peer.status.epoch).to.be.above(epoch)
+      epoch = peer.status.epoch
     }
   })
 
   it('refuses a directory of another peer or ensemble, and one that is in use', async () => {
-    const dataDir = await mkdtemp(join(tmpdir(), 'vivarium-scenario-'))
-    try {
-      const peer = await Peer.open({ id: 1, dataDir, ensemble: 'mine' })
-      expect(hasCode(await rejection(Peer.open({ id: 1, dataDir, ensemble: 'mine' })), 'DATA_DIR_LOCKED')).to.equal(
-        true,
-      )
-      await peer.close()
-      const codes = [
-        await rejection(Peer.open({ id: 2, dataDir, ensemble: 'mine' })),
-        await rejection(Peer.open({ id: 1, dataDir, ensemble: 'yours' })),
-      ].map(error => (error as { code: string }).code)
-      expect(codes).to.deep.equal(['ENSEMBLE_MISMATCH', 'ENSEMBLE_MISMATCH'])
-      await (await Peer.open({ id: 1, dataDir, ensemble: 'mine' })).close()
-    } finally {
-      await rm(dataDir, { recursive: true })
-    }
+    const dataDir = testFolder()
+    const peer = await Peer.open({ id: 1, dataDir, ensemble: 'mine' })
+    expect(hasCode(await rejection(Peer.open({ id: 1, dataDir, ensemble: 'mine' })), 'DATA_DIR_LOCKED')).to.equal(true)
+    await peer.close()
+    const codes = [
+      await rejection(Peer.open({ id: 2, dataDir, ensemble: 'mine' })),
+      await rejection(Peer.open({ id: 1, dataDir, ensemble: 'yours' })),
+    ].map(error => (error as { code: string }).code)
+    expect(codes).to.deep.equal(['ENSEMBLE_MISMATCH', 'ENSEMBLE_MISMATCH'])
+    await (await Peer.open({ id: 1, dataDir, ensemble: 'mine' })).close()
   })
 
   it('checkpoints while it is written to, and starts from the checkpoint', async () => {
-    const dataDir = await mkdtemp(join(tmpdir(), 'vivarium-scenario-'))
+    const dataDir = testFolder()
     const big = new Uint8Array(4000)
-    try {
-      {
-        await using peer = await Peer.open({ id: 1, dataDir, checkpointLogBytes: 50_000 })
-        await using zk = await peer.client()
-        for (let n = 0; n < 10; n++) {
-          await zk.multi(Array.from({ length: 10 }, (_, step) => op.create(`/n-${n}-${step}`, big)))
-        }
+    {
+      await using peer = await Peer.open({ id: 1, dataDir, checkpointLogBytes: 50_000 })
+      await using zk = await peer.client()
+      for (let n = 0; n < 10; n++) {
+        await zk.multi(Array.from({ length: 10 }, (_, step) => op.create(`/n-${n}-${step}`, big)))
       }
-      await using peer = await Peer.open({ id: 1, dataDir })
-      // Writes after the checkpoint are applied once they are known to be committed.
-      await peer.serving({ timeout: 5000 })
-      expect(peer.view.children('/')).to.have.length(101)
-      expect(peer.view.get('/n-9-9')?.data).to.have.length(4000)
-    } finally {
-      await rm(dataDir, { recursive: true })
     }
+    await using peer = await Peer.open({ id: 1, dataDir })
+    // Writes after the checkpoint are applied once they are known to be committed.
+    await peer.serving({ timeout: 5000 })
+    expect(peer.view.children('/')).to.have.length(101)
+    expect(peer.view.get('/n-9-9')?.data).to.have.length(4000)
   })
 
   it('R3: may be closed at any moment, twice, with calls pending; every pending call settles', async () => {

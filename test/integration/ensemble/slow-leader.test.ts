@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/index.js'
 import type { Proposal } from '../../../lib/storage/index.js'
-import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
+import { loggerWith } from '../../support/peers/loggers.js'
+import { memoryStorage } from '../../support/peers/storages.js'
 import { steadyClock } from '../../support/steady-clock.js'
 import { TappedStorage } from '../../support/tapped-storage.js'
 import { TestEnsemble } from '../../support/test-ensemble.js'
@@ -24,9 +24,9 @@ describe('three peers, the disks of which are slow', function () {
     ensemble = await TestEnsemble.make('memory', 3)
     said.length = 0
     const note = (message: string): unknown => said.push(message)
-    const logger = { debug() {}, info() {}, warn: note, error: note }
+    const logger = loggerWith({ warn: note, error: note })
     for (const id of [1, 2, 3]) {
-      const storage = new MemoryStorage({ ensemble: 'vivarium', peer: id as PeerId })
+      const storage = memoryStorage(id)
       disks.set(id, new SlowStorage(storage, () => {}))
       await ensemble.open(id, { storage: disks.get(id)!, tickMs: 200, slowLeaderMs: 50, logger })
     }

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { hasCode, op, type Peer, type PeerId, type ZooKeeperError } from '../../../lib/index.js'
-import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
-import { until } from '../../../lib/testing/compliance/until.js'
+import { hasCode, op, type Peer, type ZooKeeperError } from '../../../lib/index.js'
+import { memoryStorage } from '../../support/peers/storages.js'
 import { TappedStorage } from '../../support/tapped-storage.js'
 import { TestEnsemble } from '../../support/test-ensemble.js'
+import { until } from '../../support/until.js'
 
 const MIB = 1024 ** 2
 
@@ -31,7 +31,7 @@ describe('three peers, one of them with a disk that is low', function () {
   beforeEach(async () => {
     ensemble = await TestEnsemble.make('memory', 3)
     for (const id of [1, 2, 3]) {
-      const storage = new MemoryStorage({ ensemble: 'vivarium', peer: id as PeerId })
+      const storage = memoryStorage(id)
       disks.set(id, new RoomyStorage(storage, () => {}))
       await ensemble.open(id, { storage: disks.get(id)! })
     }

@@ -1,12 +1,12 @@
 /** Mutual TLS between real peers. A certificate is valid only for the host that the member list gives its peer. */
-
 import { expect } from 'chai'
 import { Peer } from '../../../lib/index.js'
-import { until } from '../../../lib/testing/compliance/until.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { type Credentials, makeAuthority } from '../../support/certificates.js'
 import { freePorts } from '../../support/free-ports.js'
+import { loggerWith } from '../../support/peers/loggers.js'
 import { steadyClock } from '../../support/steady-clock.js'
+import { until } from '../../support/until.js'
 
 describe('two peers with tls', () => {
   const ca = makeAuthority()
@@ -28,7 +28,7 @@ describe('two peers with tls', () => {
     for (const id of [1, 2]) {
       const tls = { ...certificates[id]!, ca: ca.cert }
       const transport = tcp({ port: ports[id - 1]!, tls })
-      const logger = { debug() {}, info() {}, warn, error() {} }
+      const logger = loggerWith({ warn })
       peers.push(
         await Peer.open({ id, dataDir: ':memory:', members, transport, tickMs: 100, clock: steadyClock, logger }),
       )

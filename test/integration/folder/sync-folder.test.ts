@@ -2,7 +2,6 @@
 import {
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -11,7 +10,6 @@ import {
   unlinkSync,
   writeFileSync,
 } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
@@ -24,7 +22,8 @@ import {
   syncFolder,
   type ZooKeeperError,
 } from '../../../lib/index.js'
-import { until } from '../../../lib/testing/compliance/until.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
 
 let folder: string
 let peer: Peer
@@ -57,7 +56,7 @@ const problems = (): string[] => passes.flatMap(pass => pass.problems.map(({ mes
 /** Outside of a `describe`, these hooks would run around every test of every file. */
 function withFolderAndPeer(): void {
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-folder-'))
+    folder = testFolder()
     peer = await Peer.open({ id: 1, dataDir: ':memory:' })
     zk = await peer.client({ codec: json })
     passes = []
@@ -67,7 +66,6 @@ function withFolderAndPeer(): void {
     for (const stop of stops) await stop().catch(() => undefined)
     await zk.close()
     await peer.close()
-    rmSync(folder, { recursive: true, force: true })
   })
 }
 

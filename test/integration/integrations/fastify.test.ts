@@ -6,8 +6,8 @@ import Fastify, { type FastifyInstance, type FastifyServerOptions } from 'fastif
 import { raw } from 'vivarium'
 import { type FastifyVivariumOptions, fastifyVivarium } from 'vivarium/fastify'
 import { untilShutdown } from 'vivarium/recipes'
-import { aborted } from '../../../lib/platform/waits.js'
 import { freePorts } from '../../support/free-ports.js'
+import { aborted } from '../../support/peers/observations.js'
 import { refused } from '../../support/refusal.js'
 
 const token = 'a-token-of-the-tests'

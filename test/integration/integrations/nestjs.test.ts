@@ -1,8 +1,6 @@
 /** `VivariumModule` on `start()`, with a real peer and a real HTTP server. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { get, type ServerResponse } from 'node:http'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { Global, Module } from '@nestjs/common'
 import { ConfigModule } from '@nestjs/config'
 import { NestFactory } from '@nestjs/core'
@@ -10,9 +8,10 @@ import { Test } from '@nestjs/testing'
 import { expect } from 'chai'
 import { Client, type StartedClient } from '../../../lib/index.js'
 import { OnLeader, VivariumModule } from '../../../lib/integrations/nestjs/index.js'
-import { aborted } from '../../../lib/platform/waits.js'
 import { untilShutdown } from '../../../lib/recipes/index.js'
 import { jobClass, RecordedLog } from '../../support/peers/nest-application.js'
+import { aborted } from '../../support/peers/observations.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 /** A promise and the function that resolves it. */
 function event() {
@@ -137,14 +136,13 @@ describe('a Nest application', () => {
     const [cwd, env] = [process.cwd(), { ...process.env }]
     let folder: string
     beforeEach(() => {
-      folder = mkdtempSync(join(tmpdir(), 'vivarium-nest-'))
+      folder = testFolder()
       process.chdir(folder)
       mkdirSync('config')
       for (const name of ['NODE_ENV', 'VIVARIUM_ALONE']) delete process.env[name]
     })
     afterEach(() => {
       process.chdir(cwd)
-      rmSync(folder, { recursive: true })
       for (const name of ['SHOP_NAME', 'SHOP_PORT']) delete process.env[name]
       Object.assign(process.env, env)
     })

@@ -1,13 +1,13 @@
 /** What the signals do to a member, in each framework. Needs a build. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { type StartedClient, start } from '../../../lib/index.js'
-import { silentLogger } from '../../../lib/platform/logger.js'
 import { builtFile, root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
+import { loggerWith } from '../../support/peers/loggers.js'
 import { RunningProgram } from '../../support/running-program.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const SERVICE = join(root, 'test/integration/integrations/signals-service.mjs')
 
@@ -38,15 +38,14 @@ describe('a member', function () {
   }
   before(async () => {
     seeds = await freePorts(3)
-    voters = await Promise.all(seeds.map(port => start({ env: variablesOf(port), wait: true, logger: silentLogger })))
+    voters = await Promise.all(seeds.map(port => start({ env: variablesOf(port), wait: true, logger: loggerWith() })))
   })
   after(() => Promise.all(voters.map(zk => zk.close())))
   beforeEach(() => {
-    cwd = mkdtempSync(join(tmpdir(), 'vivarium-signals-'))
+    cwd = testFolder()
   })
   afterEach(async () => {
     await program.kill()
-    rmSync(cwd, { recursive: true })
   })
 
   for (const args of [['plain', 'closures'], ['fastify'], ['nest']])

@@ -16,6 +16,7 @@ import { type Ensemble, openEnsemble } from 'vivarium/testing'
 import { GroupDispatcher, type GroupDispatcherOptions } from 'vivarium/undici'
 import { type Credentials, makeAuthority } from '../../support/certificates.js'
 import { freePorts } from '../../support/free-ports.js'
+import { loggerWith } from '../../support/peers/loggers.js'
 
 const PATH = '/services/orders'
 type Answer = (request: IncomingMessage, response: ServerResponse) => unknown
@@ -29,7 +30,7 @@ describe('GroupDispatcher', () => {
   beforeEach(async () => {
     servers = []
     warnings = []
-    const logger = { debug() {}, info() {}, error() {}, warn: (message: string) => void warnings.push(message) }
+    const logger = loggerWith({ warn: (message: string) => void warnings.push(message) })
     ensemble = await openEnsemble(1, { logger: () => logger })
     zk = await ensemble.client()
   })

@@ -17,7 +17,7 @@ describe('the links of observers', () => {
   const machine = (id: number) => all[id - 1]!
   const linksOf = (id: number) => machine(id).linked.sort((a, b) => a - b)
   const dials = () => all.reduce((sum, { dialled }) => sum + dialled.length, 0)
-  const serve = (machines = all) => world.until('they serve', () => machines.every(({ host }) => host.isServing()))
+  const serve = (machines = all) => world.until('they serve', () => machines.every(({ isServing }) => isServing))
 
   /** Members 1 to 3 vote. */
   async function start(size: number, { reconfigEnabled = true } = {}): Promise<void> {
@@ -51,7 +51,7 @@ describe('the links of observers', () => {
     await start(7)
     await world.of(machine(7).peer.reconfigure({ members: listAt(0, 7, [4, 5, 6]) }))
     await world.pass(40)
-    expect(all.slice(3).map(({ host }) => host.isServing())).to.not.include(false)
+    expect(all.slice(3).map(({ isServing }) => isServing)).to.not.include(false)
     await world.pass(3000)
     expect(linksOf(4)).to.deep.equal([1, 2, 3, 5, 6, 7])
     expect([1, 7].map(linksOf)).to.deep.equal([
@@ -66,7 +66,7 @@ describe('the links of observers', () => {
     for (const id of [4, 5, 6]) world.network.block(leader.id, id as PeerId)
     leader.peer.reconfigure({ members: listAt(0, 6, [4, 5, 6]) }).catch(() => {})
     await world.pass(100)
-    expect(machine(4).host.core.status.list.former).to.equal(undefined)
+    expect(machine(4).isJoint).to.equal(false)
     expect(linksOf(4)).to.deep.equal([1, 2, 3, 5, 6])
   })
 
@@ -74,7 +74,7 @@ describe('the links of observers', () => {
     await start(5)
     machine(5).crash()
     await machine(5).start({ members: listAt(0, 5) })
-    Object.defineProperty(machine(5).host.links.known, 'voters', { value: new Set([1, 2, 3, 4, 5]) })
+    machine(5).linkAsIfVoters([1, 2, 3, 4, 5])
     await world.pass(3000)
     const before = dials()
     await world.pass(10_000)

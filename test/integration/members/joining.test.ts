@@ -1,17 +1,15 @@
 /** `join` and `bootstrap` with real directories, sockets and threads (J2, J3). */
-import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
-import { serve } from '../../../lib/cli/commands/ops/run-server.js'
-import { recover } from '../../../lib/cli/offline/recover.js'
 import { type Logger, Peer, type PeerOptions } from '../../../lib/index.js'
-import { silentLogger } from '../../../lib/platform/logger.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { makeAuthority } from '../../support/certificates.js'
-import { freePorts } from '../../support/free-ports.js'
+import { recover } from '../../support/command-line.js'
+import { loggerWith } from '../../support/peers/loggers.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const members = { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }
 const join = Object.values(members)
@@ -22,7 +20,7 @@ const failureOf = (opening: Promise<unknown>) => opening.then(() => 'it has open
 function abortAt(reason: string): { signal: AbortSignal; logger: Logger } {
   const waiting = new AbortController()
   const info: Logger['info'] = (_, { why } = {}) => String(why).includes(reason) && waiting.abort()
-  return { signal: waiting.signal, logger: { ...silentLogger, info } }
+  return { signal: waiting.signal, logger: loggerWith({ info }) }
 }
 
 describe('joining', function () {
@@ -57,13 +55,12 @@ describe('joining', function () {
   const stateOf = (peer: Peer) => `${peer.id} ${peer.view.get('/kept') ? 'with' : 'without'} data`
 
   beforeEach(() => {
-    folder = mkdtempSync(path.join(tmpdir(), 'vivarium-joining-'))
+    folder = testFolder()
     ending = new AbortController()
   })
   afterEach(async () => {
     ending.abort()
     await closeAll()
-    rmSync(folder, { recursive: true })
   })
 
   it('works over TCP from a thread, with a function, and lists the client address', async () => {
@@ -168,22 +165,11 @@ describe('joining', function () {
     const survivor = await open(2, { join: 'memory://4' })
     await closeAll()
     const acceptLossAfter = `0x${survivor.status.logged.toString(16)}`
-    for await (const _ of recover(dirOf(2), { acceptLossAfter, ensemble: 'again', yes: true }));
+    await recover(dirOf(2), acceptLossAfter, 'again')
     expect(await failureOf(open(2, { join, ensemble: 'again' }))).to.include('bootstrap is missing')
     const options = { join, ensemble: 'again', bootstrap: { expect: 3 } }
     const three = await Promise.all([1, 2, 3].map(name => open(name, options)))
     expect(three[1]!.id).to.equal(2)
     expect(three.map(stateOf).sort()).to.deep.equal([1, 2, 3].map(id => `${id} with data`))
-  })
-
-  it('works from a configuration file, whose wait a signal ends', async () => {
-    const [port, own] = await freePorts(2)
-    const file = path.join(folder, 'zoo.cfg')
-    const keys = [`address=tcp://127.0.0.1:${own}`, `join=tcp://127.0.0.1:${port},tcp://127.0.0.1:${own}`, 'zone=b']
-    writeFileSync(file, [`dataDir=${dirOf(2)}`, ...keys.map(key => `vivarium.${key}`)].join('\n'))
-    await serve(file, { say: line => expect.fail(line), ...abortAt('no answer') })
-    const first = await open(1, { transport: tcp({ port: port! }), bootstrap: 'single' })
-    await serve(file, { say: () => ending.abort(), logger: silentLogger, signal: ending.signal })
-    expect(first.memberList.members[2]).to.include({ zone: 'b', address: `tcp://127.0.0.1:${own}` })
   })
 })

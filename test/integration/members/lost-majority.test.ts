@@ -2,19 +2,17 @@
  * Two of three data directories are lost for ever. The third starts a new ensemble, which no member of the old one can
  * join.
  */
-
-import { cp, mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { fsck } from '../../../lib/cli/offline/fsck.js'
-import { recover } from '../../../lib/cli/offline/recover.js'
 import { Peer, type PeerOptions, text } from '../../../lib/index.js'
-import { until } from '../../../lib/testing/compliance/until.js'
 import { tcp } from '../../../transports/tcp/index.js'
+import { recover, vivarium } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
 import { contents, refused } from '../../support/refusal.js'
 import { steadyClock } from '../../support/steady-clock.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
 
 const ids = [1, 2, 3]
 
@@ -50,12 +48,12 @@ describe('a lost majority', function () {
     await refused(peer.serving({ timeout: 1000 }), 'OPERATION_TIMEOUT')
   }
   const lastIntact = async (name: number | string): Promise<string> => {
-    const { lines } = await fsck(place(name))
+    const { lines } = await vivarium(['fsck', place(name)])
     return lines.find(line => line.startsWith('last intact: '))!.slice('last intact: '.length)
   }
   const recovered = async (name: number | string, ensemble: string): Promise<void> => {
     const acceptLossAfter = await lastIntact(name)
-    for await (const _ of recover(place(name), { acceptLossAfter, ensemble, yes: true }));
+    await recover(place(name), acceptLossAfter, ensemble)
   }
   const values = (peer: Peer): Record<string, string> =>
     Object.fromEntries(
@@ -65,7 +63,7 @@ describe('a lost majority', function () {
     )
 
   beforeEach(async () => {
-    root = await mkdtemp(join(tmpdir(), 'vivarium-lost-'))
+    root = testFolder()
     ports = await freePorts(3)
     members = Object.fromEntries(ids.map(id => [id, `tcp://127.0.0.1:${ports[id - 1]}`]))
     const peers = await Promise.all(ids.map(id => start(id, 'shop')))
@@ -77,7 +75,6 @@ describe('a lost majority', function () {
   })
   afterEach(async () => {
     await Promise.all([...open].map(close))
-    await rm(root, { recursive: true, force: true })
   })
 
   it('is resolved by recover: the survivor and two empty members are the new ensemble, with all the data', async () => {

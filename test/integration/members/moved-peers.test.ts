@@ -1,14 +1,13 @@
 /** Members that return at other addresses: on virtual time, and once over TCP with TLS and real directories. */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect } from 'chai'
 import { Peer, type PeerId } from '../../../lib/index.js'
-import { until } from '../../../lib/testing/compliance/until.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { makeAuthority } from '../../support/certificates.js'
 import { freePorts } from '../../support/free-ports.js'
 import { at, listOf, Machine, World } from '../../support/peers/movable-peers.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
 
 describe('members at new addresses', () => {
   let world: World
@@ -154,13 +153,12 @@ describe('members over TCP', function () {
   this.timeout(120_000)
   const peers = new Map<number, Peer>()
   let root: string
-  beforeEach(async () => {
-    root = await mkdtemp(path.join(tmpdir(), 'vivarium-moved-'))
+  beforeEach(() => {
+    root = testFolder()
   })
   const closeAll = () => Promise.all([...peers.values()].map(peer => peer.close()))
   afterEach(async () => {
     await closeAll()
-    await rm(root, { recursive: true })
   })
 
   const membersAt = (host: string, ports: number[]) =>

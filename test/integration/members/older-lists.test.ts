@@ -1,6 +1,5 @@
 /** Links between peers whose lists of members differ: the log decides, not the options. On virtual time. */
 import { expect } from 'chai'
-import { submitChange } from '../../../lib/host/members/member-changes.js'
 import { at, listOf, Machine, World } from '../../support/peers/movable-peers.js'
 
 describe('links while the members change', () => {
@@ -38,7 +37,7 @@ describe('links while the members change', () => {
     three.dialled.length = 0
     await world.pass(10_000)
     expect(three.dialled).to.deep.equal([])
-    expect(three.host.parts.links.state.map(({ peer }) => peer)).to.deep.equal([2])
+    expect(three.wanted).to.deep.equal([2])
   })
 
   it('notify a peer that was removed while it was down', async () => {
@@ -126,7 +125,7 @@ describe('links while the members change', () => {
       await world.pass(20_000)
       expect(ours[0].linked).to.deep.equal([3])
       expect(ours[0].warnings.filter(each => each.includes('ENSEMBLE_MISMATCH'))).to.have.length(1)
-      expect(theirs[1]!.host.parts.links.known.listedAddress(ours[0].id)).to.equal(at(11))
+      expect(theirs[1]!.addressOf(ours[0].id)).to.equal(at(11))
       await world.meshed(...theirs)
     })
   }
@@ -136,8 +135,7 @@ describe('links while the members change', () => {
       const [one, two] = await world.three()
       await world.of(two.peer.reconfigure({ leave: [1] }))
       if (when === 'is down') one.crash()
-      const entry = { id: one.id, address: at(9), role: 'observer', incarnation: 'f'.repeat(32) } as const
-      await world.of(submitChange(two.host, two.options, { join: [entry] }))
+      await world.of(two.admit(one.id, at(9), 'f'.repeat(32)))
       if (when === 'is down') await one.start()
       await world.pass(5000)
       expect(two.linked).to.deep.equal([3])

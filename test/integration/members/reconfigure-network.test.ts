@@ -2,12 +2,11 @@
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
 import { type ConnectOptions, connect, digestOf, Peer, type PeerOptions } from '../../../lib/index.js'
-import { openConnection } from '../../../lib/zookeeper/client/open-connection.js'
-import { systemDependencies } from '../../../lib/zookeeper/client/system-dependencies.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { vivarium } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
 import { refused } from '../../support/refusal.js'
+import { Tunnel } from '../../support/zookeeper/tunnel.js'
 import { word } from '../../support/zookeeper/wire-client.js'
 
 describe('a change of members, over the network', function () {
@@ -60,19 +59,12 @@ describe('a change of members, over the network', function () {
   it('C26: teaches a client behind a tunnel no address, unless it asks for that', async () => {
     await one.reconfigure({ join: { 2: entry(2) } })
     const learns = async (servers: string, options: ConnectOptions): Promise<boolean> => {
-      const dialled: number[] = []
-      let cut = (): void => {}
-      await using zk = await openConnection(servers, options, {
-        dial(endpoint, handlers) {
-          dialled.push((endpoint as { port: number }).port)
-          cut = () => handlers.closed('cut')
-          return systemDependencies(undefined).dial({ ...endpoint, port: one.clientPort!.port }, handlers)
-        },
-      })
+      const tunnel = new Tunnel(one.clientPort!.port)
+      await using zk = await tunnel.connect(servers, options)
       await firstValueFrom(zk.memberList$())
-      cut()
+      tunnel.cut()
       await firstValueFrom(zk.exists$('/'))
-      return dialled[1] !== dialled[0]
+      return tunnel.dialledPorts[1] !== tunnel.dialledPorts[0]
     }
     expect(await learns(server(1), {})).to.equal(true)
     expect(await learns(server(1), { learnServers: false })).to.equal(false)

@@ -1,6 +1,7 @@
 /** What the other members log about one that stops gracefully, on virtual time. */
 import { expect } from 'chai'
 import type { Logger } from '../../../lib/index.js'
+import { loggerWith } from '../../support/peers/loggers.js'
 import { fixed, joining, Pods } from '../../support/peers/pods.js'
 
 for (const [kind, optionsOf] of [
@@ -14,7 +15,7 @@ for (const [kind, optionsOf] of [
       if (level === 'warn' || level === 'error' || /no link with|is back/.test(message))
         lines.push(`${level} ${(fields as { health?: string; resolved?: string }).health ?? 'resolved'}`)
     }
-    const logger: Logger = { debug() {}, info: logTo('info'), warn: logTo('warn'), error: logTo('error') }
+    const logger: Logger = loggerWith({ info: logTo('info'), warn: logTo('warn'), error: logTo('error') })
     const stop = async (role: string): Promise<number> => {
       const number = pods.inRole(role)[0]!
       await pods.of(pods.pod(number).opened!.close())

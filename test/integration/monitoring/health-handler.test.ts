@@ -1,14 +1,19 @@
 import { EventEmitter, once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type RequestListener, type Server, type ServerResponse } from 'node:http'
 import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { fastify } from 'fastify'
-import { type Health, type HealthCode, Peer, start, ZooKeeperError } from '../../../lib/index.js'
-import { blockingCause, failure, healthOf, warningCause } from '../../../lib/model/health-causes.js'
+import {
+  type Health,
+  type HealthCause,
+  type HealthCode,
+  Peer,
+  type StopSafety,
+  start,
+  ZooKeeperError,
+} from '../../../lib/index.js'
 import {
   type HealthHandler,
   type HealthHandlerOptions,
@@ -17,11 +22,20 @@ import {
   healthHandler,
   healthPaths,
 } from '../../../lib/monitoring/index.js'
-import { silentLogger } from '../../../lib/platform/logger.js'
 import { untilShutdown } from '../../../lib/recipes/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
+import { loggerWith } from '../../support/peers/loggers.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { eventually } from '../../support/until.js'
+
+const warningCause = (code: HealthCode, message: string): HealthCause => ({ code, message, next: '', blocking: false })
+const blockingCause = (code: HealthCode, message: string) => ({ ...warningCause(code, message), blocking: true })
+
+function healthOf(causes: readonly HealthCause[], stop: StopSafety = {}): Health {
+  const [ok, reasons] = [causes.every(({ blocking }) => !blocking), causes.map(({ message }) => message)]
+  return { ok, reasons, causes, safeToStop: stop.whyNotSafeToStop === undefined, ...stop }
+}
 
 describe('healthHandler', function () {
   this.timeout(60_000)
@@ -50,7 +64,7 @@ describe('healthHandler', function () {
     ['has no quorum', lonely, 200, 503, 200],
     ['leads but is partitioned from all members', having(warningCause('cut-off', 'cut off')), 200, 503, 200],
     ['waits for its repair', having(blockingCause('disk-damaged', 'damaged')), 200, 503, 200],
-    ['has failed of damage', having(failure({ code: 'DATA_CORRUPT', message: 'a checksum' })), 503, 503, 503],
+    ['has failed of damage', having(blockingCause('disk-damaged', 'failed: a checksum')), 503, 503, 503],
     ['has a silent thread', having(blockingCause('thread-silent', 'not serving')), 503, 503, 503],
   ] as const)
     it(`answers ${live}, ${ready}, ${started} for a peer that ${what}`, async () => {
@@ -147,7 +161,7 @@ describe('healthHandler', function () {
 
     it('keeps the last member of start() ready until it stops', async () => {
       const ports = await freePorts(3)
-      const folder = mkdtempSync(join(tmpdir(), 'vivarium-readiness-'))
+      const folder = testFolder()
       const member = (port: number) => ({
         VIVARIUM_JOIN: ports.map(port => `127.0.0.1:${port}`).join(),
         VIVARIUM_SECRET: 'only for this small test',
@@ -156,7 +170,7 @@ describe('healthHandler', function () {
       })
       const members = await Promise.all(
         ports.map(port =>
-          start({ wait: true, env: member(port), logger: silentLogger, peer: { closeTimeoutMs: 500 } }),
+          start({ wait: true, env: member(port), logger: loggerWith(), peer: { closeTimeoutMs: 500 } }),
         ),
       )
       const zk = members[0]!
@@ -175,7 +189,6 @@ describe('healthHandler', function () {
         // Without a quorum, the client would wait for the end of its session.
         await zk.peer!.close()
         await Promise.all(members.map(each => each.close()))
-        rmSync(folder, { recursive: true })
       }
     })
   })
@@ -251,8 +264,9 @@ describe('healthHandler', function () {
         await peer.close()
       }
       expect(await statuses()).to.deep.equal([200, 503, 200])
+      const { next } = peer.health().causes[0]!
       expect(await (await ask('/readyz')).json()).to.deep.equal(
-        healthOf([blockingCause('not-running', 'the peer is closed')]),
+        healthOf([{ ...blockingCause('not-running', 'the peer is closed'), next }]),
       )
     })
 })

@@ -1,8 +1,5 @@
 /** `health().safeToStop` and `settling` on every member, on virtual time. */
 import { expect } from 'chai'
-import { healthOf } from '../../../lib/model/health-causes.js'
-import type { InspectedMember } from '../../../lib/model/messages/inspection.js'
-import { ensembleView } from '../../../lib/monitoring/admin/views/ensemble-view.js'
 import { at, listOf } from '../../support/peers/movable-peers.js'
 import { fixed, joining, Pods } from '../../support/peers/pods.js'
 
@@ -102,10 +99,13 @@ describe('safeToStop', function () {
   it('is true at each of many members, and none misses a link that it does not need', async () => {
     await pods.run([1, 2, 3], joining())
     await pods.run([4, 5], joining())
-    for (const number of [1, 4, 5]) expect(pods.health(number)).to.deep.equal(healthOf([]))
-    const report = pods.pod(4).host!.inspect({ topic: 'member', filter: '' }) as InspectedMember
-    const { verdict, members } = ensembleView([{ id: report.id, report, roles: [] }], true)
-    expect([verdict, members.find(({ id }) => id === report.id)!.safeToStop]).to.deep.equal(['healthy', true])
+    for (const number of [1, 4, 5])
+      expect(pods.health(number)).to.deep.equal({ ok: true, reasons: [], causes: [], safeToStop: true })
+    const { verdict, members } = pods.adminView(4)
+    expect([verdict, members.find(({ id }) => id === pods.pod(4).opened!.id)!.safeToStop]).to.deep.equal([
+      'healthy',
+      true,
+    ])
     expect(members.filter(({ role }) => role === 'observer')).to.have.length(2)
     expect(members.flatMap(({ links }) => links).filter(({ connected }) => !connected)).to.deep.equal([])
   })

@@ -4,14 +4,14 @@
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { type Client, Peer, text } from '../../../lib/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import type { Order, Report } from './blocked-loop-program.js'
 
 const program = fileURLToPath(new URL('./blocked-loop-program.ts', import.meta.url))
@@ -26,7 +26,7 @@ describe('a process that blocks its event loop', function () {
   let client: Client<string>
 
   before(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'vivarium-blocked-'))
+    directory = testFolder()
     const ports = await freePorts(3)
     const members = Object.fromEntries(ports.map((port, index) => [index + 1, `tcp://127.0.0.1:${port}`]))
     blocked = fork(program, [JSON.stringify(members), String(ports[2])], { execArgv: ['--import', 'tsx'] })
@@ -42,7 +42,6 @@ describe('a process that blocks its event loop', function () {
     blocked.disconnect()
     await ended
     for (const peer of peers) await peer.close()
-    await rm(directory, { recursive: true })
   })
 
   for (const ms of [1000, 3000, 10_000])

@@ -4,13 +4,12 @@
  * - Nothing else is affected: heartbeats, leases and elections do not use the pool.
  */
 import { pbkdf2 } from 'node:crypto'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import type { PeerId } from '../../../lib/index.js'
-import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
+import { loggerWith } from '../../support/peers/loggers.js'
+import { levelStorage } from '../../support/peers/storages.js'
 import { steadyClock } from '../../support/steady-clock.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { TestEnsemble } from '../../support/test-ensemble.js'
 
 const CALLS = 8
@@ -20,19 +19,18 @@ const ITERATIONS = 500_000
 describe('an application with eight pbkdf2 calls in flight', () => {
   it('slows commits down, and says why; no leadership is lost, no session expires', async function () {
     this.timeout(60_000)
-    const directory = await mkdtemp(join(tmpdir(), 'vivarium-busy-pool-'))
+    const directory = testFolder()
     const ensemble = await TestEnsemble.make('memory', 3)
     const said: string[] = []
     const note = (message: string): unknown => said.push(message)
-    const logger = { debug() {}, info: note, warn: note, error: note }
+    const logger = loggerWith({ info: note, warn: note, error: note })
     let busy = true
     let hashing: Promise<unknown> = Promise.resolve()
     try {
       await Promise.all(
-        [1, 2, 3].map(id => {
-          const options = { dataDir: join(directory, String(id)), ensemble: 'vivarium', peer: id as PeerId }
-          return ensemble.open(id, { storage: new LevelStorage(options), tickMs: 500, logger })
-        }),
+        [1, 2, 3].map(id =>
+          ensemble.open(id, { storage: levelStorage(join(directory, String(id)), id), tickMs: 500, logger }),
+        ),
       )
       await ensemble.serving()
       const { leader } = ensemble
@@ -86,7 +84,6 @@ describe('an application with eight pbkdf2 calls in flight', () => {
       busy = false
       await hashing
       await ensemble.end()
-      await rm(directory, { recursive: true, force: true })
     }
   })
 })

@@ -4,9 +4,9 @@
 import cluster, { type Worker } from 'node:cluster'
 import { once } from 'node:events'
 import { type LogFields, Peer, type PeerOptions } from '../../../lib/index.js'
-import { silentLogger } from '../../../lib/platform/logger.js'
 import { ipc } from '../../../transports/ipc/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
+import { loggerWith } from '../../support/peers/loggers.js'
 
 const [clientPort, adminPort, peerPort, path] = process.argv.slice(2)
 const kinds: Readonly<Record<string, Partial<PeerOptions>>> = {
@@ -22,7 +22,7 @@ async function open(options: Partial<PeerOptions>): Promise<string> {
     const warn = (_message: string, fields?: LogFields): void => {
       warning = JSON.stringify(fields)
     }
-    await Peer.open({ id: 1, dataDir: ':memory:', logger: { ...silentLogger, warn }, ...options })
+    await Peer.open({ id: 1, dataDir: ':memory:', logger: loggerWith({ warn }), ...options })
     return warning
   } catch (error) {
     return String(error)

@@ -1,24 +1,22 @@
 /** A port belongs to one worker of node:cluster, although Node.js shares ports among workers by default. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { freePorts } from '../../support/free-ports.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const program = fileURLToPath(new URL('./cluster-workers-program.ts', import.meta.url))
 
 describe('peers in two workers of node:cluster', () => {
   it('do not share a port', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'vivarium-workers-'))
+    const directory = testFolder()
     const ports = await freePorts(3)
     const primary = fork(program, [...ports.map(String), join(directory, '1.sock')], { execArgv: ['--import', 'tsx'] })
     const ended = once(primary, 'exit')
     const [[first, second]] = await once(primary, 'message')
     await ended
-    await rm(directory, { recursive: true })
     const kinds = ['clientPort', 'adminServer', 'tcp', 'ipc']
     expect(first).to.deep.equal(Object.fromEntries(kinds.map(kind => [kind, 'listens'])))
     expect(second).to.have.all.keys(kinds)

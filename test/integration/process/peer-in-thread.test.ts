@@ -1,8 +1,5 @@
 /** `Peer.open({ thread: true })` with real worker threads. Each compiles the sources, so tests share their peers. */
-
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
 import type { Worker } from 'node:worker_threads'
@@ -19,13 +16,14 @@ import {
   text,
   ZooKeeperError,
 } from '../../../lib/index.js'
-import { systemClock } from '../../../lib/platform/clock.js'
 import { Lock } from '../../../lib/recipes/index.js'
 import { ipc } from '../../../transports/ipc/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { makeAuthority } from '../../support/certificates.js'
 import { freePorts } from '../../support/free-ports.js'
+import { steadyClock } from '../../support/steady-clock.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const failure = (call: Promise<unknown>) =>
   call.then(
@@ -41,11 +39,7 @@ const patient = { codec: text, sessionTimeoutMs: 40_000 }
 
 describe('a peer in its own thread', function () {
   this.timeout(120_000)
-  let directory: string
-  before(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'vivarium-thread-'))
-  })
-  after(() => rm(directory, { recursive: true }))
+  const directory = testFolder()
 
   describe('beside one in the main thread', () => {
     const [lines, audited] = [[] as string[], [] as AuditEvent[]]
@@ -210,7 +204,7 @@ describe('a peer in its own thread', function () {
       (await failure(Peer.open({ id: 1, dataDir: ':memory:', thread: true, ...more }))).message
     const transport = memory({ network: memoryNetwork(), name: 'one' })
     const scheme = { name: 'own', authenticates: true, authenticate() {}, acceptsId() {}, matches() {}, userName() {} }
-    expect(await refusal({ transport, clock: systemClock(), authSchemes: [scheme] })).to.match(
+    expect(await refusal({ transport, clock: steadyClock, authSchemes: [scheme] })).to.match(
       /^BAD_OPTIONS: thread: true cannot .*: transport \(use tcp\(\) or ipc\(\)\), authSchemes, clock$/,
     )
     expect(await refusal({ transport: new Proxy(tcp({ port: 0 }), {}) })).to.include('transport (use')

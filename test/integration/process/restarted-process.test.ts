@@ -1,6 +1,5 @@
 /** S14 with real processes and directories. Sessions last an hour here, so only a restart can end one. */
-import { cp, mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
@@ -10,6 +9,7 @@ import { tcp } from '../../../transports/tcp/index.js'
 import { builtFile, root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const urlOf = (...path: string[]) => pathToFileURL(builtFile(...path)).href
 const HOUR = { sessionTimeoutMs: 3_600_000 }
@@ -21,14 +21,13 @@ describe('S14: a peer that holds a data directory again', function () {
   const programs: RunningProgram[] = []
   const peers: Peer[] = []
 
-  beforeEach(async () => {
-    parent = await mkdtemp(join(tmpdir(), 'vivarium-restart-'))
+  beforeEach(() => {
+    parent = testFolder()
     lone = { id: 1, dataDir: join(parent, 'data'), sessionTimeoutMaxMs: HOUR.sessionTimeoutMs }
   })
   afterEach(async () => {
     await Promise.all(programs.splice(0).map(program => program.kill()))
     await Promise.all(peers.splice(0).map(peer => peer.close()))
-    await rm(parent, { recursive: true })
   })
 
   /** Starts a process whose embedded client creates the ephemeral `/held`, and then runs `afterwards`. */

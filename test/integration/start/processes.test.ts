@@ -1,11 +1,11 @@
 /** Real processes that begin with `start()`, and differ only in their environment. Needs a build. */
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { builtFile, root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 describe('processes that call start', function () {
   this.timeout(60_000)
@@ -35,12 +35,11 @@ describe('processes that call start', function () {
     return program.lines.filter(line => /^(work|session|peer) /.test(line))
   }
   beforeEach(() => {
-    cwd = mkdtempSync(join(tmpdir(), 'vivarium-start-'))
+    cwd = testFolder()
     programs = []
   })
   afterEach(async () => {
     await Promise.all(programs.map(program => program.kill()))
-    rmSync(cwd, { recursive: true })
   })
 
   it('form an ensemble of three, take a remote client, and stop in order', async () => {

@@ -1,12 +1,12 @@
 /** Settings whose values come from the files that `*_FILE` variables name. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import * as v from 'valibot'
 import { z } from 'zod'
 import { type StartedClient, settings, start } from '../../../lib/index.js'
 import { Heard, refused } from '../../support/refusal.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 describe('a variable that ends in _FILE', () => {
   let folder: string
@@ -19,7 +19,7 @@ describe('a variable that ends in _FILE', () => {
   const read = async (options: object, variables: Record<string, string>) => (await open(options, variables)).value
   const warnings = () => logger.lines.filter(line => line.startsWith('warn') && !line.includes('"health"'))
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-settings-'))
+    folder = testFolder()
     secret = join(folder, 'secret')
     writeFileSync(secret, '\uFEFF12345\r\n')
     logger = new Heard()
@@ -27,7 +27,6 @@ describe('a variable that ends in _FILE', () => {
   })
   afterEach(async () => {
     await zk.close()
-    rmSync(folder, { recursive: true })
   })
 
   it('sets the setting that the defaults or the schema have, by prefix or by table', async () => {

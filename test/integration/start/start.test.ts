@@ -1,18 +1,18 @@
 /** `start` with ports, directories and files, in this process. */
 import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { firstValueFrom, skip } from 'rxjs'
 import { Peer, type StartedClient, type StartOptions, settings, start } from '../../../lib/index.js'
-import { systemClock } from '../../../lib/platform/clock.js'
 import { Lock } from '../../../lib/recipes/index.js'
 import { makeAuthority } from '../../support/certificates.js'
 import { freePorts } from '../../support/free-ports.js'
 import { Heard, leavesNothing, refused } from '../../support/refusal.js'
-import { until } from './until.js'
+import { steadyClock } from '../../support/steady-clock.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
 
 describe('start', () => {
   leavesNothing()
@@ -39,19 +39,19 @@ describe('start', () => {
       VIVARIUM_DATA_DIR: join(folder, `${index}`),
     })
     beforeEach(async () => {
-      folder = mkdtempSync(join(tmpdir(), 'vivarium-start-'))
+      folder = testFolder()
       ports = await freePorts(3)
       clients = []
     })
     afterEach(async () => {
       await Promise.all(clients.map(zk => zk.close()))
-      rmSync(folder, { recursive: true })
     })
 
     it('boots the first member alone, serves what waits when the others come, renews and leaves', async () => {
-      const system = systemClock()
       let sleptMs = 0
-      const zk = await started(member(0), { peer: { clock: { ...system, now: () => system.now() + sleptMs } } })
+      const zk = await started(member(0), {
+        peer: { clock: { ...steadyClock, now: () => steadyClock.now() + sleptMs } },
+      })
       const shop = await settings(zk, '/shop', { defaults: { open: false } })
       expect([zk.peer, shop.value]).to.deep.equal([undefined, { open: false }])
       expect(zk.health()).to.include({ ok: false, safeToStop: true })
@@ -131,19 +131,23 @@ describe('start', () => {
         const logger = new Heard()
         // The other log level makes it another client of this process.
         const next = started(instance(2, { restart_time: '1', VIVARIUM_LOG_LEVEL: 'info' }), { logger })
-        await until(() => logger.lines.some(line => line.includes('waiting for PM2 to stop the former process')))
+        await until(
+          'it waits for PM2',
+          () => logger.lines.some(line => line.includes('waiting for PM2 to stop the former process')),
+          30_000,
+        )
         await all[2]!.close()
         const zk = await next
         expect([(await zk.get('/a')).value, zk.peer!.id]).to.deep.equal([1, all[2]!.peer!.id])
 
         for (const each of all) await each.close()
         await zk.set('/a', 2)
-        await until(() => zk.peer!.status.members.length === 1)
+        await until('one member is left', () => zk.peer!.status.members.length === 1, 30_000)
 
         // The only voter is stopped, and the instance that starts is not listed.
         await zk.close()
         const first = await started(instance(0), { wait: true })
-        await until(() => first.peer!.status.role === 'leading')
+        await until('it leads', () => first.peer!.status.role === 'leading', 30_000)
         expect((await first.get('/a', { fresh: true })).value).to.equal(2)
       })
 
@@ -157,7 +161,7 @@ describe('start', () => {
     it('begins no ensemble when bootstrap is off', async () => {
       const all = await Promise.all([0, 1, 2].map(index => started(member(index), { bootstrap: false })))
       const codes = () => all.map(zk => zk.health().causes[0]?.code)
-      await until(() => codes().every(code => code === 'no-ensemble'))
+      await until('no member finds an ensemble', () => codes().every(code => code === 'no-ensemble'), 30_000)
     })
 
     it('connects with a password from a file as an editor saves it, and refuses a wrong one', async () => {

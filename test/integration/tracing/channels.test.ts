@@ -1,11 +1,11 @@
 /** Spans of real peers: with a client in the process, a peer in a thread, and a client over the wire. */
 import { execFile } from 'node:child_process'
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { connect, OPEN_ACL_UNSAFE, op, Peer } from '../../../lib/index.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { Recorder, TRACEPARENT, TRACESTATE } from './recorder.js'
 
 describe('tracing with real peers', () => {
@@ -41,20 +41,16 @@ describe('tracing with real peers', () => {
     })
 
   it('O2: writes nothing of a context to the disk', async () => {
-    const dataDir = await mkdtemp(join(tmpdir(), 'vivarium-tracing-'))
-    try {
-      using seen = new Recorder()
-      const peer = await Peer.open({ id: 1, dataDir })
-      await (await peer.client()).create('/traced-znode')
-      const entries = await readdir(dataDir, { recursive: true, withFileTypes: true })
-      const logs = entries.filter(({ name }) => name.endsWith('.log'))
-      const files = await Promise.all(logs.map(({ parentPath, name }) => readFile(join(parentPath, name), 'latin1')))
-      await peer.close()
-      expect(seen.leader).to.have.length(1)
-      expect(files.join()).to.contain('/traced-znode').and.not.contain(TRACEPARENT.slice(3, 35))
-    } finally {
-      await rm(dataDir, { recursive: true, force: true })
-    }
+    const dataDir = testFolder()
+    using seen = new Recorder()
+    const peer = await Peer.open({ id: 1, dataDir })
+    await (await peer.client()).create('/traced-znode')
+    const entries = await readdir(dataDir, { recursive: true, withFileTypes: true })
+    const logs = entries.filter(({ name }) => name.endsWith('.log'))
+    const files = await Promise.all(logs.map(({ parentPath, name }) => readFile(join(parentPath, name), 'latin1')))
+    await peer.close()
+    expect(seen.leader).to.have.length(1)
+    expect(files.join()).to.contain('/traced-znode').and.not.contain(TRACEPARENT.slice(3, 35))
   })
 
   it('leaves a rejection unhandled that the application does not handle', async () => {

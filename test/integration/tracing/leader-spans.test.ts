@@ -1,7 +1,6 @@
 /** The propagation of a trace context to the leader, and the tracing channel `vivarium:leader`, on virtual time. */
 import { expect } from 'chai'
 import { type Client, op, text } from '../../../lib/index.js'
-import { readableByJava } from '../../../lib/model/tree/znode-data.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { Recorder, TRACEPARENT, TRACESTATE } from './recorder.js'
 
@@ -73,7 +72,8 @@ describe('the span at the leader', () => {
   })
 
   it('is missing, and the write succeeds, with a wrong context or a request near the limit', async () => {
-    await zk.set('/a', 'x'.repeat(readableByJava()))
+    // The default limit of a znode's data.
+    await zk.set('/a', 'x'.repeat(1_048_486))
     seen.context = { traceparent: TRACEPARENT.toUpperCase() }
     await zk.set('/a', '')
     expect(seen.leader).to.deep.equal([])

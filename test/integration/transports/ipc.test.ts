@@ -1,21 +1,20 @@
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, existsSync, lstatSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, lstatSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import { expect } from 'chai'
 import { hasCode, type Transport } from '../../../lib/index.js'
 import { transportChecks } from '../../../lib/testing/compliance/index.js'
 import { ipc } from '../../../transports/ipc/index.js'
-import { formatIpcAddress, parseIpcAddress } from '../../../transports/ipc/ipc-transport.js'
 import { runChecks } from '../../support/run-checks.js'
+import { testFolder } from '../../support/temporary-folders.js'
 
 const posixOnly = process.platform !== 'win32'
-const root = mkdtempSync(join(tmpdir(), 'viv-'))
-after(() => rmSync(root, { recursive: true, force: true }))
+const root = testFolder()
 
-const pathOf = (address: string) => parseIpcAddress(address)!
+const addressOf = (path: string) => `ipc://${path.replaceAll(sep, '/')}`
+const pathOf = (address: string) => address.slice('ipc://'.length).replaceAll('/', sep)
 let count = 0
 const freshPath = () =>
   posixOnly ? join(root, 'sockets', `${++count}.sock`) : `\\\\.\\pipe\\vivarium-${process.pid}-${++count}`
@@ -25,7 +24,7 @@ runChecks(
   transportChecks({
     create: () => ipc({ path: freshPath() }),
     createAt: address => ipc({ path: pathOf(address) }),
-    unusedAddress: () => formatIpcAddress(freshPath()),
+    unusedAddress: () => addressOf(freshPath()),
     connectRaw: async address => {
       const socket = connect({ path: pathOf(address) })
       await once(socket, 'connect')
@@ -85,7 +84,7 @@ describe('ipc transport', () => {
       for (const each of results) {
         if (each.status === 'rejected') expect(hasCode(each.reason, 'PORT_IN_USE'), String(each.reason)).to.equal(true)
       }
-      const near = await make(freshPath()).dial(formatIpcAddress(path), { signal: new AbortController().signal })
+      const near = await make(freshPath()).dial(addressOf(path), { signal: new AbortController().signal })
       near.start({ frame() {}, closed() {}, drained() {} })
     })
 
@@ -107,7 +106,7 @@ describe('ipc transport', () => {
       const file = join(root, 'file')
       writeFileSync(file, '')
       const error: unknown = await make(freshPath())
-        .dial(formatIpcAddress(file), { signal: new AbortController().signal })
+        .dial(addressOf(file), { signal: new AbortController().signal })
         .catch(caught => caught)
       expect(hasCode(error, 'TRANSPORT_FAILED')).to.equal(true)
     })
@@ -117,13 +116,6 @@ describe('ipc transport', () => {
     for (const path of ['', 'relative.sock', `/${'x'.repeat(200)}`, '/a\0b', '/directory/', undefined]) {
       expect(() => ipc({ path: path as string, pth: 1 } as never), String(path)).to.throw(/BAD_OPTIONS.*path must.*pth/)
     }
-  })
-
-  it('reads and writes addresses of pipes', () => {
-    expect(formatIpcAddress('\\\\.\\pipe\\zoo-1')).to.equal('ipc:////./pipe/zoo-1')
-    expect(parseIpcAddress('ipc:////./pipe/zoo-1', 'win32')).to.equal('\\\\.\\pipe\\zoo-1')
-    expect(parseIpcAddress('ipc:///run/zoo.sock', 'win32')).to.equal(undefined)
-    expect(parseIpcAddress('ipc:///run/zoo.sock', 'linux')).to.equal('/run/zoo.sock')
   })
 })
 

@@ -1,20 +1,15 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import type { Transport } from '../../../lib/index.js'
-import { until } from '../../../lib/testing/compliance/until.js'
 import { ipc } from '../../../transports/ipc/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { tcpWithoutPsk } from '../../support/peers/secret-transports.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
 
 describe('the bytes of an incomplete frame are reported', () => {
   const secret = 'marker-secret-3f9a'
-  let folder: string
-  before(() => {
-    folder = mkdtempSync(join(tmpdir(), 'receiving-'))
-  })
-  after(() => rmSync(folder, { recursive: true }))
+  const folder = testFolder()
 
   const transports: Record<string, (name: string) => Transport> = {
     tcp: () => tcp({ port: 0 }),

@@ -2,13 +2,13 @@ import { once } from 'node:events'
 import { connect as connectTcp, createServer } from 'node:net'
 import { connect as connectTls, createServer as createTlsServer } from 'node:tls'
 import { expect } from 'chai'
-import { type ErrorCode, hasCode, type Transport } from '../../../lib/index.js'
+import { type ErrorCode, hasCode } from '../../../lib/index.js'
 import { transportChecks } from '../../../lib/testing/compliance/index.js'
-import { Recorder } from '../../../lib/testing/compliance/transport-bench.js'
-import { until } from '../../../lib/testing/compliance/until.js'
 import { type TcpOptions, type TlsOptions, tcp } from '../../../transports/tcp/index.js'
 import { type Credentials, type LeafOptions, makeAuthority } from '../../support/certificates.js'
+import { SecretBench } from '../../support/peers/secret-transports.js'
 import { runChecks } from '../../support/run-checks.js'
+import { until } from '../../support/until.js'
 
 const ca = makeAuthority()
 const otherCa = makeAuthority('somebody else')
@@ -34,24 +34,18 @@ runChecks(
 )
 
 describe('tcp transport with tls', () => {
-  let opened: Transport[] = []
-  afterEach(async () => {
-    await Promise.all(opened.map(transport => transport.close()))
-    opened = []
+  let bench: SecretBench
+  beforeEach(() => {
+    bench = new SecretBench()
   })
-  const make = (options: TcpOptions) => {
-    const transport = tcp(options)
-    opened.push(transport)
-    return transport
-  }
+  afterEach(() => bench.close())
+  const make = (options: TcpOptions) => bench.keep(tcp(options))
   const listening = async (tls: TlsOptions = trusting(loopback)) => {
-    const transport = make({ port: 0, tls })
-    const accepted: Recorder[] = []
-    await transport.listen(connection => accepted.push(new Recorder(connection)))
-    return { transport, accepted }
+    const transport = await bench.listen(tcp({ port: 0, tls }))
+    return { transport, accepted: bench.accepted.get(transport)! }
   }
   const dial = (tls: TlsOptions | undefined, address: string) =>
-    make({ port: 0, ...(tls === undefined ? {} : { tls }) }).dial(address, { signal: never })
+    bench.dial(tcp({ port: 0, ...(tls === undefined ? {} : { tls }) }), address)
   const fails = async (promise: Promise<unknown>, code: ErrorCode) => {
     const outcome: unknown = await promise.then(
       () => 'it succeeded',
@@ -64,9 +58,8 @@ describe('tcp transport with tls', () => {
     const { transport, accepted } = await listening()
     const dialler = trusting(ca.issue({ names: ['peer-2.zoo', 'ip:10.0.0.2'], commonName: 'ignored' }))
     const near = await dial(dialler, transport.address)
-    new Recorder(near)
     await until('accepted', () => accepted.length === 1)
-    expect(near.identity).to.deep.equal(['127.0.0.1', 'localhost'])
+    expect(near.connection.identity).to.deep.equal(['127.0.0.1', 'localhost'])
     expect(accepted[0]!.connection.identity).to.deep.equal(['peer-2.zoo', '10.0.0.2'])
   })
 
@@ -87,7 +80,7 @@ describe('tcp transport with tls', () => {
       await new Promise(resolve => socket.once('close', resolve))
       expect(accepted).to.have.length(0)
       // The listener continues to serve.
-      new Recorder(await dial(trusting(loopback), transport.address))
+      await dial(trusting(loopback), transport.address)
       await until('a proper peer is accepted', () => accepted.length === 1)
     }
 
@@ -123,7 +116,7 @@ describe('tcp transport with tls', () => {
 
     it('a client that speaks no TLS', async () => {
       const { transport, accepted } = await listening()
-      const near = new Recorder(await dial(undefined, transport.address))
+      const near = await dial(undefined, transport.address)
       near.send('plain')
       await near.until(() => near.closings.length === 1)
       expect(accepted).to.have.length(0)
@@ -191,14 +184,13 @@ describe('tcp transport with tls', () => {
     const named = trusting(ca.issue({ names: ['Peer-1.zoo'] }))
     const { transport } = await listening(named)
     await fails(dial(trusting(loopback), transport.address), 'TRANSPORT_FAILED')
-    new Recorder(await dial({ ...trusting(loopback), names: ['peer-1.ZOO'] }, transport.address))
+    await dial({ ...trusting(loopback), names: ['peer-1.ZOO'] }, transport.address)
   })
 
   it('dials by name', async () => {
     const { transport } = await listening()
     const near = await dial(trusting(loopback), `tcp://localhost:${portOf(transport.address)}`)
-    new Recorder(near)
-    expect(near.identity).to.include('localhost')
+    expect(near.connection.identity).to.include('localhost')
   })
 
   it('does not wait for handshakes that are not finished when it closes, on either side', async () => {

@@ -8,10 +8,10 @@ import { text } from 'node:stream/consumers'
 import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { until } from '../../integration/start/until.js'
 import { root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
 import { temporaryFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
 import { install } from './projects.js'
 
 const [shipped] = createRequire(import.meta.url)(join(root, 'examples/deploy/ecosystem.config.cjs')).apps
@@ -71,11 +71,15 @@ class Shop {
   /** Waits until every process serves, and then finds every acknowledged write. */
   async settle(): Promise<void> {
     const waiting = new Set<number>(JSON.parse(await this.pm2('jlist')).map(({ pid }: { pid: number }) => pid))
-    await until(async () => {
-      const { ok, pid } = await this.#ask('/health').catch(() => ({}))
-      if (ok) waiting.delete(pid)
-      return waiting.size === 0
-    }, 60_000)
+    await until(
+      'every process serves',
+      async () => {
+        const { ok, pid } = await this.#ask('/health').catch(() => ({}))
+        if (ok) waiting.delete(pid)
+        return waiting.size === 0
+      },
+      60_000,
+    )
     await this.#write()
     const acknowledged = [...this.#acknowledged]
     const found = new Set(await this.#ask('/orders'))

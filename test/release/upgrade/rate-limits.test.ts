@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { RateLimiter } from '../../../lib/recipes/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
-import { upTo } from '../../integration/channels/observations.js'
+import { upTo } from '../../support/peers/observations.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { buildRelease, hasCommit, RELEASE_0_3 } from './releases.js'
 

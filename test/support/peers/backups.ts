@@ -1,6 +1,7 @@
-/** Backups as buffers, for the tests of this folder. */
+/** Backups as buffers. */
 import { Readable, Writable } from 'node:stream'
 import { secretOf } from '../../../lib/host/backup/backup-header.js'
+import { decodeBackupRecord } from '../../../lib/host/backup/backup-records.js'
 import { readBackup } from '../../../lib/host/backup/read-backup.js'
 import type { BackupOptions, Client, Peer, ZooKeeperError } from '../../../lib/index.js'
 import type { Znode } from '../../../lib/storage/index.js'
@@ -27,6 +28,10 @@ export async function znodesIn(bytes: Buffer, key?: string | Uint8Array): Promis
   const znodes = new Map<string, Znode>()
   await readBackup(Readable.from([bytes]), key === undefined ? undefined : secretOf(key), znodes)
   return znodes
+}
+
+export function kindOfRecord(bytes: Uint8Array): string {
+  return decodeBackupRecord(bytes).kind
 }
 
 export function codeOf(work: Promise<unknown>): Promise<string> {

@@ -1,12 +1,12 @@
 /** A data directory that tests open, damage and copy. */
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Level } from 'level'
 import type { PeerId } from '../../../lib/index.js'
 import type { Recovered } from '../../../lib/storage/index.js'
 import { LevelStorage, type LevelStorageOptions } from '../../../lib/storage/level/level-storage.js'
 import { codeOf } from '../../../lib/testing/compliance/storage-values.js'
+import { removeFolder, testFolder } from '../temporary-folders.js'
 
 type Raw = Level<Buffer, Buffer>
 
@@ -19,7 +19,7 @@ export class DataDir {
   }
 
   static async make(): Promise<DataDir> {
-    return new DataDir(path.join(await mkdtemp(path.join(tmpdir(), 'vivarium-data-')), 'data'))
+    return new DataDir(path.join(testFolder(), 'data'))
   }
 
   file(...names: string[]): string {
@@ -94,7 +94,7 @@ export class DataDir {
 
   async destroy(): Promise<void> {
     for (const store of this.#open) await store.close().catch(() => {})
-    await rm(path.dirname(this.location), { recursive: true, force: true })
+    removeFolder(path.dirname(this.location))
   }
 }
 

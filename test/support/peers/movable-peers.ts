@@ -1,11 +1,14 @@
 /** Real peers on virtual time. A test chooses the address, the list and the seeds of each start. */
 import { expect } from 'chai'
 import { PeerCore } from '../../../lib/core/peer.js'
+import { healthSignals } from '../../../lib/host/links/health-signals.js'
+import { submitChange } from '../../../lib/host/members/member-changes.js'
 import { openHost } from '../../../lib/host/open-peer.js'
 import { type ResolvedPeerOptions, resolvePeerOptions } from '../../../lib/host/options/peer-options.js'
 import { OpenedPeer } from '../../../lib/host/peer.js'
 import type { PeerHost } from '../../../lib/host/peer-host.js'
 import { LocalPeer } from '../../../lib/host/running-peer.js'
+import { healthLog } from '../../../lib/host/status/health-log.js'
 import type { PeerId, PeerOptions } from '../../../lib/index.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
@@ -48,7 +51,7 @@ export class World {
   /** All serve, and each has a link with each other. */
   meshed(...all: Machine[]): Promise<void> {
     const isWhole = (one: Machine) => all.every(other => other === one || one.linked.includes(other.id))
-    return this.until('all serve and are linked', () => all.every(one => one.host.core.status.serving && isWhole(one)))
+    return this.until('all serve and are linked', () => all.every(one => one.isServing && isWhole(one)))
   }
 
   async until(what: string, condition: () => boolean): Promise<void> {
@@ -71,9 +74,9 @@ export class World {
 export class Machine {
   readonly id: PeerId
   readonly disk: VirtualDisk
-  host!: PeerHost
+  private host!: PeerHost
   peer!: OpenedPeer
-  options!: ResolvedPeerOptions
+  private options!: ResolvedPeerOptions
   process!: VirtualProcess
   /** These three fields belong to the last start. */
   warnings: string[] = []
@@ -93,6 +96,25 @@ export class Machine {
       latencyMs: () => 1,
       done() {},
     })
+  }
+
+  get isServing(): boolean {
+    return this.host.isServing()
+  }
+
+  /** Whether the last list in its log is a joint configuration. */
+  get isJoint(): boolean {
+    return this.host.core.status.list.former !== undefined
+  }
+
+  /** The members to which it has or wants a link. */
+  get wanted(): PeerId[] {
+    return this.host.parts.links.state.map(({ peer }) => peer)
+  }
+
+  /** When each of its links last resent its election notification. */
+  get repeatedAt(): number[] {
+    return this.host.parts.links.all.map(({ repeatedAt }) => repeatedAt)
   }
 
   get linked(): PeerId[] {
@@ -135,6 +157,32 @@ export class Machine {
     this.host = await this.#world.of(openHost(this.options, storage, (initial, now) => new PeerCore(initial, now)))
     this.peer = new OpenedPeer(new LocalPeer(this.host, this.options), this.options)
     return this
+  }
+
+  /** The address under which its links know a member. */
+  addressOf(id: PeerId): string | undefined {
+    return this.host.parts.links.known.listedAddress(id)
+  }
+
+  /** It keeps links as if these members were the voters. */
+  linkAsIfVoters(ids: readonly number[]): void {
+    Object.defineProperty(this.host.links.known, 'voters', { value: new Set(ids) })
+  }
+
+  /** Adds an observer as a joining peer would, with the incarnation of its data directory. */
+  async admit(id: PeerId, address: string, incarnation: string): Promise<void> {
+    await submitChange(this.host, this.options, { join: [{ id, address, role: 'observer', incarnation }] })
+  }
+
+  /** Logs the changes of its health and probes its peers, as a peer of `Peer.open` does. */
+  async logHealth(): Promise<void> {
+    const { host, options } = this
+    await Promise.all([healthLog(host, options), healthSignals(host)].map(each => host.openEndpoint(each)))
+  }
+
+  /** Calls back at each change of its state, before `status$` emits. */
+  onChange(callback: () => void): void {
+    this.host.onChange(callback)
   }
 
   /** @param silently the other peers keep their ends of the links */

@@ -1,9 +1,10 @@
 /** Peers with `join` or a fixed list on virtual time, which a test starts, stops and wipes one by one. */
-
 import { healthSignals } from '../../../lib/host/links/health-signals.js'
 import { healthLog } from '../../../lib/host/status/health-log.js'
 import type { Health, PeerId, PeerOptions } from '../../../lib/index.js'
 import { healthOf } from '../../../lib/model/health-causes.js'
+import type { InspectedMember } from '../../../lib/model/messages/inspection.js'
+import { ensembleView } from '../../../lib/monitoring/admin/views/ensemble-view.js'
 import { VirtualDisk } from '../../../lib/testing/virtual/virtual-disk.js'
 import { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { at, listOf, World } from './movable-peers.js'
@@ -86,6 +87,12 @@ export class Pods extends World {
   health(number: number): Health {
     const { opened, waitsFor } = this.pod(number)
     return opened?.health() ?? healthOf([waitsFor!])
+  }
+
+  /** The ensemble as the admin page of this pod shows it. */
+  adminView(number: number) {
+    const report = this.pod(number).host!.inspect({ topic: 'member', filter: '' }) as InspectedMember
+    return ensembleView([{ id: report.id, report, roles: [] }], true)
   }
 
   /** The pods that have this role. */

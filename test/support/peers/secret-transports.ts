@@ -1,13 +1,13 @@
-/** Transports with a secret, and a proxy between them. */
+/** Transports with a secret or TLS, and a proxy between them. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import type { Transport } from '../../../lib/index.js'
 import { Recorder } from '../../../lib/testing/compliance/transport-bench.js'
-import { until } from '../../../lib/testing/compliance/until.js'
 import type { TcpOptions } from '../../../transports/tcp/index.js'
 import { parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
 import { resolveTcpOptions } from '../../../transports/tcp/tcp-options.js'
 import { TcpTransport } from '../../../transports/tcp/tcp-transport.js'
+import { until } from '../until.js'
 
 export const [OLD, NEW, OTHER] = ['the-old-secret-3f9a', 'the-new-secret-77c1', 'another-secret-02be']
 
@@ -29,17 +29,21 @@ export class SecretBench {
   readonly #servers: Server[] = []
   readonly #sockets: Socket[] = []
 
+  /** The transport closes with the bench. */
+  keep(transport: Transport): Transport {
+    this.#transports.add(transport)
+    return transport
+  }
+
   async listen(transport: Transport): Promise<Transport> {
     const accepted: Recorder[] = []
-    this.#transports.add(transport)
-    this.accepted.set(transport, accepted)
+    this.accepted.set(this.keep(transport), accepted)
     await transport.listen(connection => accepted.push(new Recorder(connection)))
     return transport
   }
 
   async dial(dialler: Transport, address: string): Promise<Recorder> {
-    this.#transports.add(dialler)
-    return new Recorder(await dialler.dial(address, { signal: new AbortController().signal }))
+    return new Recorder(await this.keep(dialler).dial(address, { signal: new AbortController().signal }))
   }
 
   /** Resolves with both ends when a frame has gone each way. */

@@ -5,7 +5,9 @@
 import { connect as dial, type Socket } from 'node:net'
 import type { SessionId } from '../../../lib/model/ids.js'
 import { ZERO, type Zxid } from '../../../lib/model/zxid.js'
+import { DigestMd5Client } from '../../../lib/platform/auth/digest-md5.js'
 import { FrameDecoder } from '../../../lib/platform/transport/frame.js'
+import { vivariumMark } from '../../../lib/zookeeper/jute/extensions.js'
 import { OpCode, Xid } from '../../../lib/zookeeper/jute/op-codes.js'
 import { JuteReader } from '../../../lib/zookeeper/jute/reader.js'
 import * as records from '../../../lib/zookeeper/jute/records.js'
@@ -29,6 +31,31 @@ export interface ConnectOptions {
   /** Undefined leaves out the field, as clients before 3.4 do. */
   readonly readOnly?: boolean | undefined
 }
+
+/** The records of the requests that `post` and `call` send by name. */
+const requests = {
+  addWatch: records.addWatchRequest,
+  auth: records.authPacket,
+  closeSession: undefined,
+  create: records.createRequest,
+  exists: records.watchRequest,
+  getData: records.watchRequest,
+  ping: undefined,
+  sasl: records.saslToken,
+  setData: records.setDataRequest,
+  setWatches: records.setWatchesRequest,
+  sync: records.syncRequest,
+  whoAmI: vivariumMark,
+}
+const responses = {
+  create: records.pathResponse,
+  getData: records.dataResponse,
+  sasl: records.saslToken,
+  whoAmI: records.clientInfos,
+}
+type ValueOf<Record> = Record extends Jute<infer Value> ? Value : undefined
+type RequestName = keyof typeof requests
+type BodyOf<Name extends RequestName> = ValueOf<(typeof requests)[Name]>
 
 export class WireClient {
   readonly socket: Socket
@@ -128,6 +155,17 @@ export class WireClient {
     return this.answer(this.send(type, body as Jute<B>, value as B))
   }
 
+  /** Sends a request by its name, and returns its xid. Without `body` it sends only the header. */
+  post<Name extends RequestName>(name: Name, body?: BodyOf<Name>, xid?: number): number {
+    const record = body === undefined ? undefined : requests[name]
+    return this.send(OpCode[name], record as Jute<unknown>, body, xid)
+  }
+
+  /** @example const { err } = await client.call('exists', { path: '/a', watch: false }) */
+  call<Name extends RequestName>(name: Name, body?: BodyOf<Name>): Promise<WireFrame> {
+    return this.answer(this.post(name, body))
+  }
+
   async ping(): Promise<WireFrame> {
     const before = this.frames.filter(({ xid }) => xid === Xid.ping).length
     this.send(OpCode.ping, undefined, undefined, Xid.ping)
@@ -210,4 +248,14 @@ export async function word(port: number, text: string, withinMs = 5000): Promise
 /** Reads the body of an answer as this record. */
 export function bodyOf<T>({ body }: WireFrame, record: Jute<T>): T {
   return record.read(new JuteReader(body))
+}
+
+/** Reads the body of the answer to the request with this name. */
+export function responseTo<Name extends keyof typeof responses>(name: Name, frame: WireFrame) {
+  return bodyOf(frame, responses[name] as Jute<ValueOf<(typeof responses)[Name]>>)
+}
+
+/** The client's side of a SASL exchange by DIGEST-MD5, with a fixed nonce. */
+export function saslUser(username: string, password: string): Pick<DigestMd5Client, 'respond' | 'verify'> {
+  return new DigestMd5Client({ username, password }, new Uint8Array(16))
 }

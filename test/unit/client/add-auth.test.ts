@@ -1,7 +1,8 @@
 import { expect } from 'chai'
 import type { ClientRequest } from '../../../lib/model/messages/request.js'
+import { record, refused } from '../../support/peers/observations.js'
 import { settled } from '../../support/virtual-clock.js'
-import { failOnUnhandledRejections, record, refused, type World, world } from './world.js'
+import { failOnUnhandledRejections, type World, world } from './world.js'
 
 describe('addAuth', () => {
   failOnUnhandledRejections()

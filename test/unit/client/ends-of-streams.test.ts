@@ -17,8 +17,9 @@ import {
 import type { Client } from '../../../lib/client/client.js'
 import { json } from '../../../lib/client/values/codec.js'
 import { errorResponse } from '../../../lib/model/messages/response.js'
+import { record, refused } from '../../support/peers/observations.js'
 import { settled } from '../../support/virtual-clock.js'
-import { failOnUnhandledRejections, record, refused, type World, world } from './world.js'
+import { failOnUnhandledRejections, type World, world } from './world.js'
 
 const kinds: Readonly<Record<string, (zk: Client<string>) => Observable<unknown>>> = {
   data$: zk => zk.data$('/a'),

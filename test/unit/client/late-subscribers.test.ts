@@ -5,8 +5,9 @@ import { op } from '../../../lib/client/calls/transaction.js'
 import type { Client } from '../../../lib/client/client.js'
 import type { ChildrenState, DataState, ExistsState, SubtreeState } from '../../../lib/client/streams/streams.js'
 import { errorResponse } from '../../../lib/model/messages/response.js'
+import { record } from '../../support/peers/observations.js'
 import { settled } from '../../support/virtual-clock.js'
-import { closeWorld, failOnUnhandledRejections, record, type World, world } from './world.js'
+import { closeWorld, failOnUnhandledRejections, type World, world } from './world.js'
 
 type State = DataState<string> | ExistsState | ChildrenState | SubtreeState<string>
 

@@ -3,8 +3,9 @@ import type { Channel } from '../../../lib/client/channel/channel.js'
 import { openClient } from '../../../lib/client/client.js'
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
+import { record, refused } from '../../support/peers/observations.js'
 import { VirtualClock } from '../../support/virtual-clock.js'
-import { failOnUnhandledRejections, record, refused, steady } from './world.js'
+import { failOnUnhandledRejections, steady } from './world.js'
 
 const LEASE_MS = 3000
 

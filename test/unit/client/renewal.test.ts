@@ -3,8 +3,9 @@ import { expect } from 'chai'
 import { openClient } from '../../../lib/client/client.js'
 import type { ClientRequest } from '../../../lib/model/messages/request.js'
 import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
+import { record, refused } from '../../support/peers/observations.js'
 import { settled, VirtualClock } from '../../support/virtual-clock.js'
-import { failOnUnhandledRejections, record, refused, steady, type World, world } from './world.js'
+import { failOnUnhandledRejections, steady, type World, world } from './world.js'
 
 describe('a client that renews its session', () => {
   failOnUnhandledRejections()

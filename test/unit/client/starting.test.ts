@@ -8,8 +8,9 @@ import type { ClientOptions } from '../../../lib/client/values/client-options.js
 import { text } from '../../../lib/client/values/codec.js'
 import { errorResponse, type ResponseAt } from '../../../lib/model/messages/response.js'
 import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
+import { record, refused } from '../../support/peers/observations.js'
 import { settled, VirtualClock } from '../../support/virtual-clock.js'
-import { failOnUnhandledRejections, record, refused, steady } from './world.js'
+import { failOnUnhandledRejections, steady } from './world.js'
 
 /** Longer than any back-off. */
 const RETRY_MS = 2000

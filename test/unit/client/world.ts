@@ -1,10 +1,8 @@
-/** The setup of the client's tests: an ensemble, a channel and a client on virtual time, and a recorder for streams. */
+/** The setup of the client's tests: an ensemble, a channel and a client on virtual time. */
 import { expect } from 'chai'
-import type { Observable } from 'rxjs'
 import { type Client, openClient } from '../../../lib/client/client.js'
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import { text } from '../../../lib/client/values/codec.js'
-import type { ErrorCode, Outcome, ZooKeeperError } from '../../../lib/model/errors.js'
 import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
 import { settled, VirtualClock } from '../../support/virtual-clock.js'
 
@@ -32,34 +30,6 @@ export async function closeWorld({ channel, clock, zk }: World): Promise<void> {
   channel.release()
   await Promise.all([zk.close(), clock.advance(60_000)])
   expect(clock.pending, 'R3: timers left after close').to.equal(0)
-}
-
-/** Resolves with the error that a call must reject with. */
-export async function refused(call: Promise<unknown>, code: ErrorCode, outcome?: Outcome): Promise<ZooKeeperError> {
-  const error = await call.then(
-    value => expect.fail(`resolved with ${JSON.stringify(value)} instead of ${code}`),
-    (reason: ZooKeeperError) => reason,
-  )
-  expect(error.code, error.stack).to.equal(code)
-  if (outcome !== undefined) expect(error.outcome).to.equal(outcome)
-  return error
-}
-
-export interface Recording<V> {
-  readonly values: V[]
-  readonly ends: Array<'complete' | string>
-  stop(): void
-}
-
-export function record<V>(stream: Observable<V>): Recording<V> {
-  const values: V[] = []
-  const ends: string[] = []
-  const subscription = stream.subscribe({
-    next: value => values.push(value),
-    error: (error: ZooKeeperError) => ends.push(error.code),
-    complete: () => ends.push('complete'),
-  })
-  return { values, ends, stop: () => subscription.unsubscribe() }
 }
 
 /** R1: makes a test fail if a rejected promise has no handler. Call it in a `describe`. */

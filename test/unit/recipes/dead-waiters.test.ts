@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import type { Client } from '../../../lib/index.js'
 import { Semaphore } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf, contentOf, upTo, watched } from '../../integration/channels/observations.js'
+import { codeOf, contentOf, upTo, watched } from '../../support/peers/observations.js'
 
 describe('a semaphore with a dead waiter', () => {
   let ensemble: Ensemble

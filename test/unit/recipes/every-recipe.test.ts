@@ -4,8 +4,8 @@ import { expect } from 'chai'
 import { Client, json, Permission, raw } from '../../../lib/index.js'
 import * as recipes from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf, upTo } from '../../integration/channels/observations.js'
 import { replaceMethod } from '../../simulation/mutants/mutant.js'
+import { codeOf, upTo } from '../../support/peers/observations.js'
 
 const { Barrier, Counter, DoubleBarrier, Group, IdAllocator, Latch, Partition, PersistentNode, Queue, Schedule } =
   recipes

@@ -5,7 +5,7 @@ import { type Client, json } from '../../../lib/index.js'
 import { DoubleBarrier, Lock, Queue, Semaphore } from '../../../lib/recipes/index.js'
 import { sleep } from '../../../lib/recipes/lease/scope.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf, contentOf, watched } from '../../integration/channels/observations.js'
+import { codeOf, contentOf, watched } from '../../support/peers/observations.js'
 
 describe('a call of a recipe', () => {
   let ensemble: Ensemble

@@ -4,7 +4,7 @@ import { throwError } from 'rxjs'
 import { type Client, ZooKeeperError } from '../../../lib/index.js'
 import { Lock, lead, ReadWriteLock, Semaphore, type WaitOptions } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf, contentOf } from '../../integration/channels/observations.js'
+import { codeOf, contentOf } from '../../support/peers/observations.js'
 
 type Use = (zk: Client, path: string, work: () => unknown, limits?: WaitOptions) => Promise<unknown>
 const uses: Record<string, Use> = {

@@ -4,8 +4,8 @@ import { PendingCalls } from '../../../lib/client/session/pending-calls.js'
 import { type Client, json } from '../../../lib/index.js'
 import { Partition, Queue, Topic } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf, upTo } from '../../integration/channels/observations.js'
 import { replaceMethod } from '../../simulation/mutants/mutant.js'
+import { codeOf, upTo } from '../../support/peers/observations.js'
 
 const PENDING_CALLS_MAX = 40
 

@@ -3,8 +3,8 @@ import { expect } from 'chai'
 import { Client } from '../../../lib/index.js'
 import { Lock, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf, contentOf, upTo } from '../../integration/channels/observations.js'
 import { replaceMethod } from '../../simulation/mutants/mutant.js'
+import { codeOf, contentOf, upTo } from '../../support/peers/observations.js'
 
 /** A read counts as this many names. */
 const READ = 10

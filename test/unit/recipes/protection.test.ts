@@ -4,7 +4,7 @@ import { internalsOf } from '../../../lib/client/session/client-internals.js'
 import { type Acl, type Client, CREATOR_ALL_ACL, digestOf, OPEN_ACL_UNSAFE, Permission } from '../../../lib/index.js'
 import { type AclOptions, type Lease, Lock, lead, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf } from '../../integration/channels/observations.js'
+import { codeOf } from '../../support/peers/observations.js'
 
 const { READ, CREATE, ADMIN, ALL } = Permission
 const USE = ALL - ADMIN

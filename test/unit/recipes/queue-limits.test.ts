@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { type Client, json, op, text } from '../../../lib/index.js'
 import { Queue } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf, upTo } from '../../integration/channels/observations.js'
+import { codeOf, upTo } from '../../support/peers/observations.js'
 import { renumberSequences } from '../../support/sequence-numbers.js'
 
 describe('a queue', () => {

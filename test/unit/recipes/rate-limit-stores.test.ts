@@ -8,8 +8,8 @@ import { VivariumStore, type VivariumStoreOptions } from '../../../lib/integrati
 import { VivariumThrottlerStorage } from '../../../lib/integrations/nestjs/throttler/index.js'
 import { RateLimiter } from '../../../lib/recipes/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
-import { upTo } from '../../integration/channels/observations.js'
 import { replaceMethod } from '../../simulation/mutants/mutant.js'
+import { upTo } from '../../support/peers/observations.js'
 
 function storeOf(zk: Client, middleware: Partial<Options>, options?: VivariumStoreOptions): VivariumStore {
   const store = new VivariumStore(zk, '/limits/api', options)

@@ -4,7 +4,7 @@ import type { Client } from '../../../lib/index.js'
 import { RateLimiter, type RateLimiterOptions } from '../../../lib/recipes/index.js'
 import { TokenStore } from '../../../lib/recipes/rate-limiter/token-store.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { upTo } from '../../integration/channels/observations.js'
+import { upTo } from '../../support/peers/observations.js'
 
 const HOUR_MS = 3_600_000
 

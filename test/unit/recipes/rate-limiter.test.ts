@@ -8,8 +8,8 @@ import { RateLimiter } from '../../../lib/recipes/index.js'
 import { countAt, merged, type Spent } from '../../../lib/recipes/rate-limiter/token-record.js'
 import { TokenStore } from '../../../lib/recipes/rate-limiter/token-store.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf, upTo } from '../../integration/channels/observations.js'
 import { replaceMethod } from '../../simulation/mutants/mutant.js'
+import { codeOf, upTo } from '../../support/peers/observations.js'
 
 const RATE = { limit: 10, windowMs: 1000 }
 

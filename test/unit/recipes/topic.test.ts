@@ -4,8 +4,8 @@ import { lastValueFrom, toArray } from 'rxjs'
 import { Client, json } from '../../../lib/index.js'
 import { Topic } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf, upTo } from '../../integration/channels/observations.js'
 import { replaceMethod } from '../../simulation/mutants/mutant.js'
+import { codeOf, upTo } from '../../support/peers/observations.js'
 import { renumberSequences } from '../../support/sequence-numbers.js'
 
 describe('Topic', () => {

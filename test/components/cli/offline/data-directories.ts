@@ -3,15 +3,13 @@
  * original.
  */
 import { createHash } from 'node:crypto'
-import { cp, mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { Examiner } from '../../../../lib/cli/offline/examiner.js'
-import { applyTxn } from '../../../../lib/core/operations/apply-txn.js'
-import { Replica } from '../../../../lib/core/replica.js'
-import { Peer, type PeerId, text } from '../../../../lib/index.js'
-import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
+import { Peer, text } from '../../../../lib/index.js'
 import { DataDir } from '../../../support/peers/data-dir.js'
+import { checkpoint } from '../../../support/peers/storages.js'
+import { testFolder } from '../../../support/temporary-folders.js'
 
 export interface UsedDirectory {
   /** A directory for other files of the test. */
@@ -27,7 +25,7 @@ export function usedDirectory(): UsedDirectory {
   const examiner = new Examiner()
   const used = { root: '', original: '', data: new DataDir(''), examiner }
   before(async () => {
-    used.root = await mkdtemp(join(tmpdir(), 'vivarium-'))
+    used.root = testFolder()
     used.original = join(used.root, 'original')
     await makeUsed(used.original)
   })
@@ -38,7 +36,6 @@ export function usedDirectory(): UsedDirectory {
   afterEach(() => rm(used.data.location, { recursive: true, force: true }))
   after(async () => {
     await examiner.close()
-    await rm(used.root, { recursive: true, force: true })
   })
   return used
 }
@@ -56,16 +53,6 @@ export async function write(dataDir: string, ensemble: string, prefix: string): 
   for (let n = 0; n < 10; n++) await zk.create(`/${prefix}${n}`, `${prefix} ${n}`)
   await zk.close()
   await peer.close()
-}
-
-/** Writes a checkpoint, as a running peer does when its log has grown. */
-export async function checkpoint(dataDir: string, ensemble: string, id = 1): Promise<void> {
-  const storage = new LevelStorage({ dataDir, ensemble, peer: id as PeerId })
-  const { image, suffix } = await storage.open()
-  const replica = Replica.from(image)
-  for (const proposal of suffix) applyTxn(replica, proposal)
-  await storage.checkpoint(replica.captureChanges())
-  await storage.close()
 }
 
 /** The name, size, time of change and content of every file and folder. */

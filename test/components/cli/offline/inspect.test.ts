@@ -1,9 +1,9 @@
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { inspect } from '../../../../lib/cli/offline/inspect.js'
 import { hasCode, json, op, Peer } from '../../../../lib/index.js'
+import { testFolder } from '../../../support/temporary-folders.js'
 
 async function linesOf(directory: string, log = false): Promise<string[]> {
   const lines: string[] = []
@@ -23,10 +23,9 @@ describe('vivarium inspect', () => {
   let directory: string
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-'))
+    folder = testFolder()
     directory = join(folder, 'data')
   })
-  afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
   it('prints the identity, the checkpoint and the log, with every kind of transaction', async () => {
     const peer = await Peer.open({ id: 7, ensemble: 'shop', dataDir: directory, epochFromClock: false })

@@ -1,16 +1,15 @@
 /** Reads a folder while a program still writes to it. Each pause of the reader lets the program continue. */
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { FolderSide } from '../../../../lib/client/folder/folder-side.js'
+import { testFolder } from '../../../support/temporary-folders.js'
 
 describe('a folder that is being written', () => {
   let folder: string
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-folder-'))
+    folder = testFolder()
   })
-  afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
   it('is read when its files are whole (F2)', async () => {
     const parts = ['a: 1\n', 'b: 2\n', 'c: 3\n']

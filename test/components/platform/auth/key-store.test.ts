@@ -1,8 +1,7 @@
 /** Stores as openssl and keytool write them, and subjects as Java spells them. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { createHmac, createPrivateKey, pbkdf2Sync, X509Certificate } from 'node:crypto'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { hasCode } from '../../../../lib/index.js'
@@ -10,6 +9,7 @@ import { Der } from '../../../../lib/platform/auth/der.js'
 import { readKeyStore, readTrustStore } from '../../../../lib/platform/auth/key-store.js'
 import { subjectOf } from '../../../../lib/platform/auth/x509-subject.js'
 import { der, makeAuthority, oid, sequence } from '../../../support/certificates.js'
+import { testFolder } from '../../../support/temporary-folders.js'
 
 const authority = makeAuthority()
 const leaf = authority.issue({ commonName: 'server' })
@@ -28,10 +28,9 @@ describe('key stores and trust stores', function () {
   this.timeout(120_000)
   let cwd: string
   beforeEach(() => {
-    cwd = mkdtempSync(join(tmpdir(), 'stores-'))
+    cwd = testFolder()
     for (const [name, text] of Object.entries({ ...leaf, ca: authority.cert })) writeFileSync(join(cwd, name), text)
   })
-  afterEach(() => rmSync(cwd, { recursive: true, force: true }))
   const run = (tool: string, line: string) =>
     execFileSync(tool, line.split(' ').filter(Boolean), { cwd, stdio: 'pipe' })
 

@@ -2,9 +2,8 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync } from 'node:fs'
-import { cp, mkdtemp, readFile, rename, rm, stat, symlink, writeFile } from 'node:fs/promises'
+import { cp, readFile, rename, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
-import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Worker } from 'node:worker_threads'
@@ -15,6 +14,7 @@ import { ZERO } from '../../../../lib/model/zxid.js'
 import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
 import { codeOf, proposals } from '../../../../lib/testing/compliance/storage-values.js'
 import { DataDir } from '../../../support/peers/data-dir.js'
+import { testFolder } from '../../../support/temporary-folders.js'
 
 const root = fileURLToPath(new URL('../../../..', import.meta.url))
 const store = pathToFileURL(path.join(root, 'lib/storage/level/level-storage.ts')).href
@@ -78,25 +78,21 @@ describe('D10: the lock of a data directory', function () {
   })
 
   it('holds against another copy of the package in this process', async () => {
-    const place = await mkdtemp(path.join(tmpdir(), 'vivarium-package-'))
-    try {
-      await cp(path.join(root, 'lib'), path.join(place, 'lib'), { recursive: true })
-      await cp(path.join(root, 'package.json'), path.join(place, 'package.json'))
-      for (const name of packagesOf('level')) {
-        await cp(path.join(root, 'node_modules', name), path.join(place, 'node_modules', name), {
-          recursive: true,
-          filter: source => !source.includes(path.join('classic-level', 'deps')),
-        })
-      }
-      const second = await import(pathToFileURL(path.join(place, 'lib/storage/level/level-storage.ts')).href)
-      const other = new second.LevelStorage({ dataDir: data.location, ensemble: 'test', peer: 1 })
-      await data.with(async () => {
-        const error = await other.open().catch((error: Error) => error)
-        expect(error.message).to.match(/^DATA_DIR_LOCKED: .* in this process /)
+    const place = testFolder()
+    await cp(path.join(root, 'lib'), path.join(place, 'lib'), { recursive: true })
+    await cp(path.join(root, 'package.json'), path.join(place, 'package.json'))
+    for (const name of packagesOf('level')) {
+      await cp(path.join(root, 'node_modules', name), path.join(place, 'node_modules', name), {
+        recursive: true,
+        filter: source => !source.includes(path.join('classic-level', 'deps')),
       })
-    } finally {
-      await rm(place, { recursive: true, force: true })
     }
+    const second = await import(pathToFileURL(path.join(place, 'lib/storage/level/level-storage.ts')).href)
+    const other = new second.LevelStorage({ dataDir: data.location, ensemble: 'test', peer: 1 })
+    await data.with(async () => {
+      const error = await other.open().catch((error: Error) => error)
+      expect(error.message).to.match(/^DATA_DIR_LOCKED: .* in this process /)
+    })
   })
 
   it('holds against a worker thread, and for one until it ends', async () => {

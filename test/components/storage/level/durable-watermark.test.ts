@@ -11,6 +11,7 @@ import {
 } from '../../../../lib/storage/level/log/durable-watermark.js'
 import { changes, codeOf, proposals } from '../../../../lib/testing/compliance/storage-values.js'
 import { DataDir, flipped, watchingWrites } from '../../../support/peers/data-dir.js'
+import { until } from '../../../support/until.js'
 
 const epochs = { accepted: 0, current: 0 }
 
@@ -70,11 +71,8 @@ describe('durable mark', () => {
     const storage = data.store()
     await storage.open()
     await storage.append(proposals(ZERO, 1, 7))
-    for (;;) {
-      // Reads the file while the store has it open. The time limit of the test ends this loop.
-      if ((await read()).zxid.counter === 7) break
-      await new Promise(resolve => setImmediate(resolve))
-    }
+    // Reads the file while the store has it open.
+    await until('it is on disk', async () => (await read()).zxid.counter === 7)
     expect((await read()).zxid).to.deep.equal(zxid(1, 7))
   })
 
@@ -85,7 +83,7 @@ describe('durable mark', () => {
     const storage = data.store()
     await storage.open()
     for (let counter = 1; counter <= 600; counter++) storage.markCommitted(zxid(1, counter))
-    while ((await read()).committed?.counter !== 600) await new Promise(resolve => setImmediate(resolve))
+    await until('it is on disk', async () => (await read()).committed?.counter === 600)
     // The start may have had a write of its own.
     expect(await sequence()).to.be.at.most(before + 2)
   })

@@ -1,17 +1,16 @@
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect } from 'chai'
 import type { PeerId } from '../../../../lib/index.js'
 import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
 import { codeOf } from '../../../../lib/testing/compliance/storage-values.js'
+import { testFolder } from '../../../support/temporary-folders.js'
 
 describe('first start', () => {
   let dataDir: string
-  beforeEach(async () => {
-    dataDir = await mkdtemp(path.join(tmpdir(), 'first-start-'))
+  beforeEach(() => {
+    dataDir = testFolder()
   })
-  afterEach(() => rm(dataDir, { recursive: true }))
 
   const store = () => new LevelStorage({ dataDir, ensemble: 'e', peer: 1 as PeerId })
 

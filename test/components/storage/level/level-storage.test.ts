@@ -1,17 +1,16 @@
-import { mkdtemp, rm, statfs } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import path from 'node:path'
+import { rm, statfs } from 'node:fs/promises'
 import { expect } from 'chai'
 import type { PeerId } from '../../../../lib/index.js'
 import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
 import { storageChecks } from '../../../../lib/testing/compliance/index.js'
 import { runChecks } from '../../../support/run-checks.js'
+import { testFolder } from '../../../support/temporary-folders.js'
 
 runChecks(
   'LevelStorage as a storage',
   storageChecks({
     async create(retention) {
-      const dataDir = await mkdtemp(path.join(tmpdir(), 'vivarium-storage-'))
+      const dataDir = testFolder()
       return {
         storage: () => new LevelStorage({ dataDir, ensemble: 'test', peer: 1 as PeerId, ...retention }),
         destroy: () => rm(dataDir, { recursive: true, force: true }),
@@ -23,7 +22,7 @@ runChecks(
 
 describe('LevelStorage', () => {
   it('reports the free and the used space of its disk', async () => {
-    const dataDir = await mkdtemp(path.join(tmpdir(), 'vivarium-storage-'))
+    const dataDir = testFolder()
     const store = new LevelStorage({ dataDir, ensemble: 'test', peer: 1 as PeerId })
     try {
       await store.open()
@@ -34,7 +33,6 @@ describe('LevelStorage', () => {
       expect([tree > 0, log > 0, tree + log < 1024 * 1024]).to.deep.equal([true, true, true])
     } finally {
       await store.close()
-      await rm(dataDir, { recursive: true, force: true })
     }
   })
 })

@@ -1,22 +1,21 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect } from 'chai'
 import { readMemberMetadata } from '../../../../lib/host/links/member-metadata.js'
 import type { PeerId } from '../../../../lib/index.js'
 import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
 import { codeOf } from '../../../../lib/testing/compliance/storage-values.js'
+import { testFolder } from '../../../support/temporary-folders.js'
 
 describe('the notes of a data directory', () => {
   let root: string
   let storage: LevelStorage
-  beforeEach(async () => {
-    root = await mkdtemp(path.join(tmpdir(), 'vivarium-notes-'))
+  beforeEach(() => {
+    root = testFolder()
     storage = new LevelStorage({ dataDir: path.join(root, 'data'), ensemble: 'test', peer: 1 as PeerId })
   })
   afterEach(async () => {
     await storage.close()
-    await rm(root, { recursive: true })
   })
 
   it('may precede the first start, and survive a repair', async () => {

@@ -1,5 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect } from 'chai'
 import fc from 'fast-check'
@@ -14,6 +12,7 @@ import { checkpointOperation, decodeCheckpoint } from '../../../../lib/storage/l
 import { TreeStore } from '../../../../lib/storage/level/tree/tree-store.js'
 import { changes, plainZnode, sessionRecord, znode } from '../../../../lib/testing/compliance/storage-values.js'
 import { flipped, watchingWrites } from '../../../support/peers/data-dir.js'
+import { testFolder } from '../../../support/temporary-folders.js'
 
 type Model = Map<string, Znode>
 const header = { zxid: zxid(2, 1), time: 7, digest: EMPTY_DIGEST }
@@ -27,7 +26,7 @@ describe('packs of the tree', () => {
   let at = 0
 
   beforeEach(async () => {
-    place = await mkdtemp(path.join(tmpdir(), 'vivarium-packs-'))
+    place = testFolder()
     database = await openDatabase(path.join(place, 'tree'), true)
     const first = { generation: 1, chainBase: ZERO, number: 0, journalChunks: 0, packed: false }
     await writeBatch(database, [checkpointOperation({ ...first, zxid: ZERO, time: 0, digest: EMPTY_DIGEST })])
@@ -36,7 +35,6 @@ describe('packs of the tree', () => {
   })
   afterEach(async () => {
     await database.close()
-    await rm(place, { recursive: true })
   })
 
   async function reopen(): Promise<void> {

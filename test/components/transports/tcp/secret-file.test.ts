@@ -1,20 +1,20 @@
 /** The forms of a secret file, its changes, and what they do to connections. The tests call `poll` themselves. */
-import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { expect } from 'chai'
 import type { Logger } from '../../../../lib/index.js'
-import { silentLogger } from '../../../../lib/platform/logger.js'
 import type { Recorder } from '../../../../lib/testing/compliance/transport-bench.js'
-import { until } from '../../../../lib/testing/compliance/until.js'
 import { tcp } from '../../../../transports/tcp/index.js'
 import type { Encryption } from '../../../../transports/tcp/secret-exchange.js'
 import { SecretFile } from '../../../../transports/tcp/secret-file.js'
 import { SharedSecret } from '../../../../transports/tcp/shared-secret.js'
 import { resolveTcpOptions } from '../../../../transports/tcp/tcp-options.js'
 import { TcpTransport } from '../../../../transports/tcp/tcp-transport.js'
+import { loggerWith } from '../../../support/peers/loggers.js'
 import { NEW, OLD, OTHER, SecretBench } from '../../../support/peers/secret-transports.js'
+import { testFolder } from '../../../support/temporary-folders.js'
+import { until } from '../../../support/until.js'
 
 const utf16 = (text: string) => Buffer.from(text, 'utf16le')
 const areThese = (secrets: readonly SharedSecret[], texts: readonly string[]) =>
@@ -26,10 +26,9 @@ describe('a secret file', () => {
   let folder: string
   let path: string
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'vivarium-secret-'))
+    folder = testFolder()
     path = join(folder, 'secret')
   })
-  afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
   const opened = (content: string | Buffer) => {
     writeFileSync(path, content)
@@ -71,7 +70,7 @@ describe('a secret file', () => {
     let logged: string[]
     const write = (level: string) => (message: string, fields: unknown) =>
       void logged.push(`${level} ${message} ${inspect(fields, { breakLength: 999 })}`)
-    const logger: Logger = { ...silentLogger, info: write('info'), warn: write('warn') }
+    const logger: Logger = loggerWith({ info: write('info'), warn: write('warn') })
     const poll = async (times: number) => {
       for (let i = 0; i < times; i++) await file.poll(secrets => changes.push(secrets), logger)
     }
@@ -148,7 +147,7 @@ describe('a secret file', () => {
       const transport = await bench.listen(new TcpTransport(options))
       const read = async (...secrets: string[]) => {
         writeFileSync(secretFile, secrets.join('\n'))
-        for (const _ of ['read', 'confirm']) await file.poll(apply, silentLogger)
+        for (const _ of ['read', 'confirm']) await file.poll(apply, loggerWith())
       }
       return { transport, read }
     }

@@ -5,12 +5,12 @@ import { connect, createServer, type TLSSocket } from 'node:tls'
 import { expect } from 'chai'
 import { FRAME_HEADER_BYTES, frameHeader } from '../../../../lib/platform/transport/frame.js'
 import { healthCodeOf } from '../../../../lib/platform/transport/transport-errors.js'
-import { until } from '../../../../lib/testing/compliance/until.js'
 import { type TcpOptions, tcp } from '../../../../transports/tcp/index.js'
 import { SecretExchange } from '../../../../transports/tcp/secret-exchange.js'
 import { type Role, SharedSecret } from '../../../../transports/tcp/shared-secret.js'
 import { makeAuthority } from '../../../support/certificates.js'
 import { type Forward, NEW, OLD, OTHER, SecretBench, tcpWithoutPsk } from '../../../support/peers/secret-transports.js'
+import { until } from '../../../support/until.js'
 
 const make = (options: Partial<TcpOptions> = {}) => tcp({ port: 0, secret: OLD, ...options })
 const unencrypted = (options: Partial<TcpOptions> = {}) => tcpWithoutPsk({ port: 0, secret: OLD, ...options })

@@ -15,7 +15,6 @@ import {
 import { FIRST_FRAME_BYTES_MAX } from '../../../../lib/platform/transport/transport.js'
 import { transportChecks } from '../../../../lib/testing/compliance/index.js'
 import { Recorder } from '../../../../lib/testing/compliance/transport-bench.js'
-import { until } from '../../../../lib/testing/compliance/until.js'
 import { StreamLink } from '../../../../transports/stream/index.js'
 import { type TcpOptions, tcp } from '../../../../transports/tcp/index.js'
 import { Keyring } from '../../../../transports/tcp/keyring.js'
@@ -24,6 +23,7 @@ import { SecretConnection } from '../../../../transports/tcp/secret-connection.j
 import { SharedSecret } from '../../../../transports/tcp/shared-secret.js'
 import { tcpWithoutPsk } from '../../../support/peers/secret-transports.js'
 import { runChecks } from '../../../support/run-checks.js'
+import { until } from '../../../support/until.js'
 
 const MARKER = 'marker-secret-3f9a'
 const OTHER = 'another-secret-77c1'

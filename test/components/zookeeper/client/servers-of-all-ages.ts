@@ -2,11 +2,11 @@
  * One server of each dialect. All have the SASL user `bob` with the password `secret`.
  * ZOOKEEPER_JARS names more versions of Apache ZooKeeper: folders with their jars, separated as in PATH.
  */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { Peer } from '../../../../lib/index.js'
 import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.js'
+import { testFolder } from '../../../support/temporary-folders.js'
 import { ApacheEnsemble, apacheAbsence } from '../../../support/zookeeper/apache-ensemble.js'
 
 export interface AgedServer {
@@ -42,7 +42,7 @@ async function vivarium() {
 }
 
 async function apache(classPath?: string[]) {
-  const folder = await mkdtemp(join(tmpdir(), 'vivarium-jaas-'))
+  const folder = testFolder()
   const jaas = join(folder, 'jaas.conf')
   await writeFile(jaas, 'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="secret"; };')
   const ensemble = await ApacheEnsemble.start({
@@ -50,7 +50,7 @@ async function apache(classPath?: string[]) {
     classPath,
     lines: ['authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider'],
     jvmFlags: [`-Djava.security.auth.login.config=${jaas}`],
-  }).finally(() => rm(folder, { recursive: true }))
+  })
   return { address: ensemble.connectString, stop: () => ensemble.stop() }
 }
 

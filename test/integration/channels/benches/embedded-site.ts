@@ -5,7 +5,6 @@
 import { Peer } from '../../../../lib/index.js'
 import { tcp } from '../../../../transports/tcp/index.js'
 import { FaultRandom } from '../../../faults/fault-random.js'
-import type { Direction } from '../../../faults/harness/network.js'
 import { proxied } from '../../../faults/network/proxy.js'
 import { Pool } from './pool.js'
 import { PEER_OPTIONS, type PrivateRoute, type Site } from './site.js'
@@ -30,7 +29,7 @@ export async function embeddedSite(channel: 'in process' | 'thread'): Promise<Si
   await Promise.all(peers.map(peer => peer.serving({ timeout: 60_000 })))
 
   const observers = new Pool(ids.slice(VOTERS))
-  const directions = ids.flatMap(from => ids.map((to): Direction => [from, to]))
+  const directions = ids.flatMap(from => ids.map(to => [from, to] as const))
   const cutOff = new Set<number>()
   const applyCuts = () => void network.cut(directions.filter(ends => ends.some(id => cutOff.has(id))))
   const privateRoute = (id: number): PrivateRoute => ({

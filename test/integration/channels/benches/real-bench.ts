@@ -8,8 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { filter, firstValueFrom } from 'rxjs'
 import type { Client, ClientOptions } from '../../../../lib/index.js'
 import type { EnsembleClock } from '../../../../lib/testing/index.js'
-import { RealDriver } from '../../../../lib/testing/virtual/driver.js'
-import { realTimeline } from '../../../../lib/testing/virtual/timeline.js'
+import { until } from '../../../support/until.js'
 import type { Bench, ChannelName } from '../bench.js'
 import type { Check } from '../suite.js'
 import type { PrivateRoute, Site } from './site.js'
@@ -44,10 +43,16 @@ export async function runOnRealTime(check: Check, site: Site, shortSessionMs = s
 
 class RealBench implements Bench {
   readonly channel: ChannelName
-  readonly #driver = new RealDriver(realTimeline())
+  /** Ends the waits and timers of a check that is over. */
+  readonly #closing = new AbortController()
+  readonly #timers = new Set<NodeJS.Timeout>()
   readonly clock: EnsembleClock = {
-    now: () => this.#driver.timeline.now(),
-    schedule: (ms, callback) => this.#driver.timeline.after(ms, callback),
+    now: () => performance.now(),
+    schedule: (ms, callback) => {
+      const timer = setTimeout(callback, ms)
+      this.#timers.add(timer)
+      return () => clearTimeout(timer)
+    },
   }
   /** Stops the stall monitor. Resolves with the longest stall in ms. */
   longestStall = async (): Promise<number> => 0
@@ -92,7 +97,7 @@ class RealBench implements Bench {
   }
 
   async advance(ms: number): Promise<void> {
-    await this.#driver.wait(ms)
+    await delay(ms, undefined, { signal: this.#closing.signal })
   }
 
   async settle(): Promise<void> {
@@ -106,7 +111,11 @@ class RealBench implements Bench {
   }
 
   async until(condition: () => boolean): Promise<void> {
-    if (!(await this.#driver.wait(DEADLINE_MS, condition))) throw new Error(`Not within the deadline: ${condition}`)
+    const holds = () => {
+      this.#closing.signal.throwIfAborted()
+      return condition()
+    }
+    await until(`${condition}`, holds, DEADLINE_MS)
   }
 
   run<R>(work: Promise<R>, deadlineMs = DEADLINE_MS): Promise<R> {
@@ -146,7 +155,8 @@ class RealBench implements Bench {
   async close(): Promise<void> {
     for (const id of this.#faults.keys()) this.#reconnect(id)
     await Promise.all([...this.#clients.keys(), ...this.#own].map(client => client.close()))
-    this.#driver.close()
+    this.#closing.abort()
+    for (const timer of this.#timers) clearTimeout(timer)
     await Promise.all([...this.#routes.values()].map(route => route.release()))
   }
 

@@ -1,5 +1,4 @@
 /** A bench on virtual time. Each check has an ensemble of its own, and each process is that of a member. */
-
 import type { Client } from '../../../../lib/index.js'
 import { type ChannelEnsemble, openChannelEnsemble } from '../../../simulation/channels/channel-ensemble.js'
 import type { Bench, ChannelName } from '../bench.js'

@@ -11,9 +11,9 @@ import {
   READ_ACL_UNSAFE,
   text,
 } from '../../../../lib/index.js'
+import { codeOf, record, refused } from '../../../support/peers/observations.js'
 import { expected } from '../differences.js'
 import { guestAt } from '../guest.js'
-import { codeOf, record, refused } from '../observations.js'
 import { suite } from '../suite.js'
 
 export const accessSuite = suite('Client, access', ({ bench, it, beforeEach }) => {

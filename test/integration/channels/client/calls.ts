@@ -1,7 +1,7 @@
 /** What holds for every call: order, limits, and the check of its arguments. */
 import { expect } from 'chai'
 import { type Client, json, op, raw, text } from '../../../../lib/index.js'
-import { codeOf, record, refused, upTo } from '../observations.js'
+import { codeOf, record, refused, upTo } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 /** Expects that a call rejects, and that the stack of its error names the function that awaited it. */

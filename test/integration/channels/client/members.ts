@@ -1,7 +1,7 @@
 /** The member list. The checks share their ensembles, so integration/members/reconfigure.test.ts has the changes. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { codeOf } from '../observations.js'
+import { codeOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 export const membersSuite = suite('Client, members', ({ bench, it }) => {

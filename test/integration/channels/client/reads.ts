@@ -1,7 +1,7 @@
 /** Reads, and how new their answers are. */
 import { expect } from 'chai'
 import { type Client, op, text, ZooKeeperError } from '../../../../lib/index.js'
-import { refused, upTo } from '../observations.js'
+import { refused, upTo } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 export const readsSuite = suite('Client, reads', ({ bench, it, beforeEach }) => {

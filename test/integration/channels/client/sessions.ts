@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { type Client, type ClientOptions, op, type Stat, text } from '../../../../lib/index.js'
-import { record, refused } from '../observations.js'
+import { record, refused } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 export const sessionsSuite = suite('Client, sessions', ({ bench, it, beforeEach }) => {

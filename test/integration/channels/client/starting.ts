@@ -3,8 +3,8 @@ import { expect } from 'chai'
 import { type ClientOptions, digestOf, json, Permission, settings } from '../../../../lib/index.js'
 import { Latch, Lock } from '../../../../lib/recipes/index.js'
 import type { Ensemble } from '../../../../lib/testing/index.js'
+import { record, refused, watched } from '../../../support/peers/observations.js'
 import { expected } from '../differences.js'
-import { record, refused, watched } from '../observations.js'
 import { suite } from '../suite.js'
 
 /** Longer than every timeout of the client. */

@@ -2,8 +2,8 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { type Client, iterate, op, text } from '../../../../lib/index.js'
+import { record, upTo } from '../../../support/peers/observations.js'
 import { expected } from '../differences.js'
-import { record, upTo } from '../observations.js'
 import { suite } from '../suite.js'
 
 export const streamsSuite = suite('Client, streams', ({ bench, it, beforeEach }) => {

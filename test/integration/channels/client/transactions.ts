@@ -1,8 +1,8 @@
 /** `multi` and `transact`: all or nothing, and which changes of other clients are conflicts. */
 import { expect } from 'chai'
 import { type Client, op, type TransactionView, text } from '../../../../lib/index.js'
+import { codeOf, record, refused, upTo } from '../../../support/peers/observations.js'
 import { expected } from '../differences.js'
-import { codeOf, record, refused, upTo } from '../observations.js'
 import { suite } from '../suite.js'
 
 export const transactionsSuite = suite('Client, transactions', ({ bench, it, beforeEach }) => {

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { type Client, json, op, text } from '../../../../lib/index.js'
-import { record, refused } from '../observations.js'
+import { record, refused } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 export const viewsSuite = suite('Client, views', ({ bench, it, beforeEach }) => {

@@ -2,8 +2,8 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { type ChangeRecord, type Client, op, text } from '../../../../lib/index.js'
+import { codeOf, record, refused } from '../../../support/peers/observations.js'
 import { expected } from '../differences.js'
-import { codeOf, record, refused } from '../observations.js'
 import { suite } from '../suite.js'
 
 export const pastSuite = suite('Client, past', ({ bench, it, simulated, beforeEach }) => {

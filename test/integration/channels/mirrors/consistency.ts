@@ -1,8 +1,8 @@
 /** Mirrors beside other processes: whole transactions, own writes, and faults. */
 import { expect } from 'chai'
 import { json, makeCodec, op } from '../../../../lib/index.js'
+import { record } from '../../../support/peers/observations.js'
 import { expected } from '../differences.js'
-import { record } from '../observations.js'
 import { suite } from '../suite.js'
 
 export const consistencySuite = suite('mirrors of an ensemble', ({ bench, it, simulated }) => {

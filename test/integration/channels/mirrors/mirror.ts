@@ -1,7 +1,7 @@
 /** What a mirror shows, and when its streams emit. */
 import { expect } from 'chai'
 import { type Client, type Codec, json, type Mirror, makeCodec, text } from '../../../../lib/index.js'
-import { record, refused } from '../observations.js'
+import { record, refused } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 interface Gateway {

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { z } from 'zod'
 import { type Client, settings, text } from '../../../../lib/index.js'
-import { record } from '../observations.js'
+import { record } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 export const settingsSuite = suite('settings', ({ bench, it, beforeEach }) => {

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { Barrier } from '../../../../lib/recipes/index.js'
-import { codeOf, watched } from '../observations.js'
+import { codeOf, watched } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 export const barrierSuite = suite('Barrier', ({ bench, it }) => {

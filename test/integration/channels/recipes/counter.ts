@@ -4,7 +4,7 @@ import { firstValueFrom } from 'rxjs'
 import type { Client } from '../../../../lib/index.js'
 import { text, type ZooKeeperError } from '../../../../lib/index.js'
 import { Counter, IdAllocator } from '../../../../lib/recipes/index.js'
-import { upTo } from '../observations.js'
+import { upTo } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { loseAnswers } from './lost-answers.js'
 

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { DoubleBarrier, type Lease } from '../../../../lib/recipes/index.js'
-import { codeOf, contentOf, watched } from '../observations.js'
+import { codeOf, contentOf, watched } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 export const doubleBarrierSuite = suite('DoubleBarrier', ({ bench, it }) => {

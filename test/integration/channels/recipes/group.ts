@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import type { Client } from '../../../../lib/index.js'
 import { raw, text } from '../../../../lib/index.js'
 import { Group, type GroupMember } from '../../../../lib/recipes/index.js'
-import { codeOf } from '../observations.js'
+import { codeOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 export const groupSuite = suite('Group', ({ bench, it, beforeEach }) => {

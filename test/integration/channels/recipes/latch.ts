@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { Latch } from '../../../../lib/recipes/index.js'
-import { codeOf, watched } from '../observations.js'
+import { codeOf, watched } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { loseAnswers } from './lost-answers.js'
 

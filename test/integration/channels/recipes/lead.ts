@@ -2,8 +2,8 @@
 import { expect } from 'chai'
 import { text } from '../../../../lib/index.js'
 import { type LeadOptions, type Lease, lead, leader$ } from '../../../../lib/recipes/index.js'
+import { codeOf, contentOf } from '../../../support/peers/observations.js'
 import { expected } from '../differences.js'
-import { codeOf, contentOf } from '../observations.js'
 import { suite } from '../suite.js'
 
 export const leadSuite = suite('lead', ({ bench, it, simulated, beforeEach }) => {

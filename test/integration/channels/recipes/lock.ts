@@ -3,8 +3,9 @@ import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { Client, ZooKeeperError } from '../../../../lib/index.js'
 import { type Lease, Lock } from '../../../../lib/recipes/index.js'
-import { codeOf, contentOf, watched } from '../observations.js'
+import { codeOf, contentOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
+import { tryAcrossExpiry } from './contenders.js'
 
 export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
   const lockAt = async (id: number, name = `${id}`) => new Lock(await bench.client(id), '/locks/a', { name })
@@ -98,19 +99,9 @@ export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
     expect(await contentOf(zk, '/locks/a')).to.deep.equal([])
   })
 
-  it('is tried with the next session when one expires meanwhile', { faults: [1] }, async () => {
-    const zk = await bench.client(1, { onExpiry: 'renew', sessionTimeoutMs: 4000 })
-    const tried = new Lock(zk, '/locks/a')
-    bench.cut(1)
-    const tries: Promise<unknown>[] = []
-    const expired = watched(bench.expiry())
-    while (!expired() && tries.length < 100) {
-      tries.push(tried.tryAcquire().then(lease => lease?.release()))
-      await bench.advance(100)
-    }
-    bench.heal()
-    await bench.run(Promise.all(tries))
-  })
+  it('is tried with the next session when one expires meanwhile', { faults: [1] }, () =>
+    tryAcrossExpiry(bench, zk => new Lock(zk, '/locks/a')),
+  )
 
   it('leaves no znode behind when a signal aborts the wait', async () => {
     const [one, two] = [await lockAt(1), await lockAt(2)]

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { op } from '../../../../lib/index.js'
 import { Lock, MultiLock } from '../../../../lib/recipes/index.js'
-import { codeOf, upTo } from '../observations.js'
+import { codeOf, upTo } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { loseAnswers } from './lost-answers.js'
 

@@ -2,8 +2,8 @@
 import { expect } from 'chai'
 import { type Client, READ_ACL_UNSAFE } from '../../../../lib/index.js'
 import { Barrier, Counter, DoubleBarrier, Group, Latch, Lock, Queue, Semaphore } from '../../../../lib/recipes/index.js'
+import { codeOf } from '../../../support/peers/observations.js'
 import { guestAt } from '../guest.js'
-import { codeOf } from '../observations.js'
 import { suite } from '../suite.js'
 
 const uses: Record<string, (zk: Client<string>, path: string) => Promise<unknown>> = {

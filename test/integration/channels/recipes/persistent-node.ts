@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import type { Client } from '../../../../lib/index.js'
 import { json, type ZooKeeperError } from '../../../../lib/index.js'
 import { PersistentNode } from '../../../../lib/recipes/index.js'
-import { codeOf } from '../observations.js'
+import { codeOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 export const persistentNodeSuite = suite('PersistentNode', ({ bench, it, simulated, beforeEach }) => {

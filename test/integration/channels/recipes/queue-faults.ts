@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
 import { json, op, ZooKeeperError } from '../../../../lib/index.js'
 import { Queue } from '../../../../lib/recipes/index.js'
-import { codeOf } from '../observations.js'
+import { codeOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { queuesOn } from './queues.js'
 

@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { Client, json, op, type ZooKeeperError } from '../../../../lib/index.js'
 import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
-import { codeOf } from '../observations.js'
+import { codeOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { queuesOn } from './queues.js'
 

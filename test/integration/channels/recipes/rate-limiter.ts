@@ -1,7 +1,7 @@
 /** RateLimiter: one limit for all processes, in any window (K12). */
 import { expect } from 'chai'
 import { RateLimiter, type RateLimiterOptions } from '../../../../lib/recipes/index.js'
-import { codeOf, upTo } from '../observations.js'
+import { codeOf, upTo } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { loseAnswers } from './lost-answers.js'
 

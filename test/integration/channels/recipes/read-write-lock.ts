@@ -1,29 +1,15 @@
 /** The read-write lock: shared and exclusive holders, the order, and the znodes of Curator and kazoo. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { type Lease, ReadWriteLock } from '../../../../lib/recipes/index.js'
+import { ReadWriteLock } from '../../../../lib/recipes/index.js'
 import { suite } from '../suite.js'
+import { held, inOrder } from './contenders.js'
 
 export const readWriteLockSuite = suite('ReadWriteLock', ({ bench, it }) => {
   const lockAt = async (id: number) => new ReadWriteLock(await bench.client(id), '/locks/rw', { name: `${id}` })
 
-  /** Acquires each side in this order. Returns what each contender got so far. */
-  async function queue(...sides: readonly ('read' | 'write')[]): Promise<(Lease | undefined)[]> {
-    const granted: (Lease | undefined)[] = sides.map(() => undefined)
-    for (const [index, side] of sides.entries()) {
-      const lock = await lockAt((index % 3) + 1)
-      lock[side].acquire().then(
-        lease => {
-          granted[index] = lease
-        },
-        () => undefined,
-      )
-      await bench.settle()
-    }
-    return granted
-  }
-  const held = (granted: readonly (Lease | undefined)[]): number[] =>
-    granted.flatMap((lease, index) => (lease === undefined || lease.signal.aborted ? [] : [index]))
+  const queue = (...sides: readonly ('read' | 'write')[]) =>
+    inOrder(bench, sides, (zk, name, side) => new ReadWriteLock(zk, '/locks/rw', { name })[side].acquire())
 
   it('has many readers or one writer, and no reader overtakes a waiting writer', async () => {
     const granted = await queue('read', 'read', 'write', 'read', 'read', 'write')

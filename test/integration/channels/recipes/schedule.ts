@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { raw, text } from '../../../../lib/index.js'
 import { Schedule, type ScheduledJob, type ScheduleOptions, type ScheduleState } from '../../../../lib/recipes/index.js'
-import { codeOf } from '../observations.js'
+import { codeOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 const HALF_MINUTES = '0,30 * * * * *'

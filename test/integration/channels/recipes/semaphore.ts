@@ -2,9 +2,10 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { Client, type ZooKeeperError } from '../../../../lib/index.js'
-import { type Lease, type PermitOptions, Semaphore } from '../../../../lib/recipes/index.js'
-import { codeOf, contentOf, watched } from '../observations.js'
+import { type PermitOptions, Semaphore } from '../../../../lib/recipes/index.js'
+import { codeOf, contentOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
+import { held, inOrder, tryAcrossExpiry } from './contenders.js'
 import { loseAnswers } from './lost-answers.js'
 
 const CURATOR = '_c_00000000-0000-4000-a000-000000000000'
@@ -13,23 +14,8 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
   const semaphoreAt = async (id: number, permits = 3) =>
     new Semaphore(await bench.client(id), '/sem', { permits, name: `${id}` })
 
-  /** Acquires this many permits each, in this order. Returns what each contender got so far. */
-  async function queue(...wanted: readonly number[]): Promise<(Lease | undefined)[]> {
-    const granted: (Lease | undefined)[] = wanted.map(() => undefined)
-    for (const [index, permits] of wanted.entries()) {
-      const semaphore = await semaphoreAt((index % 3) + 1)
-      semaphore.acquire({ permits }).then(
-        lease => {
-          granted[index] = lease
-        },
-        () => undefined,
-      )
-      await bench.settle()
-    }
-    return granted
-  }
-  const held = (granted: readonly (Lease | undefined)[]): number[] =>
-    granted.flatMap((lease, index) => (lease === undefined || lease.signal.aborted ? [] : [index]))
+  const queue = (...wanted: readonly number[]) =>
+    inOrder(bench, wanted, (zk, name, permits) => new Semaphore(zk, '/sem', { permits: 3, name }).acquire({ permits }))
 
   it('has no more holders than permits, and serves the others in their order', async () => {
     const granted = await queue(1, 1, 1, 1, 1)
@@ -141,19 +127,9 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
     expect(await contentOf(zk, '/sem/leases')).to.deep.equal([])
   })
 
-  it('is tried with the next session when one expires meanwhile', { faults: [1] }, async () => {
-    const zk = await bench.client(1, { onExpiry: 'renew', sessionTimeoutMs: 4000 })
-    const tried = new Semaphore(zk, '/sem', { permits: 3 })
-    bench.cut(1)
-    const tries: Promise<unknown>[] = []
-    const expired = watched(bench.expiry())
-    while (!expired() && tries.length < 100) {
-      tries.push(tried.tryAcquire().then(lease => lease?.release()))
-      await bench.advance(100)
-    }
-    bench.heal()
-    await bench.run(Promise.all(tries))
-  })
+  it('is tried with the next session when one expires meanwhile', { faults: [1] }, () =>
+    tryAcrossExpiry(bench, zk => new Semaphore(zk, '/sem', { permits: 3 })),
+  )
 
   simulated('loses all permits of a lease when one is deleted', async () => {
     const lease = await (await semaphoreAt(1)).acquire({ permits: 3 })

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { json } from '../../../../lib/index.js'
 import { Topic, type TopicOptions, type TopicRecord } from '../../../../lib/recipes/index.js'
-import { codeOf, upTo } from '../observations.js'
+import { codeOf, upTo } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { loseAnswers } from './lost-answers.js'
 

@@ -5,8 +5,9 @@ import { type Client, openClient } from '../../../../lib/client/client.js'
 import { json, text } from '../../../../lib/client/values/codec.js'
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
 import { contents, FakeChannel } from '../../../support/fake-channel.js'
+import { refused } from '../../../support/peers/observations.js'
 import { settled } from '../../../support/virtual-clock.js'
-import { failOnUnhandledRejections, refused, steady, type World, world } from '../world.js'
+import { failOnUnhandledRejections, steady, type World, world } from '../world.js'
 
 type View = TransactionView<string>
 

@@ -2,8 +2,9 @@ import { expect } from 'chai'
 import { openClient } from '../../../../lib/client/client.js'
 import { text } from '../../../../lib/client/values/codec.js'
 import { FakeChannel } from '../../../support/fake-channel.js'
+import { refused } from '../../../support/peers/observations.js'
 import { settled } from '../../../support/virtual-clock.js'
-import { failOnUnhandledRejections, refused, steady, type World, world } from '../world.js'
+import { failOnUnhandledRejections, steady, type World, world } from '../world.js'
 
 const plusOne = (value: string | undefined): string => String(Number(value) + 1)
 const never = (): Promise<string> => new Promise(() => undefined)

@@ -3,8 +3,9 @@ import { firstValueFrom } from 'rxjs'
 import type { Mirror } from '../../../../lib/client/mirror/mirror.js'
 import { type Codec, json } from '../../../../lib/client/values/codec.js'
 import { withSchema } from '../../../../lib/client/values/schema.js'
+import { record, refused } from '../../../support/peers/observations.js'
 import { settled } from '../../../support/virtual-clock.js'
-import { closeWorld, failOnUnhandledRejections, record, refused, type World, world } from '../world.js'
+import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.js'
 
 describe('mirror', () => {
   failOnUnhandledRejections()

@@ -1,8 +1,9 @@
 import { expect } from 'chai'
 import { type HeldSession, internalsOf } from '../../../../lib/client/session/client-internals.js'
 import type { ZooKeeperError } from '../../../../lib/model/errors.js'
+import { refused } from '../../../support/peers/observations.js'
 import { settled } from '../../../support/virtual-clock.js'
-import { failOnUnhandledRejections, refused, type World, world } from '../world.js'
+import { failOnUnhandledRejections, type World, world } from '../world.js'
 
 describe('the ports of a client', () => {
   failOnUnhandledRejections()

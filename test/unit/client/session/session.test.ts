@@ -1,8 +1,9 @@
 import { expect } from 'chai'
 import type { ClientRequest, SetWatchesRequest } from '../../../../lib/model/messages/request.js'
 import { errorResponse } from '../../../../lib/model/messages/response.js'
+import { record, refused } from '../../../support/peers/observations.js'
 import { settled } from '../../../support/virtual-clock.js'
-import { failOnUnhandledRejections, record, refused, type World, world } from '../world.js'
+import { failOnUnhandledRejections, type World, world } from '../world.js'
 
 describe('session', () => {
   failOnUnhandledRejections()

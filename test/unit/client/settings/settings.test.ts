@@ -4,8 +4,9 @@ import * as v from 'valibot'
 import { z } from 'zod'
 import { settings } from '../../../../lib/client/settings/settings.js'
 import { cbor } from '../../../../lib/peer.js'
+import { record, refused } from '../../../support/peers/observations.js'
 import { settled } from '../../../support/virtual-clock.js'
-import { closeWorld, failOnUnhandledRejections, record, refused, type World, world } from '../world.js'
+import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.js'
 
 describe('settings', () => {
   failOnUnhandledRejections()

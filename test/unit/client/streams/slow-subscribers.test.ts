@@ -1,8 +1,9 @@
 import { expect } from 'chai'
 import { BehaviorSubject, NEVER, Observable, of, Subject, throwError } from 'rxjs'
 import { iterate, Overflow } from '../../../../lib/client/streams/slow-subscribers.js'
+import { refused } from '../../../support/peers/observations.js'
 import { settled } from '../../../support/virtual-clock.js'
-import { failOnUnhandledRejections, refused, world } from '../world.js'
+import { failOnUnhandledRejections, world } from '../world.js'
 
 async function all<T>(values: AsyncIterable<T>): Promise<T[]> {
   const seen: T[] = []

@@ -6,8 +6,9 @@ import { json } from '../../../../lib/client/values/codec.js'
 import { errorResponse } from '../../../../lib/model/messages/response.js'
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import { contents } from '../../../support/fake-channel.js'
+import { record, refused } from '../../../support/peers/observations.js'
 import { settled } from '../../../support/virtual-clock.js'
-import { closeWorld, failOnUnhandledRejections, record, refused, steady, type World, world } from '../world.js'
+import { closeWorld, failOnUnhandledRejections, steady, type World, world } from '../world.js'
 
 describe('state streams', () => {
   failOnUnhandledRejections()

@@ -7,8 +7,9 @@ import { type Codec, json, raw, text } from '../../../../lib/client/values/codec
 import { type StandardSchema, withSchema } from '../../../../lib/client/values/schema.js'
 import type { ZnodeHandle } from '../../../../lib/client/znode-handle.js'
 import { contents } from '../../../support/fake-channel.js'
+import { record, refused } from '../../../support/peers/observations.js'
 import { settled } from '../../../support/virtual-clock.js'
-import { failOnUnhandledRejections, record, refused, type World, world } from '../world.js'
+import { failOnUnhandledRejections, type World, world } from '../world.js'
 
 interface Limits {
   requests: number

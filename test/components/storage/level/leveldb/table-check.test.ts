@@ -1,5 +1,4 @@
-import { cp, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect } from 'chai'
 import fc from 'fast-check'
@@ -9,6 +8,8 @@ import { uncompress } from '../../../../../lib/storage/level/leveldb/snappy.js'
 import { checkTables, rollBackTornEdit } from '../../../../../lib/storage/level/leveldb/table-check.js'
 import { SeededRandom } from '../../../../../lib/testing/seeded-random.js'
 import { flipped } from '../../../../support/peers/data-dir.js'
+import { testFolder } from '../../../../support/temporary-folders.js'
+import { until } from '../../../../support/until.js'
 
 describe('CRC32C', () => {
   it('matches the standard', () => {
@@ -96,11 +97,7 @@ describe('Snappy', () => {
 
 describe('the check of LevelDB files', () => {
   const random = new SeededRandom(7, 'tables')
-  let root: string
-  before(async () => {
-    root = await mkdtemp(path.join(tmpdir(), 'table-check-'))
-  })
-  after(() => rm(root, { recursive: true }))
+  const root = testFolder()
 
   async function make(name: string, options: { compression?: boolean; blockSize?: number }, entries = 400) {
     const location = path.join(root, name)
@@ -209,7 +206,7 @@ describe('the check of LevelDB files', () => {
       const [replaced] = await filesOf(location, /\.log$/)
       for (let n = 30; (await filesOf(location, /\.ldb$/)).length === 0; n++) await database.put(...entry(n))
       // LevelDB writes the record in the background, and then deletes the file that it replaces.
-      while ((await filesOf(location, /\.log$/)).includes(replaced!)) await new Promise(setImmediate)
+      await until('the file is replaced', async () => !(await filesOf(location, /\.log$/)).includes(replaced!))
       await database.close()
       return { location, before }
     }

@@ -1,19 +1,17 @@
-import { mkdtemp, readdir, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import path from 'node:path'
+import { readdir, rm } from 'node:fs/promises'
 import { expect } from 'chai'
 import { memoryBytesOf } from '../../../../../lib/storage/level/leveldb/database.js'
 import { Level } from '../../../../../lib/storage/level/leveldb/native-level.js'
 import { WriteAheadNames } from '../../../../../lib/storage/level/leveldb/write-ahead-names.js'
 import { codeOf } from '../../../../../lib/testing/compliance/storage-values.js'
 import { FaultRandom } from '../../../../faults/fault-random.js'
+import { testFolder } from '../../../../support/temporary-folders.js'
 
 describe('names of write-ahead files', () => {
   let directory: string
-  beforeEach(async () => {
-    directory = await mkdtemp(path.join(tmpdir(), 'write-ahead-'))
+  beforeEach(() => {
+    directory = testFolder()
   })
-  afterEach(() => rm(directory, { recursive: true, force: true }))
 
   async function newest(): Promise<number> {
     const names = (await readdir(directory)).filter(name => name.endsWith('.log'))

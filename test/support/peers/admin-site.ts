@@ -2,15 +2,18 @@
 import { once } from 'node:events'
 import { createServer, type IncomingHttpHeaders, type RequestListener, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { setTimeout } from 'node:timers/promises'
 import { Peer, type PeerOptions } from '../../../lib/index.js'
 import type { Answers } from '../../../lib/monitoring/admin/page/answers.js'
 import { type AdminOptions, adminHandler } from '../../../lib/monitoring/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { eventually } from '../until.js'
+import { loggerWith } from './loggers.js'
 
 export const TOKEN = 'the-token-of-these-tests'
 const WAIT_MS = 20_000
-const silent = { debug() {}, info() {}, warn() {}, error() {} }
+
+/** What the page gets from the route with this name. */
+export type View<Name extends keyof Answers> = Answers[Name]
 
 type Cleanup = () => unknown
 const cleanups: Cleanup[] = []
@@ -40,7 +43,9 @@ export async function openPeers(
   const network = memoryNetwork()
   const linked = (id: number) => (size === 1 ? {} : { members, transport: memory({ network, name: `${id}` }) })
   const peers = await Promise.all(
-    ids.map(id => Peer.open({ id, dataDir: ':memory:', logger: silent, ...linked(id), ...portOf(id), ...options })),
+    ids.map(id =>
+      Peer.open({ id, dataDir: ':memory:', logger: loggerWith(), ...linked(id), ...portOf(id), ...options }),
+    ),
   )
   later(() => Promise.all(peers.map(peer => peer.close())))
   await Promise.all(peers.map(peer => peer.serving()))
@@ -105,12 +110,12 @@ export class Site {
   }
 
   /** Resolves with the first view that matches. */
-  async viewWhere<Name extends keyof Answers>(name: Name, fits: (view: Answers[Name]) => boolean, parameters = {}) {
-    for (const deadline = performance.now() + WAIT_MS; ; await setTimeout(50)) {
-      const view = await this.view(name, parameters).catch((error: Error) => error)
-      if (!(view instanceof Error) && fits(view)) return view
-      if (performance.now() > deadline) throw view instanceof Error ? view : new Error(JSON.stringify(view))
-    }
+  viewWhere<Name extends keyof Answers>(name: Name, fits: (view: Answers[Name]) => boolean, parameters = {}) {
+    return eventually(async () => {
+      const view = await this.view(name, parameters)
+      if (!fits(view)) throw new Error(JSON.stringify(view))
+      return view
+    }, WAIT_MS)
   }
 
   change(

@@ -1,0 +1,6 @@
+import type { Logger } from '../../../lib/index.js'
+
+/** A logger that drops the lines of all levels but these. */
+export function loggerWith(levels: Partial<Logger> = {}): Logger {
+  return { debug() {}, info() {}, warn() {}, error() {}, ...levels }
+}

@@ -1,0 +1,18 @@
+import { expect } from 'chai'
+import { adviceFor } from '../../../lib/cli/run.js'
+import { connectionOf } from '../../../lib/cli/server-flags.js'
+
+describe('the advice after a lost connection', () => {
+  it('says how to name a server only if the default one does not answer', () => {
+    const advice = (flags: object, hadSession = false) =>
+      adviceFor('CONNECTION_LOSS', {
+        hints: undefined,
+        connection: connectionOf(flags, {}),
+        isShell: false,
+        hadSession,
+      })
+    expect(advice({}).join()).to.match(/--server.*vivarium dev/)
+    expect(advice({}, true)).to.deep.equal([])
+    expect(advice({ server: '127.0.0.1:12181' })).to.deep.equal([])
+  })
+})

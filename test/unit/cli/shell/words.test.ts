@@ -1,0 +1,19 @@
+import { expect } from 'chai'
+import fc from 'fast-check'
+import { wordsOf } from '../../../../lib/cli/shell/words.js'
+
+describe('the shell', () => {
+  it('takes every JSON object and array for one word', () => {
+    const nested = fc.jsonValue().filter(value => typeof value === 'object' && value !== null)
+    const property = fc.property(nested, fc.constantFrom(0, 1), (value, indent) => {
+      const json = JSON.stringify(value, null, indent).replaceAll('\n', ' ')
+      expect(wordsOf(`set /a ${json} -v 1`, expect.fail)).to.deep.equal(['set', '/a', json, '-v', '1'])
+    })
+    fc.assert(property, { seed: 1 })
+  })
+
+  it('reads quotes, escapes and comments as sh does, without a warning', () => {
+    const meant = String.raw`{\"a\":1} 'it'\''s' a\ b --acl="x y" /a/"b c" # why`
+    expect(wordsOf(meant, expect.fail)).to.deep.equal(['{"a":1}', "it's", 'a b', '--acl=x y', '/a/b c'])
+  })
+})
