@@ -1,11 +1,14 @@
 /** What the parts of joining share, at each stage of a peer. */
 import type { HealthCause } from '../../model/health-causes.js'
+import type { PeerId } from '../../model/ids.js'
+import type { Epochs } from '../../model/messages/log-summary.js'
 import type { Logger } from '../../platform/logger.js'
 import type { DataLocation } from '../../storage/storage.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { PeerHost } from '../peer-host.js'
 import type { Discover } from './discovery.js'
 import type { JoinListener } from './exchange.js'
+import type { JoinState } from './join-state.js'
 import type { PeerDescription, SendRequest } from './messages.js'
 
 /** A peer that looks for its id and member list. */
@@ -17,6 +20,25 @@ export interface OpeningContext {
   readonly logger: Logger
   /** Called when the peer begins to look for the others, and after each attempt that leaves it without an id. */
   readonly waiting: ((cause: HealthCause) => void) | undefined
+}
+
+/** A peer whose directory has no member list. */
+export interface JoiningContext extends OpeningContext {
+  readonly state: JoinState
+  readonly data: EarlierData | undefined
+  /** A function, because the port may be known only once the peer listens. */
+  readonly self: () => PeerDescription
+  readonly sendRequest: SendRequest
+}
+
+/**
+ * A data directory that has data but has never joined: it was restored, or it ran with a fixed list.
+ * It keeps its id, and the voter set stays the one that committed its data.
+ */
+export interface EarlierData {
+  readonly id: PeerId
+  readonly incarnation: string
+  readonly epochs: Epochs
 }
 
 /** A peer that runs. */

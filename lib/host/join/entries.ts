@@ -6,17 +6,13 @@
  */
 
 import { MAX_PEER_ID, type PeerId } from '../../model/ids.js'
-import { type Member, sameVoterSet, voterSetOf } from '../../model/members/ensemble-config.js'
+import type { Member } from '../../model/members/ensemble-config.js'
 import { bootstrapIdOf } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
-import type { Epochs } from '../../model/messages/log-summary.js'
-import { storedVoterSets } from '../../model/messages/log-summary.js'
-import { ZERO } from '../../model/zxid.js'
 import { hostOf } from '../links/link-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Addresses, PortAddress } from '../running-peer.js'
-import type { MemberConfig, PeerDescription } from './messages.js'
-import type { QueryResult } from './peer-query.js'
+import type { PeerDescription } from './messages.js'
 
 const STATED = ['incarnation', 'zone', 'clientAddress', 'secureClientAddress', 'volatile'] as const
 
@@ -95,45 +91,4 @@ function nextId({ members, former = [], lastId }: DynamicConfig): PeerId | undef
   const last = lastId ?? Math.max(...taken)
   const round = Array.from({ length: MAX_PEER_ID }, (_, step) => (((last + step) % MAX_PEER_ID) + 1) as PeerId)
   return round.find(id => !taken.has(id))
-}
-
-/**
- * A data directory that has data but has never joined: it was restored, or it ran with a fixed list.
- * It keeps its id, and the voter set stays the one that committed its data.
- */
-export interface EarlierData {
-  readonly id: PeerId
-  readonly incarnation: string
-  readonly epochs: Epochs
-}
-
-export function mayList(list: DynamicConfig, data: EarlierData): boolean {
-  return entryOf(list, data) !== undefined
-}
-
-/**
- * Returns the list of a running member, or else a list built from all former voters, which each of them builds alike.
- * A string is the reason to wait. Undefined means that there are members, and none of them lists this directory.
- */
-export function memberConfigInFixedList(
-  data: EarlierData,
-  { members, joiningPeers }: QueryResult,
-): MemberConfig | string | undefined {
-  const { id, epochs } = data
-  const voters = storedVoterSets(epochs)?.at(-1) ?? []
-  // If this peer was the only voter, the voter set cannot have changed without it.
-  const isLone = voters.length === 1 && voters[0]!.id === id
-  const running = members
-    .filter(member => member.id !== id && (!isLone || sameVoterSet(voterSetOf(member.list), voters)))
-    .find(({ list }) => mayList(list, data))
-  if (running !== undefined) return { id, list: running.list }
-  if (members.length > 0) return undefined
-  const waits = 'this directory had a fixed list, and waits for a member with reconfigEnabled'
-  if (!voters.some(voter => voter.id === id)) return waits
-  const found = voters.flatMap((voter): Member[] => {
-    const holders = joiningPeers.filter(each => each.self.id === voter.id && each.acceptor.witness)
-    return holders.length === 1 ? [{ ...holders[0]!.self, ...voter, role: 'participant' }] : []
-  })
-  if (found.length === voters.length) return { id, list: { version: ZERO, members: found } }
-  return `${waits}, or for one directory of each of the voters ${voters.map(voter => voter.id).join(', ')}`
 }

@@ -1,4 +1,4 @@
-/** Decides whether a query's result allows a bootstrap, chooses the initial voters, and agrees on them. */
+/** Chooses the initial voters among the joining peers, and agrees on them. */
 import { blockingCause, type HealthCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { ZERO } from '../../model/zxid.js'
@@ -16,18 +16,6 @@ import type {
 import { compareAddresses, type QueryResult } from './peer-query.js'
 
 const NAMED_MAX = 5
-const IF_LOST =
-  'Start the members with their data directories, and check that join finds them. If those are lost for good, stop ' +
-  'all peers, empty their directories and start them: they then begin an empty ensemble'
-
-/** A reason to suspect an existing ensemble, although none of its running members has answered. */
-export function reasonToSuspectEnsemble({ joiningPeers, silent }: QueryResult): HealthCause | undefined {
-  const witness = joiningPeers.find(each => each.acceptor.witness)
-  const unheard = silent.length === 0 ? undefined : `no answer from ${named(silent)}`
-  if (witness === undefined) return unheard === undefined ? undefined : blockingCause('seed-silent', unheard)
-  const why = `the ensemble exists, as ${witness.self.address} has seen, but ${unheard ?? 'join finds no member'}`
-  return blockingCause('ensemble-gone', why, IF_LOST)
-}
 
 /** The reason why these peers cannot bootstrap an ensemble of `expect` voters, if there is one. */
 export function bootstrapBlocker(joiningPeers: readonly JoiningPeerState[], expect: number): HealthCause | undefined {

@@ -1,5 +1,5 @@
 /**
- * The metadata file `join`: a directory's incarnation, its acceptor state, and finally its membership
+ * The metadata file `join`: a directory's incarnation, its acceptor state, and finally its id and member list
  * (docs/internals/format.md).
  * - `value` shows a change only once it is durable, so no other peer sees a promise that a crash could undo.
  * - Changes are written one at a time. After one has failed, all later ones fail.
@@ -7,6 +7,9 @@
 import type { DataLocation } from '../../storage/storage.js'
 import { encodeJoinState } from './message-codec.js'
 import type { AcceptorState, Ballot, BootstrapProposal, MemberConfig, StoredJoinState } from './messages.js'
+
+/** With `incarnation`, the directory takes that of the initial voter whose id it takes over. */
+export type Joined = MemberConfig & { readonly incarnation?: string }
 
 export class JoinState {
   readonly #location: Pick<DataLocation, 'saveNote'>
@@ -41,7 +44,7 @@ export class JoinState {
     return this.#change(({ [fact]: _, ...acceptor }) => ({ acceptor }))
   }
 
-  saveMemberConfig(memberConfig: MemberConfig, incarnation = this.#value.incarnation): Promise<void> {
+  saveMemberConfig({ incarnation = this.#value.incarnation, ...memberConfig }: Joined): Promise<void> {
     return this.#change(() => ({ memberConfig, incarnation }))
   }
 

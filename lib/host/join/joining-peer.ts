@@ -1,208 +1,201 @@
 /**
- * A peer that is not a member yet. In each attempt it queries the peers it can find, and joins, bootstraps or waits.
- * - A directory that has seen the ensemble never bootstraps one, and prevents the peers that query it from doing so.
- *   That ends only with the proof that all members were in memory and have ended (former-members.ts).
- * - It bootstraps only with the option `bootstrap`, when discovery works and every queried address has answered.
- * - It defers to a joining peer with an earlier address, and reports that peer's reason to wait. So one peer asks all
- *   addresses and proposes, and each of the others asks a few.
+ * How a peer becomes a member. It repeats these steps until it has an id and a member list:
+ * 1. It resolves the option `join` to addresses (discovery.ts), and asks the peers for their state (peer-query.ts).
+ * 2. If a member serves, it asks the leader for admission. A reconfiguration adds it as an observer (admission.ts).
+ * 3. If no ensemble exists, it agrees with the other joining peers on the initial voters (bootstrap.ts).
+ * 4. Otherwise it waits, and reports why. It never takes an ensemble without a quorum for none.
+ * It saves the result, opens like any member (open-joining.ts), and gets the data from the leader.
  */
-
-import { blockingCause, type HealthCause, healthCodes } from '../../model/health-causes.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import { blockingCause, type HealthCause } from '../../model/health-causes.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import { bootstrapIdOf } from '../../model/members/lineage.js'
-import { storedVoterSets } from '../../model/messages/log-summary.js'
-import { SETTLE_MS } from '../../model/timing.js'
-import type { Logger } from '../../platform/logger.js'
-import { jitter, pause } from '../../platform/waits.js'
-import type { DataLocation } from '../../storage/storage.js'
+import { ADDRESS_KEPT_MS } from '../../model/timing.js'
+import { jitter, pause, within } from '../../platform/waits.js'
 import { spacingMs } from '../links/dial-targets.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { Redial } from '../links/dialer.js'
+import { SEEDS_MAX } from '../options/join-options.js'
 import { ALL_IDS_TAKEN } from './admission.js'
+import { Bootstrap, causeOf, type Outcome } from './bootstrap.js'
 import { chooseEnsemble } from './choose-ensemble.js'
-import type { Discover } from './discovery.js'
-import { describePeer, type EarlierData, mayList, memberConfigInFixedList } from './entries.js'
+import type { EarlierData, JoiningContext, OpeningContext } from './context.js'
+import type { Discovered } from './discovery.js'
+import { describePeer } from './entries.js'
 import { requester } from './exchange.js'
-import { areInMemory, FormerMembers } from './former-members.js'
+import { resumeFixedList } from './fixed-list.js'
+import { JoinState } from './join-state.js'
 import {
-  BootstrapBallot,
-  bootstrapBlocker,
-  chooseInitialVoters,
-  initialMemberConfig,
-  named,
-  reasonToSuspectEnsemble,
-} from './initial-voters.js'
-import type { JoinState } from './join-state.js'
-import { KnownAddresses } from './known-addresses.js'
-import {
-  type InitialVoter,
-  type JoiningPeerState,
   type JoinRequestBody,
   type JoinResponse,
-  type MemberConfig,
   type MemberState,
   type PeerDescription,
   reasonOf,
+  refused,
   type SendRequest,
+  type StoredJoinState,
   whyNot,
 } from './messages.js'
 import { missingQuorum } from './missing-quorum.js'
 import { compareAddresses, type Found, PeerQuery, type QueryResult } from './peer-query.js'
 import { passConsent } from './recovery/requests.js'
 import { takeOver } from './recovery/takeover.js'
-import { foreignData } from './returning-member.js'
-
-interface JoiningPeerDependencies {
-  readonly options: ResolvedPeerOptions
-  readonly discover: Discover
-  readonly state: JoinState
-  readonly location: DataLocation
-  readonly volatile: boolean
-  readonly data: EarlierData | undefined
-  readonly logger: Logger
-}
-
-/** The reason to wait. Undefined when the peer has its membership, or when its data can never get one. */
-type Wait = HealthCause | undefined
+import { waitLog } from './wait-log.js'
 
 /** A peer that has waited so long also asks one further address each time. Its contact may reach fewer than it does. */
 const ASK_FURTHER_AFTER_MS = 3000
 const TURN_CHECK_MS = 250
-const START_VOTERS =
-  'Start every voter once. If one is lost for good, stop all peers, empty their directories and start them: ' +
-  'they then begin an empty ensemble'
-const IF_ENDED = 'If those processes have ended, restart the peers that wait. They then begin an empty ensemble'
-
-const WAITS_FOR_BACKUP = blockingCause(
-  'recovering',
-  "recover is 'backup', and no peer has a restored directory",
-  'Run "vivarium restore FILE --data-dir DIRECTORY --ensemble NAME" with the directory and the ensemble of one ' +
-    'waiting peer. Peers in memory: remove the option recover, then run "vivarium import FILE --server LIST"',
-)
 
 export class JoiningPeer {
-  readonly #dependencies: JoiningPeerDependencies
-  readonly #known: KnownAddresses
-  readonly #former: FormerMembers
-  readonly #sendRequest: SendRequest
+  readonly #context: JoiningContext
+  readonly #bootstrap: Bootstrap
   readonly #startedAt: number
+  /** When discovery has last listed an address, or its peer has last sent a request. What others report is not kept. */
+  readonly #seenAt = new Map<string, number>()
   /** The members that have not admitted this peer. It tries the others first. */
   readonly #refusing = new Set<string>()
-  #settling = { peers: '', since: 0 }
   #contact: string | undefined
   #waits = blockingCause('joining', 'no peer has answered yet')
   #furtherAsked = 0
 
-  constructor(dependencies: JoiningPeerDependencies) {
-    const { options, state } = dependencies
-    const sendRequest = requester(options, () => this.#self)
-    this.#dependencies = dependencies
-    this.#known = new KnownAddresses(options.clock)
-    this.#former = new FormerMembers(state.value.acceptor.witness === true)
-    this.#startedAt = options.clock.now()
+  constructor(opening: OpeningContext, stored: StoredJoinState, data: EarlierData | undefined) {
+    const { options, location } = opening
+    const self = () =>
+      describePeer(options, { id: data?.id, incarnation: stored.incarnation, volatile: location.volatile })
+    const remote = requester(options, self)
     // Behind NAT a peer may not reach its own address.
-    this.#sendRequest = (address, body, signal) =>
-      address === this.#self.address ? this.answer(body, this.#self) : sendRequest(address, body, signal)
+    const sendRequest: SendRequest = (at, body, signal) =>
+      at === self().address ? this.#answer(body, self()) : remote(at, body, signal)
+    this.#context = { ...opening, state: new JoinState(location, stored), data, self, sendRequest }
+    this.#bootstrap = new Bootstrap(this.#context)
+    this.#startedAt = options.clock.now()
   }
 
-  get #self(): PeerDescription {
-    const { options, state, data, volatile } = this.#dependencies
-    return describePeer(options, { id: data?.id, incarnation: state.value.incarnation, volatile })
+  /** Resolves with undefined if the directory's data belong to no member, or if restored data have arrived in it. */
+  async run(): Promise<Required<StoredJoinState> | undefined> {
+    const { options, state, data } = this.#context
+    const { timeoutMs, signal } = options.join!
+    if (data !== undefined && !data.epochs.origin) await state.learn({ witness: true })
+    const isOver = await within(options.clock, timeoutMs, signal, each => this.#loop(each)).finally(() => state.saved())
+    const { memberConfig } = state.value
+    if (isOver) return memberConfig && { ...state.value, memberConfig }
+    const why = `${this.#waits.message}. ${this.#waits.next}`
+    if (signal?.aborted)
+      throw new ZooKeeperError('ABORTED', `aborted while waiting to join: ${why}`, { cause: signal.reason })
+    throw new ZooKeeperError('OPERATION_TIMEOUT', `the peer has not joined within ${timeoutMs} ms: ${why}`)
   }
 
-  /** The outcome of the last attempt. */
-  get waits(): HealthCause {
-    return this.#waits
-  }
-
-  /** In a large fleet, attempts are further apart. The proposer and the initial voters go first. */
-  async waitForTurn(signal: AbortSignal): Promise<void> {
-    const { clock, random } = this.#dependencies.options
-    const spacing = spacingMs(this.#known.addresses.length)
-    if (spacing === 0 || this.#contact === undefined) return
-    const until = clock.now() + spacing / 2 + jitter(spacing, random)
-    while (clock.now() < until && !this.#mayBeChosen && !signal.aborted)
-      await pause(clock, Math.min(TURN_CHECK_MS, Math.ceil(until - clock.now())), signal)
-  }
-
-  get #mayBeChosen(): boolean {
-    return this.#isAmong(this.#dependencies.state.value.acceptor.accepted?.initialVoters)
-  }
-
-  async answer(body: JoinRequestBody, from: PeerDescription): Promise<JoinResponse> {
-    const { options, state, volatile } = this.#dependencies
-    if (options.transport!.understands(from.address)) this.#known.add(from.address)
-    if (body.kind === 'prepare') await state.promise(body.ballot)
-    if (body.kind === 'accept') await state.accept(body.plan)
-    const { code, message, next } = this.#waits
-    return {
-      kind: 'joining',
-      self: this.#self,
-      volatile,
-      expect: options.join!.expect,
-      knows: this.#known.addresses,
-      acceptor: state.value.acceptor,
-      waits: { code, message: reasonOf(message), next: reasonOf(next) },
-      contact: this.#contact,
+  /** Resolves with false if the signal has ended it. */
+  async #loop(signal: AbortSignal): Promise<boolean> {
+    const { options, listener, location, state, data, logger, waiting } = this.#context
+    const [backOff, log] = [new Redial(options.random), waitLog(options.clock, logger, 'waiting to join')]
+    await listener.answerWith(async request =>
+      signal.aborted ? refused('it is starting or stopping') : this.#answer(request, request.from),
+    )
+    waiting?.(this.#waits)
+    while (!signal.aborted) {
+      const outcome = await this.#attempt(signal)
+      if (outcome === undefined) return true
+      if ('list' in outcome) return state.saveMemberConfig(outcome).then(() => true)
+      if (signal.aborted) break
+      this.#waits = outcome
+      log(outcome)
+      waiting?.(outcome)
+      await pause(options.clock, backOff.next(), signal)
+      await this.#waitForTurn(signal)
+      await state.saved()
+      if (data === undefined && location.hasRestored && (await location.hasRestored())) return true
     }
+    return false
   }
 
-  async attempt(signal: AbortSignal): Promise<Wait> {
-    const wait = await this.#attempt(signal)
-    if (wait !== undefined && !signal.aborted) this.#waits = wait
-    return wait
-  }
+  async #attempt(signal: AbortSignal): Promise<Outcome | undefined> {
+    const { options, state, data } = this.#context
+    const { addresses, failure } = await this.#discover(signal)
+    if (data !== undefined && !data.epochs.origin) return resumeFixedList(this.#context, data, signal)
 
-  async #attempt(signal: AbortSignal): Promise<Wait> {
-    const { options, discover, data, state } = this.#dependencies
-    const { addresses, failure } = await discover(signal)
-    if (failure === undefined) this.#known.forgetOld()
-    for (const address of addresses) this.#known.add(address)
-    if (data !== undefined && !data.epochs.origin) return this.#resume(data, signal)
-    const hasAskedChosen = state.value.acceptor.chosen !== undefined
     const waitedMs = options.clock.now() - this.#startedAt
-    const view = await this.#queryPeers(waitedMs, signal)
-    await this.#forgetEnded(view)
-    const ahead = view.deferredTo
-    this.#contact = (view.members.find(({ serving }) => serving) ?? view.members[0] ?? ahead)?.at
-    const relayed = ahead && causeOf(ahead)
-    // The other members may be another ensemble of the same name.
-    const awaiting = view.members.find(({ initialVoters }) => this.#isAmong(initialVoters))?.initialVoters
-    if (awaiting !== undefined) return this.#follow(awaiting, undefined, false)
-    const electing = view.members.find(member => this.#mayBeElecting(member, waitedMs))
-    if (electing !== undefined && !view.members.some(({ serving }) => serving)) return this.#awaitElection(electing)
-    if (view.members.some(member => member.initialVoters === undefined))
-      return this.#join(view, addresses, relayed, signal)
-    const suspicion =
-      failure === undefined ? this.#suspicion(view) : blockingCause('discovery-failed', `join has failed: ${failure}`)
-    const chosen =
-      view.members[0]?.initialVoters ??
-      view.joiningPeers.map(({ acceptor }) => acceptor.chosen).find(each => each && !this.#former.haveEnded(each))
-    if (chosen !== undefined) return this.#follow(chosen, suspicion, hasAskedChosen && ahead === undefined)
-    if (relayed !== undefined && failure === undefined && !state.value.acceptor.witness) return relayed
-    // A peer that has deferred lacks the whole view, and must not propose.
-    return suspicion ?? relayed ?? this.#bootstrap(view, signal)
+    const view = await this.#query(waitedMs, signal)
+    await this.#bootstrap.review(view)
+    const { members } = view
+    const serving = members.filter(member => member.serving)
+    this.#contact = (serving[0] ?? members[0] ?? view.deferredTo)?.at
+
+    // Initial voters wait for this peer. Any other member is of another ensemble of the same name.
+    const chosen = members.map(member => member.initialVoters).find(voters => this.#bootstrap.isAmong(voters))
+    if (chosen !== undefined) return this.#bootstrap.follow(chosen)
+    if (members.every(member => member.initialVoters !== undefined))
+      return this.#bootstrap.attempt(view, failure, signal)
+
+    // An ensemble exists. Restored data may replace it, and an empty peer joins it.
+    if (data !== undefined) return takeOver(this.#context, data, members, signal)
+    // This also saves the incarnation, by which the ensemble recognises a repeated request.
+    await state.learn({ witness: true })
+    if (serving.length > 0) return this.#requestAdmission(serving, addresses, signal)
+    return this.#awaitQuorum(view, addresses, waitedMs, signal)
   }
 
-  #queryPeers(waitedMs: number, signal: AbortSignal): Promise<QueryResult> {
-    const { options } = this.#dependencies
-    const { addresses } = this.#known
-    const mayBeChosen = this.#mayBeChosen
-    // Otherwise it could defer before it has heard them, and join another ensemble of the same name.
-    const proposed = mayBeChosen ? this.#dependencies.state.value.acceptor.accepted!.initialVoters : []
-    const hasWaited = waitedMs >= ASK_FURTHER_AFTER_MS && addresses.length > 0
-    const next = addresses.indexOf(this.#self.address) + 1
-    const further = hasWaited ? [addresses[(next + this.#furtherAsked++) % addresses.length]!] : []
-    return new PeerQuery(
-      { options, sendRequest: this.#sendRequest },
-      {
-        seeks: member => {
-          if (mayBeChosen) return this.#isAmong(member.initialVoters)
-          return member.serving ? !this.#refusing.has(member.at) : this.#mayBeElecting(member, waitedMs)
-        },
-        defersTo: peer => this.#defersTo(peer),
-        atOnce: [...this.#former.nextToAsk(), ...proposed.map(({ address }) => address), ...further],
+  async #discover(signal: AbortSignal): Promise<Discovered> {
+    const discovered = await this.#context.discover(signal)
+    const now = this.#context.options.clock.now()
+    if (discovered.failure === undefined)
+      for (const [address, at] of this.#seenAt) if (now - at > ADDRESS_KEPT_MS) this.#seenAt.delete(address)
+    for (const address of discovered.addresses) this.#remember(address)
+    return discovered
+  }
+
+  /** The query begins with this peer's own answer, which has the addresses that it knows. */
+  #query(waitedMs: number, signal: AbortSignal): Promise<QueryResult> {
+    const [own, known, { proposed }] = [this.#context.self().address, this.#known, this.#bootstrap]
+    const hasWaited = waitedMs >= ASK_FURTHER_AFTER_MS && known.length > 0
+    const further = hasWaited ? [known[(known.indexOf(own) + 1 + this.#furtherAsked++) % known.length]!] : []
+    return new PeerQuery(this.#context, {
+      seeks: member => {
+        if (proposed !== undefined) return this.#bootstrap.isAmong(member.initialVoters)
+        return member.serving ? !this.#refusing.has(member.at) : this.#mayBeElecting(member, waitedMs)
       },
-    ).of([this.#self.address], signal)
+      defersTo: peer => this.#bootstrap.defersTo(peer),
+      atOnce: [...this.#bootstrap.nextToAsk(), ...further],
+    }).of([own], signal)
+  }
+
+  /** Peers ask the leader first, so that those which start together share one change of the list. */
+  async #requestAdmission(
+    serving: readonly Found<MemberState>[],
+    discovered: readonly string[],
+    signal: AbortSignal,
+  ): Promise<Outcome> {
+    if (serving.every(({ at }) => this.#refusing.has(at))) this.#refusing.clear()
+    const first = serving.find(({ at }) => !this.#refusing.has(at))!
+    const { at: found, id, leader, list } = await chooseEnsemble(this.#context, first, discovered, signal)
+    const atLeader = list.members.find(member => member.id === leader && leader !== id)?.address
+    const at = atLeader === undefined || this.#refusing.has(atLeader) ? found : atLeader
+    this.#bootstrap.former.met(list)
+    const answer = await this.#context.sendRequest(at, { kind: 'admit', bootstrapId: bootstrapIdOf(list) }, signal)
+    if (answer.kind === 'admitted') return answer.memberConfig
+    this.#refusing.add(at)
+    const why = whyNot(answer)
+    const next = why === ALL_IDS_TAKEN ? 'Remove members that are gone, or use connect() in place of a peer' : undefined
+    return blockingCause('joining', `${at} has not admitted it: ${why}`, next)
+  }
+
+  /** Members run, but none serves. The option `recover` may have the consent to recover them (recovery/). */
+  async #awaitQuorum(
+    view: QueryResult,
+    discovered: readonly string[],
+    waitedMs: number,
+    signal: AbortSignal,
+  ): Promise<HealthCause> {
+    const electing = view.members.find(member => this.#mayBeElecting(member, waitedMs))
+    if (electing !== undefined) {
+      // A peer without a contact does not wait for its turn.
+      this.#contact = undefined
+      return blockingCause('joining', `the voter at ${electing.at} has no leader yet`)
+    }
+    const refusal = await passConsent(this.#context, view.members, signal)
+    const [cause, relayed] = [missingQuorum(view, discovered), causeOf(view.deferredTo)]
+    if (refusal !== undefined)
+      return { ...cause, message: `${cause.message}; the option recover has no effect: ${refusal}` }
+    return relayed?.code === 'no-quorum' || relayed?.code === 'majority-lost' ? relayed : cause
   }
 
   /**
@@ -211,166 +204,45 @@ export class JoiningPeer {
    */
   #mayBeElecting({ id, list, initialVoters }: MemberState, waitedMs: number): boolean {
     const isEarly = waitedMs < spacingMs(list.members.length)
-    return isEarly && this.#dependencies.data === undefined && initialVoters === undefined && votersOf(list).has(id)
+    return isEarly && this.#context.data === undefined && initialVoters === undefined && votersOf(list).has(id)
   }
 
-  async #awaitElection({ at }: Found<MemberState>): Promise<Wait> {
-    // A peer without a contact does not wait for its turn.
-    this.#contact = undefined
-    await this.#dependencies.state.learn({ witness: true })
-    return blockingCause('joining', `the voter at ${at} has no leader yet`)
+  /** In a large fleet, attempts are further apart. The proposer and the initial voters go first. */
+  async #waitForTurn(signal: AbortSignal): Promise<void> {
+    const { clock, random } = this.#context.options
+    const spacing = spacingMs(this.#seenAt.size)
+    if (spacing === 0 || this.#contact === undefined) return
+    const until = clock.now() + spacing / 2 + jitter(spacing, random)
+    while (clock.now() < until && this.#bootstrap.proposed === undefined && !signal.aborted)
+      await pause(clock, Math.min(TURN_CHECK_MS, Math.ceil(until - clock.now())), signal)
   }
 
-  /** Peers of release 0.2 report no `waits`, and propose by another rule. Peers with data decide for themselves. */
-  #defersTo({ self, expect, waits }: JoiningPeerState): boolean {
-    const { options, data, state } = this.#dependencies
-    if (waits === undefined || waits.code === 'discovery-failed' || (self.id ?? data) !== undefined) return false
-    if ((options.join!.expect ?? expect) !== expect || this.#predecessorIn(state.value.acceptor.chosen)) return false
-    return compareAddresses(self.address, options.transport!.address) < 0
-  }
-
-  async #forgetEnded(view: QueryResult): Promise<void> {
-    const { state, logger } = this.#dependencies
-    const { witness, chosen } = state.value.acceptor
-    this.#former.review(view)
-    for (const { list, initialVoters } of view.members) if (initialVoters === undefined) this.#former.met(list)
-    if (chosen !== undefined && this.#former.haveEnded(chosen)) await state.forget('chosen')
-    if (!witness || this.#former.unproven?.length !== 0) return
-    logger.warn('the ensemble was in memory, and all its members have ended; its data are lost')
-    await state.forget('witness')
-  }
-
-  #suspicion(view: QueryResult): Wait {
-    const { unproven } = this.#former
-    if (unproven === undefined || unproven.length === 0) {
-      const other = view.joiningPeers.find(({ acceptor, waits }) => acceptor.witness && waits?.code === 'ensemble-gone')
-      return other && !this.#dependencies.state.value.acceptor.witness ? causeOf(other) : reasonToSuspectEnsemble(view)
+  /** Answers the queries of other peers, and votes in their ballots. */
+  async #answer(body: JoinRequestBody, from: PeerDescription): Promise<JoinResponse> {
+    const { options, state, self, location } = this.#context
+    if (options.transport!.understands(from.address)) this.#remember(from.address)
+    if (body.kind === 'prepare') await state.promise(body.ballot)
+    if (body.kind === 'accept') await state.accept(body.plan)
+    const { code, message, next } = this.#waits
+    return {
+      kind: 'joining',
+      self: self(),
+      volatile: location.volatile,
+      expect: options.join!.expect,
+      knows: this.#known,
+      acceptor: state.value.acceptor,
+      waits: { code, message: reasonOf(message), next: reasonOf(next) },
+      contact: this.#contact,
     }
-    const why = `its members at ${named(unproven.toSorted())} do not answer: they may have ended, or be cut off`
-    return blockingCause(
-      'ensemble-gone',
-      `the ensemble exists in memory, as ${this.#self.address} has seen, and ${why}`,
-      IF_ENDED,
-    )
   }
 
-  async #resume(data: EarlierData, signal: AbortSignal): Promise<Wait> {
-    const seeks = ({ serving, list }: MemberState) => serving && mayList(list, data)
-    const query = new PeerQuery({ options: this.#dependencies.options, sendRequest: this.#sendRequest }, { seeks })
-    const view = await query.of([this.#self.address], signal)
-    const memberConfig = memberConfigInFixedList(data, view)
-    if (typeof memberConfig === 'string')
-      return blockingCause('list-change', memberConfig, 'Start a member with reconfigEnabled, or all former voters')
-    if (memberConfig !== undefined) return this.#saveMemberConfig(memberConfig)
-    // The data of a single voter exist nowhere else, so they must not be set aside.
-    if ((storedVoterSets(data.epochs)?.at(-1)?.length ?? 1) === 1) throw foreignData(view.members[0]!.at)
-    const serving = view.members.find(each => each.serving)
-    if (serving === undefined) return blockingCause('no-quorum', 'the members do not list it, and have no quorum')
-    // Those members may be another ensemble of the same name, and its own may be at a silent address.
-    const listed = new Set(serving.list.members.map(({ address }) => address))
-    const silent = [...view.answers].filter(([at, { kind }]) => kind === 'refused' && !listed.has(at))
-    if (silent.length === 0) return undefined
-    const unheard = named(silent.map(([at]) => at).sort())
-    return blockingCause('seed-silent', `the ensemble at ${serving.at} does not list it, and no answer from ${unheard}`)
+  get #known(): readonly string[] {
+    return [...this.#seenAt.keys()].sort(compareAddresses)
   }
 
-  async #join(view: QueryResult, discovered: readonly string[], relayed: Wait, signal: AbortSignal): Promise<Wait> {
-    const { options, state, data, logger, location } = this.#dependencies
-    const serving = view.members.filter(each => each.serving)
-    if (data !== undefined) {
-      const dependencies = { location, data, options, self: this.#self, sendRequest: this.#sendRequest, signal }
-      const memberConfig = await takeOver(view.members, dependencies)
-      return 'list' in memberConfig ? this.#saveMemberConfig(memberConfig) : memberConfig
-    }
-    // This also saves the incarnation, by which the ensemble recognises a repeated request.
-    await state.learn({ witness: true })
-    if (serving.length === 0) {
-      const refusal = await passConsent(this.#sendRequest, view.members, options.join!.recover, signal)
-      if (refusal !== undefined) {
-        const cause = missingQuorum(view, discovered)
-        return { ...cause, message: `${cause.message}; the option recover has no effect: ${refusal}` }
-      }
-      const knowsMore = relayed?.code === 'no-quorum' || relayed?.code === 'majority-lost'
-      return knowsMore ? relayed : missingQuorum(view, discovered)
-    }
-    if (serving.every(({ at }) => this.#refusing.has(at))) this.#refusing.clear()
-    const found = serving.find(({ at }) => !this.#refusing.has(at))!
-    const dependencies = { options, sendRequest: this.#sendRequest, logger }
-    return this.#apply(await chooseEnsemble(dependencies, found, discovered, signal), signal)
+  /** Keeps one address more than the limit, so that a query can detect that it is incomplete. */
+  #remember(address: string): void {
+    if (this.#seenAt.has(address) || this.#seenAt.size <= SEEDS_MAX)
+      this.#seenAt.set(address, this.#context.options.clock.now())
   }
-
-  /** Peers apply to the leader first, so that those which start together share one change of the list. */
-  async #apply({ at: found, id, leader, list }: Found<MemberState>, signal: AbortSignal): Promise<Wait> {
-    const atLeader = list.members.find(member => member.id === leader && leader !== id)?.address
-    const at = atLeader === undefined || this.#refusing.has(atLeader) ? found : atLeader
-    this.#former.met(list)
-    const answer = await this.#sendRequest(at, { kind: 'admit', bootstrapId: bootstrapIdOf(list) }, signal)
-    if (answer.kind === 'admitted') return this.#saveMemberConfig(answer.memberConfig)
-    this.#refusing.add(at)
-    const why = whyNot(answer)
-    const next = why === ALL_IDS_TAKEN ? 'Remove members that are gone, or use connect() in place of a peer' : undefined
-    return blockingCause('joining', `${at} has not admitted it: ${why}`, next)
-  }
-
-  async #bootstrap({ joiningPeers }: QueryResult, signal: AbortSignal): Promise<Wait> {
-    const { options } = this.#dependencies
-    const { expect, find } = options.join!
-    if (expect === undefined)
-      return blockingCause('no-ensemble', 'join finds no member, and without bootstrap this peer starts no ensemble')
-    const blocker = bootstrapBlocker(joiningPeers, expect)
-    if (blocker !== undefined) return blocker
-    const [peers, now] = [joiningPeers.map(({ self }) => self.incarnation).join(), options.clock.now()]
-    if (peers !== this.#settling.peers) this.#settling = { peers, since: now }
-    const wanted = chooseInitialVoters(joiningPeers, expect)
-    // A single proposer avoids duelling ballots. Safety does not depend on it.
-    const restored = joiningPeers.find(({ self, expect }) => self.id !== undefined && expect !== undefined)
-    if (restored === undefined && options.join!.recover === 'backup') return WAITS_FOR_BACKUP
-    const { incarnation, address } = restored?.self ?? this.#self
-    const waits = blockingCause('joining', `waiting for ${address} to propose the initial voters`)
-    if (incarnation !== this.#self.incarnation) return waits
-    if (find !== undefined && now - this.#settling.since < SETTLE_MS) return waits
-    const ballot = new BootstrapBallot(this.#sendRequest, joiningPeers, incarnation, each =>
-      this.#former.haveEnded(each),
-    )
-    const chosen = await ballot.decide(wanted, signal)
-    if (chosen === undefined) return blockingCause('joining', 'not all peers have agreed on the initial voters')
-    return this.#follow(chosen, undefined, false)
-  }
-
-  /** @param hasAskedAll the query has asked every address, including those of these voters */
-  async #follow(chosen: readonly InitialVoter[], suspicion: Wait, hasAskedAll: boolean): Promise<Wait> {
-    await this.#dependencies.state.learn({ chosen })
-    this.#former.chosen(chosen)
-    const own =
-      chosen.find(voter => voter.incarnation === this.#self.incarnation) ??
-      (hasAskedAll && suspicion === undefined ? this.#predecessorIn(chosen) : undefined)
-    if (own !== undefined) return this.#saveMemberConfig(initialMemberConfig(chosen, own.id), own.incarnation)
-    const why = `the initial voters must all start: ${named(chosen.map(each => each.address))}`
-    if (suspicion === undefined) return blockingCause('first-start', why, START_VOTERS)
-    if (!areInMemory(chosen) || suspicion.code !== 'seed-silent') return suspicion
-    return blockingCause('first-start', `${why}, but ${suspicion.message}`, `Start them. ${IF_ENDED}`)
-  }
-
-  /**
-   * The first election needs every initial voter. One without a disk cannot move, so it has exited if this peer has its
-   * address. This peer then takes over its id, like a voter with a wiped disk (Z29).
-   */
-  #predecessorIn(chosen: readonly InitialVoter[] | undefined): InitialVoter | undefined {
-    const { options, volatile } = this.#dependencies
-    return chosen?.find(voter => volatile && voter.volatile && voter.address === options.transport!.address)
-  }
-
-  #isAmong(voters: readonly InitialVoter[] = []): boolean {
-    return voters.some(({ incarnation }) => incarnation === this.#dependencies.state.value.incarnation)
-  }
-
-  async #saveMemberConfig(memberConfig: MemberConfig, incarnation?: string): Promise<Wait> {
-    await this.#dependencies.state.saveMemberConfig(memberConfig, incarnation)
-    return undefined
-  }
-}
-
-/** A later release may report a code that this one does not have. */
-function causeOf({ waits }: JoiningPeerState): Wait {
-  return waits && blockingCause(healthCodes.find(code => code === waits.code) ?? 'joining', waits.message, waits.next)
 }

@@ -1,26 +1,20 @@
 /**
  * Finds a data directory's member id and list: stored in the directory, or else by joining.
- * - A stored membership needs no other peer. It is given up only if a quorum confirms that another peer has the id,
+ * - A stored list needs no other peer. It is given up only if a quorum confirms that another peer has the id,
  *   or if a recovery has replaced its ensemble.
  * - The directory is locked while the search reads or writes it.
  */
 
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { storedVoterSets } from '../../model/messages/log-summary.js'
-import { pause, within } from '../../platform/waits.js'
 import type { StorageIdentity } from '../../storage/storage.js'
-import { Redial } from '../links/dialer.js'
 import { readMemberMetadata } from '../links/member-metadata.js'
 import { requireEnsemble } from '../log/recovery.js'
-import type { OpeningContext } from './context.js'
-import type { EarlierData } from './entries.js'
-import { JoinState } from './join-state.js'
+import type { EarlierData, OpeningContext } from './context.js'
 import { JoiningPeer } from './joining-peer.js'
 import { decodeJoinState } from './message-codec.js'
 import type { StoredJoinState } from './messages.js'
-import { refused } from './messages.js'
 import { ReturningMember, type Stale } from './returning-member.js'
-import { waitLog } from './wait-log.js'
 
 type StoredMemberConfig = Required<StoredJoinState>
 
@@ -59,7 +53,7 @@ export class MemberConfigSearch {
     }
   }
 
-  /** Without a membership, the directory's data must be set aside first. */
+  /** Without an id and a list, the directory's data must be set aside first. */
   async #find(identity: StorageIdentity | undefined): Promise<StoredMemberConfig | Stale | undefined> {
     const stored = await this.#read(identity)
     const metadata = identity && (await readMemberMetadata(this.#context.location.storage(identity.peer)))
@@ -67,9 +61,9 @@ export class MemberConfigSearch {
     const memberConfig = identity && known ? { id: identity.peer, list: known } : stored.memberConfig
     const member = memberConfig && { ...stored, memberConfig }
     if (member !== undefined) return (await new ReturningMember(this.#context, member).check()) ?? member
-    if (identity === undefined) return this.#wait(stored, undefined)
+    if (identity === undefined) return new JoiningPeer(this.#context, stored, undefined).run()
     const data = await this.#examine(identity)
-    return data && this.#wait(stored, data)
+    return data && new JoiningPeer(this.#context, stored, data).run()
   }
 
   async #read(identity: StorageIdentity | undefined): Promise<StoredJoinState> {
@@ -97,45 +91,5 @@ export class MemberConfigSearch {
       throw new ZooKeeperError('BAD_OPTIONS', 'bootstrap is missing: restored data begin a new ensemble')
     const isEmpty = epochs.accepted === 0 && !epochs.origin && storedVoterSets(epochs) === undefined
     return isEmpty ? undefined : { id: identity.peer, incarnation: identity.incarnation, epochs }
-  }
-
-  async #wait(stored: StoredJoinState, data: EarlierData | undefined): Promise<StoredMemberConfig | undefined> {
-    const { options, location, listener, discover, logger, waiting } = this.#context
-    const { clock, random } = options
-    const { timeoutMs, signal: outer } = options.join!
-    const state = new JoinState(location, stored)
-    if (data !== undefined && !data.epochs.origin) await state.learn({ witness: true })
-    const joiningPeer = new JoiningPeer({
-      options,
-      discover,
-      state,
-      data,
-      logger,
-      location,
-      volatile: location.volatile,
-    })
-    const [pauses, log] = [new Redial(random), waitLog(clock, logger, 'waiting to join')]
-    const isOver = await within(clock, timeoutMs, outer, async signal => {
-      await listener.answerWith(async request =>
-        signal.aborted ? refused('it is starting or stopping') : joiningPeer.answer(request, request.from),
-      )
-      waiting?.(joiningPeer.waits)
-      while (!signal.aborted) {
-        const wait = await joiningPeer.attempt(signal)
-        if (wait === undefined || signal.aborted) return wait === undefined
-        log(wait)
-        waiting?.(wait)
-        await pause(clock, pauses.next(), signal)
-        await joiningPeer.waitForTurn(signal)
-        await state.saved()
-        if (data === undefined && location.hasRestored && (await location.hasRestored())) return true
-      }
-      return false
-    }).finally(() => state.saved())
-    if (isOver) return state.value.memberConfig && { ...state.value, memberConfig: state.value.memberConfig }
-    const why = `${joiningPeer.waits.message}. ${joiningPeer.waits.next}`
-    if (outer?.aborted)
-      throw new ZooKeeperError('ABORTED', `aborted while waiting to join: ${why}`, { cause: outer.reason })
-    throw new ZooKeeperError('OPERATION_TIMEOUT', `the peer has not joined within ${timeoutMs} ms: ${why}`)
   }
 }

@@ -67,7 +67,7 @@ export type JoinRequestBody =
   | { readonly kind: 'supersede'; readonly list: DynamicConfig; readonly ifUnused?: boolean | undefined }
   | { readonly kind: 'prepare'; readonly ballot: Ballot }
   | { readonly kind: 'accept'; readonly plan: BootstrapProposal }
-  /** `bootstrapId` is the bootstrap id that the sender expects. An `update` changes only the entry of a staying member. */
+  /** `bootstrapId` is the one that the sender expects. An `update` changes only the entry of a staying member. */
   | { readonly kind: 'admit'; readonly bootstrapId?: string | undefined; readonly update?: boolean }
 
 export type JoinRequest = JoinRequestBody & { readonly ensemble: string; readonly from: PeerDescription }

@@ -61,8 +61,8 @@ function lossOf(best: Survivor, missing: readonly PeerId[], faulty: readonly Pee
   const { address, zxid, time } = best.copy
   const token = tokenOf(best)
   const message =
-    `no quorum can be formed without ${namedIds('voter', missing)}. The best copy is member ${best.id} at ${address}, ` +
-    `up to zxid ${formatZxid(zxid)} (${new Date(time).toISOString()}). A recovery loses every later write` +
+    `no quorum can be formed without ${namedIds('voter', missing)}. The best copy is member ${best.id} ` +
+    `at ${address}, up to zxid ${formatZxid(zxid)} (${new Date(time).toISOString()}). A recovery loses every later write` +
     (faulty.length === 0 ? '' : `, also from the damaged data of ${namedIds('member', faulty)}`)
   const next =
     'Bring the voters back. They may still run and serve, if this member is only cut off: a lock would then have two ' +

@@ -1,6 +1,7 @@
 /** The requests of a recovery that members, joining peers and the command `vivarium recover` share. */
 
 import { type JoinResponse, type MemberState, type SendRequest, whyNot } from '../messages.js'
+import type { Requester } from '../peer-query.js'
 import { isToken } from './loss.js'
 
 /** Asks the member at `address` about the loss. If `token` names it, passes the consent to the best copy. */
@@ -17,19 +18,15 @@ export async function requestRecovery(
 
 /** For a joining peer with the option `recover`. Resolves with the reason if its token is refused. */
 export async function passConsent(
-  sendRequest: SendRequest,
+  { options, sendRequest }: Requester,
   members: readonly MemberState[],
-  token: string | undefined,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const losses = members.flatMap(({ loss }) => loss ?? [])
+  const [token, losses] = [options.join!.recover, members.flatMap(({ loss }) => loss ?? [])]
   if (!isToken(token) || losses.length === 0) return undefined
-  const loss = losses.find(each => each.token === token) ?? losses[0]!
-  const named = loss.token === token
-  return whyNotRecovered(
-    named ? await requestRecovery(sendRequest, loss.address, token, signal) : { kind: 'loss', loss },
-    token,
-  )
+  const named = losses.find(each => each.token === token)
+  const answer = named && (await requestRecovery(sendRequest, named.address, token, signal))
+  return whyNotRecovered(answer ?? { kind: 'loss', loss: losses[0]! }, token)
 }
 
 export function whyNotRecovered(answer: JoinResponse, token: string): string | undefined {

@@ -10,34 +10,27 @@ import { ZooKeeperError } from '../../../model/errors.js'
 import { blockingCause, type HealthCause } from '../../../model/health-causes.js'
 import { bootstrapIdOf } from '../../../model/members/lineage.js'
 import { isAfter, later, type Zxid, zxid } from '../../../model/zxid.js'
-import type { DataLocation, Storage } from '../../../storage/storage.js'
-import type { ResolvedPeerOptions } from '../../options/peer-options.js'
-import { type EarlierData, entryFor } from '../entries.js'
-import { type MemberConfig, type MemberState, type PeerDescription, type SendRequest, whyNot } from '../messages.js'
+import type { Storage } from '../../../storage/storage.js'
+import type { EarlierData, JoiningContext } from '../context.js'
+import { entryFor } from '../entries.js'
+import { type MemberConfig, type MemberState, whyNot } from '../messages.js'
 import { type Found, membersAt } from '../peer-query.js'
 import { epochAfter, recoveredList } from './recovered-list.js'
 
-interface TakeoverDependencies {
-  readonly location: DataLocation
-  readonly data: EarlierData
-  readonly self: PeerDescription
-  readonly sendRequest: SendRequest
-  readonly signal: AbortSignal
-  readonly options: ResolvedPeerOptions
-}
-
 /**
- * Resolves with the membership of the restored peer, or with the reason to wait.
+ * Resolves with the id and member list of the restored peer, or with the reason to wait.
  * Rejects with ENSEMBLE_MISMATCH if the ensemble has taken a write.
  * @param found at least one
  */
 export async function takeOver(
+  context: JoiningContext,
+  data: EarlierData,
   found: readonly Found<MemberState>[],
-  dependencies: TakeoverDependencies,
+  signal: AbortSignal,
 ): Promise<MemberConfig | HealthCause> {
-  const { location, data, sendRequest, signal } = dependencies
+  const { location, sendRequest } = context
   const memberConfig =
-    found.flatMap(({ list }) => memberConfigIn(list, data) ?? [])[0] ?? (await persuade(found, dependencies))
+    found.flatMap(({ list }) => memberConfigIn(list, data) ?? [])[0] ?? (await askLeader(context, data, found, signal))
   if (!('list' in memberConfig)) return memberConfig
   const { id, list } = memberConfig
   const others = list.members.filter(each => each.id !== id)
@@ -61,14 +54,17 @@ function recoveryIdOf(incarnation: string): string {
   return `0x0-${incarnation.slice(0, 12)}`
 }
 
-async function persuade(
+async function askLeader(
+  context: JoiningContext,
+  data: EarlierData,
   found: readonly Found<MemberState>[],
-  { data, self, sendRequest, signal, options }: TakeoverDependencies,
+  signal: AbortSignal,
 ): Promise<MemberConfig | HealthCause> {
-  const known = found[0]!.list
+  const { options, sendRequest } = context
+  const [self, known] = [context.self(), found[0]!.list]
   const asked = new Set([self.address, ...found.map(({ at }) => at)])
   const voters = known.members.flatMap(({ role, address }) => (role === 'participant' ? [address] : []))
-  const further = await membersAt({ options, sendRequest }, voters, signal, { mayAsk: at => !asked.has(at) })
+  const further = await membersAt(context, voters, signal, { mayAsk: at => !asked.has(at) })
   const members = [...found, ...further.filter(({ list }) => bootstrapIdOf(list) === bootstrapIdOf(known))]
   const used = members.find(({ copy }) => !copy?.unused)
   if (used !== undefined) throw inUse(used.at)
