@@ -6,6 +6,7 @@
  * - When the reader has closed the pipe, output is dropped. A command that only prints ends at its next `drained()`.
  */
 import type { Writable } from 'node:stream'
+import { formatId } from '../model/ids.js'
 import { stringifyWith } from '../model/json-form.js'
 
 export type OutStream = Writable & { readonly isTTY?: boolean }
@@ -78,11 +79,6 @@ export class Output {
   }
 }
 
-/** A zxid or session id as ZooKeeper's tools print it. */
-export function hex(number: bigint): string {
-  return `0x${BigInt.asUintN(64, number).toString(16)}`
-}
-
 /** Rows with their columns aligned. */
 export function aligned(cells: readonly (readonly string[])[]): string[] {
   const rows = cells.map(row => row.map(visible))
@@ -93,7 +89,7 @@ export function aligned(cells: readonly (readonly string[])[]): string[] {
 
 /** Writes 64-bit numbers as strings, since most JSON parsers would round them. */
 function jsonOf(record: unknown): string {
-  return stringifyWith(record, value => (typeof value === 'bigint' ? hex(value) : value))
+  return stringifyWith(record, value => (typeof value === 'bigint' ? formatId(value) : value))
 }
 
 function printed(text: Lines): string {

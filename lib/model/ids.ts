@@ -53,6 +53,11 @@ export function sessionIdFromBigint(value: bigint): SessionId {
   return BigInt.asUintN(64, value).toString(16).padStart(16, '0') as SessionId
 }
 
+/** A zxid or session id of the public API, as ZooKeeper's tools print it. */
+export function formatId(id: bigint): string {
+  return `0x${BigInt.asUintN(64, id).toString(16)}`
+}
+
 /** Every write carries a session id. A cached string needs no formatting, and V8 has already hashed it. */
 const RECENT = 1024
 const recentWords = new Uint32Array(2 * RECENT)

@@ -6,11 +6,12 @@ import { secretOf } from '../../host/backup/backup-header.js'
 import { readBackup } from '../../host/backup/read-backup.js'
 import { takeBackup } from '../../host/backup/take-backup.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { formatId } from '../../model/ids.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { Variables } from '../../start/variables.js'
 import { type Call, refuse } from '../command.js'
 import { isTerminal, readInput, unreadable } from '../input.js'
-import { hex, type Output } from '../output.js'
+import type { Output } from '../output.js'
 import { saveFile } from './export-output.js'
 import type { keyFlag } from './import-flags.js'
 
@@ -53,7 +54,7 @@ export async function readNamedBackup(
 }
 
 export function describe({ ensemble, zxid, takenAt, znodes, bytes, encrypted }: BackupSummary): string {
-  const origin = `the ensemble ${JSON.stringify(ensemble)} at ${hex(zxid)}, ${new Date(takenAt).toISOString()}`
+  const origin = `the ensemble ${JSON.stringify(ensemble)} at ${formatId(zxid)}, ${new Date(takenAt).toISOString()}`
   return `${origin}; znodes: ${znodes}, bytes: ${bytes}, ${encrypted ? 'encrypted' : 'not encrypted'}`
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Client } from '../../client/client.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import { parentOf } from '../../model/tree/path.js'
+import { isWithin, parentOf } from '../../model/tree/path.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { type ReadingOptions, readSubtree } from './ensemble-reader.js'
@@ -12,7 +12,6 @@ import {
   ancestorsOf,
   EMPTY_ZNODE,
   hasSystemZnodes,
-  isWithin,
   noteOn,
   sameAcl,
   sameData,

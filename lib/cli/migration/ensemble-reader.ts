@@ -5,6 +5,7 @@
  * - The protocol shows containers and TTL znodes as persistent ones.
  */
 import type { Client } from '../../client/client.js'
+import { except } from '../../client/session/reply-error.js'
 import { CONFIG_PATH } from '../../core/tree/digest.js'
 import { AclTable } from '../../core/tree/tree-contents.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
@@ -81,9 +82,7 @@ export async function readSubtree(
 
 /** A read-only server has no leader to sync with, so its local state is used. */
 async function lastZxid(zk: Client, root: string): Promise<Zxid> {
-  await zk.sync().catch(error => {
-    if (!hasCode(error, 'NOT_READ_ONLY')) throw error
-  })
+  await except('NOT_READ_ONLY', zk.sync())
   return zxidFromBigint((await zk.get(root)).zxid)
 }
 

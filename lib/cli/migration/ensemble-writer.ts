@@ -10,16 +10,17 @@
 import { type CreateStepOptions, op } from '../../client/calls/transaction.js'
 import { isTransient } from '../../client/channel/retry.js'
 import type { Client } from '../../client/client.js'
+import { except } from '../../client/session/reply-error.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { type Acl, CREATOR_ALL_ACL, Permission } from '../../model/tree/acl.js'
-import { joinPath } from '../../model/tree/path.js'
+import { isWithin, joinPath } from '../../model/tree/path.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../model/tree/znode.js'
 import { bytesOfData } from '../../model/tree/znode-data.js'
 import { type EnsemblePlan, isUntouched, type Write } from './ensemble-plan.js'
 import { type ReadingOptions, readSubtree } from './ensemble-reader.js'
 import { pipelined } from './pipelined.js'
-import { hasSystemZnodes, isWithin, listed, sameData, showsAcl } from './tree-copy.js'
+import { hasSystemZnodes, listed, sameData, showsAcl } from './tree-copy.js'
 
 /** Created and deleted in one multi, so no client can read it. */
 const COUNTER_STEP = 'vivarium-import-step'
@@ -127,12 +128,8 @@ async function readBack(zk: Client, plan: EnsemblePlan, aclsToCome: ReadonlySet<
 
 /** If the new ACL denies this client the read, the success of setAcl counts as verification. */
 async function hasAcl(zk: Client, path: string, acl: Acl): Promise<boolean> {
-  try {
-    return showsAcl((await zk.getAcl(path)).acl, acl)
-  } catch (error) {
-    if (hasCode(error, 'NO_AUTH')) return true
-    throw error
-  }
+  const found = await except('NO_AUTH', zk.getAcl(path))
+  return found === undefined || showsAcl(found.acl, acl)
 }
 
 interface DryRun extends CreateStepOptions {

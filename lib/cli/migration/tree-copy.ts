@@ -8,7 +8,7 @@ import { systemZnode } from '../../core/tree/stored-znode.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { MEMBERS_PATH } from '../../model/members/member-list.js'
 import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
-import { joinPath, nameOf, parentOf } from '../../model/tree/path.js'
+import { isWithin, joinPath, nameOf, parentOf } from '../../model/tree/path.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { bytesOfData } from '../../model/tree/znode-data.js'
 import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
@@ -29,10 +29,6 @@ export interface TreeCopy {
 
 /** Empty and open, with all counters at 0. */
 export const EMPTY_ZNODE: Znode = systemZnode('/')
-
-export function isWithin(path: string, root: string): boolean {
-  return root === '/' || path === root || path.startsWith(`${root}/`)
-}
 
 /** @example ancestorsOf('/a/b') // ['/', '/a'] */
 export function ancestorsOf(path: string): string[] {

@@ -6,6 +6,7 @@
  * - Data that do not decode or do not fit their schema leave the last valid value in place.
  */
 import { ZooKeeperError } from '../../model/errors.js'
+import { isWithin } from '../../model/tree/path.js'
 import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 import type { DecodedZnodes, SharedMirrors } from '../channel/shared-mirrors.js'
 import type { CommittedTransaction, FollowedZnode } from '../channel/subtree-feed.js'
@@ -48,8 +49,7 @@ export class MirrorCopy<T> implements DecodedZnodes {
   }
 
   versionOf(path: string, stat: Stat): MirroredZnode<T> | undefined {
-    const isInside = path === this.#root || this.#root === '/' || path.startsWith(`${this.#root}/`)
-    const znode = isInside ? this.znodes.present.get(this.#nameOf(path)) : undefined
+    const znode = isWithin(path, this.#root) ? this.znodes.present.get(this.#nameOf(path)) : undefined
     return znode !== undefined && znode.invalid === undefined && isSameVersion(znode.stat, stat) ? znode : undefined
   }
 

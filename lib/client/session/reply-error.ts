@@ -27,12 +27,12 @@ export function failedStep(
   return new ZooKeeperError(code, message, { path: paths[index], index })
 }
 
-/** Resolves with undefined if the call fails with `code`. */
-export async function except<R>(code: ErrorCode, call: Promise<R>): Promise<R | undefined> {
+/** Resolves with undefined if the call fails with `code`, or with one of the codes. */
+export async function except<R>(code: ErrorCode | readonly ErrorCode[], call: Promise<R>): Promise<R | undefined> {
   try {
     return await call
   } catch (error) {
-    if (hasCode(error, code)) return undefined
+    if ([code].flat().some(each => hasCode(error, each))) return undefined
     throw error
   }
 }

@@ -10,6 +10,7 @@
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import type { Request } from '../../model/messages/request.js'
 import { errorResponse, type Response } from '../../model/messages/response.js'
+import { isWithin } from '../../model/tree/path.js'
 import { isAfter, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 import type { ChannelEvent } from '../channel/channel.js'
 import { isTransient } from '../channel/retry.js'
@@ -58,8 +59,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   }
 
   covers(path: string): boolean {
-    const root = this.#root
-    return path === root || (this.#options.recursive !== false && (root === '/' || path.startsWith(`${root}/`)))
+    return this.#options.recursive === false ? path === this.#root : isWithin(path, this.#root)
   }
 
   noticed(event: ChannelEvent): void {

@@ -1,8 +1,9 @@
 /** Connects a decorated method to its recipe: `Schedule`, `lead` or `Queue`. */
 import type { Client } from '../../client/client.js'
 import { internalsOf } from '../../client/session/client-internals.js'
+import { except } from '../../client/session/reply-error.js'
 import { badArguments } from '../../client/values/client-options.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { ZooKeeperError } from '../../model/errors.js'
 import type { Logger } from '../../platform/logger.js'
 import { isObject } from '../../platform/option-checks.js'
 import { aborted, pause } from '../../platform/waits.js'
@@ -24,9 +25,7 @@ export async function prepareJob(zk: Client<unknown>, job: FoundJob, logger: Log
   try {
     const run = await recipeOf(zk, job, logger)
     // A recipe checks its arguments before it reads the signal.
-    await run(AbortSignal.abort()).catch((error: unknown) => {
-      if (!hasCode(error, 'ABORTED')) throw error
-    })
+    await except('ABORTED', run(AbortSignal.abort()))
     return run
   } catch (cause) {
     if (!(cause instanceof ZooKeeperError) || cause.code !== 'BAD_ARGUMENTS') throw cause

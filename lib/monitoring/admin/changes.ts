@@ -7,14 +7,15 @@
  */
 import type { IncomingMessage } from 'node:http'
 import type { Client } from '../../client/client.js'
+import { except } from '../../client/session/reply-error.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { formatId } from '../../model/ids.js'
 import { aclFor } from '../../recipes/lease/protection.js'
 import { Queue } from '../../recipes/queue/queue.js'
 import { compareEntries, QueueLayout } from '../../recipes/queue/queue-layout.js'
 import { Refusal } from './http-answers.js'
 import { badParameter, pathIn, wholeNumberIn, zxidIn } from './parameters.js'
 import { CALL_TIMEOUT_MS, type Source } from './source.js'
-import { hexOf, unless } from './views/tree-reads.js'
 
 /** A value of 4 MiB in base64. The peer's own limit is usually lower. */
 const BODY_BYTES_MAX = Math.ceil((4 * 1024 * 1024) / 3) * 4
@@ -59,7 +60,7 @@ async function seenVersion({ zk, path, query }: Change): Promise<number> {
   if (version === undefined || version === -1 || mzxid === null)
     throw badParameter('A change must give the version and the mzxid that it replaces.')
   const stat = await zk.exists(path, { fresh: true })
-  if (stat !== undefined && hexOf(stat.mzxid) !== mzxid) throw overtaken(path)
+  if (stat !== undefined && formatId(stat.mzxid) !== mzxid) throw overtaken(path)
   return version
 }
 
@@ -99,7 +100,7 @@ async function settleLetter({ zk, path }: Change, id: string, how: 'putBack' | '
 async function putBackAll(change: Change): Promise<void> {
   const ids = await change.zk.getChildren(new QueueLayout(change.path).dead)
   for (const id of ids.sort(compareEntries).slice(0, LETTERS_MAX))
-    await unless(['NO_NODE'], settleLetter(change, id, 'putBack'))
+    await except('NO_NODE', settleLetter(change, id, 'putBack'))
 }
 
 async function bodyOf(request: IncomingMessage): Promise<string> {

@@ -6,6 +6,7 @@ import type { Client } from '../../client/client.js'
 import type { OpenedPeer } from '../../host/peer.js'
 import { inspectionOf } from '../../host/status/peer-inspection.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { formatId } from '../../model/ids.js'
 import type { InspectedMember, InspectionKind, Inspections, RoleChange } from '../../model/messages/inspection.js'
 import { type Clock, systemClock } from '../../platform/clock.js'
 import type { Remote } from '../../start/started-client.js'
@@ -113,7 +114,7 @@ class PeerSource implements Source {
       // The peer's thread has exited or does not respond. Its health reports which.
       const { id, ensemble, state, role, epoch, applied, members } = this.#peer.status
       return {
-        ...{ id, ensemble, state, role, epoch, serving: false, applied: `0x${applied.toString(16)}` },
+        ...{ id, ensemble, state, role, epoch, serving: false, applied: formatId(applied) },
         ...{ znodes: 0, sessions: 0, clients: 0, watches: 0, roles: this.#roles },
         causes: this.#peer.health().causes,
         links: members.map(({ id, address, role, connected, linkNeeded }) => ({

@@ -1,7 +1,8 @@
 /** `vivarium members` and `reconfig`: show and change the members of an ensemble. */
+import { formatId } from '../../../model/ids.js'
 import type { MemberEntries, MemberList } from '../../../model/members/member-entries.js'
 import { command, refuse } from '../../command.js'
-import { aligned, hex, type Output } from '../../output.js'
+import { aligned, type Output } from '../../output.js'
 import { serverFlags } from '../../server-flags.js'
 
 const NUMBERS = ['weight', 'group', 'electionPort']
@@ -57,7 +58,7 @@ function print(list: MemberList, out: Output): void {
     const options = Object.entries(more).map(option => option.join('='))
     return [id, role, address, options.sort().join()]
   })
-  const table = [...aligned([['ID', 'ROLE', 'ADDRESS', 'OPTIONS'], ...rows]), `version ${hex(list.version)}`]
+  const table = [...aligned([['ID', 'ROLE', 'ADDRESS', 'OPTIONS'], ...rows]), `version ${formatId(list.version)}`]
   out.result(list, rows.length === 0 ? 'the server is standalone, and has no member list' : table)
 }
 

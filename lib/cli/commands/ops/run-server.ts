@@ -8,9 +8,10 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { fromEvent, takeUntil } from 'rxjs'
 import { tcp } from '../../../../transports/tcp/index.js'
+import { except } from '../../../client/session/reply-error.js'
 import type { AuditListener } from '../../../host/clients/audit.js'
 import { type PeerOptions, resolvePeerOptions } from '../../../host/options/peer-options.js'
-import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.js'
+import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import { Peer } from '../../../peer.js'
 import { consoleLogger, type Logger } from '../../../platform/logger.js'
 import { hostAndPort } from '../../../zookeeper/server/listening.js'
@@ -39,10 +40,8 @@ export async function serve(
   const audited = cfg.audit ? { audit: auditTo(logger), auditWrites: true } : {}
   const options = await withUsableTls({ ...optionsOf(cfg), ...audited, logger, recover, signal }, logger)
   const folders = await foldersOfZooKeeper(cfg)
-  const peer = await Peer.open(options).catch(error => {
-    // The signal aborted while the peer was waiting to join.
-    if (!hasCode(error, 'ABORTED')) throw error
-  })
+  // The signal may abort while the peer waits to join.
+  const peer = await except('ABORTED', Peer.open(options))
   if (peer === undefined) return
   try {
     say(described(peer, cfg))

@@ -1,6 +1,7 @@
 /** `vivarium status`: the role, epoch, zxid and lag of each member. */
 import { readUpgrade } from '../../../host/members/confirm-upgrade.js'
 import { describeUpgrade } from '../../../host/status/status-report.js'
+import { formatId } from '../../../model/ids.js'
 import { connect } from '../../../zookeeper/client/connect.js'
 import type { ConnectOptions } from '../../../zookeeper/client/connect-options.js'
 import { formatServer, parseConnectString, type Server } from '../../../zookeeper/client/connect-string.js'
@@ -13,7 +14,7 @@ import {
 } from '../../../zookeeper/client/member-status.js'
 import { type Call, command } from '../../command.js'
 import { UNAVAILABLE } from '../../exit-codes.js'
-import { aligned, hex } from '../../output.js'
+import { aligned } from '../../output.js'
 import { serverFlags } from '../../server-flags.js'
 
 const HEADINGS = ['SERVER', 'ROLE', 'EPOCH', 'ZXID', 'LAG', 'ZNODES', 'CONNECTIONS', 'STOP']
@@ -54,7 +55,7 @@ function table(rows: readonly (MemberStatus & { readonly lag: number | undefined
     ...(hasStay ? [stay] : []),
     notes.problem ?? notes.whyNotSafeToStop ?? '',
   ])
-  const texts = cells.map(row => row.map(cell => (typeof cell === 'bigint' ? hex(cell) : `${cell ?? '-'}`)))
+  const texts = cells.map(row => row.map(cell => (typeof cell === 'bigint' ? formatId(cell) : `${cell ?? '-'}`)))
   return [[...HEADINGS, ...(hasStay ? ['STAY'] : []), ''], ...texts]
 }
 

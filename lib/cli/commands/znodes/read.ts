@@ -5,10 +5,12 @@
  * script reads its own writes.
  */
 import type { Client } from '../../../client/client.js'
+import { except } from '../../../client/session/reply-error.js'
 import type { Stat } from '../../../client/values/stat.js'
-import { hasCode, ZooKeeperError } from '../../../model/errors.js'
+import { ZooKeeperError } from '../../../model/errors.js'
+import { formatId } from '../../../model/ids.js'
 import { type Call, command, OPTIONAL_PATH, PATH } from '../../command.js'
-import { aligned, hex } from '../../output.js'
+import { aligned } from '../../output.js'
 import { serverFlags } from '../../server-flags.js'
 import { valueFields } from './znode-value.js'
 
@@ -20,12 +22,8 @@ export const readFlags = {
 /** Connects, and syncs so that the server has every write that completed earlier. */
 export async function reader({ connect, flags, signal }: Call<typeof readFlags>): Promise<Client> {
   const zk = await connect()
-  try {
-    if (!flags.stale) await zk.sync('/', { signal })
-  } catch (error) {
-    // Only a session with --read-only gets this error, and it accepts stale data.
-    if (!hasCode(error, 'NOT_READ_ONLY')) throw error
-  }
+  // Only a session with --read-only gets this error, and it accepts stale data.
+  if (!flags.stale) await except('NOT_READ_ONLY', zk.sync('/', { signal }))
   return zk
 }
 
@@ -68,7 +66,10 @@ export const stat = command({
     const path = call.operands[0]!
     const stat = await statOf(await reader(call), path, call.signal)
     const shown = { ...stat, ctime: new Date(stat.ctime).toISOString(), mtime: new Date(stat.mtime).toISOString() }
-    const rows = Object.entries(shown).map(([name, each]) => [name, typeof each === 'bigint' ? hex(each) : `${each}`])
+    const rows = Object.entries(shown).map(([name, each]) => [
+      name,
+      typeof each === 'bigint' ? formatId(each) : `${each}`,
+    ])
     call.out.result({ path, stat }, aligned(rows))
   },
 })
@@ -111,6 +112,6 @@ export const sync = command({
   examples: ['vivarium sync / --server zk2:2181'],
   async run({ operands: [path], connect, out, signal }) {
     const zxid = await (await connect()).sync(path, { signal })
-    out.result({ path, zxid }, hex(zxid))
+    out.result({ path, zxid }, formatId(zxid))
   },
 })

@@ -2,6 +2,7 @@
  * The members as the admin page shows them, merged from the answers of those that responded.
  * A member's own report wins. The others add its links, the errors of those links, and its lag if they lead.
  */
+import { formatId } from '../../../model/ids.js'
 import {
   ACTIVITY_STEP_MS,
   type Activity,
@@ -78,7 +79,7 @@ function memberView(
   const { report, status, problem } = own ?? {}
   const others = all.filter(other => other.id !== id)
   const toIt = others.flatMap(other => other.links.filter(link => link.id === id).map(link => ({ other, link })))
-  const reported = status?.zxid === undefined ? undefined : `0x${status.zxid.toString(16)}`
+  const reported = status?.zxid === undefined ? undefined : formatId(status.zxid)
   const links =
     report?.links.filter(link => link.id !== id) ?? toIt.map(({ other, link }) => ({ ...link, id: other.id }))
   const listed = report?.links.find(link => link.id === id) ?? toIt[0]?.link

@@ -1,5 +1,6 @@
 /** The recipes as the admin page shows them, read with the code of each recipe. Locks are in lock-view.ts. */
 
+import { except } from '../../../client/session/reply-error.js'
 import { hasCode } from '../../../model/errors.js'
 import type { Rows } from '../../../model/messages/inspection.js'
 import { joinPath } from '../../../model/tree/path.js'
@@ -20,17 +21,7 @@ import type {
 } from '../page/answers.js'
 import { lockView } from './lock-view.js'
 import { readFound } from './recipe-search.js'
-import {
-  ifReadable,
-  jsonOf,
-  namesAt,
-  pageIn,
-  previewOf,
-  shortened,
-  statView,
-  type TreeReads,
-  unless,
-} from './tree-reads.js'
+import { ifReadable, jsonOf, namesAt, pageIn, previewOf, shortened, statView, type TreeReads } from './tree-reads.js'
 
 const SERVICES_SHOWN = 50
 const INSTANCES_SHOWN = 20
@@ -178,7 +169,7 @@ async function limitView(reads: TreeReads, path: string, keysMax: typeof ALONE):
 }
 
 async function useAt({ zk, now }: TreeReads, path: string, limit: number): Promise<LimitView['busiest']> {
-  const found = await unless(['NO_NODE', 'NO_AUTH', 'CODEC_ERROR'], zk.withCodec(tokenRecord).get(path))
+  const found = await except(['NO_NODE', 'NO_AUTH', 'CODEC_ERROR'], zk.withCodec(tokenRecord).get(path))
   const used = found === undefined ? 0 : Math.min(limit, countAt(spentIn(found.value, found.stat), now))
   return used === 0 ? [] : [{ key: shortened(found?.value?.key), path, used }]
 }

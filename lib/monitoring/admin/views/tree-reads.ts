@@ -1,8 +1,8 @@
 /** The reads that the tree's views share. They skip a znode that is deleted or unreadable. */
 import type { Client } from '../../../client/client.js'
+import { except } from '../../../client/session/reply-error.js'
 import type { Stat } from '../../../client/values/stat.js'
-import { type ErrorCode, hasCode } from '../../../model/errors.js'
-import { sessionIdFromBigint } from '../../../model/ids.js'
+import { formatId, sessionIdFromBigint } from '../../../model/ids.js'
 import { parseAs } from '../../../model/members/member-list.js'
 import type { Rows } from '../../../model/messages/inspection.js'
 import type { RecipeKind } from '../../../model/tree/recipe-marks.js'
@@ -20,16 +20,8 @@ export interface TreeReads {
   find(kind: RecipeKind, filter: string): Promise<Rows<string>>
 }
 
-/** Resolves with undefined if the read fails with one of the codes. */
-export function unless<T>(codes: readonly ErrorCode[], read: Promise<T>): Promise<T | undefined> {
-  return read.catch(error => {
-    if (codes.some(code => hasCode(error, code))) return undefined
-    throw error
-  })
-}
-
 export function ifReadable<T>(read: Promise<T>): Promise<T | undefined> {
-  return unless(['NO_NODE', 'NO_AUTH'], read)
+  return except(['NO_NODE', 'NO_AUTH'], read)
 }
 
 /** The sorted names of a znode's children. Empty if it is missing or unreadable. */
@@ -66,11 +58,7 @@ export function jsonOf(bytes: Uint8Array | undefined): Readonly<Record<string, u
 export function statView({ czxid, mzxid, ephemeralOwner, ...stat }: Stat): StatView {
   const { ctime, mtime, version, dataLength, numChildren } = stat
   const owner = ephemeralOwner === 0n ? undefined : sessionIdFromBigint(ephemeralOwner)
-  return { czxid: hexOf(czxid), mzxid: hexOf(mzxid), ctime, mtime, version, dataLength, numChildren, owner }
-}
-
-export function hexOf(zxid: bigint): string {
-  return `0x${zxid.toString(16)}`
+  return { czxid: formatId(czxid), mzxid: formatId(mzxid), ctime, mtime, version, dataLength, numChildren, owner }
 }
 
 const CACHED_FROM = 2000

@@ -5,7 +5,9 @@
 
 import type { PastData } from '../../../client/calls/history.js'
 import type { Client } from '../../../client/client.js'
+import { except } from '../../../client/session/reply-error.js'
 import { ZooKeeperError } from '../../../model/errors.js'
+import { formatId } from '../../../model/ids.js'
 import type { InspectedSession } from '../../../model/messages/inspection.js'
 import { PEER_PATHS } from '../../../model/messages/peer-paths.js'
 import { type AclEntry, Permission } from '../../../model/tree/acl.js'
@@ -22,7 +24,7 @@ import type {
 } from '../page/answers.js'
 import { lockView } from './lock-view.js'
 import { mergedSessions } from './merged-lists.js'
-import { hexOf, ifReadable, namesAt, pageIn, previewOf, statView, type TreeReads, unless } from './tree-reads.js'
+import { ifReadable, namesAt, pageIn, previewOf, statView, type TreeReads } from './tree-reads.js'
 
 const PAGE_SIZE = 100
 const BRANCH_SIZE = 50
@@ -84,7 +86,7 @@ export async function valueView(zk: Client, path: string, zxid: bigint | undefin
   if (found === undefined) throw new ZooKeeperError('NO_NODE', `there is no znode ${path}`, { path })
   const { value, stat } = found
   const base64 = value === undefined ? null : Buffer.from(value).toString('base64')
-  return { base64, version: stat.version, mzxid: hexOf(stat.mzxid) }
+  return { base64, version: stat.version, mzxid: formatId(stat.mzxid) }
 }
 
 async function withStats(zk: Client, parent: string, page: Paged<string>): Promise<ChildrenView> {
@@ -96,7 +98,7 @@ async function withStats(zk: Client, parent: string, page: Paged<string>): Promi
 }
 
 async function ownerOf({ list }: TreeReads, owner: string): Promise<InspectedSession | undefined> {
-  const lists = await unless(['UNIMPLEMENTED', 'NO_AUTH'], list('sessions', owner))
+  const lists = await except(['UNIMPLEMENTED', 'NO_AUTH'], list('sessions', owner))
   return lists && mergedSessions(lists).rows.find(({ session }) => session === owner)
 }
 
@@ -113,12 +115,13 @@ export const HISTORY_SHOWN_MAX = 200
 export async function historyView(zk: Client, path: string, limit: number): Promise<HistoryView> {
   // The system's znodes have no history.
   if (`${path}/`.startsWith('/zookeeper/')) return { kept: true, rows: [], hasMore: false }
-  const changes = await unless(['UNIMPLEMENTED'], zk.history(path, { limit }))
+  const changes = await except('UNIMPLEMENTED', zk.history(path, { limit }))
   if (changes === undefined) return { kept: false, rows: [], hasMore: false }
   const rows = changes
     .filter(({ kind }) => kind !== 'aclChanged')
     .map(
-      ({ zxid, time, after }): HistoryRow => (after === undefined ? { zxid: hexOf(zxid), time } : rowOf(after, zxid)),
+      ({ zxid, time, after }): HistoryRow =>
+        after === undefined ? { zxid: formatId(zxid), time } : rowOf(after, zxid),
     )
   // The value that the oldest change replaced. Its own zxid may be older than the history.
   const oldest = changes.at(-1)
@@ -129,5 +132,5 @@ export async function historyView(zk: Client, path: string, limit: number): Prom
 function rowOf({ value, stat }: PastData<Uint8Array>, zxid: bigint): HistoryRow {
   const { mtime: time, version, dataLength, ephemeralOwner } = stat
   const state = { version, dataLength, preview: previewOf(value), ephemeral: ephemeralOwner !== 0n }
-  return { zxid: hexOf(zxid), time, state }
+  return { zxid: formatId(zxid), time, state }
 }

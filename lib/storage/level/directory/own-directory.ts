@@ -96,8 +96,8 @@ async function holdsData(location: string): Promise<boolean> {
   )
 }
 
-/** A folder that cannot be read may hold data, so that is an error. */
-async function namesIn(location: string): Promise<readonly string[]> {
+/** Empty if there is no such folder. One that cannot be read may hold data, so that is an error. */
+export async function namesIn(location: string): Promise<string[]> {
   return readdir(location).catch(error => (['ENOENT', 'ENOTDIR'].includes(error.code) ? [] : Promise.reject(error)))
 }
 

@@ -14,7 +14,7 @@ import { claim, lockedByOther, unclaim } from '../directory/data-directory.js'
 import { HELD, isLocked } from '../directory/directory-lock.js'
 import { removeFolder, unlessMissing } from '../directory/durable-file.js'
 import { type FileLock, lockFile } from '../directory/file-lock.js'
-import { locateData } from '../directory/own-directory.js'
+import { locateData, namesIn } from '../directory/own-directory.js'
 import { openDatabase } from '../leveldb/database.js'
 import { asStorageError } from '../leveldb/fail-stop.js'
 import { rollBackTornEdit } from '../leveldb/table-check.js'
@@ -81,12 +81,7 @@ export class OfflineDirectory {
 
   /** Names in the directory, or in a folder of it. Empty if that does not exist. */
   async list(...names: string[]): Promise<readonly string[]> {
-    try {
-      return (await readdir(path.join(this.location, ...names))).sort()
-    } catch (error) {
-      if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return []
-      throw error
-    }
+    return (await namesIn(path.join(this.location, ...names))).sort()
   }
 
   /**
