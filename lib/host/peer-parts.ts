@@ -203,9 +203,9 @@ export class PeerParts implements EffectTargets {
       disconnect: (link, reason) => this.links.disconnect(link, reason),
       input: push,
     })
-    const probe = options.poolSampler ?? systemPoolSampler()
-    this.commits = new CommitWatch({ clock, probe, logger })
-    this.stalls = new StallWatch({ clock, logger, probe, protocol: options.protocol })
+    const sampler = options.poolSampler ?? systemPoolSampler()
+    this.commits = new CommitWatch({ clock, sampler, logger })
+    this.stalls = new StallWatch({ clock, logger, sampler, protocol: options.protocol })
     this.log = new LogWriter({
       storage,
       writing: group => {

@@ -74,12 +74,12 @@ export class Handover {
     const isPaused = this.#pause.lasts(now)
     // A low disk stops all writes, so that leader tries again long before its pause ends.
     const mayHandOver = !isPaused || (diskLow && now - this.#beganAt! >= syncLimitTicks * tickMs)
-    if (mayHandOver && (diskLow || (slowLeaderMs > 0 && stalledMs >= STALLS_MIN * slowLeaderMs))) this.#probeVoters()
+    if (mayHandOver && (diskLow || (slowLeaderMs > 0 && stalledMs >= STALLS_MIN * slowLeaderMs))) this.#askForHealth()
     if (!isPaused) this.#compareLogs(now)
   }
 
-  /** Voters of an earlier release get no probe, and so never count as better off. */
-  #probeVoters(): void {
+  /** Uses the failure detector's message. Voters of an earlier release do not get it, so they are never better off. */
+  #askForHealth(): void {
     const { learners, quorum, outbox } = this.#leadership
     for (const learner of learners.values()) {
       learner.health = undefined

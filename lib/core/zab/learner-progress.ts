@@ -55,7 +55,7 @@ export class LearnerProgress {
   latePong: ReceivedPong | undefined
   /** Whether it has a copy of the ages of the sessions. Undefined until this leader has sent one, or withdrawn it. */
   hasAges: boolean | undefined
-  /** Its local health, as it answered this leader's last probe. */
+  /** Its local health, as it answered this leader's last request (handover.ts). */
   health: ProbeAck | undefined
   /** The last zxid at which its digest matched the leader's, and the first at which it did not (Z31). */
   agreedAt: Zxid | undefined

@@ -1,6 +1,6 @@
 /**
  * Diagnoses slow commits. LevelDB's fsyncs share libuv's thread pool with the application's crypto, DNS and file calls.
- * Before a write, a probe measures the queueing delay of the pool. The rest of the write's time counts as disk time.
+ * Before a write, a sampler measures the queueing delay of the pool. The rest of the write's time counts as disk time.
  *
  * - One measurement runs at a time, and at most one per MEASURE_EVERY_MS, so the overhead is negligible.
  * - If the storage fails during a measurement, measuring stops along with the peer.
@@ -29,7 +29,7 @@ type Cause = 'pool' | 'loop' | 'disk'
 
 interface CommitWatchDependencies {
   readonly clock: Pick<Clock, 'now'>
-  readonly probe: PoolSampler
+  readonly sampler: PoolSampler
   readonly logger: Logger
 }
 
@@ -61,21 +61,21 @@ export class CommitWatch {
 
   /** Call this before a write, and the returned function when the write is durable. */
   begin(): () => void {
-    const { clock, probe } = this.#dependencies
+    const { clock, sampler } = this.#dependencies
     const at = clock.now()
     this.#writingSince = at
     if (this.#measuring || at - this.#beganAt < MEASURE_EVERY_MS) return this.#written
     this.#measuring = true
     this.#awaitsPool = true
     this.#beganAt = at
-    const busyAtFirst = probe.loopBusyMs()
+    const busyAtFirst = sampler.loopBusyMs()
     let waited: number | undefined
     let total: number | undefined
     let busy = 0
     const both = (): void => {
       if (waited !== undefined && total !== undefined) this.#record(total, Math.min(waited, total), busy)
     }
-    probe.ask(() => {
+    sampler.ask(() => {
       this.#awaitsPool = false
       waited = clock.now() - at
       both()
@@ -83,7 +83,7 @@ export class CommitWatch {
     return () => {
       this.#written()
       total = clock.now() - at
-      busy = probe.loopBusyMs() - busyAtFirst
+      busy = sampler.loopBusyMs() - busyAtFirst
       both()
     }
   }
@@ -132,9 +132,9 @@ export class CommitWatch {
     if (totalMs < SLOW_COMMIT_MS) return
     const slow = this.cause
     if (slow === undefined || this.#warnings.admit(at, slow.code) === 0) return
-    const { logger, probe } = this.#dependencies
+    const { logger, sampler } = this.#dependencies
     const times = { poolWaitMs: Math.round(this.times.poolWaitMs), syncMs: Math.round(this.times.syncMs) }
-    logger.warn(slow.message, { ...times, poolThreads: probe.threads, ...causeFields(slow.code) })
+    logger.warn(slow.message, { ...times, poolThreads: sampler.threads, ...causeFields(slow.code) })
   }
 
   #recent(): Measured[] {
@@ -146,7 +146,7 @@ export class CommitWatch {
     switch (cause) {
       case 'pool':
         return (
-          `they wait for one of the ${this.#dependencies.probe.threads} ` +
+          `they wait for one of the ${this.#dependencies.sampler.threads} ` +
           "threads of libuv's pool, which other calls of this process keep busy (crypto, dns.lookup, files, zlib). " +
           'Start it with UV_THREADPOOL_SIZE above the number of such concurrent calls'
         )

@@ -25,9 +25,9 @@ export function quorumShortfall(host: StatusSource, linkCauses: readonly HealthC
   // Empty voters are normal at a first start, also at one from restored data.
   const hasData = firstStartWait ? firstStartWait.holding.length > 0 : !sameZxid(logged, ZERO)
   const isLoss = hasData && listChangeWait === undefined && !firstStartWait?.origins.length
-  // An empty peer that joins has no link, so only a probe finds it. A link is newer than the last probe.
-  const probed = host.lostVoters.filter(id => !present.includes(id))
-  const lost = [...damagedVoters, ...(isLoss ? unsyncedVoters : []), ...probed]
+  // An empty peer that joins has no link, so only a query finds it. A link is newer than the last query.
+  const replaced = host.lostVoters.filter(id => !present.includes(id))
+  const lost = [...damagedVoters, ...(isLoss ? unsyncedVoters : []), ...replaced]
   // Without any data, the first election needs every voter.
   const needsAll = !hasData && unsyncedVoters.length > 0
   return quorumCause({ list, present, lost, needsAll, loss: host.loss })

@@ -26,7 +26,7 @@ interface StallWatchDependencies {
   readonly clock: Pick<Clock, 'now' | 'wall' | 'takeStall'>
   readonly logger: Logger
   /** Without it, each stall counts as a blocked event loop. */
-  readonly probe?: Pick<PoolSampler, 'loopBusyMs'>
+  readonly sampler?: Pick<PoolSampler, 'loopBusyMs'>
   readonly protocol: Pick<ProtocolOptions, 'tickMs' | 'syncLimitTicks' | 'probeTimeoutMs'> & {
     readonly ownThread?: boolean
   }
@@ -67,7 +67,7 @@ export class StallWatch {
     this.#msMin = stallMsMin(dependencies.protocol)
     this.#reportedUntil = dependencies.clock.now()
     this.#shortUntil = this.#reportedUntil
-    this.#busy = { at: this.#reportedUntil, ms: dependencies.probe?.loopBusyMs() ?? 0 }
+    this.#busy = { at: this.#reportedUntil, ms: dependencies.sampler?.loopBusyMs() ?? 0 }
   }
 
   /** The input that the core must get before any other. Undefined if this process has not stalled. */
@@ -128,15 +128,15 @@ export class StallWatch {
   /** How long the event loop has been busy since the last call. */
   #takeBusyMs(now: number): number {
     const before = this.#busy.ms
-    this.#busy = { at: now, ms: this.#dependencies.probe?.loopBusyMs() ?? 0 }
+    this.#busy = { at: now, ms: this.#dependencies.sampler?.loopBusyMs() ?? 0 }
     return this.#busy.ms - before
   }
 
   #codeOf({ ms }: Stall, busyMs: number): StallCode {
-    const { probe, protocol } = this.#dependencies
+    const { sampler, protocol } = this.#dependencies
     // The application cannot block the peer's own thread.
     if (protocol.ownThread) return 'process-frozen'
-    return probe === undefined || busyMs >= ms * BLOCKED_SHARE ? 'event-loop-blocked' : 'process-frozen'
+    return sampler === undefined || busyMs >= ms * BLOCKED_SHARE ? 'event-loop-blocked' : 'process-frozen'
   }
 
   #poll(): void {

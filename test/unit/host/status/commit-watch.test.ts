@@ -18,7 +18,7 @@ describe('commit watch', () => {
     warnings = []
     watch = new CommitWatch({
       clock,
-      probe: { ask: done => asked.push(done), loopBusyMs: () => busyMs, threads: 4 },
+      sampler: { ask: done => asked.push(done), loopBusyMs: () => busyMs, threads: 4 },
       logger: { ...silentLogger, warn: message => void warnings.push(message) },
     })
   })
@@ -68,7 +68,7 @@ describe('commit watch', () => {
     expect([watch.cause?.message, warnings]).to.deep.equal([undefined, []])
   })
 
-  it('does so also when the probe completes after the write', () => {
+  it('does so also when the sampler completes after the write', () => {
     const durable = watch.begin()
     clock.advanceSync(300)
     durable()
@@ -126,10 +126,10 @@ describe('commit watch', () => {
   })
 
   it('probes the real pool', async () => {
-    const probe = systemPoolSampler()
-    await new Promise<void>(resolve => probe.ask(resolve))
-    expect(probe.loopBusyMs()).to.be.at.least(0)
+    const sampler = systemPoolSampler()
+    await new Promise<void>(resolve => sampler.ask(resolve))
+    expect(sampler.loopBusyMs()).to.be.at.least(0)
     const { UV_THREADPOOL_SIZE } = process.env
-    expect(probe.threads).to.equal(Number(UV_THREADPOOL_SIZE ?? 4))
+    expect(sampler.threads).to.equal(Number(UV_THREADPOOL_SIZE ?? 4))
   })
 })

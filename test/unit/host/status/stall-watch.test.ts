@@ -23,7 +23,7 @@ describe('stall watch', () => {
     watch = new StallWatch({
       clock: { now: () => clock.now(), wall: () => clock.wall(), takeStall },
       logger: { ...silentLogger, warn: message => void warnings.push(message) },
-      probe: { loopBusyMs: () => busyMs },
+      sampler: { loopBusyMs: () => busyMs },
       protocol: { tickMs: 2000, syncLimitTicks: 5, probeTimeoutMs: 300 },
     })
   })
