@@ -5,18 +5,20 @@
  */
 
 import { ZooKeeperError } from '../../model/errors.js'
-import { isPeerId } from '../../model/ids.js'
-import { isDynamicConfig } from '../../model/members/member-list.js'
+import { isPeerId, MAX_PEER_ID } from '../../model/ids.js'
+import { isDynamicConfig, oneOf } from '../../model/members/member-list.js'
+import { isZxid } from '../../model/zxid.js'
 import { isRecord } from '../../platform/option-checks.js'
 import { ADDRESS_LENGTH_MAX, SEEDS_MAX } from '../options/join-options.js'
 import type { JoinRequest, JoinResponse, StoredJoinState } from './messages.js'
-import { isCopy, isLoss, isToken } from './recovery/loss.js'
+import { isToken } from './recovery/loss.js'
 
 /** Returns the checked value, or throws. */
 type Read = (value: unknown, name: string) => unknown
 type Fields = Readonly<Record<string, Read>>
 
 const MESSAGE_BYTES_MAX = 1024 * 1024
+const DATE_MAX = 8.64e15
 
 /** The fields and kinds that have another name in the JSON. */
 const JSON_NAMES = new Map([
@@ -44,8 +46,8 @@ function optional(read: Read): Read {
 }
 
 function listOf(read: Read, min: number, max: number): Read {
-  const whole = when(value => Array.isArray(value) && value.length >= min && value.length <= max)
-  return (value, name) => (whole(value, name) as unknown[]).map(each => read(each, name))
+  const array = when(value => Array.isArray(value) && value.length >= min && value.length <= max)
+  return (value, name) => (array(value, name) as unknown[]).map(each => read(each, name))
 }
 
 function record(fields: Fields): Read {
@@ -61,7 +63,9 @@ function record(fields: Fields): Read {
 
 const text = (max: number) =>
   when(value => typeof value === 'string' && value.length <= max && /^\P{Cc}+$/u.test(value))
-const count = when(value => Number.isSafeInteger(value) && (value as number) > 0)
+const whole = (min: number, max: number) =>
+  when(value => Number.isInteger(value) && (value as number) >= min && (value as number) <= max)
+const count = whole(1, Number.MAX_SAFE_INTEGER)
 const flag = when(value => typeof value === 'boolean')
 const id = when(isPeerId)
 const incarnation = when(value => typeof value === 'string' && /^[0-9a-f]{32}$/.test(value))
@@ -74,7 +78,7 @@ const description = {
   clientAddress: optional(address),
   secureClientAddress: optional(address),
   volatile: optional(flag),
-  stay: optional(when(value => value === 'permanent' || value === 'temporary')),
+  stay: optional(when(oneOf('permanent', 'temporary'))),
 }
 const voters = listOf(record({ ...description, id, volatile: flag }), 1, 7)
 const ballot = record({ round: count, by: incarnation })
@@ -86,11 +90,24 @@ const acceptor = record({
   witness: optional(flag),
 })
 const memberConfig = { id, list: when(isDynamicConfig) }
+const copy = record({
+  incarnation: text(32),
+  address,
+  role: when(oneOf('looking', 'leading', 'following')),
+  faulty: flag,
+  epoch: whole(0, 2 ** 32 - 1),
+  zxid: when(isZxid),
+  time: whole(0, DATE_MAX),
+  unused: flag,
+  logged: optional(memberConfig.list),
+})
+const token = when(isToken)
+const loss = record({ token, address, missing: listOf(id, 0, MAX_PEER_ID), message: text(4096), next: text(4096) })
 const sender = { ensemble: when(value => typeof value === 'string'), from: record(description) }
 
 const requests: Record<JoinRequest['kind'], Fields> = {
   query: sender,
-  recover: { ...sender, token: optional(when(isToken)) },
+  recover: { ...sender, token: optional(token) },
   supersede: { ...sender, list: memberConfig.list, ifUnused: optional(flag) },
   prepare: { ...sender, ballot },
   accept: { ...sender, plan: proposal },
@@ -111,13 +128,13 @@ const responses: Record<JoinResponse['kind'], Fields> = {
     ...memberConfig,
     serving: flag,
     leader: optional(id),
-    copy: optional(when(isCopy)),
-    loss: optional(when(isLoss)),
+    copy: optional(copy),
+    loss: optional(loss),
     initialVoters: optional(voters),
   },
   admitted: { memberConfig: record(memberConfig) },
   displaced: {},
-  loss: { loss: when(isLoss) },
+  loss: { loss },
   recovered: {},
   refused: { reason: text(1000) },
 }

@@ -45,7 +45,7 @@ export const bootstrapMutants: readonly (Mutant & { readonly seed: number })[] =
     apply: () =>
       replaceMethod(VirtualStorage.prototype, 'saveNote', save => {
         return function (this: VirtualStorage, name, text) {
-          return save.call(this, name, JSON.stringify({ ...JSON.parse(text), acceptor: {} }))
+          return save.call(this, name, JSON.stringify({ ...JSON.parse(text), pledges: {} }))
         }
       }),
   },

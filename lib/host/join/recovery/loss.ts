@@ -1,8 +1,8 @@
 /** What members report about their data, and about a lost majority. The fields are part of the wire format. */
-import { isPeerId, type PeerId } from '../../../model/ids.js'
+import type { PeerId } from '../../../model/ids.js'
 import { isRecoveryId } from '../../../model/members/lineage.js'
-import { type DynamicConfig, hasShape, isDynamicConfig, isText, listOf } from '../../../model/members/member-list.js'
-import { isZxid, type Zxid } from '../../../model/zxid.js'
+import type { DynamicConfig } from '../../../model/members/member-list.js'
+import type { Zxid } from '../../../model/zxid.js'
 
 /** One member's copy of the data. */
 export interface Copy {
@@ -38,31 +38,6 @@ export interface Loss {
   readonly next: string
 }
 
-const isFlag = (value: unknown) => typeof value === 'boolean'
-const isTextUpTo = (max: number) => (value: unknown) => isText(value) && (value as string).length <= max
-const isWholeUpTo = (max: number) => (value: unknown) =>
-  Number.isInteger(value) && (value as number) >= 0 && (value as number) <= max
-const DATE_MAX = 8.64e15
-
 export function isToken(value: unknown): value is string {
   return typeof value === 'string' && isRecoveryId(value)
-}
-
-export function isCopy(value: unknown): value is Copy {
-  const required = {
-    incarnation: isTextUpTo(32),
-    address: isTextUpTo(300),
-    role: (role: unknown) => role === 'looking' || role === 'leading' || role === 'following',
-    faulty: isFlag,
-    epoch: isWholeUpTo(2 ** 32 - 1),
-    zxid: isZxid,
-    time: isWholeUpTo(DATE_MAX),
-    unused: isFlag,
-  }
-  return hasShape(value, required, { logged: isDynamicConfig })
-}
-
-export function isLoss(value: unknown): value is Loss {
-  const texts = { address: isTextUpTo(300), message: isTextUpTo(4096), next: isTextUpTo(4096) }
-  return hasShape(value, { token: isToken, missing: listOf(isPeerId), ...texts }, {})
 }

@@ -22,7 +22,7 @@ function acceptors(): SendRequest {
   }
 }
 
-describe('a ballot on the founders', function () {
+describe('a ballot on the initial voters', function () {
   this.timeout(60_000)
 
   it('J1: chooses one proposal among quorums that overlap in one peer, in any order of the messages', async () => {
@@ -57,7 +57,7 @@ describe('a ballot on the founders', function () {
   })
 })
 
-describe('the founders', () => {
+describe('the initial voters', () => {
   const restored = (number: number) => joiningPeer(number, { id: 2 as PeerId })
 
   it('include a restored directory, with its id', () => {

@@ -10,7 +10,7 @@ const member = (id: number): Member => ({ ...joiningPeer(id).self, id: id as Pee
 const list = (ids: readonly number[], last = 1) => ({ version: ZERO, members: ids.map(member), lastId: last as PeerId })
 const { self } = joiningPeer(999)
 
-describe('the entry of an applicant', () => {
+describe('the entry of a joining peer', () => {
   it('J2: has the next free id after the last one given', () => {
     expect(entryFor(list([1, 8], 7), self)).to.include({ id: 9 })
     expect(entryFor(list([1, 254], 253), self)).to.include({ id: 2 })

@@ -27,7 +27,7 @@ async function answerTo(...frames: readonly Uint8Array[]): Promise<string> {
   return last
 }
 
-describe('the reception', () => {
+describe('the join listener', () => {
   it('answers a join request', async () => {
     expect(await answerTo(HEAD, query('b'))).to.include('"kind":"newcomer"')
   })

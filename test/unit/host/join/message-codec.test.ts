@@ -19,11 +19,16 @@ describe('the JSON of joining keeps the names of earlier releases', () => {
   const json = stored.split('\n')[0]!
   const { seat } = JSON.parse(json)
   const joining = { self, volatile: false, knows: [] }
+  const member = { kind: 'member', ...seat, serving: false }
+  const copy = { ...self, role: 'looking', faulty: false, epoch: 1, zxid: seat.list.version, time: 0, unused: false }
+  const loss = { token: '0x1-0123456789ab', address: 'a:1', missing: [2], message: 'lost', next: 'recover' }
+  const report = { copy: { ...copy, logged: seat.list }, loss }
 
   for (const [decode, onWire, inCode] of [
     [decodeJoinRequest, { kind: 'survey', ...sender }, { kind: 'query', ...sender }],
     [decodeJoinRequest, { kind: 'admit', ...sender, founding: 'x' }, { kind: 'admit', ...sender, bootstrapId: 'x' }],
     [decodeJoinResponse, { kind: 'admitted', seat }, { kind: 'admitted', memberConfig: seat }],
+    [decodeJoinResponse, { ...member, ...report, founders: voters }, { ...member, ...report, initialVoters: voters }],
     [
       decodeJoinResponse,
       { kind: 'newcomer', ...joining, pledges: { accepted: { ballot, founders: voters } } },
