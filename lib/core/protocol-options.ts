@@ -144,5 +144,3 @@ export function protocolOptions(choices: Partial<ProtocolChoices> = {}): Protoco
     firstEpoch: 1,
   }
 }
-
-export const defaultProtocolOptions: ProtocolOptions = Object.freeze(protocolOptions())

@@ -2,10 +2,11 @@
  * Stops a peer or client in order: it aborts a signal, waits for the work that listens to it, and then closes.
  * `untilShutdown` and `start` share one for each target, so none of them closes it under another.
  */
+
+import { readFileSync } from 'node:fs'
 import { ZooKeeperError } from '../model/errors.js'
 import { EXIT_AFTER_MS } from '../model/timing.js'
 import { HttpDrain } from './stopping/http-drain.js'
-import { hasOtherListener, isUnderNodemon, LEAVE_SIGNAL } from './stopping/leave-signal.js'
 import { clearTimeout, setTimeout } from './timers.js'
 
 /** The key of a started client's own `Shutdown`. It is registered, so another copy of this package finds it too. */
@@ -13,6 +14,8 @@ export const SHUTDOWN = Symbol.for('vivarium.shutdown')
 
 const STOP_SIGNALS: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT']
 
+/** Makes a member leave for good, unless the signal has another use in this process. */
+const LEAVE_SIGNAL = 'SIGUSR2'
 const OTHER_LISTENER = `${LEAVE_SIGNAL} has another listener in this process, so the member does not leave by it`
 
 /** A piece of work. It may take `timeout` ms after stopping has begun. */
@@ -174,4 +177,32 @@ export async function startAfresh<Client extends { readonly signal: AbortSignal;
 export function exitSoon(hasFailed: boolean): void {
   if (hasFailed) process.exitCode = 1
   setTimeout(() => process.exit(), EXIT_AFTER_MS).unref()
+}
+
+const NODEMON = /(?:^|[\s/\0])nodemon(?:\.js)?(?:$|[\s\0])/
+/** nodemon may run a shell, which runs npm or tsx, which runs the program. */
+const ANCESTORS_MAX = 8
+
+/**
+ * True for `--report-on-signal`, `--heapsnapshot-signal` and the like. Code that stops the process, as that of NestJS
+ * or signal-exit does, listens for SIGTERM too. Its listeners may be closures of one function, so their text counts.
+ */
+function hasOtherListener(): boolean {
+  const stopping = process.listeners('SIGTERM').map(String)
+  return process.listeners(LEAVE_SIGNAL).some(listener => !stopping.includes(String(listener)))
+}
+
+/** nodemon restarts by this signal, and sets no variable. Ask before the signal, which also ends a shell in between. */
+function isUnderNodemon(): boolean {
+  const { _: command = '', npm_lifecycle_script: script = '' } = process.env
+  if (NODEMON.test(command) || NODEMON.test(script)) return true
+  try {
+    for (let pid = process.ppid, count = 0; pid > 0 && count < ANCESTORS_MAX; count++) {
+      if (NODEMON.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8'))) return true
+      pid = Number(/^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
+    }
+  } catch {
+    // Only Linux has /proc, and it may hide the processes of other users.
+  }
+  return false
 }

@@ -1,5 +1,5 @@
 /** How soon the peers of a random run suspect their leader. The same draw serves every depth. */
-import { defaultProtocolOptions } from '../../lib/core/protocol-options.js'
+import { protocolOptions } from '../../lib/core/protocol-options.js'
 import { SeededRandom } from '../../lib/testing/seeded-random.js'
 
 /** Less than most pauses and partitions of a run, so leaders change long before `syncLimitTicks`. */
@@ -7,6 +7,6 @@ export const SHORT_PROBE_TIMEOUT_MS = 60
 
 /** Off, short or the default. It has a stream of its own, which keeps the other choices of a seed as they are. */
 export function probeTimeoutOf(seed: number): number {
-  const choices = [0, SHORT_PROBE_TIMEOUT_MS, SHORT_PROBE_TIMEOUT_MS, defaultProtocolOptions.probeTimeoutMs]
+  const choices = [0, SHORT_PROBE_TIMEOUT_MS, SHORT_PROBE_TIMEOUT_MS, protocolOptions().probeTimeoutMs]
   return new SeededRandom(seed, 'probe timeout').pick(choices)
 }

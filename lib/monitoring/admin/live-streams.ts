@@ -10,7 +10,7 @@ import { PAGE_REFRESH_MS } from '../../model/timing.js'
 import type { Clock } from '../../platform/clock.js'
 import { failureOf, headersFor, Refusal } from './http-answers.js'
 
-export const STREAMS_MAX = 32
+const STREAMS_MAX = 32
 /** A comment at this interval keeps proxies from closing the stream, and shows the page that the server is up. */
 const HEARTBEAT_TICKS = 3
 

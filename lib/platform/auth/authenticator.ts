@@ -80,7 +80,7 @@ export const x509Scheme: AuthScheme = {
  * - The user `super` matches every entry of this scheme, as in ZooKeeper (SASLAuthenticationProvider).
  * - An ACL may name Kerberos principals (KerberosName), so that ZooKeeper's ACLs can be imported.
  */
-export const saslScheme: AuthScheme = {
+const saslScheme: AuthScheme = {
   name: 'sasl',
   authenticates: true,
   acceptsId: id => !id.includes('@') || /^[^/@]*(?:\/[^/@]*)?@[^/@]*$/.test(id),

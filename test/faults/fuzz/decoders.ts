@@ -43,7 +43,7 @@ import { maskedCrc32c, viewOf } from '../../../lib/storage/level/leveldb/crc32c.
 import { decodeWords, encodeWords } from '../../../lib/storage/level/leveldb/fixed-record.js'
 import { readManifest } from '../../../lib/storage/level/leveldb/manifest.js'
 import { uncompress } from '../../../lib/storage/level/leveldb/snappy.js'
-import { verifyTable } from '../../../lib/storage/level/leveldb/table-file.js'
+import { damagedBlocks } from '../../../lib/storage/level/leveldb/table-file.js'
 import { decodeSlot, encodeSlot } from '../../../lib/storage/level/log/durable-watermark.js'
 import {
   type CheckpointRecord,
@@ -500,7 +500,9 @@ export const decoders: readonly Decoder[] = [
   row({
     name: 'table',
     samples: () => goldenFiles(/\.ldb$/, 12 * 1024),
-    decode: verifyTable,
+    decode(bytes) {
+      if (damagedBlocks(bytes).length > 0) throw new Malformed('a block is damaged')
+    },
     isTyped: error => error instanceof Malformed,
     repair: resealTable,
   }),

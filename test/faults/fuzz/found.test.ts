@@ -6,7 +6,7 @@ import { decodeIdentity, encodeIdentity } from '../../../lib/storage/level/direc
 import { maskedCrc32c, viewOf } from '../../../lib/storage/level/leveldb/crc32c.js'
 import { readManifest } from '../../../lib/storage/level/leveldb/manifest.js'
 import { uncompress } from '../../../lib/storage/level/leveldb/snappy.js'
-import { verifyTable } from '../../../lib/storage/level/leveldb/table-file.js'
+import { damagedBlocks } from '../../../lib/storage/level/leveldb/table-file.js'
 import { decoders } from './decoders.js'
 
 const found: readonly (readonly [what: string, decoder: string, hex: string])[] = [
@@ -148,6 +148,6 @@ describe('what the fuzz has found', () => {
     footer.writeUInt32LE(0x8b80fb57, 40)
     footer.writeUInt32LE(0xdb477524, 44)
     const table = Buffer.concat([first, metaindex, index, footer])
-    expect(msOf(() => expect(() => verifyTable(table)).to.throw('no block is at byte'))).to.be.below(100)
+    expect(msOf(() => expect(() => damagedBlocks(table)).to.throw('no block is at byte'))).to.be.below(100)
   })
 })

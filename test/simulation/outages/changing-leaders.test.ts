@@ -1,6 +1,6 @@
 /** Leaders change every 2 s for as long as a test lasts. What a leader waits for must still end. */
 
-import { defaultProtocolOptions } from '../../../lib/core/protocol-options.js'
+import { protocolOptions } from '../../../lib/core/protocol-options.js'
 import { AgeRelay } from '../../../lib/core/zab/age-relay.js'
 import { Learner } from '../../../lib/core/zab/learner.js'
 import { Lock } from '../../../lib/recipes/index.js'
@@ -34,7 +34,7 @@ const crash: Depose = ({ time }, leader) => {
 }
 
 function begin(peer: VirtualEnsembleOptions['peer'] = {}): Promise<HostScript> {
-  return HostScript.begin({ observers: 1, peer: { tickMs: defaultProtocolOptions.tickMs, ...peer } })
+  return HostScript.begin({ observers: 1, peer: { tickMs: protocolOptions().tickMs, ...peer } })
 }
 
 /** Demands that the condition comes to hold while the leaders keep changing. */
@@ -73,7 +73,7 @@ describe('while leaders change every 2 s', function () {
     plays(
       `S3, S9: the lock of a dead holder becomes free, and a living holder keeps its own, as ${how}`,
       async () => {
-        const script = await HostScript.begin({ observers: 2, peer: { tickMs: defaultProtocolOptions.tickMs } })
+        const script = await HostScript.begin({ observers: 2, peer: { tickMs: protocolOptions().tickMs } })
         const acquire = async (id: number, path: string) =>
           script.of(
             new Lock(await script.client(script.peer(id), { sessionTimeoutMs: TIMEOUT_MS }), path, {

@@ -3,7 +3,7 @@
  * what the others notice. The checkers of scripts with hosts watch it.
  */
 import { text } from '../../../lib/client/values/codec.js'
-import { defaultProtocolOptions } from '../../../lib/core/protocol-options.js'
+import { protocolOptions } from '../../../lib/core/protocol-options.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { isAfter } from '../../../lib/model/zxid.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
@@ -16,7 +16,7 @@ import { clientPort } from '../channels/client-ports.js'
 import { HostScript } from '../scripted/host-script.js'
 import { Application, WATCHED } from './application.js'
 
-export const { tickMs: TICK_MS } = defaultProtocolOptions
+export const { tickMs: TICK_MS } = protocolOptions()
 /** Longer than `syncLimitTicks`, and than the default timeout of a session with its rounding. */
 export const ALL_TIMEOUTS_MS = 16_000
 

@@ -1,5 +1,5 @@
 /** One partial partition that lasts, with default options. All checkers of the core watch it. */
-import { defaultProtocolOptions } from '../../../lib/core/protocol-options.js'
+import { protocolOptions } from '../../../lib/core/protocol-options.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { compareZxid } from '../../../lib/model/zxid.js'
 import { isQuorumOf, votersIn } from '../faults/quorum.js'
@@ -37,7 +37,7 @@ export interface Setting extends Partial<Pick<WorldOptions, 'seed' | 'observers'
  */
 export function partition(graph: Graph, setting: Setting = {}): number | undefined {
   const { seed = 1, observers = 0, shares = {}, networkMs = 0.5, withinMs = LEADS_WITHIN_MS } = setting
-  const protocol = { ...defaultProtocolOptions, reconfigEnabled: setting.list !== undefined }
+  const protocol = { ...protocolOptions(), reconfigEnabled: setting.list !== undefined }
   const script = Script.begin(graph.ids.length - observers, { seed, observers, shares, networkMs, protocol })
   const { world } = script
   const demand = (what: string, is: boolean) => script.demand('L1', `${what} in '${graph}'`, is)

@@ -11,7 +11,7 @@
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
 import type { PeerInitial } from '../../../lib/core/peer.js'
-import { defaultProtocolOptions } from '../../../lib/core/protocol-options.js'
+import { protocolOptions } from '../../../lib/core/protocol-options.js'
 import type { ClientId, LinkId, PeerId } from '../../../lib/model/ids.js'
 import type { MemberChange } from '../../../lib/model/members/member-list.js'
 import { TRUSTED } from '../../../lib/model/tree/acl.js'
@@ -176,7 +176,7 @@ export class SmallWorld {
       const image = { zxid: ZERO, time: 0, digest: EMPTY_DIGEST, nodes: [], sessions: [] }
       const recovered = { epochs: disk.epochs, image, suffix: disk.log, history: ranges.summary() }
       // A suspicion takes several timers. A probe would only use up the one that can end a role.
-      const options = { ...defaultProtocolOptions, reconfigEnabled, probeTimeoutMs: 0 }
+      const options = { ...protocolOptions(), reconfigEnabled, probeTimeoutMs: 0 }
       return { peer: id, config: id === JOINER ? JOINERS_LIST : FIRST_LIST, options, random, access, recovered }
     }
     const key = `${id} ${lives} ${describe(disk)}`

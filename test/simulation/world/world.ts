@@ -10,7 +10,7 @@ import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
 import type { PeerInitial } from '../../../lib/core/peer.js'
 import type { PeerStatus } from '../../../lib/core/peer-status.js'
-import { defaultProtocolOptions, type ProtocolOptions } from '../../../lib/core/protocol-options.js'
+import { type ProtocolOptions, protocolOptions } from '../../../lib/core/protocol-options.js'
 import type { LinkId, PeerId } from '../../../lib/model/ids.js'
 import type { EnsembleConfig, Member } from '../../../lib/model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
@@ -141,7 +141,7 @@ export class World {
   constructor(options: WorldOptions) {
     this.options = options
     this.starts = options.nearEnds ? startsNearEnds(options.seed) : ORDINARY_STARTS
-    this.protocol = { ...defaultProtocolOptions, ...FAST, firstEpoch: this.starts.epoch, ...options.protocol }
+    this.protocol = { ...protocolOptions(), ...FAST, firstEpoch: this.starts.epoch, ...options.protocol }
     const { seed, voters, observers, spares = 0 } = options
     const ids = Array.from({ length: voters + observers + spares }, (_, index) => (index + 1) as PeerId)
     this.config = {

@@ -6,7 +6,7 @@
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
 import { PeerCore } from '../../../lib/core/peer.js'
-import { defaultProtocolOptions } from '../../../lib/core/protocol-options.js'
+import { protocolOptions } from '../../../lib/core/protocol-options.js'
 import type { ClientId, LinkId, PeerId } from '../../../lib/model/ids.js'
 import type { Epochs } from '../../../lib/model/messages/log-summary.js'
 import type { PeerMessage } from '../../../lib/model/messages/messages.js'
@@ -110,7 +110,7 @@ export class BenchPeer {
 }
 
 export class Bench {
-  readonly options = { ...defaultProtocolOptions }
+  readonly options = { ...protocolOptions() }
   readonly members
   readonly peers = new Map<number, BenchPeer>()
   time = 0

@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
 import { PeerCore } from '../../../lib/core/peer.js'
-import { defaultProtocolOptions } from '../../../lib/core/protocol-options.js'
+import { protocolOptions } from '../../../lib/core/protocol-options.js'
 import { Replica } from '../../../lib/core/replica.js'
 import type { ClientId, LinkId, OperationNumber, PeerId } from '../../../lib/model/ids.js'
 import type { Proposal } from '../../../lib/model/messages/txn.js'
@@ -17,7 +17,7 @@ const [first, second] = [1 as PeerId, 2 as PeerId]
 const now = { monotonic: 1000, wall: 1_700_000_000_000 }
 const op = (number: number): OperationNumber => number as OperationNumber
 
-const options = { ...defaultProtocolOptions, readOnlyModeEnabled: true }
+const options = { ...protocolOptions(), readOnlyModeEnabled: true }
 
 const nothing: ReplicaImage = { zxid: ZERO, time: 0, digest: EMPTY_DIGEST, nodes: [], sessions: [] }
 
@@ -118,7 +118,7 @@ describe('peer', () => {
   })
 
   describe('that starts without a leader', () => {
-    const { applyAtOnce, readOnlyAfterMs, tickMs } = defaultProtocolOptions
+    const { applyAtOnce, readOnlyAfterMs, tickMs } = protocolOptions()
 
     it('D11: applies its log up to the commit point in batches, and only then serves read-only clients', () => {
       const committed = zxid(1, applyAtOnce + 5)
@@ -140,7 +140,7 @@ describe('peer', () => {
   })
 
   describe('that has a long log to apply before it can serve', () => {
-    const { applyAtOnce } = defaultProtocolOptions
+    const { applyAtOnce } = protocolOptions()
     const log = logOf(1, 2 * applyAtOnce + 1)
     const last = zxid(1, log.length)
 

@@ -2,8 +2,12 @@
  * Starts the worker thread of a peer, and terminates it when the peer has released its resources. Any other exit is a
  * crash: an uncaught error, out of memory, or a `terminate()` from elsewhere.
  */
+
+import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { hasCode, ZooKeeperError } from '../../../model/errors.js'
+import { resolveInstalled, runsFromSource } from '../../../platform/installed-package.js'
 import { setImmediate } from '../../../platform/timers.js'
 import { ApplicationMailbox } from '../mailbox.js'
 import { unpack } from '../packed.js'
@@ -12,7 +16,6 @@ import type { CrossingOptions } from '../thread-options.js'
 import type { PeerThread, ThreadEnd } from '../threaded-peer.js'
 import { askOver, type CallChannel, closeCalls } from './blocking-calls.js'
 import { paced } from './paced-port.js'
-import { workerScript } from './worker-script.js'
 
 /** The `workerData` of worker-main.ts. */
 export interface WorkerData {
@@ -90,5 +93,33 @@ function endAll(): void {
       // CLOSED is the expected result. A thread that does not respond is left to Node.js.
       if (!hasCode(error, 'CLOSED') && !hasCode(error, 'OPERATION_TIMEOUT')) throw error
     }
+  }
+}
+
+/**
+ * The worker starts from a script: Node.js refuses a file as its entry in a process that has `--input-type`.
+ * A bundle has no worker-main.js, so its thread runs the installed package.
+ */
+function workerScript(): string {
+  // An error thrown outside the promise ends the thread, regardless of `--unhandled-rejections`.
+  return `${loadMain()}.catch(error => process.nextTick(() => { throw error }))`
+}
+
+function loadMain(): string {
+  if (!runsFromSource) return importOf(find('./dist/lib/worker-main.js'))
+  // Node.js 20 does not apply the loader of the main thread to a worker.
+  const loader = importOf(join(dirname(find('tsx/package.json')), 'dist/esm/api/index.mjs'))
+  return `${loader}.then(tsx => (tsx.register(), ${importOf(find('./lib/worker-main.ts'))}))`
+}
+
+function importOf(file: string): string {
+  return `import(${JSON.stringify(pathToFileURL(file).href)})`
+}
+
+function find(name: string): string {
+  try {
+    return resolveInstalled(name)
+  } catch (cause) {
+    throw new ZooKeeperError('BAD_OPTIONS', `thread: true, but ${(cause as Error).message}`, { cause })
   }
 }

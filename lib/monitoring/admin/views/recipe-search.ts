@@ -21,7 +21,7 @@ import {
 import type { Clock } from '../../../platform/clock.js'
 import { ifReadable, type TreeReads } from './tree-reads.js'
 
-export const WALKED_MAX = 3000
+const WALKED_MAX = 3000
 /** A walk does not list more children than this. */
 const LISTED_MAX = 20_000
 /** A walk takes this many children of a znode, and then those of the next. So a large folder hides no other. */

@@ -34,12 +34,6 @@ export interface DamagedBlock {
   readonly next: Uint8Array | undefined
 }
 
-/** Throws Malformed if the table is damaged. */
-export function verifyTable(bytes: Uint8Array): void {
-  const [first] = damagedBlocks(bytes)
-  if (first !== undefined) throw new Malformed(`the block at byte ${first.offset} fails its checksum`)
-}
-
 /** The blocks of entries with a wrong checksum. Throws Malformed if anything else in the table is damaged. */
 export function damagedBlocks(bytes: Uint8Array): readonly DamagedBlock[] {
   const view = viewOf(bytes)

@@ -2,17 +2,17 @@
  * A leader that is replaced long before `syncLimitTicks`, with default options. Peer 3 leads at first, and observer 4
  * stays with it when both are cut off in silence.
  */
-import { defaultProtocolOptions } from '../../../../lib/core/protocol-options.js'
+import { protocolOptions } from '../../../../lib/core/protocol-options.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { latePongsCount } from '../election-bugs.js'
 import { mutant, plays } from '../played.js'
 import { Script } from '../script.js'
 
-const { tickMs, syncLimitTicks } = defaultProtocolOptions
+const { tickMs, syncLimitTicks } = protocolOptions()
 const TIMEOUT_MS = 10_000
 
 function begin(): Script {
-  return Script.begin(3, { observers: 1, protocol: defaultProtocolOptions })
+  return Script.begin(3, { observers: 1, protocol: protocolOptions() })
 }
 
 function embeddedAt(script: Script, id: number) {

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { type Decision, FastLeaderElection } from '../../../../lib/core/election/fast-leader-election.js'
 import { isBetter, type Vote } from '../../../../lib/core/election/vote.js'
-import { defaultProtocolOptions } from '../../../../lib/core/protocol-options.js'
+import { protocolOptions } from '../../../../lib/core/protocol-options.js'
 import { majority } from '../../../../lib/core/quorum/quorum.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import type { Notification, RoleName } from '../../../../lib/model/messages/messages.js'
@@ -31,7 +31,7 @@ function election(self: number, own: Vote, options: { round?: number; linked?: n
     linked: () => (options.linked ?? [1, 2, 3].filter(id => id !== self)).map(peer),
   }
   const quorum = majority([1, 2, 3].map(peer))
-  const setup = { self: peer(self), quorum, peers, options: defaultProtocolOptions }
+  const setup = { self: peer(self), quorum, peers, options: protocolOptions() }
   return { elect: new FastLeaderElection(setup, own, options.round ?? 1, 0), said }
 }
 
@@ -65,8 +65,8 @@ describe('fast leader election', () => {
     const { elect } = election(2, vote(2, 1, 7))
     elect.start(0)
     expect(elect.onNotification(peer(1), says('looking', 1, vote(2, 1, 7)), 10)).to.equal(undefined)
-    expect(elect.tick(10 + defaultProtocolOptions.finalizeWaitMs - 1)).to.equal(undefined)
-    expect(elect.tick(10 + defaultProtocolOptions.finalizeWaitMs)).to.deep.equal({ vote: vote(2, 1, 7), round: 1 })
+    expect(elect.tick(10 + protocolOptions().finalizeWaitMs - 1)).to.equal(undefined)
+    expect(elect.tick(10 + protocolOptions().finalizeWaitMs)).to.deep.equal({ vote: vote(2, 1, 7), round: 1 })
   })
 
   it('Z29: does not decide for a candidate that has lost its disk since it got the votes', () => {
@@ -145,7 +145,7 @@ describe('fast leader election', () => {
   it('resends its vote with exponential back-off', () => {
     const { elect, said } = election(1, vote(1, 1, 5), { linked: [] })
     elect.start(0)
-    const { notificationMinMs } = defaultProtocolOptions
+    const { notificationMinMs } = protocolOptions()
     for (const at of [notificationMinMs, notificationMinMs * 2, notificationMinMs * 3]) elect.tick(at)
     expect(said).to.have.length(3)
   })
@@ -174,7 +174,7 @@ describe('fast leader election', () => {
         reply: () => {},
         linked: () => [peer(2)],
       }
-      const setup = { self: peer(self), quorum: majority([1, 2, 3].map(peer)), peers, options: defaultProtocolOptions }
+      const setup = { self: peer(self), quorum: majority([1, 2, 3].map(peer)), peers, options: protocolOptions() }
       const voterState = { own: { unsynced: true, empty: true } as const, isFirstStart }
       return { elect: new FastLeaderElection({ ...setup, voterState }, vote(self, 0, 0), 1, 0), said }
     }

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { ProbeTimeout } from '../../../../lib/core/liveness/probe-timeout.js'
-import { defaultProtocolOptions } from '../../../../lib/core/protocol-options.js'
+import { protocolOptions } from '../../../../lib/core/protocol-options.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import type { PeerMessage } from '../../../../lib/model/messages/messages.js'
 import { Bench } from '../core-bench.js'
@@ -155,7 +155,7 @@ describe('the failure detector', () => {
 })
 
 describe('the timeout of a probe', () => {
-  const timeoutOf = () => new ProbeTimeout(defaultProtocolOptions)
+  const timeoutOf = () => new ProbeTimeout(protocolOptions())
 
   it('includes the shortest of the last three round trips', () => {
     const timeout = timeoutOf()

@@ -6,7 +6,7 @@ import { applyTxn } from '../../../../lib/core/operations/apply-txn.js'
 import { Outbox } from '../../../../lib/core/outbox.js'
 import type { Submission } from '../../../../lib/core/pipeline/forward.js'
 import { RequestPipeline } from '../../../../lib/core/pipeline/request-pipeline.js'
-import { defaultProtocolOptions, type ProtocolOptions } from '../../../../lib/core/protocol-options.js'
+import { type ProtocolOptions, protocolOptions } from '../../../../lib/core/protocol-options.js'
 import { Replica } from '../../../../lib/core/replica.js'
 import type { ClientId, PeerId, SessionId } from '../../../../lib/model/ids.js'
 import type { ForwardedRequest, Revalidate } from '../../../../lib/model/messages/messages.js'
@@ -37,7 +37,7 @@ export class PipelineWorld {
     this.pipeline = new RequestPipeline(
       {
         self: 1 as PeerId,
-        options: { ...defaultProtocolOptions, ...options },
+        options: { ...protocolOptions(), ...options },
         random: { uint32: () => 7, bytes: (length: number) => new Uint8Array(length).fill(1) },
         access,
         outbox: this.outbox,

@@ -1,7 +1,7 @@
 /** The parts of Zab with an outbox in place of a peer, so that a test can compare their effects literally. */
 import type { Effect } from '../../../../lib/core/effect.js'
 import { Outbox } from '../../../../lib/core/outbox.js'
-import { defaultProtocolOptions } from '../../../../lib/core/protocol-options.js'
+import { protocolOptions } from '../../../../lib/core/protocol-options.js'
 import { majority } from '../../../../lib/core/quorum/quorum.js'
 import { EpochKeeper } from '../../../../lib/core/zab/epochs.js'
 import { HandoverPause } from '../../../../lib/core/zab/handover.js'
@@ -58,8 +58,8 @@ export class ZabWorld {
   readonly checksums = new StateChecksums(4)
   /** If false, the log is too long to be applied at once. */
   applies = true
-  readonly handoverPause = new HandoverPause(defaultProtocolOptions.tickMs)
-  readonly health = new LocalHealth(defaultProtocolOptions)
+  readonly handoverPause = new HandoverPause(protocolOptions().tickMs)
+  readonly health = new LocalHealth(protocolOptions())
   readonly events: ZabEvents
 
   constructor(log: readonly Proposal[] = [], epochs = { accepted: 0, current: 0 }) {
@@ -117,7 +117,7 @@ export class ZabWorld {
       epochs: this.epochs,
       checksums: this.checksums,
       sessionAges: this.sessionAges,
-      options: defaultProtocolOptions,
+      options: protocolOptions(),
       protocol: of.protocol ?? PROTOCOL_HIGHEST,
       firstStart: of.firstStart ?? true,
     }
@@ -144,7 +144,7 @@ export class ZabWorld {
         handoverPause,
         health: this.health,
         sessionAges: this.sessionAges,
-        options: defaultProtocolOptions,
+        options: protocolOptions(),
         firstStart,
         reconfigurable: false,
         isUnsynced: () => true,

@@ -3,7 +3,7 @@ import { applyTxn } from '../../../../../lib/core/operations/apply-txn.js'
 import { Outbox } from '../../../../../lib/core/outbox.js'
 import { LeaderRequests } from '../../../../../lib/core/pipeline/leader/leader-requests.js'
 import { TracedRequests } from '../../../../../lib/core/pipeline/leader/traced-requests.js'
-import { defaultProtocolOptions } from '../../../../../lib/core/protocol-options.js'
+import { protocolOptions } from '../../../../../lib/core/protocol-options.js'
 import { Replica } from '../../../../../lib/core/replica.js'
 import { LifetimeAges } from '../../../../../lib/core/tree/lifetime-ages.js'
 import type { PeerId, SessionId } from '../../../../../lib/model/ids.js'
@@ -62,7 +62,7 @@ class World {
       outbox: this.outbox,
       replica,
       access,
-      options: defaultProtocolOptions,
+      options: protocolOptions(),
       storageLow: () => world.storageLow,
       spans: new TracedRequests({ self: here, now: () => now, put: effect => void world.spans.push(effect) }),
       ages: new LifetimeAges(replica.tree, 0),
@@ -285,7 +285,7 @@ describe("leader's requests", () => {
     world.createSession()
     world.requests.expire({ monotonic: 4000, wall: 0 })
     expect(world.proposals).to.have.length(1)
-    world.requests.expire({ monotonic: 4000 + defaultProtocolOptions.tickMs, wall: 0 })
+    world.requests.expire({ monotonic: 4000 + protocolOptions().tickMs, wall: 0 })
     expect(world.proposals.at(-1)).to.deep.include({
       session,
       cxid: 0,

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { Reaper, type ReaperOptions } from '../../../../../lib/core/pipeline/leader/reaper.js'
-import { defaultProtocolOptions } from '../../../../../lib/core/protocol-options.js'
+import { protocolOptions } from '../../../../../lib/core/protocol-options.js'
 import { DataTree } from '../../../../../lib/core/tree/data-tree.js'
 import { LifetimeAges } from '../../../../../lib/core/tree/lifetime-ages.js'
 import type { TreeChange } from '../../../../../lib/model/messages/watch-event.js'
@@ -151,7 +151,7 @@ describe('reaper', () => {
 
   it('keeps up with 400 unused paths a second by default, in slices of twice that rate', () => {
     const world = new World()
-    world.lead(defaultProtocolOptions)
+    world.lead(protocolOptions())
     let [most, mostAtOnce] = [0, 0]
     for (let ms = 100; ms <= 150_000; ms += 100) {
       for (let n = 0; n < 40; n++) world.create(`/${ms}-${n}`, ttlSentinel(1))
@@ -178,7 +178,7 @@ describe('reaper', () => {
     const reaped: string[] = []
     for (let term = 0; term < 20; term++) {
       world.now += 500
-      world.lead(defaultProtocolOptions)
+      world.lead(protocolOptions())
       world.reaper!.takeOver({ monotonic: world.now, wall: FAR + world.now })
       reaped.push(...world.until(world.now + 1500))
     }
