@@ -52,6 +52,7 @@ describe('the memory of a peer', () => {
     }
     await using peer = await Peer.open({ id: 1, storage })
     await peer.serving()
+    expect(recovered).to.have.length(2)
     for (const reference of recovered) expect(await isCollected(reference)).to.equal(true)
   })
 })

@@ -31,6 +31,7 @@ describe('tracing with real peers', () => {
       expect(spans.map(({ operation }) => operation).join()).to.equal(
         'create,setData,setAcl,multi,sync,delete,delete,reconfig',
       )
+      expect(seen.calls).to.have.length(spans.length)
       for (const [index, { zxid, outcome, session }] of seen.calls.entries()) {
         expect(zxid).to.be.a('bigint')
         expect(spans[index]).to.include({ zxid, outcome, session, traceparent: TRACEPARENT, tracestate: TRACESTATE })

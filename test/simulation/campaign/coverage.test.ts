@@ -61,9 +61,9 @@ describe('coverage of faults', function () {
 
   it('counts nothing in a run that is impossible', () => {
     const known = new Set([...requiredCells(), ...crashPoints])
-    for (let seed = 1; seed <= 6; seed++)
-      for (const cell of run(seed, { scenario: everything }).coverage.keys())
-        expect(known.has(cell), cell).to.equal(true)
+    const cells = [1, 2, 3, 4, 5, 6].flatMap(seed => [...run(seed, { scenario: everything }).coverage.keys()])
+    expect(cells).not.to.deep.equal([])
+    expect(cells.filter(cell => !known.has(cell))).to.deep.equal([])
   })
 
   it('has a kind of run that looks for each cell, and finds what luck rarely meets', () => {

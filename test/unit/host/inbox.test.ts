@@ -10,7 +10,7 @@ const left = (client: number): Input => ({ kind: 'clientDetached', client: clien
 describe('inbox', () => {
   it('is FIFO for any interleaving of pushes and takes', () => {
     fc.assert(
-      fc.property(fc.array(fc.oneof(fc.constant('take'), fc.nat(9000)), { maxLength: 200 }), script => {
+      fc.property(fc.array(fc.oneof(fc.constant('take'), fc.nat(9000)), { maxLength: 200, size: 'max' }), script => {
         const inbox = new Inbox()
         const model: number[] = []
         for (const action of script) {

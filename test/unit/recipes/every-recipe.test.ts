@@ -63,6 +63,7 @@ describe('every recipe without a wait queue of its own', () => {
       const given = forAnn(Permission.ALL - Permission.ADMIN)
       await ensemble.run(use(zk, '/app/inherited/a', {}))
       await ensemble.run(use(zk, '/app/given/a', { acl: given }))
+      expect(await root.getChildren('/app')).to.include.members(['inherited', 'given'])
       for await (const { path } of root.withCodec(raw).walk('/app')) {
         const isGiven = path.startsWith(name === 'PersistentNode' ? '/app/given/a' : '/app/given')
         expect((await root.getAcl(path)).acl, path).to.deep.equal(isGiven ? given : forAnn(Permission.ALL))

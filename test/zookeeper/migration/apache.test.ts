@@ -91,7 +91,9 @@ describe('a move from and to Apache ZooKeeper', function () {
     it(`reaches the same tree from each older snapshot of server ${id}, when the newer ones are damaged`, async () => {
       const source = copyOfServer(id)
       const { znodes } = await readDataDir(source, { logDir: logs() })
-      for (const [index, file] of filesOf(source, 'snapshot').slice(1).reverse().entries()) {
+      const newer = filesOf(source, 'snapshot').slice(1).reverse()
+      expect(newer).not.to.deep.equal([])
+      for (const [index, file] of newer.entries()) {
         const middle = readFileSync(file).length >> 1
         if (index % 2 === 0) truncateSync(file, middle)
         else writeFileSync(file, readFileSync(file).fill(7, middle, (1.1 * middle) | 0))

@@ -207,7 +207,7 @@ describe('transact', () => {
     const closed = refused(w.zk.transact(never), 'CLOSED', 'not-applied')
     controller.abort()
     await aborted
-    w.clock.advance(51)
+    await w.clock.advance(51)
     await late
     await w.zk.close()
     await closed

@@ -129,12 +129,11 @@ describe('state streams', () => {
         const last = data.values.at(-1)!
         expect([last.value, last.stale], `seed ${seed}`).to.deep.equal([contents(some.ensemble, '/a').get('/a'), false])
         let highest = -1n
-        for (const { stat, stale } of data.values) {
+        for (const { stat } of data.values) {
           if (stat === undefined) continue
           if (stat.mzxid === highest) continue
           expect(stat.mzxid > highest, `seed ${seed}: ${stat.mzxid} after ${highest}`).to.equal(true)
           highest = stat.mzxid
-          expect(stale).to.be.a('boolean')
         }
         await some.zk.close()
         expect(some.clock.pending).to.equal(0)

@@ -74,8 +74,9 @@ describe('expiry queue', () => {
     pass: fc.integer({ min: 0, max: 3000 }),
   })
   it('S2, S3: never reports a session early, and always within one tick of its timeout', () => {
+    let expiries = 0
     fc.assert(
-      fc.property(fc.array(step, { maxLength: 60 }), fc.integer({ min: 1, max: 3000 }), (steps, tick) => {
+      fc.property(fc.array(step, { maxLength: 60, size: 'max' }), fc.integer({ min: 1, max: 6000 }), (steps, tick) => {
         const queue = new ExpiryQueue(tick)
         const silent = new Map<SessionId, { since: number; timeout: number }>()
         let now = 12_345
@@ -103,6 +104,7 @@ describe('expiry queue', () => {
               expect(known, 'reported once').to.not.equal(undefined)
               expect(now - known!.since, 'S2: never early').to.be.at.least(known!.timeout)
               silent.delete(session)
+              expiries += 1
             }
             for (const { since, timeout: allowed } of silent.values()) {
               if (now >= patientUntil) expect(now - since, 'S3: not late').to.be.below(allowed + tick)
@@ -119,6 +121,7 @@ describe('expiry queue', () => {
         }
       }),
     )
+    expect(expiries, 'the runs reach expiries').to.be.above(0)
   })
 })
 

@@ -25,7 +25,7 @@ describe('session ids', () => {
       made: fc.integer({ min: 1, max: 40 }),
     })
     fc.assert(
-      fc.property(fc.array(life, { maxLength: 20 }), lives => {
+      fc.property(fc.array(life, { maxLength: 20, size: 'max' }), lives => {
         const all = new Set<string>()
         let made = 0
         let wall = WALL

@@ -42,7 +42,7 @@ describe('session table', () => {
   it('S5: rebuilds the same table and digest from an image and the captures behind it', () => {
     const step = fc.tuple(fc.constantFrom('add', 'remove', 'capture'), fc.nat(6), fc.integer({ min: 1, max: 9 }))
     fc.assert(
-      fc.property(fc.array(step, { maxLength: 40 }), steps => {
+      fc.property(fc.array(step, { maxLength: 40, size: 'max' }), steps => {
         const table = new SessionTable()
         const disk = new Map<SessionId, SessionRecord>()
         const reference = new Map<SessionId, SessionRecord>()

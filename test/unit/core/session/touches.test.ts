@@ -108,7 +108,7 @@ describe('local leases', () => {
       skip: fc.nat(2),
     })
     fc.assert(
-      fc.property(fc.array(step, { maxLength: 60 }), steps => {
+      fc.property(fc.array(step, { maxLength: 60, size: 'max' }), steps => {
         const leases = new LocalLeases()
         const from = new Map<SessionId, { at: number; timeout: number }>()
         let pending: { number: number; at: number; sessions: SessionId[] }[] = []

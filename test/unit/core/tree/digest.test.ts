@@ -111,6 +111,7 @@ describe('tree digest', () => {
       const tree = limited()
       expect(loaded(tree)).to.deep.equal(tree.systemDigest)
       const below = [...tree.entries()].map(([path]) => path).filter(path => path.startsWith('/zookeeper/'))
+      expect(below).to.include.members([limits, '/zookeeper/quota'])
       for (const path of below)
         if (path !== '/zookeeper/config') expect(loaded(tree, path), path).not.to.deep.equal(tree.systemDigest)
     })

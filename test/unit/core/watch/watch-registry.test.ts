@@ -258,7 +258,7 @@ describe('watch registry against the plain rules', () => {
 
   it('W3, W5, W6, W7, W8, W9: sends the same events to the same clients in the same order, and keeps the same registrations', () => {
     fc.assert(
-      fc.property(fc.array(step, { maxLength: 40 }), steps => {
+      fc.property(fc.array(step, { maxLength: 40, size: 'max' }), steps => {
         const { registry, reported } = listening()
         const reference = new ReferenceWatches()
         const byClient = (a: Told, b: Told) => a[0] - b[0]

@@ -51,8 +51,10 @@ describe('a ballot on the initial voters', function () {
   })
 
   it('gets no promise before it is on disk', async () => {
-    const state: JoinState = new JoinState({ saveNote: async () => void expect(state.value).to.equal(empty) }, empty)
+    const whileSaving: unknown[] = []
+    const state: JoinState = new JoinState({ saveNote: async () => void whileSaving.push(state.value) }, empty)
     await state.promise({ round: 1, by: 'a' })
+    expect(whileSaving).to.deep.equal([empty])
     expect(state.value.acceptor).to.have.property('promised')
   })
 })

@@ -107,7 +107,7 @@ describe('commit watch', () => {
     expect(warnings.length).to.equal(2)
   })
 
-  it('measures one write at a time, ten in a second at most', () => {
+  it('measures one write at a time', () => {
     const first = watch.begin()
     clock.advanceSync(500)
     watch.begin()()
@@ -116,20 +116,49 @@ describe('commit watch', () => {
     first()
     watch.begin()
     expect(asked.length).to.equal(1)
-    watch.begin()
-    expect(asked.length).to.equal(1)
+  })
+
+  it('measures ten writes in a second at most', () => {
+    let measured = 0
+    for (let ms = 0; ms < 1000; ms++) {
+      watch.begin()()
+      measured += asked.length
+      asked.shift()?.()
+      clock.advanceSync(1)
+    }
+    expect(measured).to.equal(10)
   })
 
   it('R2: keeps no more than ten seconds of measurements', () => {
-    for (let count = 0; count < 500; count++) commit(0, 1)
+    commit(0, 50)
+    for (let count = 0; count < 98; count++) commit(0, 1)
+    expect(watch.times.syncMs).to.equal(50)
+    commit(0, 1)
+    commit(0, 1)
+    expect(watch.times.syncMs).to.equal(1)
+    // A measurement that was only hidden would show again.
+    clock.stall(-10_000)
     expect(watch.times.syncMs).to.equal(1)
   })
 
-  it('probes the real pool', async () => {
+  it('measures the real pool and the real event loop', async () => {
     const sampler = systemPoolSampler()
     await new Promise<void>(resolve => sampler.ask(resolve))
-    expect(sampler.loopBusyMs()).to.be.at.least(0)
-    const { UV_THREADPOOL_SIZE } = process.env
-    expect(sampler.threads).to.equal(Number(UV_THREADPOOL_SIZE ?? 4))
+    const before = sampler.loopBusyMs()
+    for (const end = performance.now() + 20; performance.now() < end; );
+    expect(sampler.loopBusyMs() - before).to.be.at.least(19)
+  })
+
+  it('takes the size of the pool from UV_THREADPOOL_SIZE, within the bounds of libuv', () => {
+    const { env } = process
+    try {
+      const sizes = [undefined, '16', '0', '5000'].map(size => {
+        process.env = { UV_THREADPOOL_SIZE: size }
+        return systemPoolSampler().threads
+      })
+      expect(sizes).to.deep.equal([4, 16, 1, 1024])
+    } finally {
+      process.env = env
+    }
   })
 })

@@ -123,15 +123,19 @@ describe('judgement of a hello', () => {
   })
 
   it('is the same from both sides', () => {
+    const outcomes = new Set<boolean>()
     fc.assert(
-      fc.property(hellos, hellos, (mine, theirs) => {
+      fc.property(hellos, hellos, fc.boolean(), (mine, other, isMember) => {
+        const theirs = isMember ? { ...other, ensemble: mine.ensemble, membersHash: mine.membersHash } : other
         const here = checkHello(mine, theirs)
         const there = checkHello(theirs, mine)
         expect(here.accepted).to.equal(there.accepted)
         if (here.accepted && there.accepted) expect(here.protocol).to.equal(there.protocol)
         if (!here.accepted && !there.accepted) expect(here.code).to.equal(there.code)
+        outcomes.add(here.accepted)
       }),
     )
+    expect([...outcomes]).to.have.members([true, false])
   })
 })
 

@@ -1,6 +1,5 @@
 import { expect } from 'chai'
 import fc, { type Arbitrary } from 'fast-check'
-import { hasCode } from '../../../../lib/model/errors.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import { DATA_AS_STRING_MAX } from '../../../../lib/model/tree/znode-data.js'
 import { zxid } from '../../../../lib/model/zxid.js'
@@ -180,13 +179,10 @@ describe('jute records', () => {
     it(`throw PROTOCOL_ERROR for every truncation: ${name} (R5)`, () => {
       for (const value of fc.sample(values as Arbitrary<never>, { seed: 1, numRuns: 5 })) {
         const bytes = encode(record, value)
-        for (let length = 0; length < Math.min(bytes.length, 200); length++) {
-          try {
-            decode(record, bytes.subarray(0, length))
-          } catch (error) {
-            expect(hasCode(error, 'PROTOCOL_ERROR'), String(error)).to.equal(true)
-          }
-        }
+        // Older versions do not send `readOnly`, the last byte.
+        const required = bytes.length - ((value as { readOnly?: boolean })?.readOnly === undefined ? 0 : 1)
+        for (let length = 0; length < Math.min(required, 200); length++)
+          expect(() => decode(record, bytes.subarray(0, length)), `${length} bytes`).to.throw('PROTOCOL_ERROR')
       }
     })
   }

@@ -87,7 +87,7 @@ describe('a crash while a member is repaired', function () {
     const whole = await place.recovered()
     expect(whole.damage).to.equal(undefined)
     expect(whole.suffix).to.have.length(2)
-    expect(readdirSync(place.location)).to.not.include.members(['damaged', 'discarded'])
+    expect(readdirSync(place.location)).to.not.include('damaged').and.not.include('discarded')
   }
 
   it('sets the data aside once, wherever it is interrupted, and then continues', async () => {
