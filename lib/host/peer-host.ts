@@ -19,7 +19,8 @@ import type { Loss } from './join/recovery/loss.js'
 import { Lifecycle } from './lifecycle.js'
 import type { RecoveredPeer } from './log/recovery.js'
 import { WholeState } from './log/whole-state.js'
-import type { Departure } from './members/member-changes.js'
+import type { Departures } from './members/departures.js'
+import { GracefulStop } from './members/graceful-stop.js'
 import type { ResolvedPeerOptions } from './options/peer-options.js'
 import { PeerParts } from './peer-parts.js'
 import { inspect, reportForOthers } from './status/inspector.js'
@@ -28,19 +29,14 @@ import type { AutopilotReport, StatusSource } from './status/status-report.js'
 import type { SteppedCore } from './stepped-core.js'
 import { Stepper } from './stepper.js'
 
-/** A part that stops when the peer starts to close, such as the client port or autopilot. */
+/** A part that stops when the peer starts to close, such as the client port. */
 export interface Endpoint {
+  /** It stays open while the peer closes, as autopilot must. */
+  readonly closesLast?: boolean
   open(): Promise<void>
   /** Resolves when its resources are released. */
   close(): Promise<void>
 }
-
-/** The share of `closeTimeoutMs` that a closing peer lingers for members that need it. Handover gets the rest. */
-const LINGER_SHARE = 0.8
-/** The share of that time in which embedded clients may close their sessions. */
-const END_SESSIONS_SHARE = 0.25
-/** The share of that time in which a voter may hand its vote to a standby. */
-const HAND_OVER_SHARE = 0.75
 
 export class PeerHost implements StatusSource {
   readonly options: ResolvedPeerOptions
@@ -49,12 +45,13 @@ export class PeerHost implements StatusSource {
   readonly links: PeerParts['links']
   readonly monitors: StatusSource['monitors']
   readonly logger: Logger
+  readonly gracefulStop: GracefulStop
   readonly damage: string | undefined
   loggerFailure: unknown
   /** Set by autopilot, which then calls `publish`. */
   autopilot: AutopilotReport | undefined
-  /** Set by autopilot, which is also an endpoint. It outlasts the others while the peer closes. */
-  departure: (Departure & Endpoint) | undefined
+  /** Set by autopilot. */
+  departure: Departures | undefined
   hostname: string | undefined
   /** Set by join/recovery/ while the members that answer can form no quorum. It then calls `publish`. */
   loss: Loss | undefined
@@ -67,7 +64,6 @@ export class PeerHost implements StatusSource {
   readonly #endpoints: Endpoint[] = []
   readonly #stepper: Stepper
   #changed = false
-  #coreStopped: (() => void) | undefined
   #teardown: Promise<void> = Promise.resolve()
   #closing: Promise<void> | undefined
 
@@ -77,6 +73,7 @@ export class PeerHost implements StatusSource {
     this.core = core
     this.damage = recovered.damage?.reason
     this.#storage = storage
+    this.gracefulStop = new GracefulStop(this, options)
     this.logger = guardLogger(options.logger, { peer: options.id }, error => {
       this.loggerFailure = error
     })
@@ -125,6 +122,10 @@ export class PeerHost implements StatusSource {
 
   get clientCount(): number {
     return this.parts.channels.size
+  }
+
+  get hasStopped(): boolean {
+    return this.#stepper.stopped
   }
 
   get lifecycle(): Pick<Lifecycle, 'state' | 'error' | 'ended' | 'refusal'> {
@@ -219,28 +220,13 @@ export class PeerHost implements StatusSource {
 
   async #close(): Promise<void> {
     if (this.#lifecycle.state === 'running') {
-      const stopped = new Promise<void>(resolve => {
-        this.#coreStopped = resolve
-      })
       this.#lifecycle.enter('closing')
       this.parts.audit.stopped('OK')
       // The clients of the endpoints move to another peer while this one drains.
-      for (const endpoint of this.#endpoints) if (endpoint !== this.departure) endpoint.close().catch(() => {})
+      for (const endpoint of this.#endpoints) if (!endpoint.closesLast) endpoint.close().catch(() => {})
       this.publish()
-      const cancel = this.options.clock.schedule(this.options.closeTimeoutMs, () => {
-        const { closeTimeoutMs } = this.options
-        const late = `the peer did not stop within ${closeTimeoutMs} ms (closeTimeoutMs); stopping now`
-        this.logger.warn(`${late}. Followers may miss its last proposals`)
-        this.#stop()
-      })
-      const stayMs = this.options.closeTimeoutMs * LINGER_SHARE
-      const began = this.options.clock.now()
       this.parts.checkpointer.closing(this.options.closeTimeoutMs)
-      const sessionsEnded = this.endSessions(stayMs * END_SESSIONS_SHARE)
-      await (this.departure?.stop(sessionsEnded, stayMs * HAND_OVER_SHARE) ?? sessionsEnded)
-      this.push({ kind: 'close', stayMs: Math.max(0, stayMs - (this.options.clock.now() - began)) })
-      await stopped
-      cancel()
+      await this.gracefulStop.close()
     }
     this.#stop()
     await this.#teardown
@@ -282,7 +268,6 @@ export class PeerHost implements StatusSource {
     this.#teardown = this.#release()
     // close() rejects with this error. If the peer stops by itself, only the log has it.
     this.#teardown.catch((error: unknown) => this.logger.error('this peer could not be closed cleanly', { error }))
-    this.#coreStopped?.()
     this.parts.channels.close('CLOSED')
     this.parts.spans.close(this.options.clock.now())
     this.publish()

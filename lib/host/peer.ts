@@ -24,12 +24,11 @@ import type { Certificates } from '../platform/auth/client-tls.js'
 import { rethrowWithCallers } from '../platform/caller.js'
 import { limitsIn } from '../platform/ignored-options.js'
 import { fillKnownClass } from '../platform/known-class.js'
-import { waitFor } from '../platform/waits.js'
+import { awaitUntilLimit, waitFor } from '../platform/waits.js'
 import type { BackupSummary } from './backup/backup-check.js'
 import { type BackupOptions, type BackupStream, streamBackup } from './backup/take-backup.js'
 import type { ReplicaView } from './clients/replica-view.js'
 import { confirmUpgrade } from './members/confirm-upgrade.js'
-import { leave } from './members/graceful-leave.js'
 import { submitOver } from './members/member-changes.js'
 import type { Metrics } from './metrics/catalog.js'
 import type { MetricsOptions } from './metrics/metrics-options.js'
@@ -332,7 +331,20 @@ export class OpenedPeer extends PeerClass {
    * ABORTED: with the outcome `unknown`, the peer still leaves and closes
    */
   leave(options: CallOptions = {}): Promise<void> {
-    return leave(this.#peer, this.#options, options).finally(this.#options.clock.waiting?.())
+    return this.#leave(options).finally(this.#options.clock.waiting?.())
+  }
+
+  /** A call that is refused leaves the peer running. */
+  async #leave(call: CallOptions): Promise<void> {
+    checkCallOptions(call, callNames)
+    const { clock, protocol, closeTimeoutMs } = this.#options
+    const { signal, timeout = closeTimeoutMs } = call
+    if (signal?.aborted) throw new ZooKeeperError('ABORTED', 'leaving: aborted by its signal', { cause: signal.reason })
+    this.#requireRunning()
+    const disabled = 'leave() needs one of the options autopilot, join and reconfigEnabled'
+    if (!protocol.reconfigEnabled) throw new ZooKeeperError('RECONFIG_DISABLED', disabled)
+    const leaving = this.#peer.leaveGracefully(timeout).finally(() => this.#peer.close())
+    await (signal === undefined ? leaving : awaitUntilLimit(clock, 'leaving', { signal }, leaving))
   }
 
   /**

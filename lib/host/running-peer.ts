@@ -8,7 +8,6 @@ import type { Certificates } from '../platform/auth/client-tls.js'
 import { openDescriptors } from '../platform/process-facts.js'
 import { LocalView, type ReplicaView } from './clients/replica-view.js'
 import type { Lifecycle } from './lifecycle.js'
-import { leaveGracefully } from './members/graceful-leave.js'
 import { PeerReadings, type PortCounts } from './metrics/peer-readings.js'
 import type { Reading } from './metrics/readings.js'
 import type { ResolvedPeerOptions } from './options/peer-options.js'
@@ -67,7 +66,7 @@ interface Endpoints {
   readonly adminServer?: { readonly address: PortAddress | undefined } | undefined
 }
 
-type Options = Pick<ResolvedPeerOptions, 'id' | 'clock' | 'random' | 'transport' | 'autopilot' | 'closeTimeoutMs'>
+type Options = Pick<ResolvedPeerOptions, 'clock' | 'autopilot' | 'closeTimeoutMs'>
 
 export class LocalPeer implements RunningPeer {
   readonly host: PeerHost
@@ -143,7 +142,7 @@ export class LocalPeer implements RunningPeer {
   }
 
   leaveGracefully(timeoutMs: number): Promise<void> {
-    this.#leaving ??= leaveGracefully(this.host, this.#options, timeoutMs)
+    this.#leaving ??= this.host.gracefulStop.leave(timeoutMs)
     return this.#leaving
   }
 

@@ -67,6 +67,28 @@ export const SETTLE_MS = REDIAL_MS_MAX
 /** A discovered address outlasts a slow attempt to join, so one partial answer of discovery hides no peer. */
 export const ADDRESS_KEPT_MS = above(30_000, DISCOVERY_MS + JOIN_REQUEST_MS)
 
+// Stopping a peer. A share is of the time to the deadline, counted from the call (host/members/graceful-stop.ts).
+
+/** A member stays this long for others that need it. In the rest of the time, a leader replicates its log. */
+export const NEEDED_SHARE = below(0.8, 1)
+/** The vote of a member that only stops has moved by then, or stays with it. */
+export const HANDOVER_SHARE = below(0.6, NEEDED_SHARE)
+/** Of the time for its vote to move, a leader waits this share for others. Its own change needs the rest. */
+export const LEADER_WAIT_SHARE = below(0.7, 1)
+/** The embedded clients have closed their sessions while their leader still keeps its vote. */
+export const DRAIN_SHARE = below(0.2, LEADER_WAIT_SHARE * HANDOVER_SHARE)
+/** The leader makes no change until no departure has come for GATHER_MS, or for at most GATHER_MS_MAX. */
+export const GATHER_MS = 50
+export const GATHER_MS_MAX = above(250, GATHER_MS)
+/** A departing leader waits at least this long after its own departure, for members that get their signal later. */
+export const LEADER_WAIT_MS = GATHER_MS_MAX
+/** It waits longer after the departure of another member, which shows that a rollout is in progress. */
+export const LEADER_QUIET_MS = above(1000, LEADER_WAIT_MS)
+/** A member that is probably not needed waits this long for the first answer of a leader, which may be frozen. */
+export const STOP_ANSWER_MS = 250
+/** A stopping voter that may be needed waits this long for an election. */
+export const STOP_ELECTION_MS = above(1000, DEFAULT_PROBE_TIMEOUT_MS + USUAL_ELECTION_MS)
+
 // Stopping a process
 
 /** The time from SIGTERM to SIGKILL in `examples/deploy/`. A test compares them. @internal */

@@ -8,40 +8,42 @@
  */
 
 import type { LeadershipStatus } from '../../core/peer-status.js'
+import { quorumOf } from '../../core/quorum/quorum.js'
 import { hasCode } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import { type Member, votersOf } from '../../model/members/ensemble-config.js'
+import { RELINK_MS } from '../../model/timing.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
-import type { Intent } from '../../platform/transport/autopilot-notice.js'
 import { scheduleCheck } from '../../platform/waits.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { AutopilotReport } from '../status/status-report.js'
-import { decide, mayNeed, type Step, stayCorrection } from './decide.js'
-import { DepartureNotices } from './departure-notices.js'
-import { hasLeft } from './graceful-leave.js'
-import { released, type Stop } from './graceful-stop.js'
-import { LeaderState } from './leader-state.js'
-import { type ChangeOptions, committedList, type Departure, type MemberHost, submitChange } from './member-changes.js'
+import { decide, type Step, stayCorrection } from './decide.js'
+import { Departures } from './departures.js'
+import { type ChangeOptions, type MemberHost, submitChange } from './member-changes.js'
 import { MemberHealthTracker } from './member-health.js'
-import { EnsembleHealth, idsOf, type Situation } from './voter-safety.js'
+import { idsOf, type Situation } from './voter-safety.js'
 
 type PeerOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'protocol' | 'autopilot'>
 
 interface AutopilotHost extends MemberHost {
   /** Autopilot sets it, and then calls `publish`. */
   autopilot: AutopilotReport | undefined
-  departure: (Departure & Pick<Autopilot, 'open' | 'close'>) | undefined
+  departure: Departures | undefined
   publish(): void
   openEndpoint(endpoint: Pick<Autopilot, 'open' | 'close'>): Promise<void>
 }
 
+/** One leadership of this peer. */
+interface LeaderState {
+  readonly epoch: number
+  readonly ended: AbortController
+  /** Why the last change failed, and when the next may be tried. */
+  refusal?: { readonly reason: string; readonly until: number } | undefined
+}
+
 const CHECK_EVERY_MS_MAX = 250
 const FOLLOW_EVERY_MS_MAX = 500
-/** A process that runs links again within this time, even if its application blocks. */
-const RELINK_MS = 2000
-/** The share of its time limit in which a departing leader waits for the departures of others. */
-const LEADER_WAIT_SHARE = 0.7
 const DECISIONS_KEPT = 10
 const UNCONFIRMED = 'the member list is not in the log yet; peer.confirmUpgrade() puts it there'
 
@@ -50,19 +52,18 @@ export function startAutopilot(host: AutopilotHost, options: PeerOptions): Promi
   return options.autopilot && host.openEndpoint(new Autopilot(host, options, options.autopilot))
 }
 
-class Autopilot implements Departure {
+class Autopilot {
+  readonly closesLast = true
   readonly #host: AutopilotHost
   readonly #peer: PeerOptions
   readonly #options: ResolvedAutopilot
-  readonly #notices: DepartureNotices
+  readonly #departures: Departures
   readonly #health: MemberHealthTracker
   /** The durations of a notice are current only when it arrives. */
   readonly #inherited = new WeakSet<object>()
   #report: AutopilotReport
   #leaderState: LeaderState | undefined
   #isChanging = false
-  /** A leader that stops keeps its vote meanwhile, because an election would delay the end of its sessions. */
-  #isEndingSessions = false
   #cancelCheck: (() => void) | undefined
   #unlisten: (() => void) | undefined
 
@@ -70,7 +71,8 @@ class Autopilot implements Departure {
     this.#host = host
     this.#peer = peer
     this.#options = options
-    this.#notices = new DepartureNotices(host, peer.clock, peer.id, options.stay)
+    const [{ core, links }, announced] = [host, () => this.#check()]
+    this.#departures = new Departures({ self: peer.id, stay: options.stay, clock: peer.clock, core, links, announced })
     this.#health = new MemberHealthTracker(peer.id, peer.protocol.tickMs)
     this.#report = { voters: options.voters, failuresSurvived: undefined, waiting: [], decisions: [] }
   }
@@ -78,7 +80,7 @@ class Autopilot implements Departure {
   async open(): Promise<void> {
     this.#unlisten = this.#host.onChange(() => this.#check())
     this.#host.autopilot = this.#report
-    this.#host.departure = this
+    this.#host.departure = this.#departures
     this.#check()
   }
 
@@ -86,63 +88,6 @@ class Autopilot implements Departure {
     this.#unlisten?.()
     this.#unlisten = undefined
     this.#check()
-  }
-
-  get isLeaving(): boolean {
-    return this.leaves(this.#peer.id)
-  }
-
-  get isHeard(): boolean {
-    const { leader } = this.#host.core.status
-    return leader !== undefined && this.#notices.notices.has(leader)
-  }
-
-  departs(member: PeerId): boolean {
-    return this.#notices.notices.get(member)?.intent !== undefined
-  }
-
-  leaves(member: PeerId): boolean {
-    const intent = this.#notices.notices.get(member)?.intent
-    return intent === 'draining' || intent === 'leaving'
-  }
-
-  announce(intent: Intent, limitMs: number): void {
-    this.#isEndingSessions = intent === 'draining' || intent === 'stopping'
-    this.#notices.announce(intent, limitMs * LEADER_WAIT_SHARE)
-    this.#check()
-  }
-
-  async stop(sessionsEnded: Promise<unknown>, limitMs: number): Promise<void> {
-    const { id, clock } = this.#peer
-    const deadline = clock.now() + limitMs
-    if (this.isLeaving) {
-      await released(this.#host, clock, deadline, () => (hasLeft(id, this.#host) ? undefined : this.#stop()))
-      return this.close()
-    }
-    this.announce('stopping', limitMs)
-    await sessionsEnded
-    this.#isEndingSessions = false
-    this.#check()
-    await released(this.#host, clock, deadline, () => this.#stop())
-    this.announce('closing', 0)
-    await this.close()
-  }
-
-  /** Undefined once autopilot has ended. */
-  #stop(): Stop | undefined {
-    if (this.#unlisten === undefined) return undefined
-    const { id } = this.#peer
-    const { notices, linked } = this.#notices
-    const { list, serving, confirming, leader } = this.#host.core.status
-    return {
-      self: id,
-      isLeaving: this.isLeaving,
-      lists: [committedList(this.#host), list],
-      notices,
-      linked,
-      leader: serving || confirming ? leader : undefined,
-      answer: leader === id ? this.#leaderState?.answers.get(id) : leader && notices.get(leader)?.answer,
-    }
   }
 
   #check(): void {
@@ -153,7 +98,7 @@ class Autopilot implements Departure {
     const leads = isOpen && leadership !== undefined
     if (!leads || this.#leaderState?.epoch !== status.epoch) this.#endLeadership()
     if (!isOpen) return
-    this.#notices.read()
+    this.#departures.read()
     const voters = votersOf(status.list)
     this.#health.expire(clock.now())
     for (const link of this.#host.links.all) {
@@ -163,14 +108,14 @@ class Autopilot implements Departure {
       this.#health.inherit(durations, status.list.members, clock.now())
     }
     if (leads) {
-      this.#leaderState ??= new LeaderState(status.epoch, this.#health, this.#notices)
-      const { gathersUntil, leadsUntil } = this.#notices
-      const waits = [gathersUntil, leadsUntil].map(at => Math.ceil(at - clock.now())).filter(ms => ms > 0)
+      this.#leaderState ??= { epoch: status.epoch, ended: new AbortController() }
+      const waits = this.#departures.waitsEndAt.map(at => Math.ceil(at - clock.now())).filter(ms => ms > 0)
       const nextMs = Math.min(protocol.tickMs / 2, CHECK_EVERY_MS_MAX, ...waits)
       this.#cancelCheck = clock.schedule(nextMs, () => this.#check())
       this.#lead(this.#leaderState, leadership)
     } else this.#follow(voters.has(this.#peer.id))
-    this.#notices.send(this.#leaderState?.answers, peer => (voters.has(peer) ? this.#health.durations : undefined))
+    this.#departures.send(peer => (voters.has(peer) ? this.#health.durations : undefined))
+    if (this.#departures.own?.isClosing) void this.close()
   }
 
   #follow(isVoter: boolean): void {
@@ -194,28 +139,34 @@ class Autopilot implements Departure {
     return new Set(idsOf(list.members.filter(hasEnded)))
   }
 
+  /** The list has each member's stay as its notice states it. */
+  #observe({ learners }: LeadershipStatus, now: number): Situation {
+    const { peer: leader, list, epoch } = this.#host.core.status
+    const intents = this.#departures.intentsOf(list.members)
+    const members = list.members.map(member => {
+      const { stay = member.stay } = this.#departures.notices.get(member.id) ?? {}
+      return stay === undefined || stay === member.stay ? member : { ...member, stay }
+    })
+    const staying = learners.filter(({ peer }) => intents.get(peer) !== 'closing')
+    const [liveness, quorum] = [this.#host.core.liveness(now), quorumOf(list)]
+    const health = this.#health.take({ now, epoch, members, learners: staying, liveness, quorum })
+    const [{ ledMs }, ended] = [this.#health, this.#ended({ list, health })]
+    return { list: { ...list, members }, leader, ledMs, health, intents, ended, options: this.#options }
+  }
+
   #lead(leaderState: LeaderState, leadership: LeadershipStatus): void {
     const { id, clock } = this.#peer
-    const [{ status }, now] = [this.#host.core, clock.now()]
-    const { list, appliedList, serving } = status
-    const observed = {
-      ...leaderState.observe(status, leadership, this.#host.core.liveness(now), now),
-      options: this.#options,
-    }
-    const isDelayed = this.#delaysOwnNotice(observed, now)
-    const intents = new Map([...(observed.intents ?? [])].filter(([member]) => member !== id || !isDelayed))
-    const situation = { ...observed, intents, ended: this.#ended(observed) }
-    const isGathering = now < this.#notices.gathersUntil
+    const [departures, now] = [this.#departures, clock.now()]
+    const { list, appliedList, serving } = this.#host.core.status
+    const situation = departures.withLeaderLast(this.#observe(leadership, now))
     // A leader without a vote is about to hand over.
     const mayDecide =
       serving && votersOf(list).has(id) && !this.#isChanging && sameZxid(list.version, appliedList.version)
     const decision = mayDecide ? decide(situation) : undefined
     const movesVotes = decision?.step?.movesVotes === true && leaderState.refusal === undefined
-    const isBusy = decision === undefined || list.former !== undefined || movesVotes
-    const isNeeded = isBusy ? () => true : mayNeed(situation, this.#notices.linked, isGathering || isDelayed)
-    const own = leaderState.answers.get(id)
-    leaderState.answer(situation.list.members, member => (isDelayed && member.id === id) || isNeeded(member))
-    if (leaderState.answers.get(id) !== own) this.#host.publish()
+    const { answer } = departures
+    departures.answerAll(situation, decision === undefined || list.former !== undefined || movesVotes)
+    if (departures.answer !== answer) this.#host.publish()
     if (decision === undefined) return
     const { step = stayCorrection(list, situation), waiting, failuresSurvived } = decision
     // Logging the first list rules out a downgrade, so autopilot leaves that step to the operator.
@@ -224,26 +175,16 @@ class Autopilot implements Departure {
       return
     }
     if (step === undefined) leaderState.refusal = undefined
-    this.#publish({
-      failuresSurvived,
-      waiting: leaderState.refusal === undefined ? waiting : [leaderState.refusal.reason],
-    })
-    if (step !== undefined && !isGathering && now >= (leaderState.refusal?.until ?? now))
-      void this.#submit(step, leaderState)
-  }
-
-  /** Whether this leader keeps its vote for now, although it leaves or stops. */
-  #delaysOwnNotice(situation: Situation, now: number): boolean {
-    const { intent, leadsUntil } = this.#notices
-    if (intent !== 'leaving' && intent !== 'stopping') return false
-    const { standbys, isUp } = new EnsembleHealth(situation)
-    return this.#isEndingSessions || (now < leadsUntil && standbys.some(isUp))
+    const { refusal } = leaderState
+    this.#publish({ failuresSurvived, waiting: refusal === undefined ? waiting : [refusal.reason] })
+    if (step && !departures.isGathering && now >= (refusal?.until ?? now)) void this.#submit(step, leaderState)
   }
 
   #endLeadership(): void {
     if (this.#leaderState === undefined) return
     this.#leaderState.ended.abort()
     this.#leaderState = undefined
+    this.#departures.leadershipEnded()
     this.#publish({ failuresSurvived: undefined, waiting: [] })
   }
 
@@ -260,9 +201,10 @@ class Autopilot implements Departure {
       const decisions = [...this.#report.decisions, { at: clock.wall(), reason }].slice(-DECISIONS_KEPT)
       if (!step.isSilent) this.#publish({ decisions })
     } catch (error) {
+      // CLOSED is tried again at once: a peer that stops closes all its sessions, also that of this change.
       if (hasCode(error, 'BAD_VERSION') || hasCode(error, 'RECONFIG_IN_PROGRESS')) {
         this.#host.logger.info('autopilot decides again: another change of the members came first')
-      } else if (!hasCode(error, 'CLOSED') || !this.#isEndingSessions) {
+      } else if (!hasCode(error, 'CLOSED')) {
         const failure = `a change failed (${(error as Error).message}); it ${reason}`
         leaderState.refusal = { reason: failure, until: clock.now() + protocol.tickMs }
       }

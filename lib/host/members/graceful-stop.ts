@@ -1,88 +1,225 @@
 /**
- * Graceful stop: before a member closes, the leader may give its vote to a standby, or need it for a change of voters.
+ * How a member stops: one state machine with one deadline. `departures.ts` has the leader's side.
  *
- * - A voter does not wait at all if the list has no standby, and no other change needs it.
- * - A standby waits for the leader's answer, so no change that is in flight can give it a vote after it has closed.
- * - A voter whose leave is unfinished waits while it has links to a quorum, because its vote would be lost for good.
- * - A leader of release 0.2, or one without autopilot, sends no notices. A member that only stops does not wait for it.
+ *   running → draining → (leaving) → stopping → closing
+ *
+ * - `leave()` sets the deadline by its timeout, and `close()` sets it anew by `closeTimeoutMs`.
+ * - A state ends when its work is done, or at its share of the time to the deadline (model/timing.ts).
+ * - The member votes and acknowledges in every state, because a change of voters needs a quorum of the former ones.
  */
+import type { Input } from '../../core/input.js'
 import { quorumAmong } from '../../core/quorum/quorum.js'
+import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
-import { voterSetOf, votersOf } from '../../model/members/ensemble-config.js'
+import { type Member, voterSetOf, votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
+import {
+  DRAIN_SHARE,
+  HANDOVER_SHARE,
+  LEADER_WAIT_SHARE,
+  NEEDED_SHARE,
+  STOP_ANSWER_MS,
+  STOP_ELECTION_MS,
+} from '../../model/timing.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
-import type { Clock } from '../../platform/clock.js'
-import type { Answer, DepartureNotices } from './departure-notices.js'
-import { type MemberHost, nextChange } from './member-changes.js'
-import { isStandby } from './voter-safety.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { Departures } from './departures.js'
+import { type ChangeOptions, committedList, type MemberHost, nextChange, submitChange } from './member-changes.js'
+import { idsOf, isStandby } from './voter-safety.js'
 
-export interface Stop {
-  readonly self: PeerId
-  readonly isLeaving: boolean
-  /** The newest committed list, and the last one in the log. */
-  readonly lists: readonly [committed: DynamicConfig, logged: DynamicConfig]
-  readonly notices: DepartureNotices['notices']
-  readonly linked: DepartureNotices['linked']
-  /** Undefined while this peer does not serve. */
-  readonly leader: PeerId | undefined
-  readonly answer: Answer | undefined
+const STATES = [
+  'running',
+  // The embedded clients close their sessions. That comes first, because a removed member has no leader.
+  'draining',
+  // Only in `leave()`: the member waits for its removal from the list.
+  'leaving',
+  // With autopilot: the member waits while the leader moves its vote, or needs it for another change.
+  'stopping',
+  // The core stays while the others need it for a quorum, and a leader replicates its log (core/graceful-close.ts).
+  'closing',
+] as const
+
+type Options = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'autopilot' | 'closeTimeoutMs'>
+
+interface StoppingHost extends MemberHost {
+  /** The core has stopped, also by a failure. */
+  readonly hasStopped: boolean
+  endSessions(limitMs: number): Promise<unknown>
+  push(input: Input): void
 }
 
-/** How long a member that is probably not needed waits for the first answer of a leader, which may be frozen. */
-const ANSWER_MS = 250
-/** How long a voter waits for an election. */
-const ELECTION_MS = 1000
+const RETRY_MS = 100
 
-/** Resolves when this member may close, when `current` returns undefined, or at `deadline`. */
-export async function released(
-  host: MemberHost,
-  clock: Clock,
-  deadline: number,
-  current: () => Stop | undefined,
-): Promise<void> {
-  let [waitMs, since] = [0, 0]
-  for (let stop = current(); stop !== undefined; stop = current()) {
-    const [before, now] = [waitMs, clock.now()]
-    waitMs = waitMsIn(stop)
-    if (waitMs !== before) since = now
-    const leftMs = Math.min(since + waitMs, deadline) - now
-    if (leftMs <= 0) return
-    await nextChange(host, clock, Math.ceil(leftMs))
+export class GracefulStop {
+  readonly #host: StoppingHost
+  readonly #options: Options
+  #state: (typeof STATES)[number] = 'running'
+  #deadline = { since: 0, limitMs: 0 }
+  #leaves = false
+  /** Until then, a leader can afford to wait for the departures of others. */
+  #leadsUntil = Number.POSITIVE_INFINITY
+
+  constructor(host: StoppingHost, options: Options) {
+    this.#host = host
+    this.#options = options
   }
-}
 
-/** For how long a stopping member waits while its state stays the same. Zero means that it closes. */
-function waitMsIn(stop: Stop): number {
-  const { self, isLeaving, lists, notices, leader, answer } = stop
-  const [, list] = lists
-  const own = list.members.find(({ id }) => id === self)
-  const isChanging = lists.some(({ former }) => former !== undefined)
-  const votes = isChanging ? lists.some(each => hasVote(each, self)) : votersOf(list).has(self)
-  if (sameZxid(list.version, ZERO)) return 0
-  if (isLeaving) return votes && mayElect(list, stop) ? Number.POSITIVE_INFINITY : 0
-  if (own === undefined || !(votes || own.standby)) return 0
-  const isNeeded = votes && (isChanging || mayBeNeeded(list, stop))
-  // A standby may follow the leader before it has a link to this voter.
-  if (!isNeeded && !list.members.some(isStandby)) return 0
-  if (leader === undefined) return isNeeded && mayElect(list, stop) ? ELECTION_MS : 0
-  if (!notices.has(leader) || answer === 'go') return 0
-  return isNeeded || answer === 'wait' ? Number.POSITIVE_INFINITY : ANSWER_MS
-}
+  /** Call it once, before `close`. Rejects with OPERATION_TIMEOUT, or the code with which the peer has ended. */
+  async leave(timeoutMs: number): Promise<void> {
+    const refusal = this.#host.lifecycle.refusal()
+    if (refusal !== undefined) throw refusal
+    this.#leaves = true
+    await this.#drain(timeoutMs, timeoutMs)
+    this.#enter('leaving')
+    await this.#removal()
+  }
 
-function hasVote({ members, former = [] }: DynamicConfig, member: PeerId): boolean {
-  return votersOf({ members: [...members, ...former] }).has(member)
-}
+  /** Call it once. Resolves when the core has stopped, or at the deadline. */
+  async close(): Promise<void> {
+    const { closeTimeoutMs, clock } = this.#options
+    const host = this.#host
+    const drained = this.#drain(closeTimeoutMs, closeTimeoutMs * HANDOVER_SHARE)
+    if (this.#state === 'draining') await drained
+    this.#enter('stopping')
+    await this.#release()
+    this.#enter('closing')
+    host.push({ kind: 'close', stayMs: this.#leftMs(NEEDED_SHARE) })
+    while (!host.hasStopped && this.#leftMs() > 0) await nextChange(host, clock, this.#leftMs())
+    if (host.hasStopped) return
+    const late = `the peer did not stop within ${closeTimeoutMs} ms (closeTimeoutMs); stopping now`
+    host.logger.warn(`${late}. Followers may miss its last proposals`)
+  }
 
-function mayBeNeeded(list: DynamicConfig, { self, notices, linked }: Stop): boolean {
-  const voters = votersOf(list)
-  const isPermanent = notices.get(self)?.stay === 'permanent'
-  return list.members.some(({ id, standby, leaving }) => {
-    const { intent, stay } = notices.get(id) ?? {}
-    if (leaving || intent === 'draining' || intent === 'leaving') return true
-    return voters.has(id) ? isPermanent && stay === 'temporary' : standby && linked.has(id) && !intent
-  })
-}
+  /** Tells the linked members. No state is entered twice, although `close()` may overtake `leave()`. */
+  #enter(state: (typeof STATES)[number]): void {
+    if (STATES.indexOf(state) > STATES.indexOf(this.#state)) this.#state = state
+    const [isDraining, isClosing] = [this.#state === 'draining', this.#state === 'closing']
+    const intent = this.#leaves ? (isDraining ? 'draining' : 'leaving') : isClosing ? 'closing' : 'stopping'
+    this.#host.departure?.announce({ intent, isDraining, isClosing, leadsUntil: this.#leadsUntil })
+  }
 
-function mayElect({ members }: DynamicConfig, { notices, linked }: Stop): boolean {
-  return quorumAmong(voterSetOf({ members })).isQuorum([...linked].filter(id => notices.get(id)?.intent !== 'closing'))
+  #leftMs(share = 1): number {
+    const { since, limitMs } = this.#deadline
+    return Math.max(0, Math.ceil(limitMs * share - (this.#options.clock.now() - since)))
+  }
+
+  /** Sets the deadline. @param handoverMs the part of `limitMs` in which the vote is to move */
+  #drain(limitMs: number, handoverMs: number): Promise<unknown> {
+    const since = this.#options.clock.now()
+    this.#deadline = { since, limitMs }
+    this.#leadsUntil = Math.min(this.#leadsUntil, since + handoverMs * LEADER_WAIT_SHARE)
+    const drained = this.#host.endSessions(limitMs * DRAIN_SHARE)
+    this.#enter('draining')
+    return drained
+  }
+
+  /**
+   * The state `leaving`. With autopilot the notice is the request. If the leader reads no notices, or the list is not
+   * logged yet, the member sets `leaving` in its entry. Without autopilot it removes itself.
+   */
+  async #removal(): Promise<void> {
+    const { id, clock, autopilot } = this.#options
+    const host = this.#host
+    let cause: unknown
+    for (let hasServed = false; ; await nextChange(host, clock, Math.min(RETRY_MS, this.#leftMs()))) {
+      const { appliedList: list, serving } = host.core.status
+      // Until this peer serves, its list may predate its own admission.
+      hasServed ||= serving
+      if (hasServed && this.#hasLeft()) return
+      const refusal = host.lifecycle.refusal()
+      if (refusal !== undefined) throw refusal
+      if (this.#leftMs() === 0) throw this.#timedOut(cause)
+      const own = list.members.find(member => member.id === id)
+      if (!serving || own === undefined || list.former !== undefined || (own.leaving && autopilot)) continue
+      if (host.departure?.isHeard && !sameZxid(list.version, ZERO)) continue
+      const change = autopilot === undefined ? { leave: [id] } : { join: [{ ...own, leaving: true }] }
+      try {
+        await submitChange(host, this.#options, { ...change, version: list.version }, { timeout: this.#leftMs() })
+      } catch (error) {
+        // Retry: other members, including the leader, may be leaving at the same time.
+        if (this.#leftMs() > 0) cause = error
+      }
+    }
+  }
+
+  /** Whether its removal is complete, or it is the last voter, which stays in the list. */
+  #hasLeft(): boolean {
+    const list = committedList(this.#host)
+    const voters = votersOf(list)
+    const others = list.members.filter(({ id }) => id !== this.#options.id)
+    const maySucceed = ({ id, standby, leaving }: Member) =>
+      voters.has(id) || standby || leaving || this.#host.departure?.leaves(id)
+    return list.former === undefined && (others.length === list.members.length || !others.some(maySucceed))
+  }
+
+  #timedOut(cause: unknown): ZooKeeperError {
+    const { peer, serving, leader } = this.#host.core.status
+    const why = serving ? `its leader, peer ${leader}, has not released it` : 'it has no leader'
+    const last = cause instanceof Error ? ` (${cause.message})` : ''
+    const message = `peer ${peer} may still be a member ${this.#deadline.limitMs} ms after it began to leave: ${why}`
+    return new ZooKeeperError('OPERATION_TIMEOUT', message + last, { cause, outcome: 'unknown' })
+  }
+
+  /** The state `stopping`. A member that leaves waits longer, because a vote that it kept would be lost for good. */
+  async #release(): Promise<void> {
+    const { clock } = this.#options
+    const host = this.#host
+    let [waitMs, since] = [0, 0]
+    while (host.departure !== undefined && !host.hasStopped) {
+      const [before, now] = [waitMs, clock.now()]
+      waitMs = this.#waitMs(host.departure)
+      if (waitMs !== before) since = now
+      const leftMs = Math.min(since + waitMs - now, this.#leftMs(this.#leaves ? NEEDED_SHARE : HANDOVER_SHARE))
+      if (leftMs <= 0) return
+      await nextChange(host, clock, Math.ceil(leftMs))
+    }
+  }
+
+  /**
+   * For how long the member stays `stopping` while nothing changes.
+   * - A voter does not wait if the list has no standby, and no other change needs it.
+   * - A standby waits too, because a change that is in flight may give it a vote.
+   * - A member that only stops does not wait for a leader without notices: one of release 0.2, or without autopilot.
+   */
+  #waitMs(departures: Departures): number {
+    const { id } = this.#options
+    const { core, links } = this.#host
+    const { list, serving, confirming, leader } = core.status
+    const { notices, linked, answer } = departures
+    const lists = [list, committedList(this.#host)]
+    const isChanging = lists.some(({ former }) => former !== undefined)
+    const memberSets = isChanging ? lists.flatMap(({ members, former = members }) => [members, former]) : [list.members]
+    const votes = memberSets.some(members => votersOf({ members }).has(id))
+    const own = list.members.find(member => member.id === id)
+    if (sameZxid(list.version, ZERO) || !(votes || own?.standby) || !(own || this.#leaves)) return 0
+    const mayElect = (members: readonly Member[], runs: (peer: PeerId) => boolean) =>
+      quorumAmong(voterSetOf({ members })).isQuorum(
+        idsOf(members).filter(peer => runs(peer) && notices.get(peer)?.intent !== 'closing'),
+      )
+    const hasLeader = leader !== undefined && (serving || confirming)
+    if (this.#leaves) {
+      // An election closes links, so only a refused connection shows that a voter has ended.
+      const mayRun = (peer: PeerId) => linked.has(peer) || !links.errorsOf(peer).some(({ isVacant }) => isVacant)
+      const mayCommit = hasLeader || memberSets.some(members => mayElect(members, mayRun))
+      return mayCommit && !this.#hasLeft() ? Number.POSITIVE_INFINITY : 0
+    }
+    const isNeeded = votes && (isChanging || this.#mayBeNeeded(list, departures))
+    // A standby may follow the leader before it has a link to this voter.
+    if (!isNeeded && !list.members.some(isStandby)) return 0
+    if (!hasLeader) return isNeeded && mayElect(list.members, peer => linked.has(peer)) ? STOP_ELECTION_MS : 0
+    if (!departures.isHeard || answer === 'go') return 0
+    return isNeeded || answer === 'wait' ? Number.POSITIVE_INFINITY : STOP_ANSWER_MS
+  }
+
+  /** Whether a change of the voters may be due, by what this voter knows without its leader. */
+  #mayBeNeeded(list: DynamicConfig, departures: Departures): boolean {
+    const { notices, linked } = departures
+    const voters = votersOf(list)
+    const isPermanent = notices.get(this.#options.id)?.stay === 'permanent'
+    return list.members.some(({ id, standby, leaving }) => {
+      if (leaving || departures.leaves(id)) return true
+      if (voters.has(id)) return isPermanent && notices.get(id)?.stay === 'temporary'
+      return standby && linked.has(id) && !departures.departs(id)
+    })
+  }
 }

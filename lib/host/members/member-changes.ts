@@ -8,7 +8,6 @@ import { Session } from '../../client/session/session.js'
 import { Watches } from '../../client/streams/watches.js'
 import { badArguments, type CallOptions, resolveClientOptions } from '../../client/values/client-options.js'
 import type { Input } from '../../core/input.js'
-import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig, MemberChange } from '../../model/members/member-list.js'
 import type { Clock } from '../../platform/clock.js'
@@ -18,21 +17,7 @@ import type { Lifecycle } from '../lifecycle.js'
 import type { Links } from '../links/links.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { SteppedCore } from '../stepped-core.js'
-
-/** The part of autopilot by which this peer leaves or stops. */
-export interface Departure {
-  readonly isLeaving: boolean
-  /** Whether this peer's leader acts on its notices. One of release 0.2 does not. */
-  readonly isHeard: boolean
-  /** Whether a linked member has announced that it leaves or stops. */
-  departs(member: PeerId): boolean
-  /** Whether it has announced that it leaves. */
-  leaves(member: PeerId): boolean
-  /** @param limitMs how long this peer will wait for its release */
-  announce(intent: 'draining' | 'leaving', limitMs: number): void
-  /** Resolves when this peer has handed its vote over or cannot, at the latest after `limitMs`. Ends autopilot. */
-  stop(sessionsEnded: Promise<unknown>, limitMs: number): Promise<void>
-}
+import type { Departures } from './departures.js'
 
 /** What the code that changes the member list needs of the running peer. */
 export interface MemberHost {
@@ -41,9 +26,8 @@ export interface MemberHost {
   readonly logger: Logger
   readonly links: Pick<Links, 'all' | 'known' | 'moves' | 'errorsOf' | 'answerJoinRequests'>
   /** Undefined without the option `autopilot`. */
-  readonly departure?: Departure | undefined
+  readonly departure?: Departures | undefined
   channel(): Channel
-  endSessions(limitMs: number): Promise<unknown>
   isServing(): boolean
   /** Calls `listener` after each change of the status. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void

@@ -12,7 +12,7 @@ import type { StorageSizes } from '../../storage/storage.js'
 import type { Lifecycle, LifecycleState } from '../lifecycle.js'
 import type { Links } from '../links/links.js'
 import type { DiskSpace } from '../log/disk-space.js'
-import type { Departure } from '../members/member-changes.js'
+import type { Departures } from '../members/departures.js'
 import type { Meters } from '../metrics/meters.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { SteppedCore } from '../stepped-core.js'
@@ -155,7 +155,7 @@ export interface StatusSource {
   /** The error that the application's logger threw. */
   readonly loggerFailure: unknown
   readonly autopilot: AutopilotReport | undefined
-  readonly departure: Pick<Departure, 'isHeard' | 'departs'> | undefined
+  readonly departure: Pick<Departures, 'isHeard' | 'departs'> | undefined
   readonly lostVoters: readonly PeerId[]
   /** What a recovery would lose, and how to consent to it. */
   readonly loss: Pick<HealthCause, 'message' | 'next'> | undefined

@@ -31,7 +31,7 @@ export interface AutopilotNotice {
   readonly kind: 'notice'
   readonly stay: Stay
   readonly intent?: Intent | undefined
-  /** From a leader to a member that is `stopping`. */
+  /** From a leader to a member that is `stopping`. Also `wait` from a member that stays, to a departing leader. */
   readonly answer?: 'wait' | 'go' | undefined
   /** From a voter to a voter, which may have restarted. They are not kept current. */
   readonly durations?: readonly MemberDurations[] | undefined

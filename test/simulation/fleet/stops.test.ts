@@ -1,6 +1,6 @@
 /** Graceful stops and leaves of many members with autopilot, scripted on virtual time. */
 import { expect } from 'chai'
-import { DepartureNotices } from '../../../lib/host/members/departure-notices.js'
+import { Departures } from '../../../lib/host/members/departures.js'
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'
 import { at, Machines } from '../join/machines.js'
@@ -131,7 +131,7 @@ describe('a fleet whose members stop', function () {
     })
 
   it('lets members leave by their entries where no notices arrive, as with release 0.2', async () => {
-    const restore = replaceMethod(DepartureNotices.prototype, 'send', () => () => undefined)
+    const restore = replaceMethod(Departures.prototype, 'send', () => () => undefined)
     try {
       const fleet = await Stopping.of([1, 2, 3, 4, 5])
       const leavers = fleet.voters.filter(number => number !== fleet.leader.id)

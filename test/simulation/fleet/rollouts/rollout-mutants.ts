@@ -3,7 +3,7 @@ import { EpochKeeper } from '../../../../lib/core/zab/epochs.js'
 import { PeerQuery, type QueryResult } from '../../../../lib/host/join/peer-query.js'
 import { Recovery } from '../../../../lib/host/join/recovery/recovery.js'
 import { Succession } from '../../../../lib/host/join/recovery/succession.js'
-import { DepartureNotices } from '../../../../lib/host/members/departure-notices.js'
+import { Departures } from '../../../../lib/host/members/departures.js'
 import { rules } from '../../../../lib/host/members/rules.js'
 import { EnsembleHealth, isStandby } from '../../../../lib/host/members/voter-safety.js'
 import { LocalPeer } from '../../../../lib/host/running-peer.js'
@@ -106,8 +106,8 @@ export const rolloutMutants: readonly RolloutMutant[] = [
     aim: { ...SMALL, kind: 'memory', sizeMax: 12, networkMs: 0.3, diskMs: 0.3, steps: ['scaleDownAtOnce'] },
     apply: () =>
       together(
-        replaceGetter(DepartureNotices.prototype, 'gathersUntil', () => () => 0),
-        replaceGetter(DepartureNotices.prototype, 'leadsUntil', () => () => 0),
+        replaceGetter(Departures.prototype, 'isGathering', () => () => false),
+        replaceMethod(Departures.prototype, 'expectsMore', () => () => false),
       ),
   },
   {
