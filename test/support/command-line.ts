@@ -27,17 +27,19 @@ export function vivarium(words: readonly string[], surroundings: Surroundings = 
   return new RunningCommand(words, surroundings).ended
 }
 
+/** Runs `fsck` or `recover`, and removes the listeners by which these end the whole process at a signal. */
+export async function offline(words: readonly string[]): Promise<Ended> {
+  const before = (['SIGINT', 'SIGTERM', 'SIGHUP'] as const).map(signal => [signal, process.listeners(signal)] as const)
+  const ended = await vivarium(words)
+  for (const [signal, known] of before)
+    for (const listener of process.listeners(signal)) if (!known.includes(listener)) process.off(signal, listener)
+  return ended
+}
+
 /** Makes a data directory the first member of a new ensemble. Rejects if the command fails. */
 export async function recover(dataDir: string, lastZxid: string, ensemble: string): Promise<void> {
-  const { code, stderr } = await vivarium([
-    'recover',
-    dataDir,
-    '--accept-loss-after',
-    lastZxid,
-    '--ensemble',
-    ensemble,
-    '--yes',
-  ])
+  const flags = ['--accept-loss-after', lastZxid, '--ensemble', ensemble, '--yes']
+  const { code, stderr } = await offline(['recover', dataDir, ...flags])
   if (code !== 0) throw new Error(`recover ended with ${code}: ${stderr}`)
 }
 

@@ -14,7 +14,7 @@ import type { Proposal } from '../../../lib/model/messages/txn.js'
 import type { ReplicaChanges } from '../../../lib/model/tree/replica-image.js'
 import type { Zxid } from '../../../lib/model/zxid.js'
 import type { Recovered, Storage } from '../../../lib/storage/storage.js'
-import { type TappedCall, TappedStorage } from '../../support/tapped-storage.js'
+import { type TappedCall, TappedStorage } from '../../support/peers/tapped-storage.js'
 
 export const mutants = [
   'ack-early',

@@ -7,7 +7,7 @@ import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
 import { addLarge, backupOf, codeOf, KEY, kindOfRecord, sink, znodesIn } from '../../support/peers/backups.js'
 import { memoryStorage } from '../../support/peers/storages.js'
-import { TappedStorage } from '../../support/tapped-storage.js'
+import { TappedStorage } from '../../support/peers/tapped-storage.js'
 import { turns } from '../../support/until.js'
 
 class CountingStorage extends TappedStorage {

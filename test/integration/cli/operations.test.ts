@@ -142,12 +142,13 @@ function operations(place: Workplace): void {
   it('shows each member, and says when --server does not name all', async () => {
     const members = await json('status')
     expect(members.map(({ role }) => role)).to.have.members(['leader', 'follower', 'follower'])
-    for (const { epoch, zxid, lag, version, safeToStop } of members) {
+    for (const { epoch, zxid, lag, role, version, safeToStop } of members) {
       expect(safeToStop).to.be.a(version.includes('vivarium') ? 'boolean' : 'undefined')
       expect(epoch)
         .to.equal(Number(BigInt(zxid) >> 32n))
         .and.be.above(0)
-      expect(lag).to.be.at.least(0)
+      if (role === 'leader') expect(lag).to.equal(0)
+      else expect(lag).to.be.a('number')
     }
     expect((await run(`status -s ${members[0].server}`)).stderr).to.include('has 3 members')
   })

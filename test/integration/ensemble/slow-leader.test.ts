@@ -2,8 +2,8 @@ import { expect } from 'chai'
 import type { Proposal } from '../../../lib/storage/index.js'
 import { loggerWith } from '../../support/peers/loggers.js'
 import { memoryStorage } from '../../support/peers/storages.js'
+import { TappedStorage } from '../../support/peers/tapped-storage.js'
 import { steadyClock } from '../../support/steady-clock.js'
-import { TappedStorage } from '../../support/tapped-storage.js'
 import { TestEnsemble } from '../../support/test-ensemble.js'
 
 /** A storage whose log is slower by `delayMs`. */

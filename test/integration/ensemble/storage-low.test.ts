@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { hasCode, op, type Peer, type ZooKeeperError } from '../../../lib/index.js'
 import { memoryStorage } from '../../support/peers/storages.js'
-import { TappedStorage } from '../../support/tapped-storage.js'
+import { TappedStorage } from '../../support/peers/tapped-storage.js'
 import { TestEnsemble } from '../../support/test-ensemble.js'
 import { until } from '../../support/until.js'
 

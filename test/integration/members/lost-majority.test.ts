@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { Peer, type PeerOptions, text } from '../../../lib/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
-import { recover, vivarium } from '../../support/command-line.js'
+import { offline, recover } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
 import { contents, refused } from '../../support/refusal.js'
 import { steadyClock } from '../../support/steady-clock.js'
@@ -48,7 +48,7 @@ describe('a lost majority', function () {
     await refused(peer.serving({ timeout: 1000 }), 'OPERATION_TIMEOUT')
   }
   const lastIntact = async (name: number | string): Promise<string> => {
-    const { lines } = await vivarium(['fsck', place(name)])
+    const { lines } = await offline(['fsck', place(name)])
     return lines.find(line => line.startsWith('last intact: '))!.slice('last intact: '.length)
   }
   const recovered = async (name: number | string, ensemble: string): Promise<void> => {
