@@ -23,7 +23,7 @@ import type { Mutant } from './mutants/mutant.js'
 import type { Outcome } from './outcome.js'
 import { asBefore, changeScenario, type Scenario, type ScenarioChange, scenarioOf } from './scenario.js'
 import { Workload } from './workload/workload.js'
-import { startCounters } from './world/counter-starts.js'
+import { startCounters } from './world/counter-patches.js'
 import { describeList } from './world/member-lists.js'
 import { World } from './world/world.js'
 

@@ -8,7 +8,7 @@ import { type ClockFault, clockFaultKinds } from './faults/clock-faults.js'
 import { type NetworkFault, networkFaultKinds } from './faults/network-faults.js'
 import { type ProcessFault, processFaultKinds } from './faults/process-faults.js'
 import type { FamilyPlan, Sought } from './faults/strikes.js'
-import type { MemberPlan } from './members/member-scenario.js'
+import type { ChangeKind } from './members/member-requests.js'
 import { probeTimeoutOf, SHORT_PROBE_TIMEOUT_MS } from './probe-timeouts.js'
 import { damageKinds } from './world/disk/disk-damage.js'
 import { type DiskFault, writeFaultKinds } from './world/disk/simulated-disk.js'
@@ -70,6 +70,16 @@ export interface Families {
   readonly seeks?: Sought | undefined
   /** The named points of `crashAtPoint`. All of them when undefined. */
   readonly crashesAt?: readonly string[]
+}
+
+export interface MemberPlan {
+  readonly changes: readonly ChangeKind[]
+  /** The ensemble runs with fixed members until then. Each peer is then restarted with `reconfigEnabled`. */
+  readonly enabledAtMs: number
+  /** The probability that a machine outside the list is switched off after a change. */
+  readonly switchedOff: number
+  /** The probability of a fault at each moment of a change. */
+  readonly aimed: number
 }
 
 export interface Scenario {

@@ -15,7 +15,7 @@ import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
 import type { HostScenarioChange } from '../host/host-scenario.js'
 import { every, type HostMutant } from '../host/mutants/host-mutant.js'
 import { replaceGetter, replaceMethod } from '../mutants/mutant.js'
-import type { RecipeMutant } from '../recipes/recipe-mutants.js'
+import type { RecipeMutant } from '../recipes/recipe-scenario.js'
 
 /** Short runs with the faults of client-faults.ts. */
 const small = { voters: 3, observers: 0, clients: 3, drift: 0, faultEveryMs: 300, faults: [], durationMs: 2000 }

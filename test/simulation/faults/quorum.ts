@@ -6,10 +6,9 @@
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Member } from '../../../lib/model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import type { World } from '../world/world.js'
 
 /** Whether the peers are a quorum of each list that is in force or may still come into force. */
-export function isQuorum({ lists }: World, ids: Iterable<PeerId>): boolean {
+export function isQuorum({ lists }: { lists: { possible: readonly DynamicConfig[] } }, ids: Iterable<PeerId>): boolean {
   const present = [...ids]
   return lists.possible.every(list => isQuorumOf(list, present))
 }

@@ -13,11 +13,11 @@ import { sameZxid, ZERO } from '../../../lib/model/zxid.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Faults } from '../faults/faults.js'
 import { isQuorum, votersIn } from '../faults/quorum.js'
+import type { MemberPlan } from '../scenario.js'
 import { describeList, memberOf } from '../world/member-lists.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { World, WorldObserver } from '../world/world.js'
 import { LinkRule } from './link-rule.js'
-import type { MemberPlan } from './member-scenario.js'
 
 export class Machines implements WorldObserver {
   readonly #world: World

@@ -4,20 +4,10 @@
  */
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { diskFaultKinds, everyFamily, faultKinds, type ScenarioChange } from '../scenario.js'
-import { type ChangeKind, changeKinds } from './member-requests.js'
+import { changeKinds } from './member-requests.js'
 
 /** The name of the mode. */
 export const MEMBERS = 'members'
-
-export interface MemberPlan {
-  readonly changes: readonly ChangeKind[]
-  /** The ensemble runs with fixed members until then. Each peer is then restarted with `reconfigEnabled`. */
-  readonly enabledAtMs: number
-  /** The probability that a machine outside the list is switched off after a change. */
-  readonly switchedOff: number
-  /** The probability of a fault at each moment of a change. */
-  readonly aimed: number
-}
 
 /** Three voters and three more machines, with the faults that wait for a change and few others. */
 export const changingMembers = {

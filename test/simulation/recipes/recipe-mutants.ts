@@ -18,15 +18,7 @@ import { Topic } from '../../../lib/recipes/topic/topic.js'
 import { channelLeaseMutants } from '../channels/channel-mutants.js'
 import { every } from '../host/mutants/host-mutant.js'
 import { replaceMethod } from '../mutants/mutant.js'
-import type { RecipeScenarioChange } from './recipe-scenario.js'
-
-export interface RecipeMutant {
-  readonly name: string
-  /** A checker must report one of these. */
-  readonly rows: readonly string[]
-  readonly scenario: RecipeScenarioChange
-  apply(): () => void
-}
+import type { RecipeMutant, RecipeScenarioChange } from './recipe-scenario.js'
 
 const lock: RecipeScenarioChange = { recipes: ['lock'] }
 

@@ -102,3 +102,11 @@ function someRecipes(random: SeededRandom): string[] {
   const names = Object.keys(drawnTrials)
   return Array.from({ length: RECIPES_AT_ONCE }, () => names.splice(random.below(names.length), 1)).flat()
 }
+
+export interface RecipeMutant {
+  readonly name: string
+  /** A checker must report one of these. */
+  readonly rows: readonly string[]
+  readonly scenario: RecipeScenarioChange
+  apply(): () => void
+}

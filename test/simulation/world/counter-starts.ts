@@ -2,14 +2,9 @@
  * Where the counters of a world start. No run is long enough to use up 32 bits, so some runs start near the ends.
  * The product has no option for most of these, so they are patched in, like mutants.
  */
-import { TreeContents } from '../../../lib/core/tree/tree-contents.js'
-import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.js'
-import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.js'
 import { EPOCHS_END, HIGH_EPOCH_MIN } from '../../../lib/model/fence.js'
-import { CONTAINER_SENTINEL, type Znode } from '../../../lib/model/tree/znode.js'
-import { MAX_COUNTER, sameZxid, ZERO, zxid } from '../../../lib/model/zxid.js'
+import { MAX_COUNTER } from '../../../lib/model/zxid.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { replaceMethod } from '../mutants/mutant.js'
 
 export interface CounterStarts {
   readonly epoch: number
@@ -41,35 +36,4 @@ export function startsNearEnds(seed: number): CounterStarts {
 /** Every third epoch starts at 1, so that a short epoch also follows a long one. */
 export function firstCounter({ counter }: CounterStarts, epoch: number): number {
   return epoch % 3 === 0 ? 1 : counter
-}
-
-/** Patches the core, and returns the function that undoes it. */
-export function startCounters(starts: CounterStarts): () => void {
-  const { version } = starts
-  const counters = { version, aversion: version, cversion: version }
-  // Only the sequence number 0 shows that a container was never used.
-  const isContainer = ({ owner }: Pick<Znode, 'owner'>) => owner === CONTAINER_SENTINEL
-  const undos = [
-    replaceMethod(LeaderBroadcast.prototype, 'nextZxid', nextZxid => {
-      return function (this: LeaderBroadcast) {
-        const next = nextZxid.call(this)
-        return next?.counter === 1 ? zxid(next.epoch, firstCounter(starts, next.epoch)) : next
-      }
-    }),
-    replaceMethod(TreeContents.prototype, 'add', add => {
-      return function (this: TreeContents, path, znode) {
-        const isNew = znode.version === 0 && sameZxid(znode.czxid, znode.mzxid) && !sameZxid(znode.czxid, ZERO)
-        return add.call(this, path, isNew && !isContainer(znode) ? Object.assign(znode, counters) : znode)
-      }
-    }),
-    replaceMethod(TreeOverlay.prototype, 'created', created => {
-      return function (this: TreeOverlay, path, made, parentCversion, at) {
-        created.call(this, path, made, parentCversion, at)
-        if (!isContainer(made)) Object.assign(this.state(path)!, counters)
-      }
-    }),
-  ]
-  return () => {
-    for (const undo of undos) undo()
-  }
 }

@@ -3,35 +3,41 @@
  * - Setting it replaces the time set before.
  * - It goes off late, never early.
  */
-import type { SimulatedPeer } from './simulated-peer.js'
-import type { World } from './world.js'
+import type { SimulatedClock } from './simulated-clock.js'
+
+interface AlarmHost {
+  /** The time of the world. */
+  now(): number
+  /** Runs a little after the delay, unless the peer goes down first. */
+  after(delayMs: number, run: () => void): void
+  ring(): void
+}
 
 export class SimulatedAlarm {
-  readonly #peer: SimulatedPeer
-  readonly #world: World
+  readonly #clock: SimulatedClock
+  readonly #host: AlarmHost
   #at = Number.POSITIVE_INFINITY
   /** Counts how often it was set. */
   #times = 0
 
-  constructor(peer: SimulatedPeer, world: World) {
-    this.#peer = peer
-    this.#world = world
+  constructor(clock: SimulatedClock, host: AlarmHost) {
+    this.#clock = clock
+    this.#host = host
   }
 
   /** The alarm is due, and has not been delivered to the peer. */
   get isLate(): boolean {
-    return this.#peer.now().monotonic >= this.#at
+    return this.#clock.now(this.#host.now()).monotonic >= this.#at
   }
 
   set(at: number): void {
-    const { clock, life, options } = this.#peer
     this.#at = at
     this.#times += 1
     const times = this.#times
-    this.#world.after(clock.msUntil(at, this.#world.now) + options.timerLateMs(), () => {
-      if (life !== this.#peer.life || times !== this.#times) return
+    this.#host.after(this.#clock.msUntil(at, this.#host.now()), () => {
+      if (times !== this.#times) return
       this.#at = Number.POSITIVE_INFINITY
-      this.#peer.receive({ kind: 'tick' })
+      this.#host.ring()
     })
   }
 

@@ -6,7 +6,6 @@
  * - The workload makes all decisions.
  * Mirrors client/session/session.ts and host/clients/local-channel.ts.
  */
-import type { Effect } from '../../../lib/core/effect.js'
 import type { Attachment, Input } from '../../../lib/core/input.js'
 import type { ErrorCode } from '../../../lib/model/errors.js'
 import type { ClientId, SessionId } from '../../../lib/model/ids.js'
@@ -15,10 +14,9 @@ import type { Response } from '../../../lib/model/messages/response.js'
 import type { WatchEvent } from '../../../lib/model/messages/watch-event.js'
 import { type Identities, joinedIdentities, TRUSTED } from '../../../lib/model/tree/acl.js'
 import { isAfter, ZERO, type Zxid } from '../../../lib/model/zxid.js'
-import type { SimulatedPeer } from './simulated-peer.js'
-import type { World } from './world.js'
-
-export type ClientEffect = Extract<Effect, { readonly kind: 'attached' | 'reply' | 'fail' | 'notify' | 'detachClient' }>
+import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
+import type { CounterStarts } from './counter-starts.js'
+import type { ClientEffect, SimulatedPeer } from './simulated-peer.js'
 
 export interface Call {
   readonly number: number
@@ -64,6 +62,18 @@ export interface ClientOwner {
   detached(code: ErrorCode): void
 }
 
+/** What a client needs of its world. */
+interface ClientWorld {
+  readonly now: number
+  readonly starts: CounterStarts
+  readonly clients: SimulatedClients
+  readonly clientRandom: SeededRandom
+  after(delayMs: number, run: () => void): void
+  handedOver<T>(value: T): T
+  clientSaw(event: ClientEvent): void
+  clientDelayMs(): number
+}
+
 interface Connection {
   readonly id: ClientId
   readonly peer: SimulatedPeer
@@ -105,12 +115,12 @@ export class SimulatedClient {
   readonly #asksReadOnly: boolean
   #proved: Identities = []
   identities: Identities
-  readonly #world: World
+  readonly #world: ClientWorld
   #connection: Connection | undefined
   #cxid: number
   #pending: Call[] = []
 
-  constructor(name: string, world: World, options: SimulatedClientOptions) {
+  constructor(name: string, world: ClientWorld, options: SimulatedClientOptions) {
     this.name = name
     this.#world = world
     this.#cxid = world.starts.cxid
@@ -326,13 +336,13 @@ export class SimulatedClient {
 
 /** All clients of a world, by the number of their attachment. */
 export class SimulatedClients {
-  readonly #world: World
+  readonly #world: ClientWorld
   readonly all: SimulatedClient[] = []
   readonly #byId = new Map<ClientId, SimulatedClient>()
   #lastId = 0
   #lastCall = 0
 
-  constructor(world: World) {
+  constructor(world: ClientWorld) {
     this.#world = world
   }
 
@@ -350,7 +360,7 @@ export class SimulatedClients {
   left(id: ClientId): void {
     this.#byId.delete(id)
   }
-  receive(_peer: SimulatedPeer, effect: ClientEffect): void {
+  receive(effect: ClientEffect): void {
     this.#byId.get(effect.client)?.receive(this.#world.handedOver(effect))
   }
   peerGone(peer: SimulatedPeer): void {

@@ -16,14 +16,61 @@ import { ZooKeeperError } from '../../../lib/model/errors.js'
 import type { LinkId, PeerId } from '../../../lib/model/ids.js'
 import { unreachable } from '../../../lib/model/invariant.js'
 import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
+import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { beginCore } from './begin-core.js'
+import type { CounterStarts } from './counter-starts.js'
 import { pointOfEffect, pointOfInput } from './crash-points.js'
-import { type DiskOptions, SimulatedDisk } from './disk/simulated-disk.js'
+import { type DiskChange, type DiskFault, type DiskOptions, SimulatedDisk } from './disk/simulated-disk.js'
 import { SimulatedAlarm } from './simulated-alarm.js'
 import { SimulatedClock } from './simulated-clock.js'
+import type { SimulatedNetwork } from './simulated-network.js'
 import { SimulatedStreams } from './simulated-streams.js'
-import type { World, WorldObserver } from './world.js'
+
+export type ClientEffect = Extract<Effect, { readonly kind: 'attached' | 'reply' | 'fail' | 'notify' | 'detachClient' }>
+
+export interface PeerObserver {
+  /** The peer is about to read its disk. */
+  opening?(peer: SimulatedPeer): void
+  /** The peer could not start and stays down: its disk is unreadable or unreliable. */
+  refused?(peer: SimulatedPeer, error: { readonly code: string; readonly message: string }): void
+  /** The peer has read its disk. */
+  opened?(peer: SimulatedPeer, recovered: PeerInitial['recovered']): void
+  started?(peer: SimulatedPeer, recovered: PeerInitial['recovered']): void
+  /** After the core has decided, before any of the effects. */
+  stepped?(peer: SimulatedPeer, input: Input, now: Now, effects: readonly Effect[]): void
+  /** Right before the effect is performed. */
+  performed?(peer: SimulatedPeer, effect: Effect, input: Input): void
+  /** A leader sends a proposal from its disk. */
+  streamed?(peer: SimulatedPeer, link: LinkId, proposal: Proposal): void
+  /** A leader sends a snapshot from its disk. */
+  snapshotSent?(peer: SimulatedPeer, image: ReplicaImage): void
+  diskChanged?(peer: SimulatedPeer, change: DiskChange): void
+  /** The fault takes effect on the peer's disk. */
+  diskFault?(peer: SimulatedPeer, fault: DiskFault): void
+  /** The role, the phase or the leader has changed. */
+  statusChanged?(peer: SimulatedPeer, status: PeerStatus): void
+  /** The state in memory is wrong from now on. */
+  falsified?(peer: SimulatedPeer): void
+  /** The peer is down, and its disk is empty. */
+  wiped?(peer: SimulatedPeer): void
+  crashed?(peer: SimulatedPeer): void
+  stopped?(peer: SimulatedPeer, error: { readonly code: string; readonly message: string } | undefined): void
+}
+
+/** What a peer needs of its world. */
+interface PeerWorld extends Required<Pick<PeerObserver, 'stepped' | 'performed' | 'diskChanged'>> {
+  readonly now: number
+  readonly starts: CounterStarts
+  readonly network: SimulatedNetwork
+  readonly clients: { receive(effect: ClientEffect): void; peerGone(peer: SimulatedPeer): void }
+  after(delayMs: number, run: () => void): void
+  notify(what: (observer: PeerObserver) => void): void
+  handedOver<T>(value: T): T
+  streamDelayMs(): number
+  voterIds(): readonly PeerId[]
+}
 
 export interface SimulatedPeerOptions {
   readonly config: EnsembleConfig
@@ -63,7 +110,7 @@ export class SimulatedPeer {
   stoppedBy: { readonly code: string; readonly message: string } | 'closed' | undefined
   /** The code of the error that prevented its last start. */
   refusedBy: string | undefined
-  readonly #world: World
+  readonly #world: PeerWorld
   #paused = false
   /** By the peer's own clock. */
   #pausedAt = 0
@@ -72,14 +119,17 @@ export class SimulatedPeer {
   readonly #alarm: SimulatedAlarm
   readonly #streams: SimulatedStreams
 
-  constructor(id: PeerId, world: World, options: SimulatedPeerOptions) {
+  constructor(id: PeerId, world: PeerWorld, options: SimulatedPeerOptions) {
     this.id = id
     this.options = options
     this.#world = world
     this.clock = new SimulatedClock(options.clockOffsetMs)
     this.clock.wallOffsetMs = world.starts.wall
-    this.#alarm = new SimulatedAlarm(this, world)
-    this.#streams = new SimulatedStreams(this, world)
+    this.#alarm = new SimulatedAlarm(this.clock, {
+      now: () => world.now,
+      after: (delayMs, run) => this.#after(delayMs + this.options.timerLateMs(), run),
+      ring: () => this.receive({ kind: 'tick' }),
+    })
     const disk = { ...options.disk, latencyMs: () => options.disk.latencyMs() * this.diskSlowness }
     this.disk = new SimulatedDisk(disk, {
       random: options.diskRandom,
@@ -88,6 +138,15 @@ export class SimulatedPeer {
       after: (delayMs, run) => world.after(delayMs, run),
       complete: input => this.receive(input),
       changed: change => world.diskChanged(this, change),
+    })
+    this.#streams = new SimulatedStreams({
+      disk: this.disk,
+      network: world.network,
+      read: read => this.read(read),
+      later: run => world.after(world.streamDelayMs(), run),
+      ended: (link, zxid) => this.receive({ kind: 'syncStreamEnded', link, zxid }),
+      snapshotSent: image => world.notify(observer => observer.snapshotSent?.(this, image)),
+      streamed: (link, proposal) => world.notify(observer => observer.streamed?.(this, link, proposal)),
     })
   }
 
@@ -177,12 +236,18 @@ export class SimulatedPeer {
   /** The process is busy with other work for this time. */
   #rest(busyMs: number): void {
     if (busyMs <= 0) return
-    const { life } = this
     this.#busy = true
-    this.#world.after(busyMs, () => {
-      if (life !== this.life) return
+    this.#after(busyMs, () => {
       this.#busy = false
       this.#goOn()
+    })
+  }
+
+  /** Runs after the delay, unless the peer goes down first. */
+  #after(delayMs: number, run: () => void): void {
+    const { life } = this
+    this.#world.after(delayMs, () => {
+      if (life === this.life) run()
     })
   }
 
@@ -209,7 +274,7 @@ export class SimulatedPeer {
     this.disk.linkClosed(link)
   }
 
-  #fall(silently: boolean, report: (observer: WorldObserver) => void): void {
+  #fall(silently: boolean, report: (observer: PeerObserver) => void): void {
     this.fallen = this.core!.status
     this.core = undefined
     this.life += 1
@@ -276,7 +341,7 @@ export class SimulatedPeer {
       case 'fail':
       case 'notify':
       case 'detachClient':
-        return clients.receive(this, effect)
+        return clients.receive(effect)
       case 'wakeAt':
         return this.#alarm.set(effect.at)
       case 'stop':
@@ -306,11 +371,7 @@ export class SimulatedPeer {
       if (!(error instanceof ZooKeeperError)) throw error
       if (error.code === 'HISTORY_CONFLICT') return undefined
       this.disk.failedRead()
-      const { life } = this
-      const { code, message: reason } = error
-      this.#world.after(0, () => {
-        if (life === this.life) this.receive({ kind: 'storageFailed', code, reason })
-      })
+      this.#after(0, () => this.receive({ kind: 'storageFailed', code: error.code, reason: error.message }))
       return undefined
     }
   }

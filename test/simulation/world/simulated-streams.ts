@@ -6,22 +6,34 @@
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { LinkId } from '../../../lib/model/ids.js'
-import { isAfter, isAtMost } from '../../../lib/model/zxid.js'
-import type { SimulatedPeer } from './simulated-peer.js'
-import type { World } from './world.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
+import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
+import { isAfter, isAtMost, type Zxid } from '../../../lib/model/zxid.js'
+import type { SimulatedDisk } from './disk/simulated-disk.js'
+import type { SimulatedNetwork } from './simulated-network.js'
+
+interface StreamHost {
+  readonly disk: SimulatedDisk
+  readonly network: SimulatedNetwork
+  /** Undefined if the read fails. */
+  read<T>(read: () => T): T | undefined
+  /** Runs after the time between two batches. */
+  later(run: () => void): void
+  ended(link: LinkId, zxid: Zxid): void
+  snapshotSent(image: ReplicaImage): void
+  streamed(link: LinkId, proposal: Proposal): void
+}
 
 type HistoryEffect = Extract<Effect, { readonly kind: 'sendHistory' }>
 
 const BATCH_ENTRIES = 8
 
 export class SimulatedStreams {
-  readonly #peer: SimulatedPeer
-  readonly #world: World
+  readonly #host: StreamHost
   readonly #tokens = new Map<LinkId, object>()
 
-  constructor(peer: SimulatedPeer, world: World) {
-    this.#peer = peer
-    this.#world = world
+  constructor(host: StreamHost) {
+    this.#host = host
   }
 
   end(link: LinkId): void {
@@ -33,49 +45,48 @@ export class SimulatedStreams {
   }
 
   sendSnapshot(effect: Extract<Effect, { readonly kind: 'sendSnapshot' }>): void {
-    const { network } = this.#world
-    const { disk } = this.#peer
-    const image = this.#peer.read(() => disk.image())
+    const { disk, network } = this.#host
+    const image = this.#host.read(() => disk.image())
     if (image === undefined) return
-    this.#world.notify(observer => observer.snapshotSent?.(this.#peer, image))
+    this.#host.snapshotSent(image)
     const { zxid, time, digest } = image
     network.send(effect.link, { kind: 'snapshotBegin', zxid, time, digest })
     const token = this.#begin(effect.link)
-    this.#world.after(this.#world.streamDelayMs(), () => {
+    this.#host.later(() => {
       if (this.#tokens.get(effect.link) !== token) return
       network.send(effect.link, { kind: 'snapshotImage', image })
       this.end(effect.link)
-      this.#peer.receive({ kind: 'syncStreamEnded', link: effect.link, zxid })
+      this.#host.ended(effect.link, zxid)
     })
   }
 
   sendHistory({ link, after, upTo, as }: HistoryEffect): void {
-    const { disk } = this.#peer
+    const { disk, network } = this.#host
     const token = this.#begin(link)
     let reached = after
     const end = (): void => {
       this.end(link)
-      this.#peer.receive({ kind: 'syncStreamEnded', link, zxid: reached })
+      this.#host.ended(link, reached)
     }
     const next = (): void => {
       if (this.#tokens.get(link) !== token) return
-      const batch = this.#peer.read(() => disk.historyAfter(reached, BATCH_ENTRIES))
+      const batch = this.#host.read(() => disk.historyAfter(reached, BATCH_ENTRIES))
       if (disk.failed) return
       if (batch === undefined) {
         this.end(link)
-        this.#world.network.disconnect(link)
+        network.disconnect(link)
         return
       }
       for (const proposal of batch) {
         if (as === 'inform' && isAfter(proposal.zxid, upTo)) return end()
-        this.#world.notify(observer => observer.streamed?.(this.#peer, link, proposal))
-        this.#world.network.send(link, { kind: as, proposal })
+        this.#host.streamed(link, proposal)
+        network.send(link, { kind: as, proposal })
         reached = proposal.zxid
       }
       if (batch.length < BATCH_ENTRIES && isAtMost(upTo, reached)) return end()
-      this.#world.after(this.#world.streamDelayMs(), next)
+      this.#host.later(next)
     }
-    this.#world.after(this.#world.streamDelayMs(), next)
+    this.#host.later(next)
   }
 
   #begin(link: LinkId): object {

@@ -8,14 +8,10 @@
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
-import type { PeerInitial } from '../../../lib/core/peer.js'
-import type { PeerStatus } from '../../../lib/core/peer-status.js'
 import { type ProtocolOptions, protocolOptions } from '../../../lib/core/protocol-options.js'
-import type { LinkId, PeerId } from '../../../lib/model/ids.js'
+import type { PeerId } from '../../../lib/model/ids.js'
 import type { EnsembleConfig, Member } from '../../../lib/model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import type { Proposal } from '../../../lib/model/messages/txn.js'
-import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
 import { ZERO } from '../../../lib/model/zxid.js'
 import { EventQueue } from '../../../lib/testing/event-queue.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
@@ -23,45 +19,19 @@ import { TraceHash } from '../../../lib/testing/trace-hash.js'
 import { type CounterStarts, ORDINARY_STARTS, startsNearEnds } from './counter-starts.js'
 import { deepFreeze } from './deep-freeze.js'
 import { describeEffect, describeInput } from './describe.js'
-import type { DiskChange, DiskFault } from './disk/simulated-disk.js'
+import type { DiskChange } from './disk/simulated-disk.js'
 import { MemberLists, memberOf, type ProposedList } from './member-lists.js'
 import { type ClientEvent, SimulatedClient, type SimulatedClientOptions, SimulatedClients } from './simulated-client.js'
 import { SimulatedNetwork } from './simulated-network.js'
-import { SimulatedPeer } from './simulated-peer.js'
+import { type PeerObserver, SimulatedPeer } from './simulated-peer.js'
 
-export interface WorldObserver {
-  /** The peer is about to read its disk. */
-  opening?(peer: SimulatedPeer): void
-  /** The peer could not start and stays down: its disk is unreadable or unreliable. */
-  refused?(peer: SimulatedPeer, error: { readonly code: string; readonly message: string }): void
-  /** The peer has read its disk. */
-  opened?(peer: SimulatedPeer, recovered: PeerInitial['recovered']): void
-  started?(peer: SimulatedPeer, recovered: PeerInitial['recovered']): void
-  /** After the core has decided, before any of the effects. */
-  stepped?(peer: SimulatedPeer, input: Input, now: Now, effects: readonly Effect[]): void
-  /** Right before the effect is performed. */
-  performed?(peer: SimulatedPeer, effect: Effect, input: Input): void
-  /** A leader sends a proposal from its disk. */
-  streamed?(peer: SimulatedPeer, link: LinkId, proposal: Proposal): void
-  /** A leader sends a snapshot from its disk. */
-  snapshotSent?(peer: SimulatedPeer, image: ReplicaImage): void
-  diskChanged?(peer: SimulatedPeer, change: DiskChange): void
-  /** The fault takes effect on the peer's disk. */
-  diskFault?(peer: SimulatedPeer, fault: DiskFault): void
-  /** The role, the phase or the leader has changed. */
-  statusChanged?(peer: SimulatedPeer, status: PeerStatus): void
+export interface WorldObserver extends PeerObserver {
   /** A fault hits the peer, whose status is still the one before. */
   struck?(peer: SimulatedPeer, fault: string): void
-  /** The state in memory is wrong from now on. */
-  falsified?(peer: SimulatedPeer): void
-  /** The peer is down, and its disk is empty. */
-  wiped?(peer: SimulatedPeer): void
   /** A leader has proposed a list. `before` was the last one in its log. */
   listProposed?(peer: SimulatedPeer, list: ProposedList, before: ProposedList): void
   /** The first peer has applied the list. */
   listCommitted?(list: DynamicConfig): void
-  crashed?(peer: SimulatedPeer): void
-  stopped?(peer: SimulatedPeer, error: { readonly code: string; readonly message: string } | undefined): void
   client?(event: ClientEvent): void
 }
 
@@ -116,7 +86,7 @@ export class World {
   readonly starts: CounterStarts
   readonly peers: ReadonlyMap<PeerId, SimulatedPeer>
   readonly network: SimulatedNetwork
-  readonly clients = new SimulatedClients(this)
+  readonly clients: SimulatedClients = new SimulatedClients(this)
   readonly clientRandom: SeededRandom
   now = 0
   /** The number of events so far. Violations use it to name a moment. */

@@ -3,22 +3,19 @@
  * After every change, the statistics of the deepest path with limits are written again.
  * It shares no code with lib/core/tree/quotas.ts, and reads and writes the texts by regular expressions.
  */
-import type { ModelZnode } from './model-tree.js'
 
 const ROOT = '/zookeeper/quota'
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
 type Data = Uint8Array | null | undefined
+type Znodes = ReadonlyMap<string, { readonly data: Data }>
 
 export class ModelQuotas {
-  readonly #znodes: () => ReadonlyMap<string, ModelZnode>
+  readonly #znodes: () => Znodes
   readonly #write: (path: string, data: Uint8Array, at: number) => void
 
-  constructor(
-    znodes: () => ReadonlyMap<string, ModelZnode>,
-    write: (path: string, data: Uint8Array, at: number) => void,
-  ) {
+  constructor(znodes: () => Znodes, write: (path: string, data: Uint8Array, at: number) => void) {
     this.#znodes = znodes
     this.#write = write
   }

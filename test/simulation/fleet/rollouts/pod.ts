@@ -6,10 +6,22 @@ import { Readiness } from '../../../../lib/monitoring/readiness.js'
 import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
 import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
 import type { Cluster } from './cluster.js'
-import type { Service } from './service.js'
+import type { Generations } from './generations.js'
+import type { Writers } from './writers.js'
 
 /** How a process ends. After a loss of power, its connections stay open. */
 export type Stop = 'close' | 'leave' | 'crash' | 'loss of power'
+
+/** What a pod needs of its service. */
+interface Service {
+  readonly pods: readonly Pod[]
+  readonly generations: Generations
+  readonly writers: Writers
+  readonly hasVolumes: boolean
+  readonly sharesName: boolean
+  discover(): readonly string[]
+  exited(): Promise<void>
+}
 
 const BACK_OFF_MS = 5000
 
