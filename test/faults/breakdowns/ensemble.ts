@@ -26,8 +26,8 @@ type Orders = Record<'block' | 'setClock' | 'fillDisk', () => void>
 /** Resolves with the milliseconds that it took. An error of `holds` counts as false: the member may not answer. */
 export async function timeUntil(what: string, withinMs: number, holds: () => Promise<boolean>): Promise<number> {
   const began = performance.now()
-  await eventually(async () => ok(await holds()), withinMs, POLL_MS).catch(error => {
-    throw new Error(`not within ${withinMs} ms: ${what}${error.code === 'ERR_ASSERTION' ? '' : ` (${error})`}`)
+  await eventually(async () => ok(await holds(), 'it does not hold'), withinMs, POLL_MS).catch(error => {
+    throw new Error(`not within ${withinMs} ms: ${what} (${error.message})`)
   })
   return performance.now() - began
 }
