@@ -54,7 +54,7 @@ async function openMember(resolved: ResolvedPeerOptions, opener: string): Promis
   const autopilot = resolved.autopilot && (await import('./host/members/autopilot.js'))
   const host = await openHost(resolved, storage, (initial, now) => new PeerCore(initial, now))
   host.hostname = hostname()
-  await host.openEndpoint(healthLog(host, resolved))
+  await host.openEndpoint(healthLog(host))
   await host.openEndpoint(healthSignals(host))
   await host.parts.commitPoint.replayed
   await autopilot?.startAutopilot(host, resolved)

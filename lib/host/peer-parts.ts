@@ -42,7 +42,7 @@ import { MemberReports } from './status/member-reports.js'
 import type { Inspect } from './status/peer-inspection.js'
 import { ProposalSizes } from './status/proposal-sizes.js'
 import { RecentEvents } from './status/recent-events.js'
-import { LeaderLog, RoleHistory } from './status/role-history.js'
+import { RoleHistory } from './status/role-history.js'
 import { StallWatch } from './status/stall-watch.js'
 import { reportUpgrade } from './status/status-report.js'
 import type { SteppedCore } from './stepped-core.js'
@@ -90,7 +90,6 @@ export class PeerParts implements EffectTargets {
   readonly alarm: Alarm
   readonly stop: EffectTargets['stop']
   readonly #replicaReads: ReplicaReads
-  readonly #leaderLog: LeaderLog
   readonly #onStatusChanged: () => void
 
   /** No closure may use `recovered`, which would hold the recovered tree and log in memory. */
@@ -104,10 +103,9 @@ export class PeerParts implements EffectTargets {
     this.access = access
     this.stop = host.stop
     this.#onStatusChanged = host.statusChanged
-    this.#leaderLog = new LeaderLog(logger)
     this.recentEvents = new RecentEvents(clock)
-    this.roles = new RoleHistory(clock)
-    this.elections = new ElectionWatch(clock, member => this.links.causeOf(member))
+    this.roles = new RoleHistory(clock, logger)
+    this.elections = new ElectionWatch(clock, member => this.links.neighbours.causeOf(member))
     const meters = options.metrics ? new Meters(clock) : undefined
     this.meters = meters
     const audit = new Audit({ peer: options.id, access, listener: options.audit, wall: () => clock.wall(), logger })
@@ -197,7 +195,7 @@ export class PeerParts implements EffectTargets {
     })
     this.logSender = new LogSender({
       storage,
-      send: (link, message) => this.links.stream(link, message),
+      send: (link, message) => this.links.send(link, message),
       drained: link => this.links.drained(link),
       logGrown: () => this.log.grown(),
       disconnect: (link, reason) => this.links.disconnect(link, reason),
@@ -243,7 +241,6 @@ export class PeerParts implements EffectTargets {
     if (status.serving) this.checkpointer.review()
     this.links.follow(status)
     this.elections.statusChanged(status)
-    this.#leaderLog.statusChanged(status)
     this.roles.statusChanged(status)
     this.#onStatusChanged()
   }

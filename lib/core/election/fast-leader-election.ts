@@ -42,18 +42,29 @@ export interface VoterState {
   isBehindOrigin?(): boolean
 }
 
-const NO_LISTS = (): undefined => undefined
+interface ElectionDependencies {
+  readonly self: PeerId
+  readonly quorum: Quorum
+  readonly peers: ElectionPeers
+  readonly options: ProtocolOptions
+  readonly repairing?: boolean
+  readonly voterState?: VoterState
+  /** The former voter sets that this peer knows (quorum/list-change.ts). */
+  readonly lists?: () => FormerVoterSets | undefined
+  /** A configuration is committed, so a candidate whose log has none cannot win. */
+  readonly listCommitted?: boolean
+  readonly search?: LeaderSearch
+  /** Whether this peer can win by a campaign whenever it could by this election. */
+  readonly hasCampaign?: () => boolean
+}
 
 const ALWAYS_COUNTS: VoterState = { own: {}, isFirstStart: () => false }
 
 export class FastLeaderElection {
+  readonly #deps: ElectionDependencies
   readonly #self: PeerId
   readonly #rules: VotingRules
-  readonly #peers: ElectionPeers
-  readonly #options: ProtocolOptions
-  readonly #repairing: boolean
   readonly #voterState: VoterState
-  readonly #lists: () => FormerVoterSets | undefined
   readonly #ownVote: Vote
   /** Votes of this round, looking or not. */
   readonly #ballots: BallotBox
@@ -64,7 +75,6 @@ export class FastLeaderElection {
   readonly #unsynced = new Set<PeerId>()
   readonly #resend: ResendTimer
   readonly #isRetry: boolean
-  readonly #hasCampaign: () => boolean
   /** Undefined once the election has stalled. */
   #stallsAt: number | undefined
   #round: number
@@ -72,48 +82,25 @@ export class FastLeaderElection {
   /** When the wait for a better vote ends. Undefined while no quorum backs the current vote. */
   #finalizeAt: number | undefined
 
-  constructor(
-    parameters: {
-      self: PeerId
-      quorum: Quorum
-      peers: ElectionPeers
-      options: ProtocolOptions
-      repairing?: boolean
-      voterState?: VoterState
-      /** The former voter sets that this peer knows (quorum/list-change.ts). */
-      lists?: () => FormerVoterSets | undefined
-      /** A configuration is committed, so a candidate whose log has none cannot win. */
-      listCommitted?: boolean
-      search?: LeaderSearch
-      /** Whether this peer can win by a campaign whenever it could by this election. */
-      hasCampaign?: () => boolean
-    },
-    ownVote: Vote,
-    round: number,
-    now: number,
-  ) {
-    this.#self = parameters.self
-    this.#rules = new VotingRules(parameters.quorum, parameters.listCommitted ?? false)
-    this.#peers = parameters.peers
-    this.#options = parameters.options
-    this.#repairing = parameters.repairing ?? false
-    this.#voterState = parameters.voterState ?? ALWAYS_COUNTS
-    this.#lists = parameters.lists ?? NO_LISTS
-    const { hasFailed, stallsAt } = parameters.search ?? new LeaderSearch(parameters.options, now)
+  constructor(deps: ElectionDependencies, ownVote: Vote, round: number, now: number) {
+    this.#deps = deps
+    this.#self = deps.self
+    this.#rules = new VotingRules(deps.quorum, deps.listCommitted ?? false)
+    this.#voterState = deps.voterState ?? ALWAYS_COUNTS
+    const { hasFailed, stallsAt } = deps.search ?? new LeaderSearch(deps.options, now)
     this.#isRetry = hasFailed
-    this.#hasCampaign = parameters.hasCampaign ?? (() => false)
     this.#stallsAt = now < stallsAt ? stallsAt : undefined
     this.#ownVote = ownVote
     this.#vote = ownVote
     this.#round = round
-    this.#ballots = new BallotBox(parameters.quorum)
-    this.#established = new BallotBox(parameters.quorum)
-    this.#resend = new ResendTimer(parameters.options.notificationMinMs, parameters.options.notificationMaxMs, now)
+    this.#ballots = new BallotBox(deps.quorum)
+    this.#established = new BallotBox(deps.quorum)
+    this.#resend = new ResendTimer(deps.options.notificationMinMs, deps.options.notificationMaxMs, now)
   }
 
   /** Whether this peer's vote counts. Can change during an election, when the last voter joins a bootstrap. */
   get #votes(): boolean {
-    return this.#rules.takesPart(this.#self, this.#vote) && !this.#repairing && this.#counts(this.#voterState.own)
+    return this.#rules.takesPart(this.#self, this.#vote) && !this.#deps.repairing && this.#counts(this.#voterState.own)
   }
 
   get round(): number {
@@ -126,8 +113,8 @@ export class FastLeaderElection {
   }
 
   notification(): Notification {
-    const role = this.#repairing ? 'repairing' : 'looking'
-    const lists = this.#vote.voterSets ? undefined : this.#lists()
+    const role = this.#deps.repairing ? 'repairing' : 'looking'
+    const lists = this.#vote.voterSets ? undefined : this.#deps.lists?.()
     const { own } = this.#voterState
     const announced = { kind: 'notification', role, ...this.#vote, round: this.#round, ...own } as const
     return lists === undefined ? announced : { ...announced, lists }
@@ -143,7 +130,7 @@ export class FastLeaderElection {
       this.#established.remove(from)
       // An observer or a damaged voter seeks the leader. A voter replies, but does not count the vote (E5, E7).
       if (this.#votes && (heard.role === 'looking' || heard.role === 'repairing')) {
-        this.#peers.reply(from, this.notification())
+        this.#deps.peers.reply(from, this.notification())
       }
       return undefined
     }
@@ -153,7 +140,7 @@ export class FastLeaderElection {
 
   /** Sends the current vote over the new link. */
   onLinked(peer: PeerId, now: number): Decision | undefined {
-    this.#peers.reply(peer, this.notification())
+    this.#deps.peers.reply(peer, this.notification())
     return this.#decide(now)
   }
 
@@ -182,7 +169,7 @@ export class FastLeaderElection {
   #candidateIsAbsent(): boolean {
     const { leader } = this.#vote
     if (leader === this.#self || (this.#candidateHeard() && !this.#isStranded())) return false
-    if ([...this.#peers.linked()].includes(leader) && !this.#hasWithdrawn(leader)) return false
+    if ([...this.#deps.peers.linked()].includes(leader) && !this.#hasWithdrawn(leader)) return false
     return [this.#vote, this.#ownVote].some(vote => this.#rules.quorumFor(vote).isQuorum(this.#backers()))
   }
 
@@ -206,7 +193,7 @@ export class FastLeaderElection {
     this.#established.remove(from)
     if (heard.round < this.#round) {
       // Only voters reply to a stale round. Two non-voters would reply to each other's replies forever.
-      if (this.#votes) this.#peers.reply(from, this.notification())
+      if (this.#votes) this.#deps.peers.reply(from, this.notification())
       return undefined
     }
     // Never adopt another peer's vote for this peer: it may describe a disk that this peer has lost since.
@@ -233,7 +220,7 @@ export class FastLeaderElection {
       each => each.leader === heard.leader && each.epoch === heard.epoch && this.#counts(each),
     )
     // With this peer the leader may have a quorum again, although its other followers are silent or out of reach.
-    if (!this.#repairing && !this.#voterState.own.unsynced && heard.epoch >= this.#ownVote.epoch)
+    if (!this.#deps.repairing && !this.#voterState.own.unsynced && heard.epoch >= this.#ownVote.epoch)
       backers.push(this.#self)
     const announced = this.#established.get(heard.leader)
     const leads = heard.leader !== this.#self && announced !== undefined && this.#leads(announced)
@@ -283,7 +270,7 @@ export class FastLeaderElection {
     const backers = this.#backers()
     const quorum = this.#rules.quorumFor(this.#vote)
     const heard = this.#ballots.agreeing(() => true).map(peer => this.#ballots.get(peer)?.lists)
-    const former = this.#rules.formerFor(this.#vote, [this.#lists(), ...heard])
+    const former = this.#rules.formerFor(this.#vote, [this.#deps.lists?.(), ...heard])
     if (
       !quorum.isQuorum(backers) ||
       !isQuorumInEach(former, backers) ||
@@ -293,7 +280,7 @@ export class FastLeaderElection {
       this.#finalizeAt = undefined
       return undefined
     }
-    this.#finalizeAt ??= now + this.#options.finalizeWaitMs
+    this.#finalizeAt ??= now + this.#deps.options.finalizeWaitMs
     if (now < this.#finalizeAt && !this.#allLinkedAgree(quorum, backers)) return undefined
     return { vote: this.#vote, round: this.#round }
   }
@@ -305,7 +292,9 @@ export class FastLeaderElection {
   #distrustsVotes(): boolean {
     if (!this.#isRetry || this.#stallsAt !== undefined) return false
     const { leader } = this.#vote
-    return leader === this.#self ? this.#hasCampaign() : this.#established.get(leader)?.role !== 'leading'
+    return leader === this.#self
+      ? this.#deps.hasCampaign?.() === true
+      : this.#established.get(leader)?.role !== 'leading'
   }
 
   #backers(): PeerId[] {
@@ -327,7 +316,7 @@ export class FastLeaderElection {
   }
 
   #allLinkedAgree({ voters }: Quorum, backers: readonly PeerId[]): boolean {
-    for (const peer of this.#peers.linked()) if (voters.has(peer) && !backers.includes(peer)) return false
+    for (const peer of this.#deps.peers.linked()) if (voters.has(peer) && !backers.includes(peer)) return false
     return true
   }
 
@@ -336,7 +325,7 @@ export class FastLeaderElection {
   }
 
   #announce(): void {
-    this.#peers.announce(this.notification())
+    this.#deps.peers.announce(this.notification())
   }
 }
 

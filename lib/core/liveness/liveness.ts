@@ -27,17 +27,6 @@ interface LivenessDependencies extends DetectorDependencies {
   readonly epochs: EpochKeeper
 }
 
-interface Leading {
-  readonly leader: Leader
-  readonly check: QuorumCheck
-}
-
-interface Learning {
-  readonly learner: Learner
-  readonly detector: FailureDetector
-  readonly wait: LeaderWait
-}
-
 interface Contact {
   silentSince: number
   /** `quiet`: it has sent nothing in this role. `asked`: it has not answered the host's request for a sign of life. */
@@ -53,8 +42,8 @@ export class Liveness {
   readonly #deps: LivenessDependencies
   readonly #timeout: ProbeTimeout
   readonly #contacts = new Map<PeerId, Contact>()
-  #leading: Leading | undefined
-  #learning: Learning | undefined
+  #leading: { leader: Leader; check: QuorumCheck } | undefined
+  #learning: { learner: Learner; detector: FailureDetector; wait: LeaderWait } | undefined
 
   constructor(deps: LivenessDependencies) {
     this.#deps = deps
@@ -183,18 +172,16 @@ export class Liveness {
 
   /** Called at the end of every step of a role. */
   tick(now: number): void {
-    if (this.#leading !== undefined) this.#reviewSelf(this.#leading, now)
-    if (this.#learning !== undefined) this.#reviewLeader(this.#learning, now)
-  }
-
-  #reviewSelf({ leader, check }: Leading, now: number): void {
+    if (this.#leading === undefined) return this.#reviewLeader(now)
+    const { leader, check } = this.#leading
     if (check.tick(now)) this.#deps.announce()
     if (check.suspects && this.#leaderless(leader.self).length > 0)
       leader.stepDown('it hears no quorum, and a voter needs a leader')
   }
 
   /** Leaves a peer that cannot lead, since the other voters may need this peer's vote (L1). */
-  #reviewLeader({ learner, detector, wait }: Learning, now: number): void {
+  #reviewLeader(now: number): void {
+    const { learner, detector, wait } = this.#learning!
     const { self, members, epochs, candidacy } = this.#deps
     const { leader } = learner
     detector.tick(now)

@@ -6,10 +6,9 @@
  */
 import type { PeerId } from '../../model/ids.js'
 import { stalledAfterMs } from '../election/leader-search.js'
-import type { LinkTable } from '../link-table.js'
-import type { ProtocolOptions } from '../protocol-options.js'
 import type { Leadership } from '../zab/leadership.js'
 import type { LearnerProgress } from '../zab/learner-progress.js'
+import type { DetectorDependencies } from './failure-detector.js'
 
 /** A busy leader checks this often in a tick. An idle one checks with each heartbeat. */
 const CHECKS_PER_TICK = 8
@@ -17,8 +16,7 @@ const CHECKS_PER_TICK = 8
 export class QuorumCheck {
   suspects = false
   readonly #leadership: Leadership
-  readonly #links: LinkTable
-  readonly #options: ProtocolOptions
+  readonly #deps: DetectorDependencies
   readonly #silentMsMax: number
   readonly #backOff: number
   /** The last state of each voter. It outlives the link, so that a voter has time to connect again. */
@@ -27,16 +25,10 @@ export class QuorumCheck {
   #confirmAt: number | undefined
 
   /** @param backOff multiplies the silence allowed until this leader is established: a snapshot delays answers. */
-  constructor(
-    leadership: Leadership,
-    deps: { links: LinkTable; options: ProtocolOptions },
-    backOff: number,
-    now: number,
-  ) {
+  constructor(leadership: Leadership, deps: DetectorDependencies, backOff: number, now: number) {
     const { tickMs, probeTimeoutMs } = deps.options
     this.#leadership = leadership
-    this.#links = deps.links
-    this.#options = deps.options
+    this.#deps = deps
     // Longer than the wait of a voter that hears only this leader.
     const joinMs = 2 * stalledAfterMs(deps.options)
     // Longer than the time between two heartbeats.
@@ -53,10 +45,10 @@ export class QuorumCheck {
   /** Called at the end of every step. Returns true if `suspects` has changed. */
   tick(now: number): boolean {
     if (this.#confirmAt === undefined && now < this.#checkAt) return false
-    const { tickMs, probeTimeoutMs } = this.#options
+    const { tickMs, probeTimeoutMs } = this.#deps.options
     const before = this.suspects
     this.#checkAt = now + tickMs / CHECKS_PER_TICK
-    if (this.#links.paused || this.#hearsQuorum(now)) this.#confirmAt = undefined
+    if (this.#deps.links.paused || this.#hearsQuorum(now)) this.#confirmAt = undefined
     else if (!before && (this.#confirmAt === undefined || now > this.#confirmAt + probeTimeoutMs))
       this.#confirmAt = now + probeTimeoutMs
     this.suspects = this.#confirmAt !== undefined && now >= this.#confirmAt

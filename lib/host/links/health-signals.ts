@@ -18,10 +18,7 @@ const REPLIES_SINCE = 5
 /** A reply looks like a request. A peer that sent either within this time does not reply, so the exchange ends. */
 const ECHO_MS = 2000
 
-interface Host extends Pick<StatusSource, 'options' | 'core' | 'lifecycle' | 'departure'> {
-  readonly links: { readonly all: readonly Link[] }
-  push(input: Input): void
-}
+type Host = StatusSource & { push(input: Input): void }
 
 /** An endpoint, which runs until the peer starts to close. */
 export function healthSignals(host: Host) {

@@ -72,10 +72,6 @@ export class Link {
     this.#queueBytesMax = queueBytesMax
   }
 
-  get remote(): string {
-    return this.#connection.remote
-  }
-
   get encrypted(): boolean | undefined {
     return this.#connection.encrypted
   }

@@ -8,7 +8,7 @@
  */
 import { probeIntervalMs } from '../../core/liveness/failure-detector.js'
 import { decodeMessage } from '../../model/codec/message-codec.js'
-import { type HealthCode, silenceReasons } from '../../model/health-causes.js'
+import { silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { Notification, PeerMessage } from '../../model/messages/messages.js'
@@ -31,7 +31,7 @@ import type { HandshakeResult, JoinRequestHandler } from './link-handshake.js'
 import { LinkMaker, type LinkMakerDependencies } from './link-maker.js'
 import { MembershipViews } from './membership-views.js'
 import { NeededLinks } from './needed-links.js'
-import { type LinkState, Neighbours } from './neighbours.js'
+import { Neighbours } from './neighbours.js'
 import type { Move } from './own-address.js'
 import { viewDue } from './view-updates.js'
 
@@ -51,7 +51,7 @@ export interface LinksDependencies extends KnownMembersDependencies {
   }
   /** Gets the frames of the admin page. */
   readonly reportFrame?: (link: Link, frame: Uint8Array) => void
-  /** Called when `state` has changed. */
+  /** Called when `neighbours.state` has changed. */
   readonly changed: () => void
 }
 
@@ -60,10 +60,10 @@ const down = (text: string): LastError => ({ text, health: 'member-down' })
 
 export class Links {
   readonly known: KnownMembers
+  readonly neighbours: Neighbours
   readonly #dependencies: LinksDependencies
   readonly #links = new Map<LinkId, Link>()
   readonly #needed: NeededLinks
-  readonly #neighbours: Neighbours
   readonly #views: MembershipViews
   readonly #maker: LinkMaker
   #cancelReview: (() => void) | undefined
@@ -76,26 +76,17 @@ export class Links {
     this.#dependencies = dependencies
     this.known = new KnownMembers(dependencies)
     this.#needed = new NeededLinks(dependencies.options.id, this.known)
-    this.#neighbours = new Neighbours(dependencies, this.known, this.#needed)
+    this.neighbours = new Neighbours(dependencies, this.known, this.#needed)
     this.#views = new MembershipViews(dependencies, this.known, this.#links)
     this.#maker = new LinkMaker({
       ...dependencies,
       known: this.known,
       needed: this.#needed,
       views: this.#views,
-      neighbours: this.#neighbours,
+      neighbours: this.neighbours,
       established: (connection, result) => this.#establish(connection, result),
       review: () => this.#review(),
     })
-  }
-
-  /** One entry for each other member, and for each linked non-member. */
-  get state(): readonly LinkState[] {
-    return this.#neighbours.state
-  }
-
-  stateOf(peer: PeerId): LinkState | undefined {
-    return this.#neighbours.stateOf(peer)
   }
 
   /** Those members with which this peer has or needs a link, and this peer itself. */
@@ -103,21 +94,6 @@ export class Links {
     if (this.#needed.all) return members
     const ids = new Set([this.#dependencies.options.id, ...this.#needed.voters, ...this.all.map(({ peer }) => peer)])
     return members.filter(({ id }) => ids.has(id))
-  }
-
-  /** The health code of a member that has no link. */
-  causeOf(peer: PeerId): HealthCode {
-    return this.#neighbours.causeOf(peer)
-  }
-
-  /** The errors since a member's last link. Empty while it has one. */
-  errorsOf(peer: PeerId): readonly LastError[] {
-    return this.#neighbours.errorsOf(peer)
-  }
-
-  /** Whether a member has no link because it has stopped gracefully. */
-  hasStopped(peer: PeerId): boolean {
-    return this.#neighbours.hasStopped(peer)
   }
 
   get all(): readonly Link[] {
@@ -146,13 +122,8 @@ export class Links {
     this.#maker.joinRequests = answer
   }
 
-  /** Sends a message of the core. Drops it if the link is gone. */
-  send(link: LinkId, message: PeerMessage): void {
-    this.stream(link, message)
-  }
-
-  /** `send` for a stream. False means that the stream must wait for `drained`. */
-  stream(id: LinkId, message: PeerMessage): boolean {
+  /** Drops the message if the link is gone. False means that a stream must wait for `drained`. */
+  send(id: LinkId, message: PeerMessage): boolean {
     const link = this.#links.get(id)
     if (link === undefined) return true
     const roomLeft = link.send(message)
@@ -206,7 +177,7 @@ export class Links {
       const { current } = this.#views
       for (const link of this.#links.values()) this.#update(link, current, isLate)
     }
-    this.#neighbours.follow()
+    this.neighbours.follow()
     this.known.save(this.#views.addresses)
     this.#maker.follow([...this.#links.values()])
   }
@@ -238,19 +209,19 @@ export class Links {
 
   #establish(connection: Connection, { hello, protocol, view, sent }: HandshakeResult): ConnectionHandlers {
     const { clock, linkQueueBytesMax: queueBytesMax } = this.#dependencies.options
-    const old = this.#neighbours.linkTo(hello.peer)
+    const old = this.neighbours.linkTo(hello.peer)
     if (old !== undefined) {
       this.#end(old, down('replaced by a newer connection'), 'destroy')
-      this.#neighbours.replaced(hello.peer, clock.now())
+      this.neighbours.replaced(hello.peer, clock.now())
     }
     const id = ++this.#lastLink as LinkId
     const link = new Link(connection, { ...hello, id, protocol, openedAt: clock.now(), queueBytesMax })
     link.view = view
     link.sentView = sent
-    this.#neighbours.linked(link)
+    this.neighbours.linked(link)
     this.#links.set(link.id, link)
     if (this.#paused) link.pause('congestion')
-    this.#dependencies.logger.debug('linked', { to: link.peer, remote: link.remote })
+    this.#dependencies.logger.debug('linked', { to: link.peer, remote: connection.remote })
     this.#dependencies.linked(link.peer, link.id, protocol)
     this.#review()
     this.#dependencies.changed()
@@ -341,7 +312,7 @@ export class Links {
     if (!link.open) return
     this.#links.delete(link.id)
     link.end(how)
-    this.#neighbours.unlinked(link.peer, error, level)
+    this.neighbours.unlinked(link.peer, error, level)
     this.#dependencies.unlinked(link.peer, link.id)
     this.#maker.linkEnded(link)
   }

@@ -15,7 +15,7 @@ import { isMisconfigured, type LastError } from './link-errors.js'
 import type { NeededLinks } from './needed-links.js'
 
 /** The link with one peer, as operators see it. */
-export interface LinkState {
+interface LinkState {
   readonly peer: PeerId
   readonly connected: boolean
   /** False if neither this peer nor that one votes. The lack of a link then says nothing about that peer. */
@@ -105,6 +105,7 @@ export class Neighbours {
     return [...this.#all.keys()].filter(peer => !this.#known.entries.has(peer)).length
   }
 
+  /** The health code of a member that has no link. */
   causeOf(peer: PeerId): HealthCode {
     return this.hasStopped(peer) ? 'member-down' : (this.#all.get(peer)?.errors.at(-1)?.health ?? 'member-down')
   }
@@ -115,6 +116,7 @@ export class Neighbours {
     return neighbour?.hasStopped === true && !neighbour.errors.some(({ health }) => isMisconfigured(health))
   }
 
+  /** Empty while the peer has a link. */
   errorsOf(peer: PeerId): readonly LastError[] {
     const { link, errors = [] } = this.#all.get(peer) ?? {}
     return link === undefined ? errors : []

@@ -133,7 +133,7 @@ class Autopilot {
   #ended({ list, health }: Pick<Situation, 'list' | 'health'>): ReadonlySet<PeerId> {
     const hasEnded = ({ id, volatile }: Member) => {
       const { awayMs } = health.get(id)!
-      const errors = volatile && awayMs !== undefined ? this.#host.links.errorsOf(id) : []
+      const errors = volatile && awayMs !== undefined ? this.#host.links.neighbours.errorsOf(id) : []
       return errors.some(error => error.isVacant || (error.health === 'member-down' && awayMs! >= RELINK_MS))
     }
     return new Set(idsOf(list.members.filter(hasEnded)))

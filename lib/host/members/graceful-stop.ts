@@ -199,7 +199,8 @@ export class GracefulStop {
     const hasLeader = leader !== undefined && (serving || confirming)
     if (this.#leaves) {
       // An election closes links, so only a refused connection shows that a voter has ended.
-      const mayRun = (peer: PeerId) => linked.has(peer) || !links.errorsOf(peer).some(({ isVacant }) => isVacant)
+      const mayRun = (peer: PeerId) =>
+        linked.has(peer) || !links.neighbours.errorsOf(peer).some(({ isVacant }) => isVacant)
       const mayCommit = hasLeader || memberSets.some(members => mayElect(members, mayRun))
       return mayCommit && !this.#hasLeft() ? Number.POSITIVE_INFINITY : 0
     }

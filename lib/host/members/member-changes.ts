@@ -24,7 +24,7 @@ export interface MemberHost {
   readonly core: Pick<SteppedCore, 'status' | 'leadership' | 'liveness'>
   readonly lifecycle: Pick<Lifecycle, 'ended' | 'refusal'>
   readonly logger: Logger
-  readonly links: Pick<Links, 'all' | 'known' | 'moves' | 'errorsOf' | 'answerJoinRequests'>
+  readonly links: Pick<Links, 'all' | 'known' | 'moves' | 'neighbours' | 'answerJoinRequests'>
   /** Undefined without the option `autopilot`. */
   readonly departure?: Departures | undefined
   channel(): Channel

@@ -7,8 +7,7 @@
  * - A member that has stopped gracefully gets a warning only if it stays away for a minute.
  */
 
-import type { Health, HealthCause, HealthCode } from '../../model/health-causes.js'
-import type { PeerId } from '../../model/ids.js'
+import type { HealthCause, HealthCode } from '../../model/health-causes.js'
 import type { Logger } from '../../platform/logger.js'
 import { scheduleCheck } from '../../platform/waits.js'
 import { healthCauses } from './health-report.js'
@@ -63,67 +62,63 @@ interface Tracked {
   readonly isExpected: boolean
 }
 
-interface HealthCheck extends Pick<Health, 'causes'> {
-  readonly status: BriefStatus
-  /** Codes that other parts have already logged. */
-  readonly logged: readonly HealthCode[]
-  readonly hasStopped: (member: PeerId) => boolean
-}
+type Host = StatusSource & { readonly logger: Logger }
 
 class HealthLog {
-  readonly #logger: Logger
+  readonly #host: Host
   /** Keyed by member id, or by code for a cause without a member. */
   readonly #tracked = new Map<string | number, Tracked>()
 
-  constructor(logger: Logger) {
-    this.#logger = logger
+  constructor(host: Host) {
+    this.#host = host
   }
 
-  check(now: number, check: HealthCheck): void {
-    for (const cause of check.causes) {
+  check(): void {
+    const { options, links } = this.#host
+    const [now, status] = [options.clock.now(), briefStatus(this.#host)]
+    const causes = healthCauses(this.#host, status)
+    for (const cause of causes) {
       const key = cause.member ?? cause.code
       const before = this.#tracked.get(key)
       const since = before?.cause.code === cause.code ? before.since : now
-      const isExpected = cause.member !== undefined && check.hasStopped(cause.member) && now - since < RESTART_MS
+      const isExpected =
+        cause.member !== undefined && links.neighbours.hasStopped(cause.member) && now - since < RESTART_MS
       const isLogged = before?.loggedAs === cause.code && (isExpected || !before.isExpected)
-      const loggedAs = isLogged || this.#log(cause, now - since, check, isExpected) ? cause.code : before?.loggedAs
-      this.#tracked.set(key, { cause, since, seenAt: now, loggedAs, isExpected })
+      const tracked = { cause, since, seenAt: now, loggedAs: before?.loggedAs, isExpected }
+      if (isLogged || this.#log(tracked, status, causes)) tracked.loggedAs = cause.code
+      this.#tracked.set(key, tracked)
     }
     for (const [key, { cause, seenAt, loggedAs }] of this.#tracked) {
       if (seenAt === now || (loggedAs !== undefined && now - seenAt < CLEARED_AFTER_MS)) continue
       this.#tracked.delete(key)
-      if (loggedAs !== undefined) this.#logCleared(cause, loggedAs, check)
+      if (loggedAs !== undefined) this.#logCleared(cause, loggedAs, status)
     }
   }
 
   /** Returns true if the cause has been logged, here or by another part. */
-  #log(
-    { code, message, next, member }: HealthCause,
-    lastedMs: number,
-    check: HealthCheck,
-    isExpected: boolean,
-  ): boolean {
+  #log({ cause, since, seenAt, isExpected }: Tracked, status: BriefStatus, causes: readonly HealthCause[]): boolean {
+    const { code, message, next, member } = cause
     const { afterMs, level = 'warn', isShared = false } = rules[code] ?? {}
-    const { id, leader, members } = check.status
-    if (member !== undefined && reporterOf(member, check) !== id) return false
-    if (code === 'member-silent' && check.causes.some(each => each.code === 'cut-off')) return false
-    if (afterMs === undefined || check.logged.includes(code)) return true
-    if (lastedMs < afterMs || (isShared && leader !== undefined && leader !== id)) return false
-    const missing = members.filter(each => check.causes.some(({ member }) => member === each.id)).map(({ id }) => id)
+    const { id, leader, members } = status
+    if (member !== undefined && reporterOf(member, status) !== id) return false
+    if (code === 'member-silent' && causes.some(each => each.code === 'cut-off')) return false
+    if (afterMs === undefined || this.#host.monitors.commits.warned.includes(code)) return true
+    if (seenAt - since < afterMs || (isShared && leader !== undefined && leader !== id)) return false
+    const missing = members.filter(each => causes.some(({ member }) => member === each.id)).map(({ id }) => id)
     const about = member !== undefined ? { member } : code === 'no-quorum' ? { missing: missing.join(',') } : {}
-    this.#logger[isExpected ? 'info' : level](message, { ...about, health: code, next })
+    this.#host.logger[isExpected ? 'info' : level](message, { ...about, health: code, next })
     return true
   }
 
-  #logCleared({ member }: HealthCause, code: HealthCode, { status }: HealthCheck): void {
+  #logCleared({ member }: HealthCause, code: HealthCode, status: BriefStatus): void {
     const isBack = status.members.some(({ id, connected }) => id === member && connected)
     const line = isBack ? `peer ${member} is back` : rules[code]?.end
-    if (line !== undefined) this.#logger.info(line, { resolved: code })
+    if (line !== undefined) this.#host.logger.info(line, { resolved: code })
   }
 }
 
 /** The peer that logs about `member`. Undefined without a leader: each peer then logs the members that it misses. */
-function reporterOf(member: number, { status: { leader, members } }: HealthCheck): number | undefined {
+function reporterOf(member: number, { leader, members }: BriefStatus): number | undefined {
   if (member !== leader) return leader
   const linked = members.filter(({ id, connected }) => connected && id !== leader)
   // Only voters have links to all members, so only they agree on the lowest id. Beside a single voter, observers log.
@@ -132,23 +127,17 @@ function reporterOf(member: number, { status: { leader, members } }: HealthCheck
 }
 
 /** The endpoint that runs the checks until the peer starts to close, which is the last line that it logs. */
-export function healthLog(
-  host: StatusSource & { readonly logger: Logger },
-  options: Pick<StatusSource['options'], 'clock'>,
-) {
-  const log = new HealthLog(host.logger)
-  const hasStopped = (member: PeerId) => host.links.hasStopped(member)
+export function healthLog(host: Host) {
+  const log = new HealthLog(host)
   let cancel: (() => void) | undefined
-  const check = (): void => {
-    cancel = scheduleCheck(options.clock, CHECK_MS, check)
-    const now = options.clock.now()
-    const status = briefStatus(host)
-    log.check(now, { causes: healthCauses(host, status), status, logged: host.monitors.commits.warned, hasStopped })
+  const schedule = (): void => {
+    cancel = scheduleCheck(host.options.clock, CHECK_MS, () => {
+      schedule()
+      log.check()
+    })
   }
   return {
-    open: async () => {
-      cancel = scheduleCheck(options.clock, CHECK_MS, check)
-    },
+    open: async () => schedule(),
     close: async () => {
       if (cancel !== undefined && host.lifecycle.state === 'closing')
         host.logger.info('closing: this peer stops serving')

@@ -111,14 +111,14 @@ function linkWarnings({ members }: BriefStatus, host: StatusSource): HealthCause
   // The core has yet to hear of a stall that has just ended.
   const liveness: LinkFacts['liveness'] = awakeMs > 0 ? core.liveness(options.clock.now()) : new Map()
   const causeOf = (member: PeerId): HealthCode => {
-    const code = links.causeOf(member)
+    const code = links.neighbours.causeOf(member)
     // A peer that wakes up closes its links for their silence, which its own stall explains.
     return code === 'member-silent' && awakeMs < REDIAL_MS_MAX ? 'member-down' : code
   }
   const needed = members
     .filter(({ linkNeeded }) => linkNeeded)
     .map(each =>
-      links.hasStopped(each.id) ? { ...each, trouble: `it has stopped gracefully; ${each.trouble}` } : each,
+      links.neighbours.hasStopped(each.id) ? { ...each, trouble: `it has stopped gracefully; ${each.trouble}` } : each,
     )
   const causes = linkCauses({ members: needed, liveness, causeOf })
   return causes.map(cause => withSuccessor(cause, members, host))

@@ -20,8 +20,7 @@ export function quorumShortfall(host: StatusSource, linkCauses: readonly HealthC
   const { list, role, phase, logged, unsyncedVoters, damagedVoters, firstStartWait, listChangeWait } = host.core.status
   if (host.lifecycle.state !== 'running' || (role !== 'looking' && phase !== 'discovery')) return undefined
   const answers = (id: PeerId) => !linkCauses.some(({ member }) => member === id)
-  const linked = host.links.state.filter(({ connected }) => connected).map(({ peer }) => peer)
-  const present = [host.options.id, ...linked].filter(answers)
+  const present = [host.options.id, ...host.links.all.map(({ peer }) => peer)].filter(answers)
   // Empty voters are normal at a first start, also at one from restored data.
   const hasData = firstStartWait ? firstStartWait.holding.length > 0 : !sameZxid(logged, ZERO)
   const isLoss = hasData && listChangeWait === undefined && !firstStartWait?.origins.length

@@ -6,16 +6,10 @@
 import type { MemberLiveness } from '../../core/peer-status.js'
 import { type HealthCause, type HealthCode, warningCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
-
-interface LinkedMember {
-  readonly id: PeerId
-  readonly self: boolean
-  readonly connected: boolean
-  readonly trouble: string | undefined
-}
+import type { MemberReport } from './status-report.js'
 
 export interface LinkFacts {
-  readonly members: readonly LinkedMember[]
+  readonly members: readonly Pick<MemberReport, 'id' | 'self' | 'connected' | 'trouble'>[]
   /** Why a member has no link. */
   readonly causeOf: (member: PeerId) => HealthCode
   readonly liveness: ReadonlyMap<PeerId, MemberLiveness>

@@ -11,10 +11,14 @@ const CHANGES_MAX = 200
 
 export class RoleHistory {
   readonly #clock: Pick<Clock, 'wall'>
+  readonly #logger: Logger
   readonly #changes: RoleChange[] = []
+  /** The last change that was logged. The core logs why an election starts. */
+  #logged: RoleChange | undefined
 
-  constructor(clock: Pick<Clock, 'wall'>) {
+  constructor(clock: Pick<Clock, 'wall'>, logger: Logger) {
     this.#clock = clock
+    this.#logger = logger
   }
 
   /** Oldest first. */
@@ -22,32 +26,15 @@ export class RoleHistory {
     return [...this.#changes]
   }
 
-  statusChanged(status: Pick<PeerStatus, 'serving' | 'confirming' | 'role' | 'leader' | 'epoch'>): void {
-    const { role, epoch } = status
-    const leader = status.serving || status.confirming ? status.leader : undefined
+  statusChanged(status: Pick<PeerStatus, 'peer' | 'serving' | 'confirming' | 'role' | 'leader' | 'epoch'>): void {
+    const { peer, role, epoch, serving } = status
+    const leader = serving || status.confirming ? status.leader : undefined
     const last = this.#changes.at(-1)
-    if (last !== undefined && last.leader === leader && (leader === undefined || last.epoch === epoch)) return
-    this.#changes.push({ at: this.#clock.wall(), role: leader === undefined ? 'looking' : role, leader, epoch })
+    if (last === undefined || last.leader !== leader || (leader !== undefined && last.epoch !== epoch))
+      this.#changes.push({ at: this.#clock.wall(), role: leader === undefined ? 'looking' : role, leader, epoch })
     if (this.#changes.length > CHANGES_MAX) this.#changes.shift()
-  }
-}
-
-/** Logs one line when this peer starts serving, and one for each new leader. The core logs why an election starts. */
-export class LeaderLog {
-  readonly #logger: Logger
-  /** The epoch that was logged last. Undefined while this peer does not serve. */
-  #epoch: number | undefined
-
-  constructor(logger: Logger) {
-    this.#logger = logger
-  }
-
-  /** @example 'serving: peer 2 leads' { epoch: 3, role: 'following' } */
-  statusChanged({ serving, confirming, peer, leader, epoch, role }: PeerStatus): void {
-    if (confirming) return
-    const before = this.#epoch
-    this.#epoch = serving ? epoch : undefined
-    if (!serving || epoch === before) return
+    if (!serving || this.#logged === this.#changes.at(-1)) return
+    this.#logged = this.#changes.at(-1)
     this.#logger.info(`serving: ${leader === peer ? 'this peer' : `peer ${leader}`} leads`, { epoch, role })
   }
 }

@@ -36,7 +36,6 @@ export function serverMode(peer: StatusSource) {
 export function serverFacts(peer: StatusSource, startedAt: number) {
   const mode = serverMode(peer)
   const now = peer.options.clock.now()
-  const linked = () => peer.links.state.filter(({ connected }) => connected).length
   return {
     gauges: peerGauges(peer, now - startedAt),
     quorumSize: votersOf(peer.core.status.appliedList).size,
@@ -45,7 +44,7 @@ export function serverFacts(peer: StatusSource, startedAt: number) {
     leader: peer.core.status.leader,
     zxid: peer.core.replica.zxid,
     autopilot: autopilotLines(peer.autopilot),
-    leadership: mode === 'leader' ? leaderGauges(peer, linked(), now) : undefined,
+    leadership: mode === 'leader' ? leaderGauges(peer, peer.links.all.length, now) : undefined,
   } as const
 }
 

@@ -136,7 +136,7 @@ export interface StatusSource {
   >
   readonly core: Omit<SteppedCore, 'step' | 'lookUp'>
   readonly lifecycle: Pick<Lifecycle, 'state' | 'error' | 'ended'>
-  readonly links: Pick<Links, 'state' | 'stateOf' | 'neighboursAmong' | 'known' | 'causeOf' | 'hasStopped'>
+  readonly links: Pick<Links, 'all' | 'known' | 'neighbours' | 'neighboursAmong'>
   readonly monitors: {
     readonly space: Pick<DiskSpace, 'low' | 'freeBytes' | 'freeBytesMin'>
     readonly commits: Omit<CommitWatch, 'begin'>
@@ -222,17 +222,21 @@ export function briefStatus(
 function reportMembers({ options, links }: StatusSource, members: readonly Member[]): MemberReport[] {
   return members.map(({ id, address, role }) => {
     const self = id === options.id
-    const link = links.stateOf(id)
+    const link = links.neighbours.stateOf(id)
     const [connected, linkNeeded] = [self || link?.connected === true, link?.needed ?? true]
     const security = link?.encrypted !== undefined && { encrypted: link.encrypted }
     return { id, address, role, self, connected, linkNeeded, trouble: link?.lastError, ...security }
   })
 }
 
-export function reportUpgrade(self: PeerId, { appliedList }: PeerStatus, links: Pick<Links, 'stateOf'>): UpgradeReport {
+export function reportUpgrade(
+  self: PeerId,
+  { appliedList }: PeerStatus,
+  links: Pick<Links, 'neighbours'>,
+): UpgradeReport {
   const confirmed = !sameZxid(appliedList.version, ZERO)
   const heldBackBy = (confirmed ? [] : appliedList.members).flatMap(({ id }) => {
-    const { connected = false, protocolHighest: protocol } = links.stateOf(id) ?? {}
+    const { connected = false, protocolHighest: protocol } = links.neighbours.stateOf(id) ?? {}
     const isReady = id === self || (connected && protocol! >= DYNAMIC_CONFIG_SINCE)
     return isReady ? [] : [{ id, protocol, connected }]
   })

@@ -109,7 +109,7 @@ export class Machine {
 
   /** The members to which it has or wants a link. */
   get wanted(): PeerId[] {
-    return this.host.parts.links.state.map(({ peer }) => peer)
+    return this.host.parts.links.neighbours.state.map(({ peer }) => peer)
   }
 
   /** When each of its links last resent its election notification. */
@@ -118,7 +118,7 @@ export class Machine {
   }
 
   get linked(): PeerId[] {
-    return this.host.parts.links.state.filter(({ connected }) => connected).map(({ peer }) => peer)
+    return this.host.parts.links.neighbours.state.filter(({ connected }) => connected).map(({ peer }) => peer)
   }
 
   /** The addresses in the applied list. */
@@ -174,10 +174,10 @@ export class Machine {
     await submitChange(this.host, this.options, { join: [{ id, address, role: 'observer', incarnation }] })
   }
 
-  /** Logs the changes of its health and probes its peers, as a peer of `Peer.open` does. */
+  /** Logs the changes of its health and sends its health signals, as a peer of `Peer.open` does. */
   async logHealth(): Promise<void> {
-    const { host, options } = this
-    await Promise.all([healthLog(host, options), healthSignals(host)].map(each => host.openEndpoint(each)))
+    const { host } = this
+    await Promise.all([healthLog(host), healthSignals(host)].map(each => host.openEndpoint(each)))
   }
 
   /** Calls back at each change of its state, before `status$` emits. */

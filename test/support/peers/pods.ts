@@ -54,7 +54,7 @@ export class Pods extends World {
   start(...numbers: number[]): void {
     const open = async (pod: VirtualPeer) => {
       await pod.start()
-      await pod.host!.openEndpoint(healthLog(pod.host!, pod.options!))
+      await pod.host!.openEndpoint(healthLog(pod.host!))
       await pod.host!.openEndpoint(healthSignals(pod.host!))
     }
     void Promise.allSettled(numbers.map(number => open(this.pod(number))))

@@ -197,7 +197,7 @@ export class Recovery {
   /** Whether a member has run release 0.2, which states no stay. */
   #isOld({ id, stay }: Member): boolean {
     const { host, options } = this.#context
-    const protocol = host.links.stateOf(id)?.protocolHighest
+    const protocol = host.links.neighbours.stateOf(id)?.protocolHighest
     if (protocol !== undefined) return protocol < HIGH_EPOCHS_SINCE
     return id !== options.id && options.autopilot !== undefined && stay === undefined
   }

@@ -60,7 +60,7 @@ describe('connections', () => {
       script.equal('R3', 'timers of the closed peer', process!.timers, 0)
       closing!.crash(false)
       const linksTo = ({ host }: VirtualPeer) =>
-        host!.parts.links.state.filter(({ peer, connected }) => peer === closing!.id && connected)
+        host!.parts.links.neighbours.state.filter(({ peer, connected }) => peer === closing!.id && connected)
       // Only the leader notices. The other peer gets no notice and keeps an end of a link on which nothing arrives.
       await script.until('the leader has given it up', () => linksTo(script.leader).length === 0)
       script.reached('a link dangles', script.others.flatMap(linksTo).length === 1)

@@ -83,10 +83,10 @@ async function reportedFor(error: Error): Promise<HealthCode | undefined> {
   })
   await links.start()
   clock.advanceSync(0)
-  await until('the dial has failed', () => links.state[0]?.lastError === error.message)
+  await until('the dial has failed', () => links.neighbours.state[0]?.lastError === error.message)
   const [cause] = linkCauses({
     members: [{ id: ONE, self: false, connected: false, trouble: error.message }],
-    causeOf: member => links.causeOf(member),
+    causeOf: member => links.neighbours.causeOf(member),
     liveness: new Map(),
   })
   await links.close()

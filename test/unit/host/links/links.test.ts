@@ -235,7 +235,7 @@ describe('links', () => {
     const other = await rawPeer(2, 99)
     await until('refused', () => other.closed)
     expect(one.reported).to.deep.equal(['linked 2'])
-    expect(one.links.state.find(({ peer }) => peer === 2)?.connected).to.equal(true)
+    expect(one.links.neighbours.state.find(({ peer }) => peer === 2)?.connected).to.equal(true)
     expect(one.warnings.join()).to.match(/DUPLICATE_PEER/)
     first.connection.close()
     await until('unlinked', () => one.reported.length === 2)
@@ -266,8 +266,8 @@ describe('links', () => {
       await until('both have said why', () => one.warnings.length > 0 && two.warnings.length > 0)
       expect(one.warnings[0]).to.contain(code)
       expect(two.warnings[0]).to.contain(code)
-      expect(two.links.state[0]).to.include({ peer: 1, connected: false })
-      expect(two.links.state[0]?.lastError).to.contain(code)
+      expect(two.links.neighbours.state[0]).to.include({ peer: 1, connected: false })
+      expect(two.links.neighbours.state[0]?.lastError).to.contain(code)
       expect(one.reported).to.deep.equal([])
       expect(two.reported).to.deep.equal([])
       await until('tried again', () => {
@@ -289,7 +289,9 @@ describe('links', () => {
       `no link ${said}member 2 is memory://2 at peer 1, memory://two at peer 2; ` +
         'member 3 (memory://3) is only known to peer 1; member 4 (memory://4 observer) is only known to peer 2',
     )
-    expect(two.links.state[0]?.lastError).to.include('member 2 is memory://two at peer 2, memory://2 at peer 1')
+    expect(two.links.neighbours.state[0]?.lastError).to.include(
+      'member 2 is memory://two at peer 2, memory://2 at peer 1',
+    )
     expect(two.warnings[0]?.match(/MEMBERS_MISMATCH/g)).to.have.length(1)
   })
 
@@ -322,7 +324,7 @@ describe('links', () => {
       await one.links.start()
       const linked = await rawPeer(2, 2, 'memory://1', 4)
       await until('linked', () => one.reported.length === 1)
-      expect(one.links.state[0]).to.include({ connected: true, protocolHighest: 4 })
+      expect(one.links.neighbours.state[0]).to.include({ connected: true, protocolHighest: 4 })
       const { status } = one.links.known
       one.links.follow({ ...status, appliedList: { ...status.list, version: zxid(1, 1) } })
       const again = await rawPeer(2, 2, 'memory://1', 4)
@@ -409,13 +411,13 @@ describe('links', () => {
     let waits = 0
     let sentMib = 0
     await until('unlinked', () => {
-      if (!one.links.stream(one.linkTo(2), chunk)) waits++
+      if (!one.links.send(one.linkTo(2), chunk)) waits++
       sentMib += 0.25
       return one.reported.includes('unlinked 2')
     })
     expect(waits).to.be.above(0)
     expect(sentMib).to.be.within(2, 2.5)
-    expect(one.links.state[0]?.lastError).to.equal('its send queue is full')
+    expect(one.links.neighbours.state[0]?.lastError).to.equal('its send queue is full')
     await one.links.drained(one.linkTo(2))
   })
 

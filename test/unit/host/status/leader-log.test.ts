@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { LeaderLog } from '../../../../lib/host/status/role-history.js'
+import { RoleHistory } from '../../../../lib/host/status/role-history.js'
 import { Peer } from '../../../../lib/index.js'
 import { type LogFields, silentLogger } from '../../../../lib/platform/logger.js'
 import { memory, memoryNetwork } from '../../../../transports/memory/index.js'
 
-type Status = Parameters<LeaderLog['statusChanged']>[0]
+type Status = Parameters<RoleHistory['statusChanged']>[0]
 
 describe('the log', () => {
   const collected = () => {
@@ -15,7 +15,7 @@ describe('the log', () => {
 
   it('says which peer leads and that this one serves, once for each change', () => {
     const { lines, logger } = collected()
-    const log = new LeaderLog(logger)
+    const log = new RoleHistory({ wall: () => 0 }, logger)
     const status = (more: object) => log.statusChanged({ peer: 1, serving: true, ...more } as Status)
     status({ serving: false, leader: 2, epoch: 3, role: 'following' })
     for (let n = 0; n < 3; n++) status({ leader: 2, epoch: 3, role: 'following' })

@@ -8,6 +8,7 @@ import { RoleHistory } from '../../../../lib/host/status/role-history.js'
 import type { PeerId } from '../../../../lib/index.js'
 import { difference } from '../../../../lib/monitoring/admin/page/line-difference.js'
 import { draftOf, formsOf, fromBase64, laidOut, toBase64 } from '../../../../lib/monitoring/admin/page/value-forms.js'
+import { silentLogger } from '../../../../lib/platform/logger.js'
 
 const bytesOf = (text: string) => new TextEncoder().encode(text)
 const seeded = { seed: 1, numRuns: 300 }
@@ -86,10 +87,11 @@ describe('what a peer keeps for the admin page', () => {
   })
 
   it('is the last 200 leader changes, which exclude stalls', () => {
-    const history = new RoleHistory({ wall: () => 0 })
+    const history = new RoleHistory({ wall: () => 0 }, silentLogger)
+    const [peer, leader] = [1, 2] as [PeerId, PeerId]
     for (let epoch = 1; epoch <= 300; epoch++)
       for (const serving of [true, false, true])
-        history.statusChanged({ serving, confirming: !serving, role: 'following', leader: 2 as PeerId, epoch })
+        history.statusChanged({ peer, serving, confirming: !serving, role: 'following', leader, epoch })
     expect(history.changes.map(({ epoch }) => epoch)).to.deep.equal(Array.from({ length: 200 }, (_, at) => 101 + at))
   })
 })
