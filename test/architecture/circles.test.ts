@@ -21,6 +21,10 @@ describe('import circles', () => {
     expect(circlesIn(sourcesIn('lib', 'transports'))).to.deep.equal([])
   })
 
+  it('do not exist in the tests and the benchmarks', () => {
+    expect(circlesIn(sourcesIn('test', 'benchmarks'))).to.deep.equal([])
+  })
+
   it('are found, also through types and through import()', () => {
     const sources = new Map([
       ['a.ts', "import { b } from './b.js'\nimport { c } from './c.js'"],

@@ -23,11 +23,10 @@ describe('the lanes', () => {
   })
 
   it('keep processes, ports, temporary directories and the build out of test/unit', () => {
-    const outside = /^node:(child_process|cluster|http|net|tls)$|\/free-ports\.js$/
+    const outside = /^node:(child_process|cluster|http|net|tls)$|\/(free-ports|temporary-folders)\.js$/
     const impure = [...sourcesIn('test/unit')].filter(
       ([, source]) =>
-        /\b(mkdtemp|builtFile)/.test(source) ||
-        importsOf(source).some(({ from, typeOnly }) => !typeOnly && outside.test(from)),
+        /\bbuiltFile/.test(source) || importsOf(source).some(({ from, typeOnly }) => !typeOnly && outside.test(from)),
     )
     expect(impure.map(([path]) => path)).to.deep.equal([])
   })

@@ -26,6 +26,14 @@ export async function refused(
   throw new Error(`resolved with ${String(value)} instead of ${code}`)
 }
 
+/** The code with which the work rejects, or `OK`. */
+export function codeOf(work: Promise<unknown>): Promise<string> {
+  return work.then(
+    () => 'OK',
+    (error: ZooKeeperError) => error.code,
+  )
+}
+
 /** The whole content of a replica: paths with data, versions and ACL versions. */
 export function contents(peer: Peer): Map<string, string> {
   const found = new Map<string, string>()

@@ -5,9 +5,10 @@ import { Peer, text } from '../../../lib/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
-import { addLarge, backupOf, codeOf, KEY, kindOfRecord, sink, znodesIn } from '../../support/peers/backups.js'
+import { addLarge, backupOf, KEY, kindOfRecord, sink, znodesIn } from '../../support/peers/backups.js'
 import { memoryStorage } from '../../support/peers/storages.js'
 import { TappedStorage } from '../../support/peers/tapped-storage.js'
+import { codeOf } from '../../support/refusal.js'
 import { turns } from '../../support/until.js'
 
 class CountingStorage extends TappedStorage {

@@ -59,9 +59,8 @@ describe('bad neighbours', () => {
       const before = contents(one)
       await until(`${code} at the stranger`, () => trouble(stranger, 1).includes(code))
       await until(`${code} at peer 1`, () => heard.has('warn', code))
-      if (one.status.members.some(({ id }) => id === as) && as !== 1) {
-        expect(one.status.members.find(({ id }) => id === as)!.connected && stranger.status.serving).to.equal(false)
-      }
+      // Only the member that had the id first is connected.
+      expect(one.status.members.some(({ id, connected }) => id === as && connected)).to.equal(code === 'DUPLICATE_PEER')
       expect(stranger.status.serving).to.equal(false)
       expect(stranger.health().ok).to.equal(false)
       await refused(stranger.client({ timeout: 100 }), 'CONNECTION_LOSS')

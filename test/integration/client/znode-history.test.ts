@@ -2,13 +2,8 @@
 import { expect } from 'chai'
 import { type Client, Peer, type PeerOptions, Permission, text } from '../../../lib/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
+import { codeOf } from '../../support/refusal.js'
 import { testFolder } from '../../support/temporary-folders.js'
-
-const codeOf = (work: Promise<unknown>) =>
-  work.then(
-    () => undefined,
-    error => error.code,
-  )
 
 describe('the history of znodes', () => {
   let dataDir: string

@@ -1,6 +1,7 @@
 /** Links between peers whose lists of members differ: the log decides, not the options. On virtual time. */
 import { expect } from 'chai'
 import { at, listOf, Machine, World } from '../../support/peers/movable-peers.js'
+import { codeOf } from '../../support/refusal.js'
 
 describe('links while the members change', () => {
   let world: World
@@ -8,11 +9,6 @@ describe('links while the members change', () => {
     world = new World()
   })
   const overruled = ({ warnings }: Machine) => warnings.filter(each => each.includes('the logged one is used'))
-  const codeOf = (work: Promise<unknown>) =>
-    work.then(
-      () => 'resolved',
-      error => error.code,
-    )
 
   async function add(via: Machine, id: number): Promise<Machine> {
     const added = await new Machine(world, id).start({ members: { [via.id]: at(via.id), [id]: at(id) } })

@@ -9,7 +9,8 @@ import { Checkpointer } from '../../../lib/host/log/checkpointer.js'
 import { op, text } from '../../../lib/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { addLarge, codeOf, sink, znodesIn } from '../../support/peers/backups.js'
+import { addLarge, sink, znodesIn } from '../../support/peers/backups.js'
+import { codeOf } from '../../support/refusal.js'
 
 const { BACKUP_SEEDS = '6' } = process.env
 const ROUNDS = 8

@@ -3,7 +3,7 @@ import { Readable, Writable } from 'node:stream'
 import { secretOf } from '../../../lib/host/backup/backup-header.js'
 import { decodeBackupRecord } from '../../../lib/host/backup/backup-records.js'
 import { readBackup } from '../../../lib/host/backup/read-backup.js'
-import type { BackupOptions, Client, Peer, ZooKeeperError } from '../../../lib/index.js'
+import type { BackupOptions, Client, Peer } from '../../../lib/index.js'
 import type { Znode } from '../../../lib/storage/index.js'
 
 export const KEY = 'correct horse battery stáple'
@@ -32,13 +32,6 @@ export async function znodesIn(bytes: Buffer, key?: string | Uint8Array): Promis
 
 export function kindOfRecord(bytes: Uint8Array): string {
   return decodeBackupRecord(bytes).kind
-}
-
-export function codeOf(work: Promise<unknown>): Promise<string> {
-  return work.then(
-    () => 'OK',
-    (error: ZooKeeperError) => error.code,
-  )
 }
 
 /** Znodes of which each takes a record of its own. They lie between `/a` and `/z`. */

@@ -20,8 +20,8 @@ import type { Transport } from '../../../lib/platform/transport/transport.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { lookingStatus } from '../../support/peer-statuses.js'
 import { settled, VirtualClock } from '../../support/virtual-clock.js'
+import { lookingStatus } from '../core/peer-statuses.js'
 
 /** A scripted core. It checks that it is never re-entered. */
 class ScriptedCore implements SteppedCore {

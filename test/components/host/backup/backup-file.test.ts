@@ -11,7 +11,8 @@ import { EPOCHS_END, epochAt, fenceOf } from '../../../../lib/model/fence.js'
 import { zxid, zxidFromBigint, zxidToBigint } from '../../../../lib/model/zxid.js'
 import { inPathOrder } from '../../../../lib/storage/memory/memory-snapshot.js'
 import { contentsOf } from '../../../release/golden/contents.js'
-import { addLarge, backupOf, codeOf, KEY, znodesIn } from '../../../support/peers/backups.js'
+import { addLarge, backupOf, KEY, znodesIn } from '../../../support/peers/backups.js'
+import { codeOf } from '../../../support/refusal.js'
 
 function flipped(bytes: Buffer, at: number): Buffer {
   const copy = Buffer.from(bytes)

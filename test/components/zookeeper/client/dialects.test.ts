@@ -9,17 +9,12 @@ import {
   op,
   raw,
   type TransactionView,
-  type ZooKeeperError,
 } from '../../../../lib/index.js'
 import { openConnection } from '../../../../lib/zookeeper/client/open-connection.js'
+import { codeOf } from '../../../support/refusal.js'
 import { TappedWire } from '../../../unit/zookeeper/client/tapped-wire.js'
 import { type AgedServer, agedServers } from './servers-of-all-ages.js'
 
-const codeOf = (call: Promise<unknown>) =>
-  call.then(
-    () => 'OK',
-    (error: ZooKeeperError) => error.code,
-  )
 const until = <V>(stream: Observable<V>, fits: (value: V) => boolean) => firstValueFrom(stream.pipe(filter(fits)))
 const times = <R>(length: number, make: (at: number) => R): R[] => Array.from({ length }, (_, at) => make(at))
 
