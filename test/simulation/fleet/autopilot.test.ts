@@ -1,45 +1,23 @@
 /** Autopilot and graceful leaves, scripted on virtual time with the default timeouts. */
 import { expect } from 'chai'
 import { rules } from '../../../lib/host/members/rules.js'
-import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
-import type { Peer } from '../../../lib/index.js'
-import { votersOf } from '../../../lib/model/members/ensemble-config.js'
+import type { Peer, PeerOptions } from '../../../lib/index.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { at, Machines } from '../join/machines.js'
+import { at } from '../join/machines.js'
 import { replaceMethod } from '../mutants/mutant.js'
-
-const range = (first: number, last: number) => Array.from({ length: last - first + 1 }, (_, index) => first + index)
+import { Piloted, range } from './piloted.js'
 
 const isLinked = ({ host }: VirtualPeer, machine: number) =>
   host!.links.all.some(({ address }) => address === at(machine)[0])
 
-class Piloted extends Machines {
-  static async of(count: number, options: Partial<PeerOptions> = {}): Promise<Piloted> {
-    const join = () => at(...range(1, 12).filter(number => fleet.machine(number).process))
-    const fleet: Piloted = new Piloted(12, () => ({ join, bootstrap: { expect: 3 }, autopilot: true, ...options }))
+class Leaving extends Piloted {
+  static async of(count: number, options: Partial<PeerOptions> = {}): Promise<Leaving> {
+    const fleet = new Leaving(12, () => options)
     await fleet.join(1, 2, 3)
     await fleet.join(...range(4, count))
     await fleet.pass(6000)
     fleet.log.length = 0
     return fleet
-  }
-
-  get leader() {
-    return this.world.running.find(({ host }) => host!.core.leadership)!
-  }
-
-  get list() {
-    return this.leader.host!.core.status.appliedList
-  }
-
-  /** The numbers of their machines. */
-  get voters(): number[] {
-    const voters = this.list.members.filter(({ id }) => votersOf(this.list).has(id))
-    return voters.map(({ address }) => Number(new URL(address).host))
-  }
-
-  get followers(): number[] {
-    return this.voters.filter(number => number !== this.leader.id)
   }
 
   async leave(...numbers: number[]): Promise<void> {
@@ -52,7 +30,7 @@ describe('a fleet with autopilot', function () {
   this.timeout(60_000)
 
   it('replaces a voter after replaceAfterMs without an election, reports why, and readmits it', async () => {
-    const fleet = await Piloted.of(4)
+    const fleet = await Leaving.of(4)
     const [dead, leader] = [fleet.followers[0]!, fleet.leader.opened!]
     const [{ id }, { epoch }] = [fleet.machine(dead).opened!, leader.status]
     fleet.crash(dead)
@@ -69,7 +47,7 @@ describe('a fleet with autopilot', function () {
   })
 
   it('does not reuse the id of a removed member after an earlier one has returned', async () => {
-    const fleet = await Piloted.of(3)
+    const fleet = await Leaving.of(3)
     for (const number of [4, 5]) await fleet.join(number)
     await fleet.leave(4, 5)
     for (const number of [4, 6]) await fleet.join(number)
@@ -77,7 +55,7 @@ describe('a fleet with autopilot', function () {
   })
 
   it('continues the timer under a new leader', async () => {
-    const fleet = await Piloted.of(7, { autopilot: { voters: 5 } })
+    const fleet = await Leaving.of(7, { autopilot: { voters: 5 } })
     const dead = fleet.followers[0]!
     fleet.crash(dead)
     await fleet.pass(50_000)
@@ -91,7 +69,7 @@ describe('a fleet with autopilot', function () {
   })
 
   async function survivesKills(addresses: 'refuse' | 'fall silent', withinMs: number): Promise<void> {
-    const fleet = await Piloted.of(6, { dataDir: ':memory:' })
+    const fleet = await Leaving.of(6, { dataDir: ':memory:' })
     for (const killed of [fleet.leader.id, ...fleet.followers]) {
       fleet.crash(killed)
       if (addresses === 'fall silent') {
@@ -114,7 +92,7 @@ describe('a fleet with autopilot', function () {
   })
 
   it('leaves its vote to a member in memory that is only cut off', async () => {
-    const fleet = await Piloted.of(4, { dataDir: ':memory:' })
+    const fleet = await Leaving.of(4, { dataDir: ':memory:' })
     const silent = fleet.followers[0]!
     fleet.isolate(silent)
     await fleet.pass(55_000)
@@ -122,7 +100,7 @@ describe('a fleet with autopilot', function () {
   })
 
   it('demotes a member that answers, but whose disk hangs', async () => {
-    const fleet = await Piloted.of(4)
+    const fleet = await Leaving.of(4)
     const slow = fleet.followers[0]!
     fleet.machine(slow).disk.stall(100_000)
     await fleet.settled(fleet.leader.client({}))
@@ -131,7 +109,7 @@ describe('a fleet with autopilot', function () {
   })
 
   it('keeps a member that was cut off for longer than replaceAfterMs, but never lost its link', async () => {
-    const fleet = await Piloted.of(4, { autopilot: { replaceAfterMs: 1000 } })
+    const fleet = await Leaving.of(4, { autopilot: { replaceAfterMs: 1000 } })
     const silent = fleet.followers[0]!
     fleet.isolate(silent)
     await fleet.pass(5000)
@@ -142,7 +120,7 @@ describe('a fleet with autopilot', function () {
   })
 
   it('goes from 7 voters to 3 when the leader and three others leave at once', async () => {
-    const fleet = await Piloted.of(7, { autopilot: { voters: 7 } })
+    const fleet = await Leaving.of(7, { autopilot: { voters: 7 } })
     const { followers, leader } = fleet
     await fleet.leave(leader.id, ...followers.slice(3))
     await fleet.pass(3000)
@@ -151,7 +129,7 @@ describe('a fleet with autopilot', function () {
   })
 
   it("keeps the data of ':memory:' members that close as soon as their successors serve", async () => {
-    const fleet = await Piloted.of(3, { dataDir: ':memory:' })
+    const fleet = await Leaving.of(3, { dataDir: ':memory:' })
     const zk = await fleet.settled(fleet.leader.client({}))
     await fleet.settled(Promise.all([zk.create('/kept'), zk.create('/own', undefined, { ephemeral: true })]))
     for (const old of [[1], [2, 3], [4, 5, 6]]) {
@@ -164,7 +142,7 @@ describe('a fleet with autopilot', function () {
   })
 
   it('lets all members leave at once, and start again', async () => {
-    const fleet = await Piloted.of(5)
+    const fleet = await Leaving.of(5)
     await fleet.leave(...range(1, 5))
     await fleet.join(...range(1, 5))
     await fleet.pass(6000)
@@ -172,7 +150,7 @@ describe('a fleet with autopilot', function () {
   })
 
   it('keeps a quorum when a voter leaves just after another has crashed', async () => {
-    const fleet = await Piloted.of(3, { dataDir: ':memory:' })
+    const fleet = await Leaving.of(3, { dataDir: ':memory:' })
     const [dead, leaver] = fleet.followers
     fleet.crash(dead!)
     await fleet.leave(leaver!)
@@ -182,7 +160,7 @@ describe('a fleet with autopilot', function () {
   })
 
   it('closes a peer whose request to leave is not answered, and reports that', async () => {
-    const fleet = await Piloted.of(3)
+    const fleet = await Leaving.of(3)
     const peer = fleet.machine(1).opened!
     fleet.isolate(1)
     expect(await fleet.leave(1).catch(error => error.code)).to.equal('OPERATION_TIMEOUT')
@@ -194,7 +172,7 @@ describe('a fleet with autopilot', function () {
     ['close() interrupts their leaves', (peer: Peer) => Promise.allSettled([peer.leave(), peer.close()])],
   ] as const)
     it(`takes the votes of all voters before they close, although ${when}`, async () => {
-      const fleet = await Piloted.of(6)
+      const fleet = await Leaving.of(6)
       const voters = [1, 2, 3].map(number => fleet.machine(number).opened!)
       await fleet.settled(Promise.all(voters.map(peer => stop(peer))))
       await fleet.pass(1000)
@@ -204,7 +182,7 @@ describe('a fleet with autopilot', function () {
     })
 
   it('closes a voter at the timeout of its leave if the other voters are down', async () => {
-    const fleet = await Piloted.of(4)
+    const fleet = await Leaving.of(4)
     for (const number of [2, 3]) fleet.crash(number)
     const peer = fleet.machine(1).opened!
     const code = peer.leave({ timeout: 500 }).catch(error => error.code)
@@ -213,8 +191,18 @@ describe('a fleet with autopilot', function () {
     expect(await code).to.equal('OPERATION_TIMEOUT')
   })
 
+  it('finishes the leave of a voter that has no links at its timeout, as in an election', async () => {
+    const fleet = await Leaving.of(4)
+    const voter = fleet.machine(fleet.followers[0]!)
+    fleet.isolate(voter.id)
+    for (const { id } of fleet.world.running) fleet.world.network.reset(voter.id, id, 0)
+    fleet.time.after(600, () => fleet.world.network.heal())
+    await fleet.settled(Promise.allSettled([voter.opened!.leave({ timeout: 500 })]))
+    expect(fleet.voters).to.include(4).and.not.include(voter.id)
+  })
+
   it('changes nothing unless enabled: a member that leaves removes only itself', async () => {
-    const fleet = await Piloted.of(5, { autopilot: false })
+    const fleet = await Leaving.of(5, { autopilot: false })
     await fleet.leave(1)
     await fleet.pass(10_000)
     expect(fleet.voters).to.have.members([2, 3])

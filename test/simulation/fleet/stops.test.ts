@@ -1,20 +1,14 @@
 /** Graceful stops and leaves of many members with autopilot, scripted on virtual time. */
 import { expect } from 'chai'
 import { Departures } from '../../../lib/host/members/departures.js'
-import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
-import { votersOf } from '../../../lib/model/members/ensemble-config.js'
-import { at, Machines } from '../join/machines.js'
+import type { PeerOptions } from '../../../lib/index.js'
 import { replaceMethod } from '../mutants/mutant.js'
+import { Piloted, range } from './piloted.js'
 
-const range = (first: number, last: number) => Array.from({ length: last - first + 1 }, (_, index) => first + index)
-
-class Stopping extends Machines {
+class Stopping extends Piloted {
   /** The first three of `order` bootstrap the ensemble, and the others stand by. */
-  static async of(order: readonly number[], own: (number: number) => Partial<PeerOptions> = () => ({})) {
-    const count = order.length + 3
-    const join = () =>
-      at(...range(1, count).filter(number => fleet.machine(number).process && !fleet.machine(number).ended))
-    const fleet: Stopping = new Stopping(count, n => ({ join, bootstrap: { expect: 3 }, autopilot: true, ...own(n) }))
+  static async of(order: readonly number[], own: (number: number) => Partial<PeerOptions> = () => ({}), seed = 1) {
+    const fleet = new Stopping(order.length + 3, own, seed)
     await fleet.join(...order.slice(0, 3))
     await fleet.settled((await fleet.settled(fleet.leader.client({}))).create('/kept'))
     await fleet.join(...order.slice(3))
@@ -22,22 +16,8 @@ class Stopping extends Machines {
     return fleet
   }
 
-  get leader() {
-    return this.world.running.find(({ host }) => host!.core.leadership)!
-  }
-
-  get status() {
-    return this.leader.host!.core.status
-  }
-
-  /** The numbers of their machines. */
-  get voters(): number[] {
-    const voters = votersOf(this.status.appliedList)
-    return this.world.running.filter(({ opened }) => voters.has(opened!.id)).map(({ id }) => id)
-  }
-
   get follower(): number {
-    return this.voters.find(number => number !== this.leader.id)!
+    return this.followers[0]!
   }
 
   /** Resolves with the time from the last call until all have ended. */
@@ -126,15 +106,49 @@ describe('a fleet whose members stop', function () {
       await fleet.end('leave', [leader.id, ...range(1, 7).filter(number => number !== leader.id)], gapMs)
       await fleet.expectData()
       expect(fleet.voters).to.deep.equal([8, 9, 10])
-      expect(fleet.status.appliedList.members).to.have.length(3)
+      expect(fleet.list.members).to.have.length(3)
       expect(fleet.status.epoch).to.equal(status.epoch + 1)
+    })
+
+  for (const [size, seed] of [
+    [12, 1],
+    [5, 2],
+  ] as const)
+    it(`P7: replaces ${size} members in memory with slow messages, the leader first (seed ${seed})`, async () => {
+      const [old, all] = [range(1, size), range(1, size + 3)]
+      const fleet = await Stopping.of(old, () => ({ dataDir: ':memory:', closeTimeoutMs: 5000 }), seed)
+      await fleet.join(...all)
+      // A message takes 300 ms in the mean, and 3 s at most. The failure detector gets time to adapt.
+      fleet.world.slowness = 300
+      await fleet.pass(20_000)
+      await fleet.until('all serve', () => all.every(number => fleet.isMember(number)))
+      void fleet.leader.opened!.close()
+      await fleet.pass(300)
+      await fleet.end('close', old)
+      await fleet.expectData()
+      expect(fleet.voters).to.have.members(all.slice(size))
+    })
+
+  for (const [release, protocolHighest, waitMs] of [
+    ['this release', 7, 1000],
+    ['release 0.3', 6, 250],
+  ] as const)
+    it(`closes a leader after ${waitMs} ms if a standby of ${release} does not answer for a second`, async () => {
+      const fleet = await Stopping.of([1, 2, 3, 4, 5])
+      const { leader } = fleet
+      // The other standby has the lower id, and so gets the vote.
+      const standby = fleet.machine(fleet.machine(4).opened!.id === 5 ? 4 : 5)
+      Object.assign(leader.host!.links.all.find(({ peer }) => peer === standby.opened!.id)!, { protocolHighest })
+      fleet.world.network.block(standby.id, leader.id)
+      fleet.time.after(1000, () => fleet.world.network.heal())
+      expect(await fleet.end('close', [leader.id])).to.be.within(waitMs, waitMs + 50)
     })
 
   it('lets members leave by their entries where no notices arrive, as with release 0.2', async () => {
     const restore = replaceMethod(Departures.prototype, 'send', () => () => undefined)
     try {
       const fleet = await Stopping.of([1, 2, 3, 4, 5])
-      const leavers = fleet.voters.filter(number => number !== fleet.leader.id)
+      const leavers = fleet.followers
       await fleet.end('leave', leavers)
       expect(fleet.voters).to.have.members([fleet.leader.id, 4, 5])
     } finally {
