@@ -14,7 +14,7 @@ import type { EarlierData, OpeningContext } from './context.js'
 import { JoiningPeer } from './joining-peer.js'
 import { decodeJoinState } from './message-codec.js'
 import type { StoredJoinState } from './messages.js'
-import { ReturningMember, type Stale } from './returning-member.js'
+import { checkReturn, type Stale } from './returning-member.js'
 
 type StoredMemberConfig = Required<StoredJoinState>
 
@@ -60,7 +60,7 @@ export class MemberConfigSearch {
     const known = metadata?.incarnation === stored.incarnation ? metadata.list : undefined
     const memberConfig = identity && known ? { id: identity.peer, list: known } : stored.memberConfig
     const member = memberConfig && { ...stored, memberConfig }
-    if (member !== undefined) return (await new ReturningMember(this.#context, member).check()) ?? member
+    if (member !== undefined) return (await checkReturn(this.#context, member)) ?? member
     if (identity === undefined) return new JoiningPeer(this.#context, stored, undefined).run()
     const data = await this.#examine(identity)
     return data && new JoiningPeer(this.#context, stored, data).run()

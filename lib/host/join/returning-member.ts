@@ -17,10 +17,8 @@ import type { MemberState, StoredJoinState } from './messages.js'
 import {
   addressesIn,
   compareAddresses,
-  type Found,
   PeerQuery,
   type QueryResult,
-  type Requester,
   SAMPLE_SIZE,
   voterAddresses,
 } from './peer-query.js'
@@ -28,73 +26,54 @@ import {
 /** Another directory has the member's id, or a recovery has replaced its ensemble. */
 export type Stale = 'displaced' | 'superseded'
 
-export class ReturningMember {
-  readonly #context: OpeningContext & Requester
-  readonly #stored: Required<StoredJoinState>
-
-  constructor(context: OpeningContext, stored: Required<StoredJoinState>) {
-    const self = () => describePeer(context.options, { id: stored.memberConfig.id, incarnation: stored.incarnation })
-    this.#context = { ...context, sendRequest: requester(context.options, self) }
-    this.#stored = stored
-  }
-
-  /** Undefined if the member may open its directory. Rejects with ENSEMBLE_MISMATCH. */
-  check(): Promise<Stale | undefined> {
-    const { options, discover, logger } = this.#context
-    const { list } = this.#stored.memberConfig
-    return within(options.clock, RESTART_CHECK_MS, options.join!.signal, async signal => {
-      const discovered = await discover(signal)
-      const view = await this.#queryPeers(discovered, signal)
-      if (view.members.some(member => succeeds(member.list, list))) return 'superseded'
-      const own = view.members.find(member => member.serving && this.#isOwn(member))
-      if (own !== undefined) return this.#checkAt(own, signal)
-      const other = view.members.find(member => member.serving && !succeeds(list, member.list))
-      if (other === undefined) return undefined
-      if (!signal.aborted && this.#showsOnlyOthers(view, discovered)) throw foreignData(other.at)
-      logger.warn('join finds another ensemble of the same name; this member stays with its own', { at: other.at })
-      return undefined
-    })
-  }
-
-  async #queryPeers(discovered: Discovered, signal: AbortSignal): Promise<QueryResult> {
-    const { transport } = this.#context.options
-    const found = new Set(discovered.addresses)
-    const voters = voterAddresses(this.#stored.memberConfig.list)
-    const addresses = [...voters, ...[...found].sort(compareAddresses)]
-    const seeks = (member: MemberState) =>
-      (member.serving && this.#isOwn(member)) || succeeds(member.list, this.#stored.memberConfig.list)
-    const queryPeers = (mayAsk: (at: string) => boolean, limit: number) => {
-      const plan = { seeks, limit, mayAsk: (at: string) => at !== transport!.address && mayAsk(at) }
-      return new PeerQuery(this.#context, plan).of(addresses, signal)
-    }
-    // If all members have moved, their listed addresses would delay each start.
-    const view = await queryPeers(at => found.has(at), SAMPLE_SIZE)
-    const mayRefuse = view.members.some(({ serving }) => serving) && this.#showsOnlyOthers(view, discovered)
-    return mayRefuse && !signal.aborted ? queryPeers(at => found.has(at) || voters.includes(at), Infinity) : view
-  }
-
-  #isOwn({ list }: MemberState): boolean {
-    return isSameEnsemble(this.#stored.memberConfig.list, list)
-  }
+/** Undefined if the member may open its directory. Rejects with ENSEMBLE_MISMATCH. */
+export function checkReturn(
+  { options, discover, logger }: OpeningContext,
+  { memberConfig: { id, list }, incarnation }: Required<StoredJoinState>,
+): Promise<Stale | undefined> {
+  const sendRequest = requester(options, () => describePeer(options, { id, incarnation }))
+  const [ownAddress, voters] = [options.transport!.address, voterAddresses(list)]
+  const isOwn = (member: MemberState) => isSameEnsemble(list, member.list)
+  const decides = (member: MemberState) => member.serving && isOwn(member)
+  const supersedes = (member: MemberState) => succeeds(member.list, list)
 
   /** False if its own ensemble has answered, or may be at a discovered address that has not. */
-  #showsOnlyOthers({ members, answers }: QueryResult, { addresses, failure }: Discovered): boolean {
-    const { id, list } = this.#stored.memberConfig
-    if (failure !== undefined || members.some(member => this.#isOwn(member))) return false
+  const showsOnlyOthers = ({ members, answers }: QueryResult, { addresses, failure }: Discovered): boolean => {
+    if (failure !== undefined || members.some(isOwn)) return false
     const isOnlyVoter = list.members.every(each => each.id === id || each.role === 'observer')
-    if (isOnlyVoter && addresses.includes(this.#context.options.transport!.address)) return false
+    if (isOnlyVoter && addresses.includes(ownAddress)) return false
     const theirs = new Set(members.flatMap(member => addressesIn(member.list)))
     for (const { address } of list.members) theirs.delete(address)
     return addresses.every(at => answers.get(at)?.kind !== 'refused' || theirs.has(at))
   }
 
-  async #checkAt({ at, list }: Found<MemberState>, signal: AbortSignal): Promise<Stale | undefined> {
-    const { memberConfig, incarnation } = this.#stored
-    const holder = list.members.find(each => each.id === memberConfig.id)?.incarnation ?? incarnation
-    if (holder === incarnation) return undefined
-    const { kind } = await this.#context.sendRequest(at, { kind: 'admit', bootstrapId: bootstrapIdOf(list) }, signal)
-    return kind === 'displaced' ? kind : undefined
-  }
+  return within(options.clock, RESTART_CHECK_MS, options.join!.signal, async signal => {
+    const discovered = await discover(signal)
+    const found = discovered.addresses.toSorted(compareAddresses)
+    const query = (allowed: ReadonlySet<string>, limit: number) => {
+      const mayAsk = (at: string) => at !== ownAddress && allowed.has(at)
+      const plan = { seeks: (member: MemberState) => decides(member) || supersedes(member), mayAsk, limit }
+      return new PeerQuery({ options, sendRequest }, plan).of([...voters, ...found], signal)
+    }
+    // If all members have moved, their listed addresses would delay each start.
+    let view = await query(new Set(found), SAMPLE_SIZE)
+    if (view.members.some(({ serving }) => serving) && showsOnlyOthers(view, discovered) && !signal.aborted)
+      view = await query(new Set([...found, ...voters]), Infinity)
+
+    if (view.members.some(supersedes)) return 'superseded'
+    const own = view.members.find(decides)
+    if (own !== undefined) {
+      const holder = own.list.members.find(each => each.id === id)?.incarnation ?? incarnation
+      if (holder === incarnation) return undefined
+      const { kind } = await sendRequest(own.at, { kind: 'admit', bootstrapId: bootstrapIdOf(own.list) }, signal)
+      return kind === 'displaced' ? kind : undefined
+    }
+    const other = view.members.find(member => member.serving && !succeeds(list, member.list))
+    if (other === undefined) return undefined
+    if (!signal.aborted && showsOnlyOthers(view, discovered)) throw foreignData(other.at)
+    logger.warn('join finds another ensemble of the same name; this member stays with its own', { at: other.at })
+    return undefined
+  })
 }
 
 export function foreignData(member: string): ZooKeeperError {
