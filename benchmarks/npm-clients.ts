@@ -20,7 +20,7 @@ export function load<Exports>(client: NpmClient): Exports {
 
 /** Why the client cannot be used, or undefined if it can. */
 export function whyAbsent(client: NpmClient): string | undefined {
-  const remedy = 'npm run install:npm-clients'
+  const remedy = '.ci/install npm-clients'
   if (!existsSync(folderOf(client))) return `${client} is not installed (${remedy})`
   try {
     load(client)

@@ -1,4 +1,4 @@
-/** Loads the clients of Redis that `npm run install:redis-clients` has installed, with the types that are used. */
+/** Loads the clients of Redis that `.ci/install redis-clients` has installed, with the types that are used. */
 import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'

@@ -19,7 +19,7 @@ function version(): string | undefined {
 /** Why Redis cannot take part. Empty if it can. */
 export function whyNoRedis(): string[] {
   if (version() === undefined) return ['Redis is absent: apt-get install redis-server']
-  return hasRedisClients() ? [] : ['the clients of Redis are absent: npm run install:redis-clients']
+  return hasRedisClients() ? [] : ['the clients of Redis are absent: .ci/install redis-clients']
 }
 
 export async function startRedis(): Promise<Redis> {

@@ -1,5 +1,5 @@
 /**
- * Installs ZooKeeper's clients from npm into this folder: `npm run install:npm-clients`.
+ * Installs ZooKeeper's clients from npm into this folder: `.ci/install npm-clients`.
  * `zookeeper` compiles C, with make, g++ and Python. If that fails, `node-zookeeper-client` is still installed.
  */
 import { spawnSync } from 'node:child_process'

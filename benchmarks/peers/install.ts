@@ -1,5 +1,5 @@
 /**
- * `npm run install:bench-peers`: gets ZooKeeper 3.9 from Maven Central, and the newest Node.js LTS from npm.
+ * `.ci/install bench-peers`: gets ZooKeeper 3.9 from Maven Central, and the newest Node.js LTS from npm.
  * What cannot be had is reported. The benchmarks then use Debian's ZooKeeper, and only the running Node.js.
  */
 import { spawnSync } from 'node:child_process'

@@ -1,4 +1,4 @@
-/** The fragments on the page about web frameworks come from the examples that `npm run test:frameworks` runs. */
+/** The fragments on the page about web frameworks come from the examples that `npm run suite -- frameworks` runs. */
 import { expect } from 'chai'
 import { programsOf } from '../markdown.js'
 import { textOf } from '../page-list.js'

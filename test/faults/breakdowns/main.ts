@@ -1,5 +1,5 @@
 /**
- * npm run test:breakdowns -- [--only NAME] [--no-timing] [--logs]
+ * npm run suite -- breakdowns [--only NAME] [--no-timing] [--logs]
  *
  * Starts three member processes for each of twelve breakdowns. Health, metrics, log and admin page must name its cause
  * within ten seconds, with the default timeouts (O1). Exits with 1 otherwise.

@@ -1,5 +1,5 @@
 /**
- * npm run test:clients -- [--rounds 200] [--apache] [--seed S]
+ * npm run suite -- clients [--rounds 200] [--apache] [--seed S]
  *
  * Kills, restarts and partitions real servers under clients of `connect()`. With --apache they are Apache ZooKeeper's.
  * After a violation it exits with code 1. The seed repeats the faults, but not the timing of the processes.

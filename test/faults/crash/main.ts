@@ -1,5 +1,5 @@
 /**
- * npm run test:crash -- [--kills 50] [--seed S] [--mutant ack-early|lose-last-group|…]
+ * npm run suite -- crash [--kills 50] [--seed S] [--mutant ack-early|lose-last-group|…]
  *
  * After a violation it exits with code 1, and prints the violation and the command that repeats the run.
  */
@@ -24,7 +24,7 @@ console.log(`took ${Math.round((performance.now() - began) / 1000)} s`)
 if (violations.length === 0) console.log('passed: every acknowledged write is there, in order; all digests are equal')
 else {
   for (const violation of violations) console.log(`VIOLATION: ${violation}`)
-  const again = `npm run test:crash -- --kills ${kills} --seed ${seed}${mutant === undefined ? '' : ` --mutant ${mutant}`}`
-  console.log(`again: ${again}`)
+  const withMutant = mutant === undefined ? '' : ` --mutant ${mutant}`
+  console.log(`again: npm run suite -- crash --kills ${kills} --seed ${seed}${withMutant}`)
   process.exitCode = 1
 }

@@ -1,5 +1,5 @@
 /**
- * npm run test:damage -- --images 2000 [--seed S] [--every 40]
+ * npm run suite -- damage --images 2000 [--seed S] [--every 40]
  *
  * Damages one file of one member in copies of a real three-member data set. No false data is accepted (D1, D3, D8, D9):
  * - The image opens with exactly what the member held. The log before the checkpoint may have lost its oldest part.
@@ -7,7 +7,6 @@
  * - Or it is refused with DATA_CORRUPT, which only a damaged identity or durable watermark allows.
  * A worker process opens the images, because LevelDB may abort it. Every `--every`th also serves with the others.
  */
-
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { cp, mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'

@@ -1,5 +1,5 @@
 /**
- * npm run test:disk-errors -- [--points 200] [--seed S] [--mutant]
+ * npm run suite -- disk-errors [--points 200] [--seed S] [--mutant]
  *
  * After a violation it exits with code 1, and prints the violation and the command that repeats the run.
  * `--mutant` uses a store that swallows failed appends, which the test must find.
@@ -35,6 +35,7 @@ console.log(
 if (violations.length === 0) console.log('passed: nothing acknowledged is lost, and every restart is clean')
 else {
   for (const violation of violations) console.log(`VIOLATION: ${violation}`)
-  console.log(`again: npm run test:disk-errors -- --points ${points} --seed ${seed}${values.mutant ? ' --mutant' : ''}`)
+  const withMutant = values.mutant ? ' --mutant' : ''
+  console.log(`again: npm run suite -- disk-errors --points ${points} --seed ${seed}${withMutant}`)
   process.exitCode = 1
 }

@@ -1,5 +1,5 @@
 /**
- * npm run test:fleet -- [--no-timing] [--loopback] [--keep] [TRIAL…]
+ * npm run suite -- fleet [--no-timing] [--loopback] [--keep] [TRIAL…]
  *
  * Changes fleets of real processes under load, and tries the files for systemd and PM2. Exits with 1 after a violation.
  * - The changes run one after the other. Their write pauses are compared with a failover, unless --no-timing.

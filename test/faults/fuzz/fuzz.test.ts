@@ -1,4 +1,4 @@
-/** A short run of every decoder, and mutant decoders that the run must detect. `npm run test:fuzz` runs longer. */
+/** A short run of every decoder, and mutant decoders that the run must detect. `npm run suite -- fuzz` runs longer. */
 import { expect } from 'chai'
 import { CborReader } from '../../../lib/model/codec/cbor-reader.js'
 import { ZooKeeperError } from '../../../lib/model/errors.js'

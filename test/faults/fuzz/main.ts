@@ -1,5 +1,5 @@
 /**
- * npm run test:fuzz -- [--frames 5000000] [--seed S] [--jobs 2] [--decoder 'log record']
+ * npm run suite -- fuzz [--frames 5000000] [--seed S] [--jobs 2] [--decoder 'log record']
  *
  * Feeds `--frames` malformed inputs to each decoder, `--jobs` decoders at a time.
  * After a finding it exits with code 1, and prints the finding and the command that repeats it.
@@ -48,7 +48,7 @@ if (values.decoder !== undefined) {
   console.log(`${names.length} decoders, ${names.length * frames} inputs, seed ${seed}; took ${seconds} s`)
   if (failed.length === 0) console.log('passed: nothing but typed errors, none over 10 ms, nothing kept')
   for (const name of failed)
-    console.log(`again: npm run test:fuzz -- --frames ${frames} --seed ${seed} --decoder '${name}'`)
+    console.log(`again: npm run suite -- fuzz --frames ${frames} --seed ${seed} --decoder '${name}'`)
   process.exitCode = failed.length === 0 ? 0 : 1
 }
 

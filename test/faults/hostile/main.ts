@@ -1,5 +1,5 @@
 /**
- * npm run test:hostile -- [--connections 200000] [--seed S] [--nice 19] [--pace 1000]
+ * npm run suite -- hostile [--connections 200000] [--seed S] [--nice 19] [--pace 1000]
  *
  * Prints the measurements. The last line counts the bounds that were kept.
  * Exits with code 1 if a well-behaved client was not served, or if memory was kept.

@@ -1,5 +1,5 @@
 /**
- * npm run test:faults -- [--kills 300] [--partitions 60] [--links 24] [--pauses 30] [--changes 3] [--seed S]
+ * npm run suite -- faults [--kills 300] [--partitions 60] [--links 24] [--pauses 30] [--changes 3] [--seed S]
  *                        [--mutant MUTANT] [--proxy]
  *
  * Kills, partitions and suspends real processes on real disks, and disturbs their links.
@@ -43,7 +43,7 @@ async function main(): Promise<number> {
   const missing = values.proxy ? 'not wanted' : insideNamespaces() ? undefined : namespacesMissing()
   if (missing === undefined && !insideNamespaces()) return runInside()
   if (insideNamespaces()) prepareInside()
-  const command = `npm run test:faults -- ${process.argv.slice(2).join(' ')}`
+  const command = `npm run suite -- faults ${process.argv.slice(2).join(' ')}`
   console.log(
     `fault test: ${JSON.stringify(counts)}, changes of members ${values.changes}, seed ${seed}${mutant === undefined ? '' : `, mutant ${mutant}`}`,
   )

@@ -1,6 +1,6 @@
 /**
- * npm run test:outages -- [--rows NAME,…] [--except NAME,…] [--rounds 50] [--minutes 30] [--thread with,without]
- *                         [--no-timing] [--jobs N] [--seed S]
+ * npm run suite -- outages [--rows NAME,…] [--except NAME,…] [--rounds 50] [--minutes 30] [--thread with,without]
+ *                          [--no-timing] [--jobs N] [--seed S]
  *
  * Freezes, blocks and cuts off real processes in network namespaces, and prints what the others notice (rows.ts).
  * - Always checked: writes continue, watches fire, members catch up, and a lease ends before another gets the lock.

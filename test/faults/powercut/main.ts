@@ -1,5 +1,5 @@
 /**
- * npm run test:powercut -- [--cuts 500] [--seed S] [--mutant unsynced|unsynced-log|mark-first|no-directory-sync]
+ * npm run suite -- powercut [--cuts 500] [--seed S] [--mutant unsynced|unsynced-log|mark-first|no-directory-sync]
  *
  * A seed fixes the steps and the random choices. The file operations that they meet vary a little with the timing of
  * threads. After a violation it exits with code 1, and prints the violation and the command that repeats the run.
@@ -40,9 +40,8 @@ else {
   else {
     for (const violation of violations.slice(0, 20)) console.log(`VIOLATION: ${violation}`)
     if (violations.length > 20) console.log(`and ${violations.length - 20} more`)
-    console.log(
-      `again: npm run test:powercut -- --cuts ${cuts} --seed ${seed}${mutant === undefined ? '' : ` --mutant ${mutant}`}`,
-    )
+    const withMutant = mutant === undefined ? '' : ` --mutant ${mutant}`
+    console.log(`again: npm run suite -- powercut --cuts ${cuts} --seed ${seed}${withMutant}`)
     process.exitCode = 1
   }
 }

@@ -1,4 +1,4 @@
-/** The plugin in a real Fastify. `npm run test:frameworks` has signals, and three instances. */
+/** The plugin in a real Fastify. `npm run suite -- frameworks` has signals, and three instances. */
 import { Agent, get, type IncomingMessage } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { expect } from 'chai'

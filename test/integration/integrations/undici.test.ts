@@ -1,6 +1,6 @@
 /**
  * `GroupDispatcher` with real HTTP servers as members, and an ensemble on virtual time.
- * It imports only the package's entry points: `npm run test:frameworks` also runs it with other undici and Node.js.
+ * It imports only the package's entry points: `npm run suite -- frameworks` also runs it with other undici and Node.js.
  */
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'

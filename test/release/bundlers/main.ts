@@ -1,5 +1,5 @@
 /**
- * npm run test:bundlers -- [--only webpack,yarn] [--keep]
+ * npm run suite -- bundlers [--only webpack,yarn] [--keep]
  *
  * Packs the package, and runs the trials of trials.ts with it, two at a time. Needs npm's registry.
  * `--keep` leaves their folders.

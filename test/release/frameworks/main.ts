@@ -1,5 +1,5 @@
 /**
- * npm run test:frameworks -- [--grep Fastify]
+ * npm run suite -- frameworks [--grep Fastify]
  *
  * The examples and integrations as a user has them: the packed package, installed beside the real frameworks.
  * Needs npm's registry.

@@ -16,7 +16,7 @@ const entries = Object.keys(exports)
   .filter(entry => !entry.endsWith('.json'))
   .map(entry => `vivarium${entry.slice(1)}`)
 
-/** Nest 12 has only ES modules. `npm run test:frameworks` loads these entry points' CommonJS with Nest 11. */
+/** Nest 12 has only ES modules. `npm run suite -- frameworks` loads these entry points' CommonJS with Nest 11. */
 const withoutNest = entries.filter(entry => !entry.startsWith('vivarium/nestjs'))
 
 const programOf = (load: string, names: readonly string[], dataDir: string): string => `(async () => {

@@ -1,5 +1,5 @@
 /**
- * npm run test:node-versions -- [--versions 22,24.1.0] [--all]
+ * npm run suite -- node-versions [--versions 22,24.1.0] [--all]
  *
  * Runs the tests of selection.ts with each version of Node.js, or with `--all` every test file.
  * - The version is first in PATH, so npm and the programs that the tests start use it too.

@@ -1,4 +1,4 @@
-/** What bundlers and file tracers rely on, without the tools of `npm run test:bundlers`. Needs a build. */
+/** What bundlers and file tracers rely on, without the tools of `npm run suite -- bundlers`. Needs a build. */
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { expect } from 'chai'

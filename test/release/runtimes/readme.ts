@@ -1,5 +1,5 @@
 /**
- * npm run test:runtimes -- [--grep Bun]
+ * npm run suite -- runtimes [--grep Bun]
  *
  * Bun and Deno run the programs of the README, with the packed package. Needs npm's registry.
  * The runtimes come from their own npm packages, and stay below node_modules/.cache.

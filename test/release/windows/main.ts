@@ -1,5 +1,5 @@
 /**
- * npm run test:windows -- [--node 22.23.3] [--grep PATTERN]
+ * npm run suite -- windows [--node 22.23.3] [--grep PATTERN]
  *
  * Runs suite.ts with the Windows build of Node.js: under Wine, or directly on Windows.
  * - The suite is compiled first, because tsx needs a binary of esbuild for the system that it runs on.

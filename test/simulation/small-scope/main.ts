@@ -1,6 +1,6 @@
 /**
  * Tries every order of events of three peers, two transactions, two crashes and one partition, up to --states states.
- * npm run test:small-scope -- [--states 1000000] [--seed 1] [--txns 2] [--crashes 2] [--partitions 1] [--timers 1]
+ * npm run suite -- small-scope [--states 1000000] [--seed 1] [--txns 2] [--crashes 2] [--partitions 1] [--timers 1]
  * [--changes 0] [--all] [--mutant NAME]
  * - It exits with code 1 after a violation, and prints the events that lead to it.
  * - --changes N adds a fourth peer and N requests: from three voters to four, and back to any three.

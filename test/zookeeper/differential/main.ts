@@ -1,5 +1,5 @@
 /**
- * npm run test:differential -- [--seeds 1-500] [--ops 300] [--jars DIRECTORY] [--no-shrink]
+ * npm run suite -- differential [--seeds 1-500] [--ops 300] [--jars DIRECTORY] [--no-shrink]
  *
  * Plays one sequence for each seed on Apache ZooKeeper and on three peers of vivarium. The last line has the counts.
  * After a difference it exits with code 1 and prints the shortest sequence that shows it.
@@ -44,6 +44,6 @@ await Promise.all([reference.stop(), ours.stop()])
 const count = last! - first! + 1
 console.log(`${Math.round((Date.now() - began) / 1000)} s, ${asks} requests a sequence`)
 const sameJars = values.jars === undefined ? '' : ` --jars ${values.jars}`
-for (const seed of failed) console.log(`again: npm run test:differential -- --seeds ${seed} --ops ${asks}${sameJars}`)
+for (const seed of failed) console.log(`again: npm run suite -- differential --seeds ${seed} --ops ${asks}${sameJars}`)
 console.log(`${count - failed.length} passed, ${failed.length} failed`)
 process.exitCode = failed.length === 0 ? 0 : 1

@@ -1,4 +1,4 @@
-/** npm run test:feeds -- [--kills 200] [--seed S] */
+/** npm run suite -- feeds [--kills 200] [--seed S] */
 import { parseArgs } from 'node:util'
 import { runFeedTest } from './feed-run.js'
 
@@ -13,6 +13,6 @@ const { violation, records } = await runFeedTest(kills, seed)
 if (violation === undefined) console.log(`passed: ${records} records equal the committed history, byte for byte`)
 else {
   console.log(`VIOLATION: ${violation}`)
-  console.log(`again: npm run test:feeds -- --kills ${kills} --seed ${seed}`)
+  console.log(`again: npm run suite -- feeds --kills ${kills} --seed ${seed}`)
   process.exitCode = 1
 }

@@ -1,5 +1,5 @@
 /**
- * npm run test:kubernetes -- [--grep STEP] [--keep] [statefulset] [deployment]
+ * npm run suite -- kubernetes [--grep STEP] [--keep] [statefulset] [deployment]
  *
  * Lets Kubernetes' own controllers drive the manifests of examples/deploy, under load. Exits with 1 after a violation.
  * The workloads run side by side, each in its namespace. Times are printed and not checked.

@@ -1,10 +1,10 @@
 /**
  * Runs every mutant, at every depth, and looks for the seeds that kill it.
- *   npm run test:mutants                          each mutant with its recorded seeds; fails if one survives
- *   npm run test:mutants -- --discover            searches seeds 1 to 200 and writes run/kills.json
- *   npm run test:mutants -- --discover --only sync --seeds 500 --jobs 1
- *   npm run test:mutants -- --discover --new      only the mutants that have no seeds yet
- *   npm run test:mutants -- --depth host          only the mutants of hosts and clients (or core, or recipes)
+ *   npm run suite -- mutants                       each mutant with its recorded seeds; fails if one survives
+ *   npm run suite -- mutants --discover            searches seeds 1 to 200 and writes run/kills.json
+ *   npm run suite -- mutants --discover --only sync --seeds 500 --jobs 1
+ *   npm run suite -- mutants --discover --new      only the mutants that have no seeds yet
+ *   npm run suite -- mutants --depth host          only the mutants of hosts and clients (or core, or recipes)
  */
 import { parseArgs } from 'node:util'
 import { Farm } from '../../campaign/farm.js'

@@ -9,7 +9,7 @@ import { secrets } from '../servers/secrets.js'
 import { LEFT_OUT_OF_KAZOO } from './left-out.js'
 import type { Outcome, Outcomes, Suite } from './suite.js'
 
-/** `npm run install:kazoo` makes this virtual environment from requirements.txt. */
+/** `.ci/install kazoo` makes this virtual environment from requirements.txt. */
 const KAZOO_PYTHON = resolve('node_modules/.cache/kazoo/bin/python')
 const READ_ONLY = 'test_connection.py::TestReadOnlyMode'
 const RUN_MS = 900_000
@@ -29,7 +29,7 @@ export const kazooReadOnlySuite: Suite = {
 
 function kazooAbsence(): string | undefined {
   const { status } = spawnSync(KAZOO_PYTHON, ['-c', 'import kazoo, pytest'])
-  return status === 0 ? undefined : 'no kazoo from PyPI: npm run install:kazoo'
+  return status === 0 ? undefined : 'no kazoo from PyPI: .ci/install kazoo'
 }
 
 async function pytest(ensemble: Ensemble, tests: readonly string[], deselect: readonly string[]): Promise<Outcomes> {

@@ -1,5 +1,5 @@
 /**
- * npm run test:client-suites -- [--only kazoo]
+ * npm run suite -- client-suites [--only kazoo]
  *
  * Runs the tests that kazoo and the npm clients ship against three peers of vivarium and against three servers of
  * Apache ZooKeeper, and prints the counts side by side. It exits with code 1 if they contradict

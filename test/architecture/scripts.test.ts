@@ -1,0 +1,22 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { root } from '../support/built.js'
+
+const read = (file: string) => readFileSync(join(root, file), 'utf8')
+const namesIn = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].map(([, name]) => name!)
+
+describe('npm scripts and suites', () => {
+  const scripts = Object.keys(JSON.parse(read('package.json')).scripts)
+  const suites = namesIn(read('.ci/suite'), /^suite (\S+)/gm)
+
+  it('are few: a new suite is a line of .ci/suite', () => {
+    expect(scripts).to.have.length.at.most(25)
+  })
+
+  for (const file of ['.ci/run', 'CONTRIBUTING.md'])
+    it(`exist where ${file} names them`, () => {
+      expect(scripts).to.include.members(namesIn(read(file), /npm run ([a-z][\w:-]*)/g))
+      expect(suites).to.include.members(namesIn(read(file), /npm run suite -- ([a-z][\w-]*)/g))
+    })
+})
