@@ -50,12 +50,12 @@ export class LearnerProgress {
   pongAt = 0
   /** The ping that a quorum must answer before that pong renews leases. It relays the touches (age-relay.ts). */
   relayedBy = 0
-  /** The last pong from which it may renew its leases, and a later one that arrived too late for that (heartbeat.ts). */
+  /** The last pong from which it may renew its leases, and a later one that came too late for that (heartbeat.ts). */
   timelyPong = 0
   latePong: ReceivedPong | undefined
   /** Whether it has a copy of the ages of the sessions. Undefined until this leader has sent one, or withdrawn it. */
   hasAges: boolean | undefined
-  /** Its local health, as it answered this leader's last request (handover.ts). */
+  /** Its local health, as it answered this leader's last request. */
   health: ProbeAck | undefined
   /** The last zxid at which its digest matched the leader's, and the first at which it did not (Z31). */
   agreedAt: Zxid | undefined
