@@ -112,7 +112,7 @@ export function healthHandler(source: HealthSource, options: HealthHandlerOption
   }
 }
 
-function follow(source: HealthSource): () => { readonly health: Health; readonly isOpen: boolean } {
+function follow(source: HealthSource): () => Probed {
   let peer: HasHealth | undefined
   let failed: Health | undefined
   if (hasMethod<HasHealth>(source, 'health')) peer = source

@@ -33,6 +33,8 @@ export interface BackendDependencies {
   readonly client: ClientOptions<unknown>
   readonly peer: StartOptions['peer']
   readonly logger: Logger
+  /** The same logger, which cannot throw. */
+  readonly guarded: Logger
   readonly openPeer: OpenPeer
   /** Aborts when stopping begins. */
   readonly signal: AbortSignal

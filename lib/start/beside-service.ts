@@ -2,7 +2,6 @@
 import { ZooKeeperError } from '../model/errors.js'
 import { warningCause, withCause } from '../model/health-causes.js'
 import { systemClock } from '../platform/clock.js'
-import { guardLogger } from '../platform/logger.js'
 import { pause } from '../platform/waits.js'
 import type { Backend, BackendDependencies } from './backend.js'
 import { isListening } from './local-sockets.js'
@@ -18,7 +17,7 @@ export async function openBesideService(path: string, dependencies: BackendDepen
     'beside-service',
     'another program with the same variables has the data directory or the port, so this process uses its peer',
   )
-  guardLogger(dependencies.logger, {}, () => undefined).warn(`${cause.message}. ${cause.next}`, { health: cause.code })
+  dependencies.guarded.warn(`${cause.message}. ${cause.next}`, { health: cause.code })
   const backend = await openRemote({ ...dependencies, variables: new Variables({ VIVARIUM_CONNECT: `unix:${path}` }) })
   void endWithService(path, backend, dependencies)
   return { ...backend, health: () => withCause(backend.health(), cause) }

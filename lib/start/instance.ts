@@ -129,6 +129,7 @@ class Instance {
       client: clientOptionsOf(options, sessionTimeoutMs),
       peer: options.peer,
       logger,
+      guarded: this.#logger,
       openPeer,
       signal: this.#shutdown.signal,
       ended: error => this.#ended(error),

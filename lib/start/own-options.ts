@@ -2,7 +2,6 @@
 import { dirname, join } from 'node:path'
 import { formatTcpAddress, parseTcpAddress } from '../../transports/tcp/tcp-address.js'
 import type { PeerOptions } from '../host/options/peer-options.js'
-import { guardLogger } from '../platform/logger.js'
 import { defined } from '../platform/option-checks.js'
 import { whyUnreadable } from '../platform/secret-files.js'
 import type { BackendDependencies } from './backend.js'
@@ -25,14 +24,13 @@ export async function ownOptions(
   sockets: LocalSockets,
   isUnderPm2: boolean,
 ): Promise<OwnOptions> {
-  const { variables, peer: given = {}, logger, signal, openPeer } = dependencies
+  const { variables, peer: given = {}, logger, guarded, signal, openPeer } = dependencies
   const common = { ...defined(given), logger, signal }
   if (variables.mode === 'lone') {
     const options = loneOptions(variables)
     variables.throwIfRefused()
     return { make: () => ({ ...options, ...common }) }
   }
-  const guarded = guardLogger(logger, {}, () => undefined)
   const member = memberOptions(variables, undefined, { host: await reachableHost(variables, guarded), isUnderPm2 })
   const unreadable = member.tcp.secretFile && whyUnreadable(member.tcp.secretFile)
   if (unreadable) variables.refuse(`VIVARIUM_SECRET_FILE ${unreadable}`)

@@ -9,7 +9,6 @@ import { ZooKeeperError } from '../model/errors.js'
 import { blockingCause, type Health, type HealthCause, healthOf, withCause } from '../model/health-causes.js'
 import { RELOAD_WAIT_MS, SESSION_CLOSE_MS } from '../model/timing.js'
 import { systemClock } from '../platform/clock.js'
-import { guardLogger, type Logger } from '../platform/logger.js'
 import { onAbort } from '../platform/waits.js'
 import type { ClientPort } from '../zookeeper/server/client-port.js'
 import { aloneByMistake } from './alone.js'
@@ -21,7 +20,6 @@ import { instanceOf } from './peer-variables.js'
 import { type Instances, keepQuorum, type Pm2, pm2Of, takeOver } from './pm2.js'
 
 interface OwnPeerDependencies extends BackendDependencies {
-  readonly guarded: Logger
   readonly sockets: LocalSockets
   readonly pm2: Pm2 | undefined
   readonly instances: Instances | undefined
@@ -30,7 +28,7 @@ interface OwnPeerDependencies extends BackendDependencies {
 
 /** Resolves when the peer has opened, or has locked its directory, listens, and looks for the others. */
 export async function openOwnPeer(dependencies: BackendDependencies): Promise<Backend> {
-  const { variables, env, logger } = dependencies
+  const { variables, env, guarded } = dependencies
   const [sockets, pm2] = [new LocalSockets(variables, env), pm2Of(env)]
   const warning = aloneByMistake(variables, env, dependencies.whyAlone)
   const { make, instances } = await ownOptions(dependencies, sockets, pm2 !== undefined)
@@ -41,11 +39,10 @@ export async function openOwnPeer(dependencies: BackendDependencies): Promise<Ba
     return (await import('./beside-service.js')).openBesideService(inOwnPlace[0]!.path, dependencies)
 
   const { clock, random, protocol, historyKept } = resolvePeerOptions(make())
-  const guarded = guardLogger(logger, {}, () => undefined)
   const { warn } = guarded
   const channel = new OpeningChannel({ clock, dataBytesMax: protocol.dataBytesMax, warn }, historyKept !== undefined)
   const client = await openClient(channel, dependencies.client, random)
-  const backend = new OwnPeer(client, channel, { ...dependencies, guarded, sockets, pm2, instances, warning })
+  const backend = new OwnPeer(client, channel, { ...dependencies, sockets, pm2, instances, warning })
   if (warning !== undefined) warn(`${warning.message}. ${warning.next}`, { health: warning.code })
   const replacesTheOnly = cluster.isWorker && running.length > 0 && running.length === inOwnPlace.length
   await backend.open(() => ({ ...make(), ...(!dependencies.peer?.thread && { clock }) }), replacesTheOnly)

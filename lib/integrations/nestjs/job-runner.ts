@@ -45,10 +45,8 @@ export class JobRunner {
       const jobs = [...this.#running.keys()].map(({ name }) => name).join(', ')
       this.#logger.warn(`${jobs} did not end within ${timeoutMs} ms (jobStopTimeoutMs); the shutdown continues`)
     }
-    await waitFor<unknown>(systemClock(), { ms: timeoutMs }, warn, resolve => {
-      void Promise.all(this.#running.values()).then(resolve)
-      return undefined
-    })
+    const ended = Promise.all(this.#running.values())
+    await waitFor<unknown>(systemClock(), { ms: timeoutMs }, warn, resolve => void ended.then(resolve))
   }
 
   async #keepRunning({ name, declaration: { path } }: FoundJob, run: RunJob): Promise<void> {

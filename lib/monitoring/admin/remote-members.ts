@@ -11,7 +11,12 @@ import { INSPECT_PATHS } from '../../model/messages/peer-paths.js'
 import type { Clock } from '../../platform/clock.js'
 import { type ConnectOptions, resolveConnectOptions } from '../../zookeeper/client/connect-options.js'
 import { parseConnectString, type Server } from '../../zookeeper/client/connect-string.js'
-import { type MemberStatus, type QueryOptions, queryServer } from '../../zookeeper/client/member-status.js'
+import {
+  connectToMember,
+  type MemberStatus,
+  type QueryOptions,
+  queryServer,
+} from '../../zookeeper/client/member-status.js'
 import { openConnection } from '../../zookeeper/client/open-connection.js'
 import { systemDependencies } from '../../zookeeper/client/system-dependencies.js'
 import { LinkedMembers } from './linked-members.js'
@@ -150,12 +155,10 @@ class RemoteMember {
 
   /** @param server as `MemberStatus` names it: `host:port`, then the address in brackets if the host is a name. */
   constructor(server: string, options: ConnectOptions, clock: Pick<Clock, 'wall'>) {
-    const [, name = server, address] = /^(\S+) \((\S+)\)$/.exec(server) ?? []
-    const dependencies = address === undefined ? {} : { resolve: async () => [address] }
     const limits = { timeout: ANSWER_TIMEOUT_MS, connectTimeoutMs: ANSWER_TIMEOUT_MS }
     this.#clock = clock
     this.#session = new LazySession(signal =>
-      openConnection(name, { ...options, ...limits, learnServers: false, onExpiry: 'renew', signal }, dependencies),
+      connectToMember(server, { ...options, ...limits, learnServers: false, onExpiry: 'renew', signal }),
     )
   }
 

@@ -13,8 +13,7 @@ import {
   metrics,
   type Observable,
 } from '@opentelemetry/api'
-import type { Metric, MetricLabels, Metrics } from '../../host/metrics/catalog.js'
-import { catalog } from '../../host/metrics/catalog.js'
+import { catalog, type Metric, type MetricLabels, type Metrics } from '../../host/metrics/catalog.js'
 import { checkMetricsOptions } from '../../host/metrics/metrics-options.js'
 import { seriesOf } from '../../host/metrics/prometheus-text.js'
 import type { OpenedPeer } from '../../host/peer.js'

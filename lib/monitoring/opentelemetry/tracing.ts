@@ -18,6 +18,7 @@ import {
   type TracerProvider,
   trace,
 } from '@opentelemetry/api'
+import { formatId } from '../../model/ids.js'
 import { checkOptions, must, trueOrFalse, withInherited } from '../../platform/option-checks.js'
 import { type CallSpan, callChannel, type LeaderSpan, leaderChannel } from '../../platform/tracing/spans.js'
 
@@ -132,7 +133,7 @@ function attributesAtStart(span: CallSpan | LeaderSpan, paths: boolean): Attribu
   const attributes: Attributes = {
     'db.system.name': 'vivarium',
     'db.operation.name': span.operation,
-    'vivarium.session': hex(span.session),
+    'vivarium.session': formatId(span.session),
   }
   if (paths && span.path !== undefined) attributes['vivarium.path'] = span.path
   if ('leader' in span) {
@@ -144,12 +145,7 @@ function attributesAtStart(span: CallSpan | LeaderSpan, paths: boolean): Attribu
 
 function attributesAtEnd({ outcome, zxid, error }: CallSpan | LeaderSpan): Attributes {
   const attributes: Attributes = { 'vivarium.outcome': outcome }
-  if (zxid !== undefined) attributes['vivarium.zxid'] = hex(zxid)
+  if (zxid !== undefined) attributes['vivarium.zxid'] = formatId(zxid)
   if (error !== undefined) attributes['error.type'] = error.code ?? '_OTHER'
   return attributes
-}
-
-/** Formats a 64-bit id as ZooKeeper's tools print it. */
-function hex(id: bigint): string {
-  return `0x${BigInt.asUintN(64, id).toString(16)}`
 }

@@ -30,7 +30,7 @@ export class ConnectError extends Error {
 
 const NO_WATCHES = { data: [], exist: [], child: [], persistent: [], persistentRecursive: [] }
 /** No-op requests that the next lower level does not support. */
-const probes = new Map<Level, ClientRequest>([
+const levelChecks = new Map<Level, ClientRequest>([
   [Level.zookeeper36, { kind: 'setWatches', since: ZERO, ...NO_WATCHES }],
   [Level.zookeeper35, { kind: 'checkWatches', path: '/', type: 'any' }],
 ])
@@ -104,10 +104,10 @@ export class Handshake {
   /** The server's level. Undefined if it is lower than assumed; the server then closes the connection. */
   async level(capabilities: ServerCapabilities, keepsOpen: boolean): Promise<Level | undefined> {
     if (capabilities.level === Level.zookeeper34) return capabilities.level
-    const probe = probes.get(capabilities.level)
-    const answer = await (probe === undefined
+    const check = levelChecks.get(capabilities.level)
+    const answer = await (check === undefined
       ? this.#call(identifyServer(keepsOpen))
-      : this.request(probe, capabilities))
+      : this.request(check, capabilities))
     if (answer.kind === 'vivarium') return Level.vivarium
     if (!('code' in answer) || answer.code === 'NO_WATCHER') return capabilities.level
     if (answer.code === 'UNIMPLEMENTED') return undefined

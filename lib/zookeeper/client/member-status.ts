@@ -3,9 +3,12 @@
  * default. It needs no session, so it works without a quorum.
  */
 import { isIP } from 'node:net'
+import type { Client } from '../../client/client.js'
 import { clientAddressOf, readConfigText } from '../../model/members/server-lines.js'
 import { waitFor } from '../../platform/waits.js'
+import type { ConnectOptions } from './connect-options.js'
 import { formatServer, type Server } from './connect-string.js'
+import { openConnection } from './open-connection.js'
 import type { Endpoint, WireDependencies } from './wire-dependencies.js'
 
 const ANSWER_LENGTH_MAX = 65_536
@@ -72,6 +75,13 @@ export function clientAddresses(config: string, isSecure = false): (string | und
 export function isAt({ server }: MemberStatus, address: string): boolean {
   const [, port, resolved] = /:(\d+) \((\S+)\)$/.exec(server) ?? []
   return [server.split(' ')[0], resolved && formatServer({ host: resolved, port: Number(port) })].includes(address)
+}
+
+/** Opens a session with the member that `MemberStatus.server` names. */
+export function connectToMember(server: string, options: ConnectOptions): Promise<Client> {
+  // A name may resolve to several members. The address in parentheses picks one, and TLS still checks the name.
+  const [, name = server, address] = /^(\S+) \((\S+)\)$/.exec(server) ?? []
+  return openConnection(name, options, address === undefined ? {} : { resolve: async () => [address] })
 }
 
 /** Apache ZooKeeper gets the bare word only: it may reset a connection with bytes that it has not read. */

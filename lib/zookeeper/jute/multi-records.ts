@@ -88,18 +88,8 @@ function lifetimeOf(mode: CreateMode): Lifetime | undefined {
 
 /** The result includes a Stat for create2, containers and TTL znodes. */
 function resultType(type: number, step: MultiStep): number {
-  switch (step.kind) {
-    case 'create':
-      return type === OpCode.create2 || step.lifetime !== undefined ? OpCode.create2 : OpCode.create
-    case 'delete':
-      return OpCode.delete
-    case 'setData':
-      return OpCode.setData
-    case 'check':
-      return OpCode.check
-    default:
-      return unreachable(step)
-  }
+  if (step.kind !== 'create') return OpCode[step.kind]
+  return type === OpCode.create2 || step.lifetime !== undefined ? OpCode.create2 : OpCode.create
 }
 
 export function readMultiRead(reader: JuteReader): readonly ReadStep[] {

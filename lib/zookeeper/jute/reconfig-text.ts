@@ -7,8 +7,7 @@
  */
 
 import type { PeerId } from '../../model/ids.js'
-import type { Member } from '../../model/members/ensemble-config.js'
-import { isHostAndPort, isPlain, memberErrors } from '../../model/members/ensemble-config.js'
+import { isHostAndPort, isPlain, type Member, memberErrors } from '../../model/members/ensemble-config.js'
 import type { MemberChange } from '../../model/members/member-list.js'
 import { linesIn, memberLines, parseServer, peerOf, readMembers } from '../../model/members/server-lines.js'
 import { sameZxid } from '../../model/zxid.js'

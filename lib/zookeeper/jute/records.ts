@@ -2,7 +2,6 @@
  * The records of ZooKeeper's client protocol, with their fields in wire order.
  * Names follow ZooKeeper's IDL, zookeeper.jute. translate.ts maps them to `model/`.
  */
-import type { SessionId } from '../../model/ids.js'
 import {
   bool,
   buffer,
@@ -21,7 +20,7 @@ import {
   zxid,
 } from './schema.js'
 
-export const NO_SESSION = '0000000000000000' as SessionId
+export { NO_SESSION } from '../../model/ids.js'
 export const PASSWORD_BYTES = 16
 
 // --- connection

@@ -26,6 +26,7 @@ export const nodeFields = record({
   ephemeralOwner: session,
   pzxid: zxid,
 })
+export const DIGEST_VERSION = 2
 export const digest = record({ zxid, version: int, digest: long })
 
 /** Ends the list of znodes, and each seal. */

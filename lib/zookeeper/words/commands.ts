@@ -9,6 +9,7 @@ import type { ServerFacts } from '../../host/status/server-facts.js'
 import type { MemberReport } from '../../host/status/status-report.js'
 import { formatZxid } from '../../model/zxid.js'
 import { NO_ZXID } from '../jute/op-codes.js'
+import { DIGEST_VERSION } from '../jute/snapshot-records.js'
 import type { ClientConnection } from '../server/client-connection.js'
 import { hostAndPort } from '../server/listening.js'
 import type { JsonObject } from './json-text.js'
@@ -31,9 +32,6 @@ export interface Command {
   readonly always?: boolean
   readonly answer: (view: ServerView, report: ServerFacts, query: URLSearchParams) => JsonObject | Promise<JsonObject>
 }
-
-/** ZooKeeper's digest version. vivarium reports the same number, although it computes its digests differently. */
-const DIGEST_VERSION = 2
 
 export const commands: readonly Command[] = [
   { names: ['configuration', 'conf', 'config'], answer: configuration },
@@ -107,6 +105,7 @@ function digests({ lists }: ServerView): JsonObject {
     digests: [...lists.digests()].map(({ zxid, digest }) => ({
       zxid: longOfZxid(zxid),
       digest: longOfDigest(digest),
+      // vivarium reports ZooKeeper's number, although it computes its digests differently.
       digest_version: DIGEST_VERSION,
     })),
   }

@@ -68,11 +68,8 @@ type Answer = (view: ServerView, report: ServerFacts, argument: Buffer) => strin
 const words: ReadonlyMap<string, Answer> = new Map<string, Answer>([
   ['ruok', () => 'imok'],
   ['srvr', (view, report, argument) => version(report) + statistics(view, report) + stopLines(view, argument)],
-  [
-    'stat',
-    (view, report) => `${version(report)}Clients:\n${clients(view, briefConnection)}\n${statistics(view, report)}`,
-  ],
-  ['cons', view => `${clients(view, fullConnection)}\n`],
+  ['stat', (view, report) => `${version(report)}Clients:\n${clients(view)}\n${statistics(view, report)}`],
+  ['cons', view => `${clients(view, each => sessionFields(each, view))}\n`],
   ['conf', configured],
   ['mntr', async (view, report) => lines(Object.entries(await monitored(view, report)).map(tabbed))],
   ['dump', view => lines(dumped(view))],
@@ -141,38 +138,31 @@ function tabbed([name, value]: readonly [string, unknown]): string {
   return `zk_${name}\t${value}`
 }
 
-function clients(view: ServerView, line: (connection: ClientConnection, view: ServerView) => string): string {
-  return lines([...view.connections()].map(each => line(each, view)))
+function clients(view: ServerView, moreFields?: (connection: ClientConnection) => string[]): string {
+  const line = (connection: ClientConnection): string => {
+    const { origin, interest, outstanding, traffic } = connection
+    const counts = [`queued=${outstanding}`, `recved=${traffic.received}`, `sent=${traffic.sent}`]
+    return ` /${origin.remote}[${interest}](${[...counts, ...(moreFields?.(connection) ?? [])].join(',')})`
+  }
+  return lines([...view.connections()].map(line))
 }
 
-function briefConnection({ origin, interest, outstanding, traffic }: ClientConnection): string {
-  return ` /${origin.remote}[${interest}](queued=${outstanding},recved=${traffic.received},sent=${traffic.sent})`
-}
-
-function fullConnection(connection: ClientConnection, { wallOf }: ServerView): string {
-  const { traffic } = connection
+function sessionFields(connection: ClientConnection, { wallOf }: ServerView): string[] {
   const facts = sessionFacts(connection, wallOf)
-  const fields = [
-    `queued=${connection.outstanding}`,
-    `recved=${traffic.received}`,
-    `sent=${traffic.sent}`,
-    ...(facts.session === undefined
-      ? []
-      : [
-          `sid=${hexOf(facts.session)}`,
-          `lop=${facts.lastOperation ?? 'NA'}`,
-          `est=${facts.establishedAt}`,
-          `to=${facts.timeoutMs}`,
-          ...(facts.lastXid === undefined ? [] : [`lcxid=0x${facts.lastXid.toString(16)}`]),
-          `lzxid=${formatZxid(facts.lastZxid ?? NO_ZXID)}`,
-          `lresp=${facts.lastAnswerAt}`,
-          `llat=${facts.lastLatencyMs}`,
-          `minlat=${facts.minLatencyMs}`,
-          `avglat=${facts.averageLatencyMs}`,
-          `maxlat=${facts.maxLatencyMs}`,
-        ]),
+  if (facts.session === undefined) return []
+  return [
+    `sid=${hexOf(facts.session)}`,
+    `lop=${facts.lastOperation ?? 'NA'}`,
+    `est=${facts.establishedAt}`,
+    `to=${facts.timeoutMs}`,
+    ...(facts.lastXid === undefined ? [] : [`lcxid=0x${facts.lastXid.toString(16)}`]),
+    `lzxid=${formatZxid(facts.lastZxid ?? NO_ZXID)}`,
+    `lresp=${facts.lastAnswerAt}`,
+    `llat=${facts.lastLatencyMs}`,
+    `minlat=${facts.minLatencyMs}`,
+    `avglat=${facts.averageLatencyMs}`,
+    `maxlat=${facts.maxLatencyMs}`,
   ]
-  return ` /${connection.origin.remote}[${connection.interest}](${fields.join(',')})`
 }
 
 async function directories({ lists }: ServerView): Promise<string> {

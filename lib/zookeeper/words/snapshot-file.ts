@@ -18,6 +18,7 @@ import { aclRecord } from '../jute/model-values.js'
 import { type AclRecord, NO_SESSION } from '../jute/records.js'
 import { list, text, zxid } from '../jute/schema.js'
 import {
+  DIGEST_VERSION,
   digest,
   END,
   END_BYTES,
@@ -45,7 +46,7 @@ export type SnapshotEntry =
   | { readonly kind: 'session'; readonly session: SessionId; readonly timeoutMs: number }
 
 /** ZooKeeper ignores a digest without a txn. */
-const NO_DIGEST = { zxid: ZERO, version: 2, digest: 0 }
+const NO_DIGEST = { zxid: ZERO, version: DIGEST_VERSION, digest: 0 }
 
 export class SnapshotFile {
   readonly bytes: number

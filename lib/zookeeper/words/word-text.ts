@@ -1,5 +1,5 @@
 /** Formats the answers to four-letter words: lines, and numbers and dates as Java writes them. */
-import type { SessionId } from '../../model/ids.js'
+import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
 import type { Digest } from '../../model/tree/digest.js'
 import { type Zxid, zxidToBigint } from '../../model/zxid.js'
 
@@ -36,7 +36,7 @@ export function dated(wallMs: number): string {
 
 /** ZooKeeper prints session ids, zxids and digests as Java's signed `long`. */
 export function longOfSession(session: SessionId): bigint {
-  return BigInt.asIntN(64, BigInt(`0x${session}`))
+  return BigInt.asIntN(64, sessionIdToBigint(session))
 }
 
 export function longOfZxid(zxid: Zxid): bigint {
