@@ -49,6 +49,10 @@ export class Output {
     this.stderr.write(printed(this.isJson ? jsonOf(record) : text))
   }
 
+  notes(messages: readonly string[]): void {
+    for (const message of messages) this.diagnostic({ kind: 'note', message }, message)
+  }
+
   warn(message: string): void {
     this.diagnostic({ kind: 'warning', message }, message)
   }

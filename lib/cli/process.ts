@@ -1,10 +1,11 @@
 /** Runs a command with the streams and signals of the process. */
+
+import { RELEASE } from '../model/release.js'
 import { commandTable } from './command-table.js'
 import { exitCodeOfSignal, USAGE } from './exit-codes.js'
 import { overview } from './help.js'
 import { run } from './run.js'
 import { listenForStop, type Stop } from './stop-signal.js'
-import { versionOfPackage } from './version.js'
 
 const READER_WAIT_MS = 1000
 
@@ -16,7 +17,7 @@ export async function runInProcess(): Promise<void> {
 
   const words = process.argv.slice(2)
   const line = words.join(' ')
-  if (line === '--version') console.log(versionOfPackage())
+  if (line === '--version') console.log(RELEASE)
   else if (line === '--help' || line === '-h') console.log(overview(commandTable))
   else if (line === '') {
     console.error(overview(commandTable))

@@ -14,8 +14,7 @@ import { except } from '../../client/session/reply-error.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { type Acl, CREATOR_ALL_ACL, Permission } from '../../model/tree/acl.js'
 import { isWithin, joinPath } from '../../model/tree/path.js'
-import type { Znode } from '../../model/tree/znode.js'
-import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../model/tree/znode.js'
+import { CONTAINER_SENTINEL, isSentinel, ttlOf, type Znode } from '../../model/tree/znode.js'
 import { bytesOfData } from '../../model/tree/znode-data.js'
 import { type EnsemblePlan, isUntouched, type Write } from './ensemble-plan.js'
 import { type ReadingOptions, readSubtree } from './ensemble-reader.js'
@@ -141,8 +140,8 @@ interface DryRun extends CreateStepOptions {
 const MULTI_BYTES = 48
 
 /**
- * Probes whether the target accepts each kind of znode in a plan: each ACL, a container, a TTL, the largest data.
- * Each probe is a multi whose last step must fail, so no znode changes and no watch fires.
+ * Checks whether the target accepts each kind of znode in a plan: each ACL, a container, a TTL, the largest data.
+ * Each dry run is a multi whose last step must fail, so no znode changes and no watch fires.
  * Rejects with the code of the target's refusal, such as NO_AUTH, INVALID_ACL or UNIMPLEMENTED.
  */
 export async function preflightCheck(

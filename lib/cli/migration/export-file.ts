@@ -12,6 +12,7 @@ import { parentOf, validatePath } from '../../model/tree/path.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { bytesOfData, keepData, type ZnodeData } from '../../model/tree/znode-data.js'
 import { formatZxid, later, type Zxid, zxidFromBigint } from '../../model/zxid.js'
+import { isWhole } from '../../platform/option-checks.js'
 import { chunksAsUtf8, EncodingError } from '../../platform/text-file.js'
 import { sameAcl, type TreeCopy } from './tree-copy.js'
 
@@ -180,7 +181,7 @@ const TIME = [0, Number.MAX_SAFE_INTEGER] as const
 
 function whole(name: string, value: unknown, [least, most]: readonly [number, number]): number {
   if (value === undefined) return 0
-  if (typeof value === 'number' && Number.isInteger(value) && value >= least && value <= most) return value
+  if (isWhole(value, least, most)) return value
   throw new SyntaxError(`${name}: must be a whole number from ${least} to ${most}`)
 }
 

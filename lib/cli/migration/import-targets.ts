@@ -30,7 +30,7 @@ export async function intoEnsemble(call: ImportCall, source: Source): Promise<nu
   if (!flags.yes) return finish(call, plan.copy)
   const wrong = await performPlan(zk, plan, options).catch(error => {
     if (!(error instanceof Conflict))
-      note(call, ['the import is incomplete. The same command with --overwrite continues it'])
+      call.out.notes(['the import is incomplete. The same command with --overwrite continues it'])
     throw error
   })
   if (wrong.length > 0)
@@ -42,14 +42,14 @@ export async function intoEnsemble(call: ImportCall, source: Source): Promise<nu
 /** Resolves with the exit code. */
 export async function intoDirectory(call: ImportCall, { copy, changes }: Source, dataDir: string): Promise<number> {
   const target = await directoryTarget(dataDir, call.flags)
-  note(call, [...copy.notes, ...checkLimits(copy), ONE_MEMBER])
+  call.out.notes([...copy.notes, ...checkLimits(copy), ONE_MEMBER])
   const zxid = formatZxid(copy.zxid)
   const text = `${dataDir}: peer ${target.peer} begins the ensemble ${JSON.stringify(target.ensemble)} after ${zxid}`
   call.out.result({ kind: 'plan', ...target, zxid }, text)
   if (!call.flags.yes) return finish(call, copy)
   const changed = await changes()
   if (changed.length > 0) return differ(call, SOURCE_CHANGED, changed)
-  note(call, await writeNewDirectory(copy, target, call.signal).catch(unwritable(dataDir)))
+  call.out.notes(await writeNewDirectory(copy, target, call.signal).catch(unwritable(dataDir)))
   return finish(call, copy)
 }
 
@@ -57,14 +57,10 @@ function showPlan(call: ImportCall, { deletes, sets, creates, raises, setAcls, n
   const writes = Object.entries({ delete: deletes, set: sets, create: creates, counter: raises, acl: setAcls })
   if (!call.flags.yes)
     for (const [kind, list] of writes) for (const { path } of list) call.out.result({ kind, path }, `${kind} ${path}`)
-  note(call, notes)
+  call.out.notes(notes)
   const counts = writes.map(([kind, list]) => [kind, list.length] as const)
   const text = counts.map(([kind, count]) => `${kind} ${count}`).join(', ')
   call.out.result({ kind: 'plan', ...Object.fromEntries(counts) }, `plan: ${text}`)
-}
-
-function note({ out }: ImportCall, messages: readonly string[]): void {
-  for (const message of messages) out.diagnostic({ kind: 'note', message }, message)
 }
 
 function differ({ out }: ImportCall, message: string, paths: readonly string[]): number {

@@ -35,9 +35,8 @@ export async function restore(call: Call<typeof restoreFlags>): Promise<void> {
     )
   const copy = restoredTree(znodes, restoredZxid(backup, Date.now(), after))
   znodes.clear()
-  const note = (message: string) => out.diagnostic({ kind: 'note', message }, message)
-  for (const message of [...copy.notes, ...checkLimits(copy)]) note(message)
-  for (const message of await writeNewDirectory(copy, target, signal).catch(unwritable(target.dataDir))) note(message)
+  out.notes([...copy.notes, ...checkLimits(copy)])
+  out.notes(await writeNewDirectory(copy, target, signal).catch(unwritable(target.dataDir)))
   const zxid = formatZxid(copy.zxid)
   out.result({ kind: 'restored', ...target, zxid, backup }, [
     `restored: ${describe(backup)}`,

@@ -10,6 +10,7 @@ import path from 'node:path'
 import { ZooKeeperError } from '../../model/errors.js'
 import { successorEpoch } from '../../model/fence.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
+import { RELEASE } from '../../model/release.js'
 import { formatZxid, sameZxid, ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.js'
 import { decodeIdentity } from '../../storage/level/directory/identity.js'
 import { locateData, RECOVERING } from '../../storage/level/directory/own-directory.js'
@@ -24,7 +25,6 @@ import {
 } from '../../storage/level/offline/replacement.js'
 import type { StorageIdentity } from '../../storage/storage.js'
 import { refuse } from '../command.js'
-import { versionOfPackage } from '../version.js'
 import { type DataSet, type Examination, examine } from './examination.js'
 import type { Examiner } from './examiner.js'
 import { report, takeOffline } from './fsck.js'
@@ -189,7 +189,7 @@ function recordOf(
   examination: Examination,
 ): string {
   const lines = [
-    `recovered ${at} by vivarium ${versionOfPackage()}`,
+    `recovered ${at} by vivarium ${RELEASE}`,
     `peer ${peer}`,
     `from ensemble ${JSON.stringify(ensemble)}, incarnation ${incarnation}`,
     `to ensemble ${JSON.stringify(plan.ensemble)}, incarnation ${plan.incarnation}`,

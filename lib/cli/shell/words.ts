@@ -2,6 +2,8 @@
  * Splits a line into words with the quotes, backslashes and comments of sh. Nothing is expanded.
  * A JSON object or array is one word, and stays as it is.
  */
+
+import { attempt } from '../../start/files.js'
 import { refuse } from '../command.js'
 
 interface Scanned {
@@ -83,12 +85,7 @@ function endOfBrackets(line: string, start: number): number {
 }
 
 function isJson(text: string): boolean {
-  try {
-    JSON.parse(text)
-    return true
-  } catch {
-    return false
-  }
+  return attempt(() => JSON.parse(text)) !== undefined
 }
 
 /** Escapes `text` for insertion inside the open `quote`, or outside any quote. */

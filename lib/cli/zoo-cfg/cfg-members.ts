@@ -2,8 +2,7 @@
 
 import { type HostAndPort, isWildcard, parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
 import type { JoinOptions } from '../../host/options/join-options.js'
-import type { Member } from '../../model/members/ensemble-config.js'
-import { isHostAndPort, isPort } from '../../model/members/ensemble-config.js'
+import { isHostAndPort, isPort, type Member } from '../../model/members/ensemble-config.js'
 import type { MemberOptions } from '../../model/members/member-entries.js'
 import { readMembers, SERVER_FORM } from '../../model/members/server-lines.js'
 import { type CfgValues, given } from './cfg-values.js'

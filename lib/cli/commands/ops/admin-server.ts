@@ -8,28 +8,24 @@ import { isLoopback } from '../../../monitoring/admin/guard.js'
 import { RemoteMembers } from '../../../monitoring/admin/remote-members.js'
 import { systemClock } from '../../../platform/clock.js'
 import { Listener } from '../../../platform/transport/listener.js'
-import type { ConnectOptions } from '../../../zookeeper/client/connect-options.js'
-import { refuse } from '../../command.js'
+import { type Call, refuse } from '../../command.js'
 import { secretIn } from '../../input.js'
 
 const CONNECTIONS_MAX = 256
 const REQUEST_TIMEOUT_MS = 30_000
 
-interface AdminServing {
-  readonly server: string
-  readonly options: ConnectOptions
+interface AdminServing extends Pick<Call, 'connection' | 'env' | 'signal'> {
   readonly port: number
   readonly host: string
   readonly insecure: boolean
   readonly hosts: readonly string[]
   readonly tokenFile: string | undefined
-  readonly env: NodeJS.ProcessEnv
-  readonly signal: AbortSignal
 }
 
 /** Calls `ready` with the link to the page. Resolves when the signal aborts. */
 export async function serveAdmin(serving: AdminServing, ready: (url: string) => void): Promise<void> {
-  const { server, options, port, host, insecure, tokenFile, env, signal } = serving
+  const { connection, port, host, insecure, tokenFile, env, signal } = serving
+  const { server, options } = connection()
   if (!isLoopback(host) && !insecure)
     refuse(`--host ${host} sends the token and the data unencrypted. Use an SSH tunnel, or add --insecure`)
   const name = ['0.0.0.0', '::'].includes(host) ? 'localhost' : isIPv6(host) ? `[${host}]` : host

@@ -24,7 +24,7 @@ The page has the rights of --auth, --sasl or --tls-cert. With --read-only it als
     const { serveAdmin } = await import('./admin-server.js')
     const { port = 2180, host = '127.0.0.1', insecure = false } = flags
     const [hosts, tokenFile] = [flags['allow-host'] ?? [], flags['token-file']]
-    await serveAdmin({ ...connection(), port, host, insecure, hosts, tokenFile, env, signal }, url =>
+    await serveAdmin({ connection, port, host, insecure, hosts, tokenFile, env, signal }, url =>
       out.result({ url }, [`The admin page is at ${url}`, 'Ctrl-C ends it.']),
     )
   },

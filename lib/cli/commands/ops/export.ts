@@ -18,7 +18,7 @@ export const exportTree = command({
     const { exportLines } = await import('../../migration/export-file.js')
     const { blocksOf, printLines, saveFile } = await import('../../migration/export-output.js')
     const copy = await copyFromEnsemble(await call.connect(), path, { acls: !call.flags['no-acl'], signal })
-    for (const message of copy.notes) out.diagnostic({ kind: 'note', message }, message)
+    out.notes(copy.notes)
     if (file === '-') return printLines(exportLines(copy), out, signal)
     await saveFile(blocksOf(exportLines(copy)), file, signal)
     const znodes = copy.znodes.size

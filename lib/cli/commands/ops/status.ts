@@ -3,15 +3,17 @@ import { readUpgrade } from '../../../host/members/confirm-upgrade.js'
 import { describeUpgrade } from '../../../host/status/status-report.js'
 import { formatId } from '../../../model/ids.js'
 import { connect } from '../../../zookeeper/client/connect.js'
-import type { ConnectOptions } from '../../../zookeeper/client/connect-options.js'
+import { type ConnectOptions, resolveConnectOptions } from '../../../zookeeper/client/connect-options.js'
 import { formatServer, parseConnectString, type Server } from '../../../zookeeper/client/connect-string.js'
 import {
   clientAddresses,
+  connectToMember,
   isAt,
   lagOf,
   type MemberStatus,
   queryServer,
 } from '../../../zookeeper/client/member-status.js'
+import { systemDependencies } from '../../../zookeeper/client/system-dependencies.js'
 import { type Call, command } from '../../command.js'
 import { UNAVAILABLE } from '../../exit-codes.js'
 import { aligned } from '../../output.js'
@@ -61,8 +63,6 @@ function table(rows: readonly (MemberStatus & { readonly lag: number | undefined
 
 async function queryMembers({ connection, out, signal }: Call<typeof serverFlags>): Promise<MemberStatus[]> {
   const { server, options } = connection()
-  const { systemDependencies } = await import('../../../zookeeper/client/system-dependencies.js')
-  const { resolveConnectOptions } = await import('../../../zookeeper/client/connect-options.js')
   const { servers, tls, connectTimeoutMs } = resolveConnectOptions(server, options).wire
   const queryOptions = { dependencies: systemDependencies(tls), timeoutMs: connectTimeoutMs, signal, asksStop: true }
   const query = (servers: readonly Server[]) => Promise.all(servers.map(server => queryServer(server, queryOptions)))
@@ -98,12 +98,8 @@ async function showUpgrade(
   const candidates = members.filter(
     member => serves(member) && member.role !== 'standalone' && member.version?.includes('vivarium'),
   )
-  const { openConnection } = await import('../../../zookeeper/client/open-connection.js')
   for (const { server } of candidates) {
-    // A name may resolve to several members. The address in parentheses picks one, and TLS still checks the name.
-    const [, name = server, address] = /^(\S+) \((\S+)\)$/.exec(server) ?? []
-    const deps = address === undefined ? {} : { resolve: async () => [address] }
-    const report = await openConnection(name, { ...connection().options, signal }, deps)
+    const report = await connectToMember(server, { ...connection().options, signal })
       .then(zk => readUpgrade(zk, { signal }).finally(() => zk.close()))
       // The upgrade report is optional.
       .catch(() => signal.throwIfAborted())

@@ -2,9 +2,9 @@
  * `vivarium multi`: several writes as one transaction, or several reads of one snapshot.
  * All steps are parsed and validated before the session opens.
  */
-import type { ReadChildren, ReadOp, ReadValue } from '../../../client/calls/transaction.js'
-import { type MultiOp, op } from '../../../client/calls/transaction.js'
+import { type MultiOp, op, type ReadChildren, type ReadOp, type ReadValue } from '../../../client/calls/transaction.js'
 import { ZooKeeperError } from '../../../model/errors.js'
+import { attempt } from '../../../start/files.js'
 import { type Call, command, type FlagValues, PATH, refuse, type Syntax } from '../../command.js'
 import { exitCodeOf } from '../../exit-codes.js'
 import { readLines } from '../../input.js'
@@ -132,11 +132,6 @@ async function stepOf(
 }
 
 function wordsInJson(line: string): readonly string[] {
-  let words: unknown[]
-  try {
-    words = JSON.parse(line)
-  } catch {
-    refuse('it begins with [ and is not JSON')
-  }
+  const words: unknown[] = attempt(() => JSON.parse(line)) ?? refuse('it begins with [ and is not JSON')
   return words.every(word => typeof word === 'string') ? words : refuse('each word in the array must be a string')
 }

@@ -10,6 +10,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { attempt } from '../../../start/files.js'
 
 const POLL_MS = 20
 
@@ -108,11 +109,7 @@ export function startGuard(variable: string, failed: (error: Error) => void): No
 
 /** False if the target does not exist or may not be signalled. */
 export function send(target: number, signal: NodeJS.Signals | 0): boolean {
-  try {
-    return process.kill(target, signal)
-  } catch {
-    return false
-  }
+  return attempt(() => process.kill(target, signal)) ?? false
 }
 
 /** Also ends the process itself. The path is absolute, because Windows would search the current directory first. */
@@ -137,9 +134,5 @@ function statusOf(pid: number | string): ProcessStatus | undefined {
 
 /** Empty if the process has ended or is hidden from this user, or if there is no /proc. */
 function procFile(pid: number | string, name: 'stat' | 'environ'): string {
-  try {
-    return readFileSync(`/proc/${pid}/${name}`, 'utf8')
-  } catch {
-    return ''
-  }
+  return attempt(() => readFileSync(`/proc/${pid}/${name}`, 'utf8')) ?? ''
 }

@@ -3,6 +3,8 @@
  * Before Java 18 the locale or the code page of Windows sets that charset, and `file.encoding` overrides it.
  */
 
+import { attempt } from '../../../start/files.js'
+
 type Encoder = (text: string) => Uint8Array
 
 const ONE_BYTE = [
@@ -24,11 +26,7 @@ export function* otherCharsets(): Generator<Encoder> {
 
 /** A build of Node.js without full ICU lacks most decoders. */
 function hasDecoder(name: string): boolean {
-  try {
-    return new TextDecoder(name).encoding === name
-  } catch {
-    return false
-  }
+  return attempt(() => new TextDecoder(name).encoding) === name
 }
 
 /** Node.js can only decode these charsets, so this inverts the decoder. */

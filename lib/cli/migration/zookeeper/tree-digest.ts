@@ -10,10 +10,10 @@ import { type Digest, sameDigest } from '../../../model/tree/digest.js'
 import type { Znode } from '../../../model/tree/znode.js'
 import { bytesOfData } from '../../../model/tree/znode-data.js'
 import type { JuteReader } from '../../../zookeeper/jute/reader.js'
+import { DIGEST_VERSION } from '../../../zookeeper/jute/snapshot-records.js'
 import type { Znodes } from '../tree-copy.js'
 import { otherCharsets } from './java-charsets.js'
 
-const DIGEST_VERSION = 2
 export const TREE_DIGEST_BYTES = 12
 
 /** Undefined for a version that this release cannot compute. */
