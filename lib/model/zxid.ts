@@ -66,3 +66,13 @@ export function formatZxid(value: Zxid): string {
   if (value.epoch === 0) return `0x${value.counter.toString(16)}`
   return `0x${value.epoch.toString(16)}${value.counter.toString(16).padStart(8, '0')}`
 }
+
+/** Takes 8 bytes: the epoch, then the counter. */
+export function setZxid(view: DataView, at: number, { epoch, counter }: Zxid): void {
+  view.setUint32(at, epoch)
+  view.setUint32(at + 4, counter)
+}
+
+export function getZxid(view: DataView, at: number): Zxid {
+  return { epoch: view.getUint32(at), counter: view.getUint32(at + 4) }
+}

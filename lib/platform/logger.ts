@@ -132,7 +132,7 @@ const CAUSES_MAX = 4
  * A message with its fields as one line of text: `no link peer=1 to=3 why="the other side closed it"`.
  * The line has no control characters, whatever a client or another peer has put into a field.
  */
-export function logLine(message: string, fields: Readonly<Record<string, unknown>> = {}): string {
+export function logLine(message: string, fields: LogFields = {}): string {
   const pairs = Object.entries(fields).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${show(value)}`))
   const escaped = (sign: string) => (sign === '\n' ? '\\n' : `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`)
   return [message, ...pairs].join(' ').replace(CONTROL, escaped)

@@ -5,7 +5,7 @@
 import type { Acl } from '../../model/tree/acl.js'
 import type { Owner, StoredZnode } from '../../model/tree/znode.js'
 import type { ZnodeSource } from '../../model/tree/znode-data.js'
-import type { Zxid } from '../../model/zxid.js'
+import { getZxid, setZxid } from '../../model/zxid.js'
 import type { Slab } from './slabs.js'
 
 const PATH_BYTES = 0
@@ -90,13 +90,4 @@ export function unpack({ bytes, view }: Slab, at: number, size: number, beside: 
 
 export function unpackPath({ bytes, view }: Slab, at: number): string {
   return bytes.toString('utf8', at + PATH, at + PATH + view.getUint32(at + PATH_BYTES))
-}
-
-function setZxid(view: DataView, at: number, { epoch, counter }: Zxid): void {
-  view.setUint32(at, epoch)
-  view.setUint32(at + 4, counter)
-}
-
-function getZxid(view: DataView, at: number): Zxid {
-  return { epoch: view.getUint32(at), counter: view.getUint32(at + 4) }
 }

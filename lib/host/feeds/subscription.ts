@@ -14,16 +14,13 @@ import type {
 import type { Replica } from '../../core/replica.js'
 import type { DataTree } from '../../core/tree/data-tree.js'
 import type { ZooKeeperError } from '../../model/errors.js'
-import type { SessionId } from '../../model/ids.js'
+import { NO_SESSION } from '../../model/ids.js'
 import type { Proposal } from '../../model/messages/txn.js'
 import type { Acl } from '../../model/tree/acl.js'
-import { joinPath } from '../../model/tree/path.js'
+import { joinPath, parentOf } from '../../model/tree/path.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { bytesOfData } from '../../model/tree/znode-data.js'
 import { isAfter, type Zxid } from '../../model/zxid.js'
-
-/** The session of the leader's own requests (core/pipeline/leader/prepare.ts). */
-export const NO_SESSION = '0000000000000000' as SessionId
 
 /** `waiting`: for the core, or for a txn that this replica has not applied. `reading`: the log. */
 type SubscriptionPhase = 'waiting' | 'reading' | 'live' | 'ended'
@@ -59,7 +56,7 @@ export class Subscription {
     this.mayRead = mayRead
     this.#receiver = receiver
     this.#failed = failed
-    this.#below = path === '/' ? '/' : `${path}/`
+    this.#below = joinPath(path, '')
   }
 
   covers(path: string): boolean {
@@ -110,7 +107,7 @@ export class Subscription {
   isQuiet(tree: DataTree, at: Zxid): boolean {
     if (!tree.has(this.path)) {
       let ancestor = this.path
-      while (!tree.has(ancestor)) ancestor = ancestor.slice(0, ancestor.lastIndexOf('/')) || '/'
+      while (!tree.has(ancestor)) ancestor = parentOf(ancestor)
       return !isAfter(tree.get(ancestor)!.pzxid, at)
     }
     for (const [, { czxid, mzxid, pzxid }] of this.#present(tree))

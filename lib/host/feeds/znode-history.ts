@@ -10,12 +10,12 @@ import type { Replica } from '../../core/replica.js'
 import type { Access } from '../../core/tree/access.js'
 import { PieceWriter, piecesFor, statesIn } from '../../model/codec/history-piece.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { NO_SESSION } from '../../model/ids.js'
 import { type Identities, Permission } from '../../model/tree/acl.js'
 import type { HistoryPiece, ReplacedState, ReplacedZnode } from '../../model/tree/history-piece.js'
 import { bytesOfData } from '../../model/tree/znode-data.js'
 import { formatZxid, isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
 import type { ReplacedQuery, ZnodeHistory } from '../../storage/znode-history.js'
-import { NO_SESSION } from './subscription.js'
 
 interface ZnodeHistoryServiceDependencies {
   readonly store: () => ZnodeHistory
@@ -208,7 +208,7 @@ export class ZnodeHistoryService {
   }
 
   #requireKept(zxid: Zxid): void {
-    const { since } = this.#dependencies.store()
+    const { since } = this
     if (!isAfter(since, zxid)) return
     const why = `the history of this peer begins at ${formatZxid(since)}, after ${formatZxid(zxid)}`
     throw new ZooKeeperError('HISTORY_PURGED', why)

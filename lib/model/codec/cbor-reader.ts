@@ -7,7 +7,6 @@
  * - Every error has the code given to the constructor: PROTOCOL_ERROR for the wire, DATA_CORRUPT for the disk.
  * - Strings and bytes are copies, because the frame may be a reused buffer (R5).
  */
-import { isUtf8 } from 'node:buffer'
 import { type ErrorCode, ZooKeeperError } from '../errors.js'
 import { copyData } from '../tree/znode-data.js'
 
@@ -17,12 +16,6 @@ const EMPTY = new Uint8Array(0)
 
 export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-}
-
-/** True when bytes[start, end) are UTF-8. Most names are ASCII, which needs no call into the runtime. */
-export function isUtf8In(bytes: Buffer, start: number, end: number): boolean {
-  for (let at = start; at < end; at++) if (bytes[at]! > 0x7f) return isUtf8(bytes.subarray(at, end))
-  return true
 }
 
 export class CborReader {

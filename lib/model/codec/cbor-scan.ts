@@ -93,14 +93,15 @@ function bigEndian(bytes: Buffer, at: number, count: number): number {
 }
 
 function checkText(bytes: Buffer, start: number, end: number, key: boolean): void {
-  for (let i = start; i < end; i++) {
-    if (bytes[i]! > 0x7f) {
-      if (!isUtf8(bytes.subarray(start, end))) refuse('text is not UTF-8', start)
-      break
-    }
-  }
+  if (!isUtf8In(bytes, start, end)) refuse('text is not UTF-8', start)
   // cbor-x would silently rename this key.
   if (key && end - start === PROTO.length && PROTO.equals(bytes.subarray(start, end))) refuse('a key __proto__', start)
+}
+
+/** True when bytes[start, end) are UTF-8. Most names are ASCII, which needs no call into the runtime. */
+export function isUtf8In(bytes: Buffer, start: number, end: number): boolean {
+  for (let at = start; at < end; at++) if (bytes[at]! > 0x7f) return isUtf8(bytes.subarray(at, end))
+  return true
 }
 
 function refuse(why: string, at: number): never {

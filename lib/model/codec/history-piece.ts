@@ -4,6 +4,7 @@
  */
 
 import type { HistoryPiece, PieceSummary, ReplacedQuery, ReplacedZnode } from '../tree/history-piece.js'
+import { joinPath } from '../tree/path.js'
 import { isAfter, sameZxid, ZERO, type Zxid } from '../zxid.js'
 import { asBuffer, CborReader } from './cbor-reader.js'
 import { CborWriter } from './cbor-writer.js'
@@ -109,7 +110,7 @@ export class PieceWriter {
  */
 export function piecesFor<Piece extends PieceSummary>(pieces: readonly Piece[], query: ReplacedQuery): Piece[] {
   const { path, recursive, after, newestFirst } = query
-  const below = belowOf(path)
+  const below = joinPath(path, '')
   const found = pieces.filter(
     ({ last, filter }) =>
       isAfter(last, after) && (mayHavePath(filter, path) || (recursive && mayHavePath(filter, below))),
@@ -119,16 +120,12 @@ export function piecesFor<Piece extends PieceSummary>(pieces: readonly Piece[], 
 
 /** The states of one piece that match a query, in the query's order. Throws DATA_CORRUPT. */
 export function statesIn(states: Uint8Array, query: ReplacedQuery): ReplacedZnode[] {
-  const below = belowOf(query.path)
+  const below = joinPath(query.path, '')
   const wanted = (path: string, zxid: Zxid) =>
     (path === query.path || (query.recursive && path.startsWith(below))) && isAfter(zxid, query.after)
   const read = states[0] === COLUMNS_MAGIC ? readColumns : readLegacyStates
   const found = read(asBuffer(states), wanted)
   return query.newestFirst ? found.reverse() : found
-}
-
-function belowOf(path: string): string {
-  return path === '/' ? '/' : `${path}/`
 }
 
 /**

@@ -21,14 +21,13 @@ import {
   readAcl,
   readData,
   readReplyCode,
-  readSession,
   readZxid,
   writeAcl,
   writeData,
   writeReplyCode,
-  writeSession,
   writeZxid,
 } from './field-codec.js'
+import { commonShapes } from './txn-codec.js'
 import { type Shapes, UnionCodec } from './union-codec.js'
 
 /** The index is the wire value. */
@@ -116,31 +115,7 @@ function readCreate(reader: CborReader, hasLifetime: boolean): CreateRequest {
 
 export const requestCodec = new UnionCodec<ForwardableRequest>({
   ...stepShapes,
-  setAcl: {
-    type: 4,
-    items: 3,
-    write(writer, request) {
-      writer.text(request.path)
-      writeAcl(writer, request.acl)
-      writer.int(request.version)
-    },
-    read: reader => ({ kind: 'setAcl', path: reader.text(), acl: readAcl(reader), version: reader.int() }),
-  },
-  createSession: {
-    type: 6,
-    items: 4,
-    write(writer, request) {
-      writeSession(writer, request.session)
-      writer.uint(request.timeoutMs)
-      writer.bytes(request.password)
-    },
-    read: reader => ({
-      kind: 'createSession',
-      session: readSession(reader),
-      timeoutMs: reader.uint(),
-      password: reader.bytes(),
-    }),
-  },
+  ...commonShapes,
   closeSession: {
     type: 7,
     items: 0,

@@ -7,7 +7,7 @@
 import { sessionIdFromWords } from '../ids.js'
 import type { ReplacedState, ReplacedZnode } from '../tree/history-piece.js'
 import { bytesOfData, keepData, type ZnodeData } from '../tree/znode-data.js'
-import type { Zxid } from '../zxid.js'
+import { getZxid, setZxid, type Zxid } from '../zxid.js'
 import { CborReader } from './cbor-reader.js'
 import type { CborWriter } from './cbor-writer.js'
 import { readAcl, readOwner, writeAcl, writeOwner } from './field-codec.js'
@@ -202,13 +202,4 @@ function readAccessRun(reader: CborReader): AccessRun {
 function copyOf(bytes: Uint8Array): ZnodeData {
   const kept = keepData(bytes)
   return kept === bytes ? new Uint8Array(bytes) : kept
-}
-
-function setZxid(rows: DataView, at: number, { epoch, counter }: Zxid): void {
-  rows.setUint32(at, epoch)
-  rows.setUint32(at + 4, counter)
-}
-
-function getZxid(rows: DataView, at: number): Zxid {
-  return { epoch: rows.getUint32(at), counter: rows.getUint32(at + 4) }
 }

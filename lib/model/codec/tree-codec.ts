@@ -53,7 +53,7 @@ export class SharedParts {
   read(reader: CborReader, end: number): Acl {
     const { frame, at } = reader
     const known = this.lastBytes
-    if (known === undefined || end - at !== known.length || !sameBytes(frame, at, known)) {
+    if (known === undefined || end - at !== known.length || !reader.skips(known)) {
       this.last = this.lookUp(reader, end)
       this.lastBytes = Buffer.from(frame.subarray(at, end))
     }
@@ -72,11 +72,6 @@ export class SharedParts {
     if (this.byBytes.size < ACLS_MAX) this.byBytes.set(key, acl)
     return acl
   }
-}
-
-function sameBytes(frame: Buffer, at: number, bytes: Buffer): boolean {
-  for (let i = 0; i < bytes.length; i++) if (frame[at + i] !== bytes[i]) return false
-  return true
 }
 
 function sameAcl(a: Acl, b: Acl): boolean {

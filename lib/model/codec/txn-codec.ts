@@ -4,7 +4,7 @@
  */
 
 import { listOfText, textOfList } from '../members/member-list.js'
-import type { StepTxn, Txn } from '../messages/txn.js'
+import type { CreateSessionTxn, SetAclTxn, StepTxn, Txn } from '../messages/txn.js'
 import type { CborReader } from './cbor-reader.js'
 import {
   readAcl,
@@ -88,8 +88,8 @@ const stepShapes: Shapes<StepTxn> = {
 
 const steps = new UnionCodec<StepTxn>(stepShapes)
 
-export const txnCodec = new UnionCodec<Txn>({
-  ...stepShapes,
+/** The txns that have the same fields as their requests, and the same encoding. */
+export const commonShapes: Shapes<SetAclTxn | CreateSessionTxn> = {
   setAcl: {
     type: 4,
     items: 3,
@@ -115,6 +115,11 @@ export const txnCodec = new UnionCodec<Txn>({
       password: reader.bytes(),
     }),
   },
+}
+
+export const txnCodec = new UnionCodec<Txn>({
+  ...stepShapes,
+  ...commonShapes,
   closeSession: {
     type: 7,
     items: 2,

@@ -9,6 +9,7 @@
  */
 
 import type { ErrorCode } from '../errors.js'
+import { isSwitch } from '../members/ensemble-config.js'
 import { isMemberChange } from '../members/member-list.js'
 import type { Acl, Identities, Identity } from '../tree/acl.js'
 import type { Lifetime } from '../tree/create-mode.js'
@@ -147,7 +148,7 @@ function stepRefusal(step: MultiStep): ErrorCode | undefined {
     case 'create': {
       if (!isAcl(step.acl)) return 'INVALID_ACL'
       const { ephemeral, sequential } = step.mode ?? {}
-      const mode = isBoolean(ephemeral) && isBoolean(sequential)
+      const mode = isSwitch(ephemeral) && isSwitch(sequential)
       return unless(isText(step.path) && isData(step.data) && mode && isLifetime(step.lifetime))
     }
     case 'setData':
@@ -168,10 +169,6 @@ function unless(sound: boolean): ErrorCode | undefined {
 
 function isData(value: unknown): boolean {
   return value === null || value instanceof Uint8Array
-}
-
-function isBoolean(value: unknown): boolean {
-  return typeof value === 'boolean'
 }
 
 function isLifetime(value: Lifetime | undefined): boolean {

@@ -5,7 +5,7 @@
  * - A flipped bit in a key is found like any other (D9).
  * docs/internals/format.md "Tree store".
  */
-import { isUtf8In } from '../../../model/codec/cbor-reader.js'
+import { isUtf8In } from '../../../model/codec/cbor-scan.js'
 import { crc32, openEnvelope, uint32At } from '../../../model/codec/checksum.js'
 import type { SnapshotEntryKind } from '../../../model/codec/snapshot-chunk.js'
 import { SESSION_VERSION, ZNODE_VERSION } from '../../../model/codec/tree-codec.js'
