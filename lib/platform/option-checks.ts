@@ -103,15 +103,6 @@ export function checksFor<Entry>(table: Readonly<Record<string, Entry>>, check: 
   return Object.fromEntries(Object.entries(table).map(([name, entry]) => [name, check(entry)]))
 }
 
-/** The given numbers, and the defaults of the others. */
-export function chosen<Declared extends Readonly<Record<string, { readonly byDefault: number }>>>(
-  declared: Declared,
-  given: { readonly [Name in keyof Declared]?: number | undefined },
-): { readonly [Name in keyof Declared]: number } {
-  const values = Object.entries(declared).map(([name, { byDefault }]) => [name, given[name] ?? byDefault] as const)
-  return Object.fromEntries(values) as { [Name in keyof Declared]: number }
-}
-
 /** The checks read own properties only. In this copy, the inherited options (a class's getters, say) are own too. */
 export function withInherited<Given>(given: Given, checks: Checks): Given {
   if (!isObject(given)) return given

@@ -6,7 +6,7 @@
  * - A reader that is too slow gets HISTORY_PURGED, never a gap.
  */
 import { ZooKeeperError } from '../model/errors.js'
-import type { NumberOptions, WithDefaults } from '../model/option-types.js'
+import { chosen, type NumberOptions, type WithDefaults } from '../model/option-types.js'
 import { formatZxid, isAfter, type Zxid } from '../model/zxid.js'
 
 const MIB = 1024 * 1024
@@ -30,18 +30,8 @@ export const retentionNumbers = {
 export type LogRetention = NumberOptions<typeof retentionNumbers>
 export type ResolvedRetention = WithDefaults<LogRetention>
 
-export const DEFAULT_RETENTION: ResolvedRetention = {
-  logBytesKept: retentionNumbers.logBytesKept.byDefault,
-  logEntriesKept: retentionNumbers.logEntriesKept.byDefault,
-  logAgeMsKept: retentionNumbers.logAgeMsKept.byDefault,
-  logPinnedBytesMax: retentionNumbers.logPinnedBytesMax.byDefault,
-}
-
 export function resolveRetention(given: LogRetention): ResolvedRetention {
-  return {
-    ...DEFAULT_RETENTION,
-    ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),
-  }
+  return chosen(retentionNumbers, given)
 }
 
 /** Whether the oldest segment, given by its last entry, may be deleted. `kept` is the log up to the checkpoint. */

@@ -78,7 +78,7 @@ export class LogValidator {
    * - 'begins': the chain restarts with this record, and earlier records are dropped.
    */
   take(first: Zxid | undefined, group: readonly (Proposal | ProposalHeader)[] | string): 'kept' | 'cut' | 'begins' {
-    const wrong = this.#recordError(first, group)
+    const wrong = typeof group === 'string' ? group : groupError(first, group)
     if (wrong !== undefined || typeof group === 'string') {
       this.#broken ??= wrong
       return 'cut'
@@ -113,14 +113,13 @@ export class LogValidator {
       `(${this.#broken ?? 'it ends there'})`
     )
   }
+}
 
-  /** Why the record is invalid on its own, whatever came before it. */
-  #recordError(first: Zxid | undefined, group: readonly ProposalHeader[] | string): string | undefined {
-    if (typeof group === 'string') return group
-    if (first === undefined) return 'a malformed key'
-    const wrong = chainError(group, first, group[0]?.previous ?? first)
-    return wrong === undefined ? undefined : `at ${formatZxid(first)}: ${wrong}`
-  }
+/** Why a group, stored under the key of `first`, is invalid on its own, whatever came before it. */
+export function groupError(first: Zxid | undefined, group: readonly ProposalHeader[]): string | undefined {
+  if (first === undefined) return 'a malformed key'
+  const wrong = chainError(group, first, group[0]?.previous ?? first)
+  return wrong === undefined ? undefined : `at ${formatZxid(first)}: ${wrong}`
 }
 
 /** Why a group, stored under the key of `first`, does not follow `last`. Undefined if it continues the chain. */

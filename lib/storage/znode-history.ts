@@ -5,7 +5,7 @@
  * - An installed snapshot begins a new history.
  */
 
-import type { NumberOptions, WithDefaults } from '../model/option-types.js'
+import { chosen, type NumberOptions, type WithDefaults } from '../model/option-types.js'
 import type { PieceSummary, ReplacedQuery, ReplacedZnode } from '../model/tree/history-piece.js'
 import type { Zxid } from '../model/zxid.js'
 
@@ -25,12 +25,7 @@ export type HistoryKept = NumberOptions<typeof historyNumbers>
 export type HistoryLimits = WithDefaults<HistoryKept>
 
 export function historyLimits(kept: HistoryKept): HistoryLimits {
-  const { changes, bytes, ageMs } = historyNumbers
-  return {
-    changes: kept.changes ?? changes.byDefault,
-    bytes: kept.bytes ?? bytes.byDefault,
-    ageMs: kept.ageMs ?? ageMs.byDefault,
-  }
+  return chosen(historyNumbers, kept)
 }
 
 export type { ReplacedQuery }

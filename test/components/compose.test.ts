@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { Peer } from '../../lib/index.js'
 import { LogSegments } from '../../lib/storage/level/log/log-segments.js'
-import { DEFAULT_RETENTION, type ResolvedRetention } from '../../lib/storage/log-retention.js'
+import { type ResolvedRetention, retentionNumbers } from '../../lib/storage/log-retention.js'
 import type { LogRetention } from '../../lib/testing/compliance/index.js'
 import { testFolder } from '../support/temporary-folders.js'
 
@@ -31,7 +31,8 @@ describe('a peer that is put together', () => {
   }
 
   it('passes each log retention option to the storage', async () => {
-    expect(await retentionOf({})).to.deep.equal(DEFAULT_RETENTION)
+    const defaults = Object.entries(retentionNumbers).map(([name, { byDefault }]) => [name, byDefault])
+    expect(await retentionOf({})).to.deep.equal(Object.fromEntries(defaults))
     const chosen = {
       logBytesKept: 11_000_000,
       logEntriesKept: 22_000,

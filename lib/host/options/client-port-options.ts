@@ -4,7 +4,7 @@
  */
 
 import { isText, utf8Bytes } from '../../model/messages/request-check.js'
-import type { NumberOptions, WithDefaults } from '../../model/option-types.js'
+import { chosen, type NumberOptions, type WithDefaults } from '../../model/option-types.js'
 import type {
   ClientSaslOptions,
   ClientTlsOptions,
@@ -14,7 +14,6 @@ import type {
 import {
   type Checks,
   checksFor,
-  chosen,
   defined,
   isRecord,
   isWhole,

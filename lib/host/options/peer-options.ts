@@ -16,7 +16,7 @@ import {
 } from '../../model/members/ensemble-config.js'
 import { type MemberEntries, type MemberOptions, readEntries } from '../../model/members/member-entries.js'
 import { isText } from '../../model/messages/request-check.js'
-import type { NumberOptions, SwitchOptions } from '../../model/option-types.js'
+import { chosen, type NumberOptions, type SwitchOptions } from '../../model/option-types.js'
 import type { Random } from '../../model/random.js'
 import { ZERO } from '../../model/zxid.js'
 import { type Clock, systemClock } from '../../platform/clock.js'
@@ -25,7 +25,6 @@ import {
   anyValue,
   type Checks,
   checksFor,
-  chosen,
   defined,
   isRecord,
   isWhole,

@@ -19,7 +19,7 @@ import { directoryIdOf, lockIdOf } from './directory/directory-owner.js'
 import { readIdentity } from './directory/identity.js'
 import { ownDirectory } from './directory/own-directory.js'
 import { deleteZnodeHistory, LevelZnodeHistory } from './history/level-znode-history.js'
-import { type Database, labelOf, openDatabase, requireLabel, WHAT_TO_DO, writeBatch } from './leveldb/database.js'
+import { type Database, dataLost, labelOf, openDatabase, requireLabel, writeBatch } from './leveldb/database.js'
 import type { FailStop } from './leveldb/fail-stop.js'
 import { DurableWatermark } from './log/durable-watermark.js'
 import { epochsRecords, loadEpochs } from './log/epoch-store.js'
@@ -120,7 +120,7 @@ export class ComponentOpener {
     const damaged = await findDamagedData(location)
     if (damaged?.ready === false) {
       const why = `its data were found damaged (${damaged.reason}), and have not been replaced yet`
-      throw new ZooKeeperError('DATA_CORRUPT', `${location}: ${why}. ${WHAT_TO_DO}`)
+      throw dataLost(`${location}: ${why}`)
     }
     const directory = await DataDirectory.take(location, this.#opener, this.#options)
     const undo: (() => Promise<void>)[] = [() => directory.release()]
@@ -202,7 +202,7 @@ export class ComponentOpener {
       const { epochs } = mark.value
       if (!mark.intact) {
         const why = `${reason} One slot of the durable watermark is damaged too, so the epochs are in doubt`
-        throw new ZooKeeperError('DATA_CORRUPT', `${location}: ${why}. ${WHAT_TO_DO}`)
+        throw dataLost(`${location}: ${why}`)
       }
       await deleteZnodeHistory(location)
       await beginSettingAside(location, reason)

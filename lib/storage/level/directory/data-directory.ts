@@ -10,14 +10,7 @@
 import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { StorageIdentity } from '../../storage.js'
-import {
-  type Database,
-  damagedFiles,
-  destroyDatabase,
-  openDatabase,
-  openFailure,
-  requireLabel,
-} from '../leveldb/database.js'
+import { Database, damagedFiles, openDatabase, openFailure, requireLabel } from '../leveldb/database.js'
 import { asStorageError, levelCause } from '../leveldb/fail-stop.js'
 import { CHECKPOINT_KEY, groupKey } from '../leveldb/keys.js'
 import { blankOldBlocks, checkTables, rollBackTornEdit } from '../leveldb/table-check.js'
@@ -227,7 +220,7 @@ async function openOrRecreate(
   } catch (error) {
     const begun = create && levelCause(error)?.code === 'LEVEL_CORRUPTION' && !(await hasEntry(directory, 'identity'))
     if (!begun) throw error
-    await destroyDatabase(location)
+    await Database.destroy(location)
     return openDatabase(location, create, options)
   }
 }

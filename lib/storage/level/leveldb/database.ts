@@ -93,37 +93,30 @@ export async function openDatabase(
   return database
 }
 
-/** Rejects while the database is open. */
-export function destroyDatabase(location: string): Promise<void> {
-  return Level.destroy(location)
-}
-
 export function openFailure(location: string, error: unknown): ZooKeeperError {
   if (error instanceof ZooKeeperError) return error
   const why = levelCause(error)?.message ?? String((error as Error).cause ?? error)
   if (!/does not exist|no such file|corrupt/i.test(why)) return asStorageError(`cannot open ${location}`, error)
-  return new ZooKeeperError(
-    'DATA_CORRUPT',
-    `${location} is missing or damaged (${why}), though this directory has been in use. ${WHAT_TO_DO}`,
-    { cause: error },
-  )
+  return dataLost(`${location} is missing or damaged (${why}), though this directory has been in use`, error)
 }
 
 /** The error for files that were found damaged before LevelDB opened them. */
 export function damagedFiles([first, ...others]: readonly DamagedFile[]): ZooKeeperError {
   const more = others.length === 0 ? '' : `, and so are ${others.length} other files`
-  return new ZooKeeperError(
-    'DATA_CORRUPT',
-    `${first?.file} is missing or damaged (${first?.why})${more}, though this directory has been in use. ${WHAT_TO_DO}`,
-  )
+  return dataLost(`${first?.file} is missing or damaged (${first?.why})${more}, though this directory has been in use`)
 }
 
 /** The database belongs to another data directory. The identity and the epochs may be another peer's, too. */
 export class ForeignDatabase extends ZooKeeperError {}
 
-export const WHAT_TO_DO =
+const WHAT_TO_DO =
   'A peer must not continue without the data it has acknowledged. If a majority of the other peers is healthy, move the data directory away and ' +
   'start this peer with an empty one: it receives everything from the leader. If not, keep the directory: it may hold the only copy.'
+
+/** DATA_CORRUPT, with the advice for a peer that may have lost what it acknowledged. */
+export function dataLost(why: string, cause?: unknown): ZooKeeperError {
+  return new ZooKeeperError('DATA_CORRUPT', `${why}. ${WHAT_TO_DO}`, { cause })
+}
 
 /** The label ties a database to its data directory, so a foreign or emptied database is detected (D8). */
 export function labelOf(incarnation: string, name: 'log' | 'tree'): Put {
@@ -138,9 +131,7 @@ export async function requireLabel(database: Database, incarnation: string, name
   try {
     decodeWords(found, LABEL_VERSION, 5, what)
   } catch (error) {
-    throw new ZooKeeperError((error as ZooKeeperError).code, `${reasonIn(error)}. ${WHAT_TO_DO}`, {
-      cause: error,
-    })
+    throw new ZooKeeperError((error as ZooKeeperError).code, `${reasonIn(error)}. ${WHAT_TO_DO}`, { cause: error })
   }
   if (!labelOf(incarnation, name).value.equals(found as Buffer)) {
     throw new ForeignDatabase('DATA_CORRUPT', `${database.location} comes from another data directory. ${WHAT_TO_DO}`)

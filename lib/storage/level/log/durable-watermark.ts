@@ -9,12 +9,12 @@
  * - Each slot also has the commit point (D11), in a second record that earlier releases do not read.
  */
 import { type FileHandle, open } from 'node:fs/promises'
-import { ZooKeeperError } from '../../../model/errors.js'
+import type { ZooKeeperError } from '../../../model/errors.js'
 import type { Epochs } from '../../../model/messages/log-summary.js'
 import type { Zxid } from '../../../model/zxid.js'
 import { clearTimeout, setTimeout } from '../../../platform/timers.js'
 import { syncFile, writeDurably } from '../directory/durable-file.js'
-import { WHAT_TO_DO } from '../leveldb/database.js'
+import { dataLost } from '../leveldb/database.js'
 import type { FailStop } from '../leveldb/fail-stop.js'
 import { decodeWords, encodeWords, fromTwoWords, twoWords, wordsLength } from '../leveldb/fixed-record.js'
 
@@ -69,13 +69,13 @@ export class DurableWatermark {
       file = await open(path, 'r+')
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
-      throw new ZooKeeperError('DATA_CORRUPT', `${path} is missing. ${WHAT_TO_DO}`, { cause: error })
+      throw dataLost(`${path} is missing`, error)
     }
     try {
       const content = Buffer.alloc(2 * SLOT_BYTES)
       await file.read(content, 0, content.length, 0)
       const newest = decodeWatermark(content)
-      if (newest === undefined) throw new ZooKeeperError('DATA_CORRUPT', `${path} is damaged. ${WHAT_TO_DO}`)
+      if (newest === undefined) throw dataLost(`${path} is damaged`)
       return new DurableWatermark(file, failStop, newest.intact, newest.sequence, newest.mark)
     } catch (error) {
       await file.close()

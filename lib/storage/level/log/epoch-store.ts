@@ -4,12 +4,12 @@
  * - The voters' record names its epoch, so a record that an earlier release left behind is ignored.
  */
 
-import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import { isPeerId } from '../../../model/ids.js'
 import type { Voter, VoterSet } from '../../../model/members/ensemble-config.js'
-import type { Epochs } from '../../../model/messages/log-summary.js'
+import { type Epochs, storedVoterSets, withVoterSets } from '../../../model/messages/log-summary.js'
 import { epochsError } from '../../log-validator.js'
-import { type Database, type Operation, WHAT_TO_DO } from '../leveldb/database.js'
+import { type Database, dataLost, type Operation } from '../leveldb/database.js'
 import { decodeWords, encodeWords, wordsLength } from '../leveldb/fixed-record.js'
 import { EPOCHS_KEY, VOTERS_KEY } from '../leveldb/keys.js'
 
@@ -19,11 +19,12 @@ const VOTERS_VERSION = 1
 const ORIGIN = 1
 
 export function epochsRecords(epochs: Epochs): readonly Operation[] {
-  const { accepted, current, origin, electorates } = epochs
+  const { accepted, current, origin } = epochs
+  const voterSets = storedVoterSets(epochs)
   const words = [accepted, current, ...(origin ? [ORIGIN] : [])]
   const record: Operation = { type: 'put', key: EPOCHS_KEY, value: encodeWords(VERSION, words) }
-  if (electorates === undefined) return [record]
-  const lists = electorates.flatMap(each => [each.length, ...each.flatMap(wordsOf)])
+  if (voterSets === undefined) return [record]
+  const lists = voterSets.flatMap(each => [each.length, ...each.flatMap(wordsOf)])
   return [record, { type: 'put', key: VOTERS_KEY, value: encodeWords(VOTERS_VERSION, [current, ...lists]) }]
 }
 
@@ -34,13 +35,9 @@ export async function readEpochs(log: Database, what: string): Promise<Epochs> {
   const [accepted, current, origin] = decodeWords(bytes, VERSION, count, what) as [number, number, number?]
   if (origin !== undefined && (origin !== ORIGIN || current !== 0))
     throw new ZooKeeperError('DATA_CORRUPT', `${what} has a third word ${origin}, with current ${current}`)
-  const electorates = await readVoterSets(log, current)
-  return {
-    accepted,
-    current,
-    ...(origin === undefined ? {} : { origin: true }),
-    ...(electorates === undefined ? {} : { electorates }),
-  }
+  const voterSets = await readVoterSets(log, current)
+  const epochs: Epochs = origin === undefined ? { accepted, current } : { accepted, current, origin: true }
+  return voterSets === undefined ? epochs : withVoterSets(epochs, voterSets)
 }
 
 /**
@@ -55,8 +52,8 @@ export async function loadEpochs(log: Database, marked: Epochs): Promise<Epochs>
     if (wrong === undefined) return found
     throw new ZooKeeperError('DATA_CORRUPT', `${what} ${wrong}`)
   } catch (error) {
-    if (!(error instanceof ZooKeeperError) || error.code !== 'DATA_CORRUPT') throw error
-    throw new ZooKeeperError('DATA_CORRUPT', `${reasonIn(error)}. ${WHAT_TO_DO}`, { cause: error })
+    if (!hasCode(error, 'DATA_CORRUPT')) throw error
+    throw dataLost(reasonIn(error), error)
   }
 }
 
@@ -67,14 +64,14 @@ async function readVoterSets(log: Database, current: number): Promise<readonly V
   const what = `${log.location}: the record of the voters`
   const [epoch, ...words] = decodeWords(bytes, VOTERS_VERSION, Math.floor((bytes.length - wordsLength(0)) / 4), what)
   if (epoch !== current) return undefined
-  const electorates: VoterSet[] = []
+  const voterSets: VoterSet[] = []
   for (let at = 0; at < words.length; ) {
     const end = at + 1 + 3 * words[at]!
     const voters: Voter[] = []
     for (at++; at < end; at += 3) voters.push(voterOf(words.slice(at, at + 3), what))
-    electorates.push(voters)
+    voterSets.push(voters)
   }
-  return electorates
+  return voterSets
 }
 
 /** The third word is the group plus one, or 0 for no group. */

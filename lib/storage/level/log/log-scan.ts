@@ -5,13 +5,13 @@
  */
 
 import { decodeGroup, decodeGroupHeaders } from '../../../model/codec/record.js'
-import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
+import { hasCode, reasonIn } from '../../../model/errors.js'
 import type { HistorySummary } from '../../../model/messages/log-summary.js'
 import type { Proposal, ProposalHeader } from '../../../model/messages/txn.js'
 import { formatZxid, isAfter, isAtMost, type Zxid } from '../../../model/zxid.js'
-import { chainError, type LogBounds, LogValidator } from '../../log-validator.js'
+import { groupError, type LogBounds, LogValidator } from '../../log-validator.js'
 import type { LostHistory } from '../../storage.js'
-import { type Database, WHAT_TO_DO } from '../leveldb/database.js'
+import { type Database, dataLost } from '../leveldb/database.js'
 import { groupsOf, zxidOfGroupKey } from '../leveldb/keys.js'
 import { entriesOf } from '../leveldb/sliced-reads.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
@@ -59,8 +59,7 @@ export async function scanLog(
   }
 
   const { last, suffix, history, damage, lost } = validator
-  if (damage !== undefined)
-    throw new ZooKeeperError('DATA_CORRUPT', `${database.location} is damaged: ${damage}. ${WHAT_TO_DO}`)
+  if (damage !== undefined) throw dataLost(`${database.location} is damaged: ${damage}`)
   return { last, suffix, suffixBytes, history, segments, cut, lost }
 }
 
@@ -84,10 +83,9 @@ function checked<Entry extends ProposalHeader>(
   if (first === undefined) return 'a malformed key'
   try {
     const group = decode(value)
-    const wrong = chainError(group, first, group[0]?.previous ?? first)
-    return wrong === undefined ? group : `at ${formatZxid(first)}: ${wrong}`
+    return groupError(first, group) ?? group
   } catch (error) {
-    if (!(error instanceof ZooKeeperError) || error.code !== 'DATA_CORRUPT') throw error
+    if (!hasCode(error, 'DATA_CORRUPT')) throw error
     return `at ${formatZxid(first)}: ${reasonIn(error)}`
   }
 }

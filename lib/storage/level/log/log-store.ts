@@ -10,13 +10,12 @@
 import { asBuffer } from '../../../model/codec/cbor-reader.js'
 import { CborWriter } from '../../../model/codec/cbor-writer.js'
 import { decodeGroup, encodeGroup } from '../../../model/codec/record.js'
-import { ZooKeeperError } from '../../../model/errors.js'
 import { invariant } from '../../../model/invariant.js'
 import type { Proposal } from '../../../model/messages/txn.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
 import { HistoryPins, type ResolvedRetention, requireRetained } from '../../log-retention.js'
 import { type LostHistory, requireChained } from '../../storage.js'
-import { type Database, type Operation, putSynced, WHAT_TO_DO, writeBatch } from '../leveldb/database.js'
+import { type Database, dataLost, type Operation, putSynced, writeBatch } from '../leveldb/database.js'
 import { decodeWords, encodeWords } from '../leveldb/fixed-record.js'
 import {
   BASE_KEY,
@@ -77,16 +76,13 @@ export class LogStore {
     if (found.generation > generation || marked.generation > generation) {
       const newer = Math.max(found.generation, marked.generation)
       const why = `the tree is of generation ${generation}, the log or its watermark of ${newer}: an installed snapshot is lost`
-      throw new ZooKeeperError(
-        'DATA_CORRUPT',
-        `${database.location} and its tree do not belong together: ${why}. ${WHAT_TO_DO}`,
-      )
+      throw dataLost(`${database.location} and its tree do not belong together: ${why}`)
     }
     // A crash right after the switch to a snapshot leaves the base record and watermark of the previous generation.
     const base = found.generation === generation ? found.base : chainBase
     if (isAfter(base, checkpoint)) {
       const why = `the tree is at ${formatZxid(checkpoint)}, but the log begins only after ${formatZxid(base)}`
-      throw new ZooKeeperError('DATA_CORRUPT', `${database.location}: a checkpoint is lost: ${why}. ${WHAT_TO_DO}`)
+      throw dataLost(`${database.location}: a checkpoint is lost: ${why}`)
     }
     const required = marked.generation === generation && isAfter(marked.zxid, checkpoint) ? marked.zxid : checkpoint
     const scanned = await scanLog(database, generation, { base, checkpoint, required }, now)
@@ -199,7 +195,7 @@ export class LogStore {
       this.#historyLost?.({ base, reason })
       return
     }
-    throw new ZooKeeperError('DATA_CORRUPT', `${this.#database.location} is damaged: ${reason}. ${WHAT_TO_DO}`)
+    throw dataLost(`${this.#database.location} is damaged: ${reason}`)
   }
 
   /** Called when the checkpoint is durable. Purges old log. `pending` is `bytesSinceCheckpoint` from when it began. */

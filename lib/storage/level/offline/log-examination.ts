@@ -11,7 +11,7 @@ import { decodeGroup } from '../../../model/codec/record.js'
 import type { EpochRange, Epochs } from '../../../model/messages/log-summary.js'
 import type { Proposal } from '../../../model/messages/txn.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
-import { chainError, HistoryRanges } from '../../log-validator.js'
+import { chainError, groupError, HistoryRanges } from '../../log-validator.js'
 import type { Database } from '../leveldb/database.js'
 import { groupsOf, groupsOutside, zxidOfGroupKey } from '../leveldb/keys.js'
 import { eachEntry } from '../leveldb/sliced-reads.js'
@@ -87,7 +87,7 @@ export async function examineLog(database: Database, tree: TreePosition | undefi
           return
         }
         // A group that is intact in itself begins a new run.
-        if (chainError(group, first, group[0]?.previous ?? first) === undefined) {
+        if (groupError(first, group) === undefined) {
           runs.push(new Run(group[0]!.previous, tree?.zxid))
           runs.at(-1)!.add(group)
         }

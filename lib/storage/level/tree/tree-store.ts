@@ -8,10 +8,10 @@
  */
 
 import { asBuffer } from '../../../model/codec/cbor-reader.js'
-import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import type { ReplicaChanges, ReplicaImage } from '../../../model/tree/replica-image.js'
 import type { SnapshotHeader } from '../../storage.js'
-import { clearSlowly, type Database, type Operation, putSynced, WHAT_TO_DO, writeBatch } from '../leveldb/database.js'
+import { clearSlowly, type Database, dataLost, type Operation, putSynced, writeBatch } from '../leveldb/database.js'
 import { CHECKPOINT_KEY, journalKey, journalRange, type KeyRange, treeOutside } from '../leveldb/keys.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
 import { ChunkApplier, chunksOfChanges, SLICE_BYTES, SLICE_ENTRIES } from './checkpoint-chunks.js'
@@ -232,8 +232,7 @@ async function* inSlices(chunks: AsyncIterable<Uint8Array>, slice: TimeSlice): A
 
 function withAdvice<T>(database: Database, work: () => Promise<T>): Promise<T> {
   return work().catch(cause => {
-    if (!(cause instanceof ZooKeeperError) || cause.code !== 'DATA_CORRUPT') throw cause
-    const why = `${database.location} is damaged: ${reasonIn(cause)}. ${WHAT_TO_DO}`
-    throw new ZooKeeperError('DATA_CORRUPT', why, { cause })
+    if (!hasCode(cause, 'DATA_CORRUPT')) throw cause
+    throw dataLost(`${database.location} is damaged: ${reasonIn(cause)}`, cause)
   })
 }
