@@ -72,7 +72,7 @@ export const rolloutMutants: readonly RolloutMutant[] = [
   {
     name: 'votes go to temporary members like to any other',
     row: 'P7',
-    seed: 1,
+    seed: 41,
     aim: { ...SMALL, kind: 'statefulset', size: 5, steps: ['rollingRestart', 'toZero'] },
     apply: () =>
       together(
