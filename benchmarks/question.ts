@@ -33,7 +33,7 @@ export interface Figure {
   /** What happened around an event at 0, such as the writes a second around the death of a leader. */
   readonly timeline?: { readonly unit: string; readonly points: readonly (readonly [ms: number, value: number])[] }
   /** A caveat for comparing the figure. */
-  readonly remark?: string
+  readonly detail?: string
 }
 
 interface About {

@@ -101,6 +101,6 @@ function figure({ id, what, inFlight, curve }: CallsOf, who: Contestant, rounds:
     ...(who === 'embedded' ? {} : { loadCpuMs: rounds.map(round => round.loadCpuMs) }),
     latencies: mergeDistributions(rounds.map(round => round.latencies)),
     ...(curve === undefined ? {} : { at: { curve, axis: 'calls in flight', x: inFlight } }),
-    ...(errors === 0 ? {} : { remark: `${errors} calls failed` }),
+    ...(errors === 0 ? {} : { detail: `${errors} calls failed` }),
   }
 }

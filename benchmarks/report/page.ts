@@ -143,10 +143,10 @@ function of(points: (who: Contestant) => Series['points']): Series[] {
 }
 
 function figureTable(figures: readonly Figure[]): string {
-  const rows = figures.map(({ what, who, unit, rounds, serverCpuMs, loadCpuMs, remark }) => {
+  const rows = figures.map(({ what, who, unit, rounds, serverCpuMs, loadCpuMs, detail }) => {
     const range = `${readable(Math.min(...rounds))} – ${readable(Math.max(...rounds))}`
     const cpu = [serverCpuMs, loadCpuMs].map(each => (each === undefined ? '' : cpuText(each)))
-    return `<tr><td>${asText(what)}<td>${who}<td>${readable(median(rounds))} ${unit}<td>${range}<td>${cpu.join('<td>')}<td>${asText(remark ?? '')}`
+    return `<tr><td>${asText(what)}<td>${who}<td>${readable(median(rounds))} ${unit}<td>${range}<td>${cpu.join('<td>')}<td>${asText(detail ?? '')}`
   })
   return `<table><tr><th>what<th>who<th>median<th>range<th>servers, ms<th>load, ms<th>${rows.join('')}</table>`
 }

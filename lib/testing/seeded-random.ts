@@ -64,7 +64,7 @@ export class SeededRandom implements Random {
     return low + this.fraction() * (high - low)
   }
 
-  chance(probability: number): boolean {
+  withProbability(probability: number): boolean {
     return this.fraction() < probability
   }
 

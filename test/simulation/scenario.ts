@@ -131,7 +131,7 @@ export function scenarioOf(seed: number): Scenario {
   // Only one disk may be damaged at a time. So among other faults, damage rarely hits peers in these phases, and some
   // seeds look for it alone.
   const isCalm = scenario.faultEveryMs === undefined
-  return !isCalm && new SeededRandom(seed, 'damage in motion').chance(0.15)
+  return !isCalm && new SeededRandom(seed, 'damage in motion').withProbability(0.15)
     ? changeScenario(scenario, damageInMotion)
     : scenario
 }
@@ -140,12 +140,12 @@ function ordinaryScenarioOf(seed: number): Scenario {
   const random = new SeededRandom(seed, 'scenario')
   const voters = random.pick([3, 3, 3, 5, 5, 1])
   const observers = random.pick([0, 0, 1, 2])
-  const calm = random.chance(0.06)
+  const calm = random.withProbability(0.06)
   // A stream of its own keeps the other choices of a seed as they are.
   const disk = new SeededRandom(seed, 'disk faults')
   const possible = diskFaultKinds.filter(kind => !ofItself.includes(kind) && (voters > 1 || mild.includes(kind)))
-  const lifetimes = new SeededRandom(seed, 'lifetimes').chance(0.25)
-  const quotas = new SeededRandom(seed, 'quotas').chance(0.25)
+  const lifetimes = new SeededRandom(seed, 'lifetimes').withProbability(0.25)
+  const quotas = new SeededRandom(seed, 'quotas').withProbability(0.25)
   return {
     world: {
       seed,
@@ -162,21 +162,21 @@ function ordinaryScenarioOf(seed: number): Scenario {
     clients: 2 + random.below(4),
     faultEveryMs: calm ? undefined : random.pick([150, 300, 600, 1200]),
     faults: [
-      ...faultKinds.filter(kind => !later.has(kind) && random.chance(0.6)),
-      ...(voters > 1 && new SeededRandom(seed, 'falseState').chance(0.3) ? (['falseState'] as const) : []),
-      ...(new SeededRandom(seed, 'storageLow').chance(0.3) ? (['storageLow'] as const) : []),
-      ...(new SeededRandom(seed, 'slowLeaderDisk').chance(0.3) ? (['slowLeaderDisk'] as const) : []),
-      ...(new SeededRandom(seed, 'cutSnapshot').chance(0.3) ? (['cutSnapshot'] as const) : []),
-      ...(voters > 1 && new SeededRandom(seed, 'wipe').chance(0.3) ? (['wipe'] as const) : []),
+      ...faultKinds.filter(kind => !later.has(kind) && random.withProbability(0.6)),
+      ...(voters > 1 && new SeededRandom(seed, 'falseState').withProbability(0.3) ? (['falseState'] as const) : []),
+      ...(new SeededRandom(seed, 'storageLow').withProbability(0.3) ? (['storageLow'] as const) : []),
+      ...(new SeededRandom(seed, 'slowLeaderDisk').withProbability(0.3) ? (['slowLeaderDisk'] as const) : []),
+      ...(new SeededRandom(seed, 'cutSnapshot').withProbability(0.3) ? (['cutSnapshot'] as const) : []),
+      ...(voters > 1 && new SeededRandom(seed, 'wipe').withProbability(0.3) ? (['wipe'] as const) : []),
     ],
     families: calm ? undefined : familiesOf(seed),
     durationMs: random.between(3000, 9000) * new SeededRandom(seed, 'duration').pick([1, 2, 3]),
-    diskFaultEveryMs: calm || disk.chance(0.3) ? undefined : disk.pick([150, 400, 1000]),
-    diskFaults: possible.filter(() => disk.chance(0.5)),
+    diskFaultEveryMs: calm || disk.withProbability(0.3) ? undefined : disk.pick([150, 400, 1000]),
+    diskFaults: possible.filter(() => disk.withProbability(0.5)),
     pipelining: random.pick([1, 3, 8]),
     turnMs: new SeededRandom(seed, 'turns').pick([25, 12, 6]),
-    acl: new SeededRandom(seed, 'acl').chance(0.25),
-    eagerAclCheck: new SeededRandom(seed, 'eager ACL check').chance(0.5),
+    acl: new SeededRandom(seed, 'acl').withProbability(0.25),
+    eagerAclCheck: new SeededRandom(seed, 'eager ACL check').withProbability(0.5),
     localSessions: localSessionsOf(seed),
   }
 }
@@ -191,19 +191,21 @@ export const everyFamily: Families = {
 /** Drawn from a stream of its own, like the families below. */
 function localSessionsOf(seed: number): Scenario['localSessions'] {
   const random = new SeededRandom(seed, 'local sessions')
-  return random.chance(0.15) ? random.pick(['upgraded', 'upgraded', 'never upgraded'] as const) : undefined
+  return random.withProbability(0.15) ? random.pick(['upgraded', 'upgraded', 'never upgraded'] as const) : undefined
 }
 
 /** Drawn from a stream of their own, which keeps the other choices of a seed as they are. */
 function familiesOf(seed: number): Families {
   const random = new SeededRandom(seed, 'families')
   const plan = <Kind extends string>(kinds: readonly Kind[], pace: readonly number[]): FamilyPlan<Kind> | undefined =>
-    random.chance(0.7) ? { everyMs: random.pick(pace), kinds: kinds.filter(() => random.chance(0.6)) } : undefined
+    random.withProbability(0.7)
+      ? { everyMs: random.pick(pace), kinds: kinds.filter(() => random.withProbability(0.6)) }
+      : undefined
   return {
     network: plan(networkFaultKinds, [150, 300, 800]),
     process: plan(processFaultKinds, [300, 600, 1500]),
     clock: plan(clockFaultKinds, [150, 300, 800]),
-    aimed: random.chance(0.7),
+    aimed: random.withProbability(0.7),
   }
 }
 

@@ -62,7 +62,7 @@ function figuresOf({ what, rateId, cpuId }: Row, who: Contestant, loads: readonl
   const costs = loads.map(load => load.loadCpuMs * 1000)
   const latencies = mergeDistributions(loads.map(load => load.latencies))
   return [
-    { id: rateId, what, who, unit: '/s', better: 'higher', rounds: rates, latencies, remark: `served by ${server}` },
+    { id: rateId, what, who, unit: '/s', better: 'higher', rounds: rates, latencies, detail: `served by ${server}` },
     { id: cpuId, what: `${what}, CPU of the client`, who, unit: 'µs', better: 'lower', rounds: costs },
   ]
 }

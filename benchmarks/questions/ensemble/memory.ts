@@ -14,7 +14,7 @@ const SESSIONS = 3000
 const PART = 10
 /** For each 100,000 znodes. */
 const REST_MS = 4000
-const REMARK = 'the heap holds the index of the keys; their values are in a mapped file'
+const ETCD_DETAIL = 'the heap holds the index of the keys; their values are in a mapped file'
 
 export const memory: Question = {
   name: 'memory',
@@ -25,9 +25,9 @@ export const memory: Question = {
       const figures: Figure[] = []
       for (const [who, ensemble] of apart.ensembles) {
         apart.options.progress(`memory of znodes, watches and sessions · ${who}`)
-        const remark = who === 'etcd' ? { remark: REMARK } : {}
+        const detail = who === 'etcd' ? { detail: ETCD_DETAIL } : {}
         for (const { id, what, bytes } of await measure(apart, who, ensemble)) {
-          figures.push({ id, what, who, unit: 'bytes', better: 'lower', rounds: [bytes], ...remark })
+          figures.push({ id, what, who, unit: 'bytes', better: 'lower', rounds: [bytes], ...detail })
         }
       }
       return figures

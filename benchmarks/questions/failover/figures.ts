@@ -11,12 +11,12 @@ import type { Trial } from './trials.js'
  */
 export function figuresOf(id: string, what: string, who: Contestant, trials: readonly Trial[]): Figure[] {
   const times = trials.map(({ writtenMs }) => writtenMs)
-  const time = { who, unit: 'ms', better: 'lower', remark: `trials: ${trials.length}` } as const
+  const time = { who, unit: 'ms', better: 'lower', detail: `trials: ${trials.length}` } as const
   const leases = trials.flatMap(trial => trial.leases)
   const lost = (how: keyof Losses) => {
     const count = leases.filter(losses => losses[how]).length
-    const remark = `${count} of ${leases.length}`
-    return { who, unit: '%', better: 'lower', rounds: [(100 * count) / leases.length], remark } as const
+    const detail = `${count} of ${leases.length}`
+    return { who, unit: '%', better: 'lower', rounds: [(100 * count) / leases.length], detail } as const
   }
   return [
     { ...time, id, what: `${what}: until the next write`, rounds: times, ...partsOf(trials) },

@@ -43,7 +43,7 @@ export async function besideRedis(contest: Contest, rows: readonly Row[]): Promi
     if (runs === 0) for (const turn of turns.values()) await turn()
     for (const [who, rounds] of await contest.takeTurns(what, turns)) {
       const missed = rounds.reduce((sum, round) => sum + (round.missed ?? 0), 0)
-      const remark = who === 'Redis' ? `${redis?.program}: one server, nothing on disk` : `${missed} messages in gaps`
+      const detail = who === 'Redis' ? `${redis?.program}: one server, nothing on disk` : `${missed} messages in gaps`
       const latency = (name: string, quantile: 0.5 | 0.99): Figure => ({
         id: `${id}-${name}`,
         what: `${what}, ${name}`,
@@ -60,7 +60,7 @@ export async function besideRedis(contest: Contest, rows: readonly Row[]): Promi
         better: 'higher',
         rounds: rounds.map(({ perSecond }) => perSecond),
         latencies: mergeDistributions(rounds.map(({ latencies }) => latencies)),
-        ...((who === 'Redis' || missed > 0) && { remark }),
+        ...((who === 'Redis' || missed > 0) && { detail }),
       }
       figures.push(rate, latency('median', 0.5), latency('p99', 0.99))
     }

@@ -16,7 +16,7 @@ import type { Requests } from './requests.js'
 
 type Found = DataResponse | ChildrenResponse | undefined
 
-const PROBE = '.transact-'
+const COUNTER_PREFIX = '.transact-'
 
 export class VersionChecks {
   readonly #requests: Requests
@@ -73,8 +73,8 @@ export class VersionChecks {
     const number = String(((stat.cversion + stat.numChildren) >>> 0) / 2).padStart(10, '0')
     return [
       ...children.map(name => requests.checkStep(joinPath(path, name))),
-      requests.createStep(joinPath(path, PROBE), null, { sequential: true }),
-      requests.deleteStep(joinPath(path, PROBE + number)),
+      requests.createStep(joinPath(path, COUNTER_PREFIX), null, { sequential: true }),
+      requests.deleteStep(joinPath(path, COUNTER_PREFIX + number)),
     ]
   }
 }

@@ -63,7 +63,7 @@ export class VirtualNetwork {
       delayMs,
       cut: (wire, bytes) => {
         const most = Math.min(bytes, throttle(wire)?.bytes ?? bytes)
-        return most > 1 && random.chance(splitProbability) ? 1 + random.below(most - 1) : most
+        return most > 1 && random.withProbability(splitProbability) ? 1 + random.below(most - 1) : most
       },
       restMs: wire => throttle(wire)?.everyMs ?? delayMs(),
       blocked: wire => {

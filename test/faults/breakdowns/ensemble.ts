@@ -68,7 +68,10 @@ export class Ensemble extends ProcessEnsemble<Orders> {
 
   static async prepare(isProxied = false): Promise<Ensemble> {
     // After a cut, every connection continues.
-    return new Ensemble(await (isProxied ? proxied(3, { chance: () => false }) : loopback(3)), await freePorts(6))
+    return new Ensemble(
+      await (isProxied ? proxied(3, { withProbability: () => false }) : loopback(3)),
+      await freePorts(6),
+    )
   }
 
   /** Resolves when the peer is open and answers by HTTP. */

@@ -63,7 +63,7 @@ export async function runCrashTest({ kills, seed, mutant, say }: CrashOptions): 
       )
       // All members must forget the same entries. If only some did, the members would notice it themselves.
       activeMutant = mutant === 'lose-last-group' && kind !== 'all' ? undefined : mutant
-      if (random.chance(0.3) && victims.length === 1) {
+      if (random.withProbability(0.3) && victims.length === 1) {
         // At the next kill this member is still down, or catching up.
         void pause(random.integer(0, 2000)).then(() => startMissing(cluster, activeMutant))
         continue

@@ -184,7 +184,7 @@ async function damage(directory: string): Promise<{ readonly file: string; reado
   const all = await filesOf(directory)
   const data = all.filter(file => /(\.log|\.ldb|MANIFEST-\d+|CURRENT|identity|mark)$/.test(file))
   // The large files have most of the pages, the small ones most of the metadata.
-  const file = random.pick(random.chance(0.9) ? data : all)
+  const file = random.pick(random.withProbability(0.9) ? data : all)
   const bytes = await readFile(file)
   const size = writtenBytes(file, bytes)
   const what = size === 0 ? 'missing' : random.pick(kinds)
@@ -208,7 +208,7 @@ const mayRefuse = (file: string): boolean => ['identity', 'mark'].includes(basen
 async function checkImage(directory: string, id: number, file: string, original: Held): Promise<string> {
   const { verdict, lines } = await fsck(directory, examiner)
   let made = ''
-  if (random.chance(0.2)) {
+  if (random.withProbability(0.2)) {
     const copy = `${directory} to recover`
     await cp(directory, copy, { recursive: true })
     made = await recovered(copy, id, lines, original)

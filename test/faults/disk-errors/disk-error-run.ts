@@ -89,7 +89,7 @@ export async function runDiskErrors({ points, seed, say, mutant = false }: DiskE
     say(`calls of the busiest thread: ${[...before.calls].map(([call, count]) => `${call} ${count}`).join(', ')}`)
     for (let tries = 0; counts.points < points && tries < 2 * points && violations.length === 0; tries++) {
       const fault = faults[tries % faults.length]!
-      const fresh = random.chance(0.5)
+      const fresh = random.withProbability(0.5)
       const at = random.integer(1, (fresh ? before : used).calls.get(fault.call) ?? 1)
       const directory = join(root, `point-${tries}`)
       await mkdir(directory)

@@ -57,14 +57,14 @@ export class Mutator {
 
   next(): Buffer {
     const random = this.#random
-    if (random.chance(0.04)) this.#fillRandomly(random.integer(0, random.chance(0.05) ? 8192 : 96))
+    if (random.withProbability(0.04)) this.#fillRandomly(random.integer(0, random.withProbability(0.05) ? 8192 : 96))
     else {
       this.#take(random.pick(this.#samples))
       // Some inputs stay unchanged, because valid input must be accepted.
       for (let left = random.integer(0, 30) === 0 ? 0 : random.integer(1, 4); left > 0; left--) this.#mutate()
     }
     const input = this.#scratch.subarray(0, this.#length)
-    if (this.#repair !== undefined && random.chance(0.75)) this.#repair(input)
+    if (this.#repair !== undefined && random.withProbability(0.75)) this.#repair(input)
     return input
   }
 
@@ -95,7 +95,7 @@ export class Mutator {
         scratch[at] = scratch[at]! + random.integer(-2, 2)
         return
       case 5:
-        this.#length = random.chance(0.5) ? at : Math.max(0, this.#length - random.integer(1, 8))
+        this.#length = random.withProbability(0.5) ? at : Math.max(0, this.#length - random.integer(1, 8))
         return
       case 6:
         this.#replace(at, random.integer(1, 16), [])
@@ -122,12 +122,12 @@ export class Mutator {
         const bytes = random.pick([1, 2, 4, 4])
         if (at + bytes > this.#length) return
         const known = scratch.readUIntBE(at, bytes)
-        const value = random.chance(0.4) ? known + random.integer(-3, 3) : random.pick(LENGTHS)
+        const value = random.withProbability(0.4) ? known + random.integer(-3, 3) : random.pick(LENGTHS)
         scratch.writeUIntBE(((value % 2 ** (8 * bytes)) + 2 ** (8 * bytes)) % 2 ** (8 * bytes), at, bytes)
         return
       }
       case 12: {
-        const depth = random.chance(0.05) ? random.integer(1, 20_000) : random.integer(1, 80)
+        const depth = random.withProbability(0.05) ? random.integer(1, 20_000) : random.integer(1, 80)
         this.#replace(at, 0, Buffer.alloc(depth, random.pick(NESTING)))
         return
       }

@@ -88,7 +88,7 @@ export class Attacker {
   async leave(): Promise<void> {
     const said = new Promise<void>(resolve => this.#socket.write(new Uint8Array(0), () => resolve()))
     await Promise.race([said, this.#ended])
-    if (this.random.chance(0.3)) this.#socket.resetAndDestroy()
+    if (this.random.withProbability(0.3)) this.#socket.resetAndDestroy()
     else this.#socket.destroy()
     await this.#ended
   }
@@ -128,7 +128,7 @@ export const attacks: readonly Attack[] = [
     name: 'an invalid length',
     share: 15,
     async run(attacker) {
-      if (attacker.random.chance(0.5)) await attacker.attach()
+      if (attacker.random.withProbability(0.5)) await attacker.attach()
       attacker.send(length(attacker.random.pick([-1, -0x80000000, 0x7fffffff, 1_048_576, 9000, 0x72756f6b])))
       await attacker.thrownOut()
     },
@@ -137,7 +137,7 @@ export const attacks: readonly Attack[] = [
     name: 'an unfinished frame',
     share: 15,
     async run(attacker) {
-      if (attacker.random.chance(0.5)) await attacker.attach()
+      if (attacker.random.withProbability(0.5)) await attacker.attach()
       const announced = attacker.random.pick([5, 100, 1_000_000])
       attacker.send(length(announced))
       attacker.send(attacker.random.bytes(attacker.random.below(Math.min(announced, 200))))
@@ -148,7 +148,7 @@ export const attacks: readonly Attack[] = [
     name: 'one byte, and silence',
     share: 1,
     async run(attacker) {
-      if (attacker.random.chance(0.5)) await attacker.attach()
+      if (attacker.random.withProbability(0.5)) await attacker.attach()
       attacker.send(Buffer.from([0]))
       await attacker.thrownOut()
     },

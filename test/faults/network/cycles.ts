@@ -40,7 +40,7 @@ export interface Fault {
 }
 
 export function inflict(kind: PhaseKind, setting: CycleSetting): Promise<Fault> {
-  return { kill, partition: split, link: disturb, pause: standStill }[kind](setting)
+  return { kill, partition: split, link: disturb, pause: stall }[kind](setting)
 }
 
 async function kill({ cluster, random, mutant, cycle }: CycleSetting): Promise<Fault> {
@@ -88,7 +88,7 @@ async function split({ cluster, network, random, cycle, resumed }: CycleSetting)
   return { kind, what, since, at: cluster.ids }
 }
 
-async function standStill({ cluster, random, cycle, pauseMsMax, resumed }: CycleSetting): Promise<Fault> {
+async function stall({ cluster, random, cycle, pauseMsMax, resumed }: CycleSetting): Promise<Fault> {
   const leader = cluster.leader!
   const followers = cluster.ids.filter(each => each !== leader)
   const kinds = { leader: 6, follower: 2, 'leader and a follower': 2 }
@@ -125,8 +125,8 @@ async function disturb({ cluster, network, random, cycle }: CycleSetting): Promi
   const names = Object.keys(shapings)
   const name = names[cycle % names.length]!
   const shaping = shapings[name]!()
-  const victim = random.chance(0.6) ? leader : random.pick(cluster.ids)
-  const everywhere = name !== 'clogged links' && random.chance(0.3)
+  const victim = random.withProbability(0.6) ? leader : random.pick(cluster.ids)
+  const everywhere = name !== 'clogged links' && random.withProbability(0.3)
   proxy.shaping((from, to) => (everywhere || from === victim || to === victim ? shaping : undefined))
   await pause(random.integer(1000, 5000))
   const since = now()

@@ -35,7 +35,7 @@ export interface ProxyNetwork extends Network {
 const HELD_BYTES_MAX = 256 * 1024
 const SLICE_MS = 20
 
-export async function proxied(members: number, random: Pick<FaultRandom, 'chance'>): Promise<ProxyNetwork> {
+export async function proxied(members: number, random: Pick<FaultRandom, 'withProbability'>): Promise<ProxyNetwork> {
   const ports = await freePorts(members * 2)
   const real = ports.slice(0, members)
   const shown = ports.slice(members)
@@ -64,7 +64,7 @@ export async function proxied(members: number, random: Pick<FaultRandom, 'chance
     cut: async (directions: readonly Direction[]) => {
       const freed = [...pipes].filter(pipe => pipe.cut)
       conditions.cut = directions
-      for (const pipe of freed) if (!pipe.cut && random.chance(0.5)) pipe.break()
+      for (const pipe of freed) if (!pipe.cut && random.withProbability(0.5)) pipe.break()
       for (const pipe of pipes) pipe.move()
     },
     relay: (shown, port, direction) => listen(shown, socket => forward(socket, port, direction, conditions, pipes)),

@@ -27,15 +27,15 @@ export function partition(shape: Shape, members: readonly number[], leader: numb
     case 'minority': {
       // The leader may be on either side. It is alone only if the minority has one member.
       const small = Math.floor((members.length - 1) / 2)
-      const withLeader = small > 1 && random.chance(0.5)
+      const withLeader = small > 1 && random.withProbability(0.5)
       const minority = withLeader ? [leader, ...others.slice(0, small - 1)] : others.slice(0, small)
       const majority = members.filter(each => !minority.includes(each))
       return { shape, cut: between([minority, majority]), serving: majority, what: sides([minority, majority]) }
     }
     case 'one way': {
       // Either the messages from the leader are lost, or those to it. This affects all other members, or one.
-      const deaf = random.chance(0.5)
-      const whom = random.chance(0.5) ? others : others.slice(0, 1)
+      const deaf = random.withProbability(0.5)
+      const whom = random.withProbability(0.5) ? others : others.slice(0, 1)
       const cut = whom.map((other): Direction => (deaf ? [other, leader] : [leader, other]))
       const what = deaf
         ? `leader ${leader} does not hear ${whom.join(', ')}`
@@ -43,7 +43,7 @@ export function partition(shape: Shape, members: readonly number[], leader: numb
       return { shape, cut, serving: whom === others ? others : members.filter(each => !whom.includes(each)), what }
     }
     case 'bridge node': {
-      const bridge = random.chance(0.5) ? leader : others.at(-1)!
+      const bridge = random.withProbability(0.5) ? leader : others.at(-1)!
       const rest = shuffled(
         members.filter(each => each !== bridge),
         random,

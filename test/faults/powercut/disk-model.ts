@@ -121,7 +121,7 @@ export class DiskModel {
           if (kept > 0) apply(rest[0]!.directory, changes[kept - 1]!)
         }
       } else {
-        const kept = random.chance(0.5) ? 0 : random.integer(0, rest.length)
+        const kept = random.withProbability(0.5) ? 0 : random.integer(0, rest.length)
         for (const { directory, changes } of rest.slice(0, kept)) for (const change of changes) apply(directory, change)
       }
     }
@@ -265,7 +265,7 @@ function contentAt(inode: Inode, place: number, mode: DataMode, random: FaultRan
 
 /** The part of a write that reached the disk. It ends at any byte, or at the end of a sector or page. */
 function torn(change: Change, random: FaultRandom): Change[] {
-  if ('size' in change) return random.chance(0.5) ? [change] : []
+  if ('size' in change) return random.withProbability(0.5) ? [change] : []
   const { data, offset } = change
   const unit = random.pick([1, SECTOR, PAGE])
   const cut = offset + random.integer(0, data.length)

@@ -39,7 +39,7 @@ export function makePlan(random: FaultRandom, start: World, turns: number): Turn
       // The truncated entries came from a deposed leader. Its successor has a new epoch.
       add(newEpoch(world))
     } else if (kind === 'install') {
-      const abort = random.chance(0.3)
+      const abort = random.withProbability(0.3)
       if (!abort) add(newEpoch(world))
       const { epoch, counter } = lastOf(world)
       const at = abort ? zxid(epoch, counter + 1) : zxid(world.epochs.current, random.integer(1, 1000))
@@ -78,7 +78,7 @@ function checkpoint(random: FaultRandom, world: World): Step[] {
   const nodes = new Map<string, NodeChange[1]>()
   for (let i = 0; i < count; i++) {
     const path = `/n${count > PATHS ? i : random.integer(1, PATHS)}`
-    nodes.set(path, random.chance(0.2) ? null : { n: at.counter % 1000, bytes: random.pick([0, 10, 200]) })
+    nodes.set(path, random.withProbability(0.2) ? null : { n: at.counter % 1000, bytes: random.pick([0, 10, 200]) })
   }
   return [{ kind: 'checkpoint', zxid: at, nodes: [...nodes], session: (at.counter % 40) + 1 }]
 }

@@ -172,7 +172,7 @@ class Timeline {
   }
 
   place(random: FaultRandom): number {
-    if (random.chance(0.3)) return random.integer(this.#first, this.#last)
+    if (random.withProbability(0.3)) return random.integer(this.#first, this.#last)
     return random.pick(this.#tender) + random.integer(1, 3)
   }
 

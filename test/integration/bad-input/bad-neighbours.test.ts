@@ -54,17 +54,17 @@ describe('bad neighbours', () => {
     })
 
     /** The intruder is refused and does not count, both sides report the reason, and nothing has changed. */
-    const keptOut = async (code: string, stranger: Peer, as = 3, unseen = '/a'): Promise<void> => {
+    const keptOut = async (code: string, foreign: Peer, as = 3, unseen = '/a'): Promise<void> => {
       const [one] = peers as [Peer]
       const before = contents(one)
-      await until(`${code} at the stranger`, () => trouble(stranger, 1).includes(code))
+      await until(`${code} at the stranger`, () => trouble(foreign, 1).includes(code))
       await until(`${code} at peer 1`, () => heard.has('warn', code))
       // Only the member that had the id first is connected.
       expect(one.status.members.some(({ id, connected }) => id === as && connected)).to.equal(code === 'DUPLICATE_PEER')
-      expect(stranger.status.serving).to.equal(false)
-      expect(stranger.health().ok).to.equal(false)
-      await refused(stranger.client({ timeout: 100 }), 'CONNECTION_LOSS')
-      expect(stranger.view.exists(unseen)).to.equal(false)
+      expect(foreign.status.serving).to.equal(false)
+      expect(foreign.health().ok).to.equal(false)
+      await refused(foreign.client({ timeout: 100 }), 'CONNECTION_LOSS')
+      expect(foreign.view.exists(unseen)).to.equal(false)
       expect(contents(one)).to.deep.equal(before)
       expect(one.health().ok).to.equal(true)
       await zk.set('/a', 'two')

@@ -176,7 +176,7 @@ describe('TLS at the client port', () => {
   })
 
   describe('R2: limits', () => {
-    const patient = { sessionlessTimeoutMs: 3_600_000 }
+    const longTimeouts = { sessionlessTimeoutMs: 3_600_000 }
 
     /** Sends a ClientHello, waits for the response, and sends nothing more. */
     async function stalled(peer: Peer): Promise<Socket> {
@@ -188,7 +188,7 @@ describe('TLS at the client port', () => {
 
     for (const limit of ['connectionsMax', 'connectionsPerAddressMax', 'sessionlessMax'])
       it(`${limit} counts a handshake, for all ports together, until its client leaves`, async () => {
-        const peer = await open({ port: 0 }, { [limit]: 1, ...patient })
+        const peer = await open({ port: 0 }, { [limit]: 1, ...longTimeouts })
         const socket = await stalled(peer)
         expect([await admits(peer, alice), await word(peer.clientPort!.port, 'srvr')]).to.deep.equal([false, ''])
         await closed(socket.end())
@@ -210,7 +210,7 @@ describe('TLS at the client port', () => {
     })
 
     it('ends a connection with a malformed record, and refuses to renegotiate', async () => {
-      const peer = await open({ maxVersion: 'TLSv1.2' }, patient)
+      const peer = await open({ maxVersion: 'TLSv1.2' }, longTimeouts)
       const socket = await stalled(peer)
       socket.write(Buffer.alloc(100, 0xff))
       await closed(socket)
@@ -220,7 +220,7 @@ describe('TLS at the client port', () => {
     })
 
     it('R3: close() ends handshakes', async () => {
-      const peer = await open({}, patient)
+      const peer = await open({}, longTimeouts)
       await Promise.all([closed(await stalled(peer)), peer.close()])
     })
   })

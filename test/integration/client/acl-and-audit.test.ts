@@ -158,8 +158,8 @@ describe('three peers with authenticated clients', () => {
     const errors: unknown[] = []
     await alice.addAuth('digest', `root:${PASSWORD}`)
     await alice.create('/hers', 'v', { acl: CREATOR_ALL_ACL })
-    const stranger = await client(follower, { identities: [] })
-    for (const call of [stranger.get('/hers'), stranger.addAuth('odd', PASSWORD), alice.addAuth('odd', PASSWORD)])
+    const anonymous = await client(follower, { identities: [] })
+    for (const call of [anonymous.get('/hers'), anonymous.addAuth('odd', PASSWORD), alice.addAuth('odd', PASSWORD)])
       await call.catch((error: unknown) => errors.push(error))
     const hash = digestOf(`root:${PASSWORD}`).slice('root:'.length)
     const status = [...ensemble.peers.values()].map(peer => [peer.status, peer.health()])

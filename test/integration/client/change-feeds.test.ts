@@ -171,12 +171,12 @@ describe('changes$', () => {
     expect(codeOf('/a', 5n)).to.equal('BAD_ARGUMENTS')
 
     await using other = await Peer.open({ id: 1, dataDir: ':memory:', tickMs: 100, clock: steadyClock })
-    await using stranger = await other.client({ codec: text })
-    const early = new Feed(stranger.changes$('/a', { since: token }))
-    await stranger.create('/a', 'other')
-    for (let n = 0; n < 10; n++) await stranger.set('/a', String(n))
+    await using foreign = await other.client({ codec: text })
+    const early = new Feed(foreign.changes$('/a', { since: token }))
+    await foreign.create('/a', 'other')
+    for (let n = 0; n < 10; n++) await foreign.set('/a', String(n))
     await early.until(() => early.end !== undefined)
-    const late = new Feed(stranger.changes$('/a', { since: token }))
+    const late = new Feed(foreign.changes$('/a', { since: token }))
     await late.until(() => late.end !== undefined)
     expect([early.end, late.end]).to.deep.equal(['INVALID_TOKEN', 'INVALID_TOKEN'])
     expect([...early.records, ...late.records]).to.deep.equal([])
@@ -185,12 +185,12 @@ describe('changes$', () => {
   it('W7: sends a client only what it may read', async () => {
     await using peer = await open()
     await using zk = await peer.client({ codec: text })
-    await using guest = await peer.client({ codec: text, identities: [] })
+    await using unprivileged = await peer.client({ codec: text, identities: [] })
     const secret = { acl: [{ perms: Permission.READ, scheme: 'digest', id: 'ada:x' }] }
     const publicAcl = [{ perms: Permission.READ, scheme: 'world', id: 'anyone' }]
     await zk.create('/a', 'top')
     await zk.create('/a/secret', 's', secret)
-    const feed = new Feed(guest.changes$('/a'))
+    const feed = new Feed(unprivileged.changes$('/a'))
     await feed.until(() => feed.records.length === 1)
     await zk.set('/a/secret', 't')
     await zk.create('/a/more', 'm', secret)

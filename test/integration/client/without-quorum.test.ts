@@ -35,12 +35,22 @@ describe('a service that starts without a quorum', function () {
   it('C27: has its last settings in a peer that has joined, and runs in a thread', async () => {
     const [voterPort, port] = await freePorts(2)
     const secret = 'a secret of the test only'
-    const patient = { sessionTimeoutMinMs: 60_000, sessionTimeoutMaxMs: 60_000, syncLimitTicks: 60, initLimitTicks: 60 }
+    const longTimeouts = {
+      sessionTimeoutMinMs: 60_000,
+      sessionTimeoutMaxMs: 60_000,
+      syncLimitTicks: 60,
+      initLimitTicks: 60,
+    }
     const openVoter = () =>
-      open({ ...patient, dataDir: join(root, '1'), transport: tcp({ port: voterPort!, secret }), bootstrap: 'single' })
+      open({
+        ...longTimeouts,
+        dataDir: join(root, '1'),
+        transport: tcp({ port: voterPort!, secret }),
+        bootstrap: 'single',
+      })
     const openJoined = (thread: boolean) =>
       open({
-        ...patient,
+        ...longTimeouts,
         dataDir: join(root, '2'),
         transport: tcp({ port: port!, secret }),
         join: `tcp://127.0.0.1:${voterPort}`,

@@ -162,17 +162,17 @@ describe('the history of znodes', () => {
     const { czxid: opened } = (await zk.create('/a', 'open').then(() => zk.exists('/a')))!
     await zk.setAcl('/a', one)
     const { mzxid: secret } = await zk.set('/a', 'secret')
-    const guest = await peer.client({ codec: text, identities: [] })
-    for (const zxid of [opened, secret]) expect(await codeOf(guest.getAt('/a', zxid))).to.equal('NO_AUTH')
-    expect(await codeOf(guest.history('/a'))).to.equal('NO_AUTH')
-    expect(await guest.diff(opened, secret, '/')).to.deep.equal([])
+    const unprivileged = await peer.client({ codec: text, identities: [] })
+    for (const zxid of [opened, secret]) expect(await codeOf(unprivileged.getAt('/a', zxid))).to.equal('NO_AUTH')
+    expect(await codeOf(unprivileged.history('/a'))).to.equal('NO_AUTH')
+    expect(await unprivileged.diff(opened, secret, '/')).to.deep.equal([])
     await zk.setAcl('/a', everybody)
     const { mzxid: last } = await zk.set('/a', 'open again')
-    expect((await guest.getAt('/a', opened))!.value).to.equal('open')
-    expect(await codeOf(guest.getAt('/a', secret))).to.equal('NO_AUTH')
-    expect((await guest.history('/a')).map(({ after }) => after?.value)).to.deep.equal(['open again', 'open'])
+    expect((await unprivileged.getAt('/a', opened))!.value).to.equal('open')
+    expect(await codeOf(unprivileged.getAt('/a', secret))).to.equal('NO_AUTH')
+    expect((await unprivileged.history('/a')).map(({ after }) => after?.value)).to.deep.equal(['open again', 'open'])
     expect(
-      (await guest.diff(opened, last, '/')).map(({ before, after }) => [before?.value, after?.value]),
+      (await unprivileged.diff(opened, last, '/')).map(({ before, after }) => [before?.value, after?.value]),
     ).to.deep.equal([['open', 'open again']])
   })
 })

@@ -51,8 +51,8 @@ describe('the sockets of connect', () => {
   })
 
   it('say what to change if TLS fails', async () => {
-    const stranger = makeAuthority('other').issue({ commonName: 'alice' })
-    expect(await failure(address, { tls: { ...tls, ...stranger } })).to.match(/refuse this client's certificate/)
+    const foreign = makeAuthority('other').issue({ commonName: 'alice' })
+    expect(await failure(address, { tls: { ...tls, ...foreign } })).to.match(/refuse this client's certificate/)
     expect(await failure(address, { tls: true })).to.match(/give its authority as ca/)
     expect(await failure(address, { tls: { ca: tls.ca, servername: 'zk.test' } })).to.match(/give cert and key/)
     expect(await failure(address, { tls: { ...tls, servername: 'x.test' } })).to.match(/as servername/)

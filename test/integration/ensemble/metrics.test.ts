@@ -10,7 +10,7 @@ import { testFolder } from '../../support/temporary-folders.js'
 import { TestEnsemble } from '../../support/test-ensemble.js'
 import { word } from '../../support/zookeeper/wire-client.js'
 
-const stationsOf = (metrics: Metrics, operation: string) =>
+const stagesOf = (metrics: Metrics, operation: string) =>
   metrics.vivarium_station_duration_seconds.samples
     .filter(({ labels, count }) => labels.operation === operation && count > 0)
     .map(({ labels }) => labels.station)
@@ -42,7 +42,7 @@ for (const thread of [false, true])
       expect(figure(metrics, 'vivarium_request_errors_total', { code: 'NODE_EXISTS' })).to.equal(1)
       expect(figure(metrics, 'vivarium_watch_events_total')).to.equal(1)
       expect(figure(metrics, 'vivarium_sessions_opened_total')).to.equal(1)
-      expect(stationsOf(metrics, 'create')).to.have.members(['queue', 'log', 'quorum', 'apply'])
+      expect(stagesOf(metrics, 'create')).to.have.members(['queue', 'log', 'quorum', 'apply'])
       expect(JSON.parse(JSON.stringify(metrics))).to.deep.equal(metrics)
       const labels = Object.values<Metric>(metrics).flatMap(({ samples }) =>
         samples.flatMap(each => Object.keys(each.labels)),
@@ -163,9 +163,9 @@ describe('the metrics of a peer', function () {
       const [leader, [asked, other]] = [ensemble.leader, ensemble.followers]
       const peer = (id = 0) => ensemble.peers.get(id)!
       await (await peer(asked).client()).create('/a')
-      await metricsWhen(peer(asked), all => stationsOf(all, 'create').length === 4)
-      const elsewhere = await metricsWhen(peer(other), all => stationsOf(all, 'create').length > 0)
-      expect([stationsOf(elsewhere, 'create'), elsewhere.zk_learners.samples]).to.deep.equal([['log'], []])
+      await metricsWhen(peer(asked), all => stagesOf(all, 'create').length === 4)
+      const elsewhere = await metricsWhen(peer(other), all => stagesOf(all, 'create').length > 0)
+      expect([stagesOf(elsewhere, 'create'), elsewhere.zk_learners.samples]).to.deep.equal([['log'], []])
       const led = await metricsWhen(peer(leader), all => figure(all, 'vivarium_member_lag_transactions') === 0)
       expect(figure(led, 'zk_synced_followers')).to.equal(2)
       expect(figure(led, 'zk_diff_count')! + figure(led, 'zk_snap_count')!).to.be.at.least(2)

@@ -80,8 +80,8 @@ describe('two peers with tls', () => {
         it(`${id === 1 ? 'the dialled' : 'the dialling'} one ${what}`, async () => {
           const good = { 1: ca.issue({ names: names[1] }), 2: ca.issue({ names: names[2] }) }
           const [one, two, warnings] = await openWith({ ...good, [id]: issue(id) })
-          const troubles = () => [one.status.members[1]?.trouble ?? '', two.status.members[0]?.trouble ?? '']
-          await until('both status say why', () => troubles().every(trouble => reason.test(trouble)))
+          const lastErrors = () => [one.status.members[1]?.trouble ?? '', two.status.members[0]?.trouble ?? '']
+          await until('both status say why', () => lastErrors().every(trouble => reason.test(trouble)))
           for (const peer of [1, 2])
             expect(warnings.filter(each => each.startsWith(`${peer}: no link`) && reason.test(each))).to.have.length(1)
         })

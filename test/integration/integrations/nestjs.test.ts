@@ -148,7 +148,7 @@ describe('a Nest application', () => {
     })
 
     /** Resolves with the warnings and the health causes that name the validator. */
-    async function complaints(envFilePath: string, files: Record<string, string>): Promise<string[]> {
+    async function messages(envFilePath: string, files: Record<string, string>): Promise<string[]> {
       for (const [name, text] of Object.entries(files)) writeFileSync(name, text)
       const validate = ({ SHOP_NAME, SHOP_PORT }: Record<string, unknown>) => ({ SHOP_NAME, SHOP_PORT })
       class App {}
@@ -164,7 +164,7 @@ describe('a Nest application', () => {
     for (const file of ['.env', '.env.production', 'config/shop.env'])
       it(`says which variables of ${file} that has dropped`, async () => {
         const text = 'SHOP_NAME=corner\nexport VIVARIUM_JOIN="127.0.0.1:1"\nVIVARIUM_SECRET=hidden\n'
-        const [warning, cause] = await complaints(file, { [file]: text })
+        const [warning, cause] = await messages(file, { [file]: text })
         expect(warning).to.include(`dropped VIVARIUM_JOIN, VIVARIUM_SECRET of ${file}.`).and.not.include('hidden')
         expect(cause).to.match(/^alone: the validator of ConfigModule/)
       })
@@ -175,7 +175,7 @@ describe('a Nest application', () => {
         '.env.example': 'SHOP_NAME=corner\nVIVARIUM_JOIN=shop',
         '.env.production': 'SHOP_NAME=corner\nSHOP_PORT=80\nVIVARIUM_JOIN=shop',
       }
-      expect(await complaints('.env.local', files)).to.deep.equal([])
+      expect(await messages('.env.local', files)).to.deep.equal([])
     })
   })
 

@@ -17,7 +17,7 @@ import { VivariumThrottlerStorage } from '../../../lib/integrations/nestjs/throt
 const express = createRequire(import.meta.url)('express')
 const HOUR_MS = 3_600_000
 /** No decision of these tests is left to `whenUnavailable` because the machine is slow. */
-const PATIENT = { timeout: 30_000 }
+const LONG_TIMEOUT = { timeout: 30_000 }
 
 describe('stores for rate limits', function () {
   this.timeout(60_000)
@@ -59,7 +59,7 @@ describe('stores for rate limits', function () {
       logged = []
       decrements = []
       const start = async () => {
-        const store = new VivariumStore(await peer.client(), '/limits/api', { ...PATIENT, ...storeOptions })
+        const store = new VivariumStore(await peer.client(), '/limits/api', { ...LONG_TIMEOUT, ...storeOptions })
         const decrement = store.decrement.bind(store)
         store.decrement = key => decrements[decrements.push(decrement(key)) - 1]!
         const log = (error: unknown) => logged.push(error)
@@ -196,7 +196,7 @@ describe('stores for rate limits', function () {
       Get('strict')(...method('strict'))
       Throttle({ default: { limit: 1 } })(...method('strict'))
       for (const _ of [1, 2]) {
-        const storage = new VivariumThrottlerStorage(await peer.client(), '/limits', PATIENT)
+        const storage = new VivariumThrottlerStorage(await peer.client(), '/limits', LONG_TIMEOUT)
         class App {}
         Module({
           imports: [ThrottlerModule.forRoot({ throttlers, storage })],

@@ -133,8 +133,8 @@ describe('members at new addresses', () => {
       all = await world.three()
       const [{ random }, places] = [world, [1, 2, 3]]
       for (let step = 0; step < 12; step++) {
-        const moving = all.filter(() => random.chance(0.5))
-        for (const each of moving) each.crash(random.chance(0.5))
+        const moving = all.filter(() => random.withProbability(0.5))
+        for (const each of moving) each.crash(random.withProbability(0.5))
         for (const { id } of moving) places[id - 1] = 0
         for (const each of moving) {
           const free = [1, 2, 3, 4, 5, 6].filter(place => !places.includes(place))

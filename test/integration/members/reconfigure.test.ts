@@ -77,11 +77,11 @@ describe('reconfigure', function () {
       expect(error.message).to.include(message)
       expect(error.outcome).to.equal('not-applied')
     }
-    const guest = await ensemble.client(1, { identities: [] })
-    await refused(guest.reconfigure({ join: { 7: 'other://7' } }), 'BAD_ARGUMENTS')
-    await refused(guest.reconfigure({ leave: [6] }), 'NO_AUTH')
+    const unprivileged = await ensemble.client(1, { identities: [] })
+    await refused(unprivileged.reconfigure({ join: { 7: 'other://7' } }), 'BAD_ARGUMENTS')
+    await refused(unprivileged.reconfigure({ leave: [6] }), 'NO_AUTH')
     expect(audited.at(-1)).to.include({ operation: 'reconfig', result: 'NO_AUTH' })
-    expect(await guest.memberList({ fresh: true })).to.deep.equal(first)
+    expect(await unprivileged.memberList({ fresh: true })).to.deep.equal(first)
   })
 
   it('takes one change at a time', async () => {

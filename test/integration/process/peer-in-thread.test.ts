@@ -35,7 +35,7 @@ const [first, second] = [makeAuthority('first'), makeAuthority('second')]
 const server = { names: ['ip:127.0.0.1'] }
 /** A busy machine must not cause a handover, or cut a close short. */
 const steady = { slowLeaderMs: 0, closeTimeoutMs: 60_000 }
-const patient = { codec: text, sessionTimeoutMs: 40_000 }
+const longTimeouts = { codec: text, sessionTimeoutMs: 40_000 }
 
 describe('a peer in its own thread', function () {
   this.timeout(120_000)
@@ -73,7 +73,7 @@ describe('a peer in its own thread', function () {
         transport: tcp({ port: ports[1]!, secret: 's'.repeat(32) }),
       })
       await peer.serving()
-      zk = await peer.client(patient)
+      zk = await peer.client(longTimeouts)
     })
     after(() => Promise.all([peer.close(), other.close()]))
 
@@ -88,7 +88,7 @@ describe('a peer in its own thread', function () {
       expect(view.get('/a')).to.deep.equal({ data: text.encode('one'), stat })
       expect([view.zxid, view.children('/a'), view.exists('/a/b')]).to.deep.equal([stat.mzxid, ['b'], true])
       expect([view.get('/none'), view.get(Symbol() as never)]).to.deep.equal([undefined, undefined])
-      await other.client(patient)
+      await other.client(longTimeouts)
       await zk.sync()
       expect(view.digest).to.equal(other.view.digest)
     })
@@ -101,33 +101,33 @@ describe('a peer in its own thread', function () {
 
     it('holds clients to their identities in reads, mirrors and history, and audits them', async () => {
       await using alice = await peer.client({
-        ...patient,
+        ...longTimeouts,
         identities: [{ scheme: 'digest', id: digestOf('alice:pw') }],
       })
-      await using guest = await peer.client({ ...patient, identities: [] })
+      await using unprivileged = await peer.client({ ...longTimeouts, identities: [] })
       await alice.create('/private', 'old', { acl: CREATOR_ALL_ACL })
       const { czxid } = await alice.set('/private', 'new')
       expect((await alice.getAt('/private', czxid))?.value).to.equal('old')
       expect(await alice.history('/private')).to.have.length(2)
-      expect(await failure(guest.get('/private'))).to.include({ code: 'NO_AUTH' })
-      expect(await failure(guest.getAt('/private', czxid))).to.include({ code: 'NO_AUTH' })
-      expect((await guest.mirror('/')).has('private')).to.equal(false)
-      await guest.addAuth('digest', 'alice:pw')
-      expect((await guest.get('/private')).value).to.equal('new')
+      expect(await failure(unprivileged.get('/private'))).to.include({ code: 'NO_AUTH' })
+      expect(await failure(unprivileged.getAt('/private', czxid))).to.include({ code: 'NO_AUTH' })
+      expect((await unprivileged.mirror('/')).has('private')).to.equal(false)
+      await unprivileged.addAuth('digest', 'alice:pw')
+      expect((await unprivileged.get('/private')).value).to.equal('new')
       expect(audited.map(({ result, path }) => `${result} ${path}`)).to.include('NO_AUTH /private')
       expect(await failure(peer.client({ identities: 7 as never }))).to.include({ code: 'BAD_OPTIONS' })
     })
 
     it('serves its client port and its Unix socket', async () => {
       for (const address of [`127.0.0.1:${peer.clientPort!.port}`, `unix:${join(directory, 'clients')}`]) {
-        await using remote = await connect(address, patient)
+        await using remote = await connect(address, longTimeouts)
         expect(await remote.getChildren('/')).to.include('zookeeper')
       }
     })
 
     it('speaks TLS, and replaces its certificates only by good ones', async () => {
       const visit = async (ca: string) =>
-        (await connect(`127.0.0.1:${peer.secureClientPort!.port}`, { ...patient, tls: { ca } })).close()
+        (await connect(`127.0.0.1:${peer.secureClientPort!.port}`, { ...longTimeouts, tls: { ca } })).close()
       const mismatched = { key: first.issue(server).key, cert: second.issue(server).cert }
       expect(await failure(peer.replaceCertificates(mismatched))).to.include({ code: 'BAD_OPTIONS' })
       await visit(first.cert)
@@ -170,7 +170,7 @@ describe('a peer in its own thread', function () {
     const options = () => ({ id: 1, dataDir: join(directory, 'dies'), transport: ipc({ path: join(directory, 's') }) })
     const worker = nextWorker()
     await using peer = await Peer.open({ ...options(), thread: true })
-    const zk = await peer.client(patient)
+    const zk = await peer.client(longTimeouts)
     await zk.create('/kept', 'durable')
     const [lease, mirror] = [await new Lock(zk, '/lock').acquire(), await zk.mirror('/')]
     const last = lastValueFrom(peer.status$)
@@ -182,7 +182,7 @@ describe('a peer in its own thread', function () {
     expect(await failure(peer.client())).to.include({ code: 'INTERNAL' })
     expect(await failure(peer.serving())).to.include({ code: 'INTERNAL' })
     await using next = await Peer.open(options())
-    expect((await (await next.client(patient)).get('/kept')).value).to.equal('durable')
+    expect((await (await next.client(longTimeouts)).get('/kept')).value).to.equal('durable')
   })
 
   it('does not open if its thread dies first', async () => {

@@ -81,11 +81,11 @@ describe('S14: a peer that holds a data directory again', function () {
       bootstrap: 'single',
       transport: tcp({ port: first }),
     }
-    const founder = await open({ ...joining, ...founding })
-    await (await founder.client(HOUR)).create('/other', undefined, { ephemeral: true })
+    const initialVoter = await open({ ...joining, ...founding })
+    await (await initialVoter.client(HOUR)).create('/other', undefined, { ephemeral: true })
     const options = { ...joining, dataDir: lone.dataDir! }
     await (await holder(options, { port })).kill()
-    expect(await ephemeralsAt(founder)).to.deep.equal(['held', 'other'])
+    expect(await ephemeralsAt(initialVoter)).to.deep.equal(['held', 'other'])
     expect(await ephemeralsAt(await open({ ...options, transport: tcp({ port }) }))).to.deep.equal(['other'])
   })
 

@@ -49,7 +49,7 @@ export class ApplicationThread {
     this.#random = random
     const toWorker = messagesTo(worker, timeline, random)
     const toApplication = messagesTo(this.process, timeline, random)
-    const limits = tight && random.chance(0.3) ? TIGHT_LIMITS : LIMITS
+    const limits = tight && random.withProbability(0.3) ? TIGHT_LIMITS : LIMITS
     new ChannelServer(new PeerMailbox({ ...toApplication, on: toWorker.on }, worker.clock), host, options, limits)
     const mailbox = new ApplicationMailbox({ ...toWorker, on: toApplication.on })
     // On virtual time `historyKept` is an option of the disk.

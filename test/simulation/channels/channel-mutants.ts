@@ -51,9 +51,9 @@ export const channelMutants: readonly HostMutant[] = [
     apply: () => {
       const known = new Set<unknown>()
       return replaceMethod(Handshake.prototype, 'authenticate', authenticate => {
-        return async function (this: Handshake, partner) {
-          if (!known.has(partner.session)) await authenticate.call(this, partner)
-          known.add(partner.session)
+        return async function (this: Handshake, server) {
+          if (!known.has(server.session)) await authenticate.call(this, server)
+          known.add(server.session)
         }
       })
     },

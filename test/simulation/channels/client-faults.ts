@@ -52,12 +52,12 @@ export class ClientFaults {
   #disconnect(kind: 'cutClient' | 'resetClient' | 'noNameServer', site: WireSite, random: SeededRandom): void {
     if (kind === 'cutClient') {
       const ways = random.pick([['to'], ['from'], ['to', 'from']])
-      const peers = [...this.#ensemble.peers.keys()].filter(() => random.chance(0.7))
+      const peers = [...this.#ensemble.peers.keys()].filter(() => random.withProbability(0.7))
       const cuts = (way: Way, peer: PeerId): boolean => ways.includes(way) && peers.includes(peer)
       site.cuts.add(cuts)
       return this.#later(random, () => site.cuts.delete(cuts))
     }
-    site.move(random.chance(0.5) ? 0 : random.between(0, 3000))
+    site.move(random.withProbability(0.5) ? 0 : random.between(0, 3000))
     if (kind === 'resetClient') return
     site.machine.hasNameServer = false
     this.#later(random, () => (site.machine.hasNameServer = true))

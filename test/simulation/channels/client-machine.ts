@@ -114,7 +114,7 @@ export class ClientMachine {
     return {
       timeline: ensemble.timeline,
       delayMs: () => this.#delayMs(),
-      cut: bytes => (bytes > 1 && random.chance(splitProbability) ? 1 + random.below(bytes - 1) : bytes),
+      cut: bytes => (bytes > 1 && random.withProbability(splitProbability) ? 1 + random.below(bytes - 1) : bytes),
       isBlocked: () => isCut(way, peer.id),
       isDead: () => way === 'from' && peer.isSilent,
       arrived: what => ensemble.note(`${name} ${way} ${peer.id}: ${what}`),

@@ -44,7 +44,7 @@ export class WireSite implements Site {
     })
     const each = [...ensemble.peers.keys()].map(id => `zk${id}`).join()
     this.#servers = random.pick([each, 'zk', `unknown,${each}`])
-    this.#hasSasl = random.chance(0.3)
+    this.#hasSasl = random.withProbability(0.3)
   }
 
   identities(wanted: Identities): Identities {

@@ -53,7 +53,7 @@ export class Aim {
     if (each === undefined) return
     this.#waiting = this.#waiting.filter(other => other !== each)
     const { random, moment, strike } = each
-    this.#world.after(random.chance(0.5) ? 0 : random.waiting(INTO_IT_MS), () => {
+    this.#world.after(random.withProbability(0.5) ? 0 : random.waiting(INTO_IT_MS), () => {
       // The phase ended before the fault: wait for the next one.
       if (peer.core === undefined || !isIn(moment, peer.core.status)) this.#waiting.push(each)
       else strike(peer)

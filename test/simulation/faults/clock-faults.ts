@@ -35,7 +35,7 @@ export function causeClockFault(
     }
     case 'lateTimers': {
       // The timers of all peers are late at the same moment, or those of one peer.
-      const late = random.chance(0.5) ? all : [target]
+      const late = random.withProbability(0.5) ? all : [target]
       const everyMs = 10 ** random.between(1, Math.log10(LATE_MS))
       strikes.hit(kind, ...late)
       for (const { clock } of late) clock.timersEveryMs = everyMs

@@ -68,7 +68,7 @@ export class DiskFaults {
   #cause(kind: DiskFault, random: SeededRandom, aimed?: SimulatedPeer): string | undefined {
     const world = this.#world
     const leader = world.livePeers.find(each => each.core?.status.role === 'leading')
-    const led = random.chance(0.3) ? leader : undefined
+    const led = random.withProbability(0.3) ? leader : undefined
     const peer = aimed ?? led ?? random.pick([...world.peers.values()])
     const { disk } = peer
     // A fault that waited for its moment keeps waiting until it can have an effect.
@@ -84,7 +84,7 @@ export class DiskFaults {
         disk.stall(world.outageMs(random.between(200, 6000)))
         break
       case 'readError':
-        if (random.chance(0.5)) this.#crash(peer, random)
+        if (random.withProbability(0.5)) this.#crash(peer, random)
         disk.failRead = true
         break
       case 'fullDisk':
@@ -100,7 +100,8 @@ export class DiskFaults {
         disk.failNext(kind)
         // The peer may be in another phase when the fault is done.
         const { leader } = peer.core!.status
-        if (aimed !== undefined && leader !== undefined && random.chance(0.4)) world.network.reset(peer.id, leader, 0)
+        if (aimed !== undefined && leader !== undefined && random.withProbability(0.4))
+          world.network.reset(peer.id, leader, 0)
         break
       }
       case 'oldCopy':
@@ -115,7 +116,7 @@ export class DiskFaults {
       case 'rotLog':
       case 'rotTree':
       case 'rotEpochs':
-        if (aimed === undefined) this.#damage(peer, kind, random.chance(0.5), random)
+        if (aimed === undefined) this.#damage(peer, kind, random.withProbability(0.5), random)
         else if (!this.#damage(peer, kind, false, random, 300)) return
         break
       case 'tornWrite':
@@ -145,7 +146,7 @@ export class DiskFaults {
   }
 
   #crash(peer: SimulatedPeer, random: SeededRandom): void {
-    if (this.#active) peer.crash(random.chance(0.3))
+    if (this.#active) peer.crash(random.withProbability(0.3))
   }
 
   #mayDamage(peer: SimulatedPeer): boolean {

@@ -133,7 +133,7 @@ export class Faults {
       peer.diskSlowness = 1
       peer.crashesMidStep = undefined
       peer.receive({ kind: 'storageSpace', low: false })
-      if (this.#keptDown.has(peer)) peer.crash(random.chance(0.5))
+      if (this.#keptDown.has(peer)) peer.crash(random.withProbability(0.5))
       else if (!peer.isUp) this.start(peer)
       // Start again if the first start was refused.
       if (!peer.isUp && !this.#keptDown.has(peer)) this.start(peer)
@@ -162,12 +162,12 @@ export class Faults {
     const other = random.pick(all)
     const isLeader = (each: SimulatedPeer | undefined) => each?.core?.status.role === 'leading'
     const leader = isLeader(aimed) ? aimed! : (world.livePeers.find(isLeader) ?? peer)
-    const target = aimed ?? (random.chance(0.4) ? leader : peer)
+    const target = aimed ?? (random.withProbability(0.4) ? leader : peer)
     switch (kind) {
       case 'crash':
         if (!target.isUp) return
         hit(target)
-        target.crash(random.chance(0.3))
+        target.crash(random.withProbability(0.3))
         break
       case 'crashMidStep': {
         if (!target.isUp) return
@@ -180,19 +180,19 @@ export class Faults {
         break
       }
       case 'crashAll':
-        if (random.chance(0.5)) return
+        if (random.withProbability(0.5)) return
         hit(...world.livePeers)
-        for (const each of world.livePeers) each.crash(random.chance(0.3))
+        for (const each of world.livePeers) each.crash(random.withProbability(0.3))
         break
       case 'resetLink': {
-        const one = random.chance(0.5) && aimed === undefined ? leader : target
+        const one = random.withProbability(0.5) && aimed === undefined ? leader : target
         if (!network.reset(one.id, other.id, 0)) return
         hit(one, other)
         break
       }
       case 'flapLearner': {
         // The learner comes back and leaves again while its requests are still in flight.
-        const learner = random.chance(0.5) ? ([...world.peers.values()].at(-1) ?? other) : other
+        const learner = random.withProbability(0.5) ? ([...world.peers.values()].at(-1) ?? other) : other
         if (learner === leader) return
         for (let times = 1 + random.below(4); times > 0; times--)
           world.after(random.between(0, 600), () => {
@@ -205,7 +205,7 @@ export class Faults {
         hit(target, other)
         break
       case 'partition': {
-        const side = [...world.peers.keys()].filter(() => random.chance(0.5))
+        const side = [...world.peers.keys()].filter(() => random.withProbability(0.5))
         const there = [...world.peers.keys()].filter(id => !side.includes(id))
         hit(...all)
         for (const a of side) for (const b of there) this.#cut(a, b, true, random)
@@ -222,7 +222,8 @@ export class Faults {
       case 'isolateLeader':
         if (!isLeader(leader)) return
         hit(leader)
-        for (const id of world.peers.keys()) if (id !== leader.id) this.#cut(leader.id, id, random.chance(0.7), random)
+        for (const id of world.peers.keys())
+          if (id !== leader.id) this.#cut(leader.id, id, random.withProbability(0.7), random)
         this.#healLater(random, () => network.heal())
         break
       case 'slowNetwork':
@@ -233,7 +234,7 @@ export class Faults {
         })
         break
       case 'slowDisk': {
-        const slow = all.filter(() => random.chance(0.5))
+        const slow = all.filter(() => random.withProbability(0.5))
         hit(...slow)
         for (const each of slow) each.diskSlowness = random.between(2, 100)
         this.#healLater(random, () => {
@@ -279,7 +280,7 @@ export class Faults {
         const left = whole.filter(each => each !== target).map(({ id }) => id)
         if (!target.isUp || !whole.includes(target) || !isQuorum(world, left)) return
         hit(target)
-        target.crash(random.chance(0.3))
+        target.crash(random.withProbability(0.3))
         target.wipe()
         break
       }
@@ -298,7 +299,7 @@ export class Faults {
     const { network } = this.#world
     network.block(a, b)
     if (bothWays) network.block(b, a)
-    if (random.chance(0.5)) network.reset(a, b, random.between(0, 500))
+    if (random.withProbability(0.5)) network.reset(a, b, random.between(0, 500))
   }
 
   get #isAnyStateCorrupted(): boolean {

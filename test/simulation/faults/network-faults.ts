@@ -56,9 +56,9 @@ export function causeNetworkFault(
     }
     case 'delayTail': {
       const { world } = strikes
-      world.delayTail = { chance: random.between(0.001, 0.1), ms: random.between(20, TAIL_MS) }
+      world.delayTail = { probability: random.between(0.001, 0.1), ms: random.between(20, TAIL_MS) }
       strikes.lasting(random.between(200, LASTS_MS), () => {
-        world.delayTail = { chance: 0, ms: 0 }
+        world.delayTail = { probability: 0, ms: 0 }
       })
       strikes.hit(kind, ...all)
       return kind
@@ -66,7 +66,7 @@ export function causeNetworkFault(
     case 'breakingLinks': {
       // Breaks each link as soon as it is established, or before.
       for (let atMs = 0; atMs < 1000; atMs += random.waiting(100)) {
-        const [a, b] = [random.chance(0.6) ? target : random.pick(all), random.pick(all)]
+        const [a, b] = [random.withProbability(0.6) ? target : random.pick(all), random.pick(all)]
         strikes.world.after(atMs, () => {
           if (!strikes.active || a === b || !network.reset(a.id, b.id, random.pick([0, 0, 300]))) return
           strikes.hit(kind, a, b)
@@ -104,7 +104,7 @@ export function causeNetworkFault(
 /** Blocks one link, in one direction or both. */
 function clog(a: SimulatedPeer, b: SimulatedPeer, random: SeededRandom, strikes: Strikes): string | undefined {
   const { network } = strikes.world
-  const releases = [network.clog(a.id, b.id), random.chance(0.5) ? network.clog(b.id, a.id) : undefined]
+  const releases = [network.clog(a.id, b.id), random.withProbability(0.5) ? network.clog(b.id, a.id) : undefined]
   const clogged = releases.filter(each => each !== undefined)
   if (clogged.length === 0) return undefined
   for (const release of clogged) strikes.lasting(random.between(20, 500), release)
@@ -154,7 +154,7 @@ function cut(
   strikes.hit(kind, ...struck)
   for (const [a, b] of pairs) {
     network.block(a, b)
-    if (random.chance(0.3)) network.reset(a, b, random.between(0, 500))
+    if (random.withProbability(0.3)) network.reset(a, b, random.between(0, 500))
   }
   strikes.lasting(random.between(100, LASTS_MS), () => {
     for (const [a, b] of pairs) network.unblock(a, b)

@@ -78,7 +78,7 @@ export class ProcessFaults {
         strikes.hit(kind, target)
         target.pause()
         // Half of the pauses are short, so that other faults can follow.
-        const timeouts = random.chance(0.5) ? 1 : SESSION_TIMEOUTS
+        const timeouts = random.withProbability(0.5) ? 1 : SESSION_TIMEOUTS
         strikes.lasting(random.between(tickMs, timeouts * sessionTimeoutMinMs), () => target.resume())
         return `${kind} ${target.id}`
       }
@@ -99,7 +99,7 @@ export class ProcessFaults {
   #crashAt(point: string, random: SeededRandom): string {
     // Additionally, a few points that peers rarely pass.
     const rare = Array.from({ length: RARE_POINTS }, () => random.pick(this.#rare))
-    for (const each of [point, ...rare]) this.#armed.set(each, random.chance(0.7) ? 0 : random.below(10))
+    for (const each of [point, ...rare]) this.#armed.set(each, random.withProbability(0.7) ? 0 : random.below(10))
     const asks = (at: string, peer: SimulatedPeer): boolean => {
       const passes = this.#armed.get(at)
       if (passes === undefined) return false
@@ -133,6 +133,6 @@ export class ProcessFaults {
   #crash(kind: ProcessFault, peer: SimulatedPeer, random: SeededRandom): void {
     if (!this.#strikes.active || !peer.isUp) return
     this.#strikes.hit(kind, peer)
-    peer.crash(random.chance(0.3))
+    peer.crash(random.withProbability(0.3))
   }
 }

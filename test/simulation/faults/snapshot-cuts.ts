@@ -20,7 +20,7 @@ export class SnapshotCuts {
         sent += 1
         const name = `snapshot cut ${sent}`
         const random = schedule.stream(name)
-        if (random === undefined || random.chance(0.4)) return
+        if (random === undefined || random.withProbability(0.4)) return
         const learner = links.get(effect.link)!
         world.after(random.waiting(world.options.networkMs * 2), () => {
           // The snapshot was complete before the cut.

@@ -86,7 +86,7 @@ export class Strikes {
 
   #momentFor(random: SeededRandom, kind: string): Moment | undefined {
     if (typeof this.#aimed === 'object') return kind === this.#aimed.fault ? this.#aimed.moment : undefined
-    return !this.#aimed || random.chance(0.5) ? undefined : random.pick(moments)
+    return !this.#aimed || random.withProbability(0.5) ? undefined : random.pick(moments)
   }
 
   /** Counts a fault that takes effect now on these peers, by the role and phase that they still have. */
@@ -112,6 +112,6 @@ export class Strikes {
 
   #target(random: SeededRandom): SimulatedPeer {
     const leader = this.world.livePeers.find(each => each.core!.status.role === 'leading')
-    return leader !== undefined && random.chance(0.4) ? leader : random.pick([...this.world.peers.values()])
+    return leader !== undefined && random.withProbability(0.4) ? leader : random.pick([...this.world.peers.values()])
   }
 }

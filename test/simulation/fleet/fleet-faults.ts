@@ -32,9 +32,9 @@ export class FleetFaults {
     partition: machine => this.#cut(this.#some(machine)),
     move: machine => this.#move([machine], 'away'),
     swap: machine => this.#move(this.#some(machine), 'around'),
-    moveAll: () => this.#random.chance(0.3) && this.#move([...this.#fleet.machines], 'away'),
+    moveAll: () => this.#random.withProbability(0.3) && this.#move([...this.#fleet.machines], 'away'),
     scaleUp: () => this.operator.scaleUp(),
-    goodbye: machine => this.#isNoticed && this.operator.dismiss(this.#some(machine)),
+    leave: machine => this.#isNoticed && this.operator.dismiss(this.#some(machine)),
     reconfigure: machine => this.#isNoticed && this.operator.reconfigure(machine),
   }
 
@@ -62,7 +62,7 @@ export class FleetFaults {
     const { time, scenario, ensemble, machines } = this.#fleet
     return time.after(this.#random.waiting(scenario.faultEveryMs), () => {
       const [name, cause] = this.#random.pick(Object.entries(this.#faults))
-      const machine = (this.#random.chance(0.25) && this.#fleet.leader) || this.#random.pick([...machines])
+      const machine = (this.#random.withProbability(0.25) && this.#fleet.leader) || this.#random.pick([...machines])
       if (cause(machine)) {
         ensemble.note(`FAULT ${name}, machine ${machine.id}`)
         this.counts.set(name, (this.counts.get(name) ?? 0) + 1)
@@ -72,7 +72,7 @@ export class FleetFaults {
   }
 
   #some(machine: VirtualPeer): VirtualPeer[] {
-    return [...this.#fleet.machines].filter(each => each === machine || this.#random.chance(0.25))
+    return [...this.#fleet.machines].filter(each => each === machine || this.#random.withProbability(0.25))
   }
 
   #lengthMs(): number {
@@ -81,7 +81,7 @@ export class FleetFaults {
 
   #crash(machine: VirtualPeer): boolean {
     if (this.#fleet.scenario.kind === 'memory') return this.#destroy(machine)
-    machine.crash(this.#random.chance(0.3))
+    machine.crash(this.#random.withProbability(0.3))
     this.#fleet.keepDown(machine, this.#lengthMs())
     return true
   }
@@ -92,7 +92,7 @@ export class FleetFaults {
     const left = [...machines].filter(each => each !== machine && each.disk.whole).map(({ id }) => history.ids.get(id)!)
     const lists = history.possible.flatMap(list => [list, { ...list, members: list.former ?? list.members }])
     if (!lists.every(list => quorumOf(list).isQuorum(left))) return false
-    machine.crash(this.#random.chance(0.3))
+    machine.crash(this.#random.withProbability(0.3))
     machine.disk.wipe()
     this.#fleet.keepDown(machine, this.#lengthMs())
     this.#noticedAt = time.now() + UNNOTICED_MS
@@ -114,7 +114,7 @@ export class FleetFaults {
 
   #cut(side: readonly VirtualPeer[]): boolean {
     const { machines, ensemble, time } = this.#fleet
-    const [lengthMs, isOneWay] = [this.#lengthMs(), this.#random.chance(0.2)]
+    const [lengthMs, isOneWay] = [this.#lengthMs(), this.#random.withProbability(0.2)]
     const others = [...machines].filter(each => !side.includes(each))
     const ways = side.flatMap(one => others.map(other => [one.addressNumber, other.addressNumber] as const))
     for (const [from, to] of isOneWay ? ways : [...ways, ...ways.map(([from, to]) => [to, from] as const)]) {

@@ -30,7 +30,7 @@ export function fleetScenarioOf(seed: number): FleetScenario {
     seed,
     kind: (['disks', 'memory', 'disks', 'listed'] as const)[seed % 4]!,
     size: 3 + random.below(4),
-    single: random.chance(0.2),
+    single: random.withProbability(0.2),
     voters: random.pick([3, 3, 5, 5, 7] as const),
     zones: random.pick([0, 2, 3]),
     networkMs: random.pick([0.3, 2, 6]),

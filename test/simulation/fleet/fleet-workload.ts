@@ -47,7 +47,7 @@ export class FleetWorkload {
     while (!this.stopped && host?.lifecycle.state === 'running') {
       try {
         zk ??= await machine.client<Uint8Array>({ sessionTimeoutMs: 2500, timeout: 3000, onExpiry: 'renew' })
-        await (this.#random.chance(0.3) ? this.#hold(zk, process) : this.#write(zk))
+        await (this.#random.withProbability(0.3) ? this.#hold(zk, process) : this.#write(zk))
       } catch (error) {
         if (!(error instanceof ZooKeeperError) || error.code === 'INTERNAL')
           this.#fleet.verdict.report('R1', `${error}`)

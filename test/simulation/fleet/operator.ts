@@ -60,7 +60,7 @@ export class Operator {
     if (!isRunning(machine)) return false
     if (scenario.kind !== 'listed') return this.#call(machine, machine.opened!.reconfigure({}))
     const entries = [...machines]
-      .filter(each => !leaving.has(each) && this.#random.chance(0.85))
+      .filter(each => !leaving.has(each) && this.#random.withProbability(0.85))
       .map(({ id, addressNumber }) => {
         const share = this.#random.pick([{}, {}, {}, { role: 'observer' }, { weight: 2 }] as const)
         return [id, { address: addressOf(addressNumber), ...share }] as const
@@ -72,7 +72,7 @@ export class Operator {
   async #leave(machine: VirtualPeer): Promise<void> {
     const { history, machines, verdict, ensemble } = this.#fleet
     const { opened, process } = machine
-    ensemble.note(`machine ${machine.id} says goodbye`)
+    ensemble.note(`machine ${machine.id} leaves gracefully`)
     this.#fleet.notices.add(opened!.id)
     // Without autopilot, dead voters may leave the rest without a quorum. The member then gives up, and starts again.
     const timeout = this.#fleet.scenario.kind === 'listed' ? 10_000 : LEAVE_TIMEOUT_MS

@@ -91,11 +91,11 @@ describe('backups under faults', function () {
     expect(outcomes.filter(outcome => outcome === 'OK').length).to.be.within(outcomes.length / 2, outcomes.length - 1)
   })
 
-  const planted: [string, object, string][] = [
+  const mutants: [string, object, string][] = [
     ['without a sync', Client.prototype, 'sync'],
     ['of an earlier checkpoint', Checkpointer.prototype, 'take'],
   ]
-  for (const [bug, prototype, method] of planted)
+  for (const [bug, prototype, method] of mutants)
     it(`catch a mutant: a backup ${bug}`, async () => {
       const original = Reflect.get(prototype, method)
       Reflect.set(prototype, method, async () => {})

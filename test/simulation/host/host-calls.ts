@@ -76,13 +76,13 @@ export function makeCall(dependencies: CallDependencies): void {
 }
 
 function bounds({ random, abortLater }: CallDependencies): CallOptions {
-  if (random.chance(0.05)) return { signal: abortLater() }
-  return random.chance(0.03) ? { timeout: random.between(1, 200) } : {}
+  if (random.withProbability(0.05)) return { signal: abortLater() }
+  return random.withProbability(0.03) ? { timeout: random.between(1, 200) } : {}
 }
 
 /** The client, or sometimes a view with another root, and the path relative to it. */
 function view({ random, client }: CallDependencies, path: string): { zk: Client<string>; at: string; root: string } {
-  if (!path.startsWith('/a/') || !random.chance(0.2)) return { zk: client, at: path, root: '' }
+  if (!path.startsWith('/a/') || !random.withProbability(0.2)) return { zk: client, at: path, root: '' }
   return { zk: client.chroot('/a'), at: path.slice(2), root: '/a' }
 }
 
@@ -90,9 +90,9 @@ const calls: Readonly<Record<Kind, (dependencies: CallDependencies, path: string
   create(dependencies, path, options) {
     const { random, ask } = dependencies
     const token = dependencies.token()
-    const sequential = random.chance(0.3)
+    const sequential = random.withProbability(0.3)
     const { zk, at, root } = view(dependencies, path)
-    const made = { ...options, ephemeral: random.chance(0.35), sequential }
+    const made = { ...options, ephemeral: random.withProbability(0.35), sequential }
     const needs = [{ path: sequential ? path : parentOf(path), wanted: CREATE }]
     ask({ kind: 'create', path, tokens: [token], root, needs }, zk.create(sequential ? `${at}/s-` : at, token, made))
   },
@@ -100,9 +100,9 @@ const calls: Readonly<Record<Kind, (dependencies: CallDependencies, path: string
   set(dependencies, path, options) {
     const { random, ask } = dependencies
     const token = dependencies.token()
-    const version = random.chance(0.4) ? random.below(4) : undefined
+    const version = random.withProbability(0.4) ? random.below(4) : undefined
     const { zk, at } = view(dependencies, path)
-    const set = random.chance(0.2)
+    const set = random.withProbability(0.2)
       ? zk.at(at).set(token, { ...options, version })
       : zk.set(at, token, { ...options, version })
     ask({ kind: 'set', path, tokens: [token], version, needs: [{ path, wanted: WRITE }] }, set)
@@ -122,9 +122,9 @@ const calls: Readonly<Record<Kind, (dependencies: CallDependencies, path: string
     const other = random.pick(PATHS)
     const steps = [
       op.set(path, tokens[0]),
-      op.create(`${other}/m-`, tokens[1], { sequential: true, ephemeral: random.chance(0.2) }),
-      ...(random.chance(0.2) ? [op.check(other, { version: random.below(3) })] : []),
-      ...(random.chance(0.1) ? [op.delete(random.pick(PATHS))] : []),
+      op.create(`${other}/m-`, tokens[1], { sequential: true, ephemeral: random.withProbability(0.2) }),
+      ...(random.withProbability(0.2) ? [op.check(other, { version: random.below(3) })] : []),
+      ...(random.withProbability(0.1) ? [op.delete(random.pick(PATHS))] : []),
     ]
     ask({ kind: 'multi', path, tokens, needs: steps.map(needOf) }, client.multi(steps, options))
   },
@@ -134,9 +134,9 @@ const calls: Readonly<Record<Kind, (dependencies: CallDependencies, path: string
     const token = dependencies.token()
     const { zk, at } = view(dependencies, path)
     const change = (): string | Promise<string> => {
-      if (random.chance(0.2)) throw new Error('of the application')
-      if (random.chance(0.1)) return new Promise(() => undefined)
-      return random.chance(0.3) ? Promise.resolve(token) : token
+      if (random.withProbability(0.2)) throw new Error('of the application')
+      if (random.withProbability(0.1)) return new Promise(() => undefined)
+      return random.withProbability(0.3) ? Promise.resolve(token) : token
     }
     // A retry writes the same value, which takes effect at most once.
     ask({ kind: 'update', path, tokens: [token], composite: true }, zk.update(at, change, options))
@@ -166,7 +166,7 @@ const calls: Readonly<Record<Kind, (dependencies: CallDependencies, path: string
 
   get(dependencies, path, options) {
     const { zk, at } = view(dependencies, path)
-    const got = dependencies.random.chance(0.2) ? zk.at(at).get(options) : zk.get(at, options)
+    const got = dependencies.random.withProbability(0.2) ? zk.at(at).get(options) : zk.get(at, options)
     dependencies.ask({ kind: 'get', path, needs: [{ path, wanted: READ }] }, got)
   },
 
@@ -176,7 +176,7 @@ const calls: Readonly<Record<Kind, (dependencies: CallDependencies, path: string
   },
 
   children(dependencies, path, options) {
-    const of = dependencies.random.chance(0.1) ? '/' : path
+    const of = dependencies.random.withProbability(0.1) ? '/' : path
     const { zk, at } = view(dependencies, of)
     dependencies.ask(
       { kind: 'getChildren', path: of, needs: [{ path: of, wanted: READ }] },

@@ -95,7 +95,7 @@ export class HostFaults {
         const dead = peer.process === undefined || (peer.starts > 0 && peer.ended)
         if (!dead) continue
         const random = this.#schedule.aftermath(`look ${look} at ${peer.id}`)
-        if (random.chance(this.#active ? 0.1 : 0.5)) this.start(peer)
+        if (random.withProbability(this.#active ? 0.1 : 0.5)) this.start(peer)
       }
       this.#lookForTheDead(look + 1)
     })
@@ -103,7 +103,7 @@ export class HostFaults {
 
   #hit(sites: readonly Site[], random: SeededRandom): string | undefined {
     const aimed = sites.filter(this.aimsAt)
-    const site = random.pick(aimed.length > 0 && random.chance(0.8) ? aimed : sites)
+    const site = random.pick(aimed.length > 0 && random.withProbability(0.8) ? aimed : sites)
     const kind = this.#ofClients.cause(site, random)
     return kind && this.#caused(kind, site.name)
   }
@@ -118,7 +118,7 @@ export class HostFaults {
     const { network } = this.#ensemble
     const peer = random.pick(this.#peers)
     const leader = this.#ensemble.running.find(each => each.opened!.status.role === 'leading') ?? peer
-    const target = random.chance(0.4) ? leader : peer
+    const target = random.withProbability(0.4) ? leader : peer
     // A single peer is its own `other`. Faults that take two peers then have no effect.
     const other = random.pick(this.#peers.length > 1 ? this.#peers.filter(each => each !== target) : this.#peers)
     const ids = this.#peers.map(({ id }) => id)
@@ -129,8 +129,8 @@ export class HostFaults {
         target.crash(kind === 'crashSilently')
         break
       case 'crashAll':
-        if (random.chance(0.5)) return
-        for (const each of this.#peers) each.crash(random.chance(0.3))
+        if (random.withProbability(0.5)) return
+        for (const each of this.#peers) each.crash(random.withProbability(0.3))
         break
       case 'resetLink':
         if (!network.reset(target.id, other.id, 0)) return
@@ -157,7 +157,7 @@ export class HostFaults {
         )
         break
       case 'partition': {
-        const side = ids.filter(() => random.chance(0.5))
+        const side = ids.filter(() => random.withProbability(0.5))
         const there = ids.filter(id => !side.includes(id))
         for (const a of side) for (const b of there) this.#cut(a, b, true, random)
         this.#later(random, () => network.heal())
@@ -174,7 +174,7 @@ export class HostFaults {
         this.#time.after(random.between(5, 300), () => network.unblock(target.id, other.id))
         break
       case 'isolateLeader':
-        for (const id of ids) if (id !== leader.id) this.#cut(leader.id, id, random.chance(0.7), random)
+        for (const id of ids) if (id !== leader.id) this.#cut(leader.id, id, random.withProbability(0.7), random)
         this.#later(random, () => network.heal())
         break
       case 'slowNetwork':
@@ -184,7 +184,7 @@ export class HostFaults {
         })
         break
       case 'slowDisk':
-        for (const each of this.#peers) if (random.chance(0.5)) each.disk.slowness = random.between(2, 100)
+        for (const each of this.#peers) if (random.withProbability(0.5)) each.disk.slowness = random.between(2, 100)
         this.#later(random, () => {
           for (const each of this.#peers) each.disk.slowness = 1
         })
@@ -196,7 +196,7 @@ export class HostFaults {
       case 'readError':
         target.disk.failRead = true
         // Without a crash, the next read is of history or of a snapshot for another peer.
-        if (random.chance(0.5)) target.crash(false)
+        if (random.withProbability(0.5)) target.crash(false)
         break
       case 'stuckDisk':
         target.disk.stall(random.between(200, 6000))
@@ -210,7 +210,7 @@ export class HostFaults {
       case 'damagedDisk':
       case 'wipedDisk':
         if (!this.#mayDamage) return
-        target.crash(random.chance(0.3))
+        target.crash(random.withProbability(0.3))
         if (kind === 'damagedDisk') target.disk.corrupt()
         else target.disk.wipe()
         break
@@ -224,14 +224,14 @@ export class HostFaults {
         if (target.process === undefined || target.process.paused) return
         target.process.pause()
         // Up to ten session timeouts. All timers of the process are then due at once.
-        this.#time.after(random.chance(0.3) ? random.between(1000, 10_000) : random.between(50, 3000), () =>
+        this.#time.after(random.withProbability(0.3) ? random.between(1000, 10_000) : random.between(50, 3000), () =>
           target.process?.resume(),
         )
         break
       case 'stall':
         if (target.process === undefined || target.process.paused) return
         target.process.pause()
-        this.#time.after(random.chance(0.3) ? random.between(1000, 10_000) : random.between(50, 3000), () =>
+        this.#time.after(random.withProbability(0.3) ? random.between(1000, 10_000) : random.between(50, 3000), () =>
           target.process?.resume('block'),
         )
         break
@@ -256,7 +256,7 @@ export class HostFaults {
         break
       case 'moveSession':
         if (this.#roaming.length === 0) return
-        if (!random.pick(this.#roaming).move!(random.chance(0.5) ? 0 : random.between(0, 3000))) return
+        if (!random.pick(this.#roaming).move!(random.withProbability(0.5) ? 0 : random.between(0, 3000))) return
         break
       case 'gracefulClose':
         if (target.opened === undefined || target.process!.paused) return
@@ -276,7 +276,7 @@ export class HostFaults {
     const { network } = this.#ensemble
     network.block(a, b)
     if (bothWays) network.block(b, a)
-    if (random.chance(0.5)) network.reset(a, b, random.between(0, 500))
+    if (random.withProbability(0.5)) network.reset(a, b, random.between(0, 500))
   }
 
   #later(random: SeededRandom, heal: () => void): void {

@@ -171,7 +171,7 @@ class HostRun {
       pace: (_, random) => ({
         offsetMs: random.below(1_000_000),
         rate: 1 + random.between(-scenario.drift, scenario.drift),
-        timerLateMs: () => (random.chance(0.02) ? random.between(0, 60) : random.between(0, 2)),
+        timerLateMs: () => (random.withProbability(0.02) ? random.between(0, 60) : random.between(0, 2)),
         sleeps: scenario.sleeps,
       }),
       observer: {
@@ -302,7 +302,7 @@ class HostRun {
       () => `peers hold ${this.#watchesHeld()} watches for ${this.#watchesWanted}`,
     )
     for (const actor of this.#workload.actors) for (const session of actor.sessions) session.atEnd()
-    if (this.#scenario.channel !== undefined) await this.#standStill()
+    if (this.#scenario.channel !== undefined) await this.#stall()
     this.#note('stop')
     this.#workload.stop()
     await this.#until(
@@ -336,7 +336,7 @@ class HostRun {
   }
 
   /** S3: a stalled application loses its session, though its peer runs and its socket is open. */
-  async #standStill(): Promise<void> {
+  async #stall(): Promise<void> {
     const attached = this.#workload.actors.flatMap(({ site, session }) => (session ? { site, session } : []))
     const [first] = attached.sort((a, b) => a.session.timeoutMs - b.session.timeoutMs)
     if (first === undefined) return
@@ -587,7 +587,7 @@ class HostRun {
       trace?.(`${' '.repeat(13)}${peer} ${level}: ${message} ${JSON.stringify(fields ?? {})}`)
       if (code !== undefined && level === 'error' && code !== 'STORAGE_FAILED')
         this.#verdict.report('R1', `peer ${peer} fails: ${code} ${JSON.stringify(fields)}`)
-      if (random.chance(0.05)) throw new Error('of the application')
+      if (random.withProbability(0.05)) throw new Error('of the application')
     }
     return { debug: say('debug'), info: say('info'), warn: say('warn'), error: say('error') }
   }

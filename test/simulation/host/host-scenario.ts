@@ -139,7 +139,7 @@ export const asBefore = {
 
 export function hostScenarioOf(seed: number, change: HostScenarioChange = {}): HostScenario {
   const random = new SeededRandom(seed, 'host scenario')
-  const calm = random.chance(0.08)
+  const calm = random.withProbability(0.08)
   return {
     seed,
     voters: random.pick([3, 3, 3, 5, 1]),
@@ -158,21 +158,21 @@ export function hostScenarioOf(seed: number, change: HostScenarioChange = {}): H
     inFlightMax: random.pick([1, 2, 1000, 1000]),
     outstandingMax: random.pick([3, 10_000, 10_000, 10_000]),
     valueBytesMax: random.pick([0, 0, 0, 0, 3000, 30_000]),
-    access: new SeededRandom(seed, 'host access').chance(0.25),
-    lifetimes: new SeededRandom(seed, 'host lifetimes').chance(0.2),
-    multiReads: new SeededRandom(seed, 'host multi reads').chance(0.3),
-    transfers: new SeededRandom(seed, 'host transfers').chance(0.3),
+    access: new SeededRandom(seed, 'host access').withProbability(0.25),
+    lifetimes: new SeededRandom(seed, 'host lifetimes').withProbability(0.2),
+    multiReads: new SeededRandom(seed, 'host multi reads').withProbability(0.3),
+    transfers: new SeededRandom(seed, 'host transfers').withProbability(0.3),
     localSessions: localSessionsOf(seed),
-    renewals: new SeededRandom(seed, 'host renewals').chance(0.3),
-    lateSubscribers: new SeededRandom(seed, 'host late subscribers').chance(0.3),
-    feeds: new SeededRandom(seed, 'host feeds').chance(0.4),
-    freshReads: new SeededRandom(seed, 'host fresh reads').chance(0.3),
+    renewals: new SeededRandom(seed, 'host renewals').withProbability(0.3),
+    lateSubscribers: new SeededRandom(seed, 'host late subscribers').withProbability(0.3),
+    feeds: new SeededRandom(seed, 'host feeds').withProbability(0.4),
+    freshReads: new SeededRandom(seed, 'host fresh reads').withProbability(0.3),
     historyChanges: new SeededRandom(seed, 'host history').pick([undefined, undefined, 30, 1_000_000]),
-    mirrors: new SeededRandom(seed, 'host mirrors').chance(0.3),
-    traced: new SeededRandom(seed, 'host traced').chance(0.2),
-    sleeps: !calm && new SeededRandom(seed, 'host sleeps').chance(0.25),
+    mirrors: new SeededRandom(seed, 'host mirrors').withProbability(0.3),
+    traced: new SeededRandom(seed, 'host traced').withProbability(0.2),
+    sleeps: !calm && new SeededRandom(seed, 'host sleeps').withProbability(0.25),
     faultEveryMs: calm ? undefined : random.pick([150, 300, 600, 1200]),
-    faults: hostFaultKinds.filter(kind => !occasional.includes(kind) && random.chance(0.6)),
+    faults: hostFaultKinds.filter(kind => !occasional.includes(kind) && random.withProbability(0.6)),
     durationMs: random.between(3000, 8000),
     ...change,
   }
@@ -181,7 +181,7 @@ export function hostScenarioOf(seed: number, change: HostScenarioChange = {}): H
 /** Newer features draw from random streams of their own, so that recorded seeds keep their runs. */
 function localSessionsOf(seed: number): HostScenario['localSessions'] {
   const random = new SeededRandom(seed, 'host local sessions')
-  return random.chance(0.2) ? random.pick(['upgraded', 'upgraded', 'never upgraded'] as const) : undefined
+  return random.withProbability(0.2) ? random.pick(['upgraded', 'upgraded', 'never upgraded'] as const) : undefined
 }
 
 /** Logs are short and links break: members return by snapshot, and their clients attach again. */

@@ -201,9 +201,9 @@ export class HostActor {
       return
     }
     if (this.#closing) return
-    if (this.#stopping || (!this.quiet && random.chance(0.004))) return this.#close()
+    if (this.#stopping || (!this.quiet && random.withProbability(0.004))) return this.#close()
     if (this.quiet) return
-    if (random.chance(0.05)) this.#streams()
+    if (random.withProbability(0.05)) this.#streams()
     const count = 1 + random.below(this.#scenario.pipelining)
     for (let i = 0; i < count && this.#session!.open.size < this.#scenario.pipelining; i++) this.#call()
   }
@@ -217,13 +217,13 @@ export class HostActor {
     const sessionTimeoutMs = this.#random.pick(timeouts)
     const facts = this.#initialFacts()
     const service = {
-      contentWithReads: localSessions !== undefined && this.#other.chance(0.8),
+      contentWithReads: localSessions !== undefined && this.#other.withProbability(0.8),
       served: (readOnly: boolean): void => {
         facts.readOnly = readOnly
       },
     }
     const identities = access ? facts.proved.certain() : undefined
-    const onExpiry = renewals && this.#other.chance(0.5) ? 'renew' : 'end'
+    const onExpiry = renewals && this.#other.withProbability(0.5) ? 'renew' : 'end'
     const options = { codec: plain, sessionTimeoutMs, timeout: CALL_MS, inFlightMax, identities, onExpiry } as const
     this.site.open(options, service).then(
       client => {
@@ -272,7 +272,7 @@ export class HostActor {
     const refusable = this.#scenario.outstandingMax <= REFUSING_MAX
     for (const observed of [
       { path: '/a', recursive: true, root: '' },
-      { path: this.#random.pick(['/a', '/a/x']), recursive: this.#random.chance(0.5), root: '/a' },
+      { path: this.#random.pick(['/a', '/a/x']), recursive: this.#random.withProbability(0.5), root: '/a' },
     ] as const)
       this.events.push(new EventHistory({ ...observed, refusable }, client, session, chain, verdict))
     for (let count = 0; count < 3; count++) this.#streams()
@@ -358,14 +358,14 @@ export class HostActor {
     const kind = random.pick(['data$', 'data$', 'children$', 'exists$', 'subtree$'] as const)
     const path = kind === 'subtree$' ? '/a' : random.pick(WATCHED)
     if (this.streams.some(stream => stream.kind === kind && stream.path === path)) return
-    const root = path.startsWith('/a') && random.chance(0.2) ? '/a' : ''
+    const root = path.startsWith('/a') && random.withProbability(0.2) ? '/a' : ''
     this.streams.push(new StreamHistory(kind, path, root, this.#client!, this.#session!, chain, verdict))
-    if (random.chance(0.1)) this.#throwAt(path)
+    if (random.withProbability(0.1)) this.#throwAt(path)
   }
 
   /** Observes something a second time, right after the session has seen something new. */
   #subscribeLate(session: SessionHistory): void {
-    if (!this.#scenario.lateSubscribers || session !== this.session || !this.#late.chance(0.1)) return
+    if (!this.#scenario.lateSubscribers || session !== this.session || !this.#late.withProbability(0.1)) return
     const { chain, verdict } = this.#dependencies
     const live = this.streams.filter(({ end }) => end === undefined)
     if (live.length === 0 || live.length >= STREAMS_MAX) return
@@ -381,7 +381,7 @@ export class HostActor {
     }
     const client = this.#client!
     const session = this.#session!
-    const observed = this.#random.chance(0.5)
+    const observed = this.#random.withProbability(0.5)
       ? client.data$(path)
       : client.at(path, makeCodec('broken', broken, broken)).data$
     const thrower = new Subscription()
@@ -483,7 +483,7 @@ export class HostActor {
     this.#serial += 1
     const token = `${this.name}.${this.#serial}`
     const { valueBytesMax } = this.#scenario
-    if (valueBytesMax === 0 || !this.#random.chance(0.1)) return token
+    if (valueBytesMax === 0 || !this.#random.withProbability(0.1)) return token
     return token.padEnd(this.#random.below(valueBytesMax), '.')
   }
 }

@@ -52,25 +52,25 @@ export class OccasionalCalls {
   /** Makes a call, or returns false. */
   make(dependencies: CallDependencies): boolean {
     const random = this.#random
-    if (this.#access && random.chance(0.25)) {
+    if (this.#access && random.withProbability(0.25)) {
       this.#accessCall(dependencies, random.pick(PATHS))
       return true
     }
-    if (this.#lifetimes && random.chance(0.15)) {
+    if (this.#lifetimes && random.withProbability(0.15)) {
       this.#mortal(dependencies, random.pick(PATHS))
       return true
     }
-    if (this.#transfers && random.chance(0.2)) {
+    if (this.#transfers && random.withProbability(0.2)) {
       const tokens: string[] = []
       const made = dependencies.client.transact(transfer(random, dependencies.token, tokens))
       dependencies.ask({ kind: 'transact', path: BANK, tokens, composite: true }, made)
       return true
     }
-    if (this.#freshReads && random.chance(0.2)) {
+    if (this.#freshReads && random.withProbability(0.2)) {
       this.#fresh(dependencies, random.pick(PATHS))
       return true
     }
-    if (!this.#multiReads || !random.chance(0.08)) return false
+    if (!this.#multiReads || !random.withProbability(0.08)) return false
     this.#multiRead(dependencies)
     return true
   }
@@ -90,7 +90,7 @@ export class OccasionalCalls {
       dependencies.lies()
       ask({ kind: 'addAuth', path: '/', composite: true, needs: [] }, client.addAuth('kerberos', 'of nobody'))
     }
-    if (this.#random.chance(0.5)) this.#behind(dependencies, path)
+    if (this.#random.withProbability(0.5)) this.#behind(dependencies, path)
   }
 
   #setAcl({ client, ask }: CallDependencies, path: string, acl: Acl): void {
@@ -101,7 +101,7 @@ export class OccasionalCalls {
   #create({ client, ask, token }: CallDependencies, path: string): void {
     const acl = this.#acl()
     const value = token()
-    const sequential = this.#random.chance(0.5)
+    const sequential = this.#random.withProbability(0.5)
     const needs = [{ path: sequential ? path : parentOf(path), wanted: Permission.CREATE }]
     const made = client.create(sequential ? `${path}/s-` : path, value, { sequential, acl })
     ask({ kind: 'create', path, tokens: [value], needs, ownAcl: isOwn(acl) }, made)
@@ -118,7 +118,7 @@ export class OccasionalCalls {
 
   #behind({ client, ask, token }: CallDependencies, path: string): void {
     const value = token()
-    if (this.#random.chance(0.5))
+    if (this.#random.withProbability(0.5))
       ask({ kind: 'get', path, needs: [{ path, wanted: Permission.READ }] }, client.get(path))
     else {
       const needs = [{ path, wanted: Permission.WRITE }]
@@ -148,7 +148,8 @@ export class OccasionalCalls {
   #fresh({ client, ask, returned }: CallDependencies, path: string): void {
     const needs = [{ path, wanted: Permission.READ }]
     const atLeast = returned()
-    if (this.#random.chance(0.6)) ask({ kind: 'get', path, fresh: true, needs }, client.get(path, { fresh: true }))
+    if (this.#random.withProbability(0.6))
+      ask({ kind: 'get', path, fresh: true, needs }, client.get(path, { fresh: true }))
     // Its answer may come out of order.
     else ask({ kind: 'get', path, atLeast, composite: true }, client.get(path, { atLeast }))
   }
@@ -157,7 +158,7 @@ export class OccasionalCalls {
     const random = this.#random
     const steps = Array.from({ length: 1 + random.below(4) }, () => {
       const path = random.pick(['/', ...PATHS])
-      return random.chance(0.6) ? op.get(path) : op.getChildren(path)
+      return random.withProbability(0.6) ? op.get(path) : op.getChildren(path)
     })
     ask({ kind: 'multiRead', path: steps[0]!.path, steps }, client.multiRead(steps))
   }

@@ -61,7 +61,8 @@ export class StartingClients {
     if (status.serving) this.#commitPoints.set(home.id, zxidToBigint(replica.zxid))
     const starting = this.#starting.get(site)
     if (starting === undefined) {
-      if (!this.quiet && (!this.#known.has(process) || this.#random.chance(0.03))) this.#open(site, process, now)
+      if (!this.quiet && (!this.#known.has(process) || this.#random.withProbability(0.03)))
+        this.#open(site, process, now)
       return
     }
     if (starting.opened === undefined) return

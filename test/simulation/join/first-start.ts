@@ -31,8 +31,8 @@ class FirstStart {
     const random = new SeededRandom(seed, 'first start')
     const expect = aim === undefined ? random.pick([1, 3, 3, 3, 5]) : 3
     this.#random = random
-    this.#hasIslands = aim === undefined ? expect < 5 && random.chance(0.5) : aim === 'islands'
-    this.#firstBootstraps = random.chance(0.5)
+    this.#hasIslands = aim === undefined ? expect < 5 && random.withProbability(0.5) : aim === 'islands'
+    this.#firstBootstraps = random.withProbability(0.5)
     const length = 1 + expect + (this.#hasIslands ? expect : random.below(3))
     this.#all = Array.from({ length }, (_, index) => index + 1)
     const bootstrap = expect === 1 ? ('single' as const) : { expect }
@@ -45,7 +45,7 @@ class FirstStart {
 
   async run(aim: Aim | undefined): Promise<string> {
     const machines = this.#machines
-    if (aim === 'islands' || (this.#hasIslands && this.#random.chance(0.6))) this.#oneIslandAfterTheOther()
+    if (aim === 'islands' || (this.#hasIslands && this.#random.withProbability(0.6))) this.#oneIslandAfterTheOther()
     else this.#faultsAtRandom()
     await machines.time.run(FAULTS_MS, () => machines.bootstraps.size > 1)
     this.#checkBootstrap()
@@ -64,11 +64,12 @@ class FirstStart {
   async #discover(machine: number): Promise<string[]> {
     const random = this.#random
     if (this.#isCalm) return at(...this.#all)
-    if (random.chance(0.1)) await new Promise<void>(end => this.#machines.time.after(random.between(0, 1500), end))
-    if (random.chance(0.05)) throw new Error('no such name')
-    if (random.chance(0.05)) return []
+    if (random.withProbability(0.1))
+      await new Promise<void>(end => this.#machines.time.after(random.between(0, 1500), end))
+    if (random.withProbability(0.05)) throw new Error('no such name')
+    if (random.withProbability(0.05)) return []
     const isNear = (other: number) => !this.#hasIslands || (machine > 1 && other % 2 === machine % 2)
-    return at(1, ...this.#all.filter(other => isNear(other) && random.chance(0.5)))
+    return at(1, ...this.#all.filter(other => isNear(other) && random.withProbability(0.5)))
   }
 
   /** The even island is lost during its ballot, and machine 1 restarts. Only its disk can inform the odd island. */
@@ -80,7 +81,7 @@ class FirstStart {
     machines.onNoteSaved = () => {
       if (--notes !== 0) return
       this.#within(10, () => {
-        if (this.#random.chance(0.5)) machines.isolate(...even)
+        if (this.#random.withProbability(0.5)) machines.isolate(...even)
         else machines.crash(...even)
         machines.crash(1)
         this.#within(100, () => machines.start(...this.#all.filter(machine => machine > 1 && machine % 2 === 1)))
@@ -92,7 +93,7 @@ class FirstStart {
   #faultsAtRandom(): void {
     const [machines, random] = [this.#machines, this.#random]
     const restart = (machine: number): void => {
-      machines.machine(machine).crash(random.chance(0.3))
+      machines.machine(machine).crash(random.withProbability(0.3))
       this.#within(2000, () => machines.start(machine))
     }
     const pause = (machine: number): void => {
@@ -101,7 +102,7 @@ class FirstStart {
       machines.time.after(random.between(0, 6000), () => process?.resume())
     }
     const partition = (): void => {
-      machines.isolate(...this.#all.filter(() => random.chance(0.5)))
+      machines.isolate(...this.#all.filter(() => random.withProbability(0.5)))
       this.#within(7000, () => machines.world.network.heal())
     }
     const spreadMs = random.pick([1, 1, 2000, 8000])
@@ -109,10 +110,10 @@ class FirstStart {
     for (let left = random.below(5); left > 0; left--)
       this.#within(FAULTS_MS / 2, () => random.pick([restart, pause, partition])(random.pick(this.#all)))
     machines.onAdmitted = machine => {
-      if (random.chance(0.3)) this.#within(1, () => restart(machine))
+      if (random.withProbability(0.3)) this.#within(1, () => restart(machine))
     }
     machines.onNoteSaved = machine => {
-      if (random.chance(0.08)) this.#within(20, () => restart(machine))
+      if (random.withProbability(0.08)) this.#within(20, () => restart(machine))
     }
   }
 

@@ -57,13 +57,13 @@ export class Machines implements WorldObserver {
 
   listCommitted({ former }: DynamicConfig): void {
     const random = this.#random
-    this.#world.after(random.chance(0.5) ? 0 : random.waiting(30), () => {
+    this.#world.after(random.withProbability(0.5) ? 0 : random.waiting(30), () => {
       this.#switchOnListed()
       if (former !== undefined || !this.#faults.active) return
       for (const peer of this.#world.peers.values()) {
         if (this.#isListed(peer.id)) continue
-        if (peer.isOff && random.chance(0.3)) this.#switchOn(peer)
-        else if (!peer.isOff && random.chance(this.#plan.switchedOff)) this.#switchOff(peer)
+        if (peer.isOff && random.withProbability(0.3)) this.#switchOn(peer)
+        else if (!peer.isOff && random.withProbability(this.#plan.switchedOff)) this.#switchOff(peer)
       }
     })
   }
@@ -85,8 +85,8 @@ export class Machines implements WorldObserver {
   #switchOff(peer: SimulatedPeer): void {
     this.#world.note(`${peer.id} is switched off`)
     peer.isOff = true
-    peer.crash(this.#random.chance(0.3))
-    if (this.#random.chance(0.5)) peer.wipe()
+    peer.crash(this.#random.withProbability(0.3))
+    if (this.#random.withProbability(0.5)) peer.wipe()
   }
 
   #listFor(peer: SimulatedPeer): EnsembleConfig {
@@ -101,7 +101,7 @@ export class Machines implements WorldObserver {
     const own = isNamed ? [] : [memberOf(peer.id, random.pick(['observer', 'participant']))]
     const members = [...chosen.members, ...own].sort((a, b) => a.id - b.id)
     const written = { version: ZERO, members }
-    const isUpdated = committed.length > 0 && (this.#wouldFound(written) || random.chance(0.3))
+    const isUpdated = committed.length > 0 && (this.#wouldFound(written) || random.withProbability(0.3))
     return isUpdated ? { version: present.version, members } : written
   }
 

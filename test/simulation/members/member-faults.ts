@@ -30,15 +30,15 @@ interface Change {
 export class MemberFaults implements WorldObserver {
   readonly #strikes: Strikes
   readonly #schedule: Schedule
-  readonly #chance: number
+  readonly #probability: number
   #change: Change | undefined
   #moments = 0
 
-  /** @param chance the probability of a fault at each of the four moments of a change. */
-  constructor(strikes: Strikes, schedule: Schedule, chance: number) {
+  /** @param probability of a fault at each of the four moments of a change. */
+  constructor(strikes: Strikes, schedule: Schedule, probability: number) {
     this.#strikes = strikes
     this.#schedule = schedule
-    this.#chance = chance
+    this.#probability = probability
     strikes.world.observe(this)
   }
 
@@ -56,10 +56,10 @@ export class MemberFaults implements WorldObserver {
     if (change === undefined) return
     const name = `fault in a change ${++this.#moments}`
     const random = this.#schedule.stream(name)
-    if (!random?.chance(this.#chance)) return
+    if (!random?.withProbability(this.#probability)) return
     const { world } = this.#strikes
     const { networkMs, diskMs } = world.options
-    world.after(random.chance(0.5) ? 0 : random.waiting(networkMs + diskMs), () => {
+    world.after(random.withProbability(0.5) ? 0 : random.waiting(networkMs + diskMs), () => {
       if (!this.#strikes.active) return
       const kind = random.pick(memberFaultKinds)
       const struck = this.#cause(kind, change, random)
@@ -73,13 +73,13 @@ export class MemberFaults implements WorldObserver {
   #cause(kind: MemberFault, { proposer, list }: Change, random: SeededRandom): readonly SimulatedPeer[] {
     const { world } = this.#strikes
     const share = random.pick([0.3, 0.6, 1])
-    const some = world.livePeers.filter(() => random.chance(share))
+    const some = world.livePeers.filter(() => random.withProbability(share))
     switch (kind) {
       case 'crashProposer':
-        proposer.crash(random.chance(0.2))
+        proposer.crash(random.withProbability(0.2))
         return [proposer]
       case 'cutProposer':
-        return this.#cut(id => id === proposer.id || random.chance(0.15), random)
+        return this.#cut(id => id === proposer.id || random.withProbability(0.15), random)
       case 'cutOldFromNew':
         return this.#cut(id => list.members.some(each => each.id === id && votes(each)), random)
       case 'crashSome':
@@ -92,7 +92,7 @@ export class MemberFaults implements WorldObserver {
         const peer = random.pick([...world.peers.values()])
         const left = world.voterIds().filter(id => id !== peer.id && isWhole(world, world.peer(id)))
         if (!peer.isUp || !isWhole(world, peer) || !isQuorum(world, left)) return []
-        peer.crash(random.chance(0.5))
+        peer.crash(random.withProbability(0.5))
         peer.wipe()
         return [peer]
       }

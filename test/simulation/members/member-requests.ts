@@ -40,9 +40,12 @@ export class MemberRequests {
   next(): Request {
     const { now, lists } = this.#world
     const random = this.#random
-    if (now >= this.#untilMs) return random.chance(0.2) ? { kind: 'reconfig', change: {} } : { kind: 'ping' }
+    if (now >= this.#untilMs) return random.withProbability(0.2) ? { kind: 'reconfig', change: {} } : { kind: 'ping' }
     const change = this.#change(random.pick(this.#kinds))
-    return { kind: 'reconfig', change: random.chance(0.2) ? { version: lists.present.version, ...change } : change }
+    return {
+      kind: 'reconfig',
+      change: random.withProbability(0.2) ? { version: lists.present.version, ...change } : change,
+    }
   }
 
   #change(kind: ChangeKind): MemberChange {
@@ -50,11 +53,11 @@ export class MemberRequests {
     const random = this.#random
     const { members } = lists.present
     const one = random.pick(members)
-    const machines = (random.chance(0.7) ? livePeers : [...peers.values()]).map(({ id }) => memberOf(id))
+    const machines = (random.withProbability(0.7) ? livePeers : [...peers.values()]).map(({ id }) => memberOf(id))
     const others = machines.filter(({ id }) => !members.some(each => each.id === id))
     const group = members.find(each => each.group !== undefined)?.group
     const voting = (member: Member): Member => (group === undefined ? member : { ...member, group })
-    const joining = () => this.#some(others).map(each => (random.chance(0.7) ? voting(each) : observing(each)))
+    const joining = () => this.#some(others).map(each => (random.withProbability(0.7) ? voting(each) : observing(each)))
     const leaving = () => this.#some(members).map(({ id }) => id)
     switch (kind) {
       case 'add':
@@ -85,7 +88,7 @@ export class MemberRequests {
   /** At least one, if there is any. */
   #some(members: readonly Member[]): Member[] {
     const sure = this.#random.below(members.length)
-    return members.filter((_, index) => index === sure || this.#random.chance(0.2))
+    return members.filter((_, index) => index === sure || this.#random.withProbability(0.2))
   }
 }
 

@@ -32,10 +32,10 @@ export const changingMembers = {
 
 export function changingMembersOf(seed: number): ScenarioChange {
   const random = new SeededRandom(seed, 'members')
-  const some = <T>(all: readonly T[]): T[] => all.filter(() => random.chance(0.5))
+  const some = <T>(all: readonly T[]): T[] => all.filter(() => random.withProbability(0.5))
   const voters = random.pick([1, 2, 3, 3, 3, 5])
   const family = random.pick(['network', 'process', 'clock'] as const)
-  const enabledAtMs = random.chance(0.2) ? 500 : 0
+  const enabledAtMs = random.withProbability(0.2) ? 500 : 0
   return {
     ...changingMembers,
     world: {
@@ -55,7 +55,7 @@ export function changingMembersOf(seed: number): ScenarioChange {
     // Lists of one or two voters have no majority that could outvote a corrupted state.
     faults: ['wipe', ...some(faultKinds).filter(kind => kind !== 'falseState')],
     faultEveryMs: random.pick([200, 500]),
-    families: { aimed: random.chance(0.5), [family]: { ...everyFamily[family], everyMs: 800 } },
+    families: { aimed: random.withProbability(0.5), [family]: { ...everyFamily[family], everyMs: 800 } },
     diskFaultEveryMs: random.pick([undefined, 200, 600]),
     diskFaults: some(diskFaultKinds),
     durationMs: enabledAtMs + 2000,

@@ -2,10 +2,10 @@
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { type Bug, plays } from '../scripted/played.js'
 import { noPreVote, stalledPeerAccuses } from './detector-bugs.js'
+import { blocked, cut, frozen, onlyReceives, onlySends, type Rhythm, repeated } from './member-faults.js'
 import { ALL_TIMEOUTS_MS, Outage, type OutageOptions, TICK_MS } from './outage.js'
 import { WORST_MS } from './silent-leader.js'
 import { combined, describeSetting, type Size, seedsUpTo, settings } from './size.js'
-import { blocked, cut, frozen, onlyReceives, onlySends, type Rhythm, repeated } from './troubles.js'
 
 /** Troubles one follower, and returns the function that ends it. */
 type OfFollower = (outage: Outage, follower: VirtualPeer) => () => void
@@ -65,11 +65,11 @@ export function badLinks(size: Size): void {
   })
 
   describe('L12: the others keep their leader beside a follower', () => {
-    const keeps = async (options: OutageOptions, trouble: OfFollower, isLeftAlone = false): Promise<void> => {
+    const keeps = async (options: OutageOptions, fault: OfFollower, isLeftAlone = false): Promise<void> => {
       const outage = await Outage.begin({ writePauseMs: 500, ...options })
       const { script, random, followers } = outage
       const follower = outage.writers.find(({ member }) => followers.includes(member))?.member ?? random.pick(followers)
-      const end = trouble(outage, follower)
+      const end = fault(outage, follower)
       await script.pass(lastingMs)
       end()
       await outage.caughtUp(ALL_TIMEOUTS_MS)

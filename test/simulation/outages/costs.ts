@@ -1,10 +1,10 @@
 /** The failure detector costs nothing at rest, and nothing beside members that do not have it (L14). */
 import type { PeerId } from '../../../lib/model/ids.js'
+import { cutOff, type Fault, frozen, onlySends } from './member-faults.js'
 import { OLDER_PROTOCOL, speakOlderProtocol } from './older-members.js'
 import { ALL_TIMEOUTS_MS, Outage, type OutageOptions, TICK_MS } from './outage.js'
 import { WORST_MS } from './silent-leader.js'
 import { describeSetting, type Size, settings } from './size.js'
-import { cutOff, frozen, onlySends, type Trouble } from './troubles.js'
 
 export function costs(size: Size): void {
   describe('L14: an idle member sends no more messages and wakes no more often than with probeTimeoutMs: 0', () => {
@@ -25,7 +25,7 @@ export function costs(size: Size): void {
   })
 
   describe(`L14: beside members of protocol ${OLDER_PROTOCOL}, writes pause no longer than among those alone`, () => {
-    const troubles = size.crossed
+    const faults = size.crossed
       ? { 'is frozen': frozen, 'is cut off': cutOff, 'only sends': onlySends }
       : { 'is frozen': frozen }
     // The largest id leads at first.
@@ -37,12 +37,12 @@ export function costs(size: Size): void {
       { voters: 5, older: [1], isQuick: true },
       { voters: 5, older: [4], isQuick: true },
     ]
-    for (const [name, trouble] of Object.entries(troubles))
+    for (const [name, fault] of Object.entries(faults))
       for (const { voters, older, isQuick } of mixes.filter((_, index) => size.crossed || index % 2 === 0))
         it(`when the leader ${name}: ${voters} voters, of which ${older} are older`, async () => {
           const all = Array.from({ length: voters }, (_, index) => index + 1)
-          const before = await pauseBeside(all, voters, trouble)
-          const { ms, outage } = await pauseBeside(older, voters, trouble)
+          const before = await pauseBeside(all, voters, fault)
+          const { ms, outage } = await pauseBeside(older, voters, fault)
           // A heartbeat interval is the difference that chance makes.
           outage.script.demand('L14', `writes pause for ${ms} ms, not ${before.ms}`, ms <= before.ms + TICK_MS / 2)
           if (isQuick) outage.script.demand('L10', `a quorum of newer members takes ${ms} ms`, ms <= 2 * WORST_MS)
@@ -66,7 +66,7 @@ async function workAtRest(options: OutageOptions, forMs: number) {
 }
 
 /** The time from the trouble of the leader to the next write. */
-async function pauseBeside(older: readonly number[], voters: number, trouble: Trouble) {
+async function pauseBeside(older: readonly number[], voters: number, fault: Fault) {
   const undo = speakOlderProtocol(older as PeerId[])
   try {
     const own = (id: PeerId) => (older.includes(id) ? { probeTimeoutMs: 0 } : {})
@@ -75,7 +75,7 @@ async function pauseBeside(older: readonly number[], voters: number, trouble: Tr
     const protocols = leader.host!.links.all.map(({ protocolHighest }) => protocolHighest)
     script.reached('the leader has an older link', protocols.includes(OLDER_PROTOCOL))
     const since = outage.now
-    const end = trouble(outage, leader)
+    const end = fault(outage, leader)
     await script.soon('L14', 'another member leads', () => outage.elections.length > 0, ALL_TIMEOUTS_MS)
     // The sessions of the start may have been lost by then.
     const zk = await script.client(script.peers.find(member => member !== leader)!)

@@ -106,7 +106,7 @@ export function suspectAtRandom(seed: number): () => void {
   return together(
     replaceMethod(ProbeTimeout.prototype, 'ms', ms => {
       return function (this: ProbeTimeout, now) {
-        return isRandom && random.chance(0.5) ? 0 : ms.call(this, now)
+        return isRandom && random.withProbability(0.5) ? 0 : ms.call(this, now)
       }
     }),
     replaceMethod(Roles.prototype, 'tick', tick => {
@@ -114,7 +114,7 @@ export function suspectAtRandom(seed: number): () => void {
         if (!startedAt.has(this)) startedAt.set(this, now)
         isRandom = now - startedAt.get(this)! < RANDOM_FOR_MS
         tick.call(this, now)
-        if (isRandom && random.chance(0.01)) this.learner?.leave('it suspects its leader at random')
+        if (isRandom && random.withProbability(0.01)) this.learner?.leave('it suspects its leader at random')
       }
     }),
   )

@@ -3,10 +3,10 @@ import type { Client } from '../../../lib/client/client.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { type Bug, plays } from '../scripted/played.js'
 import * as bugs from './detector-bugs.js'
+import { blocked, frozen, repeated, slowLinks } from './member-faults.js'
 import { Outage, type OutageOptions } from './outage.js'
 import { WORST_MS } from './silent-leader.js'
 import { describeSetting, type Size, seedsUpTo, settings } from './size.js'
-import { blocked, frozen, repeated, slowLinks } from './troubles.js'
 
 const THREE = { seed: 1, voters: 3, observers: 0, writers: 'all', writePauseMs: 1000 } as const
 /** It takes this many until a quorum has seen two leaders return. */

@@ -3,10 +3,10 @@ import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { plays } from '../scripted/played.js'
 import { noLengthening } from './detector-bugs.js'
+import { blocked, frozen, type Rhythm, repeated } from './member-faults.js'
 import { Outage } from './outage.js'
 import { WORST_MS } from './silent-leader.js'
 import { combined, describeSetting, type Size, seedsUpTo, settings } from './size.js'
-import { blocked, frozen, type Rhythm, repeated } from './troubles.js'
 
 interface Noise {
   /** How each process pauses, independently of the others. */
@@ -34,7 +34,7 @@ const noises: Readonly<Record<string, Noise>> = {
   'all three': {
     delayMs: distance,
     pauses: random => ({
-      lastsMs: () => (random.chance(0.06) ? pauses : load)(random).lastsMs(),
+      lastsMs: () => (random.withProbability(0.06) ? pauses : load)(random).lastsMs(),
       restsMs: load(random).restsMs,
     }),
   },

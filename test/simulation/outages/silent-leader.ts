@@ -3,9 +3,9 @@ import type { PeerStatus } from '../../../lib/core/peer-status.js'
 import { Lock } from '../../../lib/recipes/index.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { Violation } from '../checkers/violation.js'
+import { cutOff, type Fault, frozen, silences } from './member-faults.js'
 import { ALL_TIMEOUTS_MS, Outage, type OutageOptions, TICK_MS } from './outage.js'
 import { combined, describeSetting, type Size, seedsUpTo, settings } from './size.js'
-import { cutOff, frozen, silences, type Trouble } from './troubles.js'
 
 const MEDIAN_MS = 500
 export const WORST_MS = 1500
@@ -83,16 +83,16 @@ export function silentLeader(size: Size): void {
           for (const seed of seedsUpTo(size.seeds)) await goesAndReturns({ seed, ...setting }, victimOf, variant)
         })
 
-    for (const [name, trouble] of Object.entries({ 'is frozen': frozen, 'is cut off': cutOff }))
+    for (const [name, fault] of Object.entries({ 'is frozen': frozen, 'is cut off': cutOff }))
       it(`when the leader ${name}, with thread: true`, async () => {
         for (const seed of seedsUpTo(size.seeds))
-          await goesAndReturns({ seed, ...settings[0]!, peer: { thread: true } }, roles.leader, trouble)
+          await goesAndReturns({ seed, ...settings[0]!, peer: { thread: true } }, roles.leader, fault)
       })
   })
 }
 
 function anyLearner({ random, followers, observers }: Outage): VirtualPeer {
-  return random.pick(observers.length > 0 && random.chance(0.5) ? observers : followers)
+  return random.pick(observers.length > 0 && random.withProbability(0.5) ? observers : followers)
 }
 
 function demandTimes(times: readonly number[]): void {
@@ -130,7 +130,7 @@ async function freezesTwice(options: OutageOptions, isMoment: (status: PeerStatu
 async function goesAndReturns(
   options: OutageOptions,
   victimOf: (outage: Outage) => VirtualPeer,
-  trouble: Trouble,
+  fault: Fault,
 ): Promise<void> {
   const outage = await Outage.begin({ ...options, holds: true, writePauseMs: 1000 })
   const { script } = outage
@@ -142,7 +142,7 @@ async function goesAndReturns(
     .acquire()
     .then(() => holder.lease!.signal.aborted)
   await script.pass(50)
-  const end = trouble(outage, victim)
+  const end = fault(outage, victim)
   await script.pass(ALL_TIMEOUTS_MS)
   script.demand('K2', 'its lease is lost before another process gets it', await script.of(wasLost))
   await outage.loseNothing(healthy)

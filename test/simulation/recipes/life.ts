@@ -95,7 +95,7 @@ export class Life {
     enough: () => boolean = () => false,
   ): Promise<R | undefined> {
     const { random, now } = this.#dependencies
-    const timeout = random.chance(0.3) ? Math.ceil(random.between(0, 2000)) : undefined
+    const timeout = random.withProbability(0.3) ? Math.ceil(random.between(0, 2000)) : undefined
     const { signal, abortedAt, cancel } = this.givingUp(enough)
     const codes = ['ABORTED', ...(timeout === undefined ? [] : ['OPERATION_TIMEOUT'])]
     const result = await this.call(what, () => work({ timeout, signal }), codes)
@@ -108,7 +108,7 @@ export class Life {
   givingUp(enough: () => boolean): Giving {
     const { random, now } = this.#dependencies
     const giving = new AbortController()
-    const early = random.chance(0.2)
+    const early = random.withProbability(0.2)
     let abortedAt = Number.POSITIVE_INFINITY
     const look = (): void => {
       if (early || enough()) {

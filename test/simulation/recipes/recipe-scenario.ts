@@ -70,7 +70,7 @@ const RECIPES_AT_ONCE = 3
 
 export function recipeScenarioOf(seed: number, change: RecipeScenarioChange = {}): RecipeScenario {
   const random = new SeededRandom(seed, 'recipe scenario')
-  const calm = random.chance(0.05)
+  const calm = random.withProbability(0.05)
   return {
     seed,
     voters: random.pick([3, 3, 3, 5, 1]),
@@ -83,9 +83,9 @@ export function recipeScenarioOf(seed: number, change: RecipeScenarioChange = {}
     drift: random.pick([0, DRIFT_MAX, DRIFT_MAX]),
     clients: 3 + random.below(3),
     pipelining: random.pick([1, 1, 2]),
-    sleeps: !calm && random.chance(0.25),
+    sleeps: !calm && random.withProbability(0.25),
     faultEveryMs: calm ? undefined : random.pick([300, 600, 1200]),
-    faults: recipeFaultKinds.filter(kind => kind !== 'sleep' && random.chance(0.6)),
+    faults: recipeFaultKinds.filter(kind => kind !== 'sleep' && random.withProbability(0.6)),
     durationMs: random.between(4000, 10_000),
     recipes: someRecipes(new SeededRandom(seed, 'recipes')),
     firstSequence: firstSequenceOf(new SeededRandom(seed, 'sequences')),

@@ -31,7 +31,7 @@ export class Store {
 
   write(held: Held): void {
     const { random, timeline, verdict } = this.#dependencies
-    const lateMs = random.chance(0.2) ? random.between(0, 2000) : random.waiting(1)
+    const lateMs = random.withProbability(0.2) ? random.between(0, 2000) : random.waiting(1)
     timeline.after(lateMs, () => verdict.guard(() => this.#arrive(held)))
   }
 

@@ -10,10 +10,10 @@ const LONG = 50
 /** Checks the signal before each write. Ends when the holder has done enough, or has lost the lease. */
 export async function hold({ grants, random }: TrialWorld, held: Held, store?: Store): Promise<void> {
   const { life } = held
-  for (let writes = random.chance(0.1) ? LONG : random.below(6); writes > 0; writes--) {
+  for (let writes = random.withProbability(0.1) ? LONG : random.below(6); writes > 0; writes--) {
     if (!grants.asked(held) || !life.goesOn) return
     store?.write(held)
-    await life.pause(random.chance(0.1) ? random.between(0, 1000) : random.waiting(20))
+    await life.pause(random.withProbability(0.1) ? random.between(0, 1000) : random.waiting(20))
   }
 }
 

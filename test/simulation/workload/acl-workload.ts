@@ -32,9 +32,9 @@ export class AclRequests {
   /** The requests that replace one ordinary request, sent together. Empty most of the time. */
   next(): readonly Request[] {
     const random = this.#random
-    if (!random.chance(0.3)) return []
+    if (!random.withProbability(0.3)) return []
     const path = random.pick(this.#paths)
-    const version = random.chance(0.8) ? ANY_VERSION : random.below(3)
+    const version = random.withProbability(0.8) ? ANY_VERSION : random.below(3)
     const roll = random.below(100)
     if (roll < 25) return [{ kind: 'setAcl', path, acl: this.#acl(), version }, ...this.#behind(path)]
     if (roll < 45) return [this.#create(path), ...this.#behind(path)]
@@ -49,7 +49,7 @@ export class AclRequests {
 
   /** Whether a client forgets its identities when it is detached. */
   forgets(): boolean {
-    return this.#random.chance(0.5)
+    return this.#random.withProbability(0.5)
   }
 
   #behind(path: string): readonly Request[] {
@@ -59,7 +59,7 @@ export class AclRequests {
         case 0:
           return { kind: 'setData', path, data: this.#data(), version: ANY_VERSION }
         case 1:
-          return { kind: 'getData', path, watch: random.chance(0.5) }
+          return { kind: 'getData', path, watch: random.withProbability(0.5) }
         case 2:
           return this.#create(path)
         default:
@@ -93,7 +93,7 @@ export class AclRequests {
 
   #acl(): Acl {
     const random = this.#random
-    return Array.from({ length: random.chance(0.03) ? 0 : 1 + random.below(2) }, () => this.#entry())
+    return Array.from({ length: random.withProbability(0.03) ? 0 : 1 + random.below(2) }, () => this.#entry())
   }
 
   #entry(): AclEntry {
@@ -102,7 +102,7 @@ export class AclRequests {
     const world = { scheme: 'world', id: 'anyone' }
     const near = { scheme: 'ip', id: '10.0.0.0/9' }
     const ids = [world, world, ALICE, BOB, near, { scheme: 'ip', id: FAR.id }, { scheme: 'auth', id: '' }]
-    const { scheme, id } = random.chance(0.02) ? { scheme: 'unknown', id: 'x' } : random.pick(ids)
+    const { scheme, id } = random.withProbability(0.02) ? { scheme: 'unknown', id: 'x' } : random.pick(ids)
     return { perms, scheme, id }
   }
 }

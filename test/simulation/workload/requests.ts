@@ -56,13 +56,13 @@ export class LifetimeRequests extends Requests {
     if (roll < 72) return { kind: 'setData', path, data: this.data(), version: ANY_VERSION }
     if (roll < 77) return { kind: 'multi', steps: [this.#mortal(path), this.create(child, PERSISTENT)] }
     if (roll < 82) return { kind: 'multi', steps: [this.create(child, PERSISTENT), this.#delete(child)] }
-    if (roll < 90) return { kind: 'exists', path, watch: random.chance(0.5) }
-    return { kind: 'getChildren', path: random.pick(['/', '/c', '/t']), watch: random.chance(0.5) }
+    if (roll < 90) return { kind: 'exists', path, watch: random.withProbability(0.5) }
+    return { kind: 'getChildren', path: random.pick(['/', '/c', '/t']), watch: random.withProbability(0.5) }
   }
 
   #mortal(path: string): CreateRequest {
     const { random } = this
-    if (random.chance(0.4)) return this.create(path, CONTAINER, { kind: 'container' })
+    if (random.withProbability(0.4)) return this.create(path, CONTAINER, { kind: 'container' })
     const mode = random.pick([PERSISTENT_WITH_TTL, PERSISTENT_WITH_TTL, PERSISTENT_SEQUENTIAL_WITH_TTL])
     return this.create(path, mode, { kind: 'ttl', ttlMs: random.pick([1, 300, 1500]) })
   }
@@ -92,7 +92,7 @@ export class QuotaRequests extends Requests {
       const limits = { ...this.#plain(`${quota}/zookeeper_limits`), data: this.#text() }
       return { kind: 'multi', steps: [limits, this.#plain(`${quota}/zookeeper_stats`)] }
     }
-    return { kind: 'getData', path: `${quota}/zookeeper_stats`, watch: random.chance(0.3) }
+    return { kind: 'getData', path: `${quota}/zookeeper_stats`, watch: random.withProbability(0.3) }
   }
 
   #plain(path: string): CreateRequest {
@@ -106,7 +106,7 @@ export class QuotaRequests extends Requests {
   /** Unique, like all data. The number after it has no meaning. */
   #text(): Uint8Array {
     const { random } = this
-    const hard = random.chance(0.7) ? `;countHardLimit=${3 + random.below(7)}` : ''
+    const hard = random.withProbability(0.7) ? `;countHardLimit=${3 + random.below(7)}` : ''
     const text = `count=${random.below(10) - 1},bytes=${random.below(60) - 1}=${hard};serial=`
     return encoder.encode(text + new TextDecoder().decode(this.data()).replace(/\D/g, ''))
   }

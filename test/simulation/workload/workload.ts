@@ -36,11 +36,11 @@ export class Workload {
     const random = new SeededRandom(scenario.world.seed, 'workload')
     for (let index = 0; index < scenario.clients; index++) {
       // The first client is bound to no peer, so one client can always work.
-      const embedded = random.chance(0.4) && index > 0
+      const embedded = random.withProbability(0.4) && index > 0
       const timeoutMs = random.pick([400, 1000, 2500])
       // With identities, a cxid must stand for one request. Two requests could otherwise differ only in the identities
       // of the client.
-      const keepsCounting = random.chance(0.5) || scenario.acl || scenario.localSessions !== undefined
+      const keepsCounting = random.withProbability(0.5) || scenario.acl || scenario.localSessions !== undefined
       const acl = scenario.acl ? new SeededRandom(scenario.world.seed, `acl of actor ${index}`) : undefined
       const identities = acl === undefined || index === 0 ? TRUSTED : acl.pick(initialIdentities)
       const readOnly = scenario.localSessions !== undefined && index % 2 === 0
@@ -175,7 +175,7 @@ class Actor implements ClientOwner {
       if (client.embedded && this.#home.isOff) client.forgetSession()
       if (this.#stopping && client.session === undefined) this.#done = true
       else if (client.embedded) {
-        if (this.#home.isUp && random.chance(0.5)) client.attach(this.#home)
+        if (this.#home.isUp && random.withProbability(0.5)) client.attach(this.#home)
       } else client.attach(this.#choosePeer())
       this.#lastHeard = this.#world.now
       return
@@ -193,8 +193,8 @@ class Actor implements ClientOwner {
       if (client.outstanding.length === 0) this.#close()
       return
     }
-    if (random.chance(0.01)) client.disconnect(this.#halfOpen())
-    else if (random.chance(0.008)) this.#close()
+    if (random.withProbability(0.01)) client.disconnect(this.#halfOpen())
+    else if (random.withProbability(0.008)) this.#close()
     if (!client.attached || this.#closing) return
     const count = 1 + random.below(this.#pipelining)
     for (let i = 0; i < count && client.outstanding.length < this.#pipelining; i++) {
@@ -218,13 +218,13 @@ class Actor implements ClientOwner {
   }
 
   #halfOpen(): number {
-    return this.#random.chance(0.2) ? this.#random.between(0, 1000) : 0
+    return this.#random.withProbability(0.2) ? this.#random.between(0, 1000) : 0
   }
 
   #request(): Request {
     const random = this.#random
     const path = random.pick(PATHS)
-    const watch = random.chance(0.3)
+    const watch = random.withProbability(0.3)
     const roll = random.below(100)
     if (roll < 22) return this.#create(path)
     if (roll < 36) return { kind: 'setData', path, data: this.#data(), version: this.#version() }
@@ -263,7 +263,7 @@ class Actor implements ClientOwner {
   }
 
   #version(): number {
-    return this.#random.chance(0.6) ? ANY_VERSION : (this.#world.starts.version + this.#random.below(4)) | 0
+    return this.#random.withProbability(0.6) ? ANY_VERSION : (this.#world.starts.version + this.#random.below(4)) | 0
   }
 
   #data(): Uint8Array {

@@ -195,7 +195,7 @@ export class SimulatedClient {
   disconnect(halfOpenMs = 0): void {
     const connection = this.#connection
     if (connection === undefined) return
-    if (this.#world.clientRandom.chance(0.5)) connection.delivering = false
+    if (this.#world.clientRandom.withProbability(0.5)) connection.delivering = false
     this.#leave('CONNECTION_LOSS')
     const delay = this.embedded ? 0 : Math.max(connection.lastOut - this.#world.now, 0) + this.#delay() + halfOpenMs
     this.#world.after(delay, () => {
@@ -242,7 +242,7 @@ export class SimulatedClient {
         this.attached = true
         this.readOnly = effect.readOnly === true
         this.#world.clientSaw({ kind: 'attached', client: this, session, peer: connection.peer })
-        this.#greet()
+        this.#handshake()
         this.owner?.attached()
         return
       }
@@ -289,7 +289,7 @@ export class SimulatedClient {
   }
 
   /** Sends the proofs of identity, then the watches, like client/session/session.ts. */
-  #greet(): void {
+  #handshake(): void {
     const proved = this.#proved
     this.#proved = []
     if (proved.length > 0) this.call({ kind: 'authenticated', identities: proved })

@@ -109,7 +109,7 @@ export class SimulatedNetwork {
   disconnect(link: LinkId): void {
     const end = this.#ends.get(link)
     if (end === undefined) return
-    this.#closeOther(end, this.#dependencies.random.chance(0.2))
+    this.#closeOther(end, this.#dependencies.random.withProbability(0.2))
     this.#close(end)
   }
 

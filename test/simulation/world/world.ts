@@ -106,7 +106,7 @@ export class World {
   /** The slowness of the network. Faults raise it for a while. */
   slowness = 1
   /** The share of messages that take up to `ms` longer and delay the messages behind them. */
-  delayTail = { chance: 0, ms: 0 }
+  delayTail = { probability: 0, ms: 0 }
 
   constructor(options: WorldOptions) {
     this.options = options
@@ -131,7 +131,7 @@ export class World {
       ids,
       {
         delayMs: () => (0.05 + random.waiting(options.networkMs)) * this.slowness + this.#tailMs(),
-        redialMs: () => (random.chance(0.5) ? random.between(1, 10) : random.between(5, 150)),
+        redialMs: () => (random.withProbability(0.5) ? random.between(1, 10) : random.between(5, 150)),
       },
       {
         random,
@@ -252,8 +252,8 @@ export class World {
   }
 
   #tailMs(): number {
-    const { chance, ms } = this.delayTail
-    return chance > 0 && this.#tailRandom.chance(chance) ? this.#tailRandom.between(0, ms) : 0
+    const { probability, ms } = this.delayTail
+    return probability > 0 && this.#tailRandom.withProbability(probability) ? this.#tailRandom.between(0, ms) : 0
   }
 
   outageMs(ms: number): number {
@@ -285,7 +285,7 @@ export class World {
         latencyMs: () => 0.05 + diskRandom.waiting(diskMs),
       },
       clockOffsetMs: clock.below(1_000_000),
-      timerLateMs: () => (clock.chance(0.02) ? clock.between(0, 60) : clock.between(0, 2)),
+      timerLateMs: () => (clock.withProbability(0.02) ? clock.between(0, 60) : clock.between(0, 2)),
     })
   }
 }

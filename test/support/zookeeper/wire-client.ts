@@ -88,15 +88,15 @@ export class WireClient {
 
   /** Requests a session. If it is refused, `response.timeOut` is 0, or the connection has ended without an answer. */
   static async connect(port: number, options: ConnectOptions = {}): Promise<WireClient> {
-    return (await WireClient.open(port)).#greet(options)
+    return (await WireClient.open(port)).#handshake(options)
   }
 
   /** The same over a socket that the caller has dialled: TLS, or a Unix socket. */
   static over(socket: Socket, options: ConnectOptions = {}): Promise<WireClient> {
-    return new WireClient(socket).#greet(options)
+    return new WireClient(socket).#handshake(options)
   }
 
-  async #greet(options: ConnectOptions): Promise<WireClient> {
+  async #handshake(options: ConnectOptions): Promise<WireClient> {
     this.hello(options)
     await this.until(() => this.#response !== undefined || this.ended)
     return this

@@ -40,7 +40,7 @@ describe('table of the benchmarks', () => {
 describe('page of the benchmarks', () => {
   it('escapes the text of a user everywhere', () => {
     const at = { curve: SCRIPT, axis: SCRIPT }
-    const more = { what: SCRIPT, remark: SCRIPT, ...latency(1), parts: [{ name: SCRIPT, value: 1 }] }
+    const more = { what: SCRIPT, detail: SCRIPT, ...latency(1), parts: [{ name: SCRIPT, value: 1 }] }
     const timeline = { unit: SCRIPT, points: [[0, 1] as const, [1, 2] as const] }
     const page = pageOf({
       ...report,

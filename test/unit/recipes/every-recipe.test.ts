@@ -47,7 +47,7 @@ const forAnn = (perms: number) => [{ perms, scheme: 'digest', id: ANN }]
 describe('every recipe without a wait queue of its own', () => {
   let ensemble: Ensemble
   let root: Client<unknown>
-  const guest = () => ensemble.client<unknown>(1, { codec: json, identities: [] })
+  const unprivileged = () => ensemble.client<unknown>(1, { codec: json, identities: [] })
 
   beforeEach(async () => {
     ensemble = await openEnsemble(1, { seed: 1 })
@@ -58,7 +58,7 @@ describe('every recipe without a wait queue of its own', () => {
 
   for (const [name, use] of Object.entries(uses)) {
     it(`${name} gives its znodes the ACL of the nearest ancestor, or that of its option`, async () => {
-      const zk = await guest()
+      const zk = await unprivileged()
       await zk.addAuth('digest', 'ann:secret')
       const given = forAnn(Permission.ALL - Permission.ADMIN)
       await ensemble.run(use(zk, '/app/inherited/a', {}))
@@ -71,7 +71,7 @@ describe('every recipe without a wait queue of its own', () => {
     })
 
     it(`K5: ${name} rejects where it can never succeed`, async () => {
-      const zk = await guest()
+      const zk = await unprivileged()
       await zk.create('/ephemeral', undefined, { ephemeral: true })
       for (const [client, path, code] of [
         [zk, '/app/a/b', 'NO_AUTH'],

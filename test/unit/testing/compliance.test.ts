@@ -18,7 +18,7 @@ async function outcomeOf(checks: readonly Check[], words: string): Promise<strin
 }
 
 /** The memory transport with changed connections. */
-function planted(change: (connection: Connection) => Partial<Connection>): Check[] {
+function checksOfMutant(change: (connection: Connection) => Partial<Connection>): Check[] {
   const network = memoryNetwork()
   const wrap = (connection: Connection): Connection => {
     const changed = change(connection)
@@ -59,19 +59,19 @@ function started(connection: Connection, change: (handlers: ConnectionHandlers) 
 
 describe('the checks of a transport', () => {
   it('pass for a correct one', async () => {
-    const checks = planted(() => ({}))
+    const checks = checksOfMutant(() => ({}))
     expect(new Set(checks.map(each => each.name)).size).to.equal(checks.length)
     for (const { name, run } of checks.filter(each => /^(frames|listening)/.test(each.name)))
       expect(await run(), name).to.equal(undefined)
   })
 
   it('find a pause without effect', async () => {
-    const checks = planted(() => ({ pause: () => undefined }))
+    const checks = checksOfMutant(() => ({ pause: () => undefined }))
     expect(await outcomeOf(checks, 'nothing after the current frame until resume')).to.include('3 frames came, not 1')
   })
 
   it('find an end that is reported twice', async () => {
-    const checks = planted(connection =>
+    const checks = checksOfMutant(connection =>
       started(connection, ({ closed }) => ({
         closed(error) {
           closed(error)
@@ -83,7 +83,7 @@ describe('the checks of a transport', () => {
   })
 
   it('find a frame after the end', async () => {
-    const checks = planted(connection =>
+    const checks = checksOfMutant(connection =>
       started(connection, ({ closed, frame }) => ({
         closed(error) {
           closed(error)

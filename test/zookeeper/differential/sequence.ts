@@ -90,7 +90,7 @@ class Author {
     const random = this.#random
     const session = random.below(SESSIONS)
     const draw = random.below(250)
-    if (draw < 4) return { kind: 'reconnect', session, hop: random.chance(0.5), first: this.#first() }
+    if (draw < 4) return { kind: 'reconnect', session, hop: random.withProbability(0.5), first: this.#first() }
     if (draw < 6) return { kind: 'lost', session }
     if (draw < 7) return { kind: 'intruder', session }
     if (draw < 8) return { kind: 'prophet' }
@@ -108,7 +108,7 @@ class Author {
     if (draw < 17 && this.#mood !== 'watches') return this.#alone(session, this.#auth())
     if (draw < 75 && this.#mood === 'quotas') return this.#alone(session, this.#quota())
     // Quotas are checked against the applied state. With several requests in flight, that state depends on timing.
-    const length = this.#mood === 'quotas' || random.chance(0.5) ? 1 : 1 + random.below(6)
+    const length = this.#mood === 'quotas' || random.withProbability(0.5) ? 1 : 1 + random.below(6)
     const asked = Array.from({ length }, () => this.#asked())
     // A setACL ends its batch. The reference checks the requests after it against the old ACL until the change is
     // applied; vivarium checks them against the new one.
@@ -125,7 +125,7 @@ class Author {
 
   #otherConnection(session: number): Step {
     const random = this.#random
-    if (random.chance(0.5)) return { kind: 'revenant', session }
+    if (random.withProbability(0.5)) return { kind: 'revenant', session }
     return { kind: 'extraSession', timeOut: random.pick([-1, 0, 1, 1999, 2000, 59_999, 60_001, 2 ** 31 - 1]) }
   }
 
@@ -135,7 +135,7 @@ class Author {
 
   #asked(): Asked {
     const random = this.#random
-    if (this.#mood === 'watches' && random.chance(0.2)) return this.#watching()
+    if (this.#mood === 'watches' && random.withProbability(0.2)) return this.#watching()
     const draw = random.below(100)
     if (draw < 24) return this.#create()
     if (draw < 31) return this.#delete()
@@ -229,7 +229,7 @@ class Author {
     const create = (path: string, data: string | null = null): Step =>
       this.#alone(0, { op: 'create', code: 1, path, data, acl: OPEN, flags: 0 })
     const steps: Step[] = []
-    for (const name of this.#random.chance(0.5) ? ['', '/a'] : ['']) {
+    for (const name of this.#random.withProbability(0.5) ? ['', '/a'] : ['']) {
       const path = `/zookeeper/quota${this.#root}${name}`
       const hard = `=;byteHardLimit=${this.#random.pick([-1, 1500])};countHardLimit=${this.#random.pick([5, 8])}`
       steps.push(
@@ -247,7 +247,7 @@ class Author {
     const node = `${path}/${random.pick(['zookeeper_limits', 'zookeeper_limits', 'zookeeper_stats'])}`
     const [count, bytes] = [random.pick([-1, 1, 3, 5]), random.pick([-1, 5, 700, 2000])]
     const hard = `=;byteHardLimit=${random.pick([-1, 700])};countHardLimit=${random.pick([-1, 2, 4])}`
-    const data = `count=${count},bytes=${bytes}${random.chance(0.5) ? hard : ''}`
+    const data = `count=${count},bytes=${bytes}${random.withProbability(0.5) ? hard : ''}`
     switch (random.below(6)) {
       case 0:
         return { op: 'create', code: 1, path, data: null, acl: OPEN, flags: 0 }
@@ -257,7 +257,7 @@ class Author {
       case 3:
         return { op: 'setData', path: node, data, version: -1 }
       case 4:
-        return random.chance(0.3) ? { op: 'delete', path: node, version: -1 } : this.#stats(path)
+        return random.withProbability(0.3) ? { op: 'delete', path: node, version: -1 } : this.#stats(path)
       default:
         return this.#stats(path)
     }
@@ -278,7 +278,7 @@ class Author {
 
   /** A truncated body of a read or a write. Before 3.9 such a write consumes a zxid, so it is left out. */
   #cut(): Asked {
-    if (this.#random.chance(0.2)) return this.#lacking()
+    if (this.#random.withProbability(0.2)) return this.#lacking()
     const writes = this.#old ? [] : [1, 2, 5, 7, 15, 19, 21]
     const code = this.#random.pick([4, 12, 14, 16, 18, 22, 103, 104, 106, ...writes])
     return { op: 'raw', code, hex: this.#random.pick(['', '0000', '00000005', '7fffffff2f61']) }
@@ -287,7 +287,7 @@ class Author {
   /** A body without a path or without lists. No create or delete: those would consume a zxid in ZooKeeper only. */
   #lacking(): Asked {
     const random = this.#random
-    if (random.chance(0.3)) return { op: 'raw', code: random.pick([101, 105]), hex: NO_LISTS }
+    if (random.withProbability(0.3)) return { op: 'raw', code: random.pick([101, 105]), hex: NO_LISTS }
     return { op: 'raw', code: random.pick([3, 4, 5, 6, 7, 8, 9, 12, 103, 104]), hex: NO_PATH }
   }
 
@@ -295,14 +295,14 @@ class Author {
 
   #watching(): Asked {
     const random = this.#random
-    const path = random.chance(0.15) ? this.#root : this.#values.plainPath()
+    const path = random.withProbability(0.15) ? this.#root : this.#values.plainPath()
     const sort = random.pick(this.#sortsOf(path))
-    if (!this.#old && random.chance(0.05)) return this.#watchingNothing()
+    if (!this.#old && random.withProbability(0.05)) return this.#watchingNothing()
     const draw = random.below(10)
     if (draw < 4 && sort !== 'standard') return { op: 'addWatch', path, mode: sort === 'persistent' ? 0 : 1 }
     if (draw < 5) return { op: 'addWatch', path: `${this.#root}/never`, mode: random.pick([2, -1, 7]) }
     if (draw < 7) {
-      const type = random.chance(0.1) ? random.pick([0, 6, -1]) : random.pick(this.#typesOf(sort))
+      const type = random.withProbability(0.1) ? random.pick([0, 6, -1]) : random.pick(this.#typesOf(sort))
       return { op: random.pick(['removeWatches', 'checkWatches'] as const), path, type }
     }
     if (draw < 8)
@@ -327,7 +327,7 @@ class Author {
     const random = this.#random
     const paths = Array.from({ length: random.below(5) }, () => this.#values.plainPath())
     const of = (sort: Sort) =>
-      [...new Set(paths)].filter(path => this.#sortsOf(path).includes(sort) && random.chance(0.6))
+      [...new Set(paths)].filter(path => this.#sortsOf(path).includes(sort) && random.withProbability(0.6))
     return {
       data: of('standard'),
       exist: of('standard'),
@@ -343,7 +343,7 @@ class Author {
   }
 
   #watch(): boolean {
-    return ['watches', 'both'].includes(this.#mood) && this.#random.chance(0.6)
+    return ['watches', 'both'].includes(this.#mood) && this.#random.withProbability(0.6)
   }
 
   /** Before 3.9 a later watch replaces one of another kind on the same path. There, each path gets one kind only. */
@@ -356,8 +356,8 @@ class Author {
 
   #acl(): Acl {
     const random = this.#random
-    if (this.#mood === 'watches' || this.#mood === 'quotas' || random.chance(0.6))
-      return random.chance(0.96) ? OPEN : this.#values.wrongAcl()
+    if (this.#mood === 'watches' || this.#mood === 'quotas' || random.withProbability(0.6))
+      return random.withProbability(0.96) ? OPEN : this.#values.wrongAcl()
     return this.#values.acl(this.#mood === 'both' && !this.#discreet ? [[1, 'world', 'anyone']] : [])
   }
 }

@@ -19,13 +19,13 @@ export class Values {
   }
 
   path(): string {
-    if (this.#random.chance(0.02)) return this.#random.pick(['/zookeeper', '/zookeeper/quota', '/'])
+    if (this.#random.withProbability(0.02)) return this.#random.pick(['/zookeeper', '/zookeeper/quota', '/'])
     return this.pathOfOurs()
   }
 
   /** A path at or below the root of this sequence, because other sequences use the rest of the tree. */
   pathOfOurs(): string {
-    return this.#random.chance(0.06) ? this.#strangePath() : this.plainPath()
+    return this.#random.withProbability(0.06) ? this.#strangePath() : this.plainPath()
   }
 
   plainPath(): string {

@@ -69,10 +69,10 @@ describe('the options of joining', () => {
     [{ signal: {} }, 'signal must be an AbortSignal'],
     [{ reconfigEnabled: false }, 'need reconfigEnabled'],
   ]
-  for (const [options, complaint] of wrong) {
-    it(`refuses: ${complaint}`, () => {
+  for (const [options, message] of wrong) {
+    it(`refuses: ${message}`, () => {
       expect(() => resolve(options))
-        .to.throw(complaint)
+        .to.throw(message)
         .with.property('code', 'BAD_OPTIONS')
     })
   }

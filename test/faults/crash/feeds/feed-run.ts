@@ -37,7 +37,7 @@ export async function runFeedTest(kills: number, seed: number): Promise<FeedRun>
   }
   for (let life = 0; life < kills; life++) {
     // Some are killed while they open their data, or while they read what they missed.
-    const follower = await start(life, random.chance(0.2) ? 0 : random.integer(1, 200))
+    const follower = await start(life, random.withProbability(0.2) ? 0 : random.integer(1, 200))
     await pause(random.integer(0, 30))
     await follower.kill()
     const { code } = await follower.ended

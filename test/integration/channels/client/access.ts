@@ -13,17 +13,17 @@ import {
 } from '../../../../lib/index.js'
 import { codeOf, record, refused } from '../../../support/peers/observations.js'
 import { expected } from '../differences.js'
-import { guestAt } from '../guest.js'
 import { suite } from '../suite.js'
+import { unprivilegedAt } from '../unprivileged.js'
 
 export const accessSuite = suite('Client, access', ({ bench, it, beforeEach }) => {
   let alice: Client<string>
-  let guest: Client<string>
+  let unprivileged: Client<string>
   beforeEach(async () => {
-    alice = await guestAt(bench, 1)
+    alice = await unprivilegedAt(bench, 1)
     await alice.addAuth('digest', 'alice:secret')
     await alice.create('/alice', 'hers', { acl: CREATOR_ALL_ACL })
-    guest = await guestAt(bench, 2)
+    unprivileged = await unprivilegedAt(bench, 2)
   })
 
   it('whoAmI: names the first identity of a client, and those that it adds', async () => {
@@ -39,37 +39,37 @@ export const accessSuite = suite('Client, access', ({ bench, it, beforeEach }) =
     expect(await alice.getAcl('/alice')).to.deep.equal({ acl: hers, stat: await alice.exists('/alice') })
     await refused(alice.setAcl('/alice', OPEN_ACL_UNSAFE, { version: 1 }), 'BAD_VERSION')
     await refused(alice.setAcl('/alice', [{ perms: 1, scheme: 'none', id: 'x' }]), 'INVALID_ACL')
-    await refused(guest.create('/mine', 'x', { acl: CREATOR_ALL_ACL }), 'INVALID_ACL')
+    await refused(unprivileged.create('/mine', 'x', { acl: CREATOR_ALL_ACL }), 'INVALID_ACL')
     await refused(alice.getAcl('/missing'), 'NO_NODE')
     expect(await alice.setAcl('/alice', READ_ACL_UNSAFE, { version: 0 })).to.include({ aversion: 1, version: 0 })
-    expect((await guest.get('/alice', { fresh: true })).value).to.equal('hers')
+    expect((await unprivileged.get('/alice', { fresh: true })).value).to.equal('hers')
   })
 
   it('refuses calls and streams without their permission', async () => {
     await alice.create('/alice/a')
     const calls = [
-      guest.get('/alice'),
-      guest.getChildren('/alice'),
-      guest.getAcl('/alice'),
-      guest.set('/alice', 'x'),
-      guest.setAcl('/alice', OPEN_ACL_UNSAFE),
-      guest.create('/alice/b'),
-      guest.delete('/alice/a'),
-      guest.multi([op.set('/alice', 'x')]),
-      firstValueFrom(guest.data$('/alice')),
-      firstValueFrom(guest.children$('/alice')),
+      unprivileged.get('/alice'),
+      unprivileged.getChildren('/alice'),
+      unprivileged.getAcl('/alice'),
+      unprivileged.set('/alice', 'x'),
+      unprivileged.setAcl('/alice', OPEN_ACL_UNSAFE),
+      unprivileged.create('/alice/b'),
+      unprivileged.delete('/alice/a'),
+      unprivileged.multi([op.set('/alice', 'x')]),
+      firstValueFrom(unprivileged.data$('/alice')),
+      firstValueFrom(unprivileged.children$('/alice')),
     ]
     expect(await bench.run(Promise.all(calls.map(codeOf)))).to.deep.equal(calls.map(() => 'NO_AUTH'))
-    expect((await guest.multiRead([op.get('/alice')]))[0]).to.include({ code: 'NO_AUTH' })
-    expect(await codeOf(guest.exists('/alice').then(() => 'Stat'))).to.equal(
+    expect((await unprivileged.multiRead([op.get('/alice')]))[0]).to.include({ code: 'NO_AUTH' })
+    expect(await codeOf(unprivileged.exists('/alice').then(() => 'Stat'))).to.equal(
       expected('existsNeedsRead', bench) ? 'NO_AUTH' : 'Stat',
     )
   })
 
   it('mirror: leaves out the znodes that its client may not read', async () => {
     await alice.multi([op.create('/t'), op.create('/t/a'), op.create('/t/b', 'x', { acl: CREATOR_ALL_ACL })])
-    await guest.sync()
-    const mirror = await guest.mirror('/t')
+    await unprivileged.sync()
+    const mirror = await unprivileged.mirror('/t')
     expect([mirror.has('a'), mirror.has('b')]).to.deep.equal([true, false])
     await alice.setAcl('/t/a', CREATOR_ALL_ACL)
     await bench.settle()
@@ -78,27 +78,27 @@ export const accessSuite = suite('Client, access', ({ bench, it, beforeEach }) =
 
   it('create: makes parents below ancestors that it may not write to', async () => {
     await alice.create('/alice/open')
-    expect(await guest.create('/alice/open/a/b', 'x', { parents: true })).to.equal('/alice/open/a/b')
+    expect(await unprivileged.create('/alice/open/a/b', 'x', { parents: true })).to.equal('/alice/open/a/b')
   })
 
   it('addAuth: applies to the calls after it', async () => {
     const calls = [
-      guest.create('/busy'),
-      guest.create('/alice/a'),
-      guest.addAuth('digest', 'alice:secret'),
-      guest.create('/alice/b'),
+      unprivileged.create('/busy'),
+      unprivileged.create('/alice/a'),
+      unprivileged.addAuth('digest', 'alice:secret'),
+      unprivileged.create('/alice/b'),
     ]
     expect(await Promise.all(calls.map(codeOf))).to.deep.equal(['/busy', 'NO_AUTH', 'undefined', '/alice/b'])
   })
 
   it('addAuth: ends the client if the scheme is unknown', async () => {
-    await refused(guest.addAuth('none', 'x'), 'AUTH_FAILED')
+    await refused(unprivileged.addAuth('none', 'x'), 'AUTH_FAILED')
     await bench.settle()
-    await refused(guest.exists('/'), 'AUTH_FAILED')
+    await refused(unprivileged.exists('/'), 'AUTH_FAILED')
   })
 
   it('addAuth: applies to the calls and streams of the next session', { faults: [3] }, async () => {
-    const zk = await guestAt(bench, 3)
+    const zk = await unprivilegedAt(bench, 3)
     await zk.addAuth('digest', 'alice:secret')
     const { values } = record(zk.data$('/alice'))
     const sessions = record(zk.session$)

@@ -3,8 +3,8 @@ import { expect } from 'chai'
 import { type Client, READ_ACL_UNSAFE } from '../../../../lib/index.js'
 import { Barrier, Counter, DoubleBarrier, Group, Latch, Lock, Queue, Semaphore } from '../../../../lib/recipes/index.js'
 import { codeOf } from '../../../support/peers/observations.js'
-import { guestAt } from '../guest.js'
 import { suite } from '../suite.js'
+import { unprivilegedAt } from '../unprivileged.js'
 
 const uses: Record<string, (zk: Client<string>, path: string) => Promise<unknown>> = {
   Barrier: (zk, path) => new Barrier(zk, path).set(),
@@ -20,7 +20,7 @@ const uses: Record<string, (zk: Client<string>, path: string) => Promise<unknown
 export const permissionsSuite = suite('recipes under ACLs', ({ bench, it, beforeEach }) => {
   let zk: Client<string>
   beforeEach(async () => {
-    zk = await guestAt(bench, 1)
+    zk = await unprivilegedAt(bench, 1)
     await zk.create('/teams/ours', undefined, { parents: true })
     await zk.setAcl('/teams', READ_ACL_UNSAFE)
   })

@@ -100,7 +100,7 @@ export const rolloutMutants: readonly RolloutMutant[] = [
     apply: () => changeViews(() => ({ silent: [] })),
   },
   {
-    name: 'the leader takes each goodbye as it comes, also its own',
+    name: 'the leader takes each departure as it comes, also its own',
     row: 'P9',
     seed: 4,
     aim: { ...SMALL, kind: 'memory', sizeMax: 12, networkMs: 0.3, diskMs: 0.3, steps: ['scaleDownAtOnce'] },

@@ -51,7 +51,7 @@ async function play(cluster: Cluster, services: readonly Service[], begun: strin
     cluster.count(step)
     cluster.note(`ROLLOUT ${step}`)
     await new Rollouts(cluster, service)[step]()
-    if (random.chance(0.6)) await service.settle()
+    if (random.withProbability(0.6)) await service.settle()
     await cluster.pass(random.pick([0, 0, 300, 5000]))
   }
   for (const service of services) await service.settle()

@@ -56,9 +56,9 @@ export function rolloutScenarioOf(seed: number): RolloutScenario {
     sizeMax: random.pick([5, 5, 6, 7, 8, 15]),
     voters: random.pick([3, 3, 3, 5] as const),
     addresses: random.pick(['own', 'pool', 'new'] as const),
-    freeAddressesAreSilent: random.chance(0.5),
+    freeAddressesAreSilent: random.withProbability(0.5),
     discoveryLagMs: random.pick([0, 1000, 1000, 5000, 5000, 30_000]),
-    stayReadyWithoutQuorum: random.chance(0.3),
+    stayReadyWithoutQuorum: random.withProbability(0.3),
     replaceAfterMs: random.pick([15_000, 60_000]),
     // Longer than `replaceAfterMs` and the lag of discovery together.
     stuckMs: 120_000,

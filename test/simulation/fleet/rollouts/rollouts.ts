@@ -51,7 +51,7 @@ export class Rollouts implements Record<StepName, () => Promise<void>> {
     const [service, { random }] = [this.#service, this.#cluster]
     if (service.hasVolumes) await service.settle()
     const old = this.#shuffled(service.wanted)
-    const [batch, skew, waitsForExit] = [random.pick([1, 1, 2, old.length]), this.#skew(), random.chance(0.5)]
+    const [batch, skew, waitsForExit] = [random.pick([1, 1, 2, old.length]), this.#skew(), random.withProbability(0.5)]
     while (old.length > 0) {
       const replaced = old.splice(0, batch)
       await service.ready(service.add(replaced.length, skew))
@@ -64,7 +64,7 @@ export class Rollouts implements Record<StepName, () => Promise<void>> {
   async scale(): Promise<void> {
     const [service, { random, scenario }] = [this.#service, this.#cluster]
     this.#scaleUp()
-    const settles = random.chance(0.7) || scenario.kind === 'hosts'
+    const settles = random.withProbability(0.7) || scenario.kind === 'hosts'
     await (settles ? service.settle() : this.#dwell())
     const size = random.pick([1, 2, 3, 3, 3, 4])
     await this.#scaleDown(size, this.#skew())
@@ -124,7 +124,7 @@ export class Rollouts implements Record<StepName, () => Promise<void>> {
     const before = service.wanted
     const isSafe = (pod: Pod) => pod.isSafeToStop
     await cluster.until('P11', () => !before.some(isSafe) && !service.isBareMajority && 'no pod is ever safe to stop')
-    if (service.hasVolumes && service.hasAllVoters && random.chance(0.5)) {
+    if (service.hasVolumes && service.hasAllVoters && random.withProbability(0.5)) {
       await random.pick(before).stop(0, 'loss of power')
       await cluster.pass(NOTICED_MS)
     }
@@ -156,7 +156,7 @@ export class Rollouts implements Record<StepName, () => Promise<void>> {
     const survivors = pods.filter(pod => !lost.includes(pod))
     service.mayLackMajority = true
     await Promise.all(lost.map(pod => pod.stop(0, 'crash')))
-    const emptied = lost.slice(service.hasVolumes && lost.length > 1 && random.chance(0.5) ? 1 : 0)
+    const emptied = lost.slice(service.hasVolumes && lost.length > 1 && random.withProbability(0.5) ? 1 : 0)
     for (const pod of emptied) pod.wipe()
     for (const pod of [...emptied, ...survivors]) pod.start()
     const stayed = survivors.filter(pod => pod !== outdated)
@@ -206,7 +206,7 @@ export class Rollouts implements Record<StepName, () => Promise<void>> {
   async #oneByOne(disks: 'same disks' | 'new disks'): Promise<void> {
     const [service, { random, scenario }] = [this.#service, this.#cluster]
     // The check waits, so some runs go without it.
-    const checksSuccessors = disks === 'new disks' && scenario.addresses === 'own' && random.chance(0.7)
+    const checksSuccessors = disks === 'new disks' && scenario.addresses === 'own' && random.withProbability(0.7)
     const downMs = random.pick([100, 2000, 8000])
     for (const pod of (service.hasOrdinals ? service.wanted.reverse() : this.#shuffled(service.wanted)).slice(-5)) {
       await pod.stop()

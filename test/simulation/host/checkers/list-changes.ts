@@ -86,9 +86,9 @@ class Changes {
       if (change === CHANGES) break
       const next = this.#change(tried[0]!)
       tried.unshift(next)
-      const forgotten = random.chance(0.3) ? tried[1]!.filter(() => random.chance(0.4)) : []
+      const forgotten = random.withProbability(0.3) ? tried[1]!.filter(() => random.withProbability(0.4)) : []
       for (const id of next) this.#world.relist(id, forgotten.includes(id) ? tried[1]! : next)
-      await this.#start(next.filter(() => random.chance(0.7)))
+      await this.#start(next.filter(() => random.withProbability(0.7)))
     }
     return this.#goBack(tried)
   }
@@ -98,9 +98,9 @@ class Changes {
     const random = this.#random
     const machines = [...this.#world.peers.keys()]
     const one = random.pick(machines)
-    const chosen = random.chance(0.5)
+    const chosen = random.withProbability(0.5)
       ? machines.filter(id => list.includes(id) !== (id === one))
-      : machines.filter(() => random.chance(0.5))
+      : machines.filter(() => random.withProbability(0.5))
     // A list of empty machines only would rightly start a new ensemble.
     return chosen.some(id => id <= FIRST_VOTERS) ? chosen : [1 as PeerId, ...chosen]
   }
@@ -143,7 +143,8 @@ class Changes {
     const writer = this.#world.running.find(({ opened }) => opened!.status.serving)
     if (writer === undefined) return undefined
     await this.#with(writer.id, client => {
-      for (const other of this.#world.running) if (other !== writer && this.#random.chance(0.3)) other.crash(false)
+      for (const other of this.#world.running)
+        if (other !== writer && this.#random.withProbability(0.3)) other.crash(false)
       return this.#write(client, 1 + this.#random.below(4))
     })
     return undefined
@@ -180,7 +181,7 @@ class Changes {
   /** Some peers crash, the others close. */
   async #stop(): Promise<void> {
     const running = [...this.#world.running]
-    await Promise.all(running.map(peer => (this.#random.chance(0.5) ? peer.crash(false) : peer.close())))
+    await Promise.all(running.map(peer => (this.#random.withProbability(0.5) ? peer.crash(false) : peer.close())))
   }
 
   /**

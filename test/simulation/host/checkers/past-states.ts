@@ -35,7 +35,7 @@ export class PastStates {
 
   /** Periodically queries this peer for one znode and for one difference. */
   ask({ parts, core }: PeerHost): void {
-    if (!this.#random.chance(0.2) || this.#open.get(parts)) return
+    if (!this.#random.withProbability(0.2) || this.#open.get(parts)) return
     const { znodeHistory } = parts
     const last = zxidToBigint(core.replica.zxid)
     const applied = this.#chain.entries.filter(({ zxid }) => zxid <= last)

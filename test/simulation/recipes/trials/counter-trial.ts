@@ -19,7 +19,7 @@ export const counterTrial: MakeTrial = ({ chain, random }) => {
   const add = async (life: Life, counter: Counter): Promise<void> => {
     const amount = 1 + random.below(5)
     const before = value()
-    const timeout = random.chance(0.2) ? Math.ceil(random.between(0, 500)) : undefined
+    const timeout = random.withProbability(0.2) ? Math.ceil(random.between(0, 500)) : undefined
     sum.possible += amount
     const total = await life.call(
       'add',
@@ -44,7 +44,8 @@ export const counterTrial: MakeTrial = ({ chain, random }) => {
       const allocator = new IdAllocator(life.zk, IDS, { block: 3 })
       while (life.goesOn) {
         await life.pause(random.waiting(50))
-        if (random.chance(0.5)) await Promise.all(Array.from({ length: 1 + random.below(3) }, () => add(life, counter)))
+        if (random.withProbability(0.5))
+          await Promise.all(Array.from({ length: 1 + random.below(3) }, () => add(life, counter)))
         else {
           const id = await life.wait('next', limits => allocator.next(limits))
           if (id !== undefined && ids.has(id))

@@ -51,7 +51,7 @@ export const groupTrial: MakeTrial = world => {
             () => !life.goesOn,
           )
           if (membership !== undefined) members.set(name, { life, membership, data })
-        } else if (random.chance(0.5)) {
+        } else if (random.withProbability(0.5)) {
           member.data += 1
           await life.call('update', () => member.membership.update({ data: member.data }))
         } else {

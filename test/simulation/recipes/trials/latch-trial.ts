@@ -20,7 +20,7 @@ export const latchTrial: MakeTrial = ({ chain, random }) => {
         await life.pause(random.waiting(50))
         const path = `${PATH}/${latches}`
         const latch = new Latch(life.zk, path, { count: PARTS.length })
-        if (random.chance(0.5)) {
+        if (random.withProbability(0.5)) {
           const part = random.pick(PARTS)
           const left = await life.wait('countDown', limits => latch.countDown({ ...limits, part }))
           if (left === undefined) continue

@@ -16,8 +16,8 @@ export const lockTrial: MakeTrial = world => {
       const lock = new Lock(life.zk, PATH, { name: life.name })
       while (life.goesOn) {
         await life.pause(random.waiting(50))
-        if (random.chance(0.02)) await grants.seize(life, PATH, random)
-        const lease = random.chance(0.2)
+        if (random.withProbability(0.02)) await grants.seize(life, PATH, random)
+        const lease = random.withProbability(0.2)
           ? await life.call('tryAcquire', () => lock.tryAcquire())
           : await life.wait('acquire', limits => lock.acquire(limits))
         if (lease === undefined) continue

@@ -20,7 +20,7 @@ export const multiLockTrial: MakeTrial = world => {
         await life.pause(random.waiting(50))
         const paths = Array.from({ length: 1 + random.below(4) }, () => random.pick(PATHS))
         const lock = paths.length === 1 ? new Lock(life.zk, paths[0]!) : new MultiLock(life.zk, paths)
-        const lease = random.chance(0.2)
+        const lease = random.withProbability(0.2)
           ? await life.call('tryAcquire', () => lock.tryAcquire())
           : await life.wait('acquire', limits => lock.acquire(limits))
         if (lease === undefined) continue

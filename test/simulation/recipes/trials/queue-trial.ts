@@ -22,7 +22,7 @@ export const queueTrial: MakeTrial = world => {
     const value = items.next()
     const priority = random.pick([1, 100, 100])
     const delay = random.pick([0, 0, 0, 300])
-    const timeout = random.chance(0.3) ? Math.ceil(random.between(0, 1000)) : undefined
+    const timeout = random.withProbability(0.3) ? Math.ceil(random.between(0, 1000)) : undefined
     let outcome: string | undefined = 'done'
     await life.call(
       'put',
@@ -75,7 +75,7 @@ export const queueTrial: MakeTrial = world => {
       const queue = new Queue<string>(life.zk.withCodec(text), PATH, { name: life.name, deliveriesMax: 4 })
       while (life.goesOn) {
         await life.pause(random.waiting(50))
-        if (items.left < ITEMS_MAX && random.chance(0.6)) await put(life, queue)
+        if (items.left < ITEMS_MAX && random.withProbability(0.6)) await put(life, queue)
         const item = await take(life, queue, () => !life.goesOn)
         if (item === undefined) continue
         await hold(world, { what: item.value!, lease: item.lease, life }, items.storeOf(item))

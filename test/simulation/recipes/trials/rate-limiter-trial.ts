@@ -28,9 +28,9 @@ export const rateLimiterTrial: MakeTrial = ({ chain, random, now, clocksAgree })
   const stampAt = (ms: number): number => stamps.findLast(({ atMs }) => atMs <= ms)?.time ?? Number.NEGATIVE_INFINITY
 
   const take = async (life: Life, limiter: RateLimiter, key: string): Promise<void> => {
-    const cost = random.chance(0.2) ? 1 + random.below(4) : 1
+    const cost = random.withProbability(0.2) ? 1 + random.below(4) : 1
     const stampBefore = stampAt(now() - windowMs / 10)
-    const decision = random.chance(0.03)
+    const decision = random.withProbability(0.03)
       ? await life.wait(
           'acquire',
           limits => limiter.acquire(key, { ...limits, cost }),
@@ -53,7 +53,7 @@ export const rateLimiterTrial: MakeTrial = ({ chain, random, now, clocksAgree })
     async work(life) {
       const limiter = new RateLimiter(life.zk, PATH, { limit, windowMs, timeout: 500 })
       while (life.goesOn) {
-        await life.pause(random.chance(0.03) ? random.between(0, 2 * windowMs) : random.waiting(15))
+        await life.pause(random.withProbability(0.03) ? random.between(0, 2 * windowMs) : random.waiting(15))
         const key = random.pick(KEYS)
         await Promise.all(Array.from({ length: 1 + random.below(6) }, () => take(life, limiter, key)))
       }

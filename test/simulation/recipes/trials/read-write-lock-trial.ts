@@ -16,9 +16,9 @@ export const readWriteLockTrial: MakeTrial = world => {
       const { read, write } = new ReadWriteLock(life.zk, PATH, { name: life.name })
       while (life.goesOn) {
         await life.pause(random.waiting(50))
-        const writes = random.chance(0.4)
+        const writes = random.withProbability(0.4)
         const side = writes ? write : read
-        const lease = random.chance(0.2)
+        const lease = random.withProbability(0.2)
           ? await life.call('tryAcquire', () => side.tryAcquire())
           : await life.wait('acquire', limits => side.acquire(limits))
         if (lease === undefined) continue

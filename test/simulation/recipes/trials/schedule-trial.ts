@@ -24,12 +24,12 @@ export const scheduleTrial: MakeTrial = ({ chain, random }) => {
       const job: ScheduledJob = async ({ due }) => {
         // A schedule keeps what its job throws, so the violation waits for the end of `run`.
         if (done.has(due.getTime())) violation = new Violation('K10', `${life.name} begins the run of ${due} again`)
-        await life.pause(random.chance(0.1) ? random.between(0, 3000) : random.waiting(100))
+        await life.pause(random.withProbability(0.1) ? random.between(0, 3000) : random.waiting(100))
       }
       while (life.goesOn) {
         const schedule = await Schedule.open(life.zk, PATH, EVERY_SECOND, { name: life.name })
         const stop = new AbortController()
-        const until = random.chance(0.5) ? random.waiting(3000) : Number.POSITIVE_INFINITY
+        const until = random.withProbability(0.5) ? random.waiting(3000) : Number.POSITIVE_INFINITY
         const stopping = (async () => {
           for (let ms = 0; ms < until && life.goesOn; ms += 200) await life.pause(200)
           stop.abort()

@@ -24,9 +24,9 @@ export const semaphoreTrial: MakeTrial = world => {
       const semaphore = new Semaphore(life.zk, PATH, { permits: TOTAL, name: life.name })
       while (life.goesOn) {
         await life.pause(random.waiting(50))
-        if (random.chance(0.02)) await grants.seize(life, random.pick([LINE, PERMITS]), random)
+        if (random.withProbability(0.02)) await grants.seize(life, random.pick([LINE, PERMITS]), random)
         const permits = random.pick([1, 1, 2])
-        const lease = random.chance(0.2)
+        const lease = random.withProbability(0.2)
           ? await life.call('tryAcquire', () => semaphore.tryAcquire({ permits }))
           : await life.wait('acquire', limits => semaphore.acquire({ ...limits, permits }))
         if (lease === undefined) continue

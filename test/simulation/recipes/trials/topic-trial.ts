@@ -54,7 +54,7 @@ export const topicTrial: MakeTrial = ({ chain, random, noting }) => {
   }
 
   const publish = async (life: Life, topic: Topic<string>, value: string): Promise<void> => {
-    const timeout = random.chance(0.2) ? Math.ceil(random.between(0, 500)) : undefined
+    const timeout = random.withProbability(0.2) ? Math.ceil(random.between(0, 500)) : undefined
     const isPublished = await life.call(
       'publish',
       () => topic.publish(value, { timeout }).then(() => true),
@@ -70,7 +70,7 @@ export const topicTrial: MakeTrial = ({ chain, random, noting }) => {
       const topic = new Topic(life.zk.withCodec(text), PATH, { backlog })
       const publisher = numbers.push(0) - 1
       for (let number = 0; life.goesOn; ) {
-        const progress = (random.chance(0.8) ? left.get(life.name) : undefined) ?? { passed: 0 }
+        const progress = (random.withProbability(0.8) ? left.get(life.name) : undefined) ?? { passed: 0 }
         left.delete(life.name)
         const subscription = topic.messages$({ since: progress.token }).subscribe({
           next: record => life.process.alive && noting(async () => check(life, progress, record)),

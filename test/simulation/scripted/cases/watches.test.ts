@@ -21,7 +21,7 @@ interface Away {
   /** A client of the other follower. */
   readonly writer: Client<string>
   /** The watches that the watcher set again when it attached again. */
-  readonly greetings: SetWatchesRequest[]
+  readonly restores: SetWatchesRequest[]
 }
 
 async function begin(chroot = '/'): Promise<Away> {
@@ -29,12 +29,11 @@ async function begin(chroot = '/'): Promise<Away> {
   const [cut, other] = script.followers
   const watcher = await script.client(cut, { chroot })
   const writer = await script.client(other)
-  const greetings: SetWatchesRequest[] = []
+  const restores: SetWatchesRequest[] = []
   script.listen((peer, input) => {
-    if (peer === cut.id && input.kind === 'request' && input.request.kind === 'setWatches')
-      greetings.push(input.request)
+    if (peer === cut.id && input.kind === 'request' && input.request.kind === 'setWatches') restores.push(input.request)
   })
-  return { script, cut, watcher, writer, greetings }
+  return { script, cut, watcher, writer, restores }
 }
 
 /**
@@ -73,7 +72,7 @@ describe('watches', () => {
     'ZOOKEEPER-706: watches that exceed one message are set again in several, and all stay set (W4)',
     async () => {
       const story = await begin()
-      const { script, watcher, writer, greetings } = story
+      const { script, watcher, writer, restores } = story
       const paths = Array.from({ length: 1000 }, (_, n) => `/${'long'.repeat(100)}-${n}`)
       const received = new Map<string, ZnodeEvent[]>()
       for (const path of paths) {
@@ -83,9 +82,9 @@ describe('watches', () => {
       // This call returns after all watches are set.
       await script.of(watcher.exists('/'))
       await away(story, async () => undefined)
-      const sizes = greetings.map(({ persistent }) => persistent.join('').length)
+      const sizes = restores.map(({ persistent }) => persistent.join('').length)
       script.demand('W4', `none is too long: ${sizes}`, Math.max(...sizes) <= 128 * 1024)
-      script.equal('W4', 'paths', greetings.flatMap(({ persistent }) => persistent).sort(), [...paths].sort())
+      script.equal('W4', 'paths', restores.flatMap(({ persistent }) => persistent).sort(), [...paths].sort())
       script.reached('it takes several messages', sizes.length > 2)
       const some = paths.filter((_, n) => n % 50 === 0)
       for (const path of some) await script.of(writer.create(path, path))
@@ -100,7 +99,7 @@ describe('watches', () => {
     'ZOOKEEPER-1667: with a chroot, too, watches are set again after a reconnect, and report their own paths (W4, W5)',
     async () => {
       const story = await begin('/app')
-      const { script, watcher, writer, greetings } = story
+      const { script, watcher, writer, restores } = story
       await script.of(writer.create('/app', ''))
       await script.of(writer.create('/app/n', '1'))
       await script.of(writer.create('/n', 'of others'))
@@ -120,7 +119,7 @@ describe('watches', () => {
         await writer.create('/app/m', '')
         await writer.set('/n', 'no peer asked')
       })
-      script.equal('W4', 'paths', greetings.flatMap(({ persistent }) => persistent).sort(), ['/app', '/app/n'])
+      script.equal('W4', 'paths', restores.flatMap(({ persistent }) => persistent).sort(), ['/app', '/app/n'])
       await script.soon('W10', 'what was missed is seen', () => values.at(-1) === '2' && children.length > 1)
       await script.of(writer.set('/n', 'nor here'))
       await script.of(writer.set('/app/n', '3'))

@@ -43,7 +43,7 @@ export function damage(
       const first = random.below(entries.length)
       // The damage covers one value, a block of LevelDB's write-ahead file, or everything up to the end.
       const end = random.pick([first + 1, first + 1 + random.below(8), entries.length])
-      const broken = random.chance(0.5)
+      const broken = random.withProbability(0.5)
       for (const entry of entries.slice(first, end))
         flaws.log.set(zxidKey(entry.zxid), broken ? rotten(entry) : undefined)
       return true
@@ -55,12 +55,12 @@ export function damage(
       const znode = checkpoint.nodes.get(path)!
       flaws.tree.set(
         path,
-        random.chance(0.3) ? undefined : new StoredValue({ ...znode, mtime: znode.mtime + 1 }, false),
+        random.withProbability(0.3) ? undefined : new StoredValue({ ...znode, mtime: znode.mtime + 1 }, false),
       )
       return true
     }
     case 'rotEpochs':
-      flaws.epochs = { found: random.chance(0.5) ? undefined : new StoredValue(content.epochs, false) }
+      flaws.epochs = { found: random.withProbability(0.5) ? undefined : new StoredValue(content.epochs, false) }
       return true
     case 'rotMark':
       content.mark.spoil(random.pick(['newest', 'other'] as const))
@@ -111,12 +111,12 @@ export function loseCheckpoint(
   flaws: DiskFlaws,
   random: SeededRandom,
 ): void {
-  if (random.chance(0.4) && flaws.tree.size === 0) {
+  if (random.withProbability(0.4) && flaws.tree.size === 0) {
     flaws.oldTree ??= copied(content.checkpoint)
     return
   }
   for (const path of changes.nodes.keys()) {
-    if (random.chance(0.3)) continue
+    if (random.withProbability(0.3)) continue
     const before = content.checkpoint.nodes.get(path)
     flaws.tree.set(path, before === undefined ? undefined : new StoredValue(before, true))
   }

@@ -289,15 +289,17 @@ export class SimulatedDisk {
     if (content.mark.pending) outstanding.push('mark')
     if (outstanding.length === 0) return
     const prefix = random.below(outstanding.length + 1)
-    const kept = random.chance(0.5) ? outstanding.slice(0, prefix) : outstanding.filter(() => random.chance(0.5))
+    const kept = random.withProbability(0.5)
+      ? outstanding.slice(0, prefix)
+      : outstanding.filter(() => random.withProbability(0.5))
     if (kept.includes('log')) this.#keepPart(this.#inFlight!)
-    else if (outstanding.includes('log') && this.#inFlight![0]!.kind === 'append' && random.chance(0.3)) {
+    else if (outstanding.includes('log') && this.#inFlight![0]!.kind === 'append' && random.withProbability(0.3)) {
       flaws.tornTail = true
       happened('tornWrite')
     }
     if (kept.includes('tree')) this.#some(this.#checkpointSteps(this.#checkpoints[0]!, false))
     // On a damaged disk, a torn watermark would put both log and watermark in doubt. Only one fault may occur at a time.
-    const torn = kept.includes('mark') && !flaws.any && random.chance(0.5)
+    const torn = kept.includes('mark') && !flaws.any && random.withProbability(0.5)
     content.mark.crash(now(), torn ? 'torn' : kept.includes('mark') ? 'kept' : 'absent')
     if (torn) happened('tornWrite')
     if (kept.length < outstanding.length) happened('unsyncedLost')
@@ -355,7 +357,7 @@ export class SimulatedDisk {
     const before = this.epochs
     const steps = this.#stepsOf(operations)
     if (fault === 'syncFails' || fault === 'writeFails' || fault === 'fullDisk') {
-      if (fault !== 'syncFails' && last.kind === 'append' && this.#dependencies.random.chance(0.3))
+      if (fault !== 'syncFails' && last.kind === 'append' && this.#dependencies.random.withProbability(0.3))
         this.store.flaws.tornTail = true
       return this.#breakOff('log', steps, fault)
     }

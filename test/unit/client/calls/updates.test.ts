@@ -99,9 +99,9 @@ describe('updates at once', () => {
   })
 
   it('one that conflicts with another process backs off randomly, for about as long as its attempt took', async () => {
-    for (const chance of [0.25, 0.75]) {
+    for (const probability of [0.25, 0.75]) {
       const channel = new FakeChannel(w.ensemble, w.clock)
-      const zk = await openClient<string>(channel, { codec: text }, { uint32: () => chance * 2 ** 32 })
+      const zk = await openClient<string>(channel, { codec: text }, { uint32: () => probability * 2 ** 32 })
       const began: number[] = []
       const updated = zk.update('/n', async value => {
         began.push(w.clock.now())
@@ -112,7 +112,7 @@ describe('updates at once', () => {
       for (let ms = 0; ms < 300; ms++) await w.clock.advance(1)
       expect((await updated).value).to.equal('1')
       const waits = began.slice(1).map((at, n) => at - began[n]! - 40)
-      expect(waits).to.deep.equal([40 * chance, 80 * chance])
+      expect(waits).to.deep.equal([40 * probability, 80 * probability])
       await zk.close()
     }
   })

@@ -11,19 +11,20 @@ describe('VersionedMap', () => {
     const keys = Array.from({ length: 40 }, (_, n) => `key ${n}`)
     const check = ({ snapshot, was }: (typeof kept)[0]): void => {
       for (const key of keys) expect(snapshot.get(key)).to.equal(was.get(key))
-      if (random.chance(0.1)) expect(snapshot.entries()).to.deep.equal([...was].sort(([a], [b]) => (a < b ? -1 : 1)))
+      if (random.withProbability(0.1))
+        expect(snapshot.entries()).to.deep.equal([...was].sort(([a], [b]) => (a < b ? -1 : 1)))
     }
     for (let step = 0; step < 3000; step++) {
       const changes = new Map<string, number | undefined>()
       for (let count = random.below(4); count >= 0; count--)
-        changes.set(random.pick(keys), random.chance(0.3) ? undefined : step)
+        changes.set(random.pick(keys), random.withProbability(0.3) ? undefined : step)
       map.change(changes)
       for (const [key, value] of changes) {
         if (value === undefined) model.delete(key)
         else model.set(key, value)
       }
-      if (random.chance(0.2)) kept.push({ snapshot: map.snapshot(), was: new Map(model) })
-      if (kept.length > 0 && random.chance(0.2)) check(random.pick(kept))
+      if (random.withProbability(0.2)) kept.push({ snapshot: map.snapshot(), was: new Map(model) })
+      if (kept.length > 0 && random.withProbability(0.2)) check(random.pick(kept))
       if (kept.length > 20) check(kept.splice(random.below(20), 1)[0]!)
     }
     expect(map.present.size).to.equal(model.size)

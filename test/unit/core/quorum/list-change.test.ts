@@ -10,8 +10,8 @@ import type { PeerId } from '../../../../lib/model/ids.js'
 import type { VoterSet } from '../../../../lib/model/members/ensemble-config.js'
 
 const ids = (...of: number[]) => of as PeerId[]
-const electorate = (...of: number[]): VoterSet => ids(...of).map(id => ({ id, weight: 1 }))
-const five = electorate(1, 2, 3, 4, 5)
+const voterSet = (...of: number[]): VoterSet => ids(...of).map(id => ({ id, weight: 1 }))
+const five = voterSet(1, 2, 3, 4, 5)
 
 describe('a changed member list', () => {
   it('Z32: needs a quorum of the former voters and of the present ones', () => {
@@ -32,11 +32,11 @@ describe('a changed member list', () => {
     const once = (function* () {
       yield* ids(1, 1, 2)
     })()
-    expect(isQuorumInEach([electorate(1, 2), electorate(1, 2, 3, 4, 5)], once)).to.equal(false)
+    expect(isQuorumInEach([voterSet(1, 2), voterSet(1, 2, 3, 4, 5)], once)).to.equal(false)
   })
 
   it('counts the weights that the former voters had', () => {
-    const heavy: VoterSet = [{ id: 1 as PeerId, weight: 3 }, ...electorate(2, 3)]
+    const heavy: VoterSet = [{ id: 1 as PeerId, weight: 3 }, ...voterSet(2, 3)]
     expect(isQuorumInEach([heavy], ids(1))).to.equal(true)
     expect(isQuorumInEach([heavy], ids(2, 3))).to.equal(false)
   })

@@ -81,7 +81,7 @@ describe('expiry queue', () => {
         const silent = new Map<SessionId, { since: number; timeout: number }>()
         let now = 12_345
         let asked: number | undefined
-        let patientUntil = 0
+        let graceUntil = 0
         for (const { what, n, timeout, pass } of steps) {
           now += pass
           if (what === 'track') {
@@ -96,9 +96,9 @@ describe('expiry queue', () => {
             expect(queue.remove(id(n))).to.equal(silent.delete(id(n)))
           } else {
             const reported = queue.expired(now)
-            if (now - (asked ?? now) > tick) patientUntil = now + tick
+            if (now - (asked ?? now) > tick) graceUntil = now + tick
             asked = now
-            if (now < patientUntil) expect(reported).to.deep.equal([])
+            if (now < graceUntil) expect(reported).to.deep.equal([])
             for (const session of reported) {
               const known = silent.get(session)
               expect(known, 'reported once').to.not.equal(undefined)
@@ -107,7 +107,7 @@ describe('expiry queue', () => {
               expiries += 1
             }
             for (const { since, timeout: allowed } of silent.values()) {
-              if (now >= patientUntil) expect(now - since, 'S3: not late').to.be.below(allowed + tick)
+              if (now >= graceUntil) expect(now - since, 'S3: not late').to.be.below(allowed + tick)
             }
           }
           expect(queue.size).to.equal(silent.size)
@@ -115,7 +115,7 @@ describe('expiry queue', () => {
           expect(deadline === undefined).to.equal(silent.size === 0)
           for (const { since, timeout: allowed } of silent.values()) {
             expect(deadline, 'wakes in time for the next one').to.be.at.most(
-              Math.max(since + allowed + tick, patientUntil),
+              Math.max(since + allowed + tick, graceUntil),
             )
           }
         }

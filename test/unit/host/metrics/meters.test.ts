@@ -23,7 +23,7 @@ describe('the meters of a peer', () => {
   let meters: Meters
   let clockReads: number
   const read = () => metricsOf(meters.read(), {})
-  const stationMs = (station: string) => 1000 * times(read(), 'vivarium_station_duration_seconds', { station })!.sum
+  const stageMs = (station: string) => 1000 * times(read(), 'vivarium_station_duration_seconds', { station })!.sum
   const write = (cxid: number, ms: number): void => {
     const input = request(cxid)
     meters.requests.offered(input, true)
@@ -53,7 +53,7 @@ describe('the meters of a peer', () => {
     meters.requests.stepping(COMMIT)
     clock.stall(400)
     meters.requests.answered(CLIENT, 1, undefined)
-    expect(['queue', 'quorum', 'apply'].map(stationMs)).to.deep.equal([2, 30, 400])
+    expect(['queue', 'quorum', 'apply'].map(stageMs)).to.deep.equal([2, 30, 400])
     expect(times(read(), 'vivarium_request_duration_seconds', { operation: 'setData' })?.sum).to.equal(0.432)
     expect(times(read(), 'zk_updatelatency')).to.include({ count: 1, sum: 432 })
     expect(times(read(), 'zk_readlatency')).to.include({ count: 0 })
@@ -69,8 +69,8 @@ describe('the meters of a peer', () => {
     meters.requests.stepping(COMMIT)
     meters.requests.answered(CLIENT, 2, undefined)
     meters.requests.offered(request(3), false)
-    const { vivarium_station_duration_seconds: stations, vivarium_request_errors_total: errors } = read()
-    expect(stations.samples.map(({ labels }) => labels.station)).to.deep.equal(['queue', 'queue'])
+    const { vivarium_station_duration_seconds: stages, vivarium_request_errors_total: errors } = read()
+    expect(stages.samples.map(({ labels }) => labels.station)).to.deep.equal(['queue', 'queue'])
     expect(errors.samples.map(({ labels }) => labels.code)).to.deep.equal(['STORAGE_LOW', 'OVERLOADED'])
   })
 

@@ -10,7 +10,7 @@ const transport = {
   dial() {},
   close() {},
 } as unknown as Transport
-const complaintsOf = (options: unknown): string[] => {
+const messagesOf = (options: unknown): string[] => {
   try {
     resolvePeerOptions(options as PeerOptions)
     return []
@@ -49,7 +49,7 @@ describe('peer options', () => {
     ])
   })
 
-  const table: readonly [what: string, options: unknown, ...complaints: RegExp[]][] = [
+  const table: readonly [what: string, options: unknown, ...messages: RegExp[]][] = [
     ['no options at all', undefined, /options must be an object/],
     ['a missing id', { dataDir: 'x' }, /id is missing/],
     ['an id out of range', { id: 255, dataDir: 'x' }, /id must be a whole number from 1 to 254/],
@@ -133,11 +133,11 @@ describe('peer options', () => {
       /nonsense is not an option/,
     ],
   ]
-  for (const [what, options, ...complaints] of table) {
+  for (const [what, options, ...messages] of table) {
     it(`refuse ${what}`, () => {
-      const given = complaintsOf(options)
-      expect(given).to.have.length(complaints.length)
-      for (const [index, complaint] of complaints.entries()) expect(given[index]).to.match(complaint)
+      const given = messagesOf(options)
+      expect(given).to.have.length(messages.length)
+      for (const [index, message] of messages.entries()) expect(given[index]).to.match(message)
     })
   }
 

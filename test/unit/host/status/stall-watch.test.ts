@@ -27,7 +27,7 @@ describe('stall watch', () => {
       protocol: { tickMs: 2000, syncLimitTicks: 5, probeTimeoutMs: 300 },
     })
   })
-  const standStill = (ms: number): void => {
+  const pauseFor = (ms: number): void => {
     untaken = { since: clock.now(), ms }
     clock.advanceSync(ms)
   }
@@ -35,24 +35,24 @@ describe('stall watch', () => {
 
   it('C20: reports each stall to the core once, and one below a quarter of tickMs as short', () => {
     expect(take()).to.equal(undefined)
-    standStill(499)
+    pauseFor(499)
     expect([watch.isPending, take()]).to.deep.equal([false, { kind: 'shortStall', ms: 499 }])
-    standStill(500)
+    pauseFor(500)
     expect([watch.isPending, take()]).to.deep.equal([true, { kind: 'stalled', ms: 500 }])
     expect([watch.isPending, take()]).to.deep.equal([false, undefined])
   })
 
   it('keeps a long stall, although a short one follows before the core runs', () => {
-    standStill(3000)
+    pauseFor(3000)
     expect(watch.isPending).to.equal(true)
     clock.advanceSync(10)
-    standStill(600)
+    pauseFor(600)
     expect(watch.isPending).to.equal(true)
     expect(take()).to.deep.equal({ kind: 'stalled', ms: 3000 })
   })
 
   it('reports a stall again if it continues for long enough, and counts it once', () => {
-    standStill(600)
+    pauseFor(600)
     const since = clock.now() - 600
     take()
     clock.advanceSync(400)
@@ -66,7 +66,7 @@ describe('stall watch', () => {
 
   it('reports each part of a short stall once', () => {
     const since = clock.now()
-    standStill(100)
+    pauseFor(100)
     expect(take()).to.deep.equal({ kind: 'shortStall', ms: 100 })
     clock.advanceSync(30)
     untaken = { since, ms: 130 }
@@ -76,11 +76,11 @@ describe('stall watch', () => {
 
   it('reports the longest of a minute, and the last with its end', () => {
     expect([watch.times, watch.causes[0]?.message]).to.deep.equal([{ longestMs: 0, last: undefined }, undefined])
-    standStill(3000)
+    pauseFor(3000)
     busyMs += 3000
     take()
     clock.advanceSync(30_000)
-    standStill(700.4)
+    stall(700.4)
     take()
     const last = { ms: 700, at: clock.wall() }
     expect(watch.times).to.deep.equal({ longestMs: 3000, last })
@@ -95,11 +95,11 @@ describe('stall watch', () => {
     busyMs += 5000
     clock.advanceSync(6000)
     take()
-    standStill(3000)
+    pauseFor(3000)
     busyMs += 20
     take()
     expect(watch.causes.map(({ code }) => code)).to.deep.equal(['process-frozen'])
-    standStill(1000)
+    pauseFor(1000)
     busyMs += 1000
     take()
     expect(watch.causes.map(({ code }) => code)).to.deep.equal(['event-loop-blocked', 'process-frozen'])
@@ -108,17 +108,17 @@ describe('stall watch', () => {
 
   it('warns once in ten minutes, and earlier only of a stall that is twice as long', () => {
     for (let count = 0; count < 20; count++) {
-      standStill(1000)
+      pauseFor(1000)
       take()
       clock.advanceSync(10_000)
     }
     expect(warnings.length).to.equal(1)
-    standStill(2000)
+    pauseFor(2000)
     take()
     expect(warnings.length).to.equal(2)
     expect(warnings[1]).to.include('2000 ms')
     clock.advanceSync(600_000)
-    standStill(500)
+    pauseFor(500)
     take()
     expect(warnings.length).to.equal(3)
   })

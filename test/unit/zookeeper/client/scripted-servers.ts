@@ -78,7 +78,7 @@ export class ScriptedServers {
       const writer = new JuteWriter()
       writer.begin()
       const isAnswered =
-        decoder.completed === 1 ? this.#greet(reader, writer, mood()) : this.#answer(reader, writer, mood())
+        decoder.completed === 1 ? this.#handshake(reader, writer, mood()) : this.#answer(reader, writer, mood())
       writer.end()
       const send = (): void => soon(() => handlers.data(writer.take()))
       if (isAnswered && this.delayMs > 0) this.clock.schedule(this.delayMs, send)
@@ -95,7 +95,7 @@ export class ScriptedServers {
     }
   }
 
-  #greet(reader: JuteReader, writer: JuteWriter, mood: Mood): boolean {
+  #handshake(reader: JuteReader, writer: JuteWriter, mood: Mood): boolean {
     const asked = records.connectRequest.read(reader)
     const sessionId = asked.sessionId === records.NO_SESSION ? sessionIdFromWords(1, ++this.#sessions) : asked.sessionId
     records.connectResponse.write(writer, { ...asked, sessionId, readOnly: mood === 'read-only' })

@@ -31,13 +31,13 @@ describe('names of write-ahead files', () => {
       const database = new Level<string, Buffer>(directory, { valueEncoding: 'buffer' })
       await database.open({ writeBufferSize: bufferBytes })
       const names = await WriteAheadNames.open(directory, bufferBytes, () => memoryBytesOf(database))
-      const chance = new FaultRandom(sizes[0], 'sizes')
+      const random = new FaultRandom(sizes[0], 'sizes')
       const files = new Set<number>()
       for (let n = 0; files.size < 5; n++) {
         const batch = database.batch()
         let room = 0
-        for (let at = chance.integer(1, 30); at > 0; at--) {
-          const [key, value] = [`key ${n} ${at}`, Buffer.alloc(chance.pick(sizes))]
+        for (let at = random.integer(1, 30); at > 0; at--) {
+          const [key, value] = [`key ${n} ${at}`, Buffer.alloc(random.pick(sizes))]
           batch.put(key, value)
           room += WriteAheadNames.roomOf(key.length + value.length)
         }

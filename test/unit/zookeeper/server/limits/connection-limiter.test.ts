@@ -100,12 +100,12 @@ describe('admission', () => {
     now = 99
     expect(come('e')).to.equal(undefined)
     now = 100
-    const newcomer = come('e')!
+    const added = come('e')!
     expect([asking!.closed, quiet!.closed, second!.closed]).to.deep.equal([false, true, false])
-    for (const each of [second!, newcomer]) limiter.promote(each)
+    for (const each of [second!, added]) limiter.promote(each)
     now = 10_000
     expect(times(3, () => come('f'))).not.to.include(undefined)
-    expect([asking!.closed, second!.closed, newcomer.closed]).to.deep.equal([false, false, false])
+    expect([asking!.closed, second!.closed, added.closed]).to.deep.equal([false, false, false])
   })
 
   it('evicts at once from an address with many sessionless connections for one with fewer, but not the reverse', () => {
@@ -121,13 +121,13 @@ describe('admission', () => {
     open({ sessionlessMax: 1, connectionsPerAddressMax: 1 })
     const quiet = come('a')!
     now = 100
-    const newcomer = come('b')!
+    const added = come('b')!
     expect(quiet.closed).to.equal(true)
     expect(come('a')).to.equal(undefined)
     limiter.leave(quiet, 'a')
     now = 200
     expect(come('a')).not.to.equal(undefined)
-    expect(newcomer.closed).to.equal(true)
+    expect(added.closed).to.equal(true)
   })
 
   it('forgets an address without connections once its token bucket is full, and not before (R2)', () => {

@@ -3,7 +3,7 @@ import { type Client, text } from '../../../lib/index.js'
 import type { Bench } from './bench.js'
 import { expected } from './differences.js'
 
-export function guestAt(bench: Bench, id: number): Promise<Client<string>> {
+export function unprivilegedAt(bench: Bench, id: number): Promise<Client<string>> {
   const identities = expected('identity', bench) === 'super' ? { identities: [] } : {}
   return bench.client(id, { codec: text, onExpiry: 'renew', ...identities })
 }

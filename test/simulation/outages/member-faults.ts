@@ -2,23 +2,23 @@
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { Outage } from './outage.js'
 
-export type Trouble = (outage: Outage, member: VirtualPeer) => () => void
+export type Fault = (outage: Outage, member: VirtualPeer) => () => void
 
-export const frozen: Trouble = (_, { process }) => {
+export const frozen: Fault = (_, { process }) => {
   process!.pause()
   return () => process!.resume()
 }
 
 /** Afterwards its due timers run before it reads its links. */
-export const blocked: Trouble = (_, { process }) => {
+export const blocked: Fault = (_, { process }) => {
   process!.pause()
   return () => process!.resume('block')
 }
 
 /** No link closes. */
-export const cutOff: Trouble = (outage, member) => cut(outage, member, outage.script.peers, 'both')
-export const onlySends: Trouble = (outage, member) => cut(outage, member, outage.script.peers, 'in')
-export const onlyReceives: Trouble = (outage, member) => cut(outage, member, outage.script.peers, 'out')
+export const cutOff: Fault = (outage, member) => cut(outage, member, outage.script.peers, 'both')
+export const onlySends: Fault = (outage, member) => cut(outage, member, outage.script.peers, 'in')
+export const onlyReceives: Fault = (outage, member) => cut(outage, member, outage.script.peers, 'out')
 
 /** The ways in which a member goes silent, by the end of a sentence. */
 export const silences = { 'is frozen': frozen, 'is cut off': cutOff, 'blocks its event loop': blocked }
