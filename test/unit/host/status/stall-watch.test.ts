@@ -80,7 +80,7 @@ describe('stall watch', () => {
     busyMs += 3000
     take()
     clock.advanceSync(30_000)
-    stall(700.4)
+    pauseFor(700.4)
     take()
     const last = { ms: 700, at: clock.wall() }
     expect(watch.times).to.deep.equal({ longestMs: 3000, last })
