@@ -61,6 +61,8 @@ export type Input =
   | { readonly kind: 'message'; readonly link: LinkId; readonly message: PeerMessage }
   /** Bytes arrive on the link that are no message for the core yet: a part of a frame, or of a snapshot. */
   | { readonly kind: 'receiving'; readonly link: LinkId }
+  /** This member begins to leave. From now on it suspects its leader only after this much silence, or more. */
+  | { readonly kind: 'leaving'; readonly suspectAfterMs: number }
   /** The host has asked the other side of the link for a sign of life. */
   | { readonly kind: 'asked'; readonly link: LinkId }
   /** Every proposal of the `append` effects up to and including `op` is durable; `zxid` is the last of them. */

@@ -262,6 +262,8 @@ export class PeerCore {
         if (peer !== undefined) this.#roles.onUnlinked(peer, input.link, now.monotonic)
         return
       }
+      case 'leaving':
+        return this.#roles.liveness.suspectLater(input.suspectAfterMs)
       case 'asked':
       case 'receiving':
       case 'message': {

@@ -77,6 +77,10 @@ export const HANDOVER_SHARE = below(0.6, NEEDED_SHARE)
 export const LEADER_WAIT_SHARE = below(0.7, 1)
 /** The embedded clients have closed their sessions while their leader still keeps its vote. */
 export const DRAIN_SHARE = below(0.2, LEADER_WAIT_SHARE * HANDOVER_SHARE)
+/** A member that leaves suspects a silent leader after this share. A frozen one is then replaced in time. */
+export const SUSPICION_SHARE = below(0.4, HANDOVER_SHARE)
+/** The others may need that suspicion for a failover, so it comes before their sessions are in danger. */
+export const SUSPICION_MS_MAX = above(2000, DEFAULT_PROBE_TIMEOUT_MS)
 /** The leader makes no change until no departure has come for GATHER_MS, or for at most GATHER_MS_MAX. */
 export const GATHER_MS = 50
 export const GATHER_MS_MAX = above(250, GATHER_MS)

@@ -159,6 +159,10 @@ export class Liveness {
     contact.state = 'heard'
   }
 
+  suspectLater(afterMs: number): void {
+    this.#timeout.leastMs = afterMs
+  }
+
   /** This process was paused. */
   stalled(now: number): void {
     this.restartSilence(now)

@@ -6,6 +6,7 @@
  *   one election after the other.
  * - So does the second deposed leader that soon returns: the wait then outlasts such pauses for as long as they recur.
  *   The first one proves little, since the next leader may have no pauses.
+ * - A member that leaves waits longer. A needless election would take the time in which its vote must move.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { ProtocolOptions } from '../protocol-options.js'
@@ -20,6 +21,7 @@ const LATE_FACTOR_MAX = 4
 const RETURNS_WITHIN_TICKS = 60
 
 export class ProbeTimeout {
+  leastMs = 0
   readonly #options: Timing
   readonly #raised: DecayingTime
   #roundTripsMs: readonly number[] = []
@@ -39,7 +41,7 @@ export class ProbeTimeout {
   }
 
   ms(now: number): number {
-    return Math.max(this.#usualMs, this.#raised.at(now))
+    return Math.max(this.leastMs, this.#usualMs, this.#raised.at(now))
   }
 
   measured(roundTripMs: number): void {

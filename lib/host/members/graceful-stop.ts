@@ -20,6 +20,8 @@ import {
   NEEDED_SHARE,
   STOP_ANSWER_MS,
   STOP_ELECTION_MS,
+  SUSPICION_MS_MAX,
+  SUSPICION_SHARE,
 } from '../../model/timing.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -69,6 +71,7 @@ export class GracefulStop {
     const refusal = this.#host.lifecycle.refusal()
     if (refusal !== undefined) throw refusal
     this.#leaves = true
+    this.#host.push({ kind: 'leaving', suspectAfterMs: Math.min(timeoutMs * SUSPICION_SHARE, SUSPICION_MS_MAX) })
     await this.#drain(timeoutMs, timeoutMs)
     this.#enter('leaving')
     await this.#removal()

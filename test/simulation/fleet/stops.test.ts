@@ -129,6 +129,24 @@ describe('a fleet whose members stop', function () {
       expect(fleet.voters).to.have.members(all.slice(size))
     })
 
+  for (const seed of [3, 12])
+    it(`P7: replaces 12 members in memory while the network has just become slow (seed ${seed})`, async () => {
+      const fleet = await Stopping.of(range(1, 12), () => ({ dataDir: ':memory:', closeTimeoutMs: 5000 }), seed)
+      await fleet.join(...range(1, 15))
+      await fleet.pass(3000)
+      fleet.world.slowness = 300
+      await fleet.end('close', range(1, 12))
+      await fleet.expectData()
+      expect(fleet.voters).to.deep.equal([13, 14, 15])
+    })
+
+  it('replaces a silent leader in time for the leave of a voter that the election needs', async () => {
+    const fleet = await Stopping.of([1, 2, 3, 4], () => ({ dataDir: ':memory:', closeTimeoutMs: 5000 }))
+    const { leader, follower } = fleet
+    fleet.isolate(leader.id)
+    expect(await fleet.end('leave', [follower])).to.be.within(2000, 5000)
+  })
+
   for (const [release, protocolHighest, waitMs] of [
     ['this release', 7, 1000],
     ['release 0.3', 6, 250],
