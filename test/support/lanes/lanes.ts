@@ -19,9 +19,14 @@ export const lanes = {
     'integration/start/processes',
     'components/storage/level/leveldb/crash-',
   ],
-  /** `npm run test:extended`: mutants, whole suites, and tests that need other programs, the registry or Git. */
+  /** `npm run test:extended`: simulations, whole suites, examples, and tests that need other programs or Git. */
   extended: [
+    // First, because it collects the garbage of its worker 200 times.
+    'faults/fuzz/',
     'simulation/host/',
+    'docs/main-job',
+    'docs/examples',
+    'docs/fleets',
     'release/',
     'integration/channels/',
     'simulation/',
@@ -46,12 +51,9 @@ export const lanes = {
   ],
   /** `npm test` runs these and `unit`. They use disks, ports, processes and the build, and need only Node.js. */
   integration: [
-    'simulation/regressions',
     'docs/',
     'integration/',
     'components/',
-    'simulation/channels/failover',
-    'simulation/fleet/costs',
     'release/golden/',
     'release/rate-limits/',
     'simulation/scripted/',

@@ -26,10 +26,11 @@ describe('inbox', () => {
           }
           expect(inbox.length).to.equal(model.length)
         }
-        while (model.length > 0) {
+        const misplaced = model.findIndex(client => {
           const input = inbox.take()
-          expect(input?.kind === 'clientDetached' && input.client).to.equal(model.shift())
-        }
+          return input?.kind !== 'clientDetached' || input.client !== client
+        })
+        expect(misplaced).to.equal(-1)
         expect(inbox.take()).to.equal(undefined)
       }),
       { numRuns: 30 },
