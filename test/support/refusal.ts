@@ -12,6 +12,7 @@ import { ZooKeeperError } from '../../lib/index.js'
 export async function refused(
   call: PromiseLike<unknown> | (() => unknown),
   code: ErrorCode | readonly ErrorCode[],
+  outcome?: Outcome,
 ): Promise<ZooKeeperError> {
   let value: unknown
   try {
@@ -19,11 +20,19 @@ export async function refused(
   } catch (error) {
     if (!(error instanceof ZooKeeperError)) throw new Error(`not a ZooKeeperError: ${error}`, { cause: error })
     expect(error.code, error.message).to.be.oneOf(typeof code === 'string' ? [code] : code)
-    expect(error.outcome).to.be.oneOf(['not-applied', 'unknown'] satisfies Outcome[])
+    expect(error.outcome).to.be.oneOf(outcome === undefined ? ['not-applied', 'unknown'] : [outcome])
     expect(error.message).to.match(/^[A-Z_]+: ./)
     return error
   }
   throw new Error(`resolved with ${String(value)} instead of ${code}`)
+}
+
+/** The error with which the work must reject. */
+export function rejectionOf(work: Promise<unknown>): Promise<ZooKeeperError> {
+  return work.then(
+    () => expect.fail('it has succeeded'),
+    error => error,
+  )
 }
 
 /** The code with which the work rejects, or `OK`. */

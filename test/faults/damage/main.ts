@@ -170,13 +170,8 @@ async function held(storage: LevelStorage, recovered: Recovered): Promise<Held> 
 const kinds = ['flip', 'cut', 'zeroed page', 'missing'] as const
 
 async function filesOf(directory: string): Promise<string[]> {
-  const found: string[] = []
-  for (const entry of await readdir(directory, { withFileTypes: true })) {
-    const file = join(directory, entry.name)
-    if (entry.isDirectory()) found.push(...(await filesOf(file)))
-    else found.push(file)
-  }
-  return found.sort()
+  const entries = await readdir(directory, { withFileTypes: true, recursive: true })
+  return entries.flatMap(entry => (entry.isDirectory() ? [] : join(entry.parentPath, entry.name))).sort()
 }
 
 /** Damages a random file, and returns which file and how. */

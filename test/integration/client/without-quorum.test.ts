@@ -1,4 +1,5 @@
 /** `peer.client({ wait: false })` at the start of a peer: on real disks and threads, and with an empty replica. */
+
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
@@ -7,7 +8,8 @@ import { openEnsemble } from '../../../lib/testing/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
-import { record, refused } from '../../support/peers/observations.js'
+import { record } from '../../support/peers/observations.js'
+import { refused } from '../../support/refusal.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
 const defaults = { retries: 0 }

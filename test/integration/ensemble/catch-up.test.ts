@@ -28,26 +28,15 @@ class Ensemble {
   readonly peers = new Map<number, Peer>()
   readonly #members: NonNullable<PeerOptions['members']>
   readonly #network = memoryNetwork()
-  readonly #directory: string
+  readonly #directory = testFolder()
   readonly #transports = new Map<number, MutedTransport>()
   readonly #calls = new Map<number, TappedCall[]>()
 
-  constructor(directory: string, observers: readonly number[], size: number) {
-    this.#directory = directory
+  constructor({ observers = [], size = 3 }: { observers?: readonly number[]; size?: number } = {}) {
     const ids = Array.from({ length: size }, (_, index) => index + 1)
     this.#members = Object.fromEntries(
       ids.map(id => [id, { address: `memory://${id}`, role: observers.includes(id) ? 'observer' : 'participant' }]),
     )
-  }
-
-  static async make({
-    observers = [],
-    size = 3,
-  }: {
-    observers?: readonly number[]
-    size?: number
-  } = {}): Promise<Ensemble> {
-    return new Ensemble(testFolder(), observers, size)
   }
 
   async open(id: number, { logBytesKept, checkpointLogBytes }: OpenOptions = {}): Promise<Peer> {
@@ -168,7 +157,7 @@ describe('a peer that was away', function () {
   afterEach(() => ensemble.end())
 
   it('for 10 writes gets them from the memory of the leader: DIFF', async () => {
-    ensemble = await Ensemble.make()
+    ensemble = new Ensemble()
     await ensemble.openAll([1, 2, 3])
     const { leader, follower } = ensemble
     const zk = await ensemble.client(leader)
@@ -183,7 +172,7 @@ describe('a peer that was away', function () {
   })
 
   it('for 10,000 writes gets them from the log of the leader: DIFF', async () => {
-    ensemble = await Ensemble.make()
+    ensemble = new Ensemble()
     await ensemble.openAll([1, 2, 3])
     const { leader, follower } = ensemble
     const zk = await ensemble.client(leader)
@@ -200,7 +189,7 @@ describe('a peer that was away', function () {
   })
 
   it('for more than the log keeps gets the tree: SNAP', async () => {
-    ensemble = await Ensemble.make()
+    ensemble = new Ensemble()
     await ensemble.openAll([1, 2, 3], LITTLE_LOG)
     const { leader, follower } = ensemble
     const zk = await ensemble.client(leader)
@@ -226,7 +215,7 @@ describe('a peer that was away', function () {
   })
 
   it('with uncommitted proposals truncates them: TRUNC', async () => {
-    ensemble = await Ensemble.make()
+    ensemble = new Ensemble()
     await ensemble.openAll([1, 2, 3])
     const former = ensemble.leader
     const zk = await ensemble.client(former)
@@ -265,7 +254,7 @@ describe('an observer', function () {
   afterEach(() => ensemble.end())
 
   it('follows, takes writes, and catches up by DIFF and by SNAP without a vote', async () => {
-    ensemble = await Ensemble.make({ size: 4, observers: [4] })
+    ensemble = new Ensemble({ size: 4, observers: [4] })
     await ensemble.openAll([1, 2, 3, 4], LITTLE_LOG)
     expect(ensemble.peers.get(4)!.status.role).to.equal('observing')
     const own = await ensemble.client(4)
@@ -295,7 +284,7 @@ describe('a late joiner', function () {
   afterEach(() => ensemble.end())
 
   it('gets the whole log while the others have it', async () => {
-    ensemble = await Ensemble.make()
+    ensemble = new Ensemble()
     // The first start needs every voter. The third leaves before anything is written.
     await ensemble.openAll([1, 2, 3])
     await ensemble.close(3)
@@ -308,7 +297,7 @@ describe('a late joiner', function () {
   })
 
   it('gets a snapshot and the log after it when the others have trimmed their logs', async () => {
-    ensemble = await Ensemble.make()
+    ensemble = new Ensemble()
     await ensemble.openAll([1, 2, 3], LITTLE_LOG)
     await ensemble.close(3)
     const zk = await ensemble.client(1)

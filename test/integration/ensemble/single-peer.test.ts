@@ -2,14 +2,9 @@ import { expect } from 'chai'
 import { firstValueFrom, toArray } from 'rxjs'
 import { cbor, hasCode, json, op, Peer } from '../../../lib/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
+import { rejectionOf } from '../../support/refusal.js'
 import { steadyClock } from '../../support/steady-clock.js'
 import { testFolder } from '../../support/temporary-folders.js'
-
-const rejection = (promise: Promise<unknown>): Promise<unknown> =>
-  promise.then(
-    () => undefined,
-    (error: unknown) => error,
-  )
 
 describe('a single peer', () => {
   it('is a program of three lines', async () => {
@@ -67,11 +62,13 @@ describe('a single peer', () => {
   it('refuses a directory of another peer or ensemble, and one that is in use', async () => {
     const dataDir = testFolder()
     const peer = await Peer.open({ id: 1, dataDir, ensemble: 'mine' })
-    expect(hasCode(await rejection(Peer.open({ id: 1, dataDir, ensemble: 'mine' })), 'DATA_DIR_LOCKED')).to.equal(true)
+    expect(hasCode(await rejectionOf(Peer.open({ id: 1, dataDir, ensemble: 'mine' })), 'DATA_DIR_LOCKED')).to.equal(
+      true,
+    )
     await peer.close()
     const codes = [
-      await rejection(Peer.open({ id: 2, dataDir, ensemble: 'mine' })),
-      await rejection(Peer.open({ id: 1, dataDir, ensemble: 'yours' })),
+      await rejectionOf(Peer.open({ id: 2, dataDir, ensemble: 'mine' })),
+      await rejectionOf(Peer.open({ id: 1, dataDir, ensemble: 'yours' })),
     ].map(error => (error as { code: string }).code)
     expect(codes).to.deep.equal(['ENSEMBLE_MISMATCH', 'ENSEMBLE_MISMATCH'])
     await (await Peer.open({ id: 1, dataDir, ensemble: 'mine' })).close()
@@ -100,7 +97,7 @@ describe('a single peer', () => {
       for (let turn = 0; turn < turns; turn++) await new Promise(resolve => setImmediate(resolve))
       const status = firstValueFrom(peer.status$.pipe(toArray()))
       const opening = peer.client().then(
-        zk => rejection(zk.create('/a')),
+        zk => rejectionOf(zk.create('/a')),
         (error: unknown) => error,
       )
       const serving = peer.serving().then(
@@ -112,8 +109,8 @@ describe('a single peer', () => {
       expect(await serving).to.be.oneOf(['serving', 'CLOSED'])
       expect((await status).at(-1)!.state).to.equal('closed')
       expect(peer.health().ok).to.equal(false)
-      expect(hasCode(await rejection(peer.client()), 'CLOSED')).to.equal(true)
-      expect(hasCode(await rejection(peer.serving()), 'CLOSED')).to.equal(true)
+      expect(hasCode(await rejectionOf(peer.client()), 'CLOSED')).to.equal(true)
+      expect(hasCode(await rejectionOf(peer.serving()), 'CLOSED')).to.equal(true)
     }
   })
 

@@ -1,4 +1,5 @@
 /** `Peer.open({ thread: true })` with real worker threads. Each compiles the sources, so tests share their peers. */
+
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
@@ -22,14 +23,10 @@ import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { makeAuthority } from '../../support/certificates.js'
 import { freePorts } from '../../support/free-ports.js'
+import { rejectionOf } from '../../support/refusal.js'
 import { steadyClock } from '../../support/steady-clock.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
-const failure = (call: Promise<unknown>) =>
-  call.then(
-    () => expect.fail('it has succeeded'),
-    error => error,
-  )
 const nextWorker = async () => (await once(process, 'worker'))[0] as Worker
 const [first, second] = [makeAuthority('first'), makeAuthority('second')]
 const server = { names: ['ip:127.0.0.1'] }
@@ -109,13 +106,13 @@ describe('a peer in its own thread', function () {
       const { czxid } = await alice.set('/private', 'new')
       expect((await alice.getAt('/private', czxid))?.value).to.equal('old')
       expect(await alice.history('/private')).to.have.length(2)
-      expect(await failure(unprivileged.get('/private'))).to.include({ code: 'NO_AUTH' })
-      expect(await failure(unprivileged.getAt('/private', czxid))).to.include({ code: 'NO_AUTH' })
+      expect(await rejectionOf(unprivileged.get('/private'))).to.include({ code: 'NO_AUTH' })
+      expect(await rejectionOf(unprivileged.getAt('/private', czxid))).to.include({ code: 'NO_AUTH' })
       expect((await unprivileged.mirror('/')).has('private')).to.equal(false)
       await unprivileged.addAuth('digest', 'alice:pw')
       expect((await unprivileged.get('/private')).value).to.equal('new')
       expect(audited.map(({ result, path }) => `${result} ${path}`)).to.include('NO_AUTH /private')
-      expect(await failure(peer.client({ identities: 7 as never }))).to.include({ code: 'BAD_OPTIONS' })
+      expect(await rejectionOf(peer.client({ identities: 7 as never }))).to.include({ code: 'BAD_OPTIONS' })
     })
 
     it('serves its client port and its Unix socket', async () => {
@@ -129,7 +126,7 @@ describe('a peer in its own thread', function () {
       const visit = async (ca: string) =>
         (await connect(`127.0.0.1:${peer.secureClientPort!.port}`, { ...longTimeouts, tls: { ca } })).close()
       const mismatched = { key: first.issue(server).key, cert: second.issue(server).cert }
-      expect(await failure(peer.replaceCertificates(mismatched))).to.include({ code: 'BAD_OPTIONS' })
+      expect(await rejectionOf(peer.replaceCertificates(mismatched))).to.include({ code: 'BAD_OPTIONS' })
       await visit(first.cert)
       await peer.replaceCertificates(second.issue(server))
       await visit(second.cert)
@@ -137,14 +134,14 @@ describe('a peer in its own thread', function () {
 
     it("locks its directory against all other threads, and names the application's call site", async () => {
       for (const thread of [true, false]) {
-        const error = await failure(Peer.open({ id: 1, dataDir: options.dataDir!, thread }))
+        const error = await rejectionOf(Peer.open({ id: 1, dataDir: options.dataDir!, thread }))
         expect(error).to.be.instanceOf(ZooKeeperError).and.include({ code: 'DATA_DIR_LOCKED' })
         expect(error.message).to.match(/in this process \(pid \d+\), by [^/]*\S*peer-in-thread\.test\.ts:\d+/)
       }
     })
 
     it('refuses to share its transport with a second peer', async () => {
-      expect((await failure(Peer.open(options))).message).to.include('transport belongs to another peer')
+      expect((await rejectionOf(Peer.open(options))).message).to.include('transport belongs to another peer')
     })
 
     it('ends its sessions, its observables and its thread when it closes', async () => {
@@ -152,7 +149,7 @@ describe('a peer in its own thread', function () {
       const statuses = lastValueFrom(peer.status$.pipe(toArray()))
       const closed = peer.close()
       expect(peer.status.state).to.equal('closing')
-      expect(await failure(peer.client())).to.include({ code: 'CLOSED' })
+      expect(await rejectionOf(peer.client())).to.include({ code: 'CLOSED' })
       await closed
       expect([...new Set((await statuses).map(({ state }) => state))]).to.deep.equal(['running', 'closing', 'closed'])
       expect([(await worker).threadId, peer.clientPort, other.view.exists('/mine')]).to.deep.equal([
@@ -175,33 +172,33 @@ describe('a peer in its own thread', function () {
     const [lease, mirror] = [await new Lock(zk, '/lock').acquire(), await zk.mirror('/')]
     const last = lastValueFrom(peer.status$)
     void (await worker).terminate()
-    expect(await failure(zk.create('/unanswered'))).to.include({ code: 'CLOSED', outcome: 'unknown' })
+    expect(await rejectionOf(zk.create('/unanswered'))).to.include({ code: 'CLOSED', outcome: 'unknown' })
     expect(await last).to.include({ state: 'failed', serving: false, leader: undefined })
     expect([lease.signal.aborted, mirror.state, peer.health().ok]).to.deep.equal([true, 'stale', false])
     expect(peer.status.error!.message).to.include("INTERNAL: the peer's thread has died")
-    expect(await failure(peer.client())).to.include({ code: 'INTERNAL' })
-    expect(await failure(peer.serving())).to.include({ code: 'INTERNAL' })
+    expect(await rejectionOf(peer.client())).to.include({ code: 'INTERNAL' })
+    expect(await rejectionOf(peer.serving())).to.include({ code: 'INTERNAL' })
     await using next = await Peer.open(options())
     expect((await (await next.client(longTimeouts)).get('/kept')).value).to.equal('durable')
   })
 
   it('does not open if its thread dies first', async () => {
     void nextWorker().then(worker => worker.terminate())
-    expect(await failure(Peer.open({ id: 1, dataDir: ':memory:', thread: true }))).to.include({ code: 'INTERNAL' })
+    expect(await rejectionOf(Peer.open({ id: 1, dataDir: ':memory:', thread: true }))).to.include({ code: 'INTERNAL' })
   })
 
   it("cannot open a directory that the main thread holds, and names the application's call site", async () => {
     const options = { id: 1, dataDir: join(directory, 'main') }
     await using _peer = await Peer.open(options)
     for (const thread of [true, false]) {
-      const { message } = await failure(Peer.open({ ...options, thread }))
+      const { message } = await rejectionOf(Peer.open({ ...options, thread }))
       expect(message).to.match(/^DATA_DIR_LOCKED.*, by [^/]*\S*peer-in-thread\.test\.ts:\d+/)
     }
   })
 
   it('names the options that cannot be sent to the thread', async () => {
     const refusal = async (more: object) =>
-      (await failure(Peer.open({ id: 1, dataDir: ':memory:', thread: true, ...more }))).message
+      (await rejectionOf(Peer.open({ id: 1, dataDir: ':memory:', thread: true, ...more }))).message
     const transport = memory({ network: memoryNetwork(), name: 'one' })
     const scheme = { name: 'own', authenticates: true, authenticate() {}, acceptsId() {}, matches() {}, userName() {} }
     expect(await refusal({ transport, clock: steadyClock, authSchemes: [scheme] })).to.match(

@@ -24,7 +24,7 @@ import { mayBelieve, mayHold } from './checkers/given-up.js'
 import { PastStates } from './checkers/past-states.js'
 import { REAPS, Reaped } from './checkers/reaped.js'
 import { SpanHistory } from './checkers/span-history.js'
-import { Verdict } from './checkers/verdict.js'
+import { Verdict, Waits } from './checkers/verdict.js'
 import { Knowledge } from './host-call.js'
 import { HostFaults } from './host-faults.js'
 import {
@@ -97,6 +97,7 @@ class HostRun {
   readonly #scenario: HostScenario
   readonly #time = new VirtualTime()
   readonly #verdict = new Verdict()
+  readonly #waits = new Waits(this.#time, this.#verdict)
   readonly #knowledge = new Knowledge()
   readonly #chain: Chain
   readonly #ensemble: VirtualEnsemble
@@ -112,7 +113,6 @@ class HostRun {
   readonly #faults: HostFaults
   readonly #workload: HostWorkload
   readonly #undo: (() => void)[] = []
-  #event = 0
   /** The number of errors that subscribers threw. RxJS reports them. */
   thrown = 0
 
@@ -218,18 +218,12 @@ class HostRun {
   }
 
   async play(): Promise<HostRunResult> {
-    try {
-      await this.#phases()
-    } catch (error) {
-      this.#verdict.guard(() => {
-        throw error
-      })
-    }
+    await this.#phases().catch(this.#verdict.fail)
     const { violation } = this.#verdict
     if (violation !== undefined) this.#ensemble.note(`VIOLATION ${violation.row} ${violation.message}`)
     return {
       seed: this.#seed,
-      violation: violation && { ...violation, event: this.#event },
+      violation: violation && { ...violation, event: this.#waits.events },
       traceHash: this.#ensemble.traceHash,
       events: this.#time.events,
       virtualMs: this.#time.now(),
@@ -255,11 +249,11 @@ class HostRun {
     const waitMaxMs = 10 * 15 * tickMs
     for (const peer of this.#ensemble.peers.values()) this.#faults.start(peer)
     this.#look()
-    await this.#pass(durationMs)
+    await this.#waits.pass(durationMs)
     this.#note('heal')
     this.#faults.heal()
     const healedAt = this.#time.now()
-    await this.#until(
+    await this.#waits.until(
       waitMaxMs,
       () => this.#serving,
       'L1',
@@ -268,34 +262,34 @@ class HostRun {
     const { answered } = this.#knowledge
     const progress = (): boolean =>
       this.#knowledge.answered > answered + 20 && this.#workload.actors.every(actor => actor.attached)
-    await this.#until(waitMaxMs, progress, 'L2', () => `a healthy ensemble answers nothing: ${this.#states()}`)
+    await this.#waits.until(waitMaxMs, progress, 'L2', () => `a healthy ensemble answers nothing: ${this.#states()}`)
     this.#note('quiet')
     this.#workload.quiet()
     this.#starting.quiet = true
     if (this.#scenario.startingClients)
-      await this.#until(
+      await this.#waits.until(
         waitMaxMs,
         () => this.#starting.waiting.length === 0,
         'C27',
         () => `${this.#starting.waiting} has not gone live`,
       )
-    await this.#until(
+    await this.#waits.until(
       waitMaxMs + this.#walkingMs(),
       () => this.#workload.idle,
       'L2',
       () => `calls hang: ${this.#hanging()}`,
     )
     // No application makes calls. Sessions must live on (S9), and observers must get the present state.
-    await this.#pass(QUIET_MS)
+    await this.#waits.pass(QUIET_MS)
     // The first walk through a subtree is slow for a remote client (seed 3000840 of an older workload was slow, not
     // dead).
-    await this.#until(
+    await this.#waits.until(
       2 * CALL_MS + WALK_MS * [...this.#chain.ref.tree.entries()].length,
       () => this.#behind() === undefined,
       'W10',
       () => `silently dead: ${this.#behind()}`,
     )
-    await this.#until(
+    await this.#waits.until(
       2 * CALL_MS + 4000,
       () => this.#watchesHeld() === this.#watchesWanted,
       'W9',
@@ -305,7 +299,7 @@ class HostRun {
     if (this.#scenario.channel !== undefined) await this.#stall()
     this.#note('stop')
     this.#workload.stop()
-    await this.#until(
+    await this.#waits.until(
       waitMaxMs,
       () => this.#workload.stopped,
       'L2',
@@ -313,18 +307,18 @@ class HostRun {
     )
     if (this.#scenario.channel !== undefined) {
       // The timers of the workload run out first, and the peers notice all closed sockets.
-      await this.#pass(LATE_MS + Math.max(0, healedAt + AFTERMATH_MS - this.#time.now()))
+      await this.#waits.pass(LATE_MS + Math.max(0, healedAt + AFTERMATH_MS - this.#time.now()))
       for (const site of this.#sites) leftAt(site)
     }
     const gone = (): boolean => this.#chain.ref.sessions.size === 0
-    await this.#until(4 * 4000, gone, 'S3', () => `${this.#chain.ref.sessions.size} sessions are left`)
-    await this.#until(
+    await this.#waits.until(4 * 4000, gone, 'S3', () => `${this.#chain.ref.sessions.size} sessions are left`)
+    await this.#waits.until(
       waitMaxMs,
       () => this.#reaped.left === undefined,
       'L2',
       () => `${this.#reaped.left} has expired and still exists`,
     )
-    await this.#until(
+    await this.#waits.until(
       waitMaxMs,
       () => this.#differing() === undefined,
       'L3',
@@ -343,14 +337,14 @@ class HostRun {
     const { site, session } = first
     this.#note(`${session.name} stands still`)
     site.process!.pause()
-    await this.#until(
+    await this.#waits.until(
       2 * session.timeoutMs + 10 * this.#scenario.tickMs,
       () => session.facts.local !== undefined || this.#chain.closedSessions.has(session.id),
       'S3',
       () => `${session.name} is stalled, and its session stays alive`,
     )
     site.process!.resume('block')
-    await this.#pass(2 * WAKES_MS)
+    await this.#waits.pass(2 * WAKES_MS)
   }
 
   #nothingOfClients(): void {
@@ -364,14 +358,14 @@ class HostRun {
   /** O4, O5: no client is left. The cores may still have to detach the last ones, and to commit their requests. */
   async #instrumentsAtRest(waitMaxMs: number): Promise<void> {
     const unsettled = () => this.#ensemble.running.flatMap(({ id, host }) => this.#counted.unsettled(id, host!) ?? [])
-    await this.#until(
+    await this.#waits.until(
       waitMaxMs,
       () => unsettled().length === 0,
       'O4',
       () => unsettled().join('; '),
     )
     for (const { id, host } of this.#ensemble.running) await this.#counted.atRest(id, host!)
-    await this.#until(
+    await this.#waits.until(
       waitMaxMs,
       () => this.#spans?.open === undefined,
       'O5',
@@ -383,7 +377,7 @@ class HostRun {
   async #close(): Promise<void> {
     this.#note('close')
     this.#faults.stopRestarting()
-    await this.#pass(1000)
+    await this.#waits.pass(1000)
     const { running } = this.#ensemble
     running.sort((a, b) => Number(b.opened!.status.role === 'leading') - Number(a.opened!.status.role === 'leading'))
     for (const peer of running) {
@@ -397,7 +391,7 @@ class HostRun {
           end = error
         },
       )
-      await this.#until(
+      await this.#waits.until(
         10_000,
         () => end !== undefined,
         'R3',
@@ -408,7 +402,8 @@ class HostRun {
       peer.crash(false)
     }
     for (const site of this.#sites) leftAt(site)
-    await this.#pass(60_000)
+    this.#closed = true
+    await this.#waits.pass(60_000)
     const { pending } = this.#time
     const { liveEnds } = this.#ensemble.network
     if (pending > 0 || liveEnds > 0) throw new Violation('R3', `${pending} events, ${liveEnds} ends of links are left`)
@@ -545,24 +540,6 @@ class HostRun {
   }
 
   // --- setup
-
-  async #pass(ms: number): Promise<void> {
-    if (ms >= 60_000) this.#closed = true
-    await this.#time.run(this.#time.now() + ms, () => this.#verdict.violation !== undefined)
-    this.#stopIfViolated()
-  }
-
-  async #until(ms: number, condition: () => boolean, row: string, what: () => string): Promise<void> {
-    const held = await this.#time.run(this.#time.now() + ms, () => this.#verdict.violation !== undefined || condition())
-    this.#stopIfViolated()
-    if (!held) throw new Violation(row, `after ${ms} ms ${what()}`)
-  }
-
-  #stopIfViolated(): void {
-    const { violation } = this.#verdict
-    this.#event = this.#time.events
-    if (violation !== undefined) throw new Violation(violation.row, violation.message)
-  }
 
   #note(text: string): void {
     this.#ensemble.note(text)

@@ -101,11 +101,7 @@ export class Application {
       })
       this.#life = life
       const work = async (trial: Trial): Promise<void> => {
-        await trial.work(life).catch(error =>
-          verdict.guard(() => {
-            throw error
-          }),
-        )
+        await trial.work(life).catch(verdict.fail)
       }
       await Promise.all(trials.flatMap(trial => Array.from({ length: callers }, () => work(trial))))
     }

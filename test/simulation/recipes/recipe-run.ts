@@ -16,7 +16,7 @@ import { channelSites } from '../channels/channel-sites.js'
 import { GIVEN_UP, Violation } from '../checkers/violation.js'
 import { Schedule } from '../faults/schedule.js'
 import { Chain } from '../host/checkers/chain.js'
-import { Verdict } from '../host/checkers/verdict.js'
+import { Verdict, Waits } from '../host/checkers/verdict.js'
 import { HostFaults } from '../host/host-faults.js'
 import type { HostFaultKind } from '../host/host-scenario.js'
 import type { Site } from '../host/site.js'
@@ -78,6 +78,7 @@ class RecipeRun {
   readonly #scenario: RecipeScenario
   readonly #time = new VirtualTime()
   readonly #verdict = new Verdict()
+  readonly #waits = new Waits(this.#time, this.#verdict)
   readonly #ensemble: VirtualEnsemble
   readonly #chain: Chain
   readonly #schedule: Schedule
@@ -90,7 +91,6 @@ class RecipeRun {
   readonly #forget: () => void
   #working = true
   #overtaken = 0
-  #event = 0
 
   constructor(ofFaults: number, scenario: RecipeScenario, options: RecipeRunOptions) {
     this.#seed = ofFaults
@@ -124,9 +124,7 @@ class RecipeRun {
           try {
             await work()
           } catch (error) {
-            verdict.guard(() => {
-              throw error
-            })
+            verdict.fail(error)
           }
         }
         const clocksAgree = () => !this.#faults.counts.has('wallClockStep')
@@ -156,18 +154,12 @@ class RecipeRun {
   }
 
   async play(): Promise<RecipeRunResult> {
-    try {
-      await this.#phases()
-    } catch (error) {
-      this.#verdict.guard(() => {
-        throw error
-      })
-    }
+    await this.#phases().catch(this.#verdict.fail)
     const { violation } = this.#verdict
     if (violation !== undefined) this.#ensemble.note(`VIOLATION ${violation.row} ${violation.message}`)
     return {
       seed: this.#seed,
-      violation: violation && { ...violation, event: this.#event },
+      violation: violation && { ...violation, event: this.#waits.events },
       traceHash: this.#ensemble.traceHash,
       events: this.#time.events,
       virtualMs: this.#time.now(),
@@ -189,41 +181,36 @@ class RecipeRun {
   async #phases(): Promise<void> {
     const { peers } = this.#ensemble
     for (const peer of peers.values()) this.#faults.start(peer)
-    await this.#pass(this.#scenario.durationMs)
+    await this.#waits.pass(this.#scenario.durationMs)
     this.#ensemble.note('heal')
     this.#faults.heal()
     const serving = (): boolean => [...peers.values()].every(({ opened }) => opened?.status.serving === true)
-    await this.#until(WAIT_MAX_MS, serving, 'L1', () => 'not all peers serve')
-    await this.#pass(1000)
+    await this.#waits.until(WAIT_MAX_MS, serving, 'L1', () => 'not all peers serve')
+    await this.#waits.pass(1000)
     this.#ensemble.note('quiet')
     this.#working = false
-    await this.#until(
+    await this.#waits.until(
       WAIT_MAX_MS,
       () => this.#applications.every(each => each.idle),
       'K5',
       () => `callers of ${this.#applications.filter(each => !each.idle).map(each => each.name)} wait for ever`,
     )
     const unsettled = () => this.#trials.map(trial => trial.unsettled?.()).find(each => each !== undefined)
-    const settled = await this.#time.run(this.#time.now() + WAIT_MAX_MS, () => this.#isViolated || !unsettled())
+    const settled = await this.#waits.pass(WAIT_MAX_MS, () => !unsettled())
     const left = unsettled()
-    this.#stopIfViolated()
     if (!settled && left !== undefined) throw new Violation(left.row, left.what)
     let ended = false
     const end = Promise.all(this.#trials.map(trial => trial.end?.())).then(() => {
       ended = true
     })
-    end.catch(error =>
-      this.#verdict.guard(() => {
-        throw error
-      }),
-    )
-    await this.#until(
+    end.catch(this.#verdict.fail)
+    await this.#waits.until(
       WAIT_MAX_MS,
       () => ended,
       'K5',
       () => 'callers do not end',
     )
-    await this.#until(
+    await this.#waits.until(
       WAIT_MAX_MS,
       () => this.#watches === 0,
       'K6',
@@ -239,7 +226,7 @@ class RecipeRun {
     void Promise.all(this.#applications.map(each => each.close())).then(() => {
       closed = true
     })
-    await this.#until(
+    await this.#waits.until(
       WAIT_MAX_MS,
       () => closed,
       'L2',
@@ -252,7 +239,7 @@ class RecipeRun {
       void peer.opened!.close().then(() => {
         ended = true
       })
-      await this.#until(
+      await this.#waits.until(
         WAIT_MAX_MS,
         () => ended,
         'R3',
@@ -286,26 +273,5 @@ class RecipeRun {
   get #watches(): number {
     const own = this.#scenario.channel === 'wire' ? this.#applications.filter(({ life }) => life?.lives).length : 0
     return this.#ensemble.running.reduce((sum, { id }) => sum + (this.#cores.get(id)?.counts.watches ?? 0), 0) - own
-  }
-
-  get #isViolated(): boolean {
-    return this.#verdict.violation !== undefined
-  }
-
-  async #pass(ms: number): Promise<void> {
-    await this.#time.run(this.#time.now() + ms, () => this.#isViolated)
-    this.#stopIfViolated()
-  }
-
-  async #until(ms: number, condition: () => boolean, row: string, what: () => string): Promise<void> {
-    const held = await this.#time.run(this.#time.now() + ms, () => this.#isViolated || condition())
-    this.#stopIfViolated()
-    if (!held) throw new Violation(row, `after ${ms} ms ${what()}`)
-  }
-
-  #stopIfViolated(): void {
-    const { violation } = this.#verdict
-    this.#event = this.#time.events
-    if (violation !== undefined) throw new Violation(violation.row, violation.message)
   }
 }

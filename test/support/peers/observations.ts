@@ -1,19 +1,7 @@
 /** Helpers that observe calls, streams and the tree, for all suites. */
 import { once } from 'node:events'
-import { expect } from 'chai'
 import type { Observable } from 'rxjs'
-import { type Client, type ErrorCode, hasCode, type Outcome, type ZooKeeperError } from '../../../lib/index.js'
-
-/** Resolves with the error that a call must reject with. */
-export async function refused(call: Promise<unknown>, code: ErrorCode, outcome?: Outcome): Promise<ZooKeeperError> {
-  const error = await call.then(
-    value => expect.fail(`resolved with ${JSON.stringify(value)} instead of ${code}`),
-    (reason: ZooKeeperError) => reason,
-  )
-  expect(error.code, error.stack).to.equal(code)
-  if (outcome !== undefined) expect(error.outcome).to.equal(outcome)
-  return error
-}
+import { type Client, hasCode, type ZooKeeperError } from '../../../lib/index.js'
 
 export interface Recording<V> {
   readonly values: V[]
@@ -33,7 +21,7 @@ export function record<V>(stream: Observable<V>): Recording<V> {
 }
 
 /** The code of the error, or else the result as text. */
-export function codeOf(work: Promise<unknown>): Promise<string> {
+export function resultOf(work: Promise<unknown>): Promise<string> {
   return work.then(String, (error: ZooKeeperError) => error.code)
 }
 

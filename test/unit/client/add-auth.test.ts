@@ -1,6 +1,7 @@
 import { expect } from 'chai'
 import type { ClientRequest } from '../../../lib/model/messages/request.js'
-import { record, refused } from '../../support/peers/observations.js'
+import { record } from '../../support/peers/observations.js'
+import { refused } from '../../support/refusal.js'
 import { settled } from '../../support/virtual-clock.js'
 import { failOnUnhandledRejections, type World, world } from './world.js'
 

@@ -7,7 +7,7 @@ import type { ReplyCode } from '../../../lib/model/errors.js'
 import { errorResponse } from '../../../lib/model/messages/response.js'
 import { Permission } from '../../../lib/model/tree/acl.js'
 import { bytes, contents, FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
-import { refused } from '../../support/peers/observations.js'
+import { refused } from '../../support/refusal.js'
 import { settled, VirtualClock } from '../../support/virtual-clock.js'
 import { closeWorld, failOnUnhandledRejections, steady, type World, world } from './world.js'
 

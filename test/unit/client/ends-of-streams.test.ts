@@ -1,4 +1,5 @@
 /** How streams end: at `close()`, with the session, and for applications that subscribe again. */
+
 import { expect } from 'chai'
 import {
   defer,
@@ -17,7 +18,8 @@ import {
 import type { Client } from '../../../lib/client/client.js'
 import { json } from '../../../lib/client/values/codec.js'
 import { errorResponse } from '../../../lib/model/messages/response.js'
-import { record, refused } from '../../support/peers/observations.js'
+import { record } from '../../support/peers/observations.js'
+import { refused } from '../../support/refusal.js'
 import { settled } from '../../support/virtual-clock.js'
 import { failOnUnhandledRejections, type World, world } from './world.js'
 

@@ -1,11 +1,13 @@
 /** A client with `onExpiry: 'renew'`: what survives an expired session, and what ends with it. */
+
 import { expect } from 'chai'
 import { openClient } from '../../../lib/client/client.js'
 import type { ClientRequest } from '../../../lib/model/messages/request.js'
 import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
-import { record, refused } from '../../support/peers/observations.js'
+import { record } from '../../support/peers/observations.js'
+import { refused } from '../../support/refusal.js'
 import { settled, VirtualClock } from '../../support/virtual-clock.js'
-import { failOnUnhandledRejections, steady, type World, world } from './world.js'
+import { closeWorld, failOnUnhandledRejections, steady, type World, world } from './world.js'
 
 describe('a client that renews its session', () => {
   failOnUnhandledRejections()
@@ -14,10 +16,7 @@ describe('a client that renews its session', () => {
     w = await world({ onExpiry: 'renew' })
   })
   afterEach(async () => {
-    const closing = w.zk.close()
-    await w.clock.advance(60_000)
-    await closing
-    expect(w.clock.pending, 'R3: timers left after close').to.equal(0)
+    await closeWorld(w)
     expect(w.ensemble.attachments.size, 'R3: attachments left after close').to.equal(0)
   })
 

@@ -1,4 +1,5 @@
 /** A client with `wait: false` before its first session, over a scripted channel. */
+
 import { expect } from 'chai'
 import { z } from 'zod'
 import type { Channel } from '../../../lib/client/channel/channel.js'
@@ -8,7 +9,8 @@ import type { ClientOptions } from '../../../lib/client/values/client-options.js
 import { text } from '../../../lib/client/values/codec.js'
 import { errorResponse, type ResponseAt } from '../../../lib/model/messages/response.js'
 import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
-import { record, refused } from '../../support/peers/observations.js'
+import { record } from '../../support/peers/observations.js'
+import { refused } from '../../support/refusal.js'
 import { settled, VirtualClock } from '../../support/virtual-clock.js'
 import { failOnUnhandledRejections, steady } from './world.js'
 

@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import type { Client } from '../../../lib/index.js'
 import { Semaphore } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf, contentOf, upTo, watched } from '../../support/peers/observations.js'
+import { contentOf, resultOf, upTo, watched } from '../../support/peers/observations.js'
 
 describe('a semaphore with a dead waiter', () => {
   let ensemble: Ensemble
@@ -56,7 +56,7 @@ describe('a semaphore with a dead waiter', () => {
     const { semaphore } = await stalled(2)
     await zk.create('/s/leases/theirs-lease-', undefined, { sequential: true })
     await zk.create('/s/leases/theirs-lease-', undefined, { sequential: true })
-    expect(await codeOf(semaphore.acquire({ timeout }))).to.equal('OPERATION_TIMEOUT')
+    expect(await resultOf(semaphore.acquire({ timeout }))).to.equal('OPERATION_TIMEOUT')
     expect(await contentOf(zk, '/s/locks')).to.have.length(1)
   })
 
@@ -64,7 +64,7 @@ describe('a semaphore with a dead waiter', () => {
     const other = await ensemble.client(follower)
     await other.create('/s/locks/theirs-lock-', undefined, { ephemeral: true, sequential: true, parents: true })
     const semaphore = new Semaphore(zk, '/s', { permits: 3 })
-    const codes = await Promise.all(upTo(3).map(() => codeOf(semaphore.acquire({ timeout }).then(() => 'granted'))))
+    const codes = await Promise.all(upTo(3).map(() => resultOf(semaphore.acquire({ timeout }).then(() => 'granted'))))
     expect(codes).to.deep.equal(['granted', 'granted', 'OPERATION_TIMEOUT'])
     expect(await semaphore.tryAcquire()).to.equal(undefined)
     expect(await contentOf(zk, '/s/locks')).to.deep.equal(['theirs-lock-0000000000'])

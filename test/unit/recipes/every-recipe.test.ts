@@ -5,7 +5,7 @@ import { Client, json, Permission, raw } from '../../../lib/index.js'
 import * as recipes from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { replaceMethod } from '../../simulation/mutants/mutant.js'
-import { codeOf, upTo } from '../../support/peers/observations.js'
+import { resultOf, upTo } from '../../support/peers/observations.js'
 
 const { Barrier, Counter, DoubleBarrier, Group, IdAllocator, Latch, Partition, PersistentNode, Queue, Schedule } =
   recipes
@@ -81,7 +81,7 @@ describe('every recipe without a wait queue of its own', () => {
       ] as const) {
         // A queue creates its chroot, like any other missing ancestor.
         const expected = name === 'Queue' && code === 'NO_NODE' ? 'undefined' : code
-        expect(await ensemble.run(codeOf(use(client, path, {}))), path).to.equal(expected)
+        expect(await ensemble.run(resultOf(use(client, path, {}))), path).to.equal(expected)
       }
     })
   }
@@ -157,7 +157,7 @@ describe('a call of a recipe whose peer has no quorum', () => {
       items[1].retry({ ...limit, delay: 60_000 }),
       items[2].fail('no use', limit),
     ].map(call => call.catch(({ code, outcome }) => `${code} ${outcome}`))
-    const ends = [leaving.leave(limit), closed.close(limit), barrier.leave(limit)].map(codeOf)
+    const ends = [leaving.leave(limit), closed.close(limit), barrier.leave(limit)].map(resultOf)
     expect(await Promise.all(writes)).to.deep.equal(writes.map(() => 'OPERATION_TIMEOUT unknown'))
     expect(await Promise.all(ends)).to.deep.equal(ends.map(() => 'OPERATION_TIMEOUT'))
     expect(ensemble.clock.now() - start).to.be.below(1100)

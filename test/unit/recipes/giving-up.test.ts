@@ -5,7 +5,7 @@ import { type Client, json } from '../../../lib/index.js'
 import { DoubleBarrier, Lock, Queue, Semaphore } from '../../../lib/recipes/index.js'
 import { sleep } from '../../../lib/recipes/lease/scope.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf, contentOf, watched } from '../../support/peers/observations.js'
+import { contentOf, resultOf, watched } from '../../support/peers/observations.js'
 
 describe('a call of a recipe', () => {
   let ensemble: Ensemble
@@ -29,7 +29,7 @@ describe('a call of a recipe', () => {
 
   /** Cuts the caller off in that moment, and aborts. The call must end without an answer. */
   async function abortWhen(moment: () => boolean, call: Promise<unknown>): Promise<void> {
-    const code = codeOf(call)
+    const code = resultOf(call)
     const ended = watched(code)
     await ensemble.until(moment)
     cutOff()

@@ -4,7 +4,7 @@ import { throwError } from 'rxjs'
 import { type Client, ZooKeeperError } from '../../../lib/index.js'
 import { Lock, lead, ReadWriteLock, Semaphore, type WaitOptions } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf, contentOf } from '../../support/peers/observations.js'
+import { contentOf, resultOf } from '../../support/peers/observations.js'
 
 type Use = (zk: Client, path: string, work: () => unknown, limits?: WaitOptions) => Promise<unknown>
 const uses: Record<string, Use> = {
@@ -32,7 +32,7 @@ describe('a wait for a lease', () => {
   /** The outcome of a call, and the virtual time that it took. */
   async function timed(call: () => Promise<unknown>): Promise<[string, number]> {
     const began = ensemble.clock.now()
-    const code = await ensemble.run(codeOf(call()))
+    const code = await ensemble.run(resultOf(call()))
     return [code, ensemble.clock.now() - began]
   }
 
@@ -89,7 +89,7 @@ describe('a wait for a lease', () => {
       terms += 1
       await Promise.all([zk.delete(path), lost])
     }
-    const leading = codeOf(lead(zk, '/r', lose, { signal: stopping.signal }))
+    const leading = resultOf(lead(zk, '/r', lose, { signal: stopping.signal }))
     await ensemble.advance(5_000)
     stopping.abort()
     expect(await ensemble.run(leading)).to.equal('ABORTED')
@@ -105,7 +105,7 @@ describe('a wait for a lease', () => {
     const lease = await new Lock(zk, '/r').acquire()
     cutOff()
     expect((await timed(() => lease.release({ timeout: 100 })))[0]).to.equal('OPERATION_TIMEOUT')
-    expect(await codeOf(lease.release({ signal: AbortSignal.abort() }))).to.equal('ABORTED')
+    expect(await resultOf(lease.release({ signal: AbortSignal.abort() }))).to.equal('ABORTED')
     ensemble.heal()
     await ensemble.run(lease.release('SIGTERM' as never))
     expect(await contentOf(await ensemble.client(ensemble.leader()!), '/r')).to.deep.equal([])

@@ -5,7 +5,7 @@ import { type Client, json } from '../../../lib/index.js'
 import { Partition, Queue, Topic } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { replaceMethod } from '../../simulation/mutants/mutant.js'
-import { codeOf, upTo } from '../../support/peers/observations.js'
+import { resultOf, upTo } from '../../support/peers/observations.js'
 
 const PENDING_CALLS_MAX = 40
 
@@ -102,7 +102,7 @@ describe('recipes with many users and low limits', () => {
     const path = `/${'long'.repeat(200)}`
     const topic = new Topic(other, path, { backlog: 10 })
     const values = upTo(200).map(n => `${n}`.padEnd(n === 50 ? 2000 : 100))
-    const codes = await Promise.all(values.map(value => codeOf(topic.publish(value))))
+    const codes = await Promise.all(values.map(value => resultOf(topic.publish(value))))
     expect(codes).to.deep.equal(upTo(200).map(n => (n === 50 ? 'DATA_TOO_LARGE' : 'undefined')))
 
     const keeper = new Topic(other, path)

@@ -4,7 +4,7 @@ import { Client } from '../../../lib/index.js'
 import { Lock, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { replaceMethod } from '../../simulation/mutants/mutant.js'
-import { codeOf, contentOf, upTo } from '../../support/peers/observations.js'
+import { contentOf, resultOf, upTo } from '../../support/peers/observations.js'
 
 /** A read counts as this many names. */
 const READ = 10
@@ -70,7 +70,7 @@ describe('many waiters', () => {
 
   it('of one client are served in the order of their calls, and those that give up leave nothing', async () => {
     const [lock, served, giving] = [new Lock(clients[0]!, '/a/b'), [] as number[], new AbortController()]
-    const calls = upTo(120).map(n => codeOf(lock.run(() => served.push(n), n % 2 ? {} : { signal: giving.signal })))
+    const calls = upTo(120).map(n => resultOf(lock.run(() => served.push(n), n % 2 ? {} : { signal: giving.signal })))
     giving.abort()
     await Promise.all(calls)
     expect(served).to.deep.equal(upTo(120).filter(n => n % 2))

@@ -4,7 +4,7 @@ import { internalsOf } from '../../../lib/client/session/client-internals.js'
 import { type Acl, type Client, CREATOR_ALL_ACL, digestOf, OPEN_ACL_UNSAFE, Permission } from '../../../lib/index.js'
 import { type AclOptions, type Lease, Lock, lead, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf } from '../../support/peers/observations.js'
+import { resultOf } from '../../support/peers/observations.js'
 
 const { READ, CREATE, ADMIN, ALL } = Permission
 const USE = ALL - ADMIN
@@ -60,9 +60,9 @@ describe('the znodes of a recipe', () => {
       await expectAcl(parents, use, root)
       await expectAcl(clients, use, await clientOf('ann', clients))
       await expectAcl([user('ann', ALL)], use, await clientOf('ann', clients), { acl: CREATOR_ALL_ACL })
-      expect(await ensemble.run(codeOf(use(await clientOf(undefined), () => 1)))).to.equal('NO_AUTH')
+      expect(await ensemble.run(resultOf(use(await clientOf(undefined), () => 1)))).to.equal('NO_AUTH')
       for (const acl of [[], 'open', [{}]] as never[])
-        expect(await codeOf((async () => use(root, () => 1, { acl }))())).to.equal('BAD_ARGUMENTS')
+        expect(await resultOf((async () => use(root, () => 1, { acl }))())).to.equal('BAD_ARGUMENTS')
     })
 
   const cases: [string, string | undefined, Acl, Acl, RegExp?][] = [

@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { type Client, json, op, text } from '../../../lib/index.js'
 import { Queue } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
-import { codeOf, upTo } from '../../support/peers/observations.js'
+import { resultOf, upTo } from '../../support/peers/observations.js'
 import { renumberSequences } from '../../support/sequence-numbers.js'
 
 describe('a queue', () => {
@@ -125,7 +125,7 @@ describe('a queue', () => {
     for (const timeout of [0, 300])
       it(`K5: serves a taker that polls with a timeout of ${timeout} ms`, async () => {
         await queue.put('a')
-        expect(await codeOf(queue.take({ timeout }))).to.equal('OPERATION_TIMEOUT')
+        expect(await resultOf(queue.take({ timeout }))).to.equal('OPERATION_TIMEOUT')
         await ensemble.advance(1000)
         expect((await queue.take({ timeout })).value).to.equal('a')
       })
@@ -144,7 +144,7 @@ describe('a queue', () => {
     it(`R2: holds exactly ${sizeMax} items when three processes put at once`, async () => {
       const queues = await Promise.all([1, 2, 3].map(async id => new Queue(await clientOf(id), '/q', { sizeMax })))
       const sizes = upTo(60).map(n => (n % 10 === 0 ? 25 : 1))
-      const codes = await Promise.all(sizes.map((size, n) => codeOf(queues[n % 3]!.putAll(upTo(size)))))
+      const codes = await Promise.all(sizes.map((size, n) => resultOf(queues[n % 3]!.putAll(upTo(size)))))
       const accepted = sizes.filter((_, n) => codes[n] !== 'QUEUE_FULL').reduce((sum, size) => sum + size, 0)
       expect([accepted, await new Queue(zk, '/q').size()]).to.deep.equal([sizeMax, sizeMax])
       expect(await zk.getChildren('/q/puts')).to.deep.equal([])
@@ -160,7 +160,7 @@ describe('a queue', () => {
 
   it('puts and takes with a timeout of 0', async () => {
     const queue = new Queue(zk, '/q')
-    expect(await codeOf(queue.take({ timeout: 0 }))).to.equal('OPERATION_TIMEOUT')
+    expect(await resultOf(queue.take({ timeout: 0 }))).to.equal('OPERATION_TIMEOUT')
     await queue.put('a', { timeout: 0 })
     await (await queue.take({ timeout: 0 })).done([], { timeout: 0 })
     expect(await queue.size({ timeout: 0 })).to.equal(0)
@@ -171,7 +171,7 @@ describe('a queue', () => {
       const undo = renumberSequences(created => first + created)
       try {
         const [following, listing] = [new Queue(zk, '/q'), new Queue(zk, '/q')]
-        await codeOf(following.take({ timeout: 0 }))
+        await resultOf(following.take({ timeout: 0 }))
         await following.putAll(upTo(6))
         await following.put('urgent', { priority: 1 })
         await following.put('delayed', { delay: 1 })

@@ -9,7 +9,7 @@ import { countAt, merged, type Spent } from '../../../lib/recipes/rate-limiter/t
 import { TokenStore } from '../../../lib/recipes/rate-limiter/token-store.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
 import { replaceMethod } from '../../simulation/mutants/mutant.js'
-import { codeOf, upTo } from '../../support/peers/observations.js'
+import { resultOf, upTo } from '../../support/peers/observations.js'
 
 const RATE = { limit: 10, windowMs: 1000 }
 
@@ -53,7 +53,7 @@ describe('RateLimiter', () => {
     await ensemble.advance(6000)
     await limiter.take('', { cost: 10 })
     expect((await zk.exists(state.path))?.version).to.equal(state.stat?.version)
-    expect(await codeOf(frozen.write('', state, { tokens: 1, forMs: 1000, limit: 10 }))).to.equal('BAD_VERSION')
+    expect(await resultOf(frozen.write('', state, { tokens: 1, forMs: 1000, limit: 10 }))).to.equal('BAD_VERSION')
   })
 
   it('K12: grants nothing from a portion after a freeze', async () => {
@@ -108,9 +108,9 @@ describe('RateLimiter', () => {
     const zk = await ensemble.client(1)
     const limiter = new RateLimiter(zk, '/limit', { ...RATE, limit: 1, whenUnavailable: 'allow' })
     await limiter.take()
-    const waiting = codeOf(limiter.acquire())
+    const waiting = resultOf(limiter.acquire())
     await zk.close()
-    expect([await waiting, await codeOf(limiter.take('other'))]).to.deep.equal(['CLOSED', 'CLOSED'])
+    expect([await waiting, await resultOf(limiter.take('other'))]).to.deep.equal(['CLOSED', 'CLOSED'])
   })
 
   it('refuses invalid options and arguments', async () => {
@@ -127,7 +127,7 @@ describe('RateLimiter', () => {
       limiter.refund('', { timeout: -1 }),
       limiter.peek('', { cost: 1 } as never),
     ]
-    expect(await Promise.all(calls.map(codeOf))).to.deep.equal(calls.map(() => 'BAD_ARGUMENTS'))
+    expect(await Promise.all(calls.map(resultOf))).to.deep.equal(calls.map(() => 'BAD_ARGUMENTS'))
     expect(await zk.exists('/limit')).to.equal(undefined)
   })
 })

@@ -5,7 +5,7 @@ import { Client, json } from '../../../lib/index.js'
 import { Topic } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { replaceMethod } from '../../simulation/mutants/mutant.js'
-import { codeOf, upTo } from '../../support/peers/observations.js'
+import { resultOf, upTo } from '../../support/peers/observations.js'
 import { renumberSequences } from '../../support/sequence-numbers.js'
 
 describe('Topic', () => {
@@ -30,7 +30,7 @@ describe('Topic', () => {
       'start',
       { id: 1 },
     ])
-    expect(await codeOf(topic.publish(3))).to.equal('CLOSED')
+    expect(await resultOf(topic.publish(3))).to.equal('CLOSED')
   })
 
   it('lists the backlog once for a subscriber that keeps up', async () => {
@@ -55,7 +55,7 @@ describe('Topic', () => {
 
   it('refuses a message while 10,000 wait', async () => {
     const topic = new Topic(zk, '/topic')
-    const calls = upTo(10_001).map(n => codeOf(topic.publish(n)))
+    const calls = upTo(10_001).map(n => resultOf(topic.publish(n)))
     await zk.close()
     expect([await calls.at(-2), await calls.at(-1)]).to.deep.equal(['CLOSED', 'OVERLOADED'])
   })
@@ -77,7 +77,7 @@ describe('Topic', () => {
     const topic = new Topic(zk, '/topic')
     for (const since of ['', 'yesterday', 7])
       expect(() => topic.messages$({ since } as never)).to.throw(/^INVALID_TOKEN/)
-    expect(await codeOf(topic.publish(1n))).to.equal('CODEC_ERROR')
+    expect(await resultOf(topic.publish(1n))).to.equal('CODEC_ERROR')
     expect(await zk.exists('/topic')).to.equal(undefined)
   })
 })

@@ -1,4 +1,5 @@
 /** Identities and ACLs. */
+
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import {
@@ -11,7 +12,8 @@ import {
   READ_ACL_UNSAFE,
   text,
 } from '../../../../lib/index.js'
-import { codeOf, record, refused } from '../../../support/peers/observations.js'
+import { record, resultOf } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { expected } from '../differences.js'
 import { suite } from '../suite.js'
 import { unprivilegedAt } from '../unprivileged.js'
@@ -30,7 +32,7 @@ export const accessSuite = suite('Client, access', ({ bench, it, beforeEach }) =
     const zk = await bench.client(1)
     const scheme = expected('identity', bench)
     expect((await zk.whoAmI()).map(each => each.scheme)).to.deep.equal([scheme])
-    expect(await codeOf(zk.getChildren('/alice'))).to.equal(scheme === 'super' ? '' : 'NO_AUTH')
+    expect(await resultOf(zk.getChildren('/alice'))).to.equal(scheme === 'super' ? '' : 'NO_AUTH')
     expect(await alice.whoAmI()).to.deep.include({ scheme: 'digest', user: 'alice' })
   })
 
@@ -59,9 +61,9 @@ export const accessSuite = suite('Client, access', ({ bench, it, beforeEach }) =
       firstValueFrom(unprivileged.data$('/alice')),
       firstValueFrom(unprivileged.children$('/alice')),
     ]
-    expect(await bench.run(Promise.all(calls.map(codeOf)))).to.deep.equal(calls.map(() => 'NO_AUTH'))
+    expect(await bench.run(Promise.all(calls.map(resultOf)))).to.deep.equal(calls.map(() => 'NO_AUTH'))
     expect((await unprivileged.multiRead([op.get('/alice')]))[0]).to.include({ code: 'NO_AUTH' })
-    expect(await codeOf(unprivileged.exists('/alice').then(() => 'Stat'))).to.equal(
+    expect(await resultOf(unprivileged.exists('/alice').then(() => 'Stat'))).to.equal(
       expected('existsNeedsRead', bench) ? 'NO_AUTH' : 'Stat',
     )
   })
@@ -88,7 +90,7 @@ export const accessSuite = suite('Client, access', ({ bench, it, beforeEach }) =
       unprivileged.addAuth('digest', 'alice:secret'),
       unprivileged.create('/alice/b'),
     ]
-    expect(await Promise.all(calls.map(codeOf))).to.deep.equal(['/busy', 'NO_AUTH', 'undefined', '/alice/b'])
+    expect(await Promise.all(calls.map(resultOf))).to.deep.equal(['/busy', 'NO_AUTH', 'undefined', '/alice/b'])
   })
 
   it('addAuth: ends the client if the scheme is unknown', async () => {

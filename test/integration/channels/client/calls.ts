@@ -1,7 +1,9 @@
 /** What holds for every call: order, limits, and the check of its arguments. */
+
 import { expect } from 'chai'
 import { type Client, json, op, raw, text } from '../../../../lib/index.js'
-import { codeOf, record, refused, upTo } from '../../../support/peers/observations.js'
+import { record, resultOf, upTo } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { suite } from '../suite.js'
 
 /** Expects that a call rejects, and that the stack of its error names the function that awaited it. */
@@ -88,7 +90,7 @@ export const callsSuite = suite('Client, calls', ({ bench, it, simulated, before
   it('sends nothing for a signal that has aborted, or past pendingCallsMax', async () => {
     const narrow = await bench.client(1, { pendingCallsMax: 2 })
     await refused(narrow.create('/c', undefined, { signal: AbortSignal.abort() }), 'ABORTED', 'not-applied')
-    const calls = ['/a', '/b', '/c'].map(path => codeOf(narrow.create(path)))
+    const calls = ['/a', '/b', '/c'].map(path => resultOf(narrow.create(path)))
     expect(await Promise.all(calls)).to.deep.equal(['/a', '/b', 'OVERLOADED'])
     expect(await narrow.exists('/c')).to.equal(undefined)
   })

@@ -1,7 +1,7 @@
 /** The member list. The checks share their ensembles, so integration/members/reconfigure.test.ts has the changes. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { codeOf } from '../../../support/peers/observations.js'
+import { resultOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 export const membersSuite = suite('Client, members', ({ bench, it }) => {
@@ -15,7 +15,7 @@ export const membersSuite = suite('Client, members', ({ bench, it }) => {
 
   it('reconfigure: checks its arguments, and is refused by default', async () => {
     const zk = await bench.client(1)
-    expect(await codeOf(zk.reconfigure({ leave: [0] }))).to.equal('BAD_ARGUMENTS')
-    expect(await codeOf(zk.reconfigure({ leave: [3] }))).to.equal('RECONFIG_DISABLED')
+    expect(await resultOf(zk.reconfigure({ leave: [0] }))).to.equal('BAD_ARGUMENTS')
+    expect(await resultOf(zk.reconfigure({ leave: [3] }))).to.equal('RECONFIG_DISABLED')
   })
 })

@@ -1,7 +1,9 @@
 /** Reads, and how new their answers are. */
+
 import { expect } from 'chai'
 import { type Client, op, text, ZooKeeperError } from '../../../../lib/index.js'
-import { refused, upTo } from '../../../support/peers/observations.js'
+import { upTo } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { suite } from '../suite.js'
 
 export const readsSuite = suite('Client, reads', ({ bench, it, beforeEach }) => {

@@ -1,8 +1,10 @@
 /** The life of a session: heartbeats, close, expiry and renewal, and what they do to streams. */
+
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { type Client, type ClientOptions, op, type Stat, text } from '../../../../lib/index.js'
-import { record, refused } from '../../../support/peers/observations.js'
+import { record } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { suite } from '../suite.js'
 
 export const sessionsSuite = suite('Client, sessions', ({ bench, it, beforeEach }) => {

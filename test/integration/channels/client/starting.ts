@@ -1,9 +1,11 @@
 /** A client with `wait: false`, in a process that has no quorum. */
+
 import { expect } from 'chai'
 import { type ClientOptions, digestOf, json, Permission, settings } from '../../../../lib/index.js'
 import { Latch, Lock } from '../../../../lib/recipes/index.js'
 import type { Ensemble } from '../../../../lib/testing/index.js'
-import { record, refused, watched } from '../../../support/peers/observations.js'
+import { record, watched } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { expected } from '../differences.js'
 import { suite } from '../suite.js'
 

@@ -1,7 +1,9 @@
 /** `multi` and `transact`: all or nothing, and which changes of other clients are conflicts. */
+
 import { expect } from 'chai'
 import { type Client, op, type TransactionView, text } from '../../../../lib/index.js'
-import { codeOf, record, refused, upTo } from '../../../support/peers/observations.js'
+import { record, resultOf, upTo } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { expected } from '../differences.js'
 import { suite } from '../suite.js'
 
@@ -46,7 +48,7 @@ export const transactionsSuite = suite('Client, transactions', ({ bench, it, bef
 
   it('multi: answers when only its paths take it past the limit', async () => {
     const steps = upTo(100).map(n => op.create(`/${'p'.repeat(1000)}${n}`, 'x'.repeat(10_000)))
-    expect(await codeOf(zk.multi(steps).then(() => 'applied'))).to.equal(
+    expect(await resultOf(zk.multi(steps).then(() => 'applied'))).to.equal(
       expected('frameLimit', bench) ? 'DATA_TOO_LARGE' : 'applied',
     )
   })
@@ -96,7 +98,7 @@ export const transactionsSuite = suite('Client, transactions', ({ bench, it, bef
 
   it('transact: runs again when a list of children that it has read changes', async () => {
     const write = () => other.create('/a/new')
-    expect(await codeOf(disturbed(view => view.getChildren('/a'), write))).to.equal('new in run 2')
+    expect(await resultOf(disturbed(view => view.getChildren('/a'), write))).to.equal('new in run 2')
   })
 
   it('transact: leaves a znode missing that it has only read', async () => {

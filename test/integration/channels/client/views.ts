@@ -1,8 +1,10 @@
 /** One session with another root, another codec, or for one znode. */
+
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { type Client, json, op, text } from '../../../../lib/index.js'
-import { record, refused } from '../../../support/peers/observations.js'
+import { record } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { suite } from '../suite.js'
 
 export const viewsSuite = suite('Client, views', ({ bench, it, beforeEach }) => {

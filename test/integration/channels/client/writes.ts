@@ -1,7 +1,9 @@
 /** Writes of one znode: their results, their options and their refusals. */
+
 import { expect } from 'chai'
 import { type Client, op, text, ZooKeeperError } from '../../../../lib/index.js'
-import { record, refused, upTo } from '../../../support/peers/observations.js'
+import { record, upTo } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { suite } from '../suite.js'
 
 export const writesSuite = suite('Client, writes', ({ bench, it, beforeEach }) => {

@@ -1,8 +1,10 @@
 /** The change feed and the history of znodes. Both rest on the log of a peer. */
+
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { type ChangeRecord, type Client, op, text } from '../../../../lib/index.js'
-import { codeOf, record, refused } from '../../../support/peers/observations.js'
+import { record, resultOf } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { expected } from '../differences.js'
 import { suite } from '../suite.js'
 
@@ -49,10 +51,10 @@ export const pastSuite = suite('Client, past', ({ bench, it, simulated, beforeEa
     const first = await zk.set('/a', 'old', { upsert: true })
     const second = await zk.set('/a', 'new')
     const answers = [
-      await codeOf(zk.history('/a').then(changes => changes.map(({ kind }) => kind))),
-      await codeOf(zk.getAt('/a', first.mzxid).then(past => past?.value)),
-      await codeOf(zk.diff(first.mzxid, second.mzxid, '/a').then(([change]) => change?.after?.value)),
-      await codeOf(zk.restoreAt('/a', first.mzxid)),
+      await resultOf(zk.history('/a').then(changes => changes.map(({ kind }) => kind))),
+      await resultOf(zk.getAt('/a', first.mzxid).then(past => past?.value)),
+      await resultOf(zk.diff(first.mzxid, second.mzxid, '/a').then(([change]) => change?.after?.value)),
+      await resultOf(zk.restoreAt('/a', first.mzxid)),
     ]
     const kept = expected('history', bench)
     expect(answers).to.deep.equal(kept ? ['changed,created', 'old', 'new', '/a'] : answers.map(() => 'UNIMPLEMENTED'))

@@ -1,7 +1,9 @@
 /** What a mirror shows, and when its streams emit. */
+
 import { expect } from 'chai'
 import { type Client, type Codec, json, type Mirror, makeCodec, text } from '../../../../lib/index.js'
-import { record, refused } from '../../../support/peers/observations.js'
+import { record } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { suite } from '../suite.js'
 
 interface Gateway {

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { Barrier } from '../../../../lib/recipes/index.js'
-import { codeOf, watched } from '../../../support/peers/observations.js'
+import { resultOf, watched } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 export const barrierSuite = suite('Barrier', ({ bench, it }) => {
@@ -42,14 +42,14 @@ export const barrierSuite = suite('Barrier', ({ bench, it }) => {
     await (await barrierAt(1)).set()
     bench.kill(1)
     await bench.expiry()
-    expect(await codeOf(two.wait({ timeout: 1_000 }))).to.equal('OPERATION_TIMEOUT')
+    expect(await resultOf(two.wait({ timeout: 1_000 }))).to.equal('OPERATION_TIMEOUT')
   })
 
   it('ends every wait when the client is closed', async () => {
     const zk = await bench.client(1)
     const barrier = new Barrier(zk, '/barriers/a')
     await barrier.set()
-    const waiting = codeOf(barrier.wait())
+    const waiting = resultOf(barrier.wait())
     await bench.settle()
     await zk.close()
     expect(await bench.run(waiting)).to.equal('CLOSED')

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { DoubleBarrier, type Lease } from '../../../../lib/recipes/index.js'
-import { codeOf, contentOf, watched } from '../../../support/peers/observations.js'
+import { contentOf, resultOf, watched } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 export const doubleBarrierSuite = suite('DoubleBarrier', ({ bench, it }) => {
@@ -68,21 +68,21 @@ export const doubleBarrierSuite = suite('DoubleBarrier', ({ bench, it }) => {
 
   it('removes a member whose enter() is aborted', async () => {
     const member = await memberAt(1)
-    expect(await codeOf(member.enter({ timeout: 1_000 }))).to.equal('OPERATION_TIMEOUT')
+    expect(await resultOf(member.enter({ timeout: 1_000 }))).to.equal('OPERATION_TIMEOUT')
     await bench.settle()
     expect(await contentOf(await bench.client(1), '/barriers/step')).to.deep.equal([])
-    expect(await codeOf(member.leave())).to.equal('BAD_ARGUMENTS')
+    expect(await resultOf(member.leave())).to.equal('BAD_ARGUMENTS')
   })
 
   it('notifies a disconnected member that the others have left without it', { faults: [1] }, async () => {
     const members = [await memberAt(1), await memberAt(2), await memberAt(3)]
     const leases: Lease[] = await bench.run(Promise.all(members.map(each => each.enter())))
-    expect(await codeOf(members[0]!.enter())).to.equal('BAD_ARGUMENTS')
+    expect(await resultOf(members[0]!.enter())).to.equal('BAD_ARGUMENTS')
     bench.cut(1)
     await bench.run(Promise.all([members[1]!.leave(), members[2]!.leave()]))
     expect(leases[0]!.signal.aborted).to.equal(true)
     bench.heal()
-    expect(await bench.run(codeOf(members[0]!.leave()))).to.equal('LEASE_LOST')
+    expect(await bench.run(resultOf(members[0]!.leave()))).to.equal('LEASE_LOST')
   })
 
   for (const [client, name] of [

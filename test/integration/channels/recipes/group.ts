@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import type { Client } from '../../../../lib/index.js'
 import { raw, text } from '../../../../lib/index.js'
 import { Group, type GroupMember } from '../../../../lib/recipes/index.js'
-import { codeOf } from '../../../support/peers/observations.js'
+import { resultOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 export const groupSuite = suite('Group', ({ bench, it, beforeEach }) => {
@@ -44,7 +44,7 @@ export const groupSuite = suite('Group', ({ bench, it, beforeEach }) => {
     await me.leave()
     await bench.settle()
     expect(names()).to.equal('b')
-    expect(await codeOf(me.update({ health: 'up' }))).to.equal('CLOSED')
+    expect(await resultOf(me.update({ health: 'up' }))).to.equal('CLOSED')
   })
 
   it('loses a member whose process dies or is cut off, and gets it back with its last data', {
@@ -109,7 +109,7 @@ export const groupSuite = suite('Group', ({ bench, it, beforeEach }) => {
     const first = await groupOf(1)
     const member = await first.join({ name: 'a' })
     const second = await groupOf(2)
-    expect(await codeOf(second.join({ name: 'a', data: 'second' }, { timeout: 1_000 }))).to.equal('OPERATION_TIMEOUT')
+    expect(await resultOf(second.join({ name: 'a', data: 'second' }, { timeout: 1_000 }))).to.equal('OPERATION_TIMEOUT')
     await member.leave()
     await bench.settle(1_000)
     expect(names()).to.equal('')
@@ -127,11 +127,11 @@ export const groupSuite = suite('Group', ({ bench, it, beforeEach }) => {
     const me = await group.join({ name: 'a' })
     const wrong = [{ name: '' }, { name: 'a/b' }, { name: '..' }, { name: 7 }, { address: 7 }, { health: 'fine' }]
     for (const each of wrong)
-      expect(await codeOf(group.join(each as unknown as { name: string })), JSON.stringify(each)).to.equal(
+      expect(await resultOf(group.join(each as unknown as { name: string })), JSON.stringify(each)).to.equal(
         'BAD_ARGUMENTS',
       )
-    expect(await codeOf(group.join({ name: 'b', data: 1n }))).to.equal('CODEC_ERROR')
-    expect(await codeOf(me.update({ data: 1n }))).to.equal('CODEC_ERROR')
+    expect(await resultOf(group.join({ name: 'b', data: 1n }))).to.equal('CODEC_ERROR')
+    expect(await resultOf(me.update({ data: 1n }))).to.equal('CODEC_ERROR')
     await me.update({ health: 'down' })
     await bench.settle()
     expect(names()).to.equal('a')

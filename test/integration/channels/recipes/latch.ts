@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { Latch } from '../../../../lib/recipes/index.js'
-import { codeOf, watched } from '../../../support/peers/observations.js'
+import { resultOf, watched } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { loseAnswers } from './lost-answers.js'
 
@@ -38,8 +38,8 @@ export const latchSuite = suite('Latch', ({ bench, it }) => {
 
   it('refuses another count, and wrong arguments', async () => {
     await (await latchAt(1)).countDown()
-    expect(await codeOf((await latchAt(2, 4)).countDown())).to.equal('BAD_ARGUMENTS')
-    expect(await codeOf((await latchAt(2)).countDown({ part: 'a/b' }))).to.equal('BAD_ARGUMENTS')
+    expect(await resultOf((await latchAt(2, 4)).countDown())).to.equal('BAD_ARGUMENTS')
+    expect(await resultOf((await latchAt(2)).countDown({ part: 'a/b' }))).to.equal('BAD_ARGUMENTS')
     const zk = await bench.client(1)
     for (const count of [0, 1.5, undefined]) expect(() => new Latch(zk, '/a', { count } as never)).to.throw('BAD_ARG')
   })

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { text } from '../../../../lib/index.js'
 import { type LeadOptions, type Lease, lead, leader$ } from '../../../../lib/recipes/index.js'
-import { codeOf, contentOf } from '../../../support/peers/observations.js'
+import { contentOf, resultOf } from '../../../support/peers/observations.js'
 import { expected } from '../differences.js'
 import { suite } from '../suite.js'
 
@@ -28,7 +28,7 @@ export const leadSuite = suite('lead', ({ bench, it, simulated, beforeEach }) =>
       },
       { name, ...options },
     )
-    const ended = codeOf(end)
+    const ended = resultOf(end)
     await bench.settle()
     return { zk, ended }
   }
@@ -64,7 +64,7 @@ export const leadSuite = suite('lead', ({ bench, it, simulated, beforeEach }) =>
     const flushed = new Promise<void>(resolve => {
       finish = resolve
     })
-    const first = codeOf(lead(await bench.client(1), '/leader', () => flushed, { signal: stop.signal }))
+    const first = resultOf(lead(await bench.client(1), '/leader', () => flushed, { signal: stop.signal }))
     await bench.settle()
     await candidate(2)
     stop.abort()
@@ -83,9 +83,9 @@ export const leadSuite = suite('lead', ({ bench, it, simulated, beforeEach }) =>
       await over(lease)
       throw lease.signal.reason
     }
-    const first = codeOf(lead(await bench.client(1), '/leader', work, { signal }))
+    const first = resultOf(lead(await bench.client(1), '/leader', work, { signal }))
     await bench.settle()
-    const second = codeOf(lead(await bench.client(2), '/leader', work, { signal }))
+    const second = resultOf(lead(await bench.client(2), '/leader', work, { signal }))
     await bench.settle()
     stop.abort()
     expect(await bench.run(first)).to.equal('ABORTED')
@@ -142,7 +142,7 @@ export const leadSuite = suite('lead', ({ bench, it, simulated, beforeEach }) =>
       })
     }
     const zk = await renewing(1)
-    const end = codeOf(lead(zk, '/leader', work))
+    const end = resultOf(lead(zk, '/leader', work))
     await bench.settle()
     const [mine] = await zk.getChildren('/leader')
     await zk.delete(`/leader/${mine}`)
@@ -156,7 +156,7 @@ export const leadSuite = suite('lead', ({ bench, it, simulated, beforeEach }) =>
   })
 
   it('rejects with SESSION_EXPIRED if the client does not renew its session', { faults: [1] }, async () => {
-    const end = codeOf(lead(await bench.client(1), '/leader', over))
+    const end = resultOf(lead(await bench.client(1), '/leader', over))
     await bench.settle()
     bench.cut(1)
     await bench.expiry()
@@ -184,10 +184,10 @@ export const leadSuite = suite('lead', ({ bench, it, simulated, beforeEach }) =>
   it('refuses wrong arguments', async () => {
     const zk = await bench.client(1)
     const work = () => undefined
-    expect(await codeOf(lead(zk, 'leader', work))).to.equal('BAD_ARGUMENTS')
-    expect(await codeOf(lead(zk, '/leader', undefined as unknown as typeof work))).to.equal('BAD_ARGUMENTS')
-    expect(await codeOf(lead(zk, '/leader', work, { signal: {} as AbortSignal }))).to.equal('BAD_ARGUMENTS')
-    expect(await codeOf(lead(zk, '/leader', work, { layout: 'x' as 'LeaderLatch' }))).to.equal('BAD_ARGUMENTS')
+    expect(await resultOf(lead(zk, 'leader', work))).to.equal('BAD_ARGUMENTS')
+    expect(await resultOf(lead(zk, '/leader', undefined as unknown as typeof work))).to.equal('BAD_ARGUMENTS')
+    expect(await resultOf(lead(zk, '/leader', work, { signal: {} as AbortSignal }))).to.equal('BAD_ARGUMENTS')
+    expect(await resultOf(lead(zk, '/leader', work, { layout: 'x' as 'LeaderLatch' }))).to.equal('BAD_ARGUMENTS')
     expect(() => leader$(zk, 'leader')).to.throw('BAD_ARGUMENTS')
   })
 })

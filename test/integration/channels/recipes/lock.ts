@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { Client, ZooKeeperError } from '../../../../lib/index.js'
 import { type Lease, Lock } from '../../../../lib/recipes/index.js'
-import { codeOf, contentOf } from '../../../support/peers/observations.js'
+import { contentOf, resultOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { tryAcrossExpiry } from './contenders.js'
 
@@ -38,7 +38,7 @@ export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
     const [one, two] = [await lockAt(1, 'one'), await lockAt(2, 'two')]
     await using lease = await one.acquire()
     const giving = new AbortController()
-    const waiting = codeOf(two.acquire({ signal: giving.signal }))
+    const waiting = resultOf(two.acquire({ signal: giving.signal }))
     await bench.settle(1_000)
     const holders = await bench.run(firstValueFrom(one.holders$))
     const waiters = await bench.run(firstValueFrom(one.waiters$))
@@ -46,7 +46,7 @@ export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
     expect(waiters.map(each => each.name)).to.deep.equal(['two'])
     giving.abort()
     expect(await waiting).to.equal('ABORTED')
-    expect(await codeOf(two.acquire({ timeout: 200 }))).to.equal('OPERATION_TIMEOUT')
+    expect(await resultOf(two.acquire({ timeout: 200 }))).to.equal('OPERATION_TIMEOUT')
     await bench.settle(1_000)
     expect(await bench.run(firstValueFrom(one.waiters$))).to.deep.equal([])
   })
@@ -190,7 +190,7 @@ export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
     const zk = await bench.client(1)
     const lease = await new Lock(zk, '/locks/a').acquire()
     zk.delete = () => Promise.reject(new ZooKeeperError('SESSION_EXPIRED', 'the leader has ended the session'))
-    const released = codeOf(lease.release())
+    const released = resultOf(lease.release())
     await bench.settle()
     await zk.close()
     expect(await released).to.equal('undefined')

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { op } from '../../../../lib/index.js'
 import { Lock, MultiLock } from '../../../../lib/recipes/index.js'
-import { codeOf, upTo } from '../../../support/peers/observations.js'
+import { resultOf, upTo } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { loseAnswers } from './lost-answers.js'
 
@@ -43,7 +43,7 @@ export const multiLockSuite = suite('MultiLock', ({ bench, it }) => {
     expect([locks.path, locks.paths]).to.deep.equal([A, [A, B]])
     const single = await new Lock(zk, B).acquire()
     expect(await locks.tryAcquire()).to.equal(undefined)
-    expect(await codeOf(locks.acquire({ timeout: 200 }))).to.equal('OPERATION_TIMEOUT')
+    expect(await resultOf(locks.acquire({ timeout: 200 }))).to.equal('OPERATION_TIMEOUT')
     await (await new Lock(zk, A).acquire()).release()
     await single.release()
     await (await new Lock(zk, B).acquire()).release()
@@ -53,7 +53,7 @@ export const multiLockSuite = suite('MultiLock', ({ bench, it }) => {
       undefined,
     ])
     await lease!.release()
-    expect(await codeOf(zk.multi([lease!.check(), op.check('/')]))).to.equal('NO_NODE')
+    expect(await resultOf(zk.multi([lease!.check(), op.check('/')]))).to.equal('NO_NODE')
   })
 
   it('loses its lease with any of its znodes, and frees the others', async () => {

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { type Client, READ_ACL_UNSAFE } from '../../../../lib/index.js'
 import { Barrier, Counter, DoubleBarrier, Group, Latch, Lock, Queue, Semaphore } from '../../../../lib/recipes/index.js'
-import { codeOf } from '../../../support/peers/observations.js'
+import { resultOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { unprivilegedAt } from '../unprivileged.js'
 
@@ -28,7 +28,7 @@ export const permissionsSuite = suite('recipes under ACLs', ({ bench, it, before
   for (const [name, use] of Object.entries(uses))
     it(`${name} works in the subtree of its client, and is refused outside`, async () => {
       await use(zk, '/teams/ours/a/b')
-      expect(await codeOf(use(zk, '/teams/theirs/a/b'))).to.equal('NO_AUTH')
+      expect(await resultOf(use(zk, '/teams/theirs/a/b'))).to.equal('NO_AUTH')
     })
 
   it('Semaphore works at the top of that subtree', () => new Semaphore(zk, '/teams/ours', { permits: 1 }).acquire())

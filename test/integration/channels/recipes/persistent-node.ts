@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import type { Client } from '../../../../lib/index.js'
 import { json, type ZooKeeperError } from '../../../../lib/index.js'
 import { PersistentNode } from '../../../../lib/recipes/index.js'
-import { codeOf } from '../../../support/peers/observations.js'
+import { resultOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 export const persistentNodeSuite = suite('PersistentNode', ({ bench, it, simulated, beforeEach }) => {
@@ -24,9 +24,9 @@ export const persistentNodeSuite = suite('PersistentNode', ({ bench, it, simulat
     await node.present()
     expect(await valueSeen('/online/a')).to.equal('hello')
     await node.close()
-    expect(await codeOf(valueSeen('/online/a'))).to.equal('NO_NODE')
-    expect(await codeOf(node.present())).to.equal('CLOSED')
-    expect(await codeOf(node.set('late'))).to.equal('CLOSED')
+    expect(await resultOf(valueSeen('/online/a'))).to.equal('NO_NODE')
+    expect(await resultOf(node.present())).to.equal('CLOSED')
+    expect(await resultOf(node.set('late'))).to.equal('CLOSED')
   })
 
   it('comes back after a deletion by another client, with its last value', async () => {
@@ -58,7 +58,7 @@ export const persistentNodeSuite = suite('PersistentNode', ({ bench, it, simulat
     const seen: boolean[] = []
     node.present$.subscribe({ next: present => seen.push(present), error: () => undefined })
     bench.cut(1)
-    void codeOf(node.set(2))
+    void resultOf(node.set(2))
     await bench.expiry()
     expect(seen).to.deep.equal([true, false])
   })
@@ -66,7 +66,7 @@ export const persistentNodeSuite = suite('PersistentNode', ({ bench, it, simulat
   it('leaves the znode of another session alone, and takes over after its deletion', async () => {
     await other.create('/online/a', 'theirs', { ephemeral: true, parents: true })
     const node = new PersistentNode(await clientOf(1), '/online/a', 'mine')
-    expect(await codeOf(node.present({ timeout: 1_000 }))).to.equal('OPERATION_TIMEOUT')
+    expect(await resultOf(node.present({ timeout: 1_000 }))).to.equal('OPERATION_TIMEOUT')
     const changed = node.set('mine, changed')
     await bench.settle(1_000)
     expect(await valueSeen('/online/a')).to.equal('theirs')
@@ -79,8 +79,8 @@ export const persistentNodeSuite = suite('PersistentNode', ({ bench, it, simulat
   it('keeps the former value when a new one is refused', async () => {
     const node = new PersistentNode<unknown>(await clientOf(1), '/online/a', 'small')
     await node.present()
-    expect(await codeOf(node.set('x'.repeat(2 ** 21)))).to.equal('DATA_TOO_LARGE')
-    expect(await codeOf(node.set(1n))).to.equal('CODEC_ERROR')
+    expect(await resultOf(node.set('x'.repeat(2 ** 21)))).to.equal('DATA_TOO_LARGE')
+    expect(await resultOf(node.set(1n))).to.equal('CODEC_ERROR')
     await other.delete('/online/a')
     await bench.settle(1_000)
     expect(await valueSeen('/online/a')).to.equal('small')
@@ -123,7 +123,7 @@ export const persistentNodeSuite = suite('PersistentNode', ({ bench, it, simulat
     bench.heal()
     await bench.until(() => seen.length === 3)
     expect(seen[2]).to.equal('SESSION_EXPIRED')
-    expect(await codeOf(node.set(2))).to.equal('SESSION_EXPIRED')
+    expect(await resultOf(node.set(2))).to.equal('SESSION_EXPIRED')
     await node.close()
   })
 
@@ -132,7 +132,7 @@ export const persistentNodeSuite = suite('PersistentNode', ({ bench, it, simulat
     await other.create('/online')
     for (let ms = 0; ms <= 6; ms += 0.5) {
       const node = new PersistentNode(zk, '/online/a', ms)
-      const waiting = codeOf(node.present())
+      const waiting = resultOf(node.present())
       await bench.advance(ms)
       await node.close()
       expect(await waiting).to.be.oneOf(['CLOSED', 'undefined'])

@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
 import { json, op, ZooKeeperError } from '../../../../lib/index.js'
 import { Queue } from '../../../../lib/recipes/index.js'
-import { codeOf } from '../../../support/peers/observations.js'
+import { resultOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { queuesOn } from './queues.js'
 
@@ -30,7 +30,7 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
     bench.cut(2)
     const third = await bench.run(three.take())
     expect(lostAt).to.be.above(0).and.below(bench.clock.now())
-    expect(await codeOf(second.done())).to.equal('LEASE_LOST')
+    expect(await resultOf(second.done())).to.equal('LEASE_LOST')
     bench.heal()
 
     await third[Symbol.asyncDispose]()
@@ -68,7 +68,7 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
         throw new ZooKeeperError('CONNECTION_LOSS', 'the request was lost', { outcome: 'unknown' })
       },
     })
-    expect(await codeOf(new Queue(zk, '/queues/a').put(1n))).to.equal('CODEC_ERROR')
+    expect(await resultOf(new Queue(zk, '/queues/a').put(1n))).to.equal('CODEC_ERROR')
     await bench.settle(1_000)
     expect(lost).to.be.above(1)
     expect(await zk.getChildren('/queues/a/puts')).to.deep.equal([])
@@ -99,7 +99,7 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
     expect(again!.reason).to.equal('no such customer')
     await two.discard(again!)
     expect(await two.size()).to.equal(0)
-    expect(await codeOf(two.discard(again!))).to.equal('NO_NODE')
+    expect(await resultOf(two.discard(again!))).to.equal('NO_NODE')
   })
 
   simulated('puts an item once, whenever the answer is lost', async () => {
@@ -161,15 +161,15 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
   it('ends with its client', { faults: [2] }, async () => {
     const zk = await bench.client(1, { codec: json })
     const queue = new Queue(zk, '/queues/a')
-    const waiting = codeOf(queue.take())
-    const working = codeOf(queue.work(() => undefined))
+    const waiting = resultOf(queue.take())
+    const working = resultOf(queue.work(() => undefined))
     await bench.settle(1_000)
     await zk.close()
     expect(await Promise.all([waiting, working])).to.deep.equal(['CLOSED', 'CLOSED'])
-    expect(await codeOf(queue.take())).to.equal('CLOSED')
+    expect(await resultOf(queue.take())).to.equal('CLOSED')
 
     const expiring = new Queue(await bench.client(2, { codec: json }), '/queues/a')
-    const late = codeOf(expiring.take())
+    const late = resultOf(expiring.take())
     await bench.settle(1_000)
     bench.cut(2)
     await bench.expiry()

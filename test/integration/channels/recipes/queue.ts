@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { Client, json, op, type ZooKeeperError } from '../../../../lib/index.js'
 import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
-import { codeOf } from '../../../support/peers/observations.js'
+import { resultOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { queuesOn } from './queues.js'
 
@@ -72,7 +72,7 @@ export const queueSuite = suite('Queue', ({ bench, it, simulated }) => {
     await item.done([op.set('/report', item.value)])
     expect((await zk.get('/report')).value).to.equal(1)
     expect(await queue.size()).to.equal(0)
-    expect(await codeOf(item.done())).to.equal('ABORTED')
+    expect(await resultOf(item.done())).to.equal('ABORTED')
   })
 
   simulated('delivers delayed items when they are due, never before', async () => {
@@ -215,14 +215,14 @@ export const queueSuite = suite('Queue', ({ bench, it, simulated }) => {
     const large = await queue.put('x'.repeat(2 ** 21)).catch((error: ZooKeeperError) => error.message)
     expect(large).to.match(/^DATA_TOO_LARGE: .*\d{7}/)
     const wrong = [{ priority: 1000 }, { delay: -1 }, { timeout: -1 }, null as never]
-    for (const options of wrong) expect(await codeOf(queue.put(1, options))).to.equal('BAD_ARGUMENTS')
+    for (const options of wrong) expect(await resultOf(queue.put(1, options))).to.equal('BAD_ARGUMENTS')
     for (const letter of [undefined, {}, { id: 5 }, { id: '' }, { id: 'a/b' }] as never[])
       for (const call of [queue.discard(letter), queue.putBack(letter)])
-        expect(await codeOf(call)).to.equal('BAD_ARGUMENTS')
+        expect(await resultOf(call)).to.equal('BAD_ARGUMENTS')
     for (const options of [null, { signal: 5 }, { concurrency: 0 }] as never[])
-      expect(await codeOf(queue.work(() => 1, options))).to.equal('BAD_ARGUMENTS')
+      expect(await resultOf(queue.work(() => 1, options))).to.equal('BAD_ARGUMENTS')
     const item = await queue.take()
-    expect(await codeOf(item.retry(null as never))).to.equal('BAD_ARGUMENTS')
+    expect(await resultOf(item.retry(null as never))).to.equal('BAD_ARGUMENTS')
     const zk = await bench.client(1)
     expect(() => new Queue(zk, '/a', { sizeMax: 0 })).to.throw('BAD_ARGUMENTS')
     expect(() => new Queue(zk, '/a', { deliveriesMax: 0 })).to.throw('BAD_ARGUMENTS')

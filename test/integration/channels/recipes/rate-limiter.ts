@@ -1,7 +1,7 @@
 /** RateLimiter: one limit for all processes, in any window (K12). */
 import { expect } from 'chai'
 import { RateLimiter, type RateLimiterOptions } from '../../../../lib/recipes/index.js'
-import { codeOf, upTo } from '../../../support/peers/observations.js'
+import { resultOf, upTo } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { loseAnswers } from './lost-answers.js'
 
@@ -128,10 +128,10 @@ export const rateLimiterSuite = suite('RateLimiter', ({ bench, it, simulated }) 
     const limiter = await limiterAt(1, { limit: 2, windowMs: 1000 })
     const start = bench.clock.now()
     const seconds = upTo(6).map(() => limiter.acquire().then(() => Math.floor((bench.clock.now() - start) / 1000)))
-    const shortWaits = [0, 300].map(timeout => codeOf(limiter.acquire('', { timeout })))
+    const shortWaits = [0, 300].map(timeout => resultOf(limiter.acquire('', { timeout })))
     expect(await bench.run(Promise.all(seconds))).to.deep.equal([0, 0, 1, 1, 2, 2])
     expect(await Promise.all(shortWaits)).to.deep.equal(['OPERATION_TIMEOUT', 'OPERATION_TIMEOUT'])
-    expect(await codeOf(limiter.take('', { signal: AbortSignal.abort() }))).to.equal('ABORTED')
+    expect(await resultOf(limiter.take('', { signal: AbortSignal.abort() }))).to.equal('ABORTED')
   })
 
   it('K6: deletes the znodes of keys that are out of use, also those of a process that has ended', async () => {

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { raw, text } from '../../../../lib/index.js'
 import { Schedule, type ScheduledJob, type ScheduleOptions, type ScheduleState } from '../../../../lib/recipes/index.js'
-import { codeOf } from '../../../support/peers/observations.js'
+import { resultOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 
 const HALF_MINUTES = '0,30 * * * * *'
@@ -32,7 +32,7 @@ export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEa
       runs.push(`${id} ${timeOf(run.due)} ${run.attempt}`)
       return job(run)
     }
-    const ended = codeOf(schedule.run(noted, { signal: stop.signal }))
+    const ended = resultOf(schedule.run(noted, { signal: stop.signal }))
     await bench.settle()
     return { ended, stop: () => stop.abort() }
   }
@@ -222,7 +222,7 @@ export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEa
   it('ends with its client', async () => {
     const zk = await bench.client(1)
     const schedule = await Schedule.open(zk, '/schedules/report', '@daily')
-    const ended = codeOf(schedule.run(() => undefined))
+    const ended = resultOf(schedule.run(() => undefined))
     await bench.settle()
     await zk.close()
     expect(await ended).to.equal('CLOSED')
@@ -249,10 +249,10 @@ export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEa
       ['60/5 * * * *'],
     ]
     for (const [cron, options] of wrong)
-      expect(await codeOf(Schedule.open(zk, '/a', cron as string, options)), `${cron}`).to.equal('BAD_ARGUMENTS')
-    expect(await codeOf(Schedule.open(zk, 'a', '@daily'))).to.equal('BAD_ARGUMENTS')
+      expect(await resultOf(Schedule.open(zk, '/a', cron as string, options)), `${cron}`).to.equal('BAD_ARGUMENTS')
+    expect(await resultOf(Schedule.open(zk, 'a', '@daily'))).to.equal('BAD_ARGUMENTS')
     const schedule = await Schedule.open(zk, '/a', '@daily')
-    expect(await codeOf(schedule.run('job' as never))).to.equal('BAD_ARGUMENTS')
+    expect(await resultOf(schedule.run('job' as never))).to.equal('BAD_ARGUMENTS')
     expect(await zk.exists('/a')).to.equal(undefined)
   })
 })

@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { Client, type ZooKeeperError } from '../../../../lib/index.js'
 import { type PermitOptions, Semaphore } from '../../../../lib/recipes/index.js'
-import { codeOf, contentOf } from '../../../support/peers/observations.js'
+import { contentOf, resultOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { held, inOrder, tryAcrossExpiry } from './contenders.js'
 import { loseAnswers } from './lost-answers.js'
@@ -41,7 +41,7 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
     const during = await one.run(() => two.tryAcquire({ permits: 2 }), { permits: 2 })
     expect(during).to.equal(undefined)
     await (await two.acquire({ permits: 3, timeout: 20_000 })).release()
-    expect(await codeOf(one.run(undefined as never))).to.equal('BAD_ARGUMENTS')
+    expect(await resultOf(one.run(undefined as never))).to.equal('BAD_ARGUMENTS')
   })
 
   it('is tried without waiting for a permit', async () => {
@@ -82,13 +82,13 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
     const other = await semaphoreAt(2, 4)
     const error = await other.acquire().catch((error: ZooKeeperError) => error)
     expect((error as ZooKeeperError).message).to.match(/^BAD_ARGUMENTS: .* has 3 permits, and this client says 4/)
-    expect(await codeOf(other.tryAcquire())).to.equal('BAD_ARGUMENTS')
+    expect(await resultOf(other.tryAcquire())).to.equal('BAD_ARGUMENTS')
     expect(lease.signal.aborted).to.equal(false)
   })
 
   it('leaves nothing behind when a waiter gives up', async () => {
     const granted = await queue(3)
-    const late = codeOf((await semaphoreAt(2)).acquire({ timeout: 1_000 }))
+    const late = resultOf((await semaphoreAt(2)).acquire({ timeout: 1_000 }))
     expect(await late).to.equal('OPERATION_TIMEOUT')
     await granted[0]!.release()
     await bench.settle()
@@ -174,7 +174,7 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
       expect(() => new Semaphore(zk, '/sem', { permits } as never)).to.throw('BAD_ARGUMENTS')
     const semaphore = await semaphoreAt(1)
     const wrong: PermitOptions[] = [{ permits: 4 }, { permits: 0 }, { permits: Number.NaN }]
-    for (const options of wrong) expect(await codeOf(semaphore.acquire(options))).to.equal('BAD_ARGUMENTS')
+    for (const options of wrong) expect(await resultOf(semaphore.acquire(options))).to.equal('BAD_ARGUMENTS')
     expect(await zk.exists('/sem')).to.equal(undefined)
   })
 

@@ -2,7 +2,7 @@
 import { expect } from 'chai'
 import { json } from '../../../../lib/index.js'
 import { Topic, type TopicOptions, type TopicRecord } from '../../../../lib/recipes/index.js'
-import { codeOf, upTo } from '../../../support/peers/observations.js'
+import { resultOf, upTo } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
 import { loseAnswers } from './lost-answers.js'
 
@@ -110,7 +110,7 @@ export const topicSuite = suite('Topic', ({ bench, it, simulated }) => {
 
   it('refuses a message past its size, and publishes the others', async () => {
     const topic = new Topic(await bench.client(1), PATH)
-    const codes = [65_537, ...upTo(20).map(() => 65_536)].map(bytes => codeOf(topic.publish(new Uint8Array(bytes))))
+    const codes = [65_537, ...upTo(20).map(() => 65_536)].map(bytes => resultOf(topic.publish(new Uint8Array(bytes))))
     expect(await bench.run(Promise.all(codes))).to.deep.equal(['DATA_TOO_LARGE', ...upTo(20).map(() => 'undefined')])
   })
 

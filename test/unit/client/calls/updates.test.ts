@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { openClient } from '../../../../lib/client/client.js'
 import { text } from '../../../../lib/client/values/codec.js'
 import { FakeChannel } from '../../../support/fake-channel.js'
-import { refused } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { settled } from '../../../support/virtual-clock.js'
 import { failOnUnhandledRejections, steady, type World, world } from '../world.js'
 

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
 import { type HeldSession, internalsOf } from '../../../../lib/client/session/client-internals.js'
 import type { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { refused } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { settled } from '../../../support/virtual-clock.js'
-import { failOnUnhandledRejections, type World, world } from '../world.js'
+import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.js'
 
 describe('the ports of a client', () => {
   failOnUnhandledRejections()
@@ -11,12 +11,7 @@ describe('the ports of a client', () => {
   beforeEach(async () => {
     w = await world({ onExpiry: 'renew' })
   })
-  afterEach(async () => {
-    const closing = w.zk.close()
-    await w.clock.advance(60_000)
-    await closing
-    expect(w.clock.pending, 'R3: timers left after close').to.equal(0)
-  })
+  afterEach(() => closeWorld(w))
   const expire = (): void => w.ensemble.expire(w.channel.current!.session!)
 
   it('are the same for every view, and nothing else has them', () => {

@@ -1,9 +1,10 @@
 import { expect } from 'chai'
 import type { ClientRequest, SetWatchesRequest } from '../../../../lib/model/messages/request.js'
 import { errorResponse } from '../../../../lib/model/messages/response.js'
-import { record, refused } from '../../../support/peers/observations.js'
+import { record } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { settled } from '../../../support/virtual-clock.js'
-import { failOnUnhandledRejections, type World, world } from '../world.js'
+import { closeWorld, failOnUnhandledRejections, type World, world } from '../world.js'
 
 describe('session', () => {
   failOnUnhandledRejections()
@@ -11,12 +12,7 @@ describe('session', () => {
   beforeEach(async () => {
     w = await world()
   })
-  afterEach(async () => {
-    const closing = w.zk.close()
-    await w.clock.advance(60_000)
-    await closing
-    expect(w.clock.pending, 'R3: timers left after close').to.equal(0)
-  })
+  afterEach(() => closeWorld(w))
 
   describe('after a lost connection', () => {
     it('attaches again with its session and the last zxid it has seen', async () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { BehaviorSubject, NEVER, Observable, of, Subject, throwError } from 'rxjs'
 import { iterate, Overflow } from '../../../../lib/client/streams/slow-subscribers.js'
-import { refused } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { settled } from '../../../support/virtual-clock.js'
 import { failOnUnhandledRejections, world } from '../world.js'
 

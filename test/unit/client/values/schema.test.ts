@@ -1,4 +1,5 @@
 /** `withSchema` with the three libraries that its documentation names, each with the same schema. */
+
 import { type } from 'arktype'
 import { expect } from 'chai'
 import * as v from 'valibot'
@@ -7,7 +8,8 @@ import { type Codec, json, raw, text } from '../../../../lib/client/values/codec
 import { type StandardSchema, withSchema } from '../../../../lib/client/values/schema.js'
 import type { ZnodeHandle } from '../../../../lib/client/znode-handle.js'
 import { contents } from '../../../support/fake-channel.js'
-import { record, refused } from '../../../support/peers/observations.js'
+import { record } from '../../../support/peers/observations.js'
+import { refused } from '../../../support/refusal.js'
 import { settled } from '../../../support/virtual-clock.js'
 import { failOnUnhandledRejections, type World, world } from '../world.js'
 
