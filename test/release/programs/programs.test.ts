@@ -17,7 +17,7 @@ const HARMLESS = [
   // 0.1 declared these options, and refused them at run time.
   /\.(applyAtOnce|digestEvery|readOnlyAfterMs) is gone$/,
   // Both types are opaque.
-  /^(LifetimeMark\.__@brand|MemoryNetwork\.listeners) /,
+  /^(LifetimeMark\.__@brand |MemoryNetwork\.listeners (?!is gone))/,
   // A source of metrics passes on those of a peer. The lists of metrics and of probes grow.
   /^Metrics\.\w+ is required$/,
   /^healthPaths\.length /,
