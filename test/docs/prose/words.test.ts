@@ -13,7 +13,7 @@ const PRIVATE_WORDS: Words = [
   [/\bst(ood|ands?) aside\b/i, 'ineligible'],
   [/\bstations?\b/i, 'stage'],
   [/\b(newcomer|applicant)s?\b/i, 'joining peer'],
-  [/\bfound(ers?|ing)\b/i, 'initial voter, bootstrap id'],
+  [/\bfound(er|ing)s?\b/i, 'initial voter, bootstrap id'],
   [/\bseats?\b/i, 'member id and list'],
   [/\bpledges?\b/i, 'acceptor state'],
   [/\bsurveys?\b/i, 'scan'],

@@ -21,7 +21,7 @@ export class ListHistory implements PeerObserver {
   onProposed: (before: DynamicConfig, next: DynamicConfig) => void = () => undefined
   readonly #verdict: Verdict
   readonly #facts = new Map<string, unknown>()
-  readonly #foundings = new Set<string | undefined>()
+  readonly #bootstrapIds = new Set<string | undefined>()
   readonly #proposed: { readonly zxid: Zxid; readonly list: DynamicConfig }[] = []
   readonly #checked = new WeakMap<SteppedCore, Zxid>()
   #applied = ZERO
@@ -53,8 +53,8 @@ export class ListHistory implements PeerObserver {
     if (sameZxid(appliedList.version, ZERO) || isAfter(appliedList.version, applied)) return
     if (this.#checked.get(core) === applied) return
     this.#checked.set(core, applied)
-    if (this.#foundings.add(appliedList.founding).size > 1 + this.recoveries)
-      this.#verdict.report('P1', `the ensemble has the bootstrap ids ${[...this.#foundings].join(' and ')}`)
+    if (this.#bootstrapIds.add(appliedList.founding).size > 1 + this.recoveries)
+      this.#verdict.report('P1', `the ensemble has the bootstrap ids ${[...this.#bootstrapIds].join(' and ')}`)
     this.#agree(`the state at ${formatZxid(core.replica.zxid)}`, JSON.stringify(core.replica.digest))
     if (!isAfter(applied, this.#applied)) return
     if (isAfter(appliedList.version, this.#applied)) this.changes += 1

@@ -92,7 +92,7 @@ export class Generations implements PeerObserver {
   #found(machine: PeerId, initialVoters: string): Generation {
     const { verdict } = this.#cluster
     this.#cluster.note(`machine ${machine} founds an ensemble`)
-    this.#cluster.count('foundings')
+    this.#cluster.count('bootstraps')
     if (this.hasCopy)
       verdict.report('P8', `machine ${machine} founds an ensemble, while machines ${[...this.#copies.keys()]} have one`)
     const generation = { initialVoters, history: new ListHistory(verdict), acknowledged: [] }
