@@ -56,7 +56,7 @@ export function keyAndChain({ keys, certificates }: Omit<Store, 'trusted'>): Key
 }
 
 export function readStore(content: string | Uint8Array, password = ''): Store {
-  const bytes = asUtf8(Buffer.from(content))
+  const bytes = utf8Of(Buffer.from(content))
   if (bytes.length === 0) throw unusable('it is empty')
   const format = javaFormats.get(bytes.toString('hex', 0, 4))
   if (format !== undefined) throw unusable(`it is in Java's format ${format}; convert it to PKCS#12: ${CONVERSION}`)
@@ -67,7 +67,7 @@ export function readStore(content: string | Uint8Array, password = ''): Store {
 
 /** The blocks whose label ends in `kind`. Text around them, line ends and indentation do not matter. */
 export function pemBlocks(content: Buffer, kind: 'CERTIFICATE' | 'PRIVATE KEY' | 'CRL'): string[] {
-  const [, ...parts] = asUtf8(content).toString('latin1').split('-----BEGIN ')
+  const [, ...parts] = utf8Of(content).toString('latin1').split('-----BEGIN ')
   return parts.flatMap(part => {
     const [label = '', body = '', end] = part.split('-----', 3)
     if (end !== `END ${label}`) throw unusable('a PEM block in it is cut off')
@@ -77,6 +77,14 @@ export function pemBlocks(content: Buffer, kind: 'CERTIFICATE' | 'PRIVATE KEY' |
       .map(line => line.trim())
     return label.endsWith(kind) ? [`-----BEGIN ${label}-----\n${lines.join('\n')}\n-----${end}-----\n`] : []
   })
+}
+
+function utf8Of(content: Buffer): Buffer {
+  try {
+    return asUtf8(content)
+  } catch (error) {
+    throw unusable((error as Error).message)
+  }
 }
 
 function fromPem(content: Buffer, passphrase: string): Store {

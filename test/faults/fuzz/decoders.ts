@@ -345,7 +345,7 @@ export const decoders: readonly Decoder[] = [
     isTyped: codes('PROTOCOL_ERROR', ...refusalCodes),
   }),
   row({
-    name: 'roster',
+    name: 'membership view',
     samples: sampled(membershipView, encodeMembershipView),
     decode: decodeMembershipView,
     encode: encodeMembershipView,

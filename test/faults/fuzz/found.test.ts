@@ -10,6 +10,7 @@ import { damagedBlocks } from '../../../lib/storage/level/leveldb/table-file.js'
 import { decoders } from './decoders.js'
 
 const found: readonly (readonly [what: string, decoder: string, hex: string])[] = [
+  ['a file that begins like UTF-32 was refused without a code', 'PEM', '000000042d424547494e20'],
   [
     'a znode without an ACL passed for one with an empty one',
     'znode',

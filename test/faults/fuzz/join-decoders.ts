@@ -34,9 +34,9 @@ const json = { encode: encodeJoinMessage, loose: true, isTyped: (error: unknown)
 export const joinDecoders: readonly Decoder[] = [
   {
     ...json,
-    name: 'inquiry',
+    name: 'join request',
     samples: () => questions.map(each => encodeJoinMessage({ ...each, ensemble: 'fuzz', from: joining.self })),
     decode: decodeJoinRequest,
   },
-  { ...json, name: 'answer to an inquiry', samples: () => answers.map(encodeJoinMessage), decode: decodeJoinResponse },
+  { ...json, name: 'join response', samples: () => answers.map(encodeJoinMessage), decode: decodeJoinResponse },
 ]
