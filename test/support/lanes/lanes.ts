@@ -25,6 +25,7 @@ export const lanes = {
     'faults/fuzz/',
     'simulation/host/',
     'docs/main-job',
+    'docs/pages',
     'docs/examples',
     'docs/fleets',
     'release/',
@@ -48,6 +49,8 @@ export const lanes = {
     'docs/feature-flags',
     'docs/monitoring',
     'integration/ensemble/secret-rotation',
+    'integration/ensemble/fences',
+    'integration/members/lost-majority',
   ],
   /** `npm test` runs these and `unit`. They use disks, ports, processes and the build, and need only Node.js. */
   integration: [
