@@ -21,6 +21,7 @@ const LATE_FACTOR_MAX = 4
 const RETURNS_WITHIN_TICKS = 60
 
 export class ProbeTimeout {
+  /** The lower bound of a member that leaves. */
   leastMs = 0
   readonly #options: Timing
   readonly #raised: DecayingTime

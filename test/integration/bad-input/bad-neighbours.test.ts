@@ -57,7 +57,7 @@ describe('bad neighbours', () => {
     const keptOut = async (code: string, foreign: Peer, as = 3, unseen = '/a'): Promise<void> => {
       const [one] = peers as [Peer]
       const before = contents(one)
-      await until(`${code} at the stranger`, () => trouble(foreign, 1).includes(code))
+      await until(`${code} at the foreign peer`, () => trouble(foreign, 1).includes(code))
       await until(`${code} at peer 1`, () => heard.has('warn', code))
       // Only the member that had the id first is connected.
       expect(one.status.members.some(({ id, connected }) => id === as && connected)).to.equal(code === 'DUPLICATE_PEER')
