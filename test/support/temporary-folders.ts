@@ -39,7 +39,7 @@ export function keepFolder(folder: string): void {
   folders.delete(folder)
 }
 
-/** Mocha's hook after each test file. */
+/** Mocha calls it after each test file. */
 export function removeTestFolders(): void {
   for (const folder of testFolders.splice(0)) if (folders.has(folder)) removeFolder(folder)
 }

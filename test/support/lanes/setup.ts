@@ -13,5 +13,9 @@ export const mochaHooks = {
   beforeEach(this: Mocha.Context): void {
     this.currentTest?.timeout(this.currentTest.timeout() * TIMEOUT_FACTOR)
   },
-  afterAll: removeTestFolders,
+  /** Without a timeout: the removal is synchronous, and a folder with installed packages takes long on a busy disk. */
+  afterAll(this: Mocha.Context): void {
+    this.timeout(0)
+    removeTestFolders()
+  },
 }
