@@ -1,0 +1,42 @@
+/**
+ * A place outside the fleet for a few small objects, which are written by compare-and-set.
+ * - Reads and writes of one name are linearizable.
+ * - A call that rejects may have taken effect, or may take it later.
+ * - The data are opaque: vivarium encrypts them before they come here.
+ */
+
+export interface StoredObject {
+  readonly data: Uint8Array
+  /** Changes with the data. It may repeat when the data do, as an ETag does. */
+  readonly version: string
+}
+
+/** `missing`: the platform knows no such process. That is no proof of its end. */
+export type ProcessState = 'running' | 'ended' | 'missing'
+
+export interface Store {
+  /** The most bytes of one object. */
+  readonly maxBytes: number
+  /**
+   * Resolves with undefined only if the store says that there is no such object.
+   * @param name lowercase letters, digits and `-`
+   */
+  read(name: string, signal: AbortSignal): Promise<StoredObject | undefined>
+  /**
+   * Resolves with the new version, or with undefined if the object has another version than `expected`.
+   * @param expected undefined if the object must not exist
+   */
+  write(name: string, data: Uint8Array, expected: string | undefined, signal: AbortSignal): Promise<string | undefined>
+  /** An object that does not exist is no error. */
+  delete(name: string, signal: AbortSignal): Promise<void>
+  /** Absent if the platform cannot prove that a process has ended. */
+  readonly processes?: ProcessRegistry | undefined
+  close?(): Promise<void>
+}
+
+export interface ProcessRegistry {
+  /** Resolves with an id of this process, which no other process has had or will have. It holds until `close()`. */
+  register(signal: AbortSignal): Promise<string>
+  /** `ended` is a proof: that process will never run again. */
+  stateOf(id: string, signal: AbortSignal): Promise<ProcessState>
+}
