@@ -28,6 +28,7 @@ import type { Inspected, Question } from './status/peer-inspection.js'
 import type { AutopilotReport, StatusSource } from './status/status-report.js'
 import type { SteppedCore } from './stepped-core.js'
 import { Stepper } from './stepper.js'
+import type { StoreStatus } from './store/store-status.js'
 
 /** A part that stops when the peer starts to close, such as the client port. */
 export interface Endpoint {
@@ -52,6 +53,8 @@ export class PeerHost implements StatusSource {
   autopilot: AutopilotReport | undefined
   /** Set by autopilot. */
   departure: Departures | undefined
+  /** Set with the option `store`. */
+  store: StoreStatus | undefined
   hostname: string | undefined
   /** Set by join/recovery/ while the members that answer can form no quorum. It then calls `publish`. */
   loss: Loss | undefined
