@@ -1,75 +1,137 @@
 /**
  * Errors as values: a stable string code, ZooKeeper's number if it has one, and the outcome of the request.
  * Codes are the contract. Messages may change.
+ *
+ * The comment above a code is its row in docs/reference/errors.md. If a call can reject with the code, the comment
+ * begins with the outcome: `not-applied`, or `either` if `error.outcome` may also be `unknown`.
  */
 
 /** Codes that ZooKeeper has, with its numbers (KeeperException.Code). */
 export const zookeeperCodes = {
   OK: 0,
+  // either: The server has answered with a code that this client does not know.
   RUNTIME_INCONSISTENCY: -2,
+  // either: No answer came in time, the connection broke, or a snapshot replaced the replica.
   CONNECTION_LOSS: -4,
+  // not-applied: The bytes that a network client sent are no request.
   MARSHALLING_ERROR: -5,
+  // not-applied: The operation is unknown, switched off, or a peer or server lacks it.
   UNIMPLEMENTED: -6,
+  // either: A recipe, `atLeast`, `serving`, `join` or a graceful leave ran out of time.
   OPERATION_TIMEOUT: -7,
+  // not-applied: The path is invalid, or an option of the call is wrong or unknown.
   BAD_ARGUMENTS: -8,
+  // not-applied: No quorum of the new voters is caught up with the leader.
   NEW_CONFIG_NO_QUORUM: -13,
+  // not-applied: Another change of members is not committed yet.
   RECONFIG_IN_PROGRESS: -14,
+  // not-applied: There is no such znode, or no parent to create it in.
   NO_NODE: -101,
+  // not-applied: The ACL does not permit it.
   NO_AUTH: -102,
+  // not-applied: The znode or member list has another version, or a `transact` stayed outdated.
   BAD_VERSION: -103,
+  // not-applied: An ephemeral znode cannot be a parent.
   NO_CHILDREN_FOR_EPHEMERALS: -108,
+  // not-applied: There is such a znode already.
   NODE_EXISTS: -110,
+  // not-applied: The znode has children. `{ recursive: true }` deletes them too.
   NOT_EMPTY: -111,
+  // either: The session is over. Open a new client, unless this one renews its session.
   SESSION_EXPIRED: -112,
+  // not-applied: The ACL is empty, has an unknown scheme, or has `auth` without an identity.
   INVALID_ACL: -114,
+  // either: Credentials were refused, or their scheme is unknown. The client ends.
   AUTH_FAILED: -115,
+  // either: Another connection has taken over the session.
   SESSION_MOVED: -118,
+  // not-applied: The peer has no leader and serves reads only.
   NOT_READ_ONLY: -119,
+  // not-applied: A local session cannot own ephemeral znodes.
   EPHEMERAL_ON_LOCAL_SESSION: -120,
+  // not-applied: There is no such watch to remove.
   NO_WATCHER: -121,
   REQUEST_TIMEOUT: -122,
+  // not-applied: A change of members needs `reconfigEnabled`.
   RECONFIG_DISABLED: -123,
+  // either: `enforceAuthSchemes`: authenticate first.
   SESSION_CLOSED_REQUIRE_SASL_AUTH: -124,
+  // not-applied: The write passes a hard quota, or a recipe's limit.
   QUOTA_EXCEEDED: -125,
+  // not-applied: The throttle kept the request too long. Try again later.
   THROTTLED_OP: -127,
 } as const
 
 /** Codes that ZooKeeper does not have. */
 export const ownCodes = [
+  // not-applied: Options are wrong. The message lists all validation errors.
   'BAD_OPTIONS',
+  // either: The client or peer was closed before the call, or during it.
   'CLOSED',
+  // either: The call's `signal` aborted it.
   'ABORTED',
+  // not-applied: The data exceed `dataBytesMax`, a request `frameBytesMax`, or a message 64 KiB.
   'DATA_TOO_LARGE',
+  // not-applied: The codec cannot encode the value, or cannot decode the data.
   'CODEC_ERROR',
+  // not-applied: A value does not fit its schema, or a flag is malformed.
   'INVALID_DATA',
+  // Another process listens at that port or path.
   'PORT_IN_USE',
+  // The data directory is open already. The message names the process.
   'DATA_DIR_LOCKED',
+  // The data are damaged, and no other member can repair them.
   'DATA_CORRUPT',
+  // A newer release wrote the data.
   'DATA_TOO_NEW',
+  // This peer has applied writes that the leader does not have.
   'HISTORY_CONFLICT',
+  // not-applied: The log, or the history of znodes, does not reach back that far.
   'HISTORY_PURGED',
+  // A read, write or sync of the disk failed.
   'STORAGE_FAILED',
+  // not-applied: The disk of this peer or of the leader is low.
   'STORAGE_LOW',
+  // The peer cannot listen at an address, or cannot reach it.
   'TRANSPORT_FAILED',
+  // either: A peer sent malformed bytes, and its link is closed. Or a call got a wrong answer.
   'PROTOCOL_ERROR',
+  // The other peer has another version, secret or identity than expected.
   'HANDSHAKE_REFUSED',
+  // Two peers use the same id, or copies of one data directory.
   'DUPLICATE_PEER',
+  // The data directory, or a peer, belongs to another ensemble.
   'ENSEMBLE_MISMATCH',
+  // Two peers have different member lists, or a lone peer has the data of several.
   'MEMBERS_MISMATCH',
   'TREE_FULL',
+  // not-applied: The client has 64 identities, or 16 KiB of their names. It keeps those it has.
   'IDENTITY_LIMIT',
+  // not-applied: A read would return more than `answerBytesMax`.
   'ANSWER_TOO_LARGE',
+  // not-applied: `since` is damaged, or a feed's is of another path, ensemble or future.
   'INVALID_TOKEN',
+  // either: A lease or the claim of a queue item is over. Stop the work that it allowed.
   'LEASE_LOST',
+  // not-applied: A `Queue` has its `sizeMax` items. Take some, drop dead letters, or raise the limit.
   'QUEUE_FULL',
+  // not-applied: No member of a called group is healthy and accepts a connection.
   'NO_MEMBER',
+  // not-applied: `syncFolder` cannot use a file or znode. The message has the line and column of a fault.
   'FILE_INVALID',
+  // not-applied: The folder of `syncFolder` is missing or cannot be read.
   'FOLDER_UNREADABLE',
+  // not-applied: The source of `syncFolder` has no configuration, and the target would lose all of its own.
   'SOURCE_EMPTY',
+  // The end of the backup is missing.
   'BACKUP_TRUNCATED',
+  // Bytes of the backup have changed, or its znodes do not have their digest.
   'BACKUP_DAMAGED',
+  // The key of a backup is wrong or missing, or is given for a plain backup.
   'BACKUP_KEY_WRONG',
+  // not-applied: Too many calls, or bytes of calls, wait for an answer.
   'OVERLOADED',
+  // A bug in vivarium. The peer stops rather than go on with wrong data.
   'INTERNAL',
 ] as const
 

@@ -18,7 +18,9 @@ describe('the tables of docs/zookeeper/zoo-cfg.md', () => {
   const rows = ['### Peer', '### Members', '### Clients', '### Access'].flatMap(heading =>
     rowsUnder('docs/zookeeper/zoo-cfg.md', heading).map(([key = '', source = '']) => [bare(key), source] as const),
   )
-  const inOptions = rowsUnder('docs/reference/options.md', '## `clientPort`').map(cells => bare(cells.at(-1)!))
+  const inOptions = rowsUnder('docs/reference/client-port-options.md', '# Options of the client port').map(cells =>
+    bare(cells.at(-1)!),
+  )
 
   it('have every key that is not in the tables of clientPort, once', () => {
     const missing = Object.keys(cfgKeys).filter(key => !inOptions.includes(key))

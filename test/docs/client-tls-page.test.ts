@@ -3,12 +3,10 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { saslChecks, tlsChecks } from '../../lib/host/options/client-tls-options.js'
 import { connect } from '../../lib/index.js'
 import { builtFile, root } from '../support/built.js'
 import { RunningProgram } from '../support/running-program.js'
 import { testFolder } from '../support/temporary-folders.js'
-import { rowsUnder } from './tables.js'
 
 const page = readFileSync(join(root, 'docs/operating/security.md'), 'utf8').split('\n## TLS and SASL for clients\n')[1]!
 const blocks = (language: string) =>
@@ -60,12 +58,4 @@ describe('docs/operating/security.md, with its certificates', function () {
       await server.kill()
     }
   })
-})
-
-describe('the tables of docs/reference/options.md: TLS and SASL', () => {
-  for (const [name, shapes] of Object.entries({ tls: tlsChecks, sasl: saslChecks }))
-    it(`have every option of clientPort.${name}`, () => {
-      const rows = rowsUnder('docs/reference/options.md', `## \`clientPort.${name}\``)
-      expect(rows.map(([option]) => option!.replaceAll('`', ''))).to.deep.equal(Object.keys(shapes))
-    })
 })

@@ -9,6 +9,9 @@ export interface Program {
   readonly output: readonly string[] | undefined
 }
 
+/** A table that generated/tables.ts writes. The group is its name. */
+export const GENERATED = /<!-- generated: (\S+) -->\n[\s\S]*?<!-- end -->/g
+
 const LINES_TO_OUTPUT_MAX = 8
 
 export function programsOf(page: string): Program[] {

@@ -10,9 +10,13 @@ export function rowsUnder(page: string, heading: string): string[][] {
   if (at < 0) throw new Error(`${page} has no heading "${heading}"`)
   const level = levelOf(heading)!
   const length = lines.slice(at + 1).findIndex(line => (levelOf(line) ?? level + 1) <= level)
-  const section = lines.slice(at + 1, length < 0 ? undefined : at + 1 + length)
-  return section
-    .filter((line, index) => line.startsWith('|') && !isRule(line) && !isRule(section[index + 1] ?? ''))
+  return rowsIn(lines.slice(at + 1, length < 0 ? undefined : at + 1 + length))
+}
+
+/** The cells of every row among these lines. No header rows. */
+export function rowsIn(lines: readonly string[]): string[][] {
+  return lines
+    .filter((line, index) => line.startsWith('|') && !isRule(line) && !isRule(lines[index + 1] ?? ''))
     .map(cellsOf)
 }
 
@@ -20,7 +24,7 @@ export function rowsUnder(page: string, heading: string): string[][] {
 export function numberIn(text: string): number | undefined {
   const [digits, unit] = text.split(' ')
   const value = Number(digits!.replaceAll(',', '').replace('−', '-') || Number.NaN)
-  if (Number.isNaN(value)) return undefined
+  if (Number.isNaN(value) || unit === 'years') return undefined
   return value * ({ KiB: 1024, MiB: 1024 ** 2, GiB: 1024 ** 3 }[unit ?? ''] ?? 1)
 }
 

@@ -45,6 +45,7 @@ export interface TcpOptions {
   readonly host?: string | undefined
   /** Where others dial this peer, `tcp://host:port`, if that is not `host` and `port` (a wildcard host, NAT). */
   readonly advertise?: string | undefined
+  /** Authenticates and encrypts links by certificates: `{ key, cert, ca, names }`, in PEM. */
   readonly tls?: TlsOptions | undefined
   /**
    * An alternative to `tls`: at least 16 random bytes (`openssl rand -base64 32`). An eavesdropper can try weak ones

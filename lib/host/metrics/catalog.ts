@@ -3,48 +3,67 @@
  *
  * - `zk_` names are ZooKeeper's, with its units: times are milliseconds.
  * - `vivarium_` names follow the conventions of Prometheus: times are seconds.
- * Tests compare it with docs/operating/monitoring.md, the dashboard and the alert rules.
+ * - The comment above a metric names its labels. docs/reference/metrics.md is generated from this file.
+ * Tests compare it with the dashboard and the alert rules.
  */
 
 export const catalog = {
+  // `ensemble`, `id`
   vivarium_info: ['gauge', 'Always 1. Its labels name the ensemble and this peer.'],
   vivarium_healthy: ['gauge', '1 while health() is ok.'],
   vivarium_safe_to_stop: ['gauge', '1 while this member can stop without costing the quorum.'],
   vivarium_quorum_at_risk: ['gauge', '1 while the crash of one more voter could stop writes. 0 for a lone peer.'],
+  // `cause`
   vivarium_health_cause: ['gauge', '1 while health() reports this cause.'],
   vivarium_serving: ['gauge', '1 while reads are current and writes are accepted.'],
+  // `role`: looking, following, leading, observing
   vivarium_role: ['gauge', '1 for the role of this peer.'],
   vivarium_epoch: ['gauge', 'The epoch of the current leader, or of the last one.'],
+  // `member`
   vivarium_member_connected: ['gauge', '1 while this peer has a link with that member.'],
+  // `member`
   vivarium_member_lag_transactions: ['gauge', "Entries of the leader's log that a follower has not acknowledged."],
   vivarium_elections_total: ['counter', 'Times that this peer began to look for a leader, its start included.'],
   vivarium_election_duration_seconds: ['histogram', 'From the loss of a leader until this peer works with one again.'],
+  // `method`: diff, truncate, snapshot
   vivarium_synchronizations_total: ['counter', 'Times that this peer synchronized with a leader.'],
   vivarium_synchronization_duration_seconds: [
     'histogram',
     'From an election until this peer has synchronized with the leader.',
   ],
 
+  // `operation`
   vivarium_requests_total: ['counter', 'Requests of the clients of this peer.'],
+  // `code`
   vivarium_request_errors_total: ['counter', 'Requests that ended with this error code.'],
+  // `operation`
   vivarium_request_duration_seconds: ['histogram', 'From the arrival of a request at this peer to its answer.'],
+  // `operation`, `station`
   vivarium_station_duration_seconds: ['histogram', 'Time in one stage of a request: queue, log, quorum or apply.'],
   vivarium_sessions_opened_total: ['counter', "Sessions that this peer's log has opened."],
+  // `reason`: closed, expired
   vivarium_sessions_ended_total: ['counter', "Sessions that this peer's log has ended."],
   vivarium_watch_events_total: ['counter', 'Watch events sent to the clients of this peer.'],
+  // `reason`: deadline, session, deleted, unwatched
   vivarium_leases_lost_total: ['counter', 'Leases that clients of peer.client() lost before their release.'],
 
   vivarium_log_sync_duration_seconds: ['histogram', 'Writing and syncing one group of log entries.'],
   vivarium_checkpoint_duration_seconds: ['histogram', 'Writing one checkpoint of the tree.'],
+  // `part`: tree, log
   vivarium_disk_used_bytes: ['gauge', 'Size of the tree and of the log on disk.'],
   vivarium_disk_free_bytes: ['gauge', 'Free space on the volume of dataDir.'],
   vivarium_disk_free_min_bytes: ['gauge', 'The free space below which writes are refused.'],
 
+  // `thread`
   vivarium_event_loop_delay_seconds: ['histogram', 'How late a timer of 50 ms fired.'],
+  // `thread`
   vivarium_event_loop_busy_seconds_total: ['counter', 'Time in which the event loop did not wait.'],
   vivarium_stalls_total: ['counter', 'Stalls of this process that the peer has detected.'],
+  // `thread`, `kind`: minor, major, incremental, weakcb
   vivarium_gc_duration_seconds: ['histogram', 'Pauses for garbage collection.'],
+  // `thread`
   vivarium_heap_used_bytes: ['gauge', "The used part of V8's heap."],
+  // `thread`
   vivarium_heap_limit_bytes: ['gauge', "The limit of V8's heap."],
 
   zk_znode_count: ['gauge', 'Znodes, counted as ZooKeeper does.'],

@@ -44,9 +44,9 @@ export interface ClientTlsOptions extends Certificates {
   readonly clientAuth?: (typeof CLIENT_AUTH_MODES)[number] | undefined
   /** A client with this subject passes every ACL (X509AuthenticationProvider.superUser). @default none */
   readonly superUser?: string | undefined
-  /** @default 'TLSv1.2' */
+  /** The oldest version that is accepted. @default 'TLSv1.2' */
   readonly minVersion?: (typeof TLS_VERSIONS)[number] | undefined
-  /** @default 'TLSv1.3' */
+  /** The newest version that is accepted. @default 'TLSv1.3' */
   readonly maxVersion?: (typeof TLS_VERSIONS)[number] | undefined
   /** Cipher suites, as in node:tls. @default those of Node.js */
   readonly ciphers?: string | undefined

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { silenceReasons } from '../../../lib/model/health-causes.js'
 import { sourcesIn } from '../../architecture/source-files.js'
 import { root } from '../../support/built.js'
-import { filesNamedIn, programsOf, proseOf } from '../markdown.js'
+import { filesNamedIn, GENERATED, programsOf, proseOf } from '../markdown.js'
 import { pages, textOf } from '../page-list.js'
 
 const COLUMNS_MAX = 120
@@ -24,7 +24,9 @@ for (const page of [...pages, 'CONTRIBUTING.md', 'lib/README.md']) {
     const text = textOf(page)
 
     it(`has at most ${COLUMNS_MAX} columns`, () => {
-      const long = text.split('\n').filter(line => widthOf(line) > COLUMNS_MAX && !isListOfTests(line))
+      // A generated row has a sentence of a doc comment, and cannot be wrapped.
+      const written = text.replaceAll(GENERATED, '')
+      const long = written.split('\n').filter(line => widthOf(line) > COLUMNS_MAX && !isListOfTests(line))
       expect(long).to.deep.equal([])
     })
 
