@@ -71,12 +71,12 @@ groups:
           summary: "{{ $labels.instance }} reports {{ $labels.cause }}."
           runbook_url: docs/troubleshooting.md#{{ $labels.cause }}
 
-      # Every other cause, also those of later releases.
+      # Every other cause, also those of later releases. A single voter is the operator's choice.
       - alert: VivariumTroubled
         expr: |
           vivarium_health_cause{
             cause!~"peer-failed|disk-full|disk-failed|disk-damaged|diverged|duplicate-id|majority-lost",
-            cause!~"alone|two-ensembles|clock-set|process-frozen|too-many-clients|repeated-elections"
+            cause!~"alone|single-voter|two-ensembles|clock-set|process-frozen|too-many-clients|repeated-elections"
           } == 1
         for: 3m
         labels: { severity: warning }

@@ -64,7 +64,7 @@ export function memberOptions(
   const dataDir = variables.text('VIVARIUM_DATA_DIR') ?? MEMORY
   if (!variables.has('VIVARIUM_DATA_DIR'))
     variables.refuse(`VIVARIUM_DATA_DIR is missing: a member needs a directory of its own, or ${MEMORY}`)
-  const voters = (variables.number('VIVARIUM_VOTERS', autopilotChecks.voters) ?? 3) as 3 | 5 | 7
+  const voters = (variables.number('VIVARIUM_VOTERS', autopilotChecks.voters) ?? 3) as 1 | 3 | 5 | 7
   // `pm2 scale` removes the first instances, so any instance must be able to keep a vote.
   const index = variables.number('VIVARIUM_INDEX', anIndex) ?? (found.isUnderPm2 ? 0 : (instance ?? 0))
   const replaceAfterMs = variables.number('VIVARIUM_REPLACE_AFTER_MS', wholeNumber(autopilotNumbers.replaceAfterMs))
@@ -76,7 +76,7 @@ export function memberOptions(
       ...ensembleOf(variables),
       dataDir: dataDir === MEMORY || instance === undefined ? dataDir : join(dataDir, String(instance)),
       join: seeds.map(({ seed }) => seed),
-      ...(mayBootstrap && { bootstrap: { expect: voters } }),
+      ...(mayBootstrap && { bootstrap: voters === 1 ? 'single' : { expect: voters } }),
       autopilot: {
         voters,
         // A signal does not say whether the process comes back. The first voters with a disk always do.

@@ -53,7 +53,7 @@ describe('the dashboard and the alert rules', () => {
         expect(anchors, alert).to.include(annotations.runbook_url.replace('{{ $labels.cause }}', cause))
   })
 
-  it('alert each cause of health() by one rule', () => {
+  it('alert each cause of health() by one rule, but not a fleet that is meant to be small', () => {
     const matches = (expr: string, cause: string) =>
       [...expr.matchAll(/cause([=!])~"([^"]*)"/g)].every(
         ([, is, all]) => all!.split('|').includes(cause) === (is === '='),
@@ -63,7 +63,7 @@ describe('the dashboard and the alert rules', () => {
       expect(
         ofCauses.filter(({ expr }) => matches(expr, cause)),
         cause,
-      ).to.have.length(1)
+      ).to.have.length(cause === 'single-voter' ? 0 : 1)
   })
 
   it('are described in docs/operating/monitoring.md', () => {

@@ -220,10 +220,12 @@ export class GracefulStop {
     const { notices, linked } = departures
     const voters = votersOf(list)
     const isPermanent = notices.get(this.#options.id)?.stay === 'permanent'
+    const mayShrink = this.#options.autopilot?.voters === 1
     return list.members.some(({ id, standby, leaving }) => {
       if (leaving || departures.leaves(id)) return true
-      if (voters.has(id)) return isPermanent && notices.get(id)?.stay === 'temporary'
-      return standby && linked.has(id) && !departures.departs(id)
+      const stays = linked.has(id) && !departures.departs(id)
+      if (!voters.has(id)) return standby && stays
+      return (mayShrink && stays) || (isPermanent && notices.get(id)?.stay === 'temporary')
     })
   }
 }

@@ -1,13 +1,22 @@
 /**
  * The rules of autopilot. Each proposes the next voters, gives a reason to wait, or is skipped.
  *
- * - If the permanent voters are a quorum and the list has enough permanent members, they stay a quorum.
+ * - If the permanent voters are a quorum and the list has enough permanent members, they stay a quorum. The exception
+ *   is a single voter: any standby takes over while it restarts.
  * - A member that leaves or stops gets no vote, unless the data would otherwise be left with one that does not return.
  */
 import type { Member } from '../../model/members/ensemble-config.js'
 import { EXPECTED_MS } from './member-health.js'
 import { type EnsembleHealth, isStandby, named, without } from './voter-safety.js'
-import { madeOdd, mostDispensable, temporaryAmong, votesInZone, withMore, withSuccessors } from './voter-selection.js'
+import {
+  madeOdd,
+  mostDispensable,
+  onlyVoter,
+  temporaryAmong,
+  votesInZone,
+  withMore,
+  withSuccessors,
+} from './voter-selection.js'
 
 export interface Plan {
   readonly voters: readonly Member[]
@@ -25,6 +34,7 @@ const ONLY_TEMPORARY = 'but with the ready standbys the quorum would depend on t
 export const rules: readonly Rule[] = [
   releaseVoters,
   handOver,
+  shrinkToOne,
   releaseOthers,
   succeedEnded,
   succeedAtAddress,
@@ -105,8 +115,22 @@ function handOver(ensemble: EnsembleHealth): ReturnType<Rule> {
   const voters = withSuccessors(ensemble, stopping, ensemble.standbys.filter(ensemble.isUp), fits)
   const relieved = without(stopping, voters)
   if (relieved.length === 0 || ensemble.failuresSurvived(voters) < 0) return undefined
-  if (ensemble.hasPermanentQuorum(ensemble.voters) && !ensemble.hasPermanentQuorum(voters)) return undefined
+  const losesPermanent = ensemble.hasPermanentQuorum(ensemble.voters) && !ensemble.hasPermanentQuorum(voters)
+  if (losesPermanent && !(ensemble.options.voters === 1 && voters.length === 1)) return undefined
   return { voters, why: `${named('voter', relieved)} asked to stop` }
+}
+
+/** With `voters: 1`, no stop costs the quorum. Of two members one stands by, so that its crash costs nothing. */
+function shrinkToOne(ensemble: EnsembleHealth): ReturnType<Rule> {
+  const { voters, options, wanted } = ensemble
+  if (options.voters !== 1 || !ensemble.isPlain || voters.length === 1) return undefined
+  const [stopping, one] = [voters.filter(ensemble.isStopping), onlyVoter(ensemble)]
+  if (one === undefined || !ensemble.keepsPermanentQuorum([one])) return undefined
+  if (stopping.length > 0 && ensemble.failuresSurvived(voters) < 0)
+    return { voters: [one], why: `${named('voter', stopping)} asked to stop, and the others would be no quorum` }
+  if (voters.length > 2 || wanted > 1 || !voters.every(voter => ensemble.isUp(voter) && ensemble.isSteady(voter)))
+    return undefined
+  return { voters: [one], why: '2 voters survive no more failures than 1' }
 }
 
 function releaseOthers({ voters, nonVoters, isLeaving }: EnsembleHealth): ReturnType<Rule> {
@@ -164,21 +188,21 @@ function replace(ensemble: EnsembleHealth): ReturnType<Rule> {
   const next = withSuccessors(ensemble, lost, ready)
   const replaced = without(lost, next)
   if (replaced.length > 0) return { voters: next, why: why(replaced) }
-  const surplus = ensemble.isPlain ? lost.slice(0, Math.max(0, voters.length - options.voters)) : []
+  const surplus = ensemble.isPlain ? lost.slice(0, Math.max(0, voters.length - ensemble.wanted)) : []
   if (surplus.length === 0) return `${why(lost)}, ${ready.length === 0 ? 'and no standby is ready' : ONLY_TEMPORARY}`
   return {
     voters: madeOdd(ensemble, without(voters, surplus)),
-    why: `${why(surplus)}, and only ${options.voters} voters are wanted`,
+    why: `${why(surplus)}, and only ${wantedVoters(ensemble)}`,
   }
 }
 
 function grow(ensemble: EnsembleHealth): ReturnType<Rule> {
-  const { voters, ready, options } = ensemble
-  if (!ensemble.isPlain || voters.length === options.voters) return undefined
-  const why = `${options.voters} voters are wanted, and the list has ${voters.length}`
-  if (voters.length > options.voters) return `${why}, but fewer would survive fewer failures`
+  const { voters, ready, wanted } = ensemble
+  if (!ensemble.isPlain || voters.length === wanted) return undefined
+  const why = `${wantedVoters(ensemble)}, and the list has ${voters.length}`
+  if (voters.length > wanted) return `${why}, but fewer would survive fewer failures`
   const choices = [7, 5, 3]
-    .filter(count => count > voters.length && count <= Math.min(options.voters, voters.length + ready.length))
+    .filter(count => count > voters.length && count <= Math.min(wanted, voters.length + ready.length))
     .map(count => withMore(ensemble, voters, ready, count - voters.length))
   if (choices.length === 0) return `${why}, but too few standbys are ready for the next odd number`
   const lasting = choices.filter(choice => ensemble.keepsPermanentQuorum(choice))
@@ -187,6 +211,10 @@ function grow(ensemble: EnsembleHealth): ReturnType<Rule> {
   return more === undefined
     ? `${why}, but with the ready standbys the quorum would depend on one zone`
     : { voters: more, why }
+}
+
+function wantedVoters({ wanted }: EnsembleHealth): string {
+  return wanted === 1 ? '1 voter is wanted' : `${wanted} voters are wanted`
 }
 
 function makeOdd(ensemble: EnsembleHealth): ReturnType<Rule> {

@@ -37,6 +37,8 @@ export class EnsembleHealth {
   readonly standbys: readonly Member[]
   /** True without weights and groups. With them, the operator chooses the number of voters and their zones. */
   readonly isPlain: boolean
+  /** How many members should vote. With `voters: 1` it depends on how many there are. */
+  readonly wanted: number
   /** How many more permanent members the list has than a majority of the wanted voters. Negative if it has fewer. */
   readonly sparePermanent: number
   readonly #ended: Situation['ended']
@@ -55,8 +57,11 @@ export class EnsembleHealth {
     this.nonVoters = list.members.filter(({ id }) => !voting.has(id))
     this.standbys = list.members.filter(member => isStandby(member) && this.intentOf(member) === undefined)
     this.isPlain = this.voters.every(({ weight = 1, group }) => weight === 1 && group === undefined)
+    const lasting = this.voters.filter(voter => !this.isLeaving(voter) && !this.isLost(voter))
+    const available = lasting.length + this.standbys.filter(this.isUp).length
+    this.wanted = options.voters === 1 && available >= 3 ? 3 : options.voters
     const able = [...this.voters, ...list.members.filter(isStandby)]
-    this.sparePermanent = able.filter(this.isPermanent).length - (options.voters + 1) / 2
+    this.sparePermanent = able.filter(this.isPermanent).length - Math.floor(this.wanted / 2) - 1
   }
 
   readonly seen = ({ id }: Pick<Member, 'id'>): MemberHealth => this.#health.get(id)!
@@ -106,7 +111,7 @@ export class EnsembleHealth {
 
   /** False if these voters would depend on temporary members more than the present ones do, without need. */
   keepsPermanentQuorum(voters: readonly Member[]): boolean {
-    if (this.sparePermanent < 0 || this.hasPermanentQuorum(voters)) return true
+    if (this.sparePermanent < 0 || this.wanted === 1 || this.hasPermanentQuorum(voters)) return true
     const count = (among: readonly Member[]) => among.filter(this.isPermanent).length
     return !this.hasPermanentQuorum(this.voters) && count(voters) >= count(this.voters)
   }

@@ -70,6 +70,11 @@ export function mostDispensable(ensemble: EnsembleHealth, voters: readonly Membe
   )
 }
 
+/** The voter that remains of all: one that is up, and permanent if possible. */
+export function onlyVoter(ensemble: EnsembleHealth): Member | undefined {
+  return least(ensemble.voters.filter(ensemble.isUp), voter => [stayCost(voter), Number(voter.id !== ensemble.leader)])
+}
+
 /** The temporary voters in the order in which they give up their votes: those that are down first, the leader last. */
 export function temporaryAmong(ensemble: EnsembleHealth, voters: readonly Member[]): Member[] {
   const cost = (voter: Member) => Number(ensemble.isUp(voter)) + Number(voter.id === ensemble.leader)

@@ -17,8 +17,11 @@ export const autopilotNumbers = {
  * @example { voters: 5, replaceAfterMs: 300_000 }
  */
 export interface AutopilotOptions extends NumberOptions<typeof autopilotNumbers> {
-  /** The target number of voters. @default 3, or the initial number in `members` or `bootstrap` */
-  readonly voters?: 3 | 5 | 7 | undefined
+  /**
+   * The target number of voters. With 1, one member votes while there are fewer than three, and three vote from then on.
+   * @default 3, or the initial number in `members` or `bootstrap` if that is larger
+   */
+  readonly voters?: 1 | 3 | 5 | 7 | undefined
   /**
    * Whether this member comes back after a stop. Autopilot keeps a majority of the votes with permanent members.
    * @example { stay: ordinal < 3 ? 'permanent' : 'temporary' }
@@ -38,7 +41,7 @@ const VOTERS = [3, 5, 7] as const
 
 export const autopilotChecks = {
   ...checksFor(autopilotNumbers, wholeNumber),
-  voters: oneOf(VOTERS),
+  voters: oneOf([1, ...VOTERS]),
   stay: oneOf(STAYS),
   leaveOnClose: trueOrFalse,
 }

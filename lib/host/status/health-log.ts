@@ -40,6 +40,7 @@ const rules: Readonly<Partial<Record<HealthCode, Rule>>> = {
   'cut-off': { afterMs: 0, level: 'error', end: 'this peer can reach other members again' },
   'voter-damaged': { afterMs: 3000, isShared: true, end: 'no voter is damaged any more' },
   'voter-empty': { afterMs: 10_000, isShared: true, end: 'all voters have synchronized with a leader' },
+  'single-voter': { afterMs: 10_000, level: 'info', isShared: true },
   reconfiguring: { afterMs: 10_000, isShared: true, end: 'the change of members is complete' },
   'two-ensembles': { afterMs: 0, level: 'error' },
   'not-member': { afterMs: 10_000, level: 'info' },

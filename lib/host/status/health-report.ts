@@ -18,6 +18,7 @@ import {
 } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
 import { REDIAL_MS_MAX } from '../../model/timing.js'
 import { displaced } from '../links/link-errors.js'
 import { firstStartCause, quorumShortfall } from './leaderless-causes.js'
@@ -101,8 +102,22 @@ function* voterWarnings(status: BriefStatus, host: StatusSource, isLost: boolean
       'reconfiguring',
       'a change of members is not complete: keep the former and the new voters running',
     )
+  if (serving && host.options.autopilot?.voters === 1) yield* singleVoter(host.core.status.list)
   if (serving && !members.some(({ self }) => self))
     yield warningCause('not-member', 'this peer is not a member: it follows without a vote')
+}
+
+/** Says what the crash of the only voter would cost. */
+function* singleVoter(list: DynamicConfig): Generator<HealthCause> {
+  const voters = votersOf(list)
+  if (voters.size > 1) return
+  const { id, volatile } = list.members.find(member => voters.has(member.id))!
+  const inMemory =
+    list.members.length === 1
+      ? 'loses all data, which are in its memory'
+      : 'stops writes until you recover from another member, which may lack the last writes'
+  const cost = volatile ? inMemory : 'stops writes until it is back with its data directory'
+  yield warningCause('single-voter', `peer ${id} is the only voter: its crash ${cost}`)
 }
 
 function linkWarnings({ members }: BriefStatus, host: StatusSource): HealthCause[] {

@@ -100,10 +100,12 @@ export function reportForOthers(peer: StatusSource): InspectedMember {
   return { ...report, links, roles: report.roles.slice(-ROLES_SENT_MAX) }
 }
 
-/** Whether the crash of one voter could stop writes. A peer that is meant to be the only member needs no redundancy. */
+/** Whether the crash of one voter could stop writes. A peer that is meant to be the only voter needs no redundancy. */
 export function isQuorumAtRisk(peer: StatusSource): boolean {
-  if (peer.core.status.list.members.length === 1 && (peer.options.autopilot?.voters ?? 1) === 1) return false
-  const quorum = inspectQuorum(peer, reportHealth(peer).causes)
+  if (peer.core.status.list.members.length === 1 && peer.options.autopilot === undefined) return false
+  const { causes } = reportHealth(peer)
+  if (causes.some(({ code }) => code === 'single-voter')) return false
+  const quorum = inspectQuorum(peer, causes)
   return quorum === undefined || quorum.needed.length > 0
 }
 

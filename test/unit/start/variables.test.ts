@@ -165,6 +165,11 @@ describe('the variables of start', () => {
     })
   })
 
+  it('let one instance begin with VIVARIUM_VOTERS=1', () => {
+    const { peer } = member({ VIVARIUM_VOTERS: '1' })
+    expect(peer).to.deep.include({ bootstrap: 'single', autopilot: { voters: 1, stay: 'permanent' } })
+  })
+
   it('set every option of a member', () => {
     const env = {
       VIVARIUM_JOIN: ' a:1, tcp://b:2,srv://c, ',
@@ -266,7 +271,11 @@ describe('the variables of start', () => {
     [{ ...MEMBER, VIVARIUM_SECRET: 'hidden' }, 'VIVARIUM_SECRET must have one or two lines of at least 16 bytes'],
     [{ ...MEMBER, VIVARIUM_JOIN: 'http://a:1' }, 'VIVARIUM_JOIN must be a list of HOST:PORT'],
     [{ ...MEMBER, VIVARIUM_JOIN: ',' }, 'VIVARIUM_JOIN must be a list of HOST:PORT'],
-    [{ ...MEMBER, VIVARIUM_VOTERS: '4', VIVARIUM_INDEX: '1e1' }, 'VOTERS must be 3, 5 or 7', 'INDEX must be a whole'],
+    [
+      { ...MEMBER, VIVARIUM_VOTERS: '4', VIVARIUM_INDEX: '1e1' },
+      'VOTERS must be 1, 3, 5 or 7',
+      'INDEX must be a whole',
+    ],
     [{ ...MEMBER, VIVARIUM_ADDRESS: '0.0.0.0' }, 'VIVARIUM_ADDRESS must be the IP address or name at which'],
     [{ ...MEMBER, VIVARIUM_RECOVER: 'yes' }, 'VIVARIUM_RECOVER must be the token'],
     [{ ...MEMBER, VIVARIUM_SASL: 'hidden' }, 'VIVARIUM_SASL must have one line, USER:PASSWORD'],

@@ -19,7 +19,7 @@ function situations({ among = ANY, leaves = true, shares = true } = {}): fc.Arbi
   })
   const lists = [fc.array(member, { minLength: 1, maxLength: 7 }), fc.array(member, { maxLength: 7 })] as const
   return fc
-    .tuple(fc.constantFrom(3, 5, 7), fc.constantFrom(false, false, shares), ...lists)
+    .tuple(fc.constantFrom(1, 3, 5, 7), fc.constantFrom(false, false, shares), ...lists)
     .map(([wanted, hasShares, voters, others]) =>
       situationOf(wanted, [
         ...voters.map(({ state, zone, leaving, share }, index) =>
@@ -73,7 +73,7 @@ describe('autopilot, in any situation', function () {
     forEachStep(
       (before, next, { reason }) => {
         const allowed = [votersIn(before).length, 3, 5, 7, ...(reason.endsWith('asked to leave') ? [1, 2] : [])]
-        expect(votersIn(next).length).to.be.oneOf(allowed)
+        expect(votersIn(next).length).to.be.oneOf(before.options.voters === 1 ? [...allowed, 1, 2] : allowed)
       },
       situations({ shares: false }),
     ))

@@ -25,7 +25,7 @@ export const observer = sketcher({ role: 'observer' })
 export const standby = sketcher({ role: 'observer', standby: true })
 
 /** The members get the ids 1, 2, …, and the first leads. */
-export function situationOf(voters: 3 | 5 | 7, sketches: readonly Sketch[]): Situation {
+export function situationOf(voters: 1 | 3 | 5 | 7, sketches: readonly Sketch[]): Situation {
   const members = sketches.map(({ state: _, ...member }, index) => {
     return { ...member, id: (index + 1) as PeerId, address: `memory://${index + 1}` }
   })

@@ -35,7 +35,7 @@ describe('the option autopilot', () => {
 
   it('names every invalid value', () => {
     expect(() => resolved({ autopilot: { voters: 4, replaceAfterMs: 0, zone: 'a', leaveOnClose: 1 } }))
-      .to.throw(/voters must be 3, 5 or 7.*replaceAfterMs must.*zone is not an option.*leaveOnClose must/)
+      .to.throw(/voters must be 1, 3, 5 or 7.*replaceAfterMs must.*zone is not an option.*leaveOnClose must/)
       .with.property('code', 'BAD_OPTIONS')
     expect(() => resolved({ autopilot: 'on' })).to.throw('autopilot must be true, false or an object')
     expect(() => resolved({ reconfigEnabled: false })).to.throw('reconfigEnabled')
