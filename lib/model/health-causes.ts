@@ -41,7 +41,7 @@ const nextSteps = {
   'link-refused': 'Compare the name of the ensemble, the addresses and the releases of the two members',
   'voter-damaged': 'Keep the other voters running until the leader has repaired it',
   'voter-empty': 'Keep the other voters running until it has the history',
-  'single-voter': 'To survive a crash, run three instances or set VIVARIUM_STORE',
+  'single-voter': 'To survive a crash, run three instances, or two with VIVARIUM_STORE and without VIVARIUM_VOTERS=1',
   reconfiguring: 'Keep the former and the new voters running',
   'repeated-elections':
     'If applications block their event loop, open all peers with thread: true. Otherwise check CPU limits and the ' +

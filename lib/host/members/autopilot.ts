@@ -151,7 +151,8 @@ class Autopilot {
     const [liveness, quorum] = [this.#host.core.liveness(now), quorumOf(list)]
     const health = this.#health.take({ now, epoch, members, learners: staying, liveness, quorum })
     const [{ ledMs }, ended] = [this.#health, this.#ended({ list, health })]
-    return { list: { ...list, members }, leader, ledMs, health, intents, ended, options: this.#options }
+    const [options, { store }] = [this.#options, this.#host]
+    return { list: { ...list, members }, leader, ledMs, health, intents, ended, options, store }
   }
 
   #lead(leaderState: LeaderState, leadership: LeadershipStatus): void {
@@ -177,7 +178,15 @@ class Autopilot {
     if (step === undefined) leaderState.refusal = undefined
     const { refusal } = leaderState
     this.#publish({ failuresSurvived, waiting: refusal === undefined ? waiting : [refusal.reason] })
-    if (step && !departures.isGathering && now >= (refusal?.until ?? now)) void this.#submit(step, leaderState)
+    if (step === undefined || !this.#isRecorded(step)) return
+    if (!departures.isGathering && now >= (refusal?.until ?? now)) void this.#submit(step, leaderState)
+  }
+
+  /** The record of a store must have a voter before the list does. Asking for it starts that write. */
+  #isRecorded({ change }: Step): boolean {
+    const voters = votersOf(this.#host.core.status.list)
+    const promoted = change.join.filter(({ id, role }) => role === 'participant' && !voters.has(id))
+    return promoted.length === 0 || (this.#host.store?.mayPromote(promoted) ?? true)
   }
 
   #endLeadership(): void {

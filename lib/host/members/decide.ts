@@ -38,7 +38,7 @@ export function decide(situation: Situation): Decision {
   const failuresSurvived = Math.max(0, survived)
   if (former !== undefined) return { failuresSurvived, waiting: ['a change of the voters is in progress'] }
   if (!ensemble.hasQuorum(ensemble.voters)) return { failuresSurvived, waiting: ['no quorum keeps up with the leader'] }
-  const waiting: string[] = []
+  const waiting = ensemble.canPromote ? [] : ['no standby can get a vote while the store fails']
   for (const rule of rules) {
     const plan = rule(ensemble)
     if (plan === undefined) continue
@@ -80,6 +80,7 @@ export function votersAfterStop(
   member: PeerId,
   caughtUp: ReadonlySet<PeerId>,
   options: ResolvedAutopilot,
+  store?: Situation['store'],
 ): readonly Member[] | undefined {
   const seen = (id: PeerId) => ({ caughtUp: caughtUp.has(id), forMs: Number.POSITIVE_INFINITY, awayMs: undefined })
   const { step } = decide({
@@ -89,6 +90,7 @@ export function votersAfterStop(
     health: new Map(list.members.map(({ id }) => [id, seen(id)])),
     intents: new Map([[member, options.leaveOnClose ? 'leaving' : 'stopping']]),
     options,
+    store,
   })
   const members = changedMembers(list.members, step?.change ?? {})
   const voters = votersOf({ members })

@@ -220,7 +220,7 @@ export class GracefulStop {
     const { notices, linked } = departures
     const voters = votersOf(list)
     const isPermanent = notices.get(this.#options.id)?.stay === 'permanent'
-    const mayShrink = this.#options.autopilot?.voters === 1
+    const mayShrink = this.#options.autopilot?.voters === 1 || this.#host.store !== undefined
     return list.members.some(({ id, standby, leaving }) => {
       if (leaving || departures.leaves(id)) return true
       const stays = linked.has(id) && !departures.departs(id)

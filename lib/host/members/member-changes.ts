@@ -17,6 +17,7 @@ import type { Lifecycle } from '../lifecycle.js'
 import type { Links } from '../links/links.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { SteppedCore } from '../stepped-core.js'
+import type { StoreStatus } from '../store/store-status.js'
 import type { Departures } from './departures.js'
 
 /** What the code that changes the member list needs of the running peer. */
@@ -27,6 +28,7 @@ export interface MemberHost {
   readonly links: Pick<Links, 'all' | 'known' | 'moves' | 'neighbours' | 'answerJoinRequests'>
   /** Undefined without the option `autopilot`. */
   readonly departure?: Departures | undefined
+  readonly store?: StoreStatus | undefined
   channel(): Channel
   isServing(): boolean
   /** Calls `listener` after each change of the status. Returns a function that unsubscribes. */

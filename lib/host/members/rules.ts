@@ -75,7 +75,7 @@ function releaseVoters(ensemble: EnsembleHealth): ReturnType<Rule> {
   let voters: readonly Member[] = without(withSuccessors(ensemble, leaving, standbys), leaving)
   const holdsData = (member: Member) => isUp(member) || (isStopping(member) && member.stay !== 'temporary')
   if (!voters.some(holdsData)) {
-    const returning = ensemble.nonVoters.filter(member => isStandby(member) && holdsData(member))
+    const returning = ensemble.nonVoters.filter(member => ensemble.canPromote && isStandby(member) && holdsData(member))
     voters = without(withSuccessors(ensemble, leaving, returning), leaving)
   }
   if (!voters.some(holdsData)) voters = [...voters, ...leaving.filter(({ id }) => id === ensemble.leader)]
@@ -98,6 +98,7 @@ function releaseVoters(ensemble: EnsembleHealth): ReturnType<Rule> {
 /** Drops temporary voters that a shrunken list would need for its quorum, if that costs no fault tolerance. */
 function withoutDependence(ensemble: EnsembleHealth, voters: readonly Member[]): readonly Member[] {
   const hadMajority = ensemble.voters.filter(({ stay }) => stay === 'permanent').length > ensemble.voters.length / 2
+  if (ensemble.breaksTies && voters.length === 2) return voters
   if (!ensemble.isPlain || !(voters.length === 2 || (hadMajority && ensemble.sparePermanent >= 0))) return voters
   let fewer = voters
   for (const voter of temporaryAmong(ensemble, voters))
@@ -120,15 +121,24 @@ function handOver(ensemble: EnsembleHealth): ReturnType<Rule> {
   return { voters, why: `${named('voter', relieved)} asked to stop` }
 }
 
-/** With `voters: 1`, no stop costs the quorum. Of two members one stands by, so that its crash costs nothing. */
+/**
+ * With `voters: 1` or a store, no stop costs the quorum.
+ * With `voters: 1`, one of two members stands by, so that its crash costs nothing.
+ */
 function shrinkToOne(ensemble: EnsembleHealth): ReturnType<Rule> {
   const { voters, options, wanted } = ensemble
-  if (options.voters !== 1 || !ensemble.isPlain || voters.length === 1) return undefined
+  const mayShrink = ensemble.breaksTies || (options.voters === 1 && ensemble.isPlain)
+  if (!mayShrink || voters.length === 1) return undefined
   const [stopping, one] = [voters.filter(ensemble.isStopping), onlyVoter(ensemble)]
   if (one === undefined || !ensemble.keepsPermanentQuorum([one])) return undefined
   if (stopping.length > 0 && ensemble.failuresSurvived(voters) < 0)
     return { voters: [one], why: `${named('voter', stopping)} asked to stop, and the others would be no quorum` }
-  if (voters.length > 2 || wanted > 1 || !voters.every(voter => ensemble.isUp(voter) && ensemble.isSteady(voter)))
+  if (
+    ensemble.breaksTies ||
+    voters.length > 2 ||
+    wanted > 1 ||
+    !voters.every(voter => ensemble.isUp(voter) && ensemble.isSteady(voter))
+  )
     return undefined
   return { voters: [one], why: '2 voters survive no more failures than 1' }
 }
@@ -141,7 +151,9 @@ function releaseOthers({ voters, nonVoters, isLeaving }: EnsembleHealth): Return
 /** A member in memory never returns. It becomes a standby all the same, in case a firewall only rejects its links. */
 function succeedEnded(ensemble: EnsembleHealth): ReturnType<Rule> {
   const ended = ensemble.voters.filter(ensemble.hasEnded)
-  const voters = withSuccessors(ensemble, ended, ensemble.standbys.filter(ensemble.isUp))
+  const succeeded = withSuccessors(ensemble, ended, ensemble.standbys.filter(ensemble.isUp))
+  // With a store, two voters survive a further failure, and two of three do not.
+  const voters = ensemble.wanted === 2 ? without(succeeded, ended) : succeeded
   const replaced = without(ended, voters)
   return replaced.length === 0 ? undefined : { voters, why: `the process of ${named('voter', replaced)} has ended` }
 }
@@ -204,6 +216,9 @@ function grow(ensemble: EnsembleHealth): ReturnType<Rule> {
   const choices = [7, 5, 3]
     .filter(count => count > voters.length && count <= Math.min(wanted, voters.length + ready.length))
     .map(count => withMore(ensemble, voters, ready, count - voters.length))
+  // The second voter of a fleet with a store waits for nothing: a tie-break takes its vote back within seconds.
+  const caughtUp = ensemble.breaksTies && voters.length === 1 ? ensemble.standbys.filter(ensemble.isUp) : []
+  if (caughtUp.length > 0) choices.push(withMore(ensemble, voters, caughtUp, 1))
   if (choices.length === 0) return `${why}, but too few standbys are ready for the next odd number`
   const lasting = choices.filter(choice => ensemble.keepsPermanentQuorum(choice))
   if (lasting.length === 0) return `${why}, ${ONLY_TEMPORARY}`

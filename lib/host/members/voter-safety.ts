@@ -10,6 +10,7 @@ import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import type { Intent } from '../../platform/transport/autopilot-notice.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
+import type { StoreStatus } from '../store/store-status.js'
 import { EXPECTED_MS, type MemberHealth } from './member-health.js'
 
 export interface Situation {
@@ -24,6 +25,7 @@ export interface Situation {
   /** Of the members that have announced one. The flag `leaving` in an entry counts as that intent. */
   readonly intents?: ReadonlyMap<PeerId, Intent>
   readonly options: Omit<ResolvedAutopilot, 'leaveOnClose' | 'stay'>
+  readonly store?: Pick<StoreStatus, 'canPromote' | 'breaksTies'> | undefined
 }
 
 export class EnsembleHealth {
@@ -33,11 +35,15 @@ export class EnsembleHealth {
   readonly isNewLeader: boolean
   readonly voters: readonly Member[]
   readonly nonVoters: readonly Member[]
-  /** Without those that leave or stop. */
+  /** Without those that leave or stop. Empty unless `canPromote`. */
   readonly standbys: readonly Member[]
   /** True without weights and groups. With them, the operator chooses the number of voters and their zones. */
   readonly isPlain: boolean
-  /** How many members should vote. With `voters: 1` it depends on how many there are. */
+  /** False while the store fails, because its record must have a voter first. */
+  readonly canPromote: boolean
+  /** Whether the store lets one of two voters go on alone. */
+  readonly breaksTies: boolean
+  /** How many members should vote. With `voters: 1` or a store, it depends on how many there are. */
   readonly wanted: number
   /** How many more permanent members the list has than a majority of the wanted voters. Negative if it has fewer. */
   readonly sparePermanent: number
@@ -45,7 +51,7 @@ export class EnsembleHealth {
   readonly #health: Situation['health']
   readonly #intents: Situation['intents']
 
-  constructor({ list, leader, ledMs, ended, health, intents, options }: Situation) {
+  constructor({ list, leader, ledMs, ended, health, intents, options, store }: Situation) {
     const voting = votersOf(list)
     this.#ended = ended
     this.#health = health
@@ -55,11 +61,15 @@ export class EnsembleHealth {
     this.isNewLeader = ledMs < EXPECTED_MS
     this.voters = list.members.filter(({ id }) => voting.has(id))
     this.nonVoters = list.members.filter(({ id }) => !voting.has(id))
-    this.standbys = list.members.filter(member => isStandby(member) && this.intentOf(member) === undefined)
+    const standbys = list.members.filter(member => isStandby(member) && this.intentOf(member) === undefined)
+    this.canPromote = store?.canPromote ?? true
+    this.standbys = this.canPromote ? standbys : []
     this.isPlain = this.voters.every(({ weight = 1, group }) => weight === 1 && group === undefined)
-    const lasting = this.voters.filter(voter => !this.isLeaving(voter) && !this.isLost(voter))
-    const available = lasting.length + this.standbys.filter(this.isUp).length
-    this.wanted = options.voters === 1 && available >= 3 ? 3 : options.voters
+    this.breaksTies = this.isPlain && store?.breaksTies === true
+    const lasting = this.voters.filter(voter => !this.isLeaving(voter) && !this.isLost(voter) && !this.hasEnded(voter))
+    const available = lasting.length + standbys.filter(this.isUp).length
+    if (available >= 3) this.wanted = Math.max(3, options.voters)
+    else this.wanted = this.breaksTies && options.voters > 1 ? Math.max(1, available) : options.voters
     const able = [...this.voters, ...list.members.filter(isStandby)]
     this.sparePermanent = able.filter(this.isPermanent).length - Math.floor(this.wanted / 2) - 1
   }
@@ -99,6 +109,7 @@ export class EnsembleHealth {
   failuresSurvived(voters: readonly Member[]): number {
     const quorum = quorumAmong(voters)
     const up = idsOf(voters.filter(this.isUp))
+    if (this.breaksTies && this.canPromote && voters.length === 2 && up.length === 2) return 1
     // At most 7 vote, so there are at most 128 subsets.
     const subsets = Array.from({ length: 2 ** up.length }, (_, bits) => up.filter((_, index) => (bits >> index) & 1))
     return up.length - 1 - Math.max(...subsets.filter(ids => !quorum.isQuorum(ids)).map(ids => ids.length))

@@ -18,7 +18,6 @@ import {
 } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
 import { REDIAL_MS_MAX } from '../../model/timing.js'
 import { displaced } from '../links/link-errors.js'
 import { firstStartCause, quorumShortfall } from './leaderless-causes.js'
@@ -48,6 +47,7 @@ export function healthCauses(host: StatusSource, status: BriefStatus): HealthCau
     ...(isLost ? [{ ...shortfall, blocking: false }] : []),
     ...voterWarnings(status, host, isLost),
     ...ofLinks,
+    ...(host.store?.causes ?? []),
     ...peerWarnings(status, host),
   ].map(cause => (shortfall !== undefined && needsOtherStep(cause) ? { ...cause, next: shortfall.next } : cause))
   return blocking === undefined ? warnings : [blocking, ...warnings]
@@ -102,13 +102,15 @@ function* voterWarnings(status: BriefStatus, host: StatusSource, isLost: boolean
       'reconfiguring',
       'a change of members is not complete: keep the former and the new voters running',
     )
-  if (serving && host.options.autopilot?.voters === 1) yield* singleVoter(host.core.status.list)
+  if (serving) yield* singleVoter(host)
   if (serving && !members.some(({ self }) => self))
     yield warningCause('not-member', 'this peer is not a member: it follows without a vote')
 }
 
-/** Says what the crash of the only voter would cost. */
-function* singleVoter(list: DynamicConfig): Generator<HealthCause> {
+/** Says what the crash of the only voter would cost, in a fleet that may have only one. */
+function* singleVoter({ core, options, store }: StatusSource): Generator<HealthCause> {
+  if (options.autopilot?.voters !== 1 && store === undefined) return
+  const { list } = core.status
   const voters = votersOf(list)
   if (voters.size > 1) return
   const { id, volatile } = list.members.find(member => voters.has(member.id))!
@@ -116,7 +118,8 @@ function* singleVoter(list: DynamicConfig): Generator<HealthCause> {
     list.members.length === 1
       ? 'loses all data, which are in its memory'
       : 'stops writes until you recover from another member, which may lack the last writes'
-  const cost = volatile ? inMemory : 'stops writes until it is back with its data directory'
+  const withoutStore = volatile ? inMemory : 'stops writes until it is back with its data directory'
+  const cost = store === undefined ? withoutStore : 'stops writes for a while, and may lose those since the last backup'
   yield warningCause('single-voter', `peer ${id} is the only voter: its crash ${cost}`)
 }
 

@@ -46,7 +46,8 @@ export function inspectQuorum(host: StatusSource, causes: readonly HealthCause[]
   const members = caughtUpMembers(host, causes)
   const caughtUp = voters.filter(id => members.includes(id))
   if (!quorum.isQuorum(caughtUp)) return undefined
-  return { voters, caughtUp, needed: caughtUp.filter(id => !survives(quorum, caughtUp, id)) }
+  const breaksTie = host.store?.breaksTies && host.store.canPromote && voters.length === 2
+  return { voters, caughtUp, needed: breaksTie ? [] : caughtUp.filter(id => !survives(quorum, caughtUp, id)) }
 }
 
 function caughtUpMembers({ core, options, departure }: StatusSource, causes: readonly HealthCause[]): PeerId[] {
@@ -57,10 +58,13 @@ function caughtUpMembers({ core, options, departure }: StatusSource, causes: rea
 }
 
 /** Whether `close()` would hand the vote over or leave, so that the new voters have a quorum. */
-function keepsQuorumByHandover({ core, options, departure }: StatusSource, caughtUp: readonly PeerId[]): boolean {
+function keepsQuorumByHandover(
+  { core, options, departure, store }: StatusSource,
+  caughtUp: readonly PeerId[],
+): boolean {
   const { list } = core.status
   if (options.autopilot === undefined || !departure?.isHeard || sameZxid(list.version, ZERO)) return false
-  const members = votersAfterStop(list, options.id, new Set(caughtUp), options.autopilot)
+  const members = votersAfterStop(list, options.id, new Set(caughtUp), options.autopilot, store)
   return members !== undefined && quorumOf({ members }).isQuorum(caughtUp)
 }
 
@@ -82,7 +86,9 @@ function whyUnsettled(host: StatusSource, quorum: Quorum, caughtUp: readonly Pee
   const limitMs = protocol.syncLimitTicks * protocol.tickMs + promotionMs
   if (host.firstServedAt === undefined || clock.now() - host.firstServedAt >= limitMs) return undefined
   const voters = [...quorum.voters]
-  if (mayGetVote && voters.length === 2) return 'two voters survive no stop, and this standby has no vote yet'
+  const breaksTies = host.store?.breaksTies && autopilot?.voters !== 1
+  if (mayGetVote && voters.length === (breaksTies ? 1 : 2))
+    return `${breaksTies ? 'one voter survives' : 'two voters survive'} no stop, and this standby has no vote yet`
   if (voters.every(voter => survives(quorum, caughtUp, voter) || !survives(quorum, voters, voter))) return undefined
   const lagging = voters.filter(voter => !caughtUp.includes(voter))
   return `the quorum survives no further stop while it lacks ${namedVoters(lagging)}`

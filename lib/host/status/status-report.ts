@@ -16,6 +16,7 @@ import type { Departures } from '../members/departures.js'
 import type { Meters } from '../metrics/meters.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { SteppedCore } from '../stepped-core.js'
+import type { StoreStatus } from '../store/store-status.js'
 import type { CommitTimes, CommitWatch } from './commit-watch.js'
 import type { ElectionWatch } from './election-watch.js'
 import type { ProposalSizes } from './proposal-sizes.js'
@@ -147,6 +148,7 @@ export interface StatusSource {
     readonly proposalSizes: Pick<ProposalSizes, 'of'>
     readonly meters: Pick<Meters, 'read' | 'activity'> | undefined
   }
+  readonly store?: StoreStatus | undefined
   readonly clientCount: number
   /** For display only. Undefined in a simulation. */
   readonly hostname: string | undefined
