@@ -11,7 +11,7 @@ import { progressLine } from './report/progress.js'
 import { peersAhead, tableOf } from './report/table.js'
 import { Watchdog } from './watchdog.js'
 
-export interface ComparisonOptions extends Omit<ContestOptions, 'progress' | 'elections' | 'lineUp'> {
+export interface ComparisonOptions extends Omit<ContestOptions, 'progress' | 'elections' | 'lineUp' | 'withStart'> {
   /** The folder for `report.json` and `report.html`. */
   readonly out: string
 }
@@ -39,7 +39,7 @@ export async function compare(
   const command = process.argv.length > 2 ? `npm run bench -- ${process.argv.slice(2).join(' ')}` : 'npm run bench'
   const [machine, at] = [hardware(), new Date().toISOString()]
   const ask = async (question: string, contest: Contest | undefined, work: () => Promise<readonly Figure[]>) => {
-    const answer = await watchdog.over(elections.unlessFailed(question, contest?.ensembles ?? new Map(), work))
+    const answer = await watchdog.over(elections.unlessFailed(question, contest?.running ?? new Map(), work))
     figures.push(...(answer ?? []).map(figure => ({ ...figure, question })))
     const [programs, absent] = [[...lineUp.programs], [...lineUp.absent]]
     // An interrupted run keeps what it has measured.
@@ -54,7 +54,7 @@ export async function compare(
       }
       if (contest === undefined) {
         say('starting the servers')
-        contest = await Contest.open(contestOptions)
+        contest = await Contest.open({ ...contestOptions, withStart: true })
         await ask('warm-up', contest, () => warmUp(contest!))
       }
       await ask(question.name, contest, () => question.ask(contest!))

@@ -11,7 +11,7 @@ import type { Contestant } from './contestants.js'
 import type { Elections } from './elections.js'
 import { type Ensemble, LOOPBACK, type Network, type Shape, THREE_VOTERS } from './ensembles/ensemble.js'
 import { startEtcd } from './ensembles/etcd.js'
-import { startVivarium, type VivariumEnsemble } from './ensembles/vivarium.js'
+import { type Applications, startApplications, startVivarium, type VivariumEnsemble } from './ensembles/vivarium.js'
 import { startZooKeeper } from './ensembles/zookeeper.js'
 import type { Job } from './load/generator.js'
 import { cpuMs, threadClock } from './machine.js'
@@ -43,6 +43,8 @@ export interface ContestOptions {
   readonly peer?: Partial<PeerOptions>
   /** Only vivarium runs, on this Node.js. */
   readonly alone?: boolean
+  /** The contestant `start` takes part. */
+  readonly withStart?: boolean
   /** Called with the name of each measurement. */
   readonly progress: (text: string) => void
   readonly elections: Elections
@@ -87,6 +89,10 @@ export class Contest {
   readonly vivarium: VivariumEnsemble
   /** The ensembles of all programs. */
   readonly ensembles: ReadonlyMap<Contestant, Ensemble>
+  /** The contestants that are loaded from inside: `embedded`, and `start` if it takes part. */
+  readonly applications: ReadonlyMap<Contestant, Applications>
+  /** Each ensemble that runs, once. */
+  readonly running: ReadonlyMap<Contestant, Ensemble | Applications>
   #generator: ChildProcess | undefined
 
   private constructor(
@@ -94,11 +100,15 @@ export class Contest {
     directory: string,
     vivarium: VivariumEnsemble,
     others: readonly (readonly [Contestant, Ensemble])[],
+    start: Applications | undefined,
   ) {
     this.options = options
     this.directory = directory
     this.vivarium = vivarium
     this.ensembles = new Map([['vivarium', vivarium], ...others])
+    const started = start === undefined ? [] : [['start', start] as const]
+    this.applications = new Map<Contestant, Applications>([['embedded', vivarium], ...started])
+    this.running = new Map<Contestant, Ensemble | Applications>([...this.ensembles, ...started])
   }
 
   static async open(
@@ -111,20 +121,21 @@ export class Contest {
       await mkdir(join(directory, name))
       return join(directory, name)
     }
-    const { alone, peer = {}, lineUp } = options
+    const { alone, withStart, peer = {}, lineUp } = options
     const node = newerNode(options)
-    const [vivarium, LTS, ZooKeeper, etcd] = await Promise.all([
+    const [vivarium, LTS, ZooKeeper, etcd, start] = await Promise.all([
       startVivarium(await folder('vivarium'), shape, { options: peer, network: networkOf('vivarium') }),
       node === undefined ? undefined : startVivarium(await folder('lts'), shape, { options: peer, node }),
       alone ? undefined : startZooKeeper(await folder('zookeeper'), shape, networkOf('ZooKeeper'), options.zookeeper),
       alone ? undefined : startEtcd(await folder('etcd'), shape, networkOf('etcd'), options.etcd),
+      withStart ? startApplications(await folder('start')) : undefined,
     ])
     const others: [Contestant, Ensemble][] = []
     for (const [who, started] of Object.entries({ LTS, ZooKeeper, etcd })) {
       if (typeof started === 'string') lineUp?.absent.add(`${who} is ${started}`)
       else if (started !== undefined) others.push([who as Contestant, started])
     }
-    const contest = new Contest(options, directory, vivarium, others)
+    const contest = new Contest(options, directory, vivarium, others, start)
     for (const { program } of contest.ensembles.values()) lineUp?.programs.add(program)
     return contest
   }
@@ -132,7 +143,7 @@ export class Contest {
   /** Runs `work` on new ensembles, which end with it. For another shape, or for data that would burden the others. */
   async apart<T>(shape: Shape, work: (contest: Contest) => Promise<T>): Promise<T> {
     this.options.progress(`starting ensembles of ${shape.voters} voters and ${shape.observers} observers`)
-    await using contest = await Contest.open({ ...this.options, node: undefined }, shape)
+    await using contest = await Contest.open({ ...this.options, node: undefined, withStart: false }, shape)
     return await this.options.elections.during(undefined, contest.ensembles, () => work(contest))
   }
 
@@ -159,7 +170,7 @@ export class Contest {
     const settlings = new Map<Contestant, Settling>()
     for (const [who, turn] of turns) {
       const step = `${what} · ${who} · settling`
-      const pids = (this.ensembles.get(who) ?? this.vivarium).pids()
+      const pids = (this.running.get(who) ?? this.vivarium).pids()
       const sample = async (): Promise<Sample> => {
         this.options.progress(step)
         const [all, compilers] = [threadClock(pids), threadClock(pids, JVM_COMPILERS)]
@@ -172,12 +183,12 @@ export class Contest {
   }
 
   #step<T>(step: string, work: () => Promise<T>): Promise<T> {
-    return this.options.elections.during(step, this.ensembles, () => this.quiet().then(work))
+    return this.options.elections.during(step, this.running, () => this.quiet().then(work))
   }
 
   /** Resolves when all servers are idle, or after 2 s. */
   quiet(): Promise<void> {
-    return untilQuiet(() => cpuMs([...this.ensembles.values()].flatMap(ensemble => ensemble.pids())))
+    return untilQuiet(() => cpuMs([...this.running.values()].flatMap(ensemble => ensemble.pids())))
   }
 
   /** Runs a load in the generator's process. */
@@ -204,7 +215,7 @@ export class Contest {
 
   async close(): Promise<void> {
     this.#generator?.kill()
-    await Promise.all([...this.ensembles.values()].map(ensemble => ensemble.stop()))
+    await Promise.all([...this.running.values()].map(ensemble => ensemble.stop()))
     await removeFolder(this.directory)
   }
 

@@ -2,9 +2,10 @@
 
 /**
  * `vivarium` is its client port, loaded as ZooKeeper is. `LTS` is the same on the newest Node.js LTS.
- * `embedded` is the ensemble of `vivarium`, loaded inside its members.
+ * `embedded` is the ensemble of `vivarium`, loaded inside its members. `start` is three members of `start()` with its
+ * defaults, loaded in the same way. `minimal` is three Node.js processes that do only the I/O of a write.
  */
-const SERVERS = ['vivarium', 'LTS', 'embedded', 'ZooKeeper', 'etcd'] as const
+const SERVERS = ['vivarium', 'LTS', 'embedded', 'start', 'minimal', 'ZooKeeper', 'etcd'] as const
 /** vivarium's `connect()`, and the packages `node-zookeeper-client` and `zookeeper`. */
 export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'] as const
 export const CONTESTANTS = [...SERVERS, 'Redis', ...LIBRARIES] as const

@@ -2,7 +2,7 @@
 import type { Contest, ContestOptions } from './contest.js'
 import type { Contestant } from './contestants.js'
 
-export type Unit = '/s' | 'µs' | 'ms' | 's' | 'MiB' | 'MB' | 'bytes' | 'files' | '%' | 'dials'
+export type Unit = '/s' | '/min' | 'µs' | 'ms' | 's' | 'MiB' | 'MB' | 'bytes' | 'files' | '%' | 'dials'
 
 /** The result of one contestant. */
 export interface Figure {

@@ -23,12 +23,15 @@ export interface Start extends Omit<Started, 'at'> {
   readonly ms: number
 }
 
-/** The start of a peer, less that of bare Node.js just before it. */
-export async function startAboveBare(node = process.execPath, program = OWN_PROGRAM): Promise<Start> {
+/**
+ * The start of a peer, less that of bare Node.js just before it.
+ * @param thread the peer has a thread of its own
+ */
+export async function startAboveBare(node = process.execPath, program = OWN_PROGRAM, thread = false): Promise<Start> {
   const folder = await temporaryFolder()
   try {
     const bare = await timed(node, [program])
-    const peer = await timed(node, [program, join(folder, 'data')])
+    const peer = await timed(node, [program, join(folder, 'data'), ...(thread ? ['thread'] : [])])
     const above = (key: keyof Start) => peer[key] - bare[key]
     return { ms: above('ms'), cpuMs: above('cpuMs'), mib: above('mib'), files: above('files') }
   } finally {

@@ -1,6 +1,7 @@
 /**
  * Members of vivarium, each a process, with TCP between them, LevelDB on disk, and a client port each.
  * All options have their defaults, except the limits of connections from one address.
+ * Members of `start()` have only its defaults: a secret, autopilot, a thread for the peer, and no client port.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -12,7 +13,16 @@ import type { MemberJob, MemberResult } from '../load/embedded/embedded.js'
 import { monotonicMs } from '../machine.js'
 import { OWN_GROUP, owned } from '../processes.js'
 import { ROOT } from '../root.js'
-import { type Ensemble, ended, eventually, LOOPBACK, type Network, type Shape, serversOf } from './ensemble.js'
+import {
+  type Ensemble,
+  ended,
+  eventually,
+  LOOPBACK,
+  type Network,
+  type Shape,
+  serversOf,
+  THREE_VOTERS,
+} from './ensemble.js'
 import { freePorts } from './free-ports.js'
 
 const OWN_MEMBER = fileURLToPath(new URL(`./vivarium-member${extname(import.meta.url)}`, import.meta.url))
@@ -28,6 +38,8 @@ export interface MemberConfig {
   readonly options: Partial<PeerOptions>
   /** Watches its event loop from the moment that the peer is open, for the job `longest block`. */
   readonly watchesLoop?: boolean
+  /** The member calls `start()`, and not `Peer.open`. */
+  readonly callsStart?: boolean
 }
 
 export interface VivariumOptions {
@@ -39,6 +51,7 @@ export interface VivariumOptions {
   readonly node?: string
   /** @default loopback */
   readonly network?: Network
+  readonly callsStart?: boolean
 }
 
 /** The messages that a member sends unprompted. */
@@ -67,10 +80,24 @@ export interface VivariumEnsemble extends Ensemble {
   embedded<J extends MemberJob>(server: number, job: J): Promise<MemberResult[J['kind']]>
 }
 
+/** Members that get their load from inside. */
+export type Applications = Pick<VivariumEnsemble, 'embedded' | 'pids' | 'leader' | 'epoch' | 'stop'>
+
+/** Three members of `start()`. */
+export function startApplications(directory: string): Promise<Applications> {
+  return startVivarium(directory, THREE_VOTERS, { callsStart: true })
+}
+
 export async function startVivarium(
   directory: string,
   shape: Shape,
-  { program = OWN_MEMBER, options = {}, network = LOOPBACK, node = process.execPath }: VivariumOptions = {},
+  {
+    program = OWN_MEMBER,
+    options = {},
+    network = LOOPBACK,
+    node = process.execPath,
+    callsStart = false,
+  }: VivariumOptions = {},
 ): Promise<VivariumEnsemble> {
   const all = serversOf(shape)
   const ports = await freePorts(2 * all.length)
@@ -81,7 +108,7 @@ export async function startVivarium(
   const start: VivariumEnsemble['start'] = (server, more) => {
     const at = monotonicMs()
     const clientPort = ports[server]!
-    const config = { options, id: server + 1, dataDir: dataDir(server), peers, clientPort }
+    const config = { options, id: server + 1, dataDir: dataDir(server), peers, clientPort, callsStart }
     const child = startMember(program, { ...config, ...more, voters: shape.voters }, [...network.prefix(server), node])
     const member: Member = { child, status: undefined }
     members.set(server, member)

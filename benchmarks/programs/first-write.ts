@@ -1,17 +1,18 @@
 /**
  * A process that starts a lone peer on disk and writes once. Without a data directory it is bare Node.js.
+ * The second argument `thread` gives the peer a thread.
  * It prints a `Started` as JSON. It imports nothing before that write, except the package.
  */
 import type { Started } from '../starts.js'
 
-const [dataDir] = process.argv.slice(2)
+const [dataDir, mode] = process.argv.slice(2)
 if (dataDir !== undefined) {
   const { json, Peer, start } = await import('../../lib/index.js')
   // The guard also runs this with commits that have no `start`.
   const zk =
     start === undefined
       ? await (await Peer.open({ id: 1, dataDir })).client({ codec: json })
-      : await start({ env: { VIVARIUM_DATA_DIR: dataDir } })
+      : await start({ env: { VIVARIUM_DATA_DIR: dataDir }, ...(mode === 'thread' && { peer: { thread: true } }) })
   await zk.create('/first', { retries: 2 })
 }
 const at = Number(process.hrtime.bigint()) / 1e6

@@ -1,5 +1,6 @@
 /** The questions, in the order in which they run. */
 import type { FreshQuestion, Question } from '../question.js'
+import { blocking } from './application/blocking.js'
 import { blocks } from './application/blocks.js'
 import { http } from './application/http.js'
 import { installedPackage } from './application/package.js'
@@ -29,6 +30,7 @@ export const questions: readonly (Question | FreshQuestion)[] = [
   sparse,
   http,
   blocks,
+  blocking,
   restart,
   writes,
   reads,

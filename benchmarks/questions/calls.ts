@@ -20,7 +20,7 @@ export interface CallsOf {
   readonly bytes: number
   readonly inFlight: number
   readonly reads?: number
-  /** Also from inside the leader of vivarium. */
+  /** The contestant `embedded` takes part. */
   readonly withEmbedded?: boolean
   /** Adds a figure for the 99th percentile of the latency. */
   readonly withP99?: boolean
@@ -66,23 +66,17 @@ export function turnsOf(
     )
   }
   if (reads === 0) {
-    const { vivarium } = contest
     const etcd = contest.ensembles.get('etcd')
     if (etcd !== undefined) {
       turns.set('etcd', async () =>
         etcdCalls({ hosts: await leaderLast(etcd), operation, bytes, ...window, pids: etcd.pids() }),
       )
     }
-    if (load.withEmbedded)
-      turns.set('embedded', async () =>
-        vivarium.embedded(await vivarium.leader(), {
-          kind: 'calls',
-          operation,
-          bytes,
-          ...window,
-          pids: vivarium.pids(),
-        }),
-      )
+    for (const [who, members] of contest.applications) {
+      if (who === 'embedded' && !load.withEmbedded) continue
+      const job = { kind: 'calls', operation, bytes, ...window, pids: members.pids() } as const
+      turns.set(who, async () => members.embedded(await members.leader(), job))
+    }
   }
   return turns
 }
@@ -97,8 +91,8 @@ function figure({ id, what, inFlight, curve }: CallsOf, who: Contestant, rounds:
     better: 'higher',
     rounds: rounds.map(round => round.perSecond),
     serverCpuMs: rounds.map(round => round.serverCpuMs),
-    // Embedded, it is a part of the servers'.
-    ...(who === 'embedded' ? {} : { loadCpuMs: rounds.map(round => round.loadCpuMs) }),
+    // Inside a member, it is a part of the servers'.
+    ...(who === 'embedded' || who === 'start' ? {} : { loadCpuMs: rounds.map(round => round.loadCpuMs) }),
     latencies: mergeDistributions(rounds.map(round => round.latencies)),
     ...(curve === undefined ? {} : { at: { curve, axis: 'calls in flight', x: inFlight } }),
     ...(errors === 0 ? {} : { detail: `${errors} calls failed` }),

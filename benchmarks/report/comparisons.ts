@@ -1,6 +1,7 @@
 /**
  * The rows of a table: one thing measured, with the figure of each contestant, and vivarium's ratio to the better peer.
- * The ratio is the quotient of the two figures as they are printed.
+ * - The ratio is the quotient of the medians. They are not rounded, so it lies within the range of the rounds.
+ * - In a row with the minimal ensemble, the ratio is to that one.
  */
 import { CONTESTANTS, type Contestant } from '../contestants.js'
 import type { Figure } from '../question.js'
@@ -41,14 +42,15 @@ export function rowsOf(all: readonly Figure[]): Row[] {
     if (own?.better === undefined) return { figures, own, ahead: [], ratio: undefined }
     const score = (figure: Figure) => (own.better === 'higher' ? shown(figure) : -shown(figure))
     const peers = of(PEERS).sort((a, b) => score(b) - score(a))
-    const ratio = peers[0] === undefined ? undefined : ratioOf(own, peers[0])
+    const [reference] = [...of(['minimal']), ...peers]
+    const ratio = reference === undefined ? undefined : ratioOf(own, reference)
     return { figures, own, ahead: peers.filter(peer => score(peer) > score(own)), ratio }
   })
 }
 
 function ratioOf(own: Figure, peer: Figure): Ratio | undefined {
   if (![...own.rounds, ...peer.rounds].every(value => value > 0)) return undefined
-  const value = shown(own) / shown(peer)
+  const value = median(own.rounds) / median(peer.rounds)
   // Trials of different number have no partners, so each meets each.
   const ratios =
     own.rounds.length === peer.rounds.length

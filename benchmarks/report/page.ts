@@ -57,6 +57,8 @@ ${figureTable(figures)}
 <li><b>vivarium</b> is its client port. It and ZooKeeper get the same load from the same generator.</li>
 <li><b>LTS</b> is vivarium on the newest Node.js LTS. † marks servers whose CPU time had not settled.</li>
 <li><b>embedded</b> is the same ensemble, loaded from inside its leader. The CPU time of the load is in the servers'.</li>
+<li><b>start</b> is three members of <code>start()</code> with its defaults, loaded from inside too.</li>
+<li><b>minimal</b> is three Node.js processes that do only the disk and network I/O of a write.</li>
 <li>etcd gets its load over gRPC from another generator, with one key and value for each server.
 Its rates compare, its load's CPU time does not.</li>
 </ul>

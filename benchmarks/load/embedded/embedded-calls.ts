@@ -1,9 +1,13 @@
 /** Reads and writes from inside a member, as an application with its own peer makes them. */
 import type { Client, Peer } from '../../../lib/index.js'
+import { threadClock } from '../../machine.js'
 import { closedLoop, type Load, type Window } from '../closed-loop.js'
+import { openLoop, type Pace } from '../open-loop.js'
+import { PACED_BYTES, type PacedLoad } from '../paced-writes.js'
 import { VALUES, valueAt, valuesOf } from '../values.js'
 
 const ROOT = '/embedded'
+const PACED = '/paced'
 export const KEYS = 1000
 const CLIENTS_MAX = 16
 
@@ -31,6 +35,26 @@ export async function embeddedCalls(peer: Peer, job: EmbeddedCalls): Promise<Loa
   })
   await Promise.all(clients.map(client => client.close()))
   return load
+}
+
+export interface EmbeddedPacedWrites extends Pace {
+  readonly kind: 'paced writes'
+  readonly pids: readonly number[]
+}
+
+/** As `pacedWrites`. */
+export async function embeddedPacedWrites(peer: Peer, job: EmbeddedPacedWrites): Promise<PacedLoad> {
+  await using client = await peer.client()
+  const values = Array.from({ length: job.count }, (_, index) => new Uint8Array(valueAt(PACED_BYTES, index + 1)))
+  await client.create(PACED, valueAt(PACED_BYTES, 0), { ifMissing: true })
+  const cpuMs = threadClock(job.pids)
+  const latencies = await openLoop(job, (index, done) => {
+    client.set(PACED, values[index]!).then(
+      () => done(true),
+      () => done(false),
+    )
+  })
+  return { latencies, serverCpuMs: cpuMs() / job.count }
 }
 
 /** Creates the znodes that are missing. */

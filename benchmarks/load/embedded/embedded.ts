@@ -4,8 +4,10 @@
  */
 import type { Peer } from '../../../lib/index.js'
 import type { Load } from '../closed-loop.js'
+import type { PacedLoad } from '../paced-writes.js'
+import { type BlockingWrites, blockingWrites, type WriteDelays } from './blocking-writes.js'
 import { type BlockJob, backup, firstCheckpoint, longestBlock, watchLoop } from './blocks.js'
-import { type EmbeddedCalls, embeddedCalls } from './embedded-calls.js'
+import { type EmbeddedCalls, type EmbeddedPacedWrites, embeddedCalls, embeddedPacedWrites } from './embedded-calls.js'
 import { liveBytes } from './live-bytes.js'
 import { type LocalLoad, type LocalReads, localReads } from './local-reads.js'
 import { type MirrorReads, mirrorReads } from './mirrors.js'
@@ -13,6 +15,8 @@ import type { Decisions, Deliveries, Messages } from './topics-and-limits.js'
 
 export type MemberJob =
   | EmbeddedCalls
+  | EmbeddedPacedWrites
+  | BlockingWrites
   | LocalReads
   | MirrorReads
   | Decisions
@@ -24,6 +28,8 @@ export type MemberJob =
 /** The result of each kind of job. */
 export interface MemberResult {
   readonly calls: Load
+  readonly 'paced writes': PacedLoad
+  readonly 'blocking writes': WriteDelays
   readonly 'local reads': LocalLoad
   readonly 'mirror reads': LocalLoad
   readonly decisions: Load
@@ -41,6 +47,10 @@ export function runInMember(peer: Peer, job: MemberJob): Promise<MemberResult[Me
   switch (job.kind) {
     case 'calls':
       return embeddedCalls(peer, job)
+    case 'paced writes':
+      return embeddedPacedWrites(peer, job)
+    case 'blocking writes':
+      return blockingWrites(peer, job)
     case 'local reads':
       return localReads(peer, job)
     case 'mirror reads':

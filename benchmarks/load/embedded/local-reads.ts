@@ -7,6 +7,8 @@ import { KEYS, prepare } from './embedded-calls.js'
 const SLICE_MS = 10
 /** On a busy machine the warm-up takes longer than it was given: the compiler counts calls. */
 const WARM_PASSES = 200
+/** The reads that have had those passes. Across threads they take seconds. */
+const compiled = new Set<LocalReads['by']>()
 
 /** Reads as fast as one loop of an application can make them. */
 export interface LocalReads extends Omit<Window, 'pids'> {
@@ -26,7 +28,8 @@ export async function localReads(peer: Peer, { by, bytes, inFlight, warmMs, ms }
   await using client = await peer.client()
   const paths = await prepare(client, bytes)
   const slice = by === 'view.get' ? () => viewAll(peer, paths) : () => getAll(client, paths, inFlight)
-  await repeat(slice, warmMs, WARM_PASSES)
+  await repeat(slice, warmMs, compiled.has(by) ? 1 : WARM_PASSES)
+  compiled.add(by)
   const cpu = process.cpuUsage()
   const begun = performance.now()
   const slices = await repeat(slice, ms)

@@ -6,7 +6,9 @@ import { setTimeout } from 'node:timers/promises'
 import { Contest, type ContestOptions } from '../../contest.js'
 import type { Contestant } from '../../contestants.js'
 import { leaderLast } from '../../ensembles/ensemble.js'
+import { type MinimalEnsemble, startMinimal } from '../../ensembles/minimal.js'
 import { etcdPacedWrites } from '../../load/etcd-calls.js'
+import type { Pace } from '../../load/open-loop.js'
 import type { PacedLoad } from '../../load/paced-writes.js'
 import { threadClock } from '../../machine.js'
 import type { Figure, FreshQuestion } from '../../question.js'
@@ -23,7 +25,8 @@ const ROWS = [
   { id: 'sparse-rest', key: 'restMs', what: 'CPU of a server in a second at rest' },
 ] as const
 
-type Round = Map<Contestant, Record<(typeof ROWS)[number]['key'], number>>
+/** The minimal ensemble has no figure at rest, since it sends no heartbeats. */
+type Round = Map<Contestant, Record<(typeof ROWS)[number]['key'], number | undefined>>
 
 export const sparse: FreshQuestion = {
   name: 'sparse',
@@ -32,8 +35,9 @@ export const sparse: FreshQuestion = {
     const rounds: Round[] = []
     while (rounds.length < options.rounds) rounds.push(await measure(options, rounds.length))
     return ROWS.flatMap(({ id, key, what }) =>
-      [...rounds[0]!.keys()].map((who): Figure => {
-        return { id, what, who, unit: 'ms', better: 'lower', rounds: rounds.map(round => round.get(who)![key]) }
+      [...rounds[0]!.keys()].flatMap((who): Figure[] => {
+        const values = rounds.flatMap(round => round.get(who)![key] ?? [])
+        return values.length === 0 ? [] : [{ id, what, who, unit: 'ms', better: 'lower', rounds: values }]
       }),
     )
   },
@@ -41,32 +45,49 @@ export const sparse: FreshQuestion = {
 
 async function measure(options: ContestOptions, round: number): Promise<Round> {
   options.progress('starting new servers')
-  await using contest = await Contest.open(options)
+  await using contest = await Contest.open({ ...options, withStart: true })
+  await using minimal = await startMinimal()
   const ms = LENGTH * options.ms
   const pace = { perSecond: SPARSE_PER_SECOND, count: Math.ceil((ms * SPARSE_PER_SECOND) / 1000) }
-  const order = round % 2 === 0 ? [...contest.ensembles] : [...contest.ensembles].reverse()
+  const writers = [...writersOf(contest, minimal, pace)]
   const loads = new Map<Contestant, PacedLoad>()
-  for (const [who, ensemble] of order) {
+  for (const [who, write] of round % 2 === 0 ? writers : writers.reverse()) {
     const step = `a write every 60 ms · ${who} · round ${round + 1} of ${options.rounds}`
     options.progress(step)
     await contest.quiet()
-    const job = { ...pace, hosts: (await leaderLast(ensemble)).slice(0, 1), pids: ensemble.pids() }
-    const write = (): Promise<PacedLoad> =>
-      who === 'etcd' ? etcdPacedWrites(job) : contest.generate({ kind: 'pacedWrites', ...job })
-    loads.set(who, await options.elections.during(step, contest.ensembles, write))
+    loads.set(who, await options.elections.during(step, contest.running, write))
   }
   options.progress('at rest')
   await setTimeout(BEFORE_REST_MS)
-  const clocks = order.map(([who, ensemble]) => ({
+  const clocks = [...contest.running].map(([who, servers]) => ({
     who,
-    servers: ensemble.hosts.length,
-    cpuMs: threadClock(ensemble.pids()),
+    count: servers.pids().length,
+    cpuMs: threadClock(servers.pids()),
   }))
   await setTimeout(ms)
+  const rests = new Map(clocks.map(({ who, count, cpuMs }) => [who, (1000 * cpuMs()) / ms / count]))
   return new Map(
-    clocks.map(({ who, servers, cpuMs }) => {
-      const { latencies, serverCpuMs } = loads.get(who)!
-      return [who, { medianMs: median(latencies), cpuMs: serverCpuMs, restMs: (1000 * cpuMs()) / ms / servers }]
-    }),
+    [...loads].map(([who, { latencies, serverCpuMs }]) => [
+      who,
+      { medianMs: median(latencies), cpuMs: serverCpuMs, restMs: rests.get(who) },
+    ]),
   )
+}
+
+/** Each writes through a follower. */
+function writersOf(contest: Contest, minimal: MinimalEnsemble, pace: Pace): Map<Contestant, () => Promise<PacedLoad>> {
+  const writers = new Map<Contestant, () => Promise<PacedLoad>>()
+  for (const [who, ensemble] of contest.ensembles) {
+    writers.set(who, async () => {
+      const job = { ...pace, hosts: (await leaderLast(ensemble)).slice(0, 1), pids: ensemble.pids() }
+      return who === 'etcd' ? etcdPacedWrites(job) : contest.generate({ kind: 'pacedWrites', ...job })
+    })
+  }
+  const start = contest.applications.get('start')!
+  writers.set('start', async () => {
+    const follower = (await start.leader()) === 0 ? 1 : 0
+    return start.embedded(follower, { kind: 'paced writes', ...pace, pids: start.pids() })
+  })
+  const { host, pids } = minimal
+  return writers.set('minimal', () => contest.generate({ kind: 'pacedWrites', ...pace, hosts: [host], pids }))
 }

@@ -2,6 +2,9 @@
  * Question: how many reads a second can an application make from its own peer, without a socket?
  * `Client.get` keeps its session's order. `peer.view.get` is synchronous and has no order.
  */
+import type { Contest } from '../../contest.js'
+import type { LocalReads } from '../../load/embedded/local-reads.js'
+import type { MirrorReads } from '../../load/embedded/mirrors.js'
 import type { Figure, Question } from '../../question.js'
 
 const WARM_MS = 500
@@ -19,19 +22,29 @@ export const localReads: Question = {
     ] as const) {
       const what = `${by} of ${BYTES} bytes${by === 'view.get' ? '' : `, ${inFlight} in flight`}`
       const job = { kind: 'local reads', by, bytes: BYTES, inFlight, warmMs: WARM_MS, ms: contest.options.ms } as const
-      const { vivarium } = contest
-      const turn = async () => vivarium.embedded(await vivarium.leader(), job)
-      const rounds = (await contest.takeTurns(what, new Map([['embedded', turn]]))).get('embedded')!
-      figures.push({
-        id,
-        what,
-        who: 'embedded',
-        unit: '/s',
-        better: 'higher',
-        rounds: rounds.map(round => round.perSecond),
-        serverCpuMs: rounds.map(round => round.serverCpuMs),
-      })
+      figures.push(...(await measureReads(contest, id, what, job)))
     }
     return figures
   },
+}
+
+/** The rate of a job inside the leader, for each contestant that has an application. */
+export async function measureReads(
+  contest: Contest,
+  id: string,
+  what: string,
+  job: LocalReads | MirrorReads,
+): Promise<Figure[]> {
+  const turns = [...contest.applications].map(
+    ([who, members]) => [who, async () => members.embedded(await members.leader(), job)] as const,
+  )
+  return [...(await contest.takeTurns(what, new Map(turns)))].map(([who, rounds]) => ({
+    id,
+    what,
+    who,
+    unit: '/s',
+    better: 'higher',
+    rounds: rounds.map(round => round.perSecond),
+    serverCpuMs: rounds.map(round => round.serverCpuMs),
+  }))
 }

@@ -22,6 +22,17 @@ describe('a ratio of the benchmarks', () => {
     expect(ratioOf(...figures.map(each => ({ ...each, ...LESS })))!.value).to.equal(0.5)
   })
 
+  it('lies within its range, however the figures are rounded', () => {
+    const { value, low } = ratioOf(figure('vivarium', [1.354], LESS), figure('etcd', [1.136], LESS))!
+    expect(value).to.equal(low)
+  })
+
+  it('is to the minimal ensemble where that takes part, which is never a peer that is ahead', () => {
+    const figures = [figure('vivarium', [6], LESS), figure('minimal', [3], LESS), figure('etcd', [2], LESS)]
+    expect(ratioOf(...figures)!.value).to.equal(2)
+    expect(peersAhead(figures)).to.deep.equal(['etcd is ahead in "set of 100 bytes": 2 ms to 6 ms'])
+  })
+
   it('spans all pairs of trials if their numbers differ', () => {
     const ratio = ratioOf(figure('vivarium', [10, 20, 30], LESS), figure('etcd', [100], LESS))
     expect(ratio).to.deep.equal({ value: 0.2, low: 0.1, high: 0.3 })
