@@ -129,6 +129,12 @@ export const ownCodes = [
   'BACKUP_DAMAGED',
   // The key of a backup is wrong or missing, or is given for a plain backup.
   'BACKUP_KEY_WRONG',
+  // The store does not answer, or refuses. The message has the platform's reason.
+  'STORE_FAILED',
+  // Bytes of an object in the store have changed, or a part of its backup is missing.
+  'STORE_DAMAGED',
+  // An object in the store is encrypted with a secret that this process does not have.
+  'STORE_SECRET_WRONG',
   // not-applied: Too many calls, or bytes of calls, wait for an answer.
   'OVERLOADED',
   // A bug in vivarium. The peer stops rather than go on with wrong data.

@@ -24,6 +24,7 @@ export const folders: readonly string[] = [
   'platform',
   'core',
   'storage',
+  'store',
   'client',
   'recipes',
   'host',
@@ -38,7 +39,7 @@ export const folders: readonly string[] = [
 const CONTRACTS = ['core/contracts']
 const STATE = ['core/tree', 'core/session', 'core/watch']
 const FILES = ['node:fs', 'node:fs/promises', 'node:path']
-const BELOW_HOST = ['model/*', 'platform', 'platform/*', 'core', 'core/*', 'storage', 'client']
+const BELOW_HOST = ['model/*', 'platform', 'platform/*', 'core', 'core/*', 'storage', 'store', 'client']
 
 export const layers: readonly Layer[] = [
   { name: 'model', may: [] },
@@ -152,6 +153,22 @@ export const layers: readonly Layer[] = [
     files: ['file-lock', 'application-lock', 'directory-owner'].map(name => `lib/storage/level/directory/${name}.ts`),
     may: ['storage/level', 'node:*'],
     reason: 'Node.js takes a lock on a file by a command or a socket',
+  },
+
+  {
+    name: 'store',
+    may: ['model/*', 'platform', 'node:crypto', 'node:zlib'],
+    mayAsType: ['platform/system'],
+    reason: 'node:crypto: the cipher, and keys that must not repeat; no decision depends on them',
+  },
+  {
+    name: 'store/adapters',
+    files: ['index.ts', 'open-store.ts', 'optional-package.ts', 's3-store.ts', 'file/', 'kubernetes/'].map(
+      name => `lib/store/${name}`,
+    ),
+    may: ['platform', 'platform/package', 'platform/system', 'storage/level', 'store', 'node:*'],
+    mayAsType: ['storage/lock', '@aws-sdk/client-s3', '@kubernetes/client-node'],
+    reason: 'storage/level: durable files, and the lock of a directory',
   },
 
   {
@@ -281,7 +298,16 @@ export const layers: readonly Layer[] = [
   { name: 'testing', may: [...BELOW_HOST, 'storage/memory', 'host', 'transports/memory'] },
   {
     name: 'testing/compliance',
-    may: ['platform', 'platform/*', 'storage', 'storage/memory', 'node:assert/strict', 'node:stream'],
+    may: [
+      'platform',
+      'platform/*',
+      'storage',
+      'storage/memory',
+      'store',
+      'node:assert/strict',
+      'node:crypto',
+      'node:stream',
+    ],
     reason: 'node:assert/strict: every test runner reports its errors',
   },
 
@@ -338,7 +364,7 @@ export const layers: readonly Layer[] = [
   {
     name: 'transports/tcp',
     files: ['transports/tcp/'],
-    may: ['platform', 'platform/transport', 'transports', 'node:*'],
+    may: ['platform', 'platform/auth', 'platform/transport', 'transports', 'node:*'],
   },
   {
     name: 'transports/ipc',

@@ -7,6 +7,7 @@
  * Source: HMAC (RFC 2104) and HKDF (RFC 5869) with SHA-256.
  */
 import { createHmac, createSecretKey, hkdfSync, type KeyObject, timingSafeEqual } from 'node:crypto'
+import { storeKeyOf } from '../../lib/platform/auth/store-keys.js'
 
 export const SECRET_BYTES_MIN = 16
 /** How many secrets the options or a file may list. */
@@ -75,6 +76,10 @@ export class SharedSecret {
   /** The key for TLS. It has 32 bytes whatever the length of the secret, which suits every security level. */
   preSharedKey({ dialler, acceptor }: Nonces): Uint8Array {
     return this.#mac('pre-shared key', dialler, acceptor)
+  }
+
+  storeKey(): Uint8Array {
+    return storeKeyOf(this.#secret)
   }
 
   sessionKeys({ dialler, acceptor }: Nonces): SessionKeys {

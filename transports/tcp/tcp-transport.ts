@@ -101,6 +101,10 @@ export class TcpTransport implements Transport {
     this.#logger = logger
   }
 
+  storeKeys(): readonly Uint8Array[] | undefined {
+    return this.#guard?.keyring.secrets.map(secret => secret.storeKey())
+  }
+
   get address(): string {
     return this.#options.advertise ?? formatTcpAddress(this.#options.host, this.#port)
   }

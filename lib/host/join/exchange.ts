@@ -138,6 +138,10 @@ export class JoinListener implements Transport {
     )
   }
 
+  storeKeys(): readonly Uint8Array[] | undefined {
+    return this.#transport.storeKeys?.()
+  }
+
   understands(address: string): boolean {
     return this.#transport.understands(address)
   }

@@ -21,6 +21,11 @@ export interface Transport {
   readonly warnings?: readonly string[]
   /** The peer calls this before `listen`, for a transport that has events of its own to log. */
   logTo?(logger: Logger): void
+  /**
+   * The keys that encrypt a store: one to three, derived from the transport's current secrets, in any order.
+   * Undefined if the transport has no secret.
+   */
+  storeKeys?(): readonly Uint8Array[] | undefined
   /** The address that others can dial, such as `tcp://127.0.0.1:2888`. Valid once the transport listens. */
   readonly address: string
   /** Whether `dial` understands this address. A list of members with any other address is refused at once. */

@@ -1,9 +1,10 @@
-/** Groups the checks into the two suites. */
+/** Groups the checks into the suites. */
 import { type Check, checksOf } from './check.js'
 import { StorageBench, type StorageFixture } from './storage-bench.js'
 import { checkpoint } from './storage-checkpoint.js'
 import { beginning, commitPoint, epochs, log, retention } from './storage-log.js'
 import { closed, snapshot } from './storage-snapshot.js'
+import { deleting, processes, reading, StoreBench, type StoreFixture, writing } from './store-checks.js'
 import { TransportBench, type TransportFixture } from './transport-bench.js'
 import { dialling, listening, understanding } from './transport-dialling.js'
 import { closing, ends } from './transport-ends.js'
@@ -67,4 +68,27 @@ export function transportChecks(fixture: TransportFixture): Check[] {
   }
   const streams = fixture.connectRaw === undefined ? {} : { 'raw bytes': rawBytes }
   return checksOf({ ...groups, ...streams }, () => new TransportBench(fixture))
+}
+
+/**
+ * The checks that every store must pass: reads that see the last write, and compare-and-set among several processes.
+ *
+ * @example
+ * import { describe, it } from 'node:test'
+ * import { storeChecks } from 'vivarium/testing/compliance'
+ *
+ * describe('my store', () => {
+ *   const checks = storeChecks({
+ *     create() {
+ *       const fleet = randomUUID()
+ *       return { open: () => new MyStore(fleet) }
+ *     },
+ *   })
+ *   for (const { name, run } of checks) it(name, run)
+ * })
+ */
+export function storeChecks(fixture: StoreFixture): Check[] {
+  const groups = { 'a read': reading, 'a write': writing, 'a delete': deleting }
+  const proofs = fixture.endProcess === undefined ? {} : { 'a process': processes }
+  return checksOf({ ...groups, ...proofs }, () => new StoreBench(fixture))
 }

@@ -1,0 +1,52 @@
+/**
+ * Compresses the bytes of a backup and cuts them into parts, and back. docs/internals/format.md "Store".
+ * zlib runs synchronously on small blocks: it holds the event loop for about 2 ms, and virtual time stays exact.
+ */
+import { deflateRawSync, inflateRawSync } from 'node:zlib'
+
+const BLOCK_BYTES = 128 * 1024
+const LENGTH_BYTES = 4
+
+export function toParts(chunks: AsyncIterable<Uint8Array>, partBytes: number): AsyncGenerator<Buffer> {
+  return cut(compress(chunks), partBytes)
+}
+
+export async function* fromParts(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+  let rest = Buffer.alloc(0)
+  for await (const part of parts) {
+    rest = Buffer.concat([rest, part])
+    while (rest.length >= LENGTH_BYTES) {
+      const end = LENGTH_BYTES + rest.readUInt32BE(0)
+      if (end > rest.length) break
+      yield inflateRawSync(rest.subarray(LENGTH_BYTES, end), { maxOutputLength: BLOCK_BYTES })
+      rest = rest.subarray(end)
+    }
+  }
+}
+
+async function* compress(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+  for await (const block of cut(chunks, BLOCK_BYTES)) {
+    const compressed = deflateRawSync(block, { level: 1 })
+    const length = Buffer.alloc(LENGTH_BYTES)
+    length.writeUInt32BE(compressed.length)
+    yield length
+    yield compressed
+  }
+}
+
+/** Pieces of exactly `size` bytes, and then the rest. There is at least one piece. */
+async function* cut(chunks: AsyncIterable<Uint8Array>, size: number): AsyncGenerator<Buffer> {
+  let held: Uint8Array[] = []
+  let room = size
+  for await (let chunk of chunks) {
+    while (chunk.length > room) {
+      yield Buffer.concat([...held, chunk.subarray(0, room)])
+      chunk = chunk.subarray(room)
+      held = []
+      room = size
+    }
+    held.push(chunk)
+    room -= chunk.length
+  }
+  yield Buffer.concat(held)
+}

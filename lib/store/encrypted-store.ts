@@ -1,0 +1,118 @@
+/**
+ * A store as the members use it: objects are encrypted, and each call has a timeout and a stable error code.
+ * Any call may reject with STORE_FAILED, or with ABORTED by its signal.
+ */
+import { ZooKeeperError } from '../model/errors.js'
+import type { Clock } from '../platform/clock.js'
+import { decrypt, encrypt, idOfSecrets, OVERHEAD_BYTES } from './object-cipher.js'
+import type { ProcessRegistry, Store, StoredObject } from './store.js'
+import { callStore } from './store-call.js'
+
+export interface EncryptedStoreOptions {
+  /** One to three, in any order. Each call asks again, so they may change. */
+  readonly secrets: () => readonly Uint8Array[]
+  readonly clock: Pick<Clock, 'schedule'>
+  /** Of one call. @default 5000 */
+  readonly timeoutMs?: number | undefined
+}
+
+export interface DecryptedObject extends StoredObject {
+  /** It lacks one of the current secrets, or a withdrawn one still opens it. A write changes that. */
+  readonly hasOtherSecrets: boolean
+}
+
+/** STORE_DAMAGED. A write that expects `version` replaces the object. */
+export class DamagedObjectError extends ZooKeeperError {
+  readonly version: string
+
+  constructor(name: string, version: string, why: string) {
+    super('STORE_DAMAGED', `"${name}" in the store is damaged: ${why}`)
+    this.version = version
+  }
+}
+
+export class EncryptedStore {
+  /** The most bytes of one object, before it is encrypted. */
+  readonly maxBytes: number
+  readonly processes: ProcessRegistry | undefined
+  readonly #store: Store
+  readonly #options: EncryptedStoreOptions
+
+  constructor(store: Store, options: EncryptedStoreOptions) {
+    this.#store = store
+    this.#options = options
+    this.maxBytes = store.maxBytes - OVERHEAD_BYTES
+    const { processes } = store
+    this.processes = processes && {
+      register: signal => this.#call('register this process', signal, inner => processes.register(inner)),
+      stateOf: (id, signal) => this.#call(`look up the process ${id}`, signal, inner => processes.stateOf(id, inner)),
+    }
+  }
+
+  /** Changes when the secrets do. */
+  get secretsId(): string {
+    return idOfSecrets(this.#options.secrets())
+  }
+
+  /** The same store with another timeout. */
+  withTimeout(timeoutMs: number): EncryptedStore {
+    return new EncryptedStore(this.#store, { ...this.#options, timeoutMs })
+  }
+
+  /** Rejects with STORE_SECRET_WRONG, DATA_TOO_NEW or a `DamagedObjectError`. */
+  async read(name: string, signal: AbortSignal): Promise<DecryptedObject | undefined> {
+    const stored = await this.#read(name, signal)
+    if (stored === undefined) return undefined
+    const object = decrypt(name, stored.data, this.#options.secrets())
+    switch (object.kind) {
+      case 'intact':
+        return { data: object.data, version: stored.version, hasOtherSecrets: object.hasOtherSecrets }
+      case 'damaged':
+        throw new DamagedObjectError(name, stored.version, object.why)
+      case 'newer':
+        throw new ZooKeeperError(
+          'DATA_TOO_NEW',
+          `"${name}" in the store has format ${object.format}, which a later release has written. Upgrade vivarium`,
+        )
+      case 'unknown-secret':
+        throw new ZooKeeperError(
+          'STORE_SECRET_WRONG',
+          `"${name}" in the store is encrypted with another secret. ` +
+            'Add the former secret to the secret file, or give this fleet a store of its own',
+        )
+    }
+  }
+
+  /** Whether the object exists, intact or not. */
+  async has(name: string, signal: AbortSignal): Promise<boolean> {
+    return (await this.#read(name, signal)) !== undefined
+  }
+
+  /** As `Store.write`. Rejects with DATA_TOO_LARGE above `maxBytes`. */
+  async write(
+    name: string,
+    data: Uint8Array,
+    expected: string | undefined,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    if (data.length > this.maxBytes) {
+      const message = `"${name}" has ${data.length} bytes, and an object of the store holds ${this.maxBytes}`
+      throw new ZooKeeperError('DATA_TOO_LARGE', message)
+    }
+    const bytes = encrypt(name, data, this.#options.secrets())
+    return this.#call(`write "${name}"`, signal, inner => this.#store.write(name, bytes, expected, inner))
+  }
+
+  delete(name: string, signal: AbortSignal): Promise<void> {
+    return this.#call(`delete "${name}"`, signal, inner => this.#store.delete(name, inner))
+  }
+
+  #read(name: string, signal: AbortSignal): Promise<StoredObject | undefined> {
+    return this.#call(`read "${name}"`, signal, inner => this.#store.read(name, inner))
+  }
+
+  #call<T>(what: string, signal: AbortSignal, call: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const { clock, timeoutMs } = this.#options
+    return callStore(what, { clock, timeoutMs, signal }, call)
+  }
+}

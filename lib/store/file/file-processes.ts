@@ -1,0 +1,157 @@
+/**
+ * Proves the end of a process on this host by locks of the operating system: those of a data directory, which hold
+ * between threads, processes and containers.
+ * - A process locks the folder `ID`, and then names the inode of the locked file in it. A free lock is a proof only if
+ *   that is still the file. So a deleted or copied folder proves nothing, and its process locks a new one.
+ * - An empty file `ID.ended` replaces the folder of an ended process. The newest of these files are kept.
+ */
+import { randomBytes, randomInt } from 'node:crypto'
+import { readdir, readFile, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import {
+  removeFile,
+  removeFolder,
+  syncDirectory,
+  unlessMissing,
+  writeDurably,
+} from '../../storage/level/directory/durable-file.js'
+import type { FileLock } from '../../storage/level/directory/file-lock.js'
+import type { ProcessRegistry, ProcessState } from '../store.js'
+
+const ID = /^\d{1,10}-[\da-f]{16}$/
+const ENDED = '.ended'
+const INODE = 'inode'
+/** At twice this many, the older half is removed. */
+const ENDED_KEPT = 128
+/** A new process looks at this many others, so that crashes leave fewer folders than starts remove. */
+const SWEPT = 2
+/** After this time, a folder without a valid inode belongs to no process that is registering. */
+const ABANDONED_MS = 3_600_000
+
+/** LevelDB loads only for a process that registers or asks. */
+const loadLocks = () => import('../../storage/level/directory/directory-lock.js')
+
+export class FileProcesses implements ProcessRegistry {
+  readonly #root: string
+  readonly #own = new Map<string, FileLock | undefined>()
+  #isClosed = false
+  /** The changes of the own locks run one at a time. */
+  #last: Promise<unknown> = Promise.resolve()
+
+  constructor(directory: string) {
+    this.#root = directory
+  }
+
+  register(): Promise<string> {
+    return this.#inTurn(async () => {
+      if (this.#isClosed) throw new Error('the store is closed')
+      const id = `${process.pid}-${randomBytes(8).toString('hex')}`
+      await this.#lock(id)
+      await this.#sweep(id)
+      return id
+    })
+  }
+
+  async stateOf(id: string): Promise<ProcessState> {
+    if (!ID.test(id)) return 'missing'
+    if (this.#own.has(id)) return 'running'
+    const state = await this.#probe(id).catch(unlessMissing)
+    // Another process may have found the end first.
+    if (await stat(join(this.#root, id + ENDED)).catch(unlessMissing)) return 'ended'
+    return state ?? 'missing'
+  }
+
+  /** Locks a new folder if the own one has been deleted or replaced. */
+  repair(): Promise<void> {
+    return this.#inTurn(async () => {
+      for (const [id, lock] of this.#own) {
+        if (lock !== undefined && (await this.#isOriginal(id))) continue
+        this.#own.set(id, undefined)
+        await removeFolder(join(this.#root, id))
+        await lock?.release()
+        await this.#lock(id)
+      }
+    })
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true
+    return this.#inTurn(async () => {
+      const own = [...this.#own]
+      this.#own.clear()
+      await Promise.all(own.map(([id, lock]) => this.#markEnded(id, lock).catch(unlessMissing)))
+    })
+  }
+
+  async #lock(id: string): Promise<void> {
+    const folder = join(this.#root, id)
+    const lock = await (await loadLocks()).lockDirectory(folder)
+    if (lock === undefined) throw new Error(`another process has locked ${folder}`)
+    this.#own.set(id, lock)
+    await writeDurably(join(folder, INODE), Buffer.from(await this.#inodeOf(id)))
+    // The proof must also hold after a power cut.
+    await Promise.all([join(folder, 'lock'), folder, this.#root, join(this.#root, '..')].map(syncDirectory))
+  }
+
+  async #probe(id: string): Promise<ProcessState> {
+    if (!(await this.#isOriginal(id))) return 'missing'
+    const folder = join(this.#root, id)
+    let lock: FileLock | undefined
+    try {
+      lock = await (await loadLocks()).lockDirectory(folder)
+    } catch (error) {
+      // Another process may be removing the folder.
+      if (await this.#isOriginal(id)) throw error
+      return 'missing'
+    }
+    if (lock === undefined) return 'running'
+    if (await this.#isOriginal(id)) return this.#markEnded(id, lock)
+    await lock.release()
+    return 'missing'
+  }
+
+  async #markEnded(id: string, lock: FileLock | undefined): Promise<'ended'> {
+    try {
+      await writeDurably(join(this.#root, id + ENDED), Buffer.alloc(0))
+      await syncDirectory(this.#root)
+    } finally {
+      await lock?.release()
+    }
+    // Another process may be locking it. A later sweep then removes it.
+    await removeFolder(join(this.#root, id)).catch(() => {})
+    return 'ended'
+  }
+
+  async #isOriginal(id: string): Promise<boolean> {
+    const both = Promise.all([readFile(join(this.#root, id, INODE), 'utf8'), this.#inodeOf(id)])
+    return (await both.then(([named, actual]) => named === actual, unlessMissing)) ?? false
+  }
+
+  async #inodeOf(id: string): Promise<string> {
+    const { HELD } = await loadLocks()
+    return String((await stat(join(this.#root, id, HELD), { bigint: true })).ino)
+  }
+
+  async #sweep(own: string): Promise<void> {
+    const timeOf = async (entry: string) => (await stat(join(this.#root, entry)).catch(unlessMissing))?.mtimeMs ?? 0
+    const entries = await readdir(this.#root)
+    const others = entries.filter(entry => ID.test(entry) && entry !== own)
+    for (let count = 0; count < SWEPT && others.length > 0; count++) {
+      const id = others.splice(randomInt(others.length), 1)[0]!
+      const state = await this.stateOf(id)
+      if (state === 'ended' || (state === 'missing' && (await timeOf(own)) - (await timeOf(id)) > ABANDONED_MS))
+        await removeFolder(join(this.#root, id)).catch(() => {}) // as in #markEnded
+    }
+    const ended = entries.filter(entry => entry.endsWith(ENDED))
+    if (ended.length < 2 * ENDED_KEPT) return
+    const timed = await Promise.all(ended.map(async entry => ({ entry, time: await timeOf(entry) })))
+    for (const { entry } of timed.sort((a, b) => b.time - a.time).slice(ENDED_KEPT))
+      await removeFile(join(this.#root, entry))
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#last.then(work)
+    this.#last = result.catch(() => {}) // its caller gets the error
+    return result
+  }
+}

@@ -1,0 +1,205 @@
+/**
+ * A store in a directory of one host. It takes no lock, so a writer that is killed or frozen blocks no other.
+ * - An object is a folder `NAME.object` with numbered files. The highest number has its data.
+ * - A writer makes a temporary file there, compares the version, and links the file to the next number. Only one can.
+ * - The winner removes the temporary files before the lower numbers. So a late writer cannot take a freed number.
+ * - A folder appears and disappears by one rename. Its first number is random, so a late writer finds none of its own.
+ * - A folder with a single file is durable. Otherwise a reader syncs it, since its writer may not have.
+ */
+import { createHash, randomInt, randomUUID } from 'node:crypto'
+import { link, mkdir, readdir, readFile, rename, rmdir } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import {
+  removeFile,
+  removeFolder,
+  renameEntry,
+  syncDirectory,
+  unlessMissing,
+  writeDurably,
+} from '../../storage/level/directory/durable-file.js'
+import { checkName } from '../object-name.js'
+import type { Store, StoredObject } from '../store.js'
+import { FileProcesses } from './file-processes.js'
+
+/** The folders of objects before they appear and after they have disappeared. */
+const SCRATCH = 'vivarium.tmp'
+const TEMPORARY = '.tmp'
+/** A listing may miss files that come and go meanwhile. So a folder counts as empty only after this many. */
+const EMPTY_LISTINGS = 3
+/** What a rename onto an existing folder fails with. EPERM is of Windows. */
+const OCCUPIED: ReadonlySet<string | undefined> = new Set(['ENOTEMPTY', 'EEXIST', 'EPERM'])
+
+/** Another process has removed the files of this attempt, which has had no effect. */
+const AGAIN = Symbol('again')
+type Attempt = 'written' | 'refused' | typeof AGAIN
+
+export class FileStore implements Store {
+  readonly maxBytes = 16 * 1024 * 1024
+  readonly processes: FileProcesses
+  readonly #root: string
+  #hasSwept = false
+
+  constructor(directory: string) {
+    this.#root = directory
+    this.processes = new FileProcesses(join(directory, 'vivarium.processes'))
+  }
+
+  async read(name: string, signal: AbortSignal): Promise<StoredObject | undefined> {
+    const folder = this.#folderOf(name)
+    await this.processes.repair()
+    const current = await currentIn(folder, signal)
+    if (current === undefined) return undefined
+    if (current.entries > 1) await this.#sync(folder)
+    return { data: current.data, version: versionOf(current.data) }
+  }
+
+  async write(
+    name: string,
+    data: Uint8Array,
+    expected: string | undefined,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const folder = this.#folderOf(name)
+    await this.#sweep()
+    for (;;) {
+      signal.throwIfAborted()
+      const result = await (expected === undefined
+        ? this.#create(folder, data, signal)
+        : this.#replace(folder, data, expected, signal))
+      if (result !== AGAIN) return result === 'written' ? versionOf(data) : undefined
+    }
+  }
+
+  async delete(name: string, signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted()
+    await this.#discard(this.#folderOf(name))
+    await syncDirectory(this.#root).catch(unlessMissing)
+  }
+
+  close(): Promise<void> {
+    return this.processes.close()
+  }
+
+  async #create(folder: string, data: Uint8Array, signal: AbortSignal): Promise<Attempt> {
+    if ((await currentIn(folder, signal)) !== undefined) return 'refused'
+    // An operator may have deleted the data and left the folder.
+    await removeTemporaries(folder, await list(folder))
+    await rmdir(folder).catch(() => {}) // the rename reports what is in the way
+    const [draft, number] = [await this.#scratchPath(), randomInt(2 ** 47)]
+    try {
+      await mkdir(draft, { mode: 0o700 })
+      await writeDurably(join(draft, TEMPORARY), data)
+      await link(join(draft, TEMPORARY), join(draft, String(number)))
+      await rename(draft, folder)
+    } catch (error) {
+      await removeFolder(draft)
+      const { code } = error as NodeJS.ErrnoException
+      if (code === 'ENOENT') return AGAIN
+      if (!OCCUPIED.has(code)) throw error
+      const entries = await readdir(folder).catch(unlessMissing)
+      // Either the object exists, or it has been deleted again.
+      if (entries === undefined ? code !== 'EPERM' : numbersIn(entries).length > 0) return AGAIN
+      throw error
+    }
+    return this.#finish(folder, number)
+  }
+
+  async #replace(folder: string, data: Uint8Array, expected: string, signal: AbortSignal): Promise<Attempt> {
+    const temporary = join(folder, randomUUID() + TEMPORARY)
+    try {
+      const isWritten = await writeDurably(temporary, data).then(() => true, unlessMissing)
+      const current = await currentIn(folder, signal)
+      if (current === undefined || versionOf(current.data) !== expected) return 'refused'
+      const number = current.number + 1
+      const isLinked = isWritten && (await link(temporary, join(folder, String(number))).then(() => true, unlessLost))
+      return isLinked ? await this.#finish(folder, number) : AGAIN
+    } finally {
+      await removeFile(temporary)
+    }
+  }
+
+  /** Makes a new file durable, and removes what it replaces. */
+  async #finish(folder: string, own: number): Promise<'written'> {
+    await this.#sync(folder)
+    const entries = await list(folder)
+    const numbers = numbersIn(entries)
+    if (numbers.includes(own)) {
+      await removeTemporaries(folder, entries)
+      for (const number of numbers) if (number < own) await removeFile(join(folder, String(number)))
+    }
+    return 'written'
+  }
+
+  async #sync(folder: string): Promise<void> {
+    await Promise.all([folder, this.#root].map(each => syncDirectory(each).catch(unlessMissing)))
+  }
+
+  /** Removes what killed processes have left, once. A running writer whose draft it removes tries again. */
+  async #sweep(): Promise<void> {
+    if (this.#hasSwept) return
+    this.#hasSwept = true
+    const scratch = join(this.#root, SCRATCH)
+    for (const entry of await list(scratch)) await this.#discard(join(scratch, entry))
+  }
+
+  async #discard(folder: string): Promise<void> {
+    const trash = await this.#scratchPath()
+    await renameEntry(folder, trash).catch(unlessMissing)
+    // A call that has found the folder before the rename may still add a file. The next sweep then removes it.
+    await removeFolder(trash).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOTEMPTY') throw error
+    })
+  }
+
+  async #scratchPath(): Promise<string> {
+    const scratch = join(this.#root, SCRATCH)
+    // The root and the folders above it may be new, also those that another process has just made.
+    if ((await mkdir(scratch, { recursive: true, mode: 0o700 })) !== undefined)
+      for (let folder = this.#root; folder !== dirname(folder); folder = dirname(folder))
+        await syncDirectory(dirname(folder)).catch(() => {}) // this process may not be allowed to read it
+    return join(scratch, randomUUID())
+  }
+
+  #folderOf(name: string): string {
+    return join(this.#root, `${checkName(name)}.object`)
+  }
+}
+
+async function currentIn(folder: string, signal: AbortSignal) {
+  for (let empty = 0; empty < EMPTY_LISTINGS; ) {
+    signal.throwIfAborted()
+    const entries = await readdir(folder).catch(unlessMissing)
+    if (entries === undefined) break
+    const number = numbersIn(entries).at(-1)
+    if (number === undefined) empty += 1
+    else {
+      const data = await readFile(join(folder, String(number))).catch(unlessMissing)
+      if (data !== undefined) return { data, number, entries: entries.length }
+    }
+  }
+  return undefined
+}
+
+async function list(folder: string): Promise<string[]> {
+  return (await readdir(folder).catch(unlessMissing)) ?? []
+}
+
+/** Ascending. */
+function numbersIn(entries: readonly string[]): number[] {
+  return entries
+    .filter(entry => /^(?:0|[1-9]\d{0,14})$/.test(entry))
+    .map(Number)
+    .sort((a, b) => a - b)
+}
+
+async function removeTemporaries(folder: string, entries: readonly string[]): Promise<void> {
+  for (const entry of entries) if (entry.endsWith(TEMPORARY)) await removeFile(join(folder, entry))
+}
+
+function unlessLost(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== 'EEXIST') unlessMissing(error)
+}
+
+function versionOf(data: Uint8Array): string {
+  return createHash('sha256').update(data).digest('hex')
+}

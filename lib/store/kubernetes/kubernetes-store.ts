@@ -1,0 +1,49 @@
+/**
+ * A store in the ConfigMaps `vivarium.STORE.OBJECT` of one namespace. The version is the `resourceVersion`.
+ * The data are encrypted already. With Secrets, the pod's Role would let it read every Secret of the namespace.
+ */
+import { checkName } from '../object-name.js'
+import type { Store } from '../store.js'
+import { ACCOUNT_FOLDER, ApiServer, findAccess } from './api-server.js'
+import { ownContainer, PodProcesses } from './pod-processes.js'
+
+interface ConfigMap {
+  readonly metadata: { readonly resourceVersion: string }
+  readonly binaryData?: { readonly data?: string }
+}
+
+/** Throws BAD_OPTIONS if it finds no cluster. */
+export function openKubernetesStore(storeName: string, env = process.env, accountFolder = ACCOUNT_FOLDER): Store {
+  const access = findAccess(env, accountFolder)
+  const api = new ApiServer(access)
+  const fullName = (name: string) => `vivarium.${storeName}.${checkName(name)}`
+  const pathOf = (name: string) => `configmaps/${fullName(name)}`
+  return {
+    maxBytes: 1024 * 1024,
+    processes: access.token === undefined ? undefined : new PodProcesses(api, ownContainer(access.token, env)),
+
+    async read(name, signal) {
+      const answer = await api.send<ConfigMap>('GET', pathOf(name), { expected: ['NotFound'], signal })
+      if (answer.refusal !== undefined) return undefined
+      const { binaryData, metadata } = answer.object
+      return { data: Buffer.from(binaryData?.data ?? '', 'base64'), version: metadata.resourceVersion }
+    },
+
+    async write(name, data, resourceVersion, signal) {
+      const body = {
+        metadata: { name: fullName(name), resourceVersion, labels: { 'vivarium-store': storeName } },
+        binaryData: { data: Buffer.from(data).toString('base64') },
+      }
+      const answer = await (resourceVersion === undefined
+        ? api.send<ConfigMap>('POST', 'configmaps', { body, expected: ['AlreadyExists'], signal })
+        : api.send<ConfigMap>('PUT', pathOf(name), { body, expected: ['Conflict', 'NotFound'], signal }))
+      return answer.refusal === undefined ? answer.object.metadata.resourceVersion : undefined
+    },
+
+    async delete(name, signal) {
+      await api.send('DELETE', pathOf(name), { expected: ['NotFound'], signal })
+    },
+
+    close: async () => api.close(),
+  }
+}

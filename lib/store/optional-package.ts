@@ -1,0 +1,24 @@
+/** Loads the client of a platform, which the application installs. Bundlers do not see the name as an import. */
+import type * as S3 from '@aws-sdk/client-s3'
+import type * as Kubernetes from '@kubernetes/client-node'
+import { reasonIn, ZooKeeperError } from '../model/errors.js'
+import { requireInstalled, resolveInstalled } from '../platform/installed-package.js'
+
+interface Packages {
+  readonly '@aws-sdk/client-s3': typeof S3
+  readonly '@kubernetes/client-node': typeof Kubernetes
+}
+
+/** Throws BAD_OPTIONS. */
+export function requireOptional<Name extends keyof Packages>(name: Name, user: string): Packages[Name] {
+  try {
+    resolveInstalled(name)
+  } catch (cause) {
+    throw new ZooKeeperError('BAD_OPTIONS', `${user} needs a further package. Run: npm install ${name}`, { cause })
+  }
+  try {
+    return requireInstalled(name)
+  } catch (cause) {
+    throw new ZooKeeperError('BAD_OPTIONS', `${user} cannot load ${name}: ${reasonIn(cause)}`, { cause })
+  }
+}

@@ -1,0 +1,44 @@
+/** Gives each call of a store a timeout and a stable error code, whatever the adapter does. */
+import { reasonIn, ZooKeeperError } from '../model/errors.js'
+import type { Clock } from '../platform/clock.js'
+import { waitFor, within } from '../platform/waits.js'
+
+export const STORE_TIMEOUT_MS = 5_000
+
+export interface CallLimits {
+  readonly clock: Pick<Clock, 'schedule'>
+  readonly signal: AbortSignal
+  /** @default 5000 */
+  readonly timeoutMs?: number | undefined
+}
+
+/**
+ * Rejects with STORE_FAILED or ABORTED, also if the adapter ignores its signal. The call may then still take effect.
+ * @param what such as `read "record"`
+ */
+export function callStore<T>(
+  what: string,
+  { clock, signal, timeoutMs = STORE_TIMEOUT_MS }: CallLimits,
+  call: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const failed = (why: string, cause?: unknown) =>
+    new ZooKeeperError('STORE_FAILED', `the store cannot ${what}: ${why}`, { cause, outcome: 'unknown' })
+  const atLimit = (): never => {
+    if (!signal.aborted) throw failed(`no answer within ${timeoutMs} ms`)
+    throw new ZooKeeperError('ABORTED', `${what}: aborted by its signal`, { cause: signal.reason, outcome: 'unknown' })
+  }
+  return within(clock, timeoutMs, signal, inner =>
+    waitFor<T>(clock, { signal: inner }, atLimit, (resolve, reject) => {
+      const attempt = async () => call(inner)
+      if (!inner.aborted) attempt().then(resolve, cause => reject(failed(describe(cause), cause)))
+      return undefined
+    }),
+  )
+}
+
+/** The error of a connection to several addresses has no message of its own. */
+function describe(cause: unknown): string {
+  return cause instanceof AggregateError && cause.message === ''
+    ? cause.errors.map(reasonIn).join('; ')
+    : reasonIn(cause)
+}
