@@ -1,0 +1,20 @@
+import { expect } from 'chai'
+import type { Rule } from './rules.js'
+import { refutedIn, small } from './scopes.js'
+import { search } from './search.js'
+
+describe('the model of the store', function () {
+  this.timeout(120_000)
+
+  for (const [name, scope] of Object.entries(small)) {
+    it(`A1: has one side that commits, with every acknowledged write: ${name}`, () => {
+      const { violation, events, states } = search(scope)
+      expect(violation, events.join('; ')).to.equal(undefined)
+      expect(states).to.be.above(1000)
+    })
+  }
+
+  // The suite searches these scopes to their end with all rules.
+  for (const [rule, scope] of Object.entries(refutedIn))
+    it(`fails without the rule: ${rule}`, () => expect(search(scope, rule as Rule).violation).to.be.a('string'))
+})
