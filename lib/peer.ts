@@ -15,7 +15,7 @@ import type { StartOptions } from './start/start-options.js'
 import type { StartedClient } from './start/started-client.js'
 
 /**
- * Gives a client of the ensemble that the environment names. docs/reference/options.md has all variables.
+ * Gives a client of the ensemble that the environment names. docs/reference/variables.md has all variables.
  * - Nothing set: a lone peer, in memory. With `VIVARIUM_DATA_DIR` it keeps its data.
  * - `VIVARIUM_JOIN`, `VIVARIUM_SECRET_FILE` and `VIVARIUM_DATA_DIR`: a member, with autopilot.
  * - `VIVARIUM_CONNECT`: a client of a remote ensemble.
@@ -39,7 +39,12 @@ export async function start<T = any>(options: StartOptions<T> = {}): Promise<Sta
   return takeInstance(options, (given, waiting) => openPeer(given, opener, waiting)).catch(rethrowWithCallers)
 }
 
-/** Values as CBOR: smaller than JSON, with bytes and 64-bit integers. It has no tags, so data cannot choose a class. */
+/**
+ * Values as CBOR: smaller than JSON, with bytes and 64-bit integers. It has no tags, so data cannot choose a class.
+ *
+ * `cbor` stores an object with `toJSON` as what that returns, and an object of a class by its fields. Both come back as
+ * plain values. It refuses a `Date`, `Map`, `Set`, `RegExp`, and other built-in objects without fields.
+ */
 export const cbor = makeCodec('cbor', encodeCborValue, bytes =>
   // As with json: other clients may create znodes with zero bytes.
   bytes.length === 0 ? undefined : decodeCborValue(bytes),

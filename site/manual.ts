@@ -1,4 +1,4 @@
-/** Copies the manual for VitePress: the README, the index and the change log, and all that their links lead to. */
+/** Copies the manual for VitePress: the README, the indexes and the change log, and all that their links lead to. */
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { entryPoints } from './entry-points.js'
@@ -16,7 +16,7 @@ function pageOf(path: string): string {
 
 export function copyManual(): void {
   cpSync(join(root, 'docs'), join(pages, 'docs'), { recursive: true, filter: path => !/\.(md|json|yml)$/.test(path) })
-  const reached = new Set(['README.md', 'docs/README.md', 'CHANGELOG.md'])
+  const reached = new Set(['README.md', 'docs/README.md', 'docs/internals/README.md', 'CHANGELOG.md'])
   for (const path of reached) {
     const text = markdownOf(path).replaceAll(LINK, (whole, code?: string, link = '', anchor = '') => {
       if (code !== undefined || IMAGE.test(link)) return whole

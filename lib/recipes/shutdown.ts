@@ -32,6 +32,9 @@ const shutdowns = new WeakMap<Closable, Shutdown>()
  *
  * Rejects with every other error of `work` and of `close`, and with BAD_ARGUMENTS.
  *
+ * - After the signal it ignores `AbortError`, ABORTED, CLOSED, LEASE_LOST, SESSION_EXPIRED and CONNECTION_LOSS.
+ * - Several calls may share a client or peer. It closes after the last one, or after the longest `timeout`.
+ *
  * @example await untilShutdown(zk, signal => lead(zk, '/jobs/import', importAll, { signal }))
  */
 export async function untilShutdown<R>(

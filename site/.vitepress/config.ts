@@ -54,6 +54,7 @@ export default defineConfig({
     nav: [
       { text: 'Manual', link: '/docs/', activeMatch: '^/docs/' },
       { text: 'API', link: '/api/vivarium/', activeMatch: '^/api/' },
+      { text: 'Internals', link: '/docs/internals/' },
       { text: version, link: '/CHANGELOG' },
     ],
     sidebar: {

@@ -1,4 +1,4 @@
-/** docs/operating/security.md: its commands make certificates that its program and its zoo.cfg work with. */
+/** docs/operating/client-security.md: its commands make certificates that its program and its zoo.cfg work with. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,14 +8,14 @@ import { builtFile, root } from '../support/built.js'
 import { RunningProgram } from '../support/running-program.js'
 import { testFolder } from '../support/temporary-folders.js'
 
-const page = readFileSync(join(root, 'docs/operating/security.md'), 'utf8').split('\n## TLS and SASL for clients\n')[1]!
+const page = readFileSync(join(root, 'docs/operating/client-security.md'), 'utf8')
 const blocks = (language: string) =>
   page
     .split(`\`\`\`${language}\n`)
     .slice(1)
     .map(rest => rest.split('```')[0]!)
 
-describe('docs/operating/security.md, with its certificates', function () {
+describe('docs/operating/client-security.md, with its certificates', function () {
   this.timeout(120_000)
   let cwd = ''
   before(function () {

@@ -7,8 +7,12 @@ import { anchorsOf, linksOf } from './markdown.js'
 import { contributorPages, docs, isShipped, pages, textOf } from './page-list.js'
 import { rowsUnder } from './tables.js'
 
-/** The alert rules of release 0.2 name these sections, and the codes of `health()`. Users have copied those rules. */
-const NAMED_BY_RELEASED_ALERTS = ['the-peer-does-not-serve', 'by-symptom']
+/** Released messages and alert rules name these sections, and the codes of `health()`. Users have copied the rules. */
+const NAMED_BY_RELEASES = [
+  'docs/troubleshooting.md#the-peer-does-not-serve',
+  'docs/troubleshooting.md#by-symptom',
+  'docs/operating/backup.md#a-lost-majority',
+]
 
 /** The links of a page to files, as `PATH` or `PATH#ANCHOR` from the root of the repository. */
 function targetsOf(page: string): string[] {
@@ -36,8 +40,9 @@ describe('links', () => {
       })
   }
 
-  it('of docs/README.md lead to every page of docs/', () => {
-    const linked = new Set(['docs/README.md', ...targetsOf('docs/README.md').map(fileOf)])
+  it('of the two indexes lead to every page of docs/', () => {
+    const indexes = ['docs/README.md', 'docs/internals/README.md']
+    const linked = new Set([...indexes, ...indexes.flatMap(targetsOf).map(fileOf)])
     expect(docs.filter(page => !linked.has(page))).to.deep.equal([])
   })
 
@@ -50,8 +55,8 @@ describe('links', () => {
     expect(named.filter(isBroken)).to.deep.equal([])
   })
 
-  it('in the alert rules of earlier releases still lead to their headings', () => {
-    expect([...anchorsOf(textOf('docs/troubleshooting.md'))]).to.include.members(NAMED_BY_RELEASED_ALERTS)
+  it('in the alert rules and messages of earlier releases still lead to their headings', () => {
+    expect(NAMED_BY_RELEASES.filter(isBroken)).to.deep.equal([])
   })
 })
 

@@ -25,5 +25,8 @@ export const textOf = (page: string): string => readFileSync(join(root, page), '
 
 const shipped: string[] = JSON.parse(textOf('package.json')).files
 
-/** Whether `files` of package.json names this path, or a folder above it. */
-export const isShipped = (path: string): boolean => shipped.some(entry => `${path}/`.startsWith(`${entry}/`))
+/** Whether `files` of package.json names this path or a folder above it, and excludes neither. */
+export function isShipped(path: string): boolean {
+  const isNamed = (prefix: string) => shipped.some(entry => `${prefix}${path}/`.startsWith(`${entry}/`))
+  return isNamed('') && !isNamed('!')
+}

@@ -2,7 +2,7 @@
  * The export format, JSON Lines: a header, one line for each znode, and an end marker.
  * - The first znode is the root. Every other one comes after its parent.
  * - A file without the end marker is truncated, and is refused.
- * - A znode's line needs only `path`, so scripts can easily write lines. docs/zookeeper/migrating.md has the fields.
+ * - A znode's line needs only `path`, so scripts can easily write lines. docs/zookeeper/migrating.md has examples.
  */
 import { isUtf8 } from 'node:buffer'
 import { AclTable } from '../../core/tree/tree-contents.js'

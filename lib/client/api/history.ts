@@ -18,6 +18,9 @@ export interface ClientHistory<T> {
    * Rejects with UNIMPLEMENTED, NO_AUTH, and with HISTORY_PURGED if the history begins later. The message of
    * HISTORY_PURGED names the earliest zxid.
    *
+   * The client needs the right to read by the ACL that the znode had then, and by its latest one. A past state has no
+   * children, `pzxid` or `cversion`. What is below `/zookeeper` has no history.
+   *
    * @example const before = await zk.getAt('/config', stat.mzxid - 1n)
    */
   getAt(path: string, zxid: bigint, options?: CallOptions): Promise<PastData<T> | undefined>
@@ -36,6 +39,8 @@ export interface ClientHistory<T> {
    * Missing ancestors are restored too. Ephemeral znodes and the ACLs of existing znodes are not changed.
    * Rejects with BAD_VERSION if another client sets a znode meanwhile; then nothing has changed. Also with the codes of
    * `getAt` and `multi`.
+   *
+   * A znode that did not exist then is deleted. If children would stay below it, the call rejects with NOT_EMPTY.
    *
    * @example await zk.restoreAt('/config', yesterday, { recursive: true })
    */

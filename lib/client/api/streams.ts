@@ -11,6 +11,13 @@ export interface ClientStreams<T> {
    * The last state of a burst is always emitted, earlier ones if the subscriber keeps up. Survives reconnects and
    * leader changes. Completes on `close()`. Errors with SESSION_EXPIRED, NO_AUTH, CODEC_ERROR.
    *
+   * - The first state is never older than what the client has seen: its own acknowledged writes, and everything it has
+   *   read. If the client has seen nothing newer, it comes at once, within `subscribe`.
+   * - `firstValueFrom` rejects with CLOSED when the client closes, even with a `defaultValue`. `lastValueFrom`
+   *   resolves.
+   * - `retry()` subscribes again after CODEC_ERROR or NO_AUTH. After a hundred failures in a row it waits between
+   *   attempts, from 20 ms up to 2 s.
+   *
    * @example zk.data$('/config').subscribe(({ exists, value, zxid, stale }) => …)
    */
   data$(path: string): Observable<DataState<T>>
@@ -42,6 +49,10 @@ export interface ClientStreams<T> {
    * A live copy of a subtree, for synchronous reads. Resolves when it is loaded. It runs until it or the client is
    * closed. Rejects with CONNECTION_LOSS if the subtree is not loaded within `timeout`.
    *
+   * - Values are frozen, and shared by all mirrors of the process. Only a `Uint8Array` cannot be frozen: do not change
+   *   one.
+   * - After its end a mirror keeps its last values and is `stale`. With `onExpiry: 'renew'` it outlives its sessions.
+   *
    * @example
    * const config = await zk.mirror('/config', { codec: json })
    * const { retries } = config.get('gateway')
@@ -65,6 +76,11 @@ export interface ClientStreams<T> {
    * Throws BAD_ARGUMENTS, and INVALID_TOKEN for a token that is damaged or belongs to another path. Errors with
    * INVALID_TOKEN if the token comes from another ensemble, and with SESSION_EXPIRED. Completes on `close()`.
    * A client of `connect` gets no transactions: each new state is a record `resynchronised`.
+   *
+   * - After `resynchronised`, delete from your copy every path that is missing from `znodes`.
+   * - A client with `identities` hears only of znodes that it may read. Identities from `addAuth` do not count.
+   * - With the codec `raw`, values of up to 512 bytes may share an `ArrayBuffer` of 4 KiB, as Buffers do. `slice()` a
+   *   value that you transfer or keep long.
    *
    * @example
    * zk.changes$('/config', { since: await lastToken() }).pipe(concatMap(record => apply(record))).subscribe()

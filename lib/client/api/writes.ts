@@ -118,6 +118,14 @@ export interface ClientWrites<T> {
    * runs again. Resolves with the function's result, and rejects with what it throws.
    * Rejects with BAD_VERSION after `attemptsMax` runs (100), and with the codes of `multi`.
    *
+   * - A znode that was deleted and created again counts as changed. Changes of ACLs and TTLs do not count.
+   * - `set` and `delete` take a `version`. If the znode has another one, `transact` rejects with `BAD_VERSION`.
+   * - If the function throws, its reads are checked too. "Sold out" is never the answer of a replica that lags behind.
+   * - If a write fails, `transact` rejects with its code, such as `NODE_EXISTS`. The function does not run again.
+   * - If the answer is lost, `transact` rejects with `CONNECTION_LOSS` and `outcome: 'unknown'`. It repeats no write.
+   * - The leader checks the reads, so a transaction that only reads takes as long as a write. `multiRead` is faster.
+   * - Apache ZooKeeper checks only versions. It misses a znode that is created again with the same version.
+   *
    * @example
    * await zk.transact(async view => {
    *   const stock = (await view.get('/stock')) ?? 0

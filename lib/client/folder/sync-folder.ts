@@ -1,4 +1,4 @@
-/** `syncFolder` loads its implementation on the first call. docs/guide/configuration.md has the rules of a sync. */
+/** `syncFolder` loads its implementation on the first call. See docs/guide/configuration-files.md. */
 
 import type { Client } from '../client.js'
 import type { FolderPass } from './folder-sync.js'

@@ -32,6 +32,11 @@ export type Defaults<T> = T extends readonly unknown[]
  * Rejects with INVALID_DATA if the sources do not fit at the start, and with CONNECTION_LOSS if the tree cannot be read
  * within `timeout`.
  *
+ * - Objects merge, also those of variables. Numbers, strings, lists and `null` replace.
+ * - Without a schema, fields that the defaults lack are left out. `explain()` marks what is left out as `unused`.
+ * - `value` is frozen. It has the values of `secrets` too. A secret name inside a list hides the list.
+ * - With `secrets`, `explain()` also hides unused values, and the log warns at the start of a name that has no value.
+ *
  * @example
  * const gateway = await settings(zk, '/config/gateway', {
  *   schema: z.object({ retries: z.number().int(), password: z.string() }),

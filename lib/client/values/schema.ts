@@ -37,6 +37,11 @@ export interface StandardIssue {
  * - A write of an invalid value rejects with INVALID_DATA, with `error.issues`, and nothing is sent.
  * - A read of invalid data rejects in the same way. A state stream reports them as `invalid` and continues.
  * - A schema with asynchronous checks is refused with CODEC_ERROR, because a codec is synchronous.
+ * - A write is checked as readers will get the value: encoded, decoded, validated. `z.date()` with `json` refuses every
+ *   date, because JSON has strings; `z.coerce.date()` accepts them.
+ * - The znode has the value as it was given. Defaults, coercions and transformations happen when it is read.
+ * - A schema that does not accept its own output, such as `z.string().transform(Number)`, is for reading only.
+ * - A znode without data has the value `undefined`, whatever the schema.
  *
  * @example const limits = zk.at('/limits', withSchema(json, z.object({ requests: z.number().int() })))
  * @throws BAD_OPTIONS unless the arguments are a codec and a Standard Schema

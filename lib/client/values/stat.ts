@@ -7,7 +7,13 @@ import { withJsonForm } from '../../model/json-form.js'
 import type { Stat as ModelStat } from '../../model/tree/znode.js'
 import { zxidToBigint } from '../../model/zxid.js'
 
-/** The metadata of a znode. `JSON.stringify` writes its bigints as decimal strings. */
+/**
+ * The metadata of a znode. `JSON.stringify` writes its bigints as decimal strings.
+ *
+ * A copy by `{ ...stat }` or `structuredClone` has plain bigints, which JSON refuses. Versions wrap, so compare them
+ * only for equality, and order states by `mzxid`. In a request, the version −1 matches any. `update` and `transact`
+ * also work at that version, except that `update` rejects with BAD_VERSION on Apache ZooKeeper.
+ */
 export interface Stat {
   /** The transaction that created the znode. */
   readonly czxid: bigint

@@ -42,6 +42,12 @@ const checks = { ...routeChecks, closeTimeoutMs: wholeNumber({ min: 0, max: TIME
  *
  * Registering it rejects with BAD_OPTIONS, and with the errors of `start`.
  *
+ * - To keep metrics and the admin page off the public port, register the plugin in a second application too. Both get
+ *   the same client, and the last one that closes stops it.
+ * - With `wait: true`, raise Fastify's `pluginTimeout` above the `timeout` of `start()`. Their defaults are 10 s and 30
+ *   s.
+ * - Fastify answers 503 to a request that arrives during `app.close()`, unless it has `return503OnClosing: false`.
+ *
  * @example
  * await app.register(fastifyVivarium, { stopOnSignal: true, metrics: true, admin: { token } })
  * app.get('/motto', async () => (await app.zk.get('/config/motto')).value)

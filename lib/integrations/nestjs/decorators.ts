@@ -45,6 +45,10 @@ const declared = new WeakMap<object, Map<string | symbol, readonly Declaration[]
  * An error of the method is logged and kept as the outcome of the run. The boot fails with BAD_ARGUMENTS for a wrong
  * path, expression or option.
  *
+ * It also takes the options of `@Cron`. `name` names the instance, `threshold` has no default, and runs never overlap.
+ * Jobs in modules of `LazyModuleLoader` do not run. The boot also fails for two jobs with one path, and for a job in a
+ * transient or request-scoped class, or in one that injects a request-scoped provider.
+ *
  * @example
  * \@FleetCron('/schedules/report', '0 2 * * *', { timeZone: 'Europe/Berlin' })
  * async report({ due, lease }: DueRun) {}

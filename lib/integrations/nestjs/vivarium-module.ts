@@ -54,6 +54,9 @@ export class VivariumModule {
    * Opens `settings(zk, path, options)` at boot. Every module can inject them with `@InjectSettings(name)`, and
    * `ConfigService` has their current values under `name`. The boot fails with the errors of `settings`.
    *
+   * `ConfigService` cannot set these values, and its `changes$` does not report them: subscribe to `value$`. A factory
+   * that reads them from `ConfigService` must have `getSettingsToken(name)` in `inject`, or the read throws.
+   *
    * @example VivariumModule.registerSettings('shop', '/config/shop', { defaults: { newCheckout: false } })
    * @param name letters, digits, `_` and `-`, beginning with a letter
    * @throws BAD_ARGUMENTS for another name

@@ -44,6 +44,14 @@ const TIMEOUT_MS = 30_000
  * `path` itself may hold a whole flagd document. It emits the events `Ready`, `ConfigurationChanged` and `Stale`, and
  * `Error` when it can no longer follow the tree.
  *
+ * - A flag in the state `DISABLED`, or with `defaultVariant: null` and no matching rule, gives the caller's default.
+ * - Rules are interpreted, and never compiled to code. Without a `targetingKey`, `fractional` gives the default
+ *   variant.
+ * - The rule of any flag may use the document's `$evaluators`, as `{ "$ref": "NAME" }`.
+ * - A definition that only violates flagd's JSON schema is used, with a warning. A broken one without an earlier good
+ *   one evaluates with the error code `PARSE_ERROR`, and a rule that gives an unknown variant with `GENERAL`.
+ * - Give a client that is not from `start()` the option `onExpiry: 'renew'`.
+ *
  * @example
  * await OpenFeature.setProviderAndWait(new VivariumProvider(zk, '/flags'))
  * const isNew = await OpenFeature.getClient().getBooleanValue('new-checkout', false, { targetingKey: user.id })

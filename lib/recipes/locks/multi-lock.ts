@@ -28,6 +28,8 @@ type Wait = (zk: AnyClient, queue: WaitQueue, contender: OwnContender, signal: A
  * Holds up to 100 locks with one lease. It excludes each `Lock` and `MultiLock` that shares a path with it. Their order
  * does not matter, and no deadlock arises among callers that take all their locks in one call.
  *
+ * Its one fence is in order with those of all other holders, at each path. Deleting any of its znodes ends the lease.
+ *
  * @example
  * await using lease = await new MultiLock(zk, ['/locks/accounts/ada', '/locks/accounts/bob']).acquire()
  * await transfer({ signal: lease.signal, fence: lease.fence })

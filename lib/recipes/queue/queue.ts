@@ -128,6 +128,8 @@ export class Queue<T> {
    * Waits for an item and takes it. Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal, and
    * with SESSION_EXPIRED or CLOSED when the client has ended.
    *
+   * A `take` that is aborted or times out counts as no delivery. One whose process dies or whose session ends does.
+   *
    * @example await using item = await queue.take({ signal, timeout: 5_000 })
    */
   take(options: WaitOptions = {}): Promise<QueueItem<T>> {

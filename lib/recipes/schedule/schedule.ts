@@ -40,6 +40,8 @@ export interface ScheduleOptions extends RecipeOptions {
 /**
  * A cron job that runs in one of many processes.
  *
+ * The clock of the ensemble's leader decides what is due. When clocks change, a daily job still runs once a day.
+ *
  * @example
  * const nightly = await Schedule.open(zk, '/schedules/report', '0 2 * * *', { timeZone: 'Europe/Berlin' })
  * await nightly.run(({ due, lease }) => report(due, { signal: lease.signal, fence: lease.fence }), { signal })

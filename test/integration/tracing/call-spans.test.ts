@@ -1,4 +1,4 @@
-/** The tracing channel `vivarium:call`, on virtual time. docs/operating/monitoring.md. */
+/** The tracing channel `vivarium:call`, on virtual time. docs/operating/tracing.md. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { tracingChannel } from 'node:diagnostics_channel'
 import { inspect } from 'node:util'
