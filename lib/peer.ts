@@ -17,7 +17,8 @@ import type { StartedClient } from './start/started-client.js'
 /**
  * Gives a client of the ensemble that the environment names. docs/reference/variables.md has all variables.
  * - Nothing set: a lone peer, in memory. With `VIVARIUM_DATA_DIR` it keeps its data.
- * - `VIVARIUM_JOIN`, `VIVARIUM_SECRET_FILE` and `VIVARIUM_DATA_DIR`: a member, with autopilot.
+ * - `VIVARIUM_STORE` and `VIVARIUM_SECRET_FILE`: a member of a fleet of any size.
+ * - `VIVARIUM_JOIN`, `VIVARIUM_SECRET_FILE` and `VIVARIUM_DATA_DIR`: a member of a fleet without a store.
  * - `VIVARIUM_CONNECT`: a client of a remote ensemble.
  * - The variables of another program that runs on this machine: a client of its peer, as for a migration.
  *

@@ -56,6 +56,10 @@ export type Input =
   | { readonly kind: 'listCommitted' }
   /** A recovery has replaced this peer's ensemble. The peer leaves that one, and logs `list` if it is the voter. */
   | { readonly kind: 'recovered'; readonly list: DynamicConfig }
+  /** The store has granted this peer's claim for a tie-break. It has no effect if its last list is another by now. */
+  | { readonly kind: 'tieBreakWon'; readonly logged: Zxid }
+  /** This peer may lead until this monotonic time. Sent only to a peer with `needsLease`. */
+  | { readonly kind: 'leaseRenewed'; readonly until: number }
   /** The link is closed and delivers no more messages. Also completes `disconnect`. */
   | { readonly kind: 'unlinked'; readonly peer: PeerId; readonly link: LinkId }
   | { readonly kind: 'message'; readonly link: LinkId; readonly message: PeerMessage }

@@ -18,7 +18,7 @@ import type { Proposal } from '../model/messages/txn.js'
 import type { Random } from '../model/random.js'
 import type { StateChecksum } from '../model/tree/digest.js'
 import type { ReplicaImage } from '../model/tree/replica-image.js'
-import { isAfter, type Zxid } from '../model/zxid.js'
+import { isAfter, sameZxid, type Zxid } from '../model/zxid.js'
 import { Checkpoints } from './checkpoints.js'
 import { leadershipOf, type StatusParts, statusOf } from './current-status.js'
 import type { Effect } from './effect.js'
@@ -37,6 +37,7 @@ import type { Replica } from './replica.js'
 import { Roles } from './roles.js'
 import { Service } from './service.js'
 import { DIGEST_MISMATCH, StateMachine } from './state-machine.js'
+import { type TieBreakClaim, tieBreakClaim, tieBreakList } from './tie-break.js'
 import type { Access } from './tree/access.js'
 import { TreeReports } from './tree-reports.js'
 import { EpochKeeper } from './zab/epochs.js'
@@ -218,6 +219,16 @@ export class PeerCore {
     return this.#roles.liveness.records(this.#roles.serving, now)
   }
 
+  /** This peer suspects its leader, which may be itself. */
+  get suspects(): boolean {
+    return this.#roles.liveness.suspects
+  }
+
+  /** Undefined unless this peer could go on alone with every committed write. */
+  get tieBreakClaim(): TieBreakClaim | undefined {
+    return this.#isSound() && !this.#epochs.unsynced ? tieBreakClaim(this.#statusParts) : undefined
+  }
+
   /** Sessions with the paths that they watch. */
   watched(): Iterable<readonly [SessionId, ReadonlySet<string>]> {
     return this.#service.clients.watched()
@@ -256,7 +267,13 @@ export class PeerCore {
       case 'listCommitted':
         return this.#roles.onListCommitted()
       case 'recovered':
-        return this.#onRecovered(input.list)
+        this.#members.hearOfRecovery(input.list)
+        return this.#replaceList(input.list, 'a recovery has replaced the ensemble')
+      case 'tieBreakWon':
+        return this.#onTieBreakWon(input.logged)
+      case 'leaseRenewed':
+        this.#roles.leadsUntil = input.until
+        return
       case 'unlinked': {
         const peer = this.#links.remove(input.link)
         if (peer !== undefined) this.#roles.onUnlinked(peer, input.link, now.monotonic)
@@ -383,9 +400,14 @@ export class PeerCore {
     return isAfter(this.#replayTo, this.replica.zxid)
   }
 
-  #onRecovered(list: DynamicConfig): void {
-    const reason = 'a recovery has replaced the ensemble'
-    this.#members.hearOfRecovery(list)
+  #onTieBreakWon(logged: Zxid): void {
+    const claim = this.tieBreakClaim
+    if (claim !== undefined && sameZxid(claim.logged, logged))
+      this.#replaceList(tieBreakList(this.#statusParts, this.#epochs), 'it has won the tie-break, and goes on alone')
+  }
+
+  /** Leaves the present voters without their consent, and logs `list` if this peer is its voter. */
+  #replaceList(list: DynamicConfig, reason: string): void {
     this.#service.sessionAges.forget()
     for (const [, link] of [...this.#links.entries()]) this.#outbox.disconnect(link, reason)
     const parts = { outbox: this.#outbox, epochs: this.#epochs, log: this.#log, replica: this.replica }

@@ -114,6 +114,8 @@ export interface ProtocolOptions extends ProtocolChoices {
   readonly readOnlyAfterMs: number
   /** The peer has its own thread and outlives a blocked application. `heartbeat` then keeps embedded sessions alive. */
   readonly ownThread: boolean
+  /** The peer leads only while it has a lease from the store, which `leaseRenewed` extends. */
+  readonly needsLease: boolean
   /** The epoch in which this peer, as the leader, starts a new ensemble (epoch-floor.ts). */
   readonly firstEpoch: number | 'clock'
 }
@@ -141,6 +143,7 @@ export function protocolOptions(choices: Partial<ProtocolChoices> = {}): Protoco
     emptyDiffMembersMax: 500,
     readOnlyAfterMs: LEADERLESS_MS,
     ownThread: false,
+    needsLease: false,
     firstEpoch: 1,
   }
 }

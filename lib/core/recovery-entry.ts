@@ -1,6 +1,6 @@
 /**
- * Logs the first configuration of a recovered ensemble, on its only voter. No other entry is logged without a leader.
- * - The entry has an epoch of its own, which the host has chosen above all that the lost members may have reached.
+ * Logs the configuration of a recovery or a tie-break, on its only voter. No other entry is logged without a leader.
+ * - The entry has an epoch of its own, above all in which the other members may have entries.
  * - Nothing is removed from the log. After a crash, the same call completes what is missing.
  */
 import { NO_SESSION } from '../model/ids.js'

@@ -32,6 +32,8 @@ export class Roles {
   readonly liveness: Liveness
   readonly health: LocalHealth
   readonly handoverPause: HandoverPause
+  /** The end of this peer's lease from the store. */
+  leadsUntil: number
   readonly #deps: RolesDependencies
   readonly #elector: Elector
   /** The quorum system of the active configuration, as last announced. */
@@ -45,6 +47,7 @@ export class Roles {
   constructor(deps: RolesDependencies) {
     this.#deps = deps
     this.#quorum = deps.members.quorum
+    this.leadsUntil = deps.options.needsLease ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY
     this.health = new LocalHealth(deps.options)
     this.handoverPause = new HandoverPause(deps.options.tickMs)
     this.#elector = new Elector({
@@ -235,6 +238,7 @@ export class Roles {
         reconfigurable: this.candidacy.reconfigurable,
         handoverPause: this.handoverPause,
         health: this.health,
+        leadsUntil: () => this.leadsUntil,
         firstStart: this.candidacy.isFirstStart(),
         isUnsynced: voter => this.#elector.heard.get(voter)?.unsynced === true,
       },

@@ -13,7 +13,7 @@ import type { PeerId } from '../model/ids.js'
 import { sameZxid, ZERO } from '../model/zxid.js'
 import { guardLogger, type Logger } from '../platform/logger.js'
 import { queueMicrotask } from '../platform/timers.js'
-import type { SnapshotHeader, Storage, StorageSizes } from '../storage/storage.js'
+import type { SnapshotHeader, SnapshotReader, Storage, StorageSizes } from '../storage/storage.js'
 import type { ChannelOptions } from './clients/local-channel.js'
 import type { Loss } from './join/recovery/loss.js'
 import { Lifecycle } from './lifecycle.js'
@@ -196,8 +196,13 @@ export class PeerHost implements StatusSource {
 
   /** The whole state of this replica, as of this call or slightly later. The caller must close it. */
   async wholeState(): Promise<WholeState> {
+    return new WholeState(await this.snapshot())
+  }
+
+  /** The same as chunks of bytes. */
+  async snapshot(): Promise<SnapshotReader> {
     await this.parts.checkpointer.take()
-    return new WholeState(await this.#storage.readSnapshot())
+    return this.#storage.readSnapshot()
   }
 
   push(input: Input): void {

@@ -9,4 +9,7 @@ export interface SteppedCore extends Pick<PeerCore, Getters | 'liveness' | 'held
   step(input: Input, now: Now): readonly Effect[]
   /** For the admin page. A core of the simulation has none. */
   readonly attached?: PeerCore['attached']
+  /** For the store. */
+  readonly suspects?: PeerCore['suspects']
+  readonly tieBreakClaim?: PeerCore['tieBreakClaim']
 }

@@ -31,6 +31,12 @@ const nextSteps = {
   'ensemble-gone': 'Start the members with their data directories, and check that join finds them',
   recovering: 'Wait, or take the step that the log names',
 
+  'store-unavailable': "Check the store, the network and this instance's permissions",
+  'store-damaged': 'Find out what has deleted or changed the objects of the store',
+  'store-conflict': 'Give each fleet a store of its own',
+  'store-waits': 'Wait. The instance goes on by itself',
+  'backup-late': 'Check the store, and the size of the tree',
+
   'member-down': 'Start that member. If it runs, check its address and the network',
   'member-silent': 'Check whether that process is suspended or blocked, then the network',
   'cut-off': "Check this machine's network and firewall, then whether the other members run",
@@ -64,7 +70,8 @@ const nextSteps = {
   'time-ahead': 'Compare the clocks of all members. If they are right, wait until they reach that time',
   'too-many-watches': 'Find the sessions with the most watches. One recursive watch can replace many',
   'too-many-clients': 'Look for a client that leaks connections, or raise the limit',
-  alone: 'Set VIVARIUM_JOIN or VIVARIUM_CONNECT. If this process is meant to be alone, set VIVARIUM_ALONE=1',
+  alone:
+    'Set VIVARIUM_STORE, VIVARIUM_JOIN or VIVARIUM_CONNECT. If this process is meant to be alone, set VIVARIUM_ALONE=1',
   'beside-service': 'That is right for a script. Give a second instance of a service its own directory and port',
   'logger-failed': 'Fix the logger that the option logger names',
 } as const

@@ -67,6 +67,19 @@ export const SETTLE_MS = REDIAL_MS_MAX
 /** A discovered address outlasts a slow attempt to join, so one partial answer of discovery hides no peer. */
 export const ADDRESS_KEPT_MS = above(30_000, DISCOVERY_MS + JOIN_REQUEST_MS)
 
+// The store
+
+/** One of two voters claims the tie-break when it has had no quorum for this long. A closed link is back by then. */
+export const TIE_BREAK_MS = 250
+/** It checks at this interval, because a silent voter causes no event. */
+export const TIE_CHECK_MS = TIE_BREAK_MS
+/** A member without a leader reads the record at this interval. An election or a tie-break is over before it does. */
+export const SURVIVOR_WAIT_MS = above(1000, Math.max(USUAL_ELECTION_MS, 2 * TIE_BREAK_MS))
+/** The leader reads the record at this interval. */
+export const RECORD_READ_MS = 2000
+/** The pause after a compare-and-set that another write has overtaken. */
+export const STORE_RETRY_MS = below(20, TIE_BREAK_MS)
+
 // Stopping a peer. A share is of the time to the deadline, counted from the call (host/members/graceful-stop.ts).
 
 /** A member stays this long for others that need it. In the rest of the time, a leader replicates its log. */

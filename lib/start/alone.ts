@@ -35,7 +35,9 @@ export function aloneByMistake(variables: Variables, env: Environment, given?: s
 }
 
 function misnamed(variables: Variables): string | undefined {
-  const typo = variables.unknown.find(({ meant }) => meant === undefined || /_(?:JOIN|CONNECT|SERVER)$/.test(meant))
+  const typo = variables.unknown.find(
+    ({ meant }) => meant === undefined || /_(?:STORE|JOIN|CONNECT|SERVER)$/.test(meant),
+  )
   if (typo !== undefined) return `the variable ${typo.name} has no effect`
   // `vivarium dev` prints that variable.
   if (variables.has('VIVARIUM_SERVER') && !variables.has('VIVARIUM_CLIENT_PORT') && !variables.has('VIVARIUM_DATA_DIR'))
@@ -70,7 +72,7 @@ function lostVariable(): string | undefined {
       smallFile(file)
         ?.toString('latin1')
         .replace(/[^\n -~]/g, '') ?? ''
-    const name = /^ *(?:export +)?(VIVARIUM_(?:JOIN|CONNECT)) *[=:] *["']?[\w$[]/m.exec(text)?.[1]
+    const name = /^ *(?:export +)?(VIVARIUM_(?:STORE|JOIN|CONNECT)) *[=:] *["']?[\w$[]/m.exec(text)?.[1]
     // An empty variable overrides the file on purpose.
     if (name && process.env[name] === undefined) return `${name} is in ${file}, but has not reached the environment`
   }

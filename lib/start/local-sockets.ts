@@ -11,7 +11,7 @@ import { connect, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { attempt, namesIn } from './files.js'
-import { instanceOf } from './peer-variables.js'
+import { instanceOf, takesAnyPort } from './peer-variables.js'
 import { type Environment, MEMORY, type Variables } from './variables.js'
 
 /** The limit of macOS. Node.js would cut a longer path short. */
@@ -87,13 +87,16 @@ export class LocalSockets {
       })
   }
 
-  /** Undefined for a peer that has neither a directory nor a port. */
+  /** Undefined for a peer that has neither a directory nor a fixed port. */
   #prefix(): string | undefined {
     const variables = this.#variables
     const dataDir = variables.text('VIVARIUM_DATA_DIR') ?? MEMORY
-    if (dataDir === MEMORY && variables.mode === 'lone' && !variables.has('VIVARIUM_CLIENT_PORT')) return undefined
+    const hasPort = variables.has('VIVARIUM_CLIENT_PORT') || (variables.mode !== 'lone' && !takesAnyPort(variables))
+    if (dataDir === MEMORY && !hasPort) return undefined
+    // Without a store, the name is that of release 0.3.
+    const store = variables.text('VIVARIUM_STORE') ?? []
     const place = dataDir === MEMORY ? MEMORY : attempt(() => realpathSync(dataDir))
-    return place && `${digest([place, ...OF_PLACE.map(name => variables.text(name))], 16)}-`
+    return place && `${digest([place, ...OF_PLACE.map(name => variables.text(name))].concat(store), 16)}-`
   }
 }
 

@@ -37,7 +37,9 @@ export async function ownOptions(
   variables.throwIfRefused()
   const { tcp } = await import('../../transports/tcp/tcp-transport.js')
   const options = { ...member.peer, ...common, ...(!dependencies.bootstrap && { bootstrap: undefined }) }
-  if (!isUnderPm2 || sockets.instance === undefined) return { make: () => ({ ...options, transport: tcp(member.tcp) }) }
+  // Without seeds, the store knows the instances.
+  if (!isUnderPm2 || sockets.instance === undefined || options.join === undefined)
+    return { make: () => ({ ...options, transport: tcp(member.tcp) }) }
 
   const { host, port } = parseTcpAddress(member.tcp.advertise!)!
   const firstPort = port - sockets.instance

@@ -1,4 +1,5 @@
 /** Turns the variables into the options of a lone peer or of a member. */
+import { existsSync } from 'node:fs'
 import { isIPv6 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
@@ -14,13 +15,16 @@ import type { TcpOptions } from '../../transports/tcp/tcp-options.js'
 import { autopilotChecks, autopilotNumbers } from '../host/options/autopilot-options.js'
 import { joinChecks, nameIn } from '../host/options/join-options.js'
 import type { PeerOptions } from '../host/options/peer-options.js'
+import { type StoreOptions, storeChecks } from '../host/options/store-options.js'
 import { START_CLOSE_MS } from '../model/timing.js'
-import { must, wholeNumber } from '../platform/option-checks.js'
+import { defined, must, wholeNumber } from '../platform/option-checks.js'
 import { MEMORY, type Variables } from './variables.js'
 
 const LOOPBACK = '127.0.0.1'
 const PEER_PORT = 2888
 const CLIENT_PORT = 2181
+/** Docker, Podman and Kubernetes put these into a container. */
+const OF_CONTAINERS = ['/.dockerenv', '/run/.containerenv', '/var/run/secrets/kubernetes.io']
 
 const isHost = (value: unknown) => isIPv6(value as string) || isHostName(value as string)
 const aHost = must(isHost, 'an IP address or a name, without a port')
@@ -51,7 +55,9 @@ export function memberOptions(
   ownAddresses: () => readonly string[] = systemAddresses,
   found: { readonly host?: string | undefined; readonly isUnderPm2?: boolean } = {},
 ): { readonly peer: PeerOptions; readonly tcp: TcpOptions } {
-  const seeds = seedsOf(variables)
+  const store = storeOf(variables)
+  const hasSeeds = variables.has('VIVARIUM_JOIN')
+  const seeds = hasSeeds ? seedsOf(variables) : []
   const address = variables.text('VIVARIUM_ADDRESS', anAddress) ?? defaultAddress(variables, seeds, ownAddresses)
   const host = variables.text('VIVARIUM_LISTEN', aHost) ?? found.host ?? address
   // The instances of PM2 share their variables. Each needs its own ports and directory.
@@ -62,7 +68,7 @@ export function memberOptions(
     variables.has(name),
   )
   const dataDir = variables.text('VIVARIUM_DATA_DIR') ?? MEMORY
-  if (!variables.has('VIVARIUM_DATA_DIR'))
+  if (!variables.has('VIVARIUM_DATA_DIR') && !variables.has('VIVARIUM_STORE'))
     variables.refuse(`VIVARIUM_DATA_DIR is missing: a member needs a directory of its own, or ${MEMORY}`)
   const voters = (variables.number('VIVARIUM_VOTERS', autopilotChecks.voters) ?? 3) as 1 | 3 | 5 | 7
   // `pm2 scale` removes the first instances, so any instance must be able to keep a vote.
@@ -71,16 +77,22 @@ export function memberOptions(
   const mayBootstrap = !variables.has('VIVARIUM_BOOTSTRAP') || variables.isOn('VIVARIUM_BOOTSTRAP')
   const zone = variables.text('VIVARIUM_ZONE', joinChecks.zone)
   return {
-    tcp: { host, port, advertise: formatTcpAddress(address, port), ...secretOf(variables) },
+    tcp: {
+      host,
+      ...(takesAnyPort(variables) ? { port: 0 } : { port, advertise: formatTcpAddress(address, port) }),
+      ...secretOf(variables),
+    },
     peer: {
       ...ensembleOf(variables),
       dataDir: dataDir === MEMORY || instance === undefined ? dataDir : join(dataDir, String(instance)),
-      join: seeds.map(({ seed }) => seed),
-      ...(mayBootstrap && { bootstrap: voters === 1 ? 'single' : { expect: voters } }),
+      ...store,
+      ...(hasSeeds && { join: seeds.map(({ seed }) => seed) }),
+      ...(mayBootstrap && { bootstrap: voters === 1 || !hasSeeds ? 'single' : { expect: voters } }),
       autopilot: {
         voters,
-        // A signal does not say whether the process comes back. The first voters with a disk always do.
-        stay: dataDir === MEMORY || index >= voters ? 'temporary' : 'permanent',
+        // A signal does not say whether the process comes back. The first voters with a disk do, unless a store
+        // keeps the data.
+        stay: dataDir === MEMORY || !hasSeeds || index >= voters ? 'temporary' : 'permanent',
         ...(replaceAfterMs !== undefined && { replaceAfterMs }),
       },
       ...(zone !== undefined && { zone }),
@@ -89,6 +101,25 @@ export function memberOptions(
       ...(hasClientPort && clientPortOf(variables, host, clientPort)),
     },
   }
+}
+
+function storeOf(variables: Variables): StoreOptions {
+  const store = variables.text('VIVARIUM_STORE', storeChecks.store)
+  const storeBackupMs = variables.number('VIVARIUM_STORE_BACKUP_MS', storeChecks.storeBackupMs)
+  const storeLeaseMs = variables.number('VIVARIUM_STORE_LEASE_MS', storeChecks.storeLeaseMs)
+  for (const name of ['VIVARIUM_STORE_BACKUP_MS', 'VIVARIUM_STORE_LEASE_MS'] as const)
+    if (variables.has(name) && !variables.has('VIVARIUM_STORE')) variables.refuse(`${name} needs VIVARIUM_STORE`)
+  return defined({ store, storeBackupMs, storeLeaseMs })
+}
+
+/** The instances of a store in a directory run on one host, and find each other only there. */
+function sharesHost(variables: Variables): boolean {
+  return !variables.has('VIVARIUM_JOIN') && variables.text('VIVARIUM_STORE')?.startsWith('file:') === true
+}
+
+/** On one host, a fixed port would allow only one instance. */
+export function takesAnyPort(variables: Variables): boolean {
+  return sharesHost(variables) && !variables.has('VIVARIUM_PEER_PORT') && !variables.has('VIVARIUM_LISTEN')
 }
 
 /** node-config has a name in the same variable. */
@@ -166,8 +197,11 @@ function defaultPort(seeds: readonly Seed[]): number {
 /** It never guesses: the other members could not reach one that has joined with a wrong address. */
 function defaultAddress(variables: Variables, seeds: readonly Seed[], ownAddresses: () => readonly string[]): string {
   if (variables.has('VIVARIUM_ADDRESS')) return LOOPBACK
-  if (seeds.every(({ host }) => isLoopback(host))) return seeds[0]?.host === '::1' ? '::1' : LOOPBACK
+  const hasSeeds = variables.has('VIVARIUM_JOIN')
+  if (hasSeeds && seeds.every(({ host }) => isLoopback(host))) return seeds[0]?.host === '::1' ? '::1' : LOOPBACK
   const all = ownAddresses()
+  // Containers on one host share no loopback interface.
+  if (sharesHost(variables) && (all.length === 0 || !OF_CONTAINERS.some(existsSync))) return LOOPBACK
   const inSeeds = all.filter(address => seeds.some(({ host }) => host === address))
   const ofVersion4 = all.filter(address => !isIPv6(address))
   const [address, ...others] = [inSeeds, ofVersion4, all].find(found => found.length > 0) ?? []

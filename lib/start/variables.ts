@@ -15,6 +15,9 @@ const PREFIX = 'VIVARIUM_'
 export const MEMORY = ':memory:'
 
 const OF_MEMBER = [
+  'VIVARIUM_STORE',
+  'VIVARIUM_STORE_BACKUP_MS',
+  'VIVARIUM_STORE_LEASE_MS',
   'VIVARIUM_JOIN',
   'VIVARIUM_SECRET',
   'VIVARIUM_SECRET_FILE',
@@ -154,7 +157,7 @@ export class Variables {
 
   get mode(): Mode {
     if (this.has('VIVARIUM_CONNECT')) return 'remote'
-    return this.has('VIVARIUM_JOIN') ? 'member' : 'lone'
+    return this.has('VIVARIUM_JOIN') || this.has('VIVARIUM_STORE') ? 'member' : 'lone'
   }
 
   /** The same for all environments that describe the same client. */
@@ -168,7 +171,7 @@ export class Variables {
     if (this.mode === 'remote' && ofPeer !== '')
       this.refuse(`VIVARIUM_CONNECT starts no peer, and cannot be used with ${ofPeer}`)
     if (this.mode === 'lone' && this.#setOf(OF_MEMBER) !== '')
-      this.refuse(`VIVARIUM_JOIN is missing: only a member takes ${this.#setOf(OF_MEMBER)}`)
+      this.refuse(`VIVARIUM_STORE or VIVARIUM_JOIN is missing: only a member takes ${this.#setOf(OF_MEMBER)}`)
   }
 
   has(name: VariableName): boolean {

@@ -29,7 +29,7 @@ export type { LifetimeSentinel, Owner, StoredZnode, Znode } from '../model/tree/
 export type { ZnodeData } from '../model/tree/znode-data.js'
 export { isAfter, sameZxid, type Zxid } from '../model/zxid.js'
 export { HistoryRanges } from './log-validator.js'
-export { chunksOf as snapshotChunks, SnapshotReceiver } from './memory/memory-snapshot.js'
+export { chunksOf as snapshotChunks, SnapshotReceiver } from './snapshot-chunks.js'
 export type {
   LostHistory,
   NoteName,

@@ -125,7 +125,7 @@ export const layers: readonly Layer[] = [
   { name: 'core/pipeline', may: ['core/operations', 'core/replica', 'core/quorum', ...STATE], mayAsType: CONTRACTS },
   { name: 'core', may: ['core/*'] },
 
-  { name: 'storage', may: [], reason: 'the interface, and the checks that all implementations share' },
+  { name: 'storage', may: ['model/codec'], reason: 'the interface, and the code that all implementations share' },
   { name: 'storage/index', files: ['lib/storage/index.ts'], may: ['model/codec', 'storage', 'storage/memory'] },
   {
     name: 'storage/memory',
@@ -157,7 +157,7 @@ export const layers: readonly Layer[] = [
 
   {
     name: 'store',
-    may: ['model/*', 'platform', 'node:crypto', 'node:zlib'],
+    may: ['model/*', 'platform', 'node:crypto', 'node:url', 'node:zlib'],
     mayAsType: ['platform/system'],
     reason: 'node:crypto: the cipher, and keys that must not repeat; no decision depends on them',
   },

@@ -8,11 +8,10 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { lchown, mkdir, mkdtemp, readdir, realpath, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { Replica } from '../../core/replica.js'
+import { installTree, prepareTree } from '../../host/backup/restored-tree.js'
 import { peerNumbers } from '../../host/options/peer-options.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.js'
-import { EMPTY_DIGEST } from '../../model/tree/digest.js'
 import type { ReplicaImage } from '../../model/tree/replica-image.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { later, zxid } from '../../model/zxid.js'
@@ -23,21 +22,11 @@ import { FIRST_START, RECOVERING } from '../../storage/level/directory/own-direc
 import { adoptRestored, RESTORED } from '../../storage/level/directory/restored-data.js'
 import { REJOINING, SUPERSEDED } from '../../storage/level/level-location.js'
 import { LevelStorage } from '../../storage/level/level-storage.js'
-import { chunksOf } from '../../storage/memory/memory-snapshot.js'
+import { chunksOf } from '../../storage/snapshot-chunks.js'
 import { type FlagValues, refuse } from '../command.js'
 import { textOrLatin1 } from '../zoo-cfg/properties.js'
 import type { directoryFlags } from './import-flags.js'
-import {
-  ancestorsOf,
-  differingPaths,
-  EMPTY_ZNODE,
-  forgetMembers,
-  isQuotaUsage,
-  listed,
-  noteOn,
-  type TreeCopy,
-  type Znodes,
-} from './tree-copy.js'
+import { ancestorsOf, differingPaths, EMPTY_ZNODE, listed, noteOn, type TreeCopy, type Znodes } from './tree-copy.js'
 
 interface NewDirectory {
   readonly dataDir: string
@@ -136,16 +125,8 @@ interface State extends Pick<ReplicaImage, 'zxid' | 'time' | 'digest'> {
 function stateOf(copy: TreeCopy): State {
   const znodes = new Map<string, Znode>(copy.znodes)
   for (const ancestor of ancestorsOf(copy.root)) znodes.set(ancestor, { ...EMPTY_ZNODE, cversion: 1 })
-  forgetMembers(znodes)
-  // A store at zxid 0 counts as empty. The time stays 0, so a wrong clock at the source cannot affect later txns.
-  const position = { zxid: later(copy.zxid, zxid(0, 1)), time: 0 }
-  const replica = Replica.from({ ...position, digest: EMPTY_DIGEST, nodes: znodes, sessions: [] })
-  // The source's quota usage is fuzzy and includes ephemerals. Reporting the znode as created forces a recount.
-  for (const usage of [...znodes.keys()].filter(isQuotaUsage)) {
-    replica.tree.quotas.created(usage, 0)
-    znodes.set(usage, replica.tree.get(usage)!)
-  }
-  return { ...position, digest: replica.digest, znodes }
+  // A store at zxid 0 counts as empty.
+  return { ...prepareTree(znodes, later(copy.zxid, zxid(0, 1))), znodes }
 }
 
 async function fill(storage: LevelStorage, { znodes, ...header }: State, epoch: number): Promise<void> {
@@ -156,17 +137,6 @@ async function fill(storage: LevelStorage, { znodes, ...header }: State, epoch: 
   } finally {
     await storage.close()
   }
-}
-
-/** Installs a tree like a snapshot from a leader: it is read back and verified before it takes effect. */
-export async function installTree(
-  storage: LevelStorage,
-  header: Omit<State, 'znodes'>,
-  chunks: AsyncIterable<Uint8Array>,
-): Promise<void> {
-  const installer = await storage.installSnapshot(header)
-  for await (const chunk of chunks) await installer.write(chunk)
-  await installer.finish()
 }
 
 async function check(storage: LevelStorage, znodes: Znodes): Promise<void> {

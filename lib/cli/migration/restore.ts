@@ -6,9 +6,9 @@
  * - Its zxid is above all that the old ensemble issued after the backup, so fencing tokens stay monotonic.
  */
 
-import { DataTree } from '../../core/tree/data-tree.js'
 import { CONFIG_PATH } from '../../core/tree/digest.js'
 import type { BackupSummary } from '../../host/backup/backup-check.js'
+import { withoutEphemerals } from '../../host/backup/restored-tree.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { EPOCHS_END, epochPassing, successorEpoch } from '../../model/fence.js'
 import { MEMBERS_PATH } from '../../model/members/member-list.js'
@@ -88,9 +88,8 @@ export async function copyOfBackup(call: Call<typeof keyFlag>, bytes: AsyncItera
 }
 
 function restoredTree(znodes: Znodes, at: Zxid): TreeCopy {
-  const tree = new DataTree(znodes)
-  const ephemerals = [...tree.ephemerals.owners()].flatMap(owner => [...tree.ephemerals.of(owner)])
-  for (const path of ephemerals) tree.delete(path, at)
-  const notes = ephemerals.length === 0 ? [] : [`ephemeral znodes that are left out: ${ephemerals.length}`]
-  return { root: '/', znodes: new Map(tree.entries()), zxid: at, epoch: at.epoch, notes }
+  const kept = withoutEphemerals(znodes, at)
+  const ephemerals = [...znodes.keys()].filter(path => !kept.has(path)).length
+  const notes = ephemerals === 0 ? [] : [`ephemeral znodes that are left out: ${ephemerals}`]
+  return { root: '/', znodes: kept, zxid: at, epoch: at.epoch, notes }
 }

@@ -3,12 +3,11 @@
  * - A znode comes after its parent.
  * - It has no ephemeral znodes, since sessions are not migrated, and no member list.
  */
-import { CONFIG_PATH } from '../../core/tree/digest.js'
 import { systemZnode } from '../../core/tree/stored-znode.js'
+import { isQuotaUsage } from '../../host/backup/restored-tree.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import { MEMBERS_PATH } from '../../model/members/member-list.js'
 import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
-import { isWithin, joinPath, nameOf, parentOf } from '../../model/tree/path.js'
+import { isWithin, joinPath, parentOf } from '../../model/tree/path.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { bytesOfData } from '../../model/tree/znode-data.js'
 import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
@@ -39,19 +38,6 @@ export function ancestorsOf(path: string): string[] {
 export function hasSystemZnodes(znodes: Znodes): boolean {
   const system = znodes.get('/zookeeper')
   return system !== undefined && sameZxid(system.czxid, ZERO)
-}
-
-/** Removes the old member list. The ACL of `/zookeeper/config` stays, since it controls reconfiguration. */
-export function forgetMembers(znodes: Map<string, Znode>): void {
-  const config = znodes.get(CONFIG_PATH)
-  if (config !== undefined)
-    znodes.set(CONFIG_PATH, { ...systemZnode(CONFIG_PATH), acl: config.acl, aversion: config.aversion })
-  znodes.delete(MEMBERS_PATH)
-}
-
-/** The servers maintain the data of such a znode. */
-export function isQuotaUsage(path: string): boolean {
-  return path.startsWith('/zookeeper/quota/') && nameOf(path) === 'zookeeper_stats'
 }
 
 /**

@@ -6,6 +6,7 @@
  */
 import { applyTxn } from '../../core/operations/apply-txn.js'
 import { Replica } from '../../core/replica.js'
+import { forgetMembers, installTree } from '../../host/backup/restored-tree.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { MEMBERS_PATH } from '../../model/members/member-list.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
@@ -17,10 +18,8 @@ import { type Database, openDatabase } from '../../storage/level/leveldb/databas
 import { readRun } from '../../storage/level/offline/log-examination.js'
 import type { OfflineDirectory } from '../../storage/level/offline/offline-directory.js'
 import { TreeStore } from '../../storage/level/tree/tree-store.js'
-import { chunksOf } from '../../storage/memory/memory-snapshot.js'
+import { chunksOf } from '../../storage/snapshot-chunks.js'
 import type { StorageIdentity } from '../../storage/storage.js'
-import { installTree } from '../migration/new-directory.js'
-import { forgetMembers } from '../migration/tree-copy.js'
 import type { DataSet } from './examination.js'
 
 const APPEND_BYTES = 256 * 1024

@@ -36,6 +36,8 @@ interface LeaderDependencies extends LeadershipDependencies {
   readonly health: LocalHealth
   readonly sessionAges: SessionAges
   readonly options: ProtocolOptions
+  /** The end of the lease from the store, in monotonic time. Absent or infinite without one. */
+  readonly leadsUntil?: () => number
 }
 
 export class Leader implements Leadership {
@@ -97,8 +99,9 @@ export class Leader implements Leadership {
   get quorum(): Quorum {
     return this.#deps.quorum
   }
+  /** A leader with a lease can be replaced without its vote. */
   get isAlone(): boolean {
-    return this.quorum.isQuorum([this.self])
+    return !this.#deps.options.needsLease && this.quorum.isQuorum([this.self])
   }
 
   start(): void {
@@ -245,6 +248,8 @@ export class Leader implements Leadership {
   tick(now: number): void {
     const { tickMs, syncLimitTicks, initLimitTicks } = this.#deps.options
     this.timeouts.step(now)
+    if (this.#deps.options.needsLease) this.#establish()
+    if (this.established && !this.#hasLease) return this.stepDown('it could not renew its lease in the store')
     // Checked in every step, because the pings for syncs keep postponing the next heartbeat (Z24).
     if (this.established && this.#heartbeat.silentMs(now) > syncLimitTicks * tickMs)
       return this.stepDown(silenceReasons.quorum)
@@ -313,9 +318,14 @@ export class Leader implements Leadership {
     } else if (learner?.stage === 'accepted') this.#synchronization.synchronize(learner)
   }
 
+  get #hasLease(): boolean {
+    return this.timeouts.steppedAt < (this.#deps.leadsUntil?.() ?? Number.POSITIVE_INFINITY)
+  }
+
   #establish(): void {
     if (this.#ended || this.established || this.phase !== 'synchronization' || !this.#synchronization.quorumSynced)
       return
+    if (!this.#hasLease) return
     // This peer won because no other was a candidate. It has the best log, but its state has diverged.
     if (this.checksums.diverged) return this.stepDown('its state has diverged')
     this.established = true

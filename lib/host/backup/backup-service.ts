@@ -117,7 +117,12 @@ export class BackupService {
     const checkpoint = await this.#dependencies.checkpoint()
     try {
       yield { kind: 'head', ensemble, zxid: checkpoint.zxid, takenAt: Math.max(0, Math.floor(clock.wall())) }
-      yield* checkpointRecords(checkpoint, access, identities)
+      // Without ADMIN, getAcl hides the hashes of passwords.
+      const isReadable = (acl: Acl): boolean =>
+        access.permits(acl, identities, Permission.READ) &&
+        access.masked(acl, identities).every((entry, index) => entry === acl[index])
+      const readsAll = access.permits(NO_PERMISSION, identities, Permission.READ)
+      yield* checkpointRecords(checkpoint, readsAll ? undefined : isReadable)
     } finally {
       await checkpoint.close()
     }
@@ -137,25 +142,19 @@ const NO_PERMISSION: Acl = [{ scheme: 'world', id: 'anyone', perms: 0 }]
  * - Sessions and their passwords never leave the peer.
  * - A backup contains only what its client could read znode by znode. It fails at the first unreadable znode.
  */
-async function* checkpointRecords(
-  checkpoint: SnapshotReader,
-  access: Access,
-  identities: Identities,
+export async function* checkpointRecords(
+  checkpoint: Pick<SnapshotReader, 'digest' | 'chunks'>,
+  isReadable?: (acl: Acl) => boolean,
 ): AsyncGenerator<BackupRecord, void> {
   const shared = new SharedParts()
   const writer = new SnapshotChunkWriter(RECORD_BYTES)
-  // Without ADMIN, getAcl hides the hashes of passwords.
-  const isReadable = (acl: Acl): boolean =>
-    access.permits(acl, identities, Permission.READ) &&
-    access.masked(acl, identities).every((entry, index) => entry === acl[index])
-  const readsAll = access.permits(NO_PERMISSION, identities, Permission.READ)
   let { digest } = checkpoint
   for await (const stored of checkpoint.chunks) {
     for (const entry = new SnapshotChunkReader(stored); entry.next(); ) {
       const value = entry.value()
       if (entry.kind === 'session')
         digest = { ...digest, ...subtractFromDigest(digest, sessionChecksum(decodeSession(value))) }
-      else if (readsAll || isReadable(decodeZnode(value, shared).acl)) {
+      else if (isReadable?.(decodeZnode(value, shared).acl) ?? true) {
         const full = writer.addBytes('node', entry.keyBytes(), value)
         if (full !== undefined) yield { kind: 'znodes', chunk: full }
       } else {

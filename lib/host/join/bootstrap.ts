@@ -8,15 +8,11 @@
  */
 import { blockingCause, type HealthCause, healthCodes } from '../../model/health-causes.js'
 import { SETTLE_MS } from '../../model/timing.js'
-import type { JoiningContext } from './context.js'
+import type { JoiningContext, Outcome } from './context.js'
 import { areInMemory, FormerMembers } from './former-members.js'
 import { BootstrapBallot, bootstrapBlocker, chooseInitialVoters, initialMemberConfig, named } from './initial-voters.js'
-import type { Joined } from './join-state.js'
 import type { InitialVoter, JoiningPeerState } from './messages.js'
 import { compareAddresses, type QueryResult } from './peer-query.js'
-
-/** The result of an attempt to join: an id and a member list, or the reason to wait. */
-export type Outcome = Joined | HealthCause
 
 const BEGIN_AGAIN = 'stop all peers, empty their directories and start them: they then begin an empty ensemble'
 const START_VOTERS = `Start every voter once. If one is lost for good, ${BEGIN_AGAIN}`

@@ -8,8 +8,29 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { PeerHost } from '../peer-host.js'
 import type { Discover } from './discovery.js'
 import type { JoinListener } from './exchange.js'
-import type { JoinState } from './join-state.js'
-import type { PeerDescription, SendRequest } from './messages.js'
+import type { Joined, JoinState } from './join-state.js'
+import type { MemberState, PeerDescription, SendRequest, StoredJoinState } from './messages.js'
+
+/** What a peer with the option `store` does before it opens. host/store/ implements it. */
+export interface JoinStore {
+  /** Names this process. It is known after the first `read`. */
+  readonly process: string | undefined
+  /** Reads the record, whose addresses discovery then has. Resolves with the reason if it cannot. */
+  read(signal: AbortSignal): Promise<HealthCause | undefined>
+  /** When no member serves: begins or restores the fleet, or says why not. Undefined if the store does not decide. */
+  begin(context: JoiningContext, members: readonly MemberState[], signal: AbortSignal): Promise<Outcome | undefined>
+  /** Resolves when the record has this process, or with the reason why the directory must be set aside. */
+  register(context: OpeningContext, member: Required<StoredJoinState>, isReturning: boolean): Promise<Stale | undefined>
+}
+
+/** The result of an attempt to join: an id and a member list, or the reason to wait. */
+export type Outcome = Joined | HealthCause
+
+/**
+ * - `displaced`: another directory has the member's id, or its ensemble has ended and lost none of its writes.
+ * - `superseded`: a recovery has replaced its ensemble.
+ */
+export type Stale = 'displaced' | 'superseded'
 
 /** A peer that looks for its id and member list. */
 export interface OpeningContext {
@@ -17,6 +38,7 @@ export interface OpeningContext {
   readonly location: DataLocation
   readonly listener: JoinListener
   readonly discover: Discover
+  readonly store?: JoinStore | undefined
   readonly logger: Logger
   /** Called when the peer begins to look for the others, and after each attempt that leaves it without an id. */
   readonly waiting: ((cause: HealthCause) => void) | undefined

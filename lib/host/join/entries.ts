@@ -19,7 +19,7 @@ const STATED = ['incarnation', 'zone', 'clientAddress', 'secureClientAddress', '
 /** Describes this peer: its data directory, its zone, and its addresses. Client ports are known once they listen. */
 export function describePeer(
   { transport, join, autopilot }: Pick<ResolvedPeerOptions, 'transport' | 'join' | 'autopilot'>,
-  { id, incarnation, volatile }: Pick<PeerDescription, 'id' | 'incarnation' | 'volatile'>,
+  { id, incarnation, volatile, process }: Pick<PeerDescription, 'id' | 'incarnation' | 'volatile' | 'process'>,
   { clientPort, secureClientPort }: Addresses = {},
 ): PeerDescription {
   const { address } = transport!
@@ -34,6 +34,7 @@ export function describePeer(
     address,
     ...(autopilot && { stay: autopilot.stay }),
     ...(volatile && { volatile }),
+    ...(process !== undefined && { process }),
     ...(join?.zone !== undefined && { zone: join.zone }),
     ...(clientPort && { clientAddress: dialled(clientPort) }),
     ...(secureClientPort && { secureClientAddress: dialled(secureClientPort) }),
@@ -50,7 +51,7 @@ export function entryOf(
 }
 
 export function isCurrent(entry: Member | undefined, peer: PeerDescription): boolean {
-  if (entry === undefined || entry.leaving) return false
+  if (entry === undefined || entry.leaving || entry.process !== peer.process) return false
   return STATED.every(name => peer[name] === undefined || peer[name] === entry[name])
 }
 
@@ -58,7 +59,7 @@ export function isCurrent(entry: Member | undefined, peer: PeerDescription): boo
 export function entryFor(list: DynamicConfig, peer: PeerDescription): Member | 'displaced' | 'full' {
   const present = entryOf(list, peer)
   if (present !== undefined) {
-    const { leaving: _, ...kept } = present
+    const { leaving: _, process: __, ...kept } = present
     return { ...kept, ...peer, id: present.id, address: present.address }
   }
   if (list.members.some(each => each.id === peer.id)) return 'displaced'

@@ -3,6 +3,7 @@
  * 1. It resolves the option `join` to addresses (discovery.ts), and asks the peers for their state (peer-query.ts).
  * 2. If a member serves, it asks the leader for admission. A reconfiguration adds it as an observer (admission.ts).
  * 3. If no ensemble exists, it agrees with the other joining peers on the initial voters (bootstrap.ts).
+ *    With a store, the record decides that, and whether the peer restores a backup (host/store/restoration.ts).
  * 4. Otherwise it waits, and reports why. It never takes an ensemble without a quorum for none.
  * It saves the result, opens like any member (open-joining.ts), and gets the data from the leader.
  */
@@ -16,9 +17,9 @@ import { spacingMs } from '../links/dial-targets.js'
 import { Redial } from '../links/dialer.js'
 import { SEEDS_MAX } from '../options/join-options.js'
 import { ALL_IDS_TAKEN } from './admission.js'
-import { Bootstrap, causeOf, type Outcome } from './bootstrap.js'
+import { Bootstrap, causeOf } from './bootstrap.js'
 import { chooseEnsemble } from './choose-ensemble.js'
-import type { EarlierData, JoiningContext, OpeningContext } from './context.js'
+import type { EarlierData, JoiningContext, OpeningContext, Outcome } from './context.js'
 import type { Discovered } from './discovery.js'
 import { describePeer } from './entries.js'
 import { requester } from './exchange.js'
@@ -58,9 +59,9 @@ export class JoiningPeer {
   #furtherAsked = 0
 
   constructor(opening: OpeningContext, stored: StoredJoinState, data: EarlierData | undefined) {
-    const { options, location } = opening
-    const self = () =>
-      describePeer(options, { id: data?.id, incarnation: stored.incarnation, volatile: location.volatile })
+    const { options, location, store } = opening
+    const own = { id: data?.id, incarnation: stored.incarnation, volatile: location.volatile }
+    const self = () => describePeer(options, { ...own, process: store?.process })
     const remote = requester(options, self)
     // Behind NAT a peer may not reach its own address.
     const sendRequest: SendRequest = (at, body, signal) =>
@@ -109,7 +110,9 @@ export class JoiningPeer {
   }
 
   async #attempt(signal: AbortSignal): Promise<Outcome | undefined> {
-    const { options, state, data } = this.#context
+    const { options, state, data, store } = this.#context
+    const unread = await store?.read(signal)
+    if (unread !== undefined) return unread
     const { addresses, failure } = await this.#discover(signal)
     if (data !== undefined && !data.epochs.origin) return resumeFixedList(this.#context, data, signal)
 
@@ -119,6 +122,9 @@ export class JoiningPeer {
     const { members } = view
     const serving = members.filter(member => member.serving)
     this.#contact = (serving[0] ?? members[0] ?? view.deferredTo)?.at
+
+    const begun = serving.length === 0 ? await store?.begin(this.#context, members, signal) : undefined
+    if (begun !== undefined) return begun
 
     // Initial voters wait for this peer. Any other member is of another ensemble of the same name.
     const chosen = members.map(member => member.initialVoters).find(voters => this.#bootstrap.isAmong(voters))
@@ -153,7 +159,8 @@ export class JoiningPeer {
         if (proposed !== undefined) return this.#bootstrap.isAmong(member.initialVoters)
         return member.serving ? !this.#refusing.has(member.at) : this.#mayBeElecting(member, waitedMs)
       },
-      defersTo: peer => this.#bootstrap.defersTo(peer),
+      // Each peer with a store needs the whole view, because any of them may restore the fleet.
+      defersTo: peer => this.#context.store === undefined && this.#bootstrap.defersTo(peer),
       atOnce: [...this.#bootstrap.nextToAsk(), ...further],
     }).of([own], signal)
   }

@@ -10,11 +10,11 @@ import { storedVoterSets } from '../../model/messages/log-summary.js'
 import type { StorageIdentity } from '../../storage/storage.js'
 import { readMemberMetadata } from '../links/member-metadata.js'
 import { requireEnsemble } from '../log/recovery.js'
-import type { EarlierData, OpeningContext } from './context.js'
+import type { EarlierData, OpeningContext, Stale } from './context.js'
 import { JoiningPeer } from './joining-peer.js'
 import { decodeJoinState } from './message-codec.js'
 import type { StoredJoinState } from './messages.js'
-import { checkReturn, type Stale } from './returning-member.js'
+import { checkReturn } from './returning-member.js'
 
 type StoredMemberConfig = Required<StoredJoinState>
 
@@ -60,10 +60,15 @@ export class MemberConfigSearch {
     const known = metadata?.incarnation === stored.incarnation ? metadata.list : undefined
     const memberConfig = identity && known ? { id: identity.peer, list: known } : stored.memberConfig
     const member = memberConfig && { ...stored, memberConfig }
-    if (member !== undefined) return (await checkReturn(this.#context, member)) ?? member
-    if (identity === undefined) return new JoiningPeer(this.#context, stored, undefined).run()
-    const data = await this.#examine(identity)
-    return data && new JoiningPeer(this.#context, stored, data).run()
+    const { store } = this.#context
+    if (member !== undefined)
+      return (
+        (await store?.register(this.#context, member, true)) ?? (await checkReturn(this.#context, member)) ?? member
+      )
+    const data = identity && (await this.#examine(identity))
+    if (identity !== undefined && data === undefined) return undefined
+    const joined = await new JoiningPeer(this.#context, stored, data).run()
+    return (joined && (await store?.register(this.#context, joined, false))) ?? joined
   }
 
   async #read(identity: StorageIdentity | undefined): Promise<StoredJoinState> {

@@ -79,6 +79,7 @@ const description = {
   secureClientAddress: optional(address),
   volatile: optional(flag),
   stay: optional(when(oneOf('permanent', 'temporary'))),
+  process: optional(text(600)),
 }
 const voters = listOf(record({ ...description, id, volatile: flag }), 1, 7)
 const ballot = record({ round: count, by: incarnation })

@@ -8,6 +8,7 @@ import { guardLogger } from '../../platform/logger.js'
 import { takeTransport } from '../../platform/transport/transport.js'
 import type { DataLocation } from '../../storage/storage.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { OpenStore } from '../options/store-options.js'
 import type { LocalPeer } from '../running-peer.js'
 import { Admission } from './admission.js'
 import type { MemberContext, OpeningContext } from './context.js'
@@ -23,6 +24,8 @@ import { Recovery } from './recovery/recovery.js'
 interface JoinDependencies {
   readonly location: () => Promise<DataLocation>
   readonly lookUp: LookUp
+  /** Needed for a `store` that is a URL. */
+  readonly openStore?: OpenStore
   /** Opens a peer whose options have an id and a list. */
   readonly open: (options: ResolvedPeerOptions) => Promise<LocalPeer>
   readonly waiting?: OpeningContext['waiting']
@@ -30,7 +33,10 @@ interface JoinDependencies {
 
 /** Also opens a peer with `members` and `reconfigEnabled`, because that peer admits joining peers. */
 export async function openJoining(given: ResolvedPeerOptions, dependencies: JoinDependencies): Promise<LocalPeer> {
-  const discover = discoverer(given, dependencies.lookUp)
+  const store =
+    given.store && new (await import('../store/member-store.js')).MemberStore(given, dependencies.openStore!)
+  const bySeeds = discoverer(given, dependencies.lookUp)
+  const discover = store?.discoverer(bySeeds) ?? bySeeds
   const ending = new AbortController()
   const { signal } = ending
   const seeds = given.join && (async () => (await discover(signal)).addresses)
@@ -67,7 +73,7 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
   try {
     const location = await dependencies.location()
     const { waiting } = dependencies
-    const search = new MemberConfigSearch({ options: given, location, listener, discover, logger, waiting })
+    const search = new MemberConfigSearch({ options: given, location, listener, discover, store, logger, waiting })
     const { incarnation, acceptor, memberConfig } = await search.run()
     const { id, list } = memberConfig
     const storage = location.storage(id, incarnation)
@@ -75,7 +81,8 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
     const peer = await open(options)
     peer.host.loggerFailure ??= loggerFailure
     const initialVoters = sameZxid(list.version, ZERO) ? acceptor.chosen : undefined
-    const self = describePeer(options, { id, incarnation, volatile: location.volatile }, peer.addresses())
+    const own = { id, incarnation, volatile: location.volatile, process: store?.process }
+    const self = describePeer(options, own, peer.addresses())
     const context = contextOf(peer, options, self)
     const recovery = new Recovery(context)
     const admission = new Admission({ ...context, initialVoters, recovery })
@@ -83,9 +90,10 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
     admission.open()
     new OtherEnsembles(context, recovery).start()
     new EntryKeeper(context, admission).start()
+    await store?.start(context, recovery)
     return peer
   } catch (error) {
-    await listener.close()
+    await Promise.all([listener.close(), store?.release()])
     throw error
   }
 }

@@ -9,7 +9,7 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { bootstrapIdOf, succeeds } from '../../model/members/lineage.js'
 import { RESTART_CHECK_MS } from '../../model/timing.js'
 import { within } from '../../platform/waits.js'
-import type { OpeningContext } from './context.js'
+import type { OpeningContext, Stale } from './context.js'
 import type { Discovered } from './discovery.js'
 import { describePeer, isSameEnsemble } from './entries.js'
 import { requester } from './exchange.js'
@@ -22,9 +22,6 @@ import {
   SAMPLE_SIZE,
   voterAddresses,
 } from './peer-query.js'
-
-/** Another directory has the member's id, or a recovery has replaced its ensemble. */
-export type Stale = 'displaced' | 'superseded'
 
 /** Undefined if the member may open its directory. Rejects with ENSEMBLE_MISMATCH. */
 export function checkReturn(

@@ -86,19 +86,19 @@ function isExpectation(value: unknown): boolean {
 }
 
 type Given = JoinOptions & { readonly transport?: Transport | undefined } & Partial<
-    Record<'id' | 'members' | 'storage', unknown>
+    Record<'id' | 'members' | 'storage' | 'store', unknown>
   >
 
-/** Undefined without `join` and `bootstrap`. Validation errors are added to `errors`. */
+/** Undefined without `join`, `bootstrap` and `store`. Validation errors are added to `errors`. */
 export function resolveJoin(options: Given, errors: string[]): ResolvedJoin | undefined {
-  const { join, bootstrap, zone, joinTimeoutMs, signal, transport } = options
+  const { join, bootstrap, zone, joinTimeoutMs, signal, transport, store } = options
   const refuse = (names: readonly (keyof Given)[], why: string): void => {
     for (const name of names) if (options[name] !== undefined) errors.push(`${name} ${why}`)
   }
   const recover = options.recover || undefined
-  if (recover !== undefined && (options.members !== undefined || (join ?? bootstrap) === undefined))
+  if (recover !== undefined && (options.members !== undefined || (join ?? bootstrap ?? store) === undefined))
     errors.push('recover needs join, without members. With a fixed list, stop all and run: vivarium recover DIRECTORY')
-  if (join === undefined && bootstrap === undefined) {
+  if ((join ?? bootstrap ?? store) === undefined) {
     refuse(['zone', 'joinTimeoutMs'], 'needs join or bootstrap')
     return undefined
   }
@@ -109,10 +109,10 @@ export function resolveJoin(options: Given, errors: string[]): ResolvedJoin | un
     if (error !== undefined) errors.push(`join: ${error}`)
   }
   const isListed = options.members !== undefined
-  if (isListed) refuse(['bootstrap', 'zone', 'joinTimeoutMs'], 'cannot be used with members')
+  if (isListed) refuse(['bootstrap', 'zone', 'joinTimeoutMs', 'store'], 'cannot be used with members')
   else
     refuse(['id', 'storage'], 'needs members: a peer that joins gets its id from the ensemble, and keeps it in dataDir')
-  if (join === undefined && bootstrap !== 'single')
+  if ((join ?? store) === undefined && bootstrap !== 'single')
     errors.push('join is missing: the initial voters need it to find each other')
   const find = typeof join === 'function' || join === undefined ? join : () => seeds
   const expect = bootstrap === 'single' ? 1 : bootstrap?.expect

@@ -51,6 +51,7 @@ import {
 } from './autopilot-options.js'
 import { type ClientPortOptions, type ResolvedClientPort, resolveClientPort } from './client-port-options.js'
 import { type JoinOptions, joinChecks, type ResolvedJoin, resolveJoin } from './join-options.js'
+import { type ResolvedStore, resolveStore, type StoreOptions, storeChecks } from './store-options.js'
 
 /**
  * Options of `Peer.open`.
@@ -68,7 +69,8 @@ export interface PeerOptions
     LogRetention,
     NumberOptions<typeof hostNumbers>,
     AuthOptions,
-    JoinOptions {
+    JoinOptions,
+    StoreOptions {
   /** This peer's number in the ensemble, 1 … 254 (ZooKeeper's myid), fixed for a data directory. Not with `join`. */
   readonly id?: number | undefined
   /** This peer's own directory. With ':memory:', data survive only while a majority of the processes runs. */
@@ -130,6 +132,7 @@ export interface ResolvedPeerOptions extends ResolvedRetention, HostNumbers, Res
   /** A joining peer gets `id` and `config` from host/join/. */
   readonly id: PeerId
   readonly join?: ResolvedJoin | undefined
+  readonly store?: ResolvedStore | undefined
   readonly ensemble: string
   readonly dataDir: string | undefined
   readonly storage: Storage | undefined
@@ -203,6 +206,7 @@ const checks: Checks = {
   random: methods('uint32', 'bytes'),
   ...authChecks,
   ...joinChecks,
+  ...storeChecks,
 }
 
 /** Throws BAD_OPTIONS with all validation errors. */
@@ -216,6 +220,7 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
       ...optionErrors(options.historyKept, checksFor(historyNumbers, wholeNumber), { prefix: 'historyKept.' }),
     )
   const join = resolveJoin(options, errors)
+  const store = resolveStore(options, errors)
   if (!given.has('id') && (join?.isListed ?? true)) errors.push('id is missing')
   if (join !== undefined && options.reconfigEnabled === false) errors.push('join and bootstrap need reconfigEnabled')
   if (given.has('dataDir') === given.has('storage')) {
@@ -263,6 +268,7 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
   return {
     id,
     join,
+    store,
     ensemble: options.ensemble ?? 'vivarium',
     dataDir: options.dataDir,
     storage: options.storage,
@@ -274,6 +280,7 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
       inFlightBytesMax: host.linkQueueBytesMax / 8,
       // A new member builds its znode history from the log, so rollouts alone must not cause a snapshot.
       ...(options.historyKept !== undefined && { emptyDiffMembersMax: Number.POSITIVE_INFINITY }),
+      needsLease: store?.leaseMs !== undefined,
       ownThread: options.thread === true,
       firstEpoch: epochFromClock ? 'clock' : protocol.firstEpoch,
       reconfigEnabled: protocol.reconfigEnabled && !isStandalone,
@@ -286,7 +293,7 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
     ...chosen(retentionNumbers, options),
     diskFreeBytesMin: options.diskFreeBytesMin,
     historyKept: options.historyKept,
-    autopilot: resolveAutopilot(options.autopilot, {
+    autopilot: resolveAutopilot(options.autopilot ?? store !== undefined, {
       firstVoters: join?.expect ?? votersOf({ members }).size,
       inMemory: options.dataDir === ':memory:',
       neverReturns: options.dataDir === ':memory:' && !given.has('id'),

@@ -5,13 +5,14 @@
  * - Only new addresses are checked for conflicts. Those that hosts report are exempt: a dead member may hold them.
  * The leader validates a reconfig with this (core/operations/writes/reconfig.ts). Clients use it to explain a refusal.
  */
+import type { PeerId } from '../ids.js'
 import { isPlain, type Member, memberErrors, memberListErrors } from './ensemble-config.js'
 import { isMember, type MemberChange } from './member-list.js'
 import { hostAndPortOf, isWildcard } from './server-lines.js'
 
 const keptFields: Readonly<Record<NonNullable<MemberChange['source']>, readonly string[]>> = {
-  options: ['incarnation', 'volatile', 'leaving', 'stay'],
-  text: ['incarnation', 'volatile', 'leaving', 'stay', 'zone', 'standby'],
+  options: ['incarnation', 'volatile', 'leaving', 'stay', 'process'],
+  text: ['incarnation', 'volatile', 'leaving', 'stay', 'process', 'zone', 'standby'],
 }
 
 /** In ascending order of id. */
@@ -25,6 +26,15 @@ export function changedMembers(present: readonly Member[], change: MemberChange)
     next.set(entry.id, { ...entry, ...Object.fromEntries(kept) })
   }
   return [...next.values()].sort((a, b) => a.id - b.id)
+}
+
+/** The other voters become standbys. An observer that autopilot must not promote stays one. */
+export function withOnlyVoter(members: readonly Member[], voter: PeerId): Member[] {
+  return members.map(member => {
+    const { weight: _, group: __, standby: ___, leaving: ____, ...entry } = member
+    if (member.id === voter) return { ...entry, role: 'participant' }
+    return member.role === 'observer' ? member : { ...entry, role: 'observer', standby: true }
+  })
 }
 
 export function memberChangeErrors(present: readonly Member[], change: MemberChange): string[] {

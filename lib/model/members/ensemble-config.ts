@@ -53,6 +53,8 @@ export interface Member extends MemberOptions {
   readonly incarnation?: string
   /** The member's data are in memory only, so it never returns after its process has ended. */
   readonly volatile?: boolean
+  /** Names the member's process for its store. Absent without the option `store`. */
+  readonly process?: string | undefined
   /** The member leaves gracefully, and its leader could not be told by a notice. */
   readonly leaving?: boolean
 }

@@ -25,8 +25,15 @@ export function isRecoveryId(text: string): boolean {
   return /^0x[\da-f]{1,16}-[\da-f]{12}$/.test(text)
 }
 
-export function successorOf(bootstrapId: string, recoveryId: string): string {
-  return [recoveryId, ...bootstrapId.split('<')].slice(0, IDS_MAX).join('<')
+/** The first ensemble's id always stays, so a directory of any age is recognised. */
+export function successorOf(bootstrapId: string | undefined, recoveryId: string): string {
+  const ids = [recoveryId, ...(bootstrapId?.split('<') ?? [])]
+  return [...ids.slice(0, -1).slice(0, IDS_MAX - 1), ids.at(-1)].join('<')
+}
+
+/** The id of the first ensemble, from which this one comes by any number of recoveries. */
+export function originOf({ founding }: List): string | undefined {
+  return founding?.split('<').at(-1)
 }
 
 /** The ids of the recoveries that have led to this ensemble, newest first. */

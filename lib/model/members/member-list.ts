@@ -137,6 +137,7 @@ const optionalOfMember = {
   volatile: isSwitch,
   leaving: isSwitch,
   stay: isText,
+  process: isText,
 }
 const isMembers = listOf(isMember)
 

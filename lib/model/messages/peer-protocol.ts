@@ -26,6 +26,9 @@ export const CAMPAIGNS_SINCE = 7
 /** The first version whose members answer the notice of a leader that stops or leaves. */
 export const LEADER_ANSWERED_SINCE = 7
 
+/** The first version whose members may have a store. */
+export const STORE_SINCE = 7
+
 /** The version for each kind. It is a function where the value's fields decide. */
 type Since<U extends { readonly kind: string }> = {
   readonly [K in U['kind']]: number | ((value: Extract<U, { readonly kind: K }>) => number)

@@ -1,17 +1,26 @@
-/** The data location of a `:memory:` peer. It is always empty, and discards metadata: no later process reads it. */
+/** The data location of a `:memory:` peer. It is empty at first, and discards metadata: no later process reads it. */
+import type { PeerId } from '../../model/ids.js'
 import type { DataLocation } from '../storage.js'
 import { MemoryStorage, type MemoryStorageOptions } from './memory-storage.js'
 
 export function memoryLocation(options: Omit<MemoryStorageOptions, 'peer'>): DataLocation {
   const nothing = async () => undefined
+  /** A tree that is restored before the peer opens must still be there then. */
+  let last: { readonly peer: PeerId; readonly storage: MemoryStorage } | undefined
   return {
     volatile: true,
     take: nothing,
     release: nothing,
     readNote: nothing,
     saveNote: nothing,
-    setAside: nothing,
+    async setAside() {
+      last = undefined
+    },
     renumber: nothing,
-    storage: (peer, incarnation) => new MemoryStorage({ ...options, peer, ...(incarnation && { incarnation }) }),
+    storage(peer, incarnation) {
+      if (last?.peer !== peer)
+        last = { peer, storage: new MemoryStorage({ ...options, peer, ...(incarnation && { incarnation }) }) }
+      return last.storage
+    },
   }
 }

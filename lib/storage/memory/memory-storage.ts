@@ -28,6 +28,7 @@ import {
   resolveRetention,
 } from '../log-retention.js'
 import { HistoryRanges } from '../log-validator.js'
+import { chunksOf, SnapshotReceiver } from '../snapshot-chunks.js'
 import {
   type NoteName,
   type Recovered,
@@ -49,7 +50,6 @@ import {
   type ZnodeHistory,
 } from '../znode-history.js'
 import { MemoryLog } from './memory-log.js'
-import { chunksOf, SnapshotReceiver } from './memory-snapshot.js'
 
 const BATCH_BYTES = 256 * 1024
 const BATCH_ENTRIES = 1000

@@ -1,7 +1,7 @@
 /** Checks of snapshots, which transfer the tree of one peer to another, and of `close`. */
 import assert from 'node:assert/strict'
 import { ZERO, zxid } from '../../model/zxid.js'
-import { chunksOf } from '../../storage/memory/memory-snapshot.js'
+import { chunksOf } from '../../storage/snapshot-chunks.js'
 import type { SnapshotHeader } from '../../storage/storage.js'
 import type { CheckGroup } from './check.js'
 import { refuses, rejects, type StorageBench } from './storage-bench.js'

@@ -1,6 +1,7 @@
 /** The first list of a recovered ensemble: one voter, and as standbys the members that keep their ids. */
 
 import { epochAt, successorEpoch } from '../../../model/fence.js'
+import { withOnlyVoter } from '../../../model/members/changed-members.js'
 import type { Member } from '../../../model/members/ensemble-config.js'
 import { bootstrapIdField, bootstrapIdOf, successorOf } from '../../../model/members/lineage.js'
 import type { DynamicConfig } from '../../../model/members/member-list.js'
@@ -13,24 +14,19 @@ interface Recovered {
   readonly standbys: readonly Member[]
 }
 
-/** @param replaced has a bootstrap id */
-export function recoveredList(replaced: DynamicConfig, recovered: Recovered): DynamicConfig {
+/** @param replaced has no bootstrap id at the first start of a fleet with a store */
+export function recoveredList(
+  replaced: Pick<DynamicConfig, 'lastId' | 'founding'>,
+  recovered: Recovered,
+): DynamicConfig {
   const { recoveryId, epoch, voter, standbys } = recovered
-  const members = [
-    { ...withoutVote(voter), role: 'participant' as const },
-    // An observer that autopilot must not promote stays one.
-    ...standbys.map(each => (each.role === 'observer' ? each : { ...withoutVote(each), standby: true })),
-  ]
+  const members = withOnlyVoter([voter, ...standbys], voter.id)
   return {
     version: zxid(epoch, 1),
     members: members.sort((one, other) => one.id - other.id),
     ...(replaced.lastId !== undefined && { lastId: replaced.lastId }),
-    ...bootstrapIdField(successorOf(bootstrapIdOf(replaced)!, recoveryId)),
+    ...bootstrapIdField(successorOf(bootstrapIdOf(replaced), recoveryId)),
   }
-}
-
-function withoutVote({ weight: _, group: __, standby: ___, leaving: ____, ...entry }: Member): Member {
-  return { ...entry, role: 'observer' }
 }
 
 /**

@@ -7,6 +7,7 @@
 import { HIGH_EPOCHS_SINCE } from '../../../model/fence.js'
 import { type Member, votersOf } from '../../../model/members/ensemble-config.js'
 import { bootstrapIdOf, recoveriesOf, zxidIn } from '../../../model/members/lineage.js'
+import type { DynamicConfig } from '../../../model/members/member-list.js'
 import { LEADERLESS_MS, RECOVERY_QUERY_MS } from '../../../model/timing.js'
 import { formatZxid, later, sameZxid, zxid } from '../../../model/zxid.js'
 import { aborted, pause, within } from '../../../platform/waits.js'
@@ -28,8 +29,8 @@ const PAUSE_MS_PER_MEMBER = { voter: 100, observer: 500 }
 const WARN_EVERY_MS = 30_000
 
 export class Recovery {
+  readonly succession: Succession
   readonly #context: MemberContext
-  readonly #succession: Succession
   /** From the option `recover`, until this member has served. */
   #token: string | undefined
   #isWatching = false
@@ -40,12 +41,12 @@ export class Recovery {
 
   constructor(context: MemberContext) {
     this.#context = context
-    this.#succession = new Succession(context)
+    this.succession = new Succession(context)
     this.#token = [context.options.join?.recover].find(isToken)
   }
 
   start(): void {
-    this.#succession.complete()
+    this.succession.complete()
     this.#context.host.onChange(() => this.#check())
     this.#check()
   }
@@ -53,12 +54,12 @@ export class Recovery {
   /** This member's part of the answer to a query. */
   get report(): Pick<MemberState, 'loss'> & Pick<Survivor, 'copy'> {
     const { host, self } = this.#context
-    return { copy: copyOf(host.core, self, this.#succession.list), loss: host.loss }
+    return { copy: copyOf(host.core, self, this.succession.list), loss: host.loss }
   }
 
   /** Undefined for a request that is not about a recovery. */
   answer(request: JoinRequest): Promise<JoinResponse> | undefined {
-    if (request.kind === 'supersede') return this.#succession.supersede(request.list, request.ifUnused)
+    if (request.kind === 'supersede') return this.succession.supersede(request.list, request.ifUnused)
     return request.kind === 'recover' ? this.#consider(request.token) : undefined
   }
 
@@ -73,7 +74,7 @@ export class Recovery {
   get #mustWatch(): boolean {
     const { host, signal } = this.#context
     // An ensemble without a bootstrap id has not begun to serve, and can neither be recovered nor replaced.
-    return !signal.aborted && bootstrapIdOf(this.#succession.list) !== undefined && host.core.status.role === 'looking'
+    return !signal.aborted && bootstrapIdOf(this.succession.list) !== undefined && host.core.status.role === 'looking'
   }
 
   /** For a leader: its ensemble is a recovered one, or a voter that it misses may have recovered. */
@@ -88,7 +89,7 @@ export class Recovery {
     const { options, self, signal } = this.#context
     this.#isWatching = true
     for (;;) {
-      const { list } = this.#succession
+      const { list } = this.succession
       const perMemberMs = PAUSE_MS_PER_MEMBER[votersOf(list).has(self.id!) ? 'voter' : 'observer']
       const ms = Math.max(LEADERLESS_MS, perMemberMs * list.members.length)
       this.#wasInterrupted = false
@@ -103,7 +104,7 @@ export class Recovery {
   async #tryToken(): Promise<void> {
     const { host, sendRequest, signal } = this.#context
     const token = this.#token
-    this.#succession.complete()
+    this.succession.complete()
     let answer = await this.#consider(token)
     if (token === undefined) return
     if (answer.kind === 'loss' && answer.loss.token === token)
@@ -128,10 +129,10 @@ export class Recovery {
     const others = host.core.status.serving ? [] : await this.query([])
     if (signal.aborted) return refused('it is stopping')
     // Nothing is awaited from here to the decision, so this member's own copy cannot change.
-    const assessment = this.#assess(others)
+    const assessment = this.assess(others)
     if (typeof assessment === 'string') {
       this.#report(undefined)
-      const isDone = token !== undefined && recoveriesOf(this.#succession.list)[0] === token
+      const isDone = token !== undefined && recoveriesOf(this.succession.list)[0] === token
       return isDone ? { kind: 'recovered' } : refused(assessment)
     }
     const { loss, survivors } = assessment
@@ -154,13 +155,14 @@ export class Recovery {
         totalMax: 2 * SEEDS_MAX,
       }),
     )
-    await this.#succession.review(members)
+    await this.succession.review(members)
     return members
   }
 
-  #assess(found: readonly MemberState[]): Assessment | string {
+  /** A string says why there is nothing to recover. @param found the other members, from `query` */
+  assess(found: readonly MemberState[]): Assessment | string {
     const { host, options, self } = this.#context
-    const { list } = this.#succession
+    const { list } = this.succession
     const own: MemberState = { kind: 'member', id: self.id!, list, serving: host.core.status.serving, ...this.report }
     const ours = [...found.filter(each => bootstrapIdOf(each.list) === bootstrapIdOf(list)), own]
     const members = [...new Map(ours.map(each => [each.copy?.incarnation ?? each.id, each])).values()]
@@ -171,9 +173,18 @@ export class Recovery {
     return slow === undefined ? assessment : `member ${slow} runs, but has not reported its copy. Try again`
   }
 
-  async #recover({ loss, survivors }: Assessment): Promise<JoinResponse> {
-    const { host, options } = this.#context
-    const { list: replaced } = this.#succession
+  async #recover(assessment: Assessment): Promise<JoinResponse> {
+    const { loss, survivors } = assessment
+    const fields = { kept: formatZxid(survivors[0]!.copy.zxid), without: loss.missing.join(), token: loss.token }
+    this.#context.host.logger.warn('recovering from the copy of this member; later writes are lost', fields)
+    await this.found(this.listOf(assessment))
+    return { kind: 'recovered' }
+  }
+
+  /** The first list of the new ensemble. @param knownEpoch one that the old ensemble is known to have reached */
+  listOf({ loss, survivors }: Assessment, knownEpoch = 0): DynamicConfig {
+    const { options } = this.#context
+    const { list: replaced } = this.succession
     const { copy } = survivors[0]!
     const newest = copy.logged ?? replaced
     const entries = survivors.map(({ id, copy: { incarnation, address } }) => {
@@ -181,17 +192,18 @@ export class Recovery {
       return { ...entry, incarnation, address }
     })
     const [voter, ...standbys] = entries.filter(({ id }, index) => entries.findIndex(each => each.id === id) === index)
-    const last = [copy.zxid, zxid(copy.epoch, 0), replaced.version].reduce(later)
+    const last = [copy.zxid, zxid(Math.max(copy.epoch, knownEpoch), 0), replaced.version].reduce(later)
     const takesClock = options.protocol.firstEpoch === 'clock' && !newest.members.some(each => this.#isOld(each))
     const epoch = epochAfter(last, copy.time, options.clock.wall(), takesClock)
     const ids = { ...replaced, lastId: newest.lastId ?? voter!.id }
-    const list = recoveredList(ids, { recoveryId: loss.token, epoch, voter: voter!, standbys })
-    const fields = { kept: formatZxid(copy.zxid), without: loss.missing.join(), token: loss.token }
-    host.logger.warn('recovering from the copy of this member; later writes are lost', fields)
+    return recoveredList(ids, { recoveryId: loss.token, epoch, voter: voter!, standbys })
+  }
+
+  /** Makes this member the voter of `list`, and tells the others. */
+  async found(list: DynamicConfig): Promise<void> {
     this.#report(undefined)
-    await this.#succession.found(list)
-    for (const { address } of standbys) void this.#succession.tell(address)
-    return { kind: 'recovered' }
+    await this.succession.found(list)
+    for (const { id, address } of list.members) if (id !== this.#context.self.id) void this.succession.tell(address)
   }
 
   /** Whether a member has run release 0.2, which states no stay. */

@@ -11,6 +11,7 @@ import { blockingCause, type HealthCause } from '../../../model/health-causes.js
 import { bootstrapIdOf } from '../../../model/members/lineage.js'
 import { isAfter, later, type Zxid, zxid } from '../../../model/zxid.js'
 import type { Storage } from '../../../storage/storage.js'
+import { installTree } from '../../backup/restored-tree.js'
 import type { EarlierData, JoiningContext } from '../context.js'
 import { entryFor } from '../entries.js'
 import { type MemberConfig, type MemberState, whyNot } from '../messages.js'
@@ -101,9 +102,7 @@ async function advance(storage: Storage, to: Zxid): Promise<void> {
     await storage.saveEpochs({ ...epochs, accepted: Math.max(epochs.accepted, to.epoch) })
     const { chunks, time, digest, close } = await storage.readSnapshot()
     try {
-      const installer = await storage.installSnapshot({ zxid: to, time, digest })
-      for await (const chunk of chunks) await installer.write(chunk)
-      await installer.finish()
+      await installTree(storage, { zxid: to, time, digest }, chunks)
     } finally {
       await close()
     }

@@ -1,0 +1,86 @@
+/** The options with which a fleet uses a store. */
+import { reasonIn } from '../../model/errors.js'
+import { DAY_MS } from '../../model/timing.js'
+import { type Checks, isRecord, methods, must, wholeNumber } from '../../platform/option-checks.js'
+import type { Transport } from '../../platform/transport/transport.js'
+import type { Store } from '../../store/store.js'
+import { checkStoreUrl } from '../../store/store-url.js'
+
+/** The options of `Peer.open` for a store. */
+export interface StoreOptions {
+  /**
+   * Where the fleet keeps its record and its backups: `kubernetes://NAME`, `s3://BUCKET/PREFIX`, `file:///PATH`, or a
+   * `Store` of your own. Peers find each other there, one of two voters goes on alone, and the data outlive all peers.
+   * It turns `autopilot` on. Without `join`, the first peer with `bootstrap` serves alone.
+   *
+   * `Peer.open` waits while the store does not answer. It rejects with STORE_SECRET_WRONG if the store has the objects
+   * of another secret, and with STORE_DAMAGED if it needs a backup that is damaged.
+   *
+   * @example { store: 'kubernetes://shop', bootstrap: 'single', dataDir: ':memory:', transport }
+   * @default none
+   */
+  readonly store?: string | Store | undefined
+  /**
+   * The secret that encrypts what is stored, of at least 16 bytes. With two, either one opens it.
+   * @default the secret of the transport
+   */
+  readonly storeSecret?: string | Uint8Array | readonly (string | Uint8Array)[] | undefined
+  /** A crash of all voters loses the writes of at most this many ms, while the store keeps up. @default 5000 */
+  readonly storeBackupMs?: number | undefined
+  /**
+   * The consent to replace crashed voters on a platform that cannot prove their end. The leader serves only for this
+   * many ms after each write to the store, so an outage of the store stops writes.
+   * @default none
+   */
+  readonly storeLeaseMs?: number | undefined
+}
+
+export interface ResolvedStore {
+  readonly store: string | Store
+  /** Undefined if the transport has the secret. */
+  readonly secrets: readonly (string | Uint8Array)[] | undefined
+  readonly backupMs: number
+  readonly leaseMs: number | undefined
+}
+
+/** Loads the adapter for a URL. */
+export type OpenStore = (url: string) => Promise<Store>
+
+const SECRET_BYTES_MIN = 16
+const isSecret = (value: unknown) =>
+  (typeof value === 'string' || value instanceof Uint8Array) && Buffer.byteLength(value) >= SECRET_BYTES_MIN
+
+function urlError(value: unknown): string | undefined {
+  try {
+    return void checkStoreUrl(value as string)
+  } catch (error) {
+    return reasonIn(error).replace(/^.*?the URL of the store /, '')
+  }
+}
+
+export const storeChecks: Checks<StoreOptions> = {
+  store: value => (isRecord(value) ? methods('read', 'write', 'delete')(value) : urlError(value)),
+  storeSecret: must(
+    value => [value].flat().every(isSecret) && [1, 2].includes([value].flat().length),
+    `one or two secrets of at least ${SECRET_BYTES_MIN} bytes`,
+  ),
+  storeBackupMs: wholeNumber({ min: 100, max: DAY_MS }),
+  storeLeaseMs: wholeNumber({ min: 1000, max: DAY_MS }),
+}
+
+type Given = StoreOptions & { readonly transport?: Transport | undefined; readonly autopilot?: unknown }
+
+/** Undefined without `store`. Validation errors are added to `errors`. */
+export function resolveStore(options: Given, errors: string[]): ResolvedStore | undefined {
+  const { store, storeSecret, storeBackupMs = 5000, storeLeaseMs, transport } = options
+  if (store === undefined) {
+    for (const name of ['storeSecret', 'storeBackupMs', 'storeLeaseMs'] as const)
+      if (options[name] !== undefined) errors.push(`${name} needs store`)
+    return undefined
+  }
+  if (options.autopilot === false) errors.push('store needs autopilot')
+  if (storeSecret === undefined && transport !== undefined && transport.storeKeys?.() === undefined)
+    errors.push('storeSecret is missing: the transport has no secret that could encrypt what is stored')
+  const secrets = storeSecret === undefined ? undefined : [storeSecret].flat()
+  return { store, secrets, backupMs: storeBackupMs, leaseMs: storeLeaseMs }
+}

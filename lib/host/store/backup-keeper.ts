@@ -1,0 +1,145 @@
+/**
+ * The leader uploads a backup whenever its tree has changed, within `storeBackupMs`. The last voter uploads one more
+ * when its core has stopped, and then ends the ensemble in the record.
+ */
+import { ZooKeeperError } from '../../model/errors.js'
+import { type HealthCause, warningCause } from '../../model/health-causes.js'
+import { votersOf } from '../../model/members/ensemble-config.js'
+import { bootstrapIdOf } from '../../model/members/lineage.js'
+import { STORE_RETRY_MS } from '../../model/timing.js'
+import { isAfter, ZERO, type Zxid } from '../../model/zxid.js'
+import { backOff, pause, within } from '../../platform/waits.js'
+import { chunksOf } from '../../storage/snapshot-chunks.js'
+import type { SnapshotReader } from '../../storage/storage.js'
+import { newHeader } from '../backup/backup-header.js'
+import { encodeBackupRecord } from '../backup/backup-records.js'
+import { checkpointRecords } from '../backup/backup-service.js'
+import { causeOfFailure } from './fleet-store.js'
+import type { RecordKeeper } from './record-keeper.js'
+import { type StoreContext, StoreTask } from './store-task.js'
+
+type State = Pick<SnapshotReader, 'zxid' | 'digest' | 'chunks'>
+
+/** Of `storeBackupMs`, this share passes between two backups. The rest is for the upload. */
+const PAUSE_SHARE = 0.6
+/** The etcd of Kubernetes keeps each write for minutes, and has a quota of 2 GiB. */
+const PACED_BYTES_PER_MS = 512
+
+export class BackupKeeper extends StoreTask {
+  readonly #record: RecordKeeper
+  #saved: Zxid | undefined
+  /** Of the last upload, compressed. */
+  #bytes = 0
+  /** When the store last had the whole tree. */
+  #currentAt: number | undefined
+
+  constructor(context: StoreContext, record: RecordKeeper) {
+    super(context)
+    this.#record = record
+  }
+
+  /** The backup is late, or will not fit for long. */
+  get warning(): HealthCause | undefined {
+    const { options, store } = this.context
+    if (this.#currentAt === undefined) return undefined
+    const [limitMs, { maxBytes }] = [2 * options.store!.backupMs, store.backups]
+    const late = `the last backup is more than ${limitMs} ms behind; a crash of all voters would lose the writes since`
+    const large = `the backup takes more than half of the ${maxBytes} bytes that the store allows`
+    if (options.clock.now() - this.#currentAt > limitMs && this.#hasChanged) return warningCause('backup-late', late)
+    return this.#bytes > maxBytes / 2 ? warningCause('backup-late', large) : undefined
+  }
+
+  get #hasChanged(): boolean {
+    return isAfter(this.context.host.core.status.applied, this.#saved ?? ZERO)
+  }
+
+  protected override get trigger(): string {
+    return String(this.#record.ownsStore)
+  }
+
+  protected override async run(signal: AbortSignal): Promise<number> {
+    const { host, options, store } = this.context
+    const began = options.clock.now()
+    if (!this.#record.ownsStore) {
+      this.#currentAt = this.#saved = undefined
+      return Number.POSITIVE_INFINITY
+    }
+    this.#currentAt ??= began
+    // Each round reads the index, so a backup that is deleted or damaged is made again.
+    this.#saved = (await store.intactBackup(signal))?.zxid
+    const isUploaded = this.#hasChanged
+    if (isUploaded) {
+      const snapshot = await host.snapshot()
+      await this.#upload(snapshot, signal).finally(() => snapshot.close())
+    }
+    this.#currentAt = began
+    this.#record.backedUp()
+    await store.encryptBackups(signal)
+    const tookMs = options.clock.now() - began
+    const pacedMs = isUploaded && store.hasSmallObjects ? this.#bytes / PACED_BYTES_PER_MS : 0
+    // A large tree takes at most half of the leader's time.
+    return Math.max(tookMs, pacedMs, PAUSE_SHARE * options.store!.backupMs - tookMs)
+  }
+
+  /**
+   * Call it when the core has stopped gracefully. It does nothing unless this peer was the only voter.
+   * Rejects with STORAGE_FAILED after `closeTimeoutMs`.
+   */
+  async finish(): Promise<void> {
+    const { host, options } = this.context
+    const { list, appliedList, role, logged, applied } = host.core.status
+    const isOnlyVoter = [list, appliedList].every(each => !each.former && `${[...votersOf(each)]}` === `${options.id}`)
+    if (!isOnlyVoter || (role !== 'leading' && isAfter(logged, applied))) return
+    let why = 'it does not answer'
+    const isDone = await within(options.clock, options.closeTimeoutMs, undefined, async signal => {
+      for (let attempt = 0; !signal.aborted; attempt++) {
+        const hasEnded = await this.#end(signal).catch(error => {
+          if (!signal.aborted) why = causeOfFailure(error).message
+        })
+        if (hasEnded) return true
+        await pause(options.clock, backOff(attempt, STORE_RETRY_MS, 1000), signal)
+      }
+      return false
+    })
+    if (!isDone) throw new ZooKeeperError('STORAGE_FAILED', `the last writes may be missing from the store: ${why}`)
+  }
+
+  /** Resolves with false if another write came first. */
+  async #end(signal: AbortSignal): Promise<boolean> {
+    const { host, store, self } = this.context
+    const { replica, status } = host.core
+    const found = await store.read(signal)
+    const relation = await store.relationTo(found, status.appliedList, signal)
+    if (relation === 'foreign' || relation === 'successor' || bootstrapIdOf(status.appliedList) === undefined)
+      return true
+    this.#saved = (await store.intactBackup(signal))?.zxid
+    if (this.#hasChanged) {
+      const chunks = chunksOf([...replica.tree.entries()], [...replica.sessions.all()])
+      await this.#upload({ zxid: replica.zxid, digest: replica.digest, chunks }, signal)
+    }
+    const sessionMs = [...replica.sessions.all()].reduce((most, { timeoutMs }) => Math.max(most, timeoutMs), 0)
+    const content = { ...this.#record.contentAfter(found.record), hasBackup: true }
+    return (await store.write(found, { ...content, end: { by: self.incarnation, sessionMs } }, signal)) !== undefined
+  }
+
+  async #upload(state: State, signal: AbortSignal): Promise<void> {
+    const { host, store } = this.context
+    const bootstrapId = bootstrapIdOf(host.core.status.appliedList)!
+    const uploaded = await store.backups.upload({ zxid: state.zxid, bootstrapId }, this.#file(state), signal)
+    this.#bytes = uploaded?.bytes ?? this.#bytes
+    this.#saved = state.zxid
+  }
+
+  /** The bytes of an ordinary backup. The store encrypts them. */
+  async *#file(state: State): AsyncGenerator<Uint8Array> {
+    const { ensemble, clock } = this.context.options
+    const { header, frames } = await newHeader(undefined)
+    const takenAt = Math.max(0, Math.floor(clock.wall()))
+    yield header
+    yield frames.seal(encodeBackupRecord({ kind: 'head', ensemble, zxid: state.zxid, takenAt }))
+    for await (const record of checkpointRecords(state)) {
+      yield frames.seal(encodeBackupRecord(record))
+      await new Promise<void>(resolve => clock.afterLoop(resolve))
+    }
+  }
+}

@@ -1,0 +1,167 @@
+/**
+ * One peer's access to the store: the record, the backups, and the platform's word on processes.
+ * The first `read` opens the adapter, checks its conditional writes, and registers this process.
+ */
+import { hasCode, reasonIn } from '../../model/errors.js'
+import { blockingCause, type HealthCause } from '../../model/health-causes.js'
+import { bootstrapIdField } from '../../model/members/lineage.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
+import { storeKeysOf } from '../../platform/auth/store-keys.js'
+import { checkConditionalWrites } from '../../store/conditional-writes.js'
+import { DamagedObjectError, EncryptedStore } from '../../store/encrypted-store.js'
+import type { ProcessState, Store } from '../../store/store.js'
+import { type StoredBackup, StoredBackups } from '../../store/stored-backups.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { OpenStore } from '../options/store-options.js'
+import {
+  decodeRecord,
+  encodeRecord,
+  type FleetRecord,
+  processName,
+  type RecordContent,
+  type Relation,
+  relationOf,
+} from './record.js'
+
+/** The result of a read. A damaged record has a version and no content. */
+export interface Found {
+  readonly record?: FleetRecord | undefined
+  readonly version?: string | undefined
+  /** It is encrypted with other secrets than the current ones. */
+  readonly hasOtherSecrets?: boolean
+}
+
+const RECORD = 'record'
+
+/** Calls reject with STORE_FAILED, STORE_SECRET_WRONG, STORE_DAMAGED, DATA_TOO_NEW or ABORTED. */
+export class FleetStore {
+  readonly leaseMs: number | undefined
+  /** Known after the first read. */
+  process: string | undefined
+  /** The last record that was read or written. */
+  last: FleetRecord | undefined
+  readonly #options: ResolvedPeerOptions
+  readonly #openStore: OpenStore
+  #adapter: Store | undefined
+  #opened: { readonly objects: EncryptedStore; readonly backups: StoredBackups } | undefined
+  /** The highest that this peer has seen, so that it writes none twice. */
+  #generation = 0
+  #backupsSecretsId: string | undefined
+  /** The calls on the record that are in flight. */
+  readonly #calls = new Set<{ readonly since: number }>()
+
+  constructor(options: ResolvedPeerOptions, openStore: OpenStore) {
+    this.#openStore = openStore
+    this.#options = options
+    this.leaseMs = options.store!.leaseMs
+  }
+
+  /** Valid after the first read. */
+  get backups(): StoredBackups {
+    return this.#opened!.backups
+  }
+
+  /** Such a store is a database for configuration, and no place for bulk data. */
+  get hasSmallObjects(): boolean {
+    return this.#opened!.objects.maxBytes <= 1024 * 1024
+  }
+
+  /** For how long the oldest call on the record has had no answer, in ms. */
+  get waitedMs(): number {
+    const [oldest] = this.#calls
+    return oldest === undefined ? 0 : this.#options.clock.now() - oldest.since
+  }
+
+  /** Also rejects with BAD_OPTIONS, if the store is unfit or its client is missing. */
+  async read(signal: AbortSignal): Promise<Found> {
+    this.#opened ??= await this.#open(signal)
+    try {
+      const object = await this.#timed(this.#opened.objects.read(RECORD, signal))
+      const record = object && decodeRecord(object.data)
+      this.#saw(record)
+      return object === undefined ? {} : { record, version: object.version, hasOtherSecrets: object.hasOtherSecrets }
+    } catch (error) {
+      if (error instanceof DamagedObjectError) return { version: error.version }
+      throw error
+    }
+  }
+
+  /** Replaces what was `found`. Resolves with undefined if another write came first. */
+  async write(found: Found, content: RecordContent, signal: AbortSignal): Promise<FleetRecord | undefined> {
+    const record = { ...content, generation: ++this.#generation }
+    const version = await this.#timed(this.#opened!.objects.write(RECORD, encodeRecord(record), found.version, signal))
+    if (version === undefined) return undefined
+    this.#saw(record)
+    return record
+  }
+
+  /**
+   * Whose store it is, as seen from the ensemble of `own`. Without a record, the backup tells.
+   * A damaged backup tells nothing, and the leader replaces it.
+   */
+  async relationTo({ record }: Found, own: DynamicConfig, signal: AbortSignal): Promise<Relation | 'none'> {
+    if (record !== undefined) return relationOf(record.list, own)
+    const backup = await this.intactBackup(signal)
+    return backup ? relationOf({ version: backup.zxid, ...bootstrapIdField(backup.bootstrapId) }, own) : 'none'
+  }
+
+  /** The latest backup. Undefined also if its index is damaged. */
+  intactBackup(signal: AbortSignal): Promise<StoredBackup | undefined> {
+    return this.backups.latest(signal).catch(error => {
+      if (hasCode(error, 'STORE_DAMAGED')) return undefined
+      throw error
+    })
+  }
+
+  /** Encrypts the backups again if the secrets have changed since the last call. */
+  async encryptBackups(signal: AbortSignal): Promise<void> {
+    const { secretsId } = this.#opened!.objects
+    if (secretsId !== this.#backupsSecretsId) await this.backups.encryptAgain(signal)
+    this.#backupsSecretsId = secretsId
+  }
+
+  /** Undefined if the platform cannot tell. */
+  async stateOf(id: string, signal: AbortSignal): Promise<ProcessState | undefined> {
+    return id === '' ? undefined : this.#opened!.objects.processes?.stateOf(id, signal)
+  }
+
+  async close(): Promise<void> {
+    await this.#adapter?.close?.()
+  }
+
+  async #open(signal: AbortSignal) {
+    const { clock, transport } = this.#options
+    const { store, secrets } = this.#options.store!
+    this.#adapter ??= typeof store === 'string' ? await this.#openStore(store) : store
+    const keys = secrets && storeKeysOf(secrets)
+    const objects = new EncryptedStore(this.#adapter, { clock, secrets: () => keys ?? transport!.storeKeys!()! })
+    await checkConditionalWrites(this.#adapter, { clock, signal })
+    this.process ??= processName(await objects.processes?.register(signal), this.leaseMs)
+    return { objects, backups: new StoredBackups(objects, clock) }
+  }
+
+  #saw(record: FleetRecord | undefined): void {
+    this.last = record ?? this.last
+    this.#generation = Math.max(this.#generation, record?.generation ?? 0)
+  }
+
+  #timed<T>(answer: Promise<T>): Promise<T> {
+    const call = { since: this.#options.clock.now() }
+    this.#calls.add(call)
+    return answer.finally(() => this.#calls.delete(call))
+  }
+}
+
+/** How `health()` names a failed call. */
+export function causeOfFailure(error: unknown): HealthCause {
+  if (hasCode(error, 'DATA_TOO_LARGE')) return blockingCause('backup-late', reasonIn(error))
+  if (hasCode(error, 'STORE_DAMAGED')) return blockingCause('store-damaged', reasonIn(error))
+  const isOthers = hasCode(error, 'STORE_SECRET_WRONG') || hasCode(error, 'DATA_TOO_NEW')
+  return blockingCause(isOthers ? 'store-conflict' : 'store-unavailable', reasonIn(error))
+}
+
+/** For a peer that opens. It waits for a store that fails, and throws any error that no wait removes. */
+export function waitingCause(error: unknown): HealthCause {
+  if (hasCode(error, 'STORE_FAILED') || hasCode(error, 'ABORTED')) return causeOfFailure(error)
+  throw error
+}

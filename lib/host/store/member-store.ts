@@ -1,0 +1,107 @@
+/**
+ * All that a peer does with the option `store`, from its start to its stop. docs/internals/store.md has the design.
+ * - Before it opens: restoration.ts and registration.ts.
+ * - While it runs: record-keeper.ts, backup-keeper.ts, tie-breaker.ts and survivor.ts.
+ */
+import type { HealthCause } from '../../model/health-causes.js'
+import type { JoiningContext, JoinStore, MemberContext, OpeningContext, Outcome, Stale } from '../join/context.js'
+import type { Discover } from '../join/discovery.js'
+import type { MemberState, StoredJoinState } from '../join/messages.js'
+import { addressesIn } from '../join/peer-query.js'
+import type { Recovery } from '../join/recovery/recovery.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { OpenStore } from '../options/store-options.js'
+import { BackupKeeper } from './backup-keeper.js'
+import { FleetStore, type Found, waitingCause } from './fleet-store.js'
+import { RecordKeeper } from './record-keeper.js'
+import { register } from './registration.js'
+import { Restoration } from './restoration.js'
+import { Survivor } from './survivor.js'
+import { TieBreaker } from './tie-breaker.js'
+
+export class MemberStore implements JoinStore {
+  readonly #store: FleetStore
+  readonly #restorations = new WeakMap<JoiningContext, Restoration>()
+  #found: Found = {}
+
+  constructor(options: ResolvedPeerOptions, openStore: OpenStore) {
+    this.#store = new FleetStore(options, openStore)
+  }
+
+  get process(): string | undefined {
+    return this.#store.process
+  }
+
+  /** Adds the addresses of the last record that was read. An ensemble that has ended has none. */
+  discoverer(bySeeds: Discover): Discover {
+    return async signal => {
+      const { addresses, failure } = await bySeeds(signal)
+      const record = this.#store.last
+      const recorded = record === undefined || record.end !== undefined ? [] : addressesIn(record.list)
+      return { addresses: [...new Set([...addresses, ...recorded])], failure }
+    }
+  }
+
+  async read(signal: AbortSignal): Promise<HealthCause | undefined> {
+    try {
+      this.#found = await this.#store.read(signal)
+      return undefined
+    } catch (error) {
+      return waitingCause(error)
+    }
+  }
+
+  begin(context: JoiningContext, members: readonly MemberState[], signal: AbortSignal): Promise<Outcome | undefined> {
+    if (!this.#restorations.has(context)) this.#restorations.set(context, new Restoration(context, this.#store))
+    return this.#restorations.get(context)!.attempt(this.#found, members, signal).catch(waitingCause)
+  }
+
+  register(context: OpeningContext, member: Required<StoredJoinState>, returns: boolean): Promise<Stale | undefined> {
+    return register(context, this.#store, member, returns)
+  }
+
+  /** The tasks run until the core has stopped, because a member that stops may still need a tie-break or a successor. */
+  start(member: MemberContext, recovery: Recovery): Promise<void> {
+    const { host } = member
+    const context = { ...member, store: this.#store }
+    const survivor = new Survivor(context, recovery)
+    const record = new RecordKeeper(context, replacing => void survivor.follow(replacing))
+    const backups = new BackupKeeper(context, record)
+    const tasks = [record, backups, new TieBreaker(context), survivor]
+    host.store = {
+      mayPromote: members => record.mayPromote(members),
+      get canPromote() {
+        return record.failure === undefined
+      },
+      get breaksTies() {
+        return !record.hasOutsiders && !record.hasConflict
+      },
+      get causes() {
+        const failure = tasks.map(task => task.failure).find(Boolean)
+        const waits = survivor.waits && { ...survivor.waits, blocking: false }
+        return [failure, ...record.causes, backups.warning, waits].filter(cause => cause !== undefined)
+      },
+    }
+    const stopping = new AbortController()
+    let running: Promise<unknown> | undefined
+    let closing: Promise<void> | undefined
+    const close = async (): Promise<void> => {
+      const isGraceful = host.lifecycle.state === 'closing'
+      stopping.abort()
+      await running
+      await (isGraceful ? backups.finish() : Promise.resolve()).finally(() => this.release())
+    }
+    return host.openEndpoint({
+      closesLast: true,
+      async open() {
+        running = Promise.all(tasks.map(task => task.repeat(stopping.signal)))
+      },
+      close: () => (closing ??= close()),
+    })
+  }
+
+  /** From then on, the platform may say that this process has ended. */
+  release(): Promise<void> {
+    return this.#store.close()
+  }
+}

@@ -1,0 +1,104 @@
+/**
+ * The record of a fleet in its store, and what it means for a member. docs/internals/store.md has the rules, and
+ * docs/internals/format.md the format. Fields of later releases are kept.
+ */
+import { ZooKeeperError } from '../../model/errors.js'
+import { bootstrapIdOf, originOf, succeeds } from '../../model/members/lineage.js'
+import { type DynamicConfig, hasShape, isDynamicConfig, isText, parseAs } from '../../model/members/member-list.js'
+import { isAfter, isZxid, type Zxid } from '../../model/zxid.js'
+
+export interface FleetRecord {
+  /** Grows with each write. A store's own version may repeat with the content. */
+  readonly generation: number
+  /** A committed list. */
+  readonly list: DynamicConfig
+  /** Of the last leader that has written. */
+  readonly epoch: number
+  /** The incarnations that have a vote, or may get one. */
+  readonly voters: readonly string[]
+  /** Of the members, and of former members that may still run. */
+  readonly processes: readonly MemberProcess[]
+  /** The longest session timeout that any member grants. */
+  readonly sessionMs: number
+  /** `logged` is the version of the last list in the winner's log. */
+  readonly tieBreak?: { readonly winner: string; readonly logged: Zxid } | undefined
+  /** The ensemble has ended. Leases may last for `sessionMs`. Only the member `by` may continue from its disk. */
+  readonly end?: { readonly by?: string; readonly sessionMs: number } | undefined
+  /** A backup was made, so a store without one has lost it. */
+  readonly hasBackup?: boolean | undefined
+  /** Directories from before this epoch may have writes that the fleet has lost. */
+  readonly lossEpoch?: number | undefined
+  /** A member runs without the store, so the record may be stale. */
+  readonly retired?: boolean | undefined
+}
+
+export interface MemberProcess {
+  readonly incarnation: string
+  readonly process: string
+}
+
+export type RecordContent = Omit<FleetRecord, 'generation'>
+
+/** Another ensemble, as seen from one's own. A `successor` has replaced it. */
+export type Relation = 'own' | 'successor' | 'predecessor' | 'foreign'
+
+const FORMAT = 1
+
+export function encodeRecord(record: FleetRecord): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify({ format: FORMAT, ...record }))
+}
+
+/** Undefined for bytes that are no record. Throws DATA_TOO_NEW. */
+export function decodeRecord(bytes: Uint8Array): FleetRecord | undefined {
+  const hasFormat = (value: unknown): value is { format: number } => hasShape(value, { format: isCount }, {})
+  const { format, ...record } = parseAs(hasFormat, new TextDecoder().decode(bytes)) ?? { format: FORMAT }
+  if (format > FORMAT)
+    throw new ZooKeeperError('DATA_TOO_NEW', `the record in the store has format ${format}. Use a later release`)
+  return isRecord(record) ? record : undefined
+}
+
+const isCount = (value: unknown) => Number.isSafeInteger(value) && (value as number) >= 0
+const all = (fits: (value: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(fits)
+
+function isRecord(value: unknown): value is FleetRecord {
+  const required = {
+    generation: isCount,
+    list: isDynamicConfig,
+    epoch: isCount,
+    voters: all(isText),
+    processes: all(each => hasShape(each, { incarnation: isText, process: isText }, {})),
+    sessionMs: isCount,
+  }
+  return hasShape(value, required, {
+    tieBreak: each => hasShape(each, { winner: isText, logged: isZxid }, {}),
+    end: each => hasShape(each, { sessionMs: isCount }, { by: isText }),
+    lossEpoch: isCount,
+  })
+}
+
+/** Of two recoveries from one ensemble, the later one counts as the successor. */
+export function relationOf(other: Pick<DynamicConfig, 'version' | 'founding'>, own: DynamicConfig): Relation {
+  if (bootstrapIdOf(other) === bootstrapIdOf(own)) return 'own'
+  if (succeeds(other, own)) return 'successor'
+  if (succeeds(own, other)) return 'predecessor'
+  if (originOf(other) !== originOf(own)) return 'foreign'
+  return isAfter(other.version, own.version) ? 'successor' : 'predecessor'
+}
+
+export function processIn({ processes }: Pick<FleetRecord, 'processes'>, incarnation: string): string | undefined {
+  return processes.find(each => each.incarnation === incarnation)?.process
+}
+
+/**
+ * The name of a process in the member list and in the record.
+ * @param id from the platform, if that proves the end of a process
+ * @example processName('shop-0', 20_000) // '20000:shop-0'
+ */
+export function processName(id = '', leaseMs = 0): string {
+  return `${leaseMs}:${id}`
+}
+
+export function partsOf(process: string): { readonly id: string; readonly leaseMs: number } {
+  const colon = process.indexOf(':')
+  return { id: process.slice(colon + 1), leaseMs: Number(process.slice(0, colon)) || 0 }
+}

@@ -1,0 +1,93 @@
+/** A job of a running member that uses the store. It runs one round at a time, and again after any failure. */
+import { hasCode } from '../../model/errors.js'
+import { type HealthCause, warningCause } from '../../model/health-causes.js'
+import { STORE_RETRY_MS } from '../../model/timing.js'
+import { backOff, jitter, waitFor } from '../../platform/waits.js'
+import type { MemberContext } from '../join/context.js'
+import { causeOfFailure, type FleetStore } from './fleet-store.js'
+
+export interface StoreContext extends MemberContext {
+  readonly store: FleetStore
+}
+
+const RETRY_MS_MAX = 1000
+/** Each attempt uploads as much as the store allows. */
+const TOO_LARGE_RETRY_MS = 600_000
+const SLOW_MS = 2000
+
+export abstract class StoreTask {
+  protected readonly context: StoreContext
+  #failure: HealthCause | undefined
+  #isDue = false
+  #resume: (() => void) | undefined
+
+  constructor(context: StoreContext) {
+    this.context = context
+  }
+
+  /** Resolves when the signal has aborted and the last round has ended. */
+  async repeat(signal: AbortSignal): Promise<void> {
+    const { host, options } = this.context
+    let trigger = this.trigger
+    const unlisten = host.onChange(() => {
+      const before = trigger
+      trigger = this.trigger
+      if (trigger !== before) this.wake()
+    })
+    for (let failures = 0; !signal.aborted; ) {
+      this.#isDue = false
+      let ms: number
+      try {
+        ms = await this.run(signal)
+        failures = 0
+        this.#report(undefined)
+      } catch (error) {
+        if (!signal.aborted) this.#report({ ...causeOfFailure(error), blocking: false })
+        ms = backOff(failures++, STORE_RETRY_MS, RETRY_MS_MAX)
+        if (hasCode(error, 'DATA_TOO_LARGE')) ms = TOO_LARGE_RETRY_MS
+      }
+      if (this.#isDue && failures === 0) continue
+      // Members that have met in a compare-and-set must not meet again.
+      const spread = ms === STORE_RETRY_MS ? jitter(ms, options.random) : 0
+      const limits = { ms: Number.isFinite(ms) ? Math.ceil(ms + spread) : undefined, signal }
+      await waitFor<void>(options.clock, limits, ignore, resolve => {
+        this.#resume = resolve
+      })
+    }
+    unlisten()
+  }
+
+  /** Why the last round has failed, or that the store does not answer. */
+  get failure(): HealthCause | undefined {
+    const isSlow = this.context.store.waitedMs >= SLOW_MS
+    return this.#failure ?? (isSlow ? warningCause('store-unavailable', 'the store is slow to answer') : undefined)
+  }
+
+  /** Begins a round at once, or after the one that runs. */
+  wake(): void {
+    this.#isDue = true
+    this.#resume?.()
+  }
+
+  /** A round is due whenever this differs after a change of the peer's status. */
+  protected abstract get trigger(): string
+
+  /** Resolves with the ms until the next round, which may be infinite. */
+  protected abstract run(signal: AbortSignal): Promise<number>
+
+  protected warn({ code, message, next }: HealthCause): void {
+    this.context.host.logger.warn(message, { health: code, next })
+    this.context.host.publish()
+  }
+
+  #report(failure: HealthCause | undefined): void {
+    const before = this.#failure
+    this.#failure = failure
+    if (failure?.code === before?.code) return
+    if (failure !== undefined) return this.warn(failure)
+    this.context.host.logger.info('the store works again')
+    this.context.host.publish()
+  }
+}
+
+function ignore(): void {}

@@ -1,0 +1,138 @@
+/**
+ * What a member without a leader does with the store. It follows the record to a new ensemble. If it has the best copy
+ * and the other voters have ended, it recovers, as it would with an operator's token.
+ */
+import { voterSetsOf } from '../../core/quorum/member-lists.js'
+import { quorumInEach } from '../../core/quorum/quorum.js'
+import { blockingCause, type HealthCause } from '../../model/health-causes.js'
+import { recoveriesOf, succeeds, zxidIn } from '../../model/members/lineage.js'
+import { STORE_RETRY_MS, SURVIVOR_WAIT_MS } from '../../model/timing.js'
+import { compareZxid, formatZxid, isAfter, sameZxid } from '../../model/zxid.js'
+import { entryOf } from '../join/entries.js'
+import { named } from '../join/initial-voters.js'
+import type { Assessment, Survivor as Copy } from '../join/recovery/assessment.js'
+import type { Recovery } from '../join/recovery/recovery.js'
+import { waitLog } from '../join/wait-log.js'
+import { spacingMs } from '../links/dial-targets.js'
+import { EndedVoters } from './ended-voters.js'
+import type { Found } from './fleet-store.js'
+import { type FleetRecord, relationOf } from './record.js'
+import { type StoreContext, StoreTask } from './store-task.js'
+
+export class Survivor extends StoreTask {
+  /** Why this member, which has the best copy, does not recover yet. */
+  waits: HealthCause | undefined
+  readonly #recovery: Recovery
+  readonly #ended: EndedVoters
+  readonly #log: (cause: HealthCause) => void
+  #leaderlessSince: number | undefined
+
+  constructor(context: StoreContext, recovery: Recovery) {
+    super(context)
+    this.#recovery = recovery
+    this.#ended = new EndedVoters(context)
+    this.#log = waitLog(context.options.clock, context.host.logger, 'waiting to recover')
+  }
+
+  /** Acts on a record that has replaced or ended this member's ensemble. */
+  follow({ list }: FleetRecord): Promise<unknown> | undefined {
+    const { host, self } = this.context
+    const { succession } = this.#recovery
+    if (!succeeds(list, succession.list)) return void host.fail('ENSEMBLE_MISMATCH', WENT_ON)
+    const isFounder = entryOf(list, self)?.role === 'participant' && this.#hasKept(list)
+    return isFounder ? this.#recovery.found(list) : succession.supersede(list)
+  }
+
+  #hasKept(list: FleetRecord['list']): boolean {
+    return sameZxid(zxidIn(recoveriesOf(list)[0]!), this.context.host.core.status.logged)
+  }
+
+  protected override get trigger(): string {
+    return String(this.context.host.core.status.role === 'looking')
+  }
+
+  protected override async run(signal: AbortSignal): Promise<number> {
+    const { host, options, store } = this.context
+    const now = options.clock.now()
+    if (host.core.status.role !== 'looking' || this.context.signal.aborted) {
+      this.#leaderlessSince = undefined
+      this.#report(undefined)
+      return Number.POSITIVE_INFINITY
+    }
+    const pauseMs = SURVIVOR_WAIT_MS + spacingMs(this.#recovery.succession.list.members.length)
+    this.#leaderlessSince ??= now
+    if (now < this.#leaderlessSince + pauseMs) return this.#leaderlessSince + pauseMs - now
+    const found = await store.read(signal)
+    const { record } = found
+    const relation = record && relationOf(record.list, this.#recovery.succession.list)
+    if (relation === 'successor') await this.follow(record!)
+    const isDone = relation !== 'own' || record!.retired || (await this.#consider(found, record!, signal))
+    return isDone ? pauseMs : STORE_RETRY_MS
+  }
+
+  /** Resolves with false if another write came first. */
+  async #consider(found: Found, record: FleetRecord, signal: AbortSignal): Promise<boolean> {
+    const { host, store, self } = this.context
+    // The proofs come first. A survivor that had no leader before them could have elected one with a voter since.
+    const proofs = await this.#ended.prove(record, signal)
+    const assessment = this.#recovery.assess(await this.#recovery.query([]))
+    const { logged } = host.core.status
+    if (record.end !== undefined && isAfter((await store.intactBackup(signal))?.zxid ?? logged, logged))
+      return this.#giveWay()
+    if (typeof assessment === 'string' || mayGoOn(assessment, record)) return this.#report(undefined)
+    const { survivors } = assessment
+    if (survivors[0]!.copy.incarnation !== self.incarnation) return this.#report(undefined)
+    const present = new Set(survivors.map(({ copy }) => copy.incarnation))
+    const running = this.#ended.running(record, proofs, present)
+    const unproven = `the store has no proof that the voters at ${named(running)} have ended`
+    if (running.length > 0) return this.#report(blockingCause('store-waits', unproven, assessment.loss.next))
+    const wait = this.#ended.wait(record, proofs, present)
+    if (wait !== undefined) return this.#report(wait)
+
+    const backup = await store.intactBackup(signal)
+    const list = this.#recovery.listOf(assessment, record.epoch)
+    const lossEpoch = record.end === undefined ? list.version.epoch : record.lossEpoch
+    if (backup !== undefined && isAfter(backup.zxid, survivors[0]!.copy.zxid)) {
+      const ended = await store.write(found, { ...record, end: { sessionMs: 0 }, lossEpoch }, signal)
+      return ended !== undefined && this.#giveWay()
+    }
+    const next = { list, epoch: list.version.epoch, voters: [self.incarnation], tieBreak: undefined, end: undefined }
+    const written = await store.write(found, { ...record, ...next, lossEpoch }, signal)
+    if (written === undefined) return false
+    const fields = { kept: formatZxid(survivors[0]!.copy.zxid), without: assessment.loss.missing.join() }
+    host.logger.warn('the other voters have ended; recovering from this copy. Any later write is lost', fields)
+    await this.follow(written)
+    return this.#report(undefined)
+  }
+
+  #giveWay(): true {
+    this.context.host.fail(
+      'ENSEMBLE_MISMATCH',
+      `the ensemble has ended, and its backup is newer than this copy. ${AGAIN}`,
+    )
+    return true
+  }
+
+  #report(cause: HealthCause | undefined): true {
+    if (cause !== undefined) this.#log(cause)
+    const hasChanged = cause?.message !== this.waits?.message
+    this.waits = cause
+    if (hasChanged) this.context.host.publish()
+    return true
+  }
+}
+
+const AGAIN = 'Start this instance again: it joins with a new id'
+const WENT_ON = `the store says that the fleet has gone on without this member. ${AGAIN}`
+
+/** Whether any survivor could still be elected by the others, or use its claim for a tie-break. */
+function mayGoOn({ survivors }: Assessment, { tieBreak }: FleetRecord): boolean {
+  const isNoBetter = ({ copy }: Copy, than: Copy) =>
+    (copy.epoch - than.copy.epoch || compareZxid(copy.zxid, than.copy.zxid)) <= 0
+  return survivors.some(candidate => {
+    const list = candidate.copy.logged ?? candidate.list
+    const backers = survivors.filter(each => isNoBetter(each, candidate)).map(({ id }) => id)
+    const hasClaim = tieBreak?.winner === candidate.copy.incarnation && sameZxid(tieBreak.logged, list.version)
+    return hasClaim || quorumInEach(voterSetsOf(list)).isQuorum(backers)
+  })
+}

@@ -1,0 +1,71 @@
+/**
+ * Lets one of two voters go on when the other is gone. core/tie-break.ts says who may claim, and the record decides.
+ * A false suspicion loses nothing: the other voter returns as a standby, and gets its vote again.
+ */
+import { voterSetsOf } from '../../core/quorum/member-lists.js'
+import { quorumInEach } from '../../core/quorum/quorum.js'
+import type { TieBreakClaim } from '../../core/tie-break.js'
+import { STORE_RETRY_MS, TIE_BREAK_MS, TIE_CHECK_MS } from '../../model/timing.js'
+import { isAfter, isAtMost } from '../../model/zxid.js'
+import { type FleetRecord, relationOf } from './record.js'
+import { StoreTask } from './store-task.js'
+
+/** A voter that has lost asks again at this interval, because the winner may not have used its claim. */
+const LOST_MS = 1000
+
+/** Whether the record allows the claim. An earlier claim of another voter is closed by a later committed list. */
+export function mayClaim({ tieBreak, list, end }: FleetRecord, claimant: string, claim: TieBreakClaim): boolean {
+  const isClosed = tieBreak === undefined || tieBreak.winner === claimant || isAfter(claim.applied, tieBreak.logged)
+  return isClosed && end === undefined && isAtMost(list.version, claim.logged)
+}
+
+export class TieBreaker extends StoreTask {
+  #stuckSince: number | undefined
+
+  protected override get trigger(): string {
+    const { core, links } = this.context.host
+    return `${core.tieBreakClaim !== undefined} ${core.status.serving} ${links.all.length}`
+  }
+
+  protected override async run(signal: AbortSignal): Promise<number> {
+    const { host, options, store, self } = this.context
+    if (!this.#isStuck()) {
+      this.#stuckSince = undefined
+      return host.core.tieBreakClaim === undefined ? Number.POSITIVE_INFINITY : TIE_CHECK_MS
+    }
+    const now = options.clock.now()
+    this.#stuckSince ??= now
+    // A voter that stops lets the other go first.
+    const waitMs = this.#stuckSince + (host.departure?.own === undefined ? 1 : 4) * TIE_BREAK_MS - now
+    if (waitMs > 0) return Math.min(waitMs, TIE_CHECK_MS)
+
+    const found = await store.read(signal)
+    const [{ record }, claim] = [found, host.core.tieBreakClaim]
+    if (claim === undefined || !this.#isStuck()) return 0
+    const isOwn = record !== undefined && relationOf(record.list, host.core.status.list) === 'own'
+    if (!isOwn || !mayClaim(record, self.incarnation, claim)) return LOST_MS
+    const tieBreak = { winner: self.incarnation, logged: claim.logged }
+    const voters = [...new Set([...record.voters, self.incarnation])]
+    if ((await store.write(found, { ...record, tieBreak, voters }, signal)) === undefined) return STORE_RETRY_MS
+    host.logger.warn('the other voter does not answer; this one has won the tie-break, and goes on alone')
+    host.push({ kind: 'tieBreakWon', logged: claim.logged })
+    this.#stuckSince = undefined
+    return TIE_CHECK_MS
+  }
+
+  /** This voter may claim, and has no working quorum. Two voters that hear each other hold their election first. */
+  #isStuck(): boolean {
+    const { host, options, self } = this.context
+    const { core } = host
+    if (core.tieBreakClaim === undefined) return false
+    const { list, role } = core.status
+    const { tickMs } = options.protocol
+    const voters = new Set(voterSetsOf(list).flatMap(set => set.map(({ id }) => id)))
+    const heard = [...core.liveness(options.clock.now())].filter(([id, { silentMs, isSilent }]) => {
+      // A leader and its followers hear each other every half tick. Voters without a leader may be quiet for longer.
+      const isLate = role === 'looking' ? isSilent : silentMs > tickMs / 2 + TIE_BREAK_MS
+      return id === self.id || (voters.has(id) && !isLate)
+    })
+    return core.suspects === true || !quorumInEach(voterSetsOf(list)).isQuorum(heard.map(([id]) => id))
+  }
+}
