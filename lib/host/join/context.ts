@@ -15,6 +15,7 @@ import type { MemberState, PeerDescription, SendRequest, StoredJoinState } from 
 export interface JoinStore {
   /** Names this process. It is known after the first `read`. */
   readonly process: string | undefined
+  readonly hasRecord: boolean
   /** Reads the record, whose addresses discovery then has. Resolves with the reason if it cannot. */
   read(signal: AbortSignal): Promise<HealthCause | undefined>
   /** When no member serves: begins or restores the fleet, or says why not. Undefined if the store does not decide. */

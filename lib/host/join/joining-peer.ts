@@ -159,8 +159,8 @@ export class JoiningPeer {
         if (proposed !== undefined) return this.#bootstrap.isAmong(member.initialVoters)
         return member.serving ? !this.#refusing.has(member.at) : this.#mayBeElecting(member, waitedMs)
       },
-      // Each peer with a store needs the whole view, because any of them may restore the fleet.
-      defersTo: peer => this.#context.store === undefined && this.#bootstrap.defersTo(peer),
+      // Any peer may restore the fleet of a record, so each needs the whole view.
+      defersTo: peer => !this.#context.store?.hasRecord && this.#bootstrap.defersTo(peer),
       atOnce: [...this.#bootstrap.nextToAsk(), ...further],
     }).of([own], signal)
   }

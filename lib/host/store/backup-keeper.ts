@@ -87,9 +87,10 @@ export class BackupKeeper extends StoreTask {
    */
   async finish(): Promise<void> {
     const { host, options } = this.context
-    const { list, appliedList, role, logged, applied } = host.core.status
+    const { list, appliedList, phase, logged, committed, applied } = host.core.status
     const isOnlyVoter = [list, appliedList].every(each => !each.former && `${[...votersOf(each)]}` === `${options.id}`)
-    if (!isOnlyVoter || (role !== 'leading' && isAfter(logged, applied))) return
+    // Until it leads, any entry of its log may be an acknowledged write.
+    if (!isOnlyVoter || isAfter(phase === 'broadcast' ? committed : logged, applied)) return
     let why = 'it does not answer'
     const isDone = await within(options.clock, options.closeTimeoutMs, undefined, async signal => {
       for (let attempt = 0; !signal.aborted; attempt++) {

@@ -32,6 +32,10 @@ export class MemberStore implements JoinStore {
     return this.#store.process
   }
 
+  get hasRecord(): boolean {
+    return this.#found.record !== undefined
+  }
+
   /** Adds the addresses of the last record that was read. An ensemble that has ended has none. */
   discoverer(bySeeds: Discover): Discover {
     return async signal => {

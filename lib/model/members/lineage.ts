@@ -1,6 +1,6 @@
 /**
  * The bootstrap id, which tells ensembles of one name apart. The list's JSON and public type call it `founding`.
- * That of a recovered ensemble is its own id, then those that it has replaced, newest first.
+ * That of a recovered ensemble is its own id, then those that it has replaced, newest first, and the first one.
  * Its own id begins with the last zxid that it has kept. Earlier releases see only an id that differs from theirs.
  *
  * @example '0x20000000c-1a2b3c4d5e6f<9f86d081884c7d65'
@@ -10,7 +10,7 @@ import { type Zxid, zxidFromBigint } from '../zxid.js'
 type List = { readonly founding?: string | undefined }
 
 /** With ids of at most 31 characters, the whole text fits into a join request. */
-const IDS_MAX = 7
+const IDS_MAX = 8
 
 export function bootstrapIdOf(list: List | undefined): string | undefined {
   return list?.founding

@@ -142,7 +142,7 @@ describe('the packed package', function () {
     write('app/package.json', JSON.stringify({ type: 'module' }))
     const starting = run(process.execPath, ['app/service.js'], { cwd: folder, env: { VIVARIUM_ZONE: 'north' } })
     const error = await starting.catch((failed: { stderr: string }) => failed)
-    expect(error.stderr).to.include('BAD_OPTIONS: start: VIVARIUM_JOIN is missing')
+    expect(error.stderr).to.include('BAD_OPTIONS: start: VIVARIUM_STORE or VIVARIUM_JOIN is missing')
   })
 
   it('has every file that its modules and declarations import', () => {

@@ -69,11 +69,11 @@ describe('the assessment of a loss', () => {
 })
 
 describe('the bootstrap id of a recovered ensemble', () => {
-  it('succeeds its last six predecessors, and fits into a join request', () => {
+  it('succeeds its last six predecessors and the first one, and fits into a join request', () => {
     const lists = [{ founding: '9f86d081884c7d65' }]
     for (let count = 1; count <= 9; count++)
       lists.unshift({ founding: successorOf(lists[0]!.founding, `0x7fffffffffffffff-${`${count}`.repeat(12)}`) })
-    expect(lists.map(each => Number(succeeds(lists[0]!, each))).join('')).to.equal('0111111000')
+    expect(lists.map(each => Number(succeeds(lists[0]!, each))).join('')).to.equal('0111111001')
     expect(succeeds(lists[1]!, lists[0]!)).to.equal(false)
     expect(lists[0]!.founding.length).to.be.at.most(255)
   })

@@ -1,0 +1,45 @@
+import { expect } from 'chai'
+import { memberOptions } from '../../../lib/start/peer-variables.js'
+import { Variables } from '../../../lib/start/variables.js'
+
+function member(env: Record<string, string>) {
+  const variables = new Variables({ VIVARIUM_SECRET: 'sixteen bytes or more', ...env })
+  const options = memberOptions(variables, () => ['10.0.0.7'])
+  variables.throwIfRefused()
+  return { mode: variables.mode, ...options }
+}
+
+describe('VIVARIUM_STORE', () => {
+  it('and a secret make a member in memory that may serve alone', () => {
+    const { mode, peer, tcp } = member({ VIVARIUM_STORE: ' "kubernetes://shop"\r' })
+    expect([mode, tcp.advertise]).to.deep.equal(['member', 'tcp://10.0.0.7:2888'])
+    expect(peer).to.include({ store: 'kubernetes://shop', dataDir: ':memory:', bootstrap: 'single' })
+    expect(peer).not.to.have.property('join')
+  })
+
+  it('keeps the rules of a first start beside VIVARIUM_JOIN', () => {
+    const { peer } = member({ VIVARIUM_STORE: 's3://bucket/shop', VIVARIUM_JOIN: 'dns://shop:2888' })
+    expect(peer.bootstrap).to.deep.equal({ expect: 3 })
+  })
+
+  it('lets a member with a disk leave at a stop', () => {
+    const { peer } = member({ VIVARIUM_STORE: 's3://bucket/shop', VIVARIUM_DATA_DIR: '/data' })
+    expect(peer.autopilot).to.include({ stay: 'temporary' })
+  })
+
+  it('gives the instances on one host any free port, unless one is named', () => {
+    const envs = [{}, { VIVARIUM_PEER_PORT: '3000' }]
+    const ports = envs.map(env => member({ VIVARIUM_STORE: 'file:///var/lib/shop', ...env }).tcp.port)
+    expect(ports).to.deep.equal([0, 3000])
+  })
+
+  for (const [env, why] of [
+    [{ VIVARIUM_STORE: '/var/lib/shop' }, 'VIVARIUM_STORE must be kubernetes://NAME'],
+    [{ VIVARIUM_STORE: 's3://ada:hidden@bucket/shop' }, 'VIVARIUM_STORE must have no user and no password'],
+    [{ VIVARIUM_STORE: 's3://bucket', VIVARIUM_STORE_LEASE_MS: '20s' }, 'VIVARIUM_STORE_LEASE_MS must be'],
+    [{ VIVARIUM_JOIN: 'shop:2888', VIVARIUM_STORE_BACKUP_MS: '900' }, 'VIVARIUM_STORE_BACKUP_MS needs VIVARIUM_STORE'],
+  ] as const)
+    it(`is refused: ${why}`, () => {
+      expect(() => member(env)).to.throw(why)
+    })
+})
