@@ -20,7 +20,7 @@ const CHUNKS = {
   thread: /^lib\/host\/thread\//,
   settings: /^lib\/client\/settings\/open-settings\./,
   folder: /^lib\/client\/folder\/run-sync\./,
-  recipes: /^lib\/recipes\//,
+  recipes: /^lib\/recipes\/(?!bus\/(tcp-network|own-address)\.)/,
   http: /^lib\/monitoring\/index\./,
   admin: /^lib\/monitoring\/admin\/(peer-source|remote-members)\./,
   testing: /^lib\/testing\/index\./,

@@ -117,6 +117,8 @@ export const ownCodes = [
   'QUEUE_FULL',
   // not-applied: No member of a called group is healthy and accepts a connection.
   'NO_MEMBER',
+  // either: The handler of a request on a bus has thrown. The message has its reason.
+  'HANDLER_FAILED',
   // not-applied: `syncFolder` cannot use a file or znode. The message has the line and column of a fault.
   'FILE_INVALID',
   // not-applied: The folder of `syncFolder` is missing or cannot be read.

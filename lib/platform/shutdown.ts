@@ -18,6 +18,9 @@ const STOP_SIGNALS: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT']
 const LEAVE_SIGNAL = 'SIGUSR2'
 const OTHER_LISTENER = `${LEAVE_SIGNAL} has another listener in this process, so the member does not leave by it`
 
+/** How long the work of `beforeStop` may take. */
+const STOP_MS = 5000
+
 /** A piece of work. It may take `timeout` ms after stopping has begun. */
 interface Work {
   readonly timeout: number
@@ -40,6 +43,7 @@ export class Shutdown {
   readonly #isUnderNodemon: boolean
   readonly #signals: readonly NodeJS.Signals[]
   readonly #works = new Set<Work>()
+  readonly #stops = new Set<() => Promise<unknown>>()
   /** Set when stopping begins. */
   #closed: Promise<void> | undefined
   #closeNow = (): void => undefined
@@ -78,6 +82,12 @@ export class Shutdown {
     this.#works.add(work)
   }
 
+  /** Makes `stop` a piece of work when stopping begins. Unlike `enter`, it listens for no signal. */
+  beforeStop(stop: () => Promise<unknown>): () => void {
+    this.#stops.add(stop)
+    return () => this.#stops.delete(stop)
+  }
+
   /** Once stopping has begun, resolves when the target is closed. */
   leave(work: Work): Promise<void> | undefined {
     this.#works.delete(work)
@@ -93,6 +103,13 @@ export class Shutdown {
   /** Only the first call counts. */
   begin(reason: ZooKeeperError): void {
     if (this.#closed !== undefined) return
+    for (const stop of this.#stops) {
+      const work = { timeout: STOP_MS }
+      this.#works.add(work)
+      void Promise.resolve()
+        .then(stop)
+        .finally(() => void this.leave(work))
+    }
     const timeout = [...this.#works].reduce((longest, work) => Math.max(longest, work.timeout), 0)
     this.#closed = new Promise<void>(resolve => {
       const timer = setTimeout(resolve, timeout)

@@ -1,5 +1,8 @@
 /** The entry point `vivarium/recipes`. Exports only. */
 
+export { Bus, type BusOptions } from './bus/bus.js'
+export type { BusHandler, BusService, ServeOptions } from './bus/service.js'
+export type { BusGap, BusMessage, BusRecord, BusStart } from './bus/subscriptions.js'
 export { Counter, type CounterOptions } from './counters/counter.js'
 export { IdAllocator, type IdAllocatorOptions } from './counters/id-allocator.js'
 export { Barrier } from './groups/barrier.js'

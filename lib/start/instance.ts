@@ -24,7 +24,7 @@ import { waitFor } from '../platform/waits.js'
 import type { Backend, OpenPeer } from './backend.js'
 import { checkStartOptions, clientOptionsOf, type StartOptions, WHY_ALONE } from './start-options.js'
 import { REMOTE, type StartedClient } from './started-client.js'
-import { Variables } from './variables.js'
+import { type Environment, Variables } from './variables.js'
 
 /** An ensemble that works answers within this time, so the application begins with its real settings. */
 const FIRST_SESSION_MS = 1000
@@ -49,6 +49,7 @@ export async function takeInstance<T>(options: StartOptions<T>, openPeer: OpenPe
 
 class Instance {
   readonly #variables: Variables
+  readonly #env: Environment
   readonly #logger: Logger
   readonly #codec: Codec<unknown> | undefined
   readonly #shutdown: Shutdown
@@ -69,6 +70,7 @@ class Instance {
     const level = variables.text('VIVARIUM_LOG_LEVEL', oneOf(logLevels)) as LogLevel | undefined
     const logger = options.logger ?? consoleLogger({ level: level ?? (mode === 'member' ? 'info' : 'warn') })
     this.#variables = variables
+    this.#env = options.env ?? process.env
     this.#logger = guardLogger(logger, {}, () => undefined)
     this.#codec = options.codec
     this.#forget = forget
@@ -102,6 +104,7 @@ class Instance {
       // A lone peer is its own quorum.
       const isAtOnce = this.#variables.mode === 'lone' && !backend.isTakingOver
       await this.#session(backend, wait || isAtOnce ? timeout : undefined, signal)
+      internalsOf(backend.client).started ??= { env: this.#env, beforeStop: stop => this.#shutdown.beforeStop(stop) }
       this.#client ??= this.#started(backend.client, backend)
       if (codec === undefined || codec === this.#codec) return this.#client
       return this.#started(backend.client.withCodec(codec), backend)
@@ -123,7 +126,7 @@ class Instance {
         : (await import('./own-peer.js')).openOwnPeer
     return open({
       variables,
-      env: options.env ?? process.env,
+      env: this.#env,
       bootstrap: options.bootstrap ?? true,
       whyAlone: (options as { readonly [WHY_ALONE]?: string })[WHY_ALONE],
       client: clientOptionsOf(options, sessionTimeoutMs),

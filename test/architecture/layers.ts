@@ -190,9 +190,25 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'recipes',
-    may: ['platform', 'platform/stopping', 'client', 'recipes/cron', 'rxjs', 'node:crypto', 'node:os'],
+    may: [
+      'platform',
+      'platform/stopping',
+      'platform/transport',
+      'client',
+      'recipes/*',
+      'rxjs',
+      'node:crypto',
+      'node:os',
+    ],
     mayAsType: ['platform/system'],
     reason: 'node:crypto: the znode of a key is named by a hash; node:os: a contender is named after its host',
+  },
+  {
+    name: 'recipes/sockets',
+    files: ['lib/recipes/bus/tcp-network.ts', 'lib/recipes/bus/own-address.ts'],
+    may: ['platform', 'platform/transport', 'client', 'transports', 'transports/tcp', 'node:*'],
+    mayAsType: ['recipes'],
+    reason: 'sockets and TLS load with the first bus',
   },
   {
     name: 'recipes/cron',

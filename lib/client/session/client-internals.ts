@@ -53,6 +53,12 @@ export interface ClientInternals {
   onClosed(listener: () => void): void
   /** Counts a lost lease. Set by the peer that opened the client. */
   leaseLost?: (reason: LeaseLoss) => void
+  /** Set by `start()`. */
+  started?: {
+    readonly env: Readonly<Record<string, string | undefined>>
+    /** Calls `stop` when stopping begins, and closes the client after it. Returns a function that cancels that. */
+    beforeStop(stop: () => Promise<unknown>): () => void
+  }
   /** The current session. Undefined while the client renews its session, and after the client has ended. */
   readonly session: HeldSession | undefined
   /**

@@ -44,6 +44,7 @@ export class VirtualNetwork {
   readonly #listeners = new Map<PeerId, Listener>()
   /** The live ends, with the direction of their bytes. */
   readonly #wires = new Map<Wire, { readonly from: PeerId; readonly to: PeerId }>()
+  readonly #authenticated = new WeakSet<Wire>()
   readonly #blocked = new Set<string>()
   readonly #throttles = new Map<string, Throttle>()
   readonly #wireNetwork: WireNetwork
@@ -96,7 +97,7 @@ export class VirtualNetwork {
       unlisten: () => {
         if (this.#listeners.get(peer)?.process === process) this.#listeners.delete(peer)
       },
-      dial: (to, opened, failed) => this.#dial(peer, process, to, opened, failed),
+      dial: (to, opened, failed) => this.dial(peer, process, to, () => this.#listeners.get(to), opened, failed),
     })
   }
 
@@ -155,7 +156,7 @@ export class VirtualNetwork {
   damage(from: PeerId, to: PeerId, how: 'cut' | 'flipped' = 'cut'): boolean {
     const { random } = this.#options
     for (const [wire, direction] of this.#wires) {
-      if (direction.from !== from || direction.to !== to) continue
+      if (direction.from !== from || direction.to !== to || this.#authenticated.has(wire)) continue
       wire.damageNext(frame => (how === 'cut' ? cutFrame(frame, random) : flippedFrame(frame, random)))
       return true
     }
@@ -183,10 +184,12 @@ export class VirtualNetwork {
 
   // --- dialling
 
-  #dial(
+  /** Returns a function that cancels the dial. @param listening finds the listener on the machine `to` */
+  dial(
     peer: PeerId,
     process: VirtualProcess,
     to: PeerId,
+    listening: () => Listener | undefined,
     opened: (wire: Wire) => void,
     failed: (error: ZooKeeperError) => void,
   ): () => void {
@@ -198,7 +201,7 @@ export class VirtualNetwork {
         timeline.after(REDIAL_MS, attempt)
         return
       }
-      const listener = this.#listeners.get(to)
+      const listener = listening()
       if (listener === undefined || !listener.process.alive) {
         process.enter(() => cancelled || failed(noListener(addressOf(to))))
         return
@@ -210,6 +213,7 @@ export class VirtualNetwork {
       )
       this.#wires.set(own, { from: peer, to })
       this.#wires.set(other, { from: to, to: peer })
+      if (listener.isAuthenticated) this.#authenticated.add(own).add(other)
       listener.process.enter(() => {
         listener.opened(other)
         listener.accept(other)

@@ -27,7 +27,9 @@ import type { PeerId } from '../../model/ids.js'
 import type { Random } from '../../model/random.js'
 import type { Logger } from '../../platform/logger.js'
 import type { PoolSampler } from '../../platform/pool-sampler.js'
+import { attachBusNetwork } from '../../platform/transport/bus-network.js'
 import type { Timeline } from './timeline.js'
+import { virtualBusNetwork } from './virtual-bus-network.js'
 import type { VirtualDisk } from './virtual-disk.js'
 import type { VirtualNetwork } from './virtual-network.js'
 import { type Pace, VirtualProcess } from './virtual-process.js'
@@ -108,6 +110,7 @@ export class VirtualPeer {
     const { timeline, network, pace, random, members, logger } = this.#dependencies
     const options = { ...this.#dependencies.options, ...more }
     const process = new VirtualProcess(timeline, pace)
+    attachBusNetwork(process.clock, virtualBusNetwork(network, this.addressNumber, process))
     this.#process = process
     this.starts += 1
     this.#starting = new AbortController()

@@ -9,6 +9,8 @@ export interface Listener {
   readonly process: VirtualProcess
   readonly accept: (connection: Connection) => void
   readonly opened: (wire: Wire) => void
+  /** Its connections would not deliver a damaged frame, so they get none. */
+  readonly isAuthenticated?: boolean
 }
 
 const ADDRESS = /^memory:\/\/(\d{1,4})$/

@@ -1,0 +1,337 @@
+/**
+ * The instances of a bus, and one link with each of them. The protocols on top decide what the frames mean.
+ * - The ensemble decides who is there. A link ends only when its connection does, or its instance has left the group.
+ * - Either side may dial, so it is enough that one of two instances can reach the other.
+ * - A link has ended before the next one with that instance begins.
+ * - Frames are handled for at most SLICE_MS in one turn of the event loop.
+ */
+import { Observable, Subscription, switchMap } from 'rxjs'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
+import { reasonIn, ZooKeeperError } from '../../model/errors.js'
+import { CONNECT_MS } from '../../model/timing.js'
+import type { Acl } from '../../model/tree/acl.js'
+import { type BusEndpoint, type BusNetwork, busNetworkOf, ID_LENGTH } from '../../platform/transport/bus-network.js'
+import type { Connection } from '../../platform/transport/transport.js'
+import { backOff, pause, waitFor, within } from '../../platform/waits.js'
+import { Group, type Membership } from '../groups/group.js'
+import { type ScopeOptions, stateWhere } from '../lease/scope.js'
+import type { AnyClient } from '../lease/znodes.js'
+import { instancesPath, key$, type Listing, listings$, memberName, randomHex } from './bus-znodes.js'
+import { decodeFrame, encodeFrame, type Frame, Type } from './frames.js'
+import { Link, Loopback } from './link.js'
+
+/** A user of the links. None of its methods may throw. */
+export interface Protocol {
+  /** Gets the frames of all protocols. */
+  frame(link: Link, frame: Frame): void
+  linked?(link: Link): void
+  /** Whether `opened` need not wait for more frames of this link. */
+  isReady?(link: Link): boolean
+  /** @param saidBye all frames of the other side have arrived, and it handles no further ones */
+  unlinked?(link: Link, saidBye: boolean): void
+  drained?(link: Link): void
+  /** An instance is or was there without a link. */
+  missed?(): void
+  /** The links still work. The mesh waits for at most GRACE_MS. */
+  closing?(): Promise<unknown>
+  /** The last call, and the last chance to send. */
+  ended?(error: ZooKeeperError): void
+}
+
+export interface MeshOptions {
+  readonly acl?: Acl | undefined
+  readonly listen?: boolean | undefined
+  readonly address?: string | undefined
+  readonly port?: number | undefined
+}
+
+/** Another member of the group. */
+interface Instance {
+  readonly address: string | undefined
+  /** Aborts when it is linked or has left. */
+  connecting?: AbortController | undefined
+  saidBye?: boolean
+}
+
+/** How long an instance waits for the others when it opens and closes, and they for its last frames. */
+const GRACE_MS = 1000
+/** The instance with the larger id dials first. The other one begins this much later. */
+const SECOND_DIAL_MS = 500
+const [REDIAL_FIRST_MS, REDIAL_LONGEST_MS] = [25, 2000]
+/** An instance without a link is reported at this interval. */
+const MISSED_MS = 5000
+const SLICE_MS = 2
+/** The clock is read after this many frames or KiB. */
+const WORK_PER_READING = 16
+
+export class Mesh {
+  /** Of this instance. It outlives sessions. */
+  readonly id: string
+  readonly path: string
+  /** Resolves when this instance is a member, and is linked with all others or has waited GRACE_MS for them. */
+  readonly opened: Promise<void>
+  readonly #zk: AnyClient
+  readonly #internals: ClientInternals
+  readonly #protocols: Protocol[] = []
+  readonly #instances = new Map<string, Instance>()
+  readonly #links = new Map<string, Link>()
+  readonly #ending = new AbortController()
+  readonly #subscriptions = new Subscription()
+  readonly #paused = new Set<Connection>()
+  #network!: BusNetwork
+  #endpoint: BusEndpoint | undefined
+  #membership: Membership<unknown> | undefined
+  #connections = 0
+  #work = 0
+  #sliceBegan: number | undefined
+  #onProgress: (() => void) | undefined
+  #closed: Promise<void> | undefined
+
+  /** Joins in the background. Call `use` in the same turn. */
+  constructor(zk: AnyClient, path: string, options: MeshOptions = {}) {
+    this.#zk = zk
+    this.#internals = internalsOf(zk)
+    this.path = path
+    this.id = randomHex(this.#internals.random, ID_LENGTH)
+    this.opened = this.#open(options)
+    this.opened.catch(this.#fail)
+  }
+
+  /** By id, with that of this instance. */
+  get links(): ReadonlyMap<string, Link> {
+    return this.#links
+  }
+
+  /** Aborts when the mesh has ended, with the reason. */
+  get signal(): AbortSignal {
+    return this.#ending.signal
+  }
+
+  use(protocol: Protocol): void {
+    this.#protocols.push(protocol)
+  }
+
+  /** Only after the first link. */
+  readonly afterLoop = (callback: () => void): void => this.#network.afterLoop(callback)
+
+  /** Resolves when the connections are closed and the member has left. Never rejects. */
+  close(reason = new ZooKeeperError('CLOSED', `the bus ${this.path} is closed`, { path: this.path })): Promise<void> {
+    this.#closed ??= this.#close(reason)
+    return this.#closed
+  }
+
+  readonly #fail = (error: unknown): void => void this.close(error as ZooKeeperError)
+
+  async #open(options: MeshOptions): Promise<void> {
+    const [zk, { path, id, signal }, { acl, listen = true }] = [this.#zk, this, options]
+    await this.#internals.nextSession({ signal })
+    const untilEnd = { error: this.#fail, complete: () => void this.close() }
+    // The client reports its closing before it ends its session, so the others get BYE in time.
+    const end$ = new Observable<ZooKeeperError>(ends => this.#internals.session?.onEnd(error => ends.next(error)))
+    const ends = zk.session$.pipe(switchMap(() => end$))
+    this.#subscriptions.add(ends.subscribe(({ code }) => code === 'CLOSED' && this.close()))
+    const keys = key$(zk, path, acl, signal)
+    const key = (await stateWhere(keys, () => true, signal))!
+    this.#network = busNetworkOf(this.#internals.clock) ?? (await import('./tcp-network.js')).tcpNetwork(zk, options)
+    const accept = listen ? (connection: Connection) => this.#greet(connection) : undefined
+    const endpoint = await this.#network.open({ id, key, accept })
+    this.#endpoint = endpoint
+    signal.throwIfAborted()
+    this.#subscriptions.add(keys.subscribe({ next: next => endpoint.replaceKey(next), ...untilEnd }))
+    this.#greet(new Loopback(this.afterLoop))
+    const name = memberName(id, endpoint.address)
+    const background: ScopeOptions = { signal, background: true }
+    this.#membership = await new Group(zk, instancesPath(path), { acl }).join({ name }, background)
+    signal.throwIfAborted()
+    this.#subscriptions.add(this.#membership.present$.subscribe({ error: this.#fail }))
+    const listings = listings$(zk, path, name)
+    this.#subscriptions.add(listings.subscribe({ next: listing => this.#list(listing), ...untilEnd }))
+    await stateWhere(listings, () => true, signal)
+    await this.#allReady()
+  }
+
+  #allReady(): Promise<void> {
+    const { signal } = this
+    const isReady = (id: string): boolean => {
+      const link = this.#links.get(id)
+      return link !== undefined && this.#protocols.every(protocol => protocol.isReady?.(link) ?? true)
+    }
+    return waitFor<void>(
+      this.#internals.clock,
+      { ms: GRACE_MS, signal },
+      () => signal.throwIfAborted(),
+      resolve => {
+        this.#onProgress = () => {
+          if (isReady(this.id) && [...this.#instances].every(([id, { saidBye }]) => saidBye || isReady(id))) resolve()
+        }
+        this.#onProgress()
+        return () => {
+          this.#onProgress = undefined
+        }
+      },
+    )
+  }
+
+  async #close(reason: ZooKeeperError): Promise<void> {
+    const { clock } = this.#internals
+    const closing = Promise.allSettled(this.#protocols.map(protocol => protocol.closing?.()))
+    await waitFor<unknown>(
+      clock,
+      { ms: GRACE_MS },
+      () => undefined,
+      resolve => void closing.then(resolve),
+    )
+    this.#ending.abort(reason)
+    this.#subscriptions.unsubscribe()
+    for (const { connecting } of this.#instances.values()) connecting?.abort()
+    for (const protocol of this.#protocols) protocol.ended?.(reason)
+    for (const link of this.#links.values()) link.send(encodeFrame(Type.BYE))
+    this.#links.clear()
+    await this.opened.catch(() => undefined)
+    await this.#endpoint?.close()
+    // If the delete fails, the znode goes with the session.
+    await this.#membership?.leave().catch(() => undefined)
+  }
+
+  #list({ addresses, skipsSome }: Listing): void {
+    let missesSome = skipsSome
+    for (const [id, { connecting, saidBye }] of this.#instances) {
+      if (addresses.has(id)) continue
+      this.#instances.delete(id)
+      connecting?.abort()
+      const link = this.#links.get(id)
+      if (link === undefined) missesSome ||= !saidBye
+      else void pause(this.#internals.clock, GRACE_MS, this.signal).then(() => this.#dismiss(link))
+    }
+    for (const [id, address] of addresses) {
+      if (id === this.id || this.#instances.has(id)) continue
+      this.#instances.set(id, { address })
+      if (!this.#links.has(id)) this.#connect(id, 0)
+    }
+    if (missesSome) this.#missed()
+    this.#onProgress?.()
+  }
+
+  /** Ends the link with an instance that has left the group, unless it is back with a new session. */
+  #dismiss(link: Link): void {
+    if (!this.#instances.has(link.id) && this.#links.get(link.id) === link) link.connection.destroy()
+  }
+
+  #missed(): void {
+    for (const protocol of this.#protocols) protocol.missed?.()
+  }
+
+  /** Dials a member until it is linked or has left. */
+  #connect(id: string, afterMs: number): void {
+    const instance = this.#instances.get(id)
+    if (instance === undefined) return
+    instance.connecting = new AbortController()
+    const [{ clock, warn }, { address }, { signal }] = [this.#internals, instance, instance.connecting]
+    const endpoint = this.#endpoint!
+    let why = address === undefined ? 'it does not listen' : `${address} does not answer`
+    const dial = async (to: string): Promise<void> => {
+      await pause(clock, id > this.id && endpoint.address !== undefined ? SECOND_DIAL_MS : afterMs, signal)
+      for (let attempt = 0; !signal.aborted; attempt++) {
+        try {
+          const connection = await within(clock, CONNECT_MS, signal, limit => endpoint.dial(id, to, limit))
+          if (signal.aborted) return connection.destroy()
+          await new Promise<void>(resolve => this.#greet(connection, resolve))
+        } catch (error) {
+          why = reasonIn(error)
+        }
+        await pause(clock, backOff(attempt, REDIAL_FIRST_MS, REDIAL_LONGEST_MS), signal)
+      }
+    }
+    const report = async (): Promise<void> => {
+      for (let isFirst = true; ; isFirst = false) {
+        await pause(clock, MISSED_MS, signal)
+        if (signal.aborted) return
+        const advice = 'If it runs, let a firewall pass the port in VIVARIUM_BUS_PORT'
+        if (isFirst) warn(`the bus ${this.path} has no link with the instance ${id}: ${why}. ${advice}`, { address })
+        this.#missed()
+      }
+    }
+    if (address !== undefined) void dial(address)
+    void report()
+  }
+
+  /** Both sides begin with HELLO, and make the connection a link when they have that of the other side. */
+  #greet(connection: Connection, closed?: () => void): void {
+    if (this.signal.aborted) return void connection.destroy()
+    const number = ++this.#connections
+    const cancel = this.#internals.clock.schedule(CONNECT_MS, () => connection.destroy())
+    let link: Link | undefined
+    const isCurrent = (): boolean => link !== undefined && this.#links.get(link.id) === link
+    connection.start({
+      frame: bytes => {
+        const frame = decodeFrame(bytes)
+        if (frame === undefined) return connection.destroy()
+        if (isCurrent()) return this.#receive(link!, frame, bytes.length)
+        if (link !== undefined || frame.type !== Type.HELLO || this.signal.aborted) return
+        cancel()
+        link = new Link(frame.name, connection, frame.name < this.id ? frame.number : number)
+        this.#link(link)
+      },
+      drained: () => {
+        if (!isCurrent()) return
+        link!.isCongested = false
+        for (const protocol of this.#protocols) protocol.drained?.(link!)
+      },
+      closed: () => {
+        cancel()
+        closed?.()
+        if (!isCurrent()) return
+        this.#unlink(link!, false)
+        if (link!.isOwn) this.#greet(new Loopback(this.afterLoop))
+        else this.#connect(link!.id, REDIAL_FIRST_MS)
+      },
+    })
+    connection.send([encodeFrame(Type.HELLO, number, this.id)])
+  }
+
+  #link(link: Link): void {
+    const former = this.#links.get(link.id)
+    if (former !== undefined && former.rank > link.rank) return link.connection.destroy()
+    if (former !== undefined) this.#unlink(former, false)
+    this.#instances.get(link.id)?.connecting?.abort()
+    this.#links.set(link.id, link)
+    for (const protocol of this.#protocols) protocol.linked?.(link)
+    this.#onProgress?.()
+  }
+
+  #unlink(link: Link, saidBye: boolean): void {
+    this.#links.delete(link.id)
+    link.connection.destroy()
+    const instance = this.#instances.get(link.id)
+    if (instance !== undefined) instance.saidBye = saidBye
+    for (const protocol of this.#protocols) protocol.unlinked?.(link, saidBye)
+  }
+
+  #receive(link: Link, frame: Frame, bytes: number): void {
+    link.received += 1
+    if (frame.type === Type.BYE) this.#unlink(link, true)
+    else for (const protocol of this.#protocols) protocol.frame(link, frame)
+    this.#onProgress?.()
+    this.#work += 1 + (bytes >> 10)
+    if (this.#work >= WORK_PER_READING) this.#yieldIfDue(link.connection)
+  }
+
+  /** A socket may deliver 2 MiB in one turn. A session and its leases need their timers and answers meanwhile. */
+  #yieldIfDue(connection: Connection): void {
+    this.#work = 0
+    const now = this.#internals.clock.now()
+    if (this.#sliceBegan === undefined) {
+      this.#sliceBegan = now
+      this.afterLoop(this.#endSlice)
+    } else if (now - this.#sliceBegan >= SLICE_MS) {
+      connection.pause()
+      this.#paused.add(connection)
+    }
+  }
+
+  readonly #endSlice = (): void => {
+    this.#sliceBegan = undefined
+    for (const connection of this.#paused) connection.resume()
+    this.#paused.clear()
+  }
+}

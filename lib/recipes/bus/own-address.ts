@@ -1,0 +1,82 @@
+/** Finds the address at which the other instances of a bus reach this one, and where it listens. */
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { isIP, isIPv6 } from 'node:net'
+import { networkInterfaces } from 'node:os'
+import { resolveHost } from '../../../transports/tcp/resolve-host.js'
+import { isLoopback, parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
+import { internalsOf } from '../../client/session/client-internals.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import { within } from '../../platform/waits.js'
+import type { AnyClient } from '../lease/znodes.js'
+import type { MeshOptions } from './mesh.js'
+
+interface Place {
+  /** What the others dial. */
+  readonly address: string
+  /** The interface. */
+  readonly host: string
+  readonly port: number
+}
+
+const LOOKUP_MS = 2000
+
+export async function placeOf(zk: AnyClient, options: MeshOptions): Promise<Place> {
+  const env = internalsOf(zk).started?.env ?? process.env
+  // `docker run --env-file` keeps the quotes.
+  const variable = (name: string) => env[name]?.trim().replace(/^(["'])(.*)\1$/, '$2') || undefined
+  const address = options.address ?? variable('VIVARIUM_ADDRESS') ?? (await addressTowardsEnsemble(zk))
+  // A name, or an address that is translated, says nothing about the interface.
+  const isOwn = isLoopback(address) || ownAddresses().includes(address)
+  const host = isOwn ? address : (variable('VIVARIUM_LISTEN') ?? '::')
+  return { address, host, port: options.port ?? portIn(variable('VIVARIUM_BUS_PORT'), variable('NODE_APP_INSTANCE')) }
+}
+
+/** The instances of PM2 share their variables, and each needs its own port. */
+function portIn(text: string | undefined, instance = ''): number {
+  if (text === undefined) return 0
+  const port = Number(text) + (/^\d+$/.test(instance) ? Number(instance) : 0)
+  if (/^\d+$/.test(text) && port >= 1 && port <= 65_535) return port
+  throw new ZooKeeperError('BAD_OPTIONS', 'VIVARIUM_BUS_PORT must be a whole number from 1 to 65535')
+}
+
+/**
+ * The instances are where the ensemble is reachable, so the address on the route to it is the one that they reach.
+ * A server without members tells a client the address that it sees. Loopback is left if all is on this machine.
+ */
+async function addressTowardsEnsemble(zk: AnyClient): Promise<string> {
+  const [list, identities] = await Promise.all([zk.memberList().catch(() => undefined), zk.whoAmI().catch(() => [])])
+  const hosts = [
+    ...Object.values(list?.members ?? {}).flatMap(({ address }) => parseTcpAddress(address)?.host ?? []),
+    ...identities.flatMap(({ scheme, user }) => (scheme === 'ip' && isIP(user) !== 0 ? user : [])),
+  ]
+  const resolve = (host: string) =>
+    within(internalsOf(zk).clock, LOOKUP_MS, undefined, signal => resolveHost(host, signal)).catch(() => [])
+  const addresses = (await Promise.all([...new Set(hosts)].map(resolve))).flat().filter(each => !isLoopback(each))
+  const own = ownAddresses()
+  const found = addresses.find(address => own.includes(address))
+  if (found !== undefined) return found
+  for (const address of addresses) {
+    const source = await sourceTowards(address).catch(() => undefined)
+    if (source !== undefined) return source
+  }
+  return '127.0.0.1'
+}
+
+/** Connecting a UDP socket chooses a route, and sends nothing. */
+async function sourceTowards(address: string): Promise<string> {
+  const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4')
+  try {
+    // Without `exclusive`, a worker of node:cluster would share the socket of the primary.
+    await once(socket.bind({ exclusive: true }), 'listening')
+    socket.connect(1, address)
+    await once(socket, 'connect')
+    return socket.address().address
+  } finally {
+    socket.close()
+  }
+}
+
+function ownAddresses(): string[] {
+  return Object.values(networkInterfaces()).flatMap(addresses => addresses?.map(({ address }) => address) ?? [])
+}
