@@ -41,7 +41,10 @@ export async function openLocalPeer(
   return openJoining(resolved, {
     location: () => locationOf(resolved, opener),
     lookUp: async (name, signal) => (await import('../transports/tcp/resolve-seeds.js')).resolveSeeds(name, signal),
-    openStore: async url => (await import('./store/open-store.js')).openStore(url),
+    async memberStore() {
+      const { MemberStore } = await import('./host/store/member-store.js')
+      return new MemberStore(resolved, async url => (await import('./store/open-store.js')).openStore(url))
+    },
     open: options => openMember(options, opener),
     ...(waiting && { waiting }),
   })

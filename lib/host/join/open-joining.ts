@@ -8,8 +8,8 @@ import { guardLogger } from '../../platform/logger.js'
 import { takeTransport } from '../../platform/transport/transport.js'
 import type { DataLocation } from '../../storage/storage.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { OpenStore } from '../options/store-options.js'
 import type { LocalPeer } from '../running-peer.js'
+import type { MemberStore } from '../store/member-store.js'
 import { Admission } from './admission.js'
 import type { MemberContext, OpeningContext } from './context.js'
 import { discoverer, type LookUp } from './discovery.js'
@@ -24,8 +24,8 @@ import { Recovery } from './recovery/recovery.js'
 interface JoinDependencies {
   readonly location: () => Promise<DataLocation>
   readonly lookUp: LookUp
-  /** Needed for a `store` that is a URL. */
-  readonly openStore?: OpenStore
+  /** Called for a peer with `store`. On virtual time it must load no module, because that takes real time. */
+  readonly memberStore?: () => Promise<MemberStore>
   /** Opens a peer whose options have an id and a list. */
   readonly open: (options: ResolvedPeerOptions) => Promise<LocalPeer>
   readonly waiting?: OpeningContext['waiting']
@@ -33,8 +33,7 @@ interface JoinDependencies {
 
 /** Also opens a peer with `members` and `reconfigEnabled`, because that peer admits joining peers. */
 export async function openJoining(given: ResolvedPeerOptions, dependencies: JoinDependencies): Promise<LocalPeer> {
-  const store =
-    given.store && new (await import('../store/member-store.js')).MemberStore(given, dependencies.openStore!)
+  const store = given.store && (await dependencies.memberStore!())
   const bySeeds = discoverer(given, dependencies.lookUp)
   const discover = store?.discoverer(bySeeds) ?? bySeeds
   const ending = new AbortController()

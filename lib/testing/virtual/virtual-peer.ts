@@ -21,6 +21,7 @@ import { OpenedPeer } from '../../host/peer.js'
 import type { PeerHost } from '../../host/peer-host.js'
 import { LocalPeer } from '../../host/running-peer.js'
 import type { SteppedCore } from '../../host/stepped-core.js'
+import { MemberStore } from '../../host/store/member-store.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { HealthCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
@@ -59,6 +60,7 @@ export interface PeerObserver {
 /** Operations do not use the thread pool, so there is no queueing delay. */
 const noPool: PoolSampler = { ask: done => done(), loopBusyMs: () => 0, threads: 1 }
 const noDns = () => Promise.reject(new ZooKeeperError('TRANSPORT_FAILED', 'a virtual network has no DNS'))
+const noUrls = () => Promise.reject(new ZooKeeperError('BAD_OPTIONS', 'a virtual peer needs a Store, and opens no URL'))
 
 export class VirtualPeer {
   /** The number of the machine. With `join` or `bootstrap` and no `id`, the peer's id is `opened.id`. */
@@ -114,7 +116,7 @@ export class VirtualPeer {
     this.#process = process
     this.starts += 1
     this.#starting = new AbortController()
-    const joins = (options.join ?? options.bootstrap) !== undefined && options.id === undefined
+    const joins = (options.join ?? options.bootstrap ?? options.store) !== undefined && options.id === undefined
     const resolved = resolvePeerOptions({
       // Tests of applications may name zxids and fences, so those of a fixed list begin in epoch 1.
       ...(joins ? { dataDir: 'virtual', signal: this.#starting.signal } : { epochFromClock: false }),
@@ -134,7 +136,8 @@ export class VirtualPeer {
       const waiting = (cause: HealthCause): void => {
         this.waitsFor = cause
       }
-      const dependencies = { location, open, lookUp: noDns, waiting }
+      const memberStore = async () => new MemberStore(resolved, noUrls)
+      const dependencies = { location, open, lookUp: noDns, memberStore, waiting }
       await (resolved.protocol.reconfigEnabled ? openJoining(resolved, dependencies) : open(resolved))
       return this.#opened!
     } catch (error) {
@@ -257,6 +260,12 @@ function boundToProcess(core: PeerCore, peer: PeerId, process: VirtualProcess, o
     },
     get leadership() {
       return core.leadership
+    },
+    get suspects() {
+      return core.suspects
+    },
+    get tieBreakClaim() {
+      return core.tieBreakClaim
     },
     heldUntil: (session, now) => core.heldUntil(session, now),
     lookUp: (client, request, now) => core.lookUp(client, request, now),
