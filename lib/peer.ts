@@ -6,6 +6,7 @@ import { makeCodec } from './client/values/codec.js'
 import type { PeerOptions } from './host/options/peer-options.js'
 import type { OpenedPeer } from './host/peer.js'
 import { PeerClass, WAITS_FOR } from './host/peer-class.js'
+import type { ThreadOfStart } from './host/running-peer.js'
 import { decodeCborValue, encodeCborValue } from './model/codec/cbor.js'
 import type { HealthCause } from './model/health-causes.js'
 import { callerOf, rethrowWithCallers } from './platform/caller.js'
@@ -17,8 +18,12 @@ import type { StartedClient } from './start/started-client.js'
 /**
  * Gives a client of the ensemble that the environment names. docs/reference/variables.md has all variables.
  * - Nothing set: a lone peer, in memory. With `VIVARIUM_DATA_DIR` it keeps its data.
+<<<<<<< Updated upstream
  * - `VIVARIUM_STORE` and `VIVARIUM_SECRET_FILE`: a member of a fleet of any size.
  * - `VIVARIUM_JOIN`, `VIVARIUM_SECRET_FILE` and `VIVARIUM_DATA_DIR`: a member of a fleet without a store.
+=======
+ * - `VIVARIUM_JOIN`, `VIVARIUM_SECRET_FILE` and `VIVARIUM_DATA_DIR`: a member, with autopilot, in a worker thread.
+>>>>>>> Stashed changes
  * - `VIVARIUM_CONNECT`: a client of a remote ensemble.
  * - The variables of another program that runs on this machine: a client of its peer, as for a migration.
  *
@@ -29,7 +34,7 @@ import type { StartedClient } from './start/started-client.js'
  * `stopOnSignal` and `codec`; the other options of the first call stay. Other variables give another client.
  *
  * @example const zk = await start()
- * @example const zk = await start({ wait: true, stopOnSignal: true, peer: { thread: true } })
+ * @example const zk = await start({ wait: true, stopOnSignal: true })
  * @throws BAD_OPTIONS (with all that is wrong in the options or the variables), ABORTED, AUTH_FAILED, the codes of
  * `Peer.open`; with `wait` also CONNECTION_LOSS
  */
@@ -37,7 +42,7 @@ import type { StartedClient } from './start/started-client.js'
 export async function start<T = any>(options: StartOptions<T> = {}): Promise<StartedClient<T>> {
   const opener = callerOf(new Error())
   const { takeInstance } = await import('./start/instance.js')
-  return takeInstance(options, (given, waiting) => openPeer(given, opener, waiting)).catch(rethrowWithCallers)
+  return takeInstance(options, (given, ...more) => openPeer(given, opener, ...more)).catch(rethrowWithCallers)
 }
 
 /**
@@ -95,10 +100,11 @@ async function openPeer(
   options: PeerOptions,
   opener: string,
   waiting: (cause: HealthCause) => void,
+  thread?: ThreadOfStart,
 ): Promise<OpenedPeer> {
   if (options?.thread === true) {
     const { openPeerInThread } = await import('./host/thread/node/open-thread.js')
-    return openPeerInThread(options, opener, waiting).catch(rethrowWithCallers)
+    return openPeerInThread(options, opener, waiting, thread).catch(rethrowWithCallers)
   }
   const composed = await import('./compose.js')
   return composed.openPeer(options, opener, waiting).catch(rethrowWithCallers)

@@ -5,6 +5,7 @@ import { type IpcOptions, ipc } from '../transports/ipc/index.js'
 import { type TcpOptions, tcp } from '../transports/tcp/index.js'
 import { openLocalPeer } from './compose.js'
 import { resolvePeerOptions } from './host/options/peer-options.js'
+import { lastReplicaOf } from './host/thread/last-replica.js'
 import { PeerMailbox } from './host/thread/mailbox.js'
 import { answerOver, closeCalls } from './host/thread/node/blocking-calls.js'
 import { paced } from './host/thread/node/paced-port.js'
@@ -35,9 +36,14 @@ async function run({ options, opener, messages, calls }: WorkerData): Promise<vo
       signal: relayedSignal(mailbox),
       clock,
     })
+    mailbox.send({ kind: 'started' })
+    mailbox.flush()
     const peer = await openLocalPeer(resolved, opener, cause => mailbox.send({ kind: 'waiting', cause }))
     Object.assign(answers, answersOf(peer))
-    await servePeer(mailbox, peer, resolved)
+    await servePeer(mailbox, peer, resolved).finally(() => {
+      if (options.byDefault)
+        mailbox.send({ kind: 'replica', ...lastReplicaOf(peer.view, peer.host.core.replica.tree.size) })
+    })
     mailbox.send({ kind: 'ended', error: pack(undefined) })
   } catch (error) {
     mailbox.send({ kind: 'ended', error: pack(error) })

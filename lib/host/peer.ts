@@ -59,7 +59,7 @@ export class OpenedPeer extends PeerClass {
   /**
    * The replica of this peer, read synchronously. It may lag behind the leader; `view.zxid` is the last transaction
    * that it has applied. After a restart it has what the peer knew to be committed, also without a leader.
-   * With `thread: true` each look-up waits for the peer's thread, and throws CLOSED after its end.
+   * If the peer has a thread, each look-up waits for it. With `thread: true` it throws CLOSED after the end.
    *
    * @example const stat = peer.view.get('/config')?.stat
    */
@@ -78,7 +78,7 @@ export class OpenedPeer extends PeerClass {
     this.#peer = peer
     this.#options = options
     this.view = peer.view
-    offerInspection(this, question => peer.inspect(question))
+    offerInspection(this, question => peer.inspect(question), peer.reports)
     this.#id = peer.reported().id
     this.#metrics = new MetricsReader(peer, options.clock, () => this.health())
     clientAccess.set(this, {

@@ -5,6 +5,7 @@ import { ZooKeeperError } from '../model/errors.js'
 import type { Health } from '../model/health-causes.js'
 import type { Identities } from '../model/tree/acl.js'
 import type { Certificates } from '../platform/auth/client-tls.js'
+import type { Clock } from '../platform/clock.js'
 import { openDescriptors } from '../platform/process-facts.js'
 import { LocalView, type ReplicaView } from './clients/replica-view.js'
 import type { Lifecycle } from './lifecycle.js'
@@ -14,7 +15,7 @@ import type { ResolvedPeerOptions } from './options/peer-options.js'
 import type { PeerHost } from './peer-host.js'
 import { reportHealth } from './status/health-report.js'
 import { isQuorumAtRisk } from './status/inspector.js'
-import type { Inspected, Question } from './status/peer-inspection.js'
+import type { Inspected, Question, Reports } from './status/peer-inspection.js'
 import { reportStatus, type StatusReport } from './status/status-report.js'
 
 /** The address at which a port listens. */
@@ -30,9 +31,19 @@ export interface Addresses {
   readonly adminServer?: PortAddress | undefined
 }
 
+/** What `start()` adds to `thread: true`. */
+export interface ThreadOfStart {
+  /** The clock of the application's thread. */
+  readonly clock: Clock
+  /** Set if the program has not asked for a thread. Until `started` is called, a failure has changed nothing. */
+  readonly byDefault?: { started(): void }
+}
+
 export interface RunningPeer {
   readonly lifecycle: Pick<Lifecycle, 'ended' | 'refusal'>
   readonly view: ReplicaView
+  /** Only of a peer in another thread. */
+  readonly reports?: Reports
   addresses(): Addresses
   /**
    * @param identities undefined for all rights.
@@ -47,7 +58,7 @@ export interface RunningPeer {
   health(): Health
   /** The peer's share of the metrics. Undefined if its thread does not respond. Never rejects. */
   readings(): Promise<readonly Reading[] | undefined>
-  inspect(question: Question): Inspected
+  inspect(question: Question): Promise<Inspected>
   isServing(): boolean
   /** Calls back after each status change, never inside a batch. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void
@@ -125,7 +136,7 @@ export class LocalPeer implements RunningPeer {
     return reportHealth(this.host)
   }
 
-  inspect(question: Question): Inspected {
+  async inspect(question: Question): Promise<Inspected> {
     return this.host.inspect(question)
   }
 

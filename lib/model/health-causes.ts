@@ -63,7 +63,7 @@ const nextSteps = {
   'disk-failed': 'Check the disk and the log of the kernel, then start the peer again',
   'slow-leader': "Check this member's disk and event loop",
 
-  'event-loop-blocked': 'Open the peer with thread: true, or move long work to a worker thread',
+  'event-loop-blocked': 'Move long work to a worker thread. If status.thread is false, open the peer with thread: true',
   'process-frozen': 'Look for SIGSTOP, a paused container or machine, CPU limits and swapping',
   'pool-busy': 'Raise UV_THREADPOOL_SIZE',
   'clock-set': "Check this machine's time service, and let it slew the clock",

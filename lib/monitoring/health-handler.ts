@@ -2,13 +2,15 @@
  * Answers /livez, /readyz, /startupz and /stopz for node:http, express and fastify. It imports none of them.
  *
  * - It reads the method and the path of a request, and nothing else. No answer quotes the request.
- * - It has no timer and no subscription, so there is nothing to close.
+ * - It has no subscription, so there is nothing to close.
+ * - It does not block on the thread of a peer: it answers when that has reported.
  */
 import { WAITS_FOR } from '../host/peer-class.js'
+import { type Reports, reportsOf } from '../host/status/peer-inspection.js'
 import { ZooKeeperError } from '../model/errors.js'
 import { FAILED, failure, type Health, type HealthCause, healthOf, unknownHealth } from '../model/health-causes.js'
 import { checkOptions, trueOrFalse, withInherited } from '../platform/option-checks.js'
-import { type HttpResponse, isRead, respond } from './http-adapter.js'
+import { forLater, type HttpResponse, isRead, isSent, respond } from './http-adapter.js'
 import { Readiness, type ReadinessOptions, readinessChecks } from './readiness.js'
 
 /** The paths that `healthHandler` answers. */
@@ -19,6 +21,13 @@ interface Probed {
   readonly health: Health
   /** `Peer.open` has resolved. */
   readonly isOpen: boolean
+}
+
+/** The source at one request. */
+interface Followed {
+  /** Throws what a function of the application has thrown. */
+  probed(): Probed
+  readonly reports?: Reports | undefined
 }
 
 const OPENING: Health = unknownHealth('not-running', 'the peer is opening')
@@ -90,29 +99,40 @@ export function healthHandler(source: HealthSource, options: HealthHandlerOption
   const { details = true, ready, readyWhenSafeToStop, stayReadyWithoutQuorum } = options
   const conditions = { ready, readyWhenSafeToStop, stayReadyWithoutQuorum }
   const [current, readiness] = [follow(source), new Readiness()]
-  const answer = (path: HealthPath): Health => {
+  const answer = (path: HealthPath, { probed }: Followed): Health => {
     try {
-      return path === '/readyz' ? readiness.of(current().health, conditions) : probe(path, current())
+      return path === '/readyz' ? readiness.of(probed().health, conditions) : probe(path, probed())
     } catch (error) {
       // An application function threw. A probe must not crash the process.
       return { ...failedWith(error), safeToStop: false }
     }
   }
   return (request, response, next) => {
-    const send = (status: number, body: object, more = {}): void =>
-      void respond(response, status, { 'content-type': JSON_TYPE, ...more }, JSON.stringify(body))
     const [requested = ''] = (request.url ?? '').split('?', 1)
     // express also passes `next` to a route.
     const isMiddleware = next !== undefined && !('route' in request && request.route !== undefined)
     const path = healthPaths.find(each => (isMiddleware ? requested === each : requested.endsWith(each)))
-    if (path === undefined) return next ? next() : send(404, { error: `the probes are ${healthPaths.join(', ')}` })
-    if (!isRead(request)) return send(405, { error: 'a probe takes GET or HEAD' }, { allow: 'GET, HEAD' })
-    const health = answer(path)
-    send(health.ok ? 200 : 503, details ? health : { ok: health.ok })
+    if (path === undefined)
+      return next ? next() : send(response, 404, { error: `the probes are ${healthPaths.join(', ')}` })
+    if (!isRead(request)) return send(response, 405, { error: 'a probe takes GET or HEAD' }, { allow: 'GET, HEAD' })
+    const followed = current()
+    const sendAnswer = (to: HttpResponse): void => {
+      const health = answer(path, followed)
+      send(to, health.ok ? 200 : 503, details ? health : { ok: health.ok })
+    }
+    const { reports } = followed
+    if (reports === undefined) return sendAnswer(response)
+    const later = forLater(response)
+    // A timeout of the application may answer meanwhile. Frameworks such as Koa wait for the promise.
+    return reports.refresh().then(() => (isSent(later) ? undefined : reports.recent(() => sendAnswer(later))))
   }
 }
 
-function follow(source: HealthSource): () => Probed {
+function send(response: HttpResponse, status: number, body: object, more = {}): void {
+  respond(response, status, { 'content-type': JSON_TYPE, ...more }, JSON.stringify(body))
+}
+
+function follow(source: HealthSource): () => Followed {
   let peer: HasHealth | undefined
   let failed: Health | undefined
   if (hasMethod<HasHealth>(source, 'health')) peer = source
@@ -127,8 +147,17 @@ function follow(source: HealthSource): () => Probed {
       'healthHandler takes a peer, a promise of one, or a function that returns one',
     )
   return () => {
-    const open = typeof source === 'function' ? source() : peer
-    return { health: open?.health() ?? failed ?? whileOpening(source), isOpen: open !== undefined }
+    try {
+      const open = typeof source === 'function' ? source() : peer
+      const probed = () => ({ health: open?.health() ?? failed ?? whileOpening(source), isOpen: open !== undefined })
+      return { probed, reports: reportsOf(open) }
+    } catch (error) {
+      return {
+        probed() {
+          throw error
+        },
+      }
+    }
   }
 }
 

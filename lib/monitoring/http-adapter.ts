@@ -1,5 +1,5 @@
 /** Hides the differences between node:http, express and fastify from the handlers. It imports none of them. */
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 
 /** A response of node:http or express, or a reply of fastify. */
 export type HttpResponse =
@@ -31,6 +31,19 @@ export function respond(response: HttpResponse, status: number, own: Record<stri
   if ('writeHead' in response) return ((response.writeHead(status, headers) ?? response) as ServerResponse).end(body)
   const reply = response as FastifyReply
   return ((reply.code(status) ?? reply).headers(headers) ?? reply).send(body)
+}
+
+/**
+ * For a handler that answers after it has returned. Fastify would send an empty 200 meanwhile if the application calls
+ * the handler from an async function, so the answer bypasses its reply.
+ */
+export function forLater(response: HttpResponse): HttpResponse {
+  if (!('hijack' in response)) return response
+  const reply = response as unknown as { raw: ServerResponse; hijack(): unknown; getHeaders(): OutgoingHttpHeaders }
+  reply.hijack()
+  if (!reply.raw.headersSent)
+    for (const [name, value] of Object.entries(reply.getHeaders())) reply.raw.setHeader(name, value ?? '')
+  return reply.raw
 }
 
 export function isSent(response: HttpResponse): boolean {

@@ -4,6 +4,7 @@ import { internalsOf } from '../client/session/client-internals.js'
 import type { ClientOptions } from '../client/values/client-options.js'
 import type { PeerOptions } from '../host/options/peer-options.js'
 import type { OpenedPeer } from '../host/peer.js'
+import type { ThreadOfStart } from '../host/running-peer.js'
 import type { ZooKeeperError } from '../model/errors.js'
 import type { Health, HealthCause } from '../model/health-causes.js'
 import type { Logger } from '../platform/logger.js'
@@ -23,7 +24,11 @@ export interface Backend {
 }
 
 /** `Peer.open`. `waiting` gets each reason for which a new member has no id yet. */
-export type OpenPeer = (options: PeerOptions, waiting: (cause: HealthCause) => void) => Promise<OpenedPeer>
+export type OpenPeer = (
+  options: PeerOptions,
+  waiting: (cause: HealthCause) => void,
+  thread?: ThreadOfStart,
+) => Promise<OpenedPeer>
 
 export interface BackendDependencies {
   readonly variables: Variables

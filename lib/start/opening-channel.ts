@@ -38,7 +38,7 @@ export class OpeningChannel implements Channel {
         }
   }
 
-  /** @param opened the channel of the peer. Undefined if the peer will not open. */
+  /** @param opened the channel of the peer, with the same clock. Undefined if the peer will not open. */
   settle(opened: Channel | undefined): void {
     this.#opened = opened
     this.#isSettled = true
@@ -63,7 +63,7 @@ export class OpeningChannel implements Channel {
       // A client sends only after `attached`.
       send: (cxid, request) => attachment!.send(cxid, request),
       lookUp: request => attachment?.lookUp?.(request),
-      heldUntil: () => this.#onOwnClock(attachment?.heldUntil?.() ?? Number.NEGATIVE_INFINITY),
+      heldUntil: () => attachment?.heldUntil?.() ?? Number.NEGATIVE_INFINITY,
       detach,
     }
   }
@@ -78,12 +78,6 @@ export class OpeningChannel implements Channel {
 
   /** A client is between attachments only after it had one. */
   readonly onStopped: Channel['onStopped'] = callback => this.#opened?.onStopped?.(callback) ?? (() => undefined)
-
-  /** A peer in a thread takes no clock as an option. The order of the readings errs towards an earlier time. */
-  #onOwnClock(time: number): number {
-    const { clock } = this.#opened ?? this
-    return clock === this.clock ? time : time + this.clock.now() - clock.now()
-  }
 
   /** Returns a function that cancels the wait, or stops what has begun. */
   #whenOpen(begin: (opened: Channel) => () => void, refuse: () => void): () => void {

@@ -3,8 +3,9 @@ import cluster from 'node:cluster'
 import type { Socket } from 'node:net'
 import { type Client, openClient } from '../client/client.js'
 import { internalsOf } from '../client/session/client-internals.js'
-import { type PeerOptions, resolvePeerOptions } from '../host/options/peer-options.js'
+import { resolvePeerOptions } from '../host/options/peer-options.js'
 import { clientAccess, type OpenedPeer } from '../host/peer.js'
+import { recentStatus } from '../host/status/peer-inspection.js'
 import { ZooKeeperError } from '../model/errors.js'
 import { blockingCause, type Health, type HealthCause, healthOf, withCause } from '../model/health-causes.js'
 import { RELOAD_WAIT_MS, SESSION_CLOSE_MS } from '../model/timing.js'
@@ -16,6 +17,7 @@ import { type Backend, type BackendDependencies, onEnd } from './backend.js'
 import { LocalSockets } from './local-sockets.js'
 import { OpeningChannel } from './opening-channel.js'
 import { ownOptions } from './own-options.js'
+import { threadChoice } from './own-thread.js'
 import { instanceOf } from './peer-variables.js'
 import { type Instances, keepQuorum, type Pm2, pm2Of, takeOver } from './pm2.js'
 
@@ -31,6 +33,7 @@ export async function openOwnPeer(dependencies: BackendDependencies): Promise<Ba
   const { variables, env, guarded } = dependencies
   const [sockets, pm2] = [new LocalSockets(variables, env), pm2Of(env)]
   const warning = aloneByMistake(variables, env, dependencies.whyAlone)
+  const opener = threadChoice(dependencies)
   const { make, instances } = await ownOptions(dependencies, sockets, pm2 !== undefined)
   const running = await sockets.running()
   const inOwnPlace = running.filter(({ instance }) => sockets.instance === undefined || instance === sockets.instance)
@@ -45,7 +48,7 @@ export async function openOwnPeer(dependencies: BackendDependencies): Promise<Ba
   const backend = new OwnPeer(client, channel, { ...dependencies, sockets, pm2, instances, warning })
   if (warning !== undefined) warn(`${warning.message}. ${warning.next}`, { health: warning.code })
   const replacesTheOnly = cluster.isWorker && running.length > 0 && running.length === inOwnPlace.length
-  await backend.open(() => ({ ...make(), ...(!dependencies.peer?.thread && { clock }) }), replacesTheOnly)
+  await backend.open(waiting => opener(make, clock, waiting), replacesTheOnly)
   return backend
 }
 
@@ -79,12 +82,15 @@ class OwnPeer implements Backend {
    * In a reload it resolves when the former process has ended, so that the other instances take the requests until
    * then. It resolves earlier for the only instance, and after `RELOAD_WAIT_MS`. Then calls wait.
    */
-  async open(make: () => PeerOptions, replacesTheOnly: boolean): Promise<void> {
-    const { openPeer, ended, pm2, variables, signal, guarded } = this.#dependencies
+  async open(
+    openPeer: (waiting: (cause: HealthCause) => void) => Promise<OpenedPeer>,
+    replacesTheOnly: boolean,
+  ): Promise<void> {
+    const { ended, pm2, variables, signal, guarded } = this.#dependencies
     let cancelLimit: (() => void) | undefined
     await new Promise<void>(resolve => {
       const open = () =>
-        openPeer(make(), cause => {
+        openPeer(cause => {
           this.#waitsFor = cause
           this.#listen()
           resolve()
@@ -165,6 +171,7 @@ class OwnPeer implements Backend {
   }
 }
 
-function isRunning({ status: { state } }: OpenedPeer): boolean {
+function isRunning(peer: OpenedPeer): boolean {
+  const { state } = recentStatus(peer)
   return state === 'running' || state === 'repairing'
 }

@@ -8,6 +8,8 @@
 import { join } from 'node:path'
 import { parseTcpAddress } from '../../transports/tcp/tcp-address.js'
 import type { OpenedPeer } from '../host/peer.js'
+import { recentStatus } from '../host/status/peer-inspection.js'
+import type { StatusReport } from '../host/status/status-report.js'
 import { hasCode, type ZooKeeperError } from '../model/errors.js'
 import { PM2_STEP_MS, PM2_WITHOUT_QUORUM_MS } from '../model/timing.js'
 import { systemClock } from '../platform/clock.js'
@@ -92,9 +94,9 @@ export async function keepQuorum(
   for (let dueAt = clock.now() + startGapMs + PM2_WITHOUT_QUORUM_MS; ; ) {
     await pause(clock, CHECK_MS, signal)
     if (signal.aborted) return
-    const { serving } = peer.status
+    const { serving } = recentStatus(peer)
     if (!serving && clock.now() < dueAt) continue
-    if (!serving) await Promise.all(stopped(peer, instances).map(removeStopped))
+    if (!serving) await Promise.all(stopped(recentStatus(peer), instances).map(removeStopped))
     dueAt = clock.now() + PM2_WITHOUT_QUORUM_MS
   }
 
@@ -103,7 +105,7 @@ export async function keepQuorum(
       const other = await within(clock, PM2_STEP_MS, signal, limit => instances.open(instance, limit))
       try {
         await within(clock, PM2_STEP_MS, signal, async limit => {
-          while (!mayTakeVote(peer, other)) {
+          while (!mayTakeVote(recentStatus(peer), recentStatus(other))) {
             await pause(clock, RETRY_MS, limit)
             limit.throwIfAborted()
           }
@@ -121,12 +123,12 @@ export async function keepQuorum(
 }
 
 /** A peer that was removed while it was down serves before it is listed again. */
-function mayTakeVote({ status }: OpenedPeer, other: OpenedPeer): boolean {
-  return status.serving && other.status.serving && other.status.members.some(({ id }) => id === status.id)
+function mayTakeVote(own: StatusReport, other: StatusReport): boolean {
+  return own.serving && other.serving && other.members.some(({ id }) => id === own.id)
 }
 
 /** Only listed members count, so the directories of a former ensemble stay closed. */
-function stopped({ status }: OpenedPeer, { dataDir, host, firstPort }: Instances): number[] {
+function stopped(status: StatusReport, { dataDir, host, firstPort }: Instances): number[] {
   const unlinked = status.members.flatMap(({ address, connected }) =>
     connected ? [] : (parseTcpAddress(address) ?? []),
   )

@@ -1,6 +1,7 @@
 /** Serves scripts at the local socket of a service, by ZooKeeper's protocol and with all rights. */
 import { resolveClientPort } from '../host/options/client-port-options.js'
 import { clientAccess, type OpenedPeer } from '../host/peer.js'
+import { recentStatus } from '../host/status/peer-inspection.js'
 import { systemClock } from '../platform/clock.js'
 import type { Logger } from '../platform/logger.js'
 import { ClientPort } from '../zookeeper/server/client-port.js'
@@ -12,7 +13,7 @@ export function scriptPort(peer: OpenedPeer, { warn }: Pick<Logger, 'warn'>): Cl
     clock: systemClock(),
     // The session of a script outlives this process, and must not delay its stop.
     channel: () => clientAccess.get(peer)!.channel(false),
-    mode: () => (peer.status.serving ? 'follower' : undefined),
+    mode: () => (recentStatus(peer).serving ? 'follower' : undefined),
     // Only four-letter words read these.
     report: undefined as never,
     lists: undefined as never,

@@ -64,8 +64,9 @@ export interface StartOptions<T = any> extends Pick<ClientOptions, 'sessionTimeo
   readonly env?: Readonly<Record<string, string | undefined>> | undefined
   /**
    * Further options of `Peer.open`, except for those that the variables decide. No effect with `VIVARIUM_CONNECT`.
+   * Without `thread`, a member runs in a worker thread where that is possible, and a lone peer does not.
    *
-   * @example { thread: true, historyKept: { changes: 10_000 } }
+   * @example { thread: false, historyKept: { changes: 10_000 } }
    */
   readonly peer?: Omit<PeerOptions, (typeof DECIDED)[number]> | undefined
 }

@@ -4,7 +4,7 @@
  * does not respond.
  */
 import type { LeaseLoss } from '../../client/session/client-internals.js'
-import { type Health, healthCodes, unknownHealth } from '../../model/health-causes.js'
+import { type Health, healthCodes } from '../../model/health-causes.js'
 import type { Clock } from '../../platform/clock.js'
 import type { RunningPeer } from '../running-peer.js'
 import type { StatusReport } from '../status/status-report.js'
@@ -14,7 +14,7 @@ import { prometheusText } from './prometheus-text.js'
 import { metricsOf, type Reading, value } from './readings.js'
 import { RuntimeMeter } from './runtime-meter.js'
 
-type Source = Pick<RunningPeer, 'readings' | 'status' | 'reported' | 'health' | 'lifecycle' | 'onChange'>
+type Source = Pick<RunningPeer, 'readings' | 'reports' | 'status' | 'health' | 'lifecycle' | 'onChange'>
 
 const OPTION_NAMES = ['format', 'labels', 'zookeeperPrefix']
 const ROLES = ['looking', 'following', 'leading', 'observing'] as const
@@ -41,12 +41,10 @@ export class MetricsReader {
   /** Rejects only with BAD_OPTIONS. */
   async read(options: MetricsOptions): Promise<Metrics | string> {
     checkMetricsOptions(options, OPTION_NAMES)
-    const ofPeer = await this.#peer.readings()
-    // Requesting the status from an unresponsive thread would block this thread.
-    const ofStatus =
-      ofPeer === undefined
-        ? statusReadings({ ...this.#peer.reported(), serving: false }, unknownHealth('thread-silent', ''))
-        : statusReadings(this.#peer.status(), this.#health())
+    const { reports } = this.#peer
+    const [ofPeer] = await Promise.all([this.#peer.readings(), reports?.refresh()])
+    const read = () => statusReadings(this.#peer.status(), this.#health())
+    const ofStatus = reports?.recent(read) ?? read()
     const lost = Object.entries(this.#leasesLost).map(([reason, count]) =>
       value('vivarium_leases_lost_total', count, { reason }),
     )

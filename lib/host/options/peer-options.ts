@@ -92,7 +92,7 @@ export interface PeerOptions
   /**
    * Runs the whole peer in a worker thread, so that it keeps running while the application blocks its event loop. The
    * application's own sessions still expire then. Needs `dataDir`, and `tcp()` or `ipc()` as a transport.
-   * @default false
+   * @default false; for a member of `start()`, true where that is possible
    */
   readonly thread?: boolean | undefined
   /**

@@ -22,7 +22,7 @@ export interface StallTimes {
   readonly last: { readonly ms: number; readonly at: number } | undefined
 }
 
-interface StallWatchDependencies {
+export interface StallWatchDependencies {
   readonly clock: Pick<Clock, 'now' | 'wall' | 'takeStall'>
   readonly logger: Logger
   /** Without it, each stall counts as a blocked event loop. */
@@ -30,6 +30,8 @@ interface StallWatchDependencies {
   readonly protocol: Pick<ProtocolOptions, 'tickMs' | 'syncLimitTicks' | 'probeTimeoutMs'> & {
     readonly ownThread?: boolean
   }
+  /** It watches the application beside a peer in a thread, and leaves a frozen process to that peer. */
+  readonly besidePeer?: boolean
 }
 
 interface Detected extends Stall {
@@ -79,6 +81,7 @@ export class StallWatch {
     this.#pending = undefined
     this.#reportedUntil = stall.since + stall.ms
     const code = this.#last?.since === stall.since ? this.#last.code : this.#codeOf(stall, busyMs)
+    if (this.#dependencies.besidePeer && code === 'process-frozen') return undefined
     this.#last = { ...stall, endedAt: this.#dependencies.clock.wall(), code }
     // A stall that continued after it was detected still counts once.
     this.#recent = [...this.#recentAt(now).filter(({ since }) => since !== stall.since), this.#last]
@@ -133,9 +136,9 @@ export class StallWatch {
   }
 
   #codeOf({ ms }: Stall, busyMs: number): StallCode {
-    const { sampler, protocol } = this.#dependencies
+    const { sampler, protocol, besidePeer } = this.#dependencies
     // The application cannot block the peer's own thread.
-    if (protocol.ownThread) return 'process-frozen'
+    if (protocol.ownThread && !besidePeer) return 'process-frozen'
     return sampler === undefined || busyMs >= ms * BLOCKED_SHARE ? 'event-loop-blocked' : 'process-frozen'
   }
 
@@ -162,6 +165,11 @@ export class StallWatch {
   }
 
   #advice(code: StallCode, ms: number): string {
+    if (this.#dependencies.besidePeer)
+      return (
+        `the application blocked its event loop for ${ms} ms. The peer runs on in its thread, but a block as long as ` +
+        "sessionTimeoutMs ends the application's sessions and leases. Move long work to a worker thread or split it"
+      )
     const { tickMs, syncLimitTicks, probeTimeoutMs } = this.#dependencies.protocol
     const asLeader = probeTimeoutMs === 0 ? '' : `, and after about ${probeTimeoutMs} ms if it leads`
     const remedy =

@@ -123,6 +123,8 @@ export interface StatusReport {
   readonly commits: CommitTimes
   /** The stalls of this process, in which its event loop was blocked or the process was suspended. */
   readonly stalls: StallTimes
+  /** Whether the peer runs in a worker thread of its own. A peer always reports it. */
+  readonly thread?: boolean
   /** What autopilot has decided, and what it waits for. Undefined without the option `autopilot`. */
   readonly autopilot: AutopilotReport | undefined
   /** The number of clients that are attached to this peer. */
@@ -171,7 +173,7 @@ export interface StatusSource {
   lastCheckpoint(): Promise<{ readonly zxid: Zxid; readonly time: number } | undefined>
 }
 
-type Details = 'logged' | 'committed' | 'applied' | 'memberList' | 'upgrade' | 'commits' | 'stalls'
+type Details = 'logged' | 'committed' | 'applied' | 'memberList' | 'upgrade' | 'commits' | 'stalls' | 'thread'
 
 /** The part of the status that the health checks read twice a second. `members` omits those that need no link. */
 export type BriefStatus = Omit<StatusReport, Details>
@@ -187,6 +189,7 @@ export function reportStatus(peer: StatusSource): StatusReport {
     upgrade: reportUpgrade(options.id, core.status, links),
     commits: monitors.commits.times,
     stalls: monitors.stalls.times,
+    thread: options.protocol.ownThread,
     memberList: toMemberList(appliedList),
   }
 }

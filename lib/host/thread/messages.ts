@@ -5,7 +5,7 @@
 import type { AttachOptions, ChannelReceiver } from '../../client/channel/channel.js'
 import type { CommittedTransaction, FollowedZnode, FollowOptions } from '../../client/channel/subtree-feed.js'
 import type { ErrorCode, Outcome } from '../../model/errors.js'
-import type { HealthCause } from '../../model/health-causes.js'
+import type { Health, HealthCause } from '../../model/health-causes.js'
 import type { ClientRequest, LookUpRequest } from '../../model/messages/request.js'
 import type { Response } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
@@ -16,6 +16,8 @@ import type { LogLevel } from '../../platform/logger.js'
 import type { RelayedSpan } from '../../platform/tracing/leader-spans.js'
 import type { AuditEvent } from '../clients/audit.js'
 import type { Addresses } from '../running-peer.js'
+import type { Question } from '../status/peer-inspection.js'
+import type { LastReplica } from './last-replica.js'
 import type { Packed, PackedStatus } from './packed.js'
 
 type Message<Kind extends string, Fields = unknown> = { readonly kind: Kind } & Readonly<Fields>
@@ -27,10 +29,14 @@ export type Rights = Identities | undefined
 /** `embedded` is false for a client in another process. */
 export type Caller = { identities: Rights; embedded?: boolean }
 
+export type Report = { status: PackedStatus; health: Health }
+
 export type Call =
   | Message<'history', { identities: Rights; method: 'at' | 'changes' | 'differences'; given: readonly unknown[] }>
   | Message<'readReplica', { identities: Rights; request: LookUpRequest }>
   | Message<'readings'>
+  | Message<'report'>
+  | Message<'inspect', { question: Question }>
   | Message<'leave', { timeoutMs: number }>
   | Message<'certificates', { changes: Certificates }>
 
@@ -73,11 +79,14 @@ export type ToApplication =
   | Message<'log', { level: LogLevel; message: string; fields: readonly (readonly [string, Packed])[] }>
   | Message<'span', { span: RelayedSpan }>
   | Message<'audit', { event: AuditEvent }>
+  /** The thread has loaded its code, and accepts its options. */
+  | Message<'started'>
   /** Why the peer has not opened yet. */
   | Message<'waiting', { cause: HealthCause }>
   /** `address` is that of the transport. */
-  | Message<'opened', { status: PackedStatus; addresses: Addresses; address: string | undefined }>
-  | Message<'status', { status: PackedStatus }>
+  | Message<'opened', Report & { addresses: Addresses; address: string | undefined }>
+  | Message<'status', Report>
+  | Message<'replica', LastReplica>
   /** The last message. `error` is what `Peer.open` or `close()` rejects with. */
   | Message<'ended', { error: Packed }>
 

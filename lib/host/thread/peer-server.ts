@@ -21,15 +21,17 @@ export async function servePeer(
   const runtime = new RuntimeMeter(options.clock, 'peer')
   const readings = async () => [...(await peer.readings()), ...runtime.read()]
   mailbox.on({ readings: ({ id }) => answerCall(mailbox, id, readings) })
-  const status = () => packStatus(peer.status())
+  mailbox.on({ inspect: ({ id, question }) => answerCall(mailbox, id, () => peer.inspect(question)) })
+  const report = () => ({ status: packStatus(peer.status()), health: peer.health() })
+  mailbox.on({ report: ({ id }) => answerCall(mailbox, id, async () => report()) })
   const backlog = new Backlog(mailbox, backlogLimits.statuses)
   let isPending = false
   const sendStatus = (): void => {
     isPending = false
-    mailbox.send({ kind: 'status', status: status() })
+    mailbox.send({ kind: 'status', ...report() })
     backlog.add(1)
   }
-  mailbox.send({ kind: 'opened', status: status(), addresses: peer.addresses(), address: options.transport?.address })
+  mailbox.send({ kind: 'opened', ...report(), addresses: peer.addresses(), address: options.transport?.address })
   await new Promise<void>(end => {
     const changed = (): void => {
       if (peer.lifecycle.ended) end()

@@ -3,9 +3,10 @@
  * the peer's thread replies between two batches. So the results are current, and the tree exists only once.
  */
 
+import { withJsonForm } from '../../model/json-form.js'
 import type { ReplicaView } from '../clients/replica-view.js'
 import type { RunningPeer } from '../running-peer.js'
-import type { Question } from '../status/peer-inspection.js'
+import { copyOf } from './last-replica.js'
 import { packStatus } from './packed.js'
 
 export function answersOf(peer: RunningPeer) {
@@ -13,14 +14,13 @@ export function answersOf(peer: RunningPeer) {
   return {
     status: () => packStatus(peer.status()),
     health: () => peer.health(),
-    inspect: (question: Question) => peer.inspect(question),
     zxid: () => view.zxid,
     digest: () => view.digest,
     exists: (path: string) => view.exists(path),
     children: (path: string) => view.children(path),
     get: (path: string) => {
       const znode = view.get(path)
-      return znode && { data: znode.data && new Uint8Array(znode.data), stat: znode.stat }
+      return znode && copyOf(znode)
     },
   }
 }
@@ -34,17 +34,23 @@ export type Ask = <Name extends keyof Answers>(
   ...given: Parameters<Answers[Name]>
 ) => ReturnType<Answers[Name]>
 
-/** `peer.view` of a peer in another thread. Each look-up blocks on that thread and returns a copy. */
-export function threadView(ask: Ask): ReplicaView {
+/**
+ * `peer.view` of a peer in another thread. Each look-up blocks on that thread and returns a copy.
+ * @param last the view that the thread has left behind.
+ */
+export function threadView(ask: Ask, last: () => ReplicaView | undefined): ReplicaView {
   return {
     get zxid() {
-      return ask('zxid')
+      return last()?.zxid ?? ask('zxid')
     },
     get digest() {
-      return ask('digest')
+      return last()?.digest ?? ask('digest')
     },
-    get: path => ask('get', path),
-    exists: path => ask('exists', path),
-    children: path => ask('children', path),
+    get: path => {
+      const znode = last() ? last()!.get(path) : ask('get', path)
+      return znode && { data: znode.data, stat: withJsonForm(znode.stat) }
+    },
+    exists: path => last()?.exists(path) ?? ask('exists', path),
+    children: path => (last() ? last()!.children(path) : ask('children', path)),
   }
 }

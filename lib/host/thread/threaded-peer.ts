@@ -20,6 +20,9 @@ import {
 } from '../../model/health-causes.js'
 import { THREAD_READINGS_MS } from '../../model/timing.js'
 import type { Certificates } from '../../platform/auth/client-tls.js'
+import type { Clock } from '../../platform/clock.js'
+import type { PoolSampler } from '../../platform/pool-sampler.js'
+import { waitFor } from '../../platform/waits.js'
 import type { ReplicaView } from '../clients/replica-view.js'
 import { refusalOf } from '../lifecycle.js'
 import type { Reading } from '../metrics/readings.js'
@@ -27,6 +30,8 @@ import { TimedRead } from '../metrics/timed-read.js'
 import type { Addresses, RunningPeer } from '../running-peer.js'
 import type { Inspected, Question } from '../status/peer-inspection.js'
 import type { StatusReport } from '../status/status-report.js'
+import { ApplicationStalls } from './application-stalls.js'
+import { viewOf } from './last-replica.js'
 import type { ApplicationMailbox } from './mailbox.js'
 import type { Of, Rights } from './messages.js'
 import { unpackStatus } from './packed.js'
@@ -34,6 +39,7 @@ import { type Ask, threadView } from './synchronous-reads.js'
 import type { ThreadChannelOptions } from './thread-attachments.js'
 import { ThreadChannels } from './thread-channels.js'
 import { crossingCopy } from './thread-options.js'
+import { silence, ThreadReports } from './thread-reports.js'
 
 /** `error` is what `Peer.open` or `close` rejects with. `death` is set if the thread ended before its peer did. */
 export interface ThreadEnd {
@@ -49,12 +55,16 @@ export interface PeerThread {
 }
 
 interface ThreadedPeerOptions extends ThreadChannelOptions {
+  readonly clock: Clock
+  readonly sampler?: PoolSampler
   /** The error that the application's logger threw. */
   readonly loggerFailure: () => unknown
 }
 
 export class ThreadedPeer implements RunningPeer {
   readonly view: ReplicaView
+  readonly reports: ThreadReports
+  readonly #stalls: ApplicationStalls
   readonly #thread: PeerThread
   readonly #options: ThreadedPeerOptions
   readonly #channels: ThreadChannels
@@ -66,17 +76,30 @@ export class ThreadedPeer implements RunningPeer {
   #closing: Promise<void> | undefined
 
   constructor(thread: PeerThread, opened: Of<'opened'>, options: ThreadedPeerOptions) {
-    this.view = threadView(thread.ask)
+    let lastView: ReplicaView | undefined
+    this.view = threadView(thread.ask, () => lastView)
     this.#thread = thread
     this.#options = options
     this.#channels = new ThreadChannels(thread.mailbox, options)
+    this.#stalls = new ApplicationStalls(options)
+    this.reports = new ThreadReports(thread.ask, this.#channels.calls, options.clock)
+    this.reports.take(opened)
     // The call fails if the thread has ended, which the status already reports.
     const ask = () => this.#channels.calls.make<readonly Reading[]>({ kind: 'readings' }).catch(() => [])
     this.#readings = new TimedRead(options.clock, THREAD_READINGS_MS, ask)
     this.#addresses = opened.addresses
     this.#published = unpackStatus(opened.status)
-    thread.mailbox.on({ status: ({ status }) => this.#publish(unpackStatus(status)) })
+    thread.mailbox.on({
+      status: report => {
+        this.reports.take(report)
+        this.#publish(this.#stalls.inStatus(unpackStatus(report.status)))
+      },
+      replica: replica => {
+        lastView = viewOf(replica)
+      },
+    })
     void thread.ended.then(({ death }) => {
+      this.#stalls.stop()
       if (death !== undefined) this.#died(death)
       this.#channels.end()
     })
@@ -105,7 +128,7 @@ export class ThreadedPeer implements RunningPeer {
   status(): StatusReport {
     if (this.lifecycle.ended) return this.#published
     try {
-      return this.#withClosing(unpackStatus(this.#thread.ask('status')))
+      return this.#withClosing(this.#stalls.inStatus(unpackStatus(this.reports.read('status'))))
     } catch {
       return this.#withClosing({ ...this.#published, serving: false })
     }
@@ -122,12 +145,18 @@ export class ThreadedPeer implements RunningPeer {
     return withCause(health, warningCause('logger-failed', `the logger threw: ${String(thrown)}`))
   }
 
-  readings(): Promise<readonly Reading[] | undefined> {
-    return this.#readings.read()
+  async readings(): Promise<readonly Reading[] | undefined> {
+    const readings = await this.#readings.read()
+    return readings && this.#stalls.inReadings(readings)
   }
 
-  inspect(question: Question): Inspected {
-    return this.#thread.ask('inspect', question)
+  inspect(question: Question): Promise<Inspected> {
+    const atLimit = (): never => {
+      throw silence(THREAD_READINGS_MS)
+    }
+    return waitFor<Inspected>(this.#options.clock, { ms: THREAD_READINGS_MS }, atLimit, (resolve, reject) => {
+      this.#channels.calls.make<Inspected>({ kind: 'inspect', question }).then(resolve, reject)
+    })
   }
 
   /** False until the listeners are notified, so that `leader$` has a leader after `serving()`. */
@@ -161,7 +190,7 @@ export class ThreadedPeer implements RunningPeer {
     if (state === 'closed') return healthOf([blockingCause('not-running', 'the peer is closed')])
     if (state === 'closing') return unknownHealth('not-running', 'the peer is closing')
     try {
-      return this.#thread.ask('health')
+      return this.#stalls.inHealth(this.reports.read('health'))
     } catch (error) {
       return unknownHealth('thread-silent', `not serving: ${(error as Error).message}`)
     }

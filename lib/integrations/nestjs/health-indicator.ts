@@ -2,6 +2,7 @@
 import type { Health, HealthCode } from '../../model/health-causes.js'
 import { probe } from '../../monitoring/health-handler.js'
 import { Readiness, type ReadinessOptions, readinessChecks } from '../../monitoring/readiness.js'
+import { recentHealth } from '../../monitoring/recent-health.js'
 import { checkOptions } from '../../platform/option-checks.js'
 import type { StartedClient } from '../../start/started-client.js'
 
@@ -10,6 +11,7 @@ export type IndicatorResult<Key extends string> = Record<Key, { status: 'up' | '
 
 /**
  * Answers as the probes of `healthHandler` do, without I/O. `VivariumModule` provides it.
+ * For a peer in a thread, it uses a report that is renewed twice a second and at each change of the status.
  * Beside Terminus 10, a check that is down throws, as that version expects.
  *
  * @example
@@ -20,13 +22,13 @@ export type IndicatorResult<Key extends string> = Record<Key, { status: 'up' | '
  * }
  */
 export class VivariumHealthIndicator {
-  readonly #zk: StartedClient
+  readonly #health: () => Health
   readonly #throwsIfDown: boolean
   readonly #readiness = new Readiness()
 
   /** @internal @param throwsIfDown Terminus 10 takes every result that is returned for healthy */
   constructor(zk: StartedClient, throwsIfDown = false) {
-    this.#zk = zk
+    this.#health = recentHealth(zk)
     this.#throwsIfDown = throwsIfDown
   }
 
@@ -37,12 +39,12 @@ export class VivariumHealthIndicator {
    */
   isReady<Key extends string>(key: Key, options: ReadinessOptions = {}): IndicatorResult<Key> {
     checkOptions('isReady', options, readinessChecks)
-    return this.#result(key, this.#readiness.of(this.#zk.health(), options))
+    return this.#result(key, this.#readiness.of(this.#health(), options))
   }
 
   /** Down only if the peer has failed, so that a restart helps. @example indicator.isLive('vivarium') */
   isLive<Key extends string>(key: Key): IndicatorResult<Key> {
-    return this.#result(key, probe('/livez', { health: this.#zk.health(), isOpen: true }))
+    return this.#result(key, probe('/livez', { health: this.#health(), isOpen: true }))
   }
 
   #result<Key extends string>(key: Key, { ok, causes }: Health): IndicatorResult<Key> {

@@ -4,7 +4,7 @@
  */
 import type { Client } from '../../client/client.js'
 import type { OpenedPeer } from '../../host/peer.js'
-import { inspectionOf } from '../../host/status/peer-inspection.js'
+import { inspectionOf, readFresh } from '../../host/status/peer-inspection.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { formatId } from '../../model/ids.js'
 import type { InspectedMember, InspectionKind, Inspections, RoleChange } from '../../model/messages/inspection.js'
@@ -71,22 +71,22 @@ class PeerSource implements Source {
   }
 
   async client(): Promise<Client> {
-    const { ok, reasons } = this.#peer.health()
+    const { ok, reasons } = await readFresh(this.#peer, () => this.#peer.health())
     if (!ok) throw new ZooKeeperError('CONNECTION_LOSS', `this member cannot read the tree: ${reasons[0]}`)
     return this.#session.get()
   }
 
   async queryMembers(): Promise<readonly MemberAnswer[]> {
     const others = (await this.#others?.queryMembers()) ?? []
-    const report = this.#report()
+    const report = await this.#report()
     const own = others.find(({ id }) => id === report.id)
     const answer = { id: report.id, report, roles: report.roles, status: own?.status }
     const direct = [answer, ...others.filter(each => each !== own)]
-    return this.#linked.complete(direct, async () => this.#inspect('others', ''))
+    return this.#linked.complete(direct, () => this.#inspect('others', ''))
   }
 
   async list<T extends ListTopic>(topic: T, filter: string): Promise<readonly Inspections[T][]> {
-    const own = this.#inspect(topic, filter)
+    const own = await this.#inspect(topic, filter)
     if (!needsAllMembers(topic)) return [own]
     // The overview shows why another member does not answer.
     return [own, ...((await this.#others?.list(topic, filter).catch(() => [])) ?? [])]
@@ -97,26 +97,28 @@ class PeerSource implements Source {
     await Promise.all([this.#session.close(), this.#others?.close()])
   }
 
-  #inspect<T extends InspectionKind>(topic: T, filter: string): Inspections[T] {
+  async #inspect<T extends InspectionKind>(topic: T, filter: string): Promise<Inspections[T]> {
     // The application itself may read the status of the members, whatever the page's identities.
     const identities = topic === 'member' || topic === 'others' ? undefined : this.#identities
-    const answer = inspectionOf(this.#peer)({ topic, filter, identities })
+    const answer = await inspectionOf(this.#peer)({ topic, filter, identities })
     if (answer === undefined) throw notPermitted()
     return answer as Inspections[T]
   }
 
-  #report(): InspectedMember {
+  async #report(): Promise<InspectedMember> {
     try {
-      const report = this.#inspect('member', '')
+      const report = await this.#inspect('member', '')
       this.#roles = report.roles
       return report
     } catch {
       // The peer's thread has exited or does not respond. Its health reports which.
-      const { id, ensemble, state, role, epoch, applied, members } = this.#peer.status
+      const peer = this.#peer
+      const [status, { causes }] = await readFresh(peer, () => [peer.status, peer.health()] as const)
+      const { id, ensemble, state, role, epoch, applied, members } = status
       return {
         ...{ id, ensemble, state, role, epoch, serving: false, applied: formatId(applied) },
         ...{ znodes: 0, sessions: 0, clients: 0, watches: 0, roles: this.#roles },
-        causes: this.#peer.health().causes,
+        causes,
         links: members.map(({ id, address, role, connected, linkNeeded }) => ({
           id,
           address,

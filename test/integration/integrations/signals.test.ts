@@ -2,13 +2,14 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { type StartedClient, start } from '../../../lib/index.js'
-import { builtFile, root } from '../../support/built.js'
+import type * as Library from '../../../lib/index.js'
+import { builtEntry, builtFile, root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
 import { loggerWith } from '../../support/peers/loggers.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
+const { start } = await builtEntry<typeof Library>()
 const SERVICE = join(root, 'test/integration/integrations/signals-service.mjs')
 
 describe('a member', function () {
@@ -17,7 +18,7 @@ describe('a member', function () {
   let program: RunningProgram
   let pid: number
   let seeds: number[]
-  let voters: StartedClient[]
+  let voters: Library.StartedClient[]
 
   const variablesOf = (port: number) => ({
     VIVARIUM_JOIN: seeds.map(seed => `127.0.0.1:${seed}`).join(),

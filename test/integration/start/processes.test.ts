@@ -127,7 +127,7 @@ describe('processes that call start', function () {
     const members = await Promise.all(['0', '1', '2'].map(name => service(name, { ...env, NODE_APP_INSTANCE: name })))
     await Promise.all(members.map(each => each.line(/^working$/)))
     const script = run('script.mjs', ['stay'], env)
-    await Promise.all(members.map(each => each.line(/^services: 0,1,2,script$/)))
+    await Promise.all([script.line(/^read: 1$/), ...members.map(each => each.line(/^services: 0,1,2,script$/))])
     expect(members.flatMap(({ lines }) => lines)).to.not.include('members: 4')
     await Promise.all(members.map(each => stop(each, 'SIGTERM')))
     await script.line(/^ended: CONNECTION_LOSS$/)

@@ -6,7 +6,7 @@ import { healthHandler, metricsHandler } from 'vivarium/http'
 import { untilShutdown } from 'vivarium/recipes'
 
 const [name, port] = process.argv.slice(2)
-const zk = await start({ stopOnSignal: true, peer: { thread: name === 'threaded' } })
+const zk = await start({ stopOnSignal: true, peer: name === 'threaded' ? { thread: true } : {} })
 const [probes, metrics] = [healthHandler(zk), metricsHandler(zk)]
 // Nothing closes this server, so only start() can end the process.
 const server = createServer((request, response) =>

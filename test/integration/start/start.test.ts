@@ -1,18 +1,23 @@
-/** `start` with ports, directories and files, in this process. */
+/** `start` with ports, directories and files, in this process. Needs a build. */
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { firstValueFrom, skip } from 'rxjs'
-import { Peer, type StartedClient, type StartOptions, settings, start } from '../../../lib/index.js'
-import { Lock } from '../../../lib/recipes/index.js'
+import type * as Library from '../../../lib/index.js'
+import type { StartedClient, StartOptions } from '../../../lib/index.js'
+import type * as Recipes from '../../../lib/recipes/index.js'
+import { builtEntry } from '../../support/built.js'
 import { makeAuthority } from '../../support/certificates.js'
 import { freePorts } from '../../support/free-ports.js'
 import { Heard, leavesNothing, refused } from '../../support/refusal.js'
 import { steadyClock } from '../../support/steady-clock.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { until } from '../../support/until.js'
+
+const { Peer, settings, start } = await builtEntry<typeof Library>()
+const { Lock } = await builtEntry<typeof Recipes>('recipes')
 
 describe('start', () => {
   leavesNothing()

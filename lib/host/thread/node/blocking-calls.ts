@@ -8,6 +8,7 @@ import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { pack, unpack } from '../packed.js'
 import type { Answers, Ask } from '../synchronous-reads.js'
+import { silence } from '../thread-reports.js'
 import { paced } from './paced-port.js'
 
 export interface CallChannel {
@@ -21,15 +22,13 @@ const WAIT_MS_MAX = 5000
 
 export function askOver({ port, state }: CallChannel, waitMs = WAIT_MS_MAX): Ask {
   const failure = (): ZooKeeperError =>
-    Atomics.load(state, 0) === ENDED
-      ? new ZooKeeperError('CLOSED', "the peer's thread has ended")
-      : new ZooKeeperError('OPERATION_TIMEOUT', `the peer's thread has not answered within ${waitMs} ms`)
+    Atomics.load(state, 0) === ENDED ? new ZooKeeperError('CLOSED', "the peer's thread has ended") : silence(waitMs)
   return (name, ...given) => {
     if (Atomics.compareExchange(state, 0, IDLE, CALLING) !== IDLE) throw failure()
     // Drops a late reply.
     receiveMessageOnPort(port)
     // A path that is not a string matches no znode, and may not be cloneable.
-    port.postMessage([name, name === 'inspect' ? given : given.map(path => (typeof path === 'string' ? path : ''))])
+    port.postMessage([name, given.map(path => (typeof path === 'string' ? path : ''))])
     // The notification for the previous call may arrive late, so wait again after each wake-up.
     while (Atomics.wait(state, 0, CALLING, waitMs) === 'ok');
     const answer = receiveMessageOnPort(port)?.message

@@ -2,10 +2,12 @@
 import { listensAt } from '../../../../transports/blueprint.js'
 import type { HealthCause } from '../../../model/health-causes.js'
 import { guardLogger } from '../../../platform/logger.js'
+import { systemPoolSampler } from '../../../platform/pool-sampler.js'
 import { takeTransport } from '../../../platform/transport/transport.js'
 import { lockForApplication } from '../../../storage/level/directory/application-lock.js'
 import { type PeerOptions, resolvePeerOptions } from '../../options/peer-options.js'
 import { OpenedPeer } from '../../peer.js'
+import type { ThreadOfStart } from '../../running-peer.js'
 import { serveJoin } from '../relayed-join.js'
 import { receiveOutput } from '../relayed-output.js'
 import { crossingOptions } from '../thread-options.js'
@@ -20,9 +22,10 @@ export async function openPeerInThread(
   options: PeerOptions,
   opener: string,
   waiting: (cause: HealthCause) => void,
+  { clock, byDefault }: Partial<ThreadOfStart> = {},
 ): Promise<OpenedPeer> {
-  const resolved = resolvePeerOptions(options)
-  const crossing = crossingOptions(options)
+  const resolved = resolvePeerOptions({ ...options, clock: options.clock ?? clock })
+  const crossing = crossingOptions(options, byDefault !== undefined)
   const { id, transport, audit } = resolved
   takeTransport(transport)
   let failure: unknown
@@ -34,10 +37,12 @@ export async function openPeerInThread(
   void thread.ended.then(serveJoin(thread.mailbox, options))
   const opening = new Promise<OpenedPeer>((resolve, reject) => {
     thread.mailbox.on({
+      started: () => byDefault?.started(),
       waiting: ({ cause }) => waiting(cause),
       opened: opened => {
         if (transport !== undefined) listensAt(transport, opened.address!)
-        const peer = new ThreadedPeer(thread, opened, { ...resolved, logger, loggerFailure: () => failure })
+        const own = { logger, loggerFailure: () => failure, sampler: systemPoolSampler() }
+        const peer = new ThreadedPeer(thread, opened, { ...resolved, ...own })
         resolve(new OpenedPeer(peer, resolved))
       },
     })

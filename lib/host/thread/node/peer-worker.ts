@@ -5,9 +5,10 @@
 
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
+import { MessageChannel, type MessagePort, Worker, type WorkerOptions } from 'node:worker_threads'
 import { hasCode, ZooKeeperError } from '../../../model/errors.js'
-import { resolveInstalled, runsFromSource } from '../../../platform/installed-package.js'
+import { RELEASE } from '../../../model/release.js'
+import { requireInstalled, resolveInstalled, runsFromSource } from '../../../platform/installed-package.js'
 import { setImmediate } from '../../../platform/timers.js'
 import { ApplicationMailbox } from '../mailbox.js'
 import { unpack } from '../packed.js'
@@ -62,11 +63,27 @@ function spawn(workerData: WorkerData): Worker {
   const { options, messages, calls } = workerData
   const [script, name] = [workerScript(), `vivarium ${options.data.id ?? 'peer'}`]
   try {
-    return new Worker(script, { eval: true, name, workerData, transferList: [messages, calls.port] })
+    const flags = options.byDefault && withoutPreloads()
+    return new Worker(script, { ...flags, eval: true, name, workerData, transferList: [messages, calls.port] })
   } catch (cause) {
     const why = `thread: true, but this process cannot start a thread: ${(cause as Error).message}`
     throw new ZooKeeperError('BAD_OPTIONS', why, { cause })
   }
+}
+
+const PRELOAD = /^"?(?:-r|--require|--import|--loader|--experimental[-_]loader)(?:=|"?$)/
+/** The flags that hold for one thread only, and that a peer can notice. A worker refuses many others. */
+const KEPT = /^--(?:tls-m(?:in|ax)-v|preserve-symlinks$|dns-result-order=|no-(?:warnings|deprecation|network-family))/
+
+/**
+ * A worker runs the preloads of its process again. Those of an application may listen at a port, call `start()`, or use
+ * what only the main thread has. Yarn's Plug'n'Play needs its own, and new flags would end the permission model.
+ */
+function withoutPreloads(): WorkerOptions {
+  const { NODE_OPTIONS = '', ...env } = process.env
+  const flags = [...NODE_OPTIONS.split(/\s+/), ...process.execArgv]
+  if ('pnp' in process.versions || process.permission || !flags.some(flag => PRELOAD.test(flag))) return {}
+  return { env, execArgv: flags.filter(flag => KEPT.test(flag)) }
 }
 
 /**
@@ -106,6 +123,12 @@ function workerScript(): string {
 }
 
 function loadMain(): string {
+  // The messages between the threads change from one release to the next.
+  const { version } = requireInstalled<{ version: string }>(find('./package.json'))
+  if (version !== RELEASE) {
+    const why = `thread: true, but this is vivarium ${RELEASE}, and the installed package is ${version}`
+    throw new ZooKeeperError('BAD_OPTIONS', `${why}. Install the version that was bundled`)
+  }
   if (!runsFromSource) return importOf(find('./dist/lib/worker-main.js'))
   // Node.js 20 does not apply the loader of the main thread to a worker.
   const loader = importOf(join(dirname(find('tsx/package.json')), 'dist/esm/api/index.mjs'))
