@@ -6,11 +6,12 @@ import { DRAIN_MS, serve } from './http-api.js'
 
 const zk = await start({ stopOnSignal: true })
 
+const { VIVARIUM_STORE, VIVARIUM_ADDRESS, VIVARIUM_LISTEN, NODE_APP_INSTANCE = '0' } = process.env
+const host = VIVARIUM_LISTEN ?? VIVARIUM_ADDRESS ?? (VIVARIUM_STORE ? '0.0.0.0' : '127.0.0.1')
 // In PM2's cluster mode, the instances share 8080. Each also has a port of its own, for its metrics and probes.
-const { VIVARIUM_ADDRESS = '127.0.0.1', VIVARIUM_LISTEN = VIVARIUM_ADDRESS, NODE_APP_INSTANCE = '0' } = process.env
 const ports = cluster.isWorker ? [8080, 8081 + Number(NODE_APP_INSTANCE)] : [8080 + Number(NODE_APP_INSTANCE)]
 // PM2 waits for the message "ready" of each.
 zk.session$.subscribe(() => process.send?.('ready'))
 
 // At a signal the requests in flight finish first. Then the session ends, and then the peer.
-await untilShutdown(zk, () => Promise.all(ports.map(port => serve(zk, port, VIVARIUM_LISTEN))), { timeout: DRAIN_MS })
+await untilShutdown(zk, () => Promise.all(ports.map(port => serve(zk, port, host))), { timeout: DRAIN_MS })

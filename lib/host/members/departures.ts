@@ -9,7 +9,7 @@
 import type { PeerId } from '../../model/ids.js'
 import type { Member, Stay } from '../../model/members/ensemble-config.js'
 import { LEADER_ANSWERED_SINCE } from '../../model/messages/peer-protocol.js'
-import { GATHER_MS, GATHER_MS_MAX, LEADER_QUIET_MS, LEADER_WAIT_MS } from '../../model/timing.js'
+import { GATHER_MS, GATHER_MS_MAX, LEADER_QUIET_MS, LEADER_WAIT_MS, RELINK_MS } from '../../model/timing.js'
 import type { Clock } from '../../platform/clock.js'
 import {
   type AutopilotNotice,
@@ -51,6 +51,8 @@ export class Departures {
   notices: ReadonlyMap<PeerId, AutopilotNotice> = new Map()
   /** This peer and the linked ones. */
   linked: ReadonlySet<PeerId> = new Set()
+  /** The members that would have linked again by now if they ran. Empty unless this peer leads. */
+  absent: ReadonlySet<PeerId> = new Set()
   readonly #dependencies: Dependencies
   readonly #sent = new WeakMap<Link, string>()
   #departing = new Set<PeerId>()
@@ -180,7 +182,8 @@ export class Departures {
    * @param isBusy a change of the voters is due or in flight
    */
   answerAll(situation: Situation, isBusy: boolean): void {
-    const { list, leader, intents } = situation
+    const { list, leader, intents, health } = situation
+    this.absent = new Set([...health].filter(([, { awayMs = 0 }]) => awayMs >= RELINK_MS).map(([id]) => id))
     const goesLast = this.own !== undefined && !intents?.has(leader)
     const isNeeded = isBusy ? () => true : mayNeed(situation, this.linked, this.isGathering || goesLast)
     for (const member of list.members.filter(({ id }) => this.#intents.get(id) === 'stopping'))
@@ -188,6 +191,7 @@ export class Departures {
   }
 
   leadershipEnded(): void {
+    this.absent = new Set()
     this.#answers.clear()
     this.#intents = new Map()
   }

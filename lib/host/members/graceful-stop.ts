@@ -101,6 +101,11 @@ export class GracefulStop {
     this.#host.departure?.announce({ intent, isDraining, isClosing, leadsUntil: this.#leadsUntil })
   }
 
+  /** Whether the fleet is meant to run with a single voter too. */
+  get #mayBeSmall(): boolean {
+    return this.#options.autopilot?.voters === 1 || this.#host.store !== undefined
+  }
+
   #leftMs(share = 1): number {
     const { since, limitMs } = this.#deadline
     return Math.max(0, Math.ceil(limitMs * share - (this.#options.clock.now() - since)))
@@ -150,8 +155,10 @@ export class GracefulStop {
     const list = committedList(this.#host)
     const voters = votersOf(list)
     const others = list.members.filter(({ id }) => id !== this.#options.id)
+    // The loser of a tie-break stays in the list as a standby, also if it has crashed.
+    const isAbsent = (id: PeerId) => this.#mayBeSmall && this.#host.departure?.absent.has(id)
     const maySucceed = ({ id, standby, leaving }: Member) =>
-      voters.has(id) || standby || leaving || this.#host.departure?.leaves(id)
+      voters.has(id) || (standby && !isAbsent(id)) || leaving || this.#host.departure?.leaves(id)
     return list.former === undefined && (others.length === list.members.length || !others.some(maySucceed))
   }
 
@@ -220,12 +227,11 @@ export class GracefulStop {
     const { notices, linked } = departures
     const voters = votersOf(list)
     const isPermanent = notices.get(this.#options.id)?.stay === 'permanent'
-    const mayShrink = this.#options.autopilot?.voters === 1 || this.#host.store !== undefined
     return list.members.some(({ id, standby, leaving }) => {
       if (leaving || departures.leaves(id)) return true
       const stays = linked.has(id) && !departures.departs(id)
       if (!voters.has(id)) return standby && stays
-      return (mayShrink && stays) || (isPermanent && notices.get(id)?.stay === 'temporary')
+      return (this.#mayBeSmall && stays) || (isPermanent && notices.get(id)?.stay === 'temporary')
     })
   }
 }

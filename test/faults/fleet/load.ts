@@ -14,7 +14,8 @@ export interface LoadFigures {
 const nothing = (): LoadFigures => ({ writes: 0, stopMs: 0, slowestMs: 0, failures: [] })
 
 export class Load {
-  readonly acknowledged: string[] = []
+  /** With the time of each acknowledgement. */
+  readonly acknowledged = new Map<string, number>()
   readonly #busy = new Set<Instance>()
   readonly #timer: NodeJS.Timeout
   #figures = nothing()
@@ -46,7 +47,7 @@ export class Load {
     try {
       await instance.ask('PUT', `/orders/${order}`)
       const [now, figures] = [performance.now(), this.#figures]
-      this.acknowledged.push(order)
+      this.acknowledged.set(order, now)
       figures.writes++
       figures.stopMs = Math.max(figures.stopMs, now - (this.#lastAt ?? now))
       figures.slowestMs = Math.max(figures.slowestMs, now - began)

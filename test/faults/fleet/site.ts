@@ -22,6 +22,9 @@ export interface Machine {
   unplug(): Promise<void>
 }
 
+/** An interface that no machine has. Frames for it are dropped, and no error comes back. */
+const NOWHERE = '02:00:00:00:ff:ff'
+
 /** The addresses of a name within one domain, such as `shop-1`. */
 export type Zone = (name: string) => readonly string[]
 
@@ -76,7 +79,12 @@ export class Site {
     const name = `m${machines}`
     await ip(`netns add ${name}`)
     await ip(`link add ${name} master hub up type veth peer name eth0 netns ${name}`)
-    for (const args of ['link set lo up', 'link set eth0 up', `addr add ${address}/16 dev eth0`])
+    for (const args of [
+      'link set lo up',
+      'link set eth0 up',
+      `addr add ${address}/16 dev eth0`,
+      'route add default dev eth0',
+    ])
       await ip(`-n ${name} ${args}`)
     // `ip netns exec` gives the command a mount namespace of its own.
     const withNames = ['sh', '-c', 'mount --bind "$0" /etc/resolv.conf && exec "$@"', this.#resolvConf]
@@ -98,6 +106,17 @@ export class Site {
     const env = { NODE_OPTIONS: `--require ${hook}`, NAME_SERVER: this.#names!.address }
     return { address, prefix: [], env, unplug: async () => {} }
   }
+}
+
+/** Silently drops all between two machines, which still reach the test. Resolves with the way to undo that. */
+export async function cutBetween(one: Machine, other: Machine): Promise<() => Promise<unknown>> {
+  const atBoth = (change: (address: string) => string) => {
+    const at = ({ prefix: [program, ...args] }: Machine, { address }: Machine) =>
+      run(program!, [...args, 'ip', 'neigh', ...change(address).split(' ')])
+    return Promise.all([at(one, other), at(other, one)])
+  }
+  await atBoth(address => `replace ${address} lladdr ${NOWHERE} dev eth0 nud permanent`)
+  return () => atBoth(address => `del ${address} dev eth0`)
 }
 
 /** A machine without a namespace has one address, which stands for its loopback and wildcard addresses. */

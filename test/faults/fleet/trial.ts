@@ -27,8 +27,9 @@ export class Trial {
   readonly results: StepResult[] = []
   /** The status of each process when the fleet last settled. */
   statuses = new Map<Instance, StatusReport>()
+  onStart: (instance: Instance) => void = () => undefined
   readonly #load: Load
-  readonly #secret = randomBytes(32).toString('base64')
+  readonly secret = randomBytes(32).toString('base64')
   readonly #ended = new AbortController()
   #expected: Expectation = {}
 
@@ -48,12 +49,13 @@ export class Trial {
   /** Writes the fleet's secret as `openssl rand -base64 32` does. */
   writeSecret(file: string): void {
     mkdirSync(dirname(file), { recursive: true })
-    writeFileSync(file, `${this.#secret}\n`, { mode: 0o600 })
+    writeFileSync(file, `${this.secret}\n`, { mode: 0o600 })
   }
 
   start(launch: Launch): Instance {
     this.#ended.signal.throwIfAborted()
     const instance = new Instance(launch, this.logFile)
+    this.onStart(instance)
     this.running.add(instance)
     void instance.ended.then(({ code, signal }) => {
       this.running.delete(instance)
@@ -91,7 +93,7 @@ export class Trial {
     await this.eventually(async () => {
       const all = await Promise.all([...this.running].map(async each => [each, await each.status()] as const))
       this.statuses = new Map(all)
-      const problem = disagreement([...this.statuses.values()], voters)
+      const problem = disagreement([...this.statuses.values()], voters, this.#expected.listsEnded)
       if (problem !== undefined) throw new Error(problem)
     })
   }
@@ -103,13 +105,19 @@ export class Trial {
     try {
       await act()
       await this.settle(expected.voters)
-      if (expected.startsEmpty) this.#load.acknowledged.length = 0
+      if (expected.startsEmpty) this.#load.acknowledged.clear()
       await this.#checkWrites()
     } catch (cause) {
       throw new Error(`${name}: ${cause}`, { cause })
     }
     const tookMs = performance.now() - began
     this.results.push({ name, expected, tookMs, elections: this.#epoch - epoch, ...this.#load.take() })
+  }
+
+  /** The writes that were acknowledged from this time of `performance.now()` until now may be missing later. */
+  mayLoseWritesSince(time: number): void {
+    const { acknowledged } = this.#load
+    for (const [order, at] of acknowledged) if (at >= time) acknowledged.delete(order)
   }
 
   async close(): Promise<void> {
@@ -125,12 +133,12 @@ export class Trial {
 
   async #checkWrites(): Promise<void> {
     const { acknowledged } = this.#load
-    const wanted = acknowledged.length + WRITES_AFTER_STEP
+    const wanted = acknowledged.size + WRITES_AFTER_STEP
     await this.eventually(() => {
-      if (acknowledged.length < wanted) throw new Error('no write is acknowledged')
+      if (acknowledged.size < wanted) throw new Error('no write is acknowledged')
     })
     for (const instance of this.running) {
-      const before = [...acknowledged]
+      const before = [...acknowledged.keys()]
       const found = new Set((await instance.ask('GET', '/orders')) as string[])
       const lost = before.filter(order => !found.has(order))
       if (lost.length > 0) throw new Error(`${instance.launch.name} lacks ${lost.length} acknowledged writes`)

@@ -16,6 +16,10 @@ export interface Expectation {
   readonly measures?: Baseline
   /** Writes pause for no longer than in this baseline. */
   readonly within?: Baseline
+  /** The longest pause of writes. */
+  readonly stopMsMax?: number
+  /** The list may still have members that have crashed. */
+  readonly listsEnded?: boolean
   /** A session may expire, or the majority is gone for a while. Otherwise no write to a staying member may fail. */
   readonly outage?: boolean
   /** Every copy of the data may end. A process that has just joined those members then fails. */
@@ -32,7 +36,7 @@ export interface StepResult extends Readonly<LoadFigures> {
 export type View = Pick<StatusReport, 'id' | 'role' | 'leader' | 'epoch' | 'members'>
 
 /** Why these peers are not one complete ensemble with that many voters. */
-export function disagreement(views: readonly View[], voters: number): string | undefined {
+export function disagreement(views: readonly View[], voters: number, listsEnded = false): string | undefined {
   const idsOf = (all: readonly { id: number }[]) => String(all.map(({ id }) => id).sort((a, b) => a - b))
   const leaders = views.filter(({ role }) => role === 'leading')
   if (leaders.length !== 1) return `${leaders.length} peers lead`
@@ -41,7 +45,8 @@ export function disagreement(views: readonly View[], voters: number): string | u
   for (const { id, leader, epoch, members } of views) {
     const participants = idsOf(members.filter(({ role }) => role === 'participant'))
     if (leader !== leaders[0]!.id || epoch !== leaders[0]!.epoch) return `peer ${id} follows another leader`
-    if (idsOf(members) !== idsOf(views)) return `peer ${id} lists ${idsOf(members)}, and ${idsOf(views)} run`
+    const listed = members.filter(member => !listsEnded || views.some(view => view.id === member.id))
+    if (idsOf(listed) !== idsOf(views)) return `peer ${id} lists ${idsOf(members)}, and ${idsOf(views)} run`
     if (participants !== idsOf(voting)) return `peer ${id} lists the voters ${participants}`
   }
   return undefined
@@ -55,13 +60,14 @@ function baselineMs({ expected }: StepResult, all: readonly StepResult[]): numbe
 
 export function violations(step: StepResult, all: readonly StepResult[], timing: boolean): string[] {
   const { name, expected, elections, failures, stopMs } = step
-  const { electionsMax = Infinity, outage, within } = expected
+  const { electionsMax = Infinity, stopMsMax = Infinity, outage, within } = expected
   const limitMs = baselineMs(step, all) ?? Infinity
   const isLonger = stopMs > limitMs + Math.max(NOISE_MS, limitMs / 2)
   const found = [
     elections > electionsMax && `${elections} elections, of at most ${electionsMax}`,
     failures.length > 0 && !outage && `${failures.length} writes failed, the first with ${failures[0]}`,
     timing && isLonger && `writes stopped for ${ms(stopMs)}, in a ${within} for ${ms(limitMs)}`,
+    timing && stopMs > stopMsMax && `writes stopped for ${ms(stopMs)}, of at most ${ms(stopMsMax)}`,
   ]
   return found.filter(each => each !== false).map(each => `${name}: ${each}`)
 }

@@ -20,13 +20,14 @@ export function hasCommit(commit: string): boolean {
   return spawnSync('git', ['-C', root, 'cat-file', '-e', `${commit}^{commit}`]).status === 0
 }
 
-export async function buildRelease(commit: string, folder: string): Promise<Release> {
+/** @param checkout the path by which it finds the packages */
+export async function buildRelease(commit: string, folder: string, checkout = root): Promise<Release> {
   await mkdir(folder)
   const input = execFileSync('git', ['-C', root, 'archive', commit, 'lib', 'transports', 'tsconfig.json'], {
     maxBuffer: 2 ** 28,
   })
   execFileSync('tar', ['-x', '-C', folder], { input })
-  await symlink(join(root, 'node_modules'), join(folder, 'node_modules'))
+  await symlink(join(checkout, 'node_modules'), join(folder, 'node_modules'))
   const recipes = existsSync(join(folder, 'lib/recipes')) ? ['lib/recipes'] : []
   const contents = ['lib', 'transports/tcp', ...recipes].map(each => `export * from './${each}/index.js'`).join('\n')
   const outfile = join(folder, 'release.mjs')

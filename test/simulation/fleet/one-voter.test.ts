@@ -110,6 +110,16 @@ describe('a fleet with voters: 1', function () {
     await fleet.write()
   })
 
+  it('lets the voter stop without waiting for a standby that has crashed', async () => {
+    const fleet = new Small('memory')
+    await fleet.grow(1)
+    await fleet.grow(2)
+    fleet.crash(2)
+    const since = fleet.time.now()
+    await fleet.settled(fleet.machine(1).opened!.close())
+    expect(fleet.time.now() - since).to.be.below(4000)
+  })
+
   for (const size of [2, 3]) {
     it(`serves from the first volume after a StatefulSet of ${size} was scaled to 0`, async () => {
       const fleet = new Small('statefulSet')

@@ -25,17 +25,18 @@ export class Cluster {
   readonly workload: string
   readonly secret = randomSecret()
   readonly #api: ControlPlane
-  /** Also the name of the namespace. */
   readonly #kind: Kind
+  readonly #namespace: string
   readonly #slices = new Map<string, EndpointSlice>()
   #published: readonly string[] = []
 
-  constructor(trial: Trial, api: ControlPlane, kind: Kind) {
+  constructor(trial: Trial, api: ControlPlane, kind: Kind, namespace: string = kind) {
     this.trial = trial
-    this.kubelet = new Kubelet(trial, api, kind)
+    this.kubelet = new Kubelet(trial, api, namespace)
     this.workload = `${kind}/shop`
     this.#api = api
     this.#kind = kind
+    this.#namespace = namespace
     // A pod finds its own name in /etc/hosts.
     const hosts = (name: string) => this.kubelet.pods.filter(pod => pod.name === name).map(pod => pod.machine.address)
     trial.site.zone = name => (name === 'shop-peers' ? this.#published : hosts(name))
@@ -45,12 +46,17 @@ export class Cluster {
     return this.kubelet.pods.find(pod => pod.instance === this.trial.leader)!
   }
 
-  /** The commands of docs/operating/deploy.md. */
-  async install(): Promise<void> {
-    const slices = `/apis/discovery.k8s.io/v1/namespaces/${this.#kind}/endpointslices`
-    await this.#api.send('POST', '/api/v1/namespaces', { metadata: { name: this.#kind } })
+  /** Creates the namespace, and starts its kubelet. */
+  async open(): Promise<void> {
+    const slices = `/apis/discovery.k8s.io/v1/namespaces/${this.#namespace}/endpointslices`
+    await this.#api.send('POST', '/api/v1/namespaces', { metadata: { name: this.#namespace } })
     await this.kubelet.start()
     this.trial.background(this.#api.mirror(slices, this.#slices, () => this.#route()))
+  }
+
+  /** The commands of docs/operating/deploy-kubernetes.md. */
+  async install(): Promise<void> {
+    await this.open()
     const keys = [`--from-literal=secret=${this.secret}`, `--from-literal=operator=operator:${randomSecret()}`]
     await this.kubectl('create secret generic shop-peers', ...keys)
     await this.kubectl('apply -f', exampleFile('services.yaml'), '-f', exampleFile(`${this.#kind}.yaml`))
@@ -60,7 +66,7 @@ export class Cluster {
   /** `command` is split at its spaces. */
   kubectl(command: string, ...more: readonly string[]): Promise<string> {
     logLine(this.trial.logFile, `kubectl ${command}`)
-    return this.#api.kubectl([`--namespace=${this.#kind}`, ...command.split(' '), ...more])
+    return this.#api.kubectl([`--namespace=${this.#namespace}`, ...command.split(' '), ...more])
   }
 
   async scale(replicas: number): Promise<void> {
@@ -70,7 +76,7 @@ export class Cluster {
 
   /** Resolves when all replicas are updated and available, and no other pod is left. */
   rolledOut(): Promise<void> {
-    const path = `/apis/apps/v1/namespaces/${this.#kind}/${this.#kind}s/shop`
+    const path = `/apis/apps/v1/namespaces/${this.#namespace}/${this.#kind}s/shop`
     return this.trial.eventually(async () => {
       const { pods, objects } = this.kubelet
       const waiting = pods.filter(pod => !pod.ready || pod.terminating)
@@ -102,7 +108,7 @@ export class Cluster {
   async evict({ name }: Pod): Promise<boolean> {
     const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } }
     try {
-      await this.#api.send('POST', `/api/v1/namespaces/${this.#kind}/pods/${name}/eviction`, eviction)
+      await this.#api.send('POST', `/api/v1/namespaces/${this.#namespace}/pods/${name}/eviction`, eviction)
       return true
     } catch (error) {
       if (error instanceof ApiError && error.status === 429) return false

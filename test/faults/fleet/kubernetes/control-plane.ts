@@ -20,13 +20,14 @@ import type { ApiObject } from './objects.js'
 const PROGRAMS = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl']
 const CONTROLLERS = ['statefulset', 'deployment', 'replicaset', 'disruption', 'endpointslice', 'pvc-protection']
 const ETCD = 'http://127.0.0.1:2379'
-const SERVER = 'https://127.0.0.1:6443'
+export const API_PORT = 6443
+const SERVER = `https://127.0.0.1:${API_PORT}`
 const START_TIMEOUT_MS = 240_000
 /** In memory, so that etcd does not compete with the members for the disk. */
 const HOME = '/run/kubernetes'
 const KUBECONFIG = join(HOME, 'kubeconfig')
 /** The API server makes it at its start. */
-const CERTIFICATE = join(HOME, 'apiserver.crt')
+export const CERTIFICATE = join(HOME, 'apiserver.crt')
 
 const { XDG_CACHE_HOME, PATH = '' } = process.env
 /** Where `.ci/install kubernetes` puts the programs. */
@@ -34,8 +35,11 @@ const cache = join(XDG_CACHE_HOME || join(homedir(), '.cache'), 'vivarium')
 const folders = [join(cache, 'kubernetes/bin'), join(cache, 'etcd/usr/bin'), ...PATH.split(delimiter)]
 const env = { HOME, PATH: folders.join(delimiter) }
 
-export function missingPrograms(): string[] {
-  return PROGRAMS.filter(name => !folders.some(folder => existsSync(join(folder, name))))
+/** Undefined if all programs are there. */
+export function kubernetesMissing(): string | undefined {
+  const missing = PROGRAMS.filter(name => !folders.some(folder => existsSync(join(folder, name))))
+  if (missing.length === 0) return undefined
+  return `Kubernetes is not installed: ${missing.join(', ')} not found; run .ci/install kubernetes`
 }
 
 export class ApiError extends Error {
@@ -48,7 +52,7 @@ export class ApiError extends Error {
 }
 
 export class ControlPlane {
-  readonly #token = randomUUID()
+  readonly token = randomUUID()
 
   /** Resolves when the API server is ready. The controllers catch up with what is created meanwhile. */
   async start(): Promise<void> {
@@ -56,7 +60,7 @@ export class ControlPlane {
     mkdirSync(HOME, { mode: 0o700 })
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
     writeFileSync(key, privateKey.export({ type: 'sec1', format: 'pem' }))
-    writeFileSync(tokens, `${this.#token},test,test,system:masters\n`)
+    writeFileSync(tokens, `${this.token},test,test,system:masters\n`)
     writeFileSync(KUBECONFIG, JSON.stringify(this.#kubeconfig()))
     startProgram('etcd', { 'data-dir': join(HOME, 'etcd'), 'listen-client-urls': ETCD, 'advertise-client-urls': ETCD })
     startProgram('kube-apiserver', {
@@ -67,7 +71,7 @@ export class ControlPlane {
       'endpoint-reconciler-type': 'none',
       'cert-dir': HOME,
       'token-auth-file': tokens,
-      'authorization-mode': 'AlwaysAllow',
+      'authorization-mode': 'RBAC',
       'service-account-issuer': SERVER,
       'service-account-key-file': key,
       'service-account-signing-key-file': key,
@@ -118,7 +122,7 @@ export class ControlPlane {
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
     const content = body === undefined ? '' : JSON.stringify(body)
     const headers = {
-      authorization: `Bearer ${this.#token}`,
+      authorization: `Bearer ${this.token}`,
       'content-type': type,
       'content-length': Buffer.byteLength(content),
     }
@@ -137,7 +141,7 @@ export class ControlPlane {
       apiVersion: 'v1',
       kind: 'Config',
       clusters: [{ name, cluster: { server: SERVER, 'certificate-authority': CERTIFICATE } }],
-      users: [{ name, user: { token: this.#token } }],
+      users: [{ name, user: { token: this.token } }],
       contexts: [{ name, context: { cluster: name, user: name } }],
       'current-context': name,
     }

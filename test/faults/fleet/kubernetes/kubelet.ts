@@ -2,13 +2,14 @@
  * Stands in for the scheduler, the kubelet and the volume provisioner of one namespace.
  * - It runs the pods that the controllers create, reports their status, and removes those that have stopped.
  * - It acts only on the API's objects and on probes, never on a peer's status.
- * - Each pod has a new address.
+ * - Each pod has a new address. One that names a service account gets a token, which ends with the pod's object.
  */
+import { readFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Trial } from '../trial.js'
-import { ApiError, type ControlPlane } from './control-plane.js'
+import { ApiError, CERTIFICATE, type ControlPlane } from './control-plane.js'
 import type { ApiObject, PodObject, Secret } from './objects.js'
-import { Pod } from './pod.js'
+import { Pod, type Runtime } from './pod.js'
 import { canMount, Volumes } from './volumes.js'
 
 /** Pods get a changed secret one after the other, this far apart. */
@@ -19,6 +20,7 @@ export class Kubelet {
   readonly objects = new Map<string, PodObject>()
   /** Pods of these names stay pending. */
   readonly unschedulable = new Set<string>()
+  runtime: Runtime = launch => launch
   readonly #sources = { claims: new Map<string, ApiObject>(), secrets: new Map<string, Secret>() }
   /** With their uids. A StatefulSet uses a name again. */
   readonly #running = new Map<Pod, string>()
@@ -64,7 +66,8 @@ export class Kubelet {
     for (const [pod, uid] of this.#running) {
       const metadata = this.objects.get(pod.name)?.metadata
       const isWanted = metadata?.uid === uid && metadata.deletionTimestamp === undefined
-      if (!isWanted && !pod.terminating) this.#trial.background(pod.terminate().then(() => this.remove(pod)))
+      if (!isWanted && !pod.terminating && !pod.isOutOfReach)
+        this.#trial.background(pod.terminate().then(() => this.remove(pod)))
     }
   }
 
@@ -85,7 +88,10 @@ export class Kubelet {
     const { name, uid } = object.metadata
     const binding = { metadata: { name, uid }, target: { name: this.#namespace } }
     if (!(await this.#send('POST', `${name}/binding`, binding))) return this.#release(name)
-    const machine = await this.#trial.site.machine()
+    const account = await this.#mountAccount(object, volumes)
+    if (account === undefined) return this.#release(name)
+    const { prefix, ...bare } = await this.#trial.site.machine()
+    const machine = { ...bare, prefix: [...prefix, ...account] }
     let reported: Promise<unknown> = Promise.resolve()
     const report = () => {
       const patch = { metadata: { uid }, status: statusOf(object, pod) }
@@ -93,10 +99,20 @@ export class Kubelet {
       this.#trial.background(reported)
     }
     volumes.updateSecrets()
-    const pod = new Pod(this.#trial, object, machine, volumes, report)
+    const pod = new Pod(this.#trial, object, { machine, volumes, runtime: this.runtime, changed: report })
     this.#running.set(pod, uid)
     report()
     this.sync()
+  }
+
+  /** Resolves with a prefix for the pod's commands, or with undefined if the pod is gone. */
+  async #mountAccount({ metadata: { name, uid }, spec }: PodObject, volumes: Volumes): Promise<string[] | undefined> {
+    if (spec.serviceAccountName === undefined) return []
+    const path = `${this.#path}/serviceaccounts/${spec.serviceAccountName}/token`
+    const request = { spec: { boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name, uid } } }
+    const answer = await this.#api.send<{ status: { token: string } }>('POST', path, request).catch(unlessGone)
+    const rest = { namespace: this.#namespace, 'ca.crt': readFileSync(CERTIFICATE, 'utf8') }
+    return answer && volumes.mountAccount({ token: answer.status.token, ...rest })
   }
 
   async #updateSecrets(): Promise<void> {
@@ -109,24 +125,22 @@ export class Kubelet {
 
   /** Resolves with false if the pod is gone, or another one has its name. */
   async #send(method: string, path: string, body: object): Promise<boolean> {
-    try {
-      await this.#api.send(method, `${this.#path}/pods/${path}`, body)
-      return true
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error
-      if (error.status === 404 || error.status === 409 || error.message.includes('metadata.uid')) return false
-      throw error
-    }
+    return (await this.#api.send(method, `${this.#path}/pods/${path}`, body).catch(unlessGone)) !== undefined
   }
 }
 
-function statusOf({ spec }: PodObject, { machine, ready, restarts }: Pod): object {
+function unlessGone(error: unknown): undefined {
+  if (!(error instanceof ApiError)) throw error
+  if (error.status !== 404 && error.status !== 409 && !error.message.includes('metadata.uid')) throw error
+}
+
+function statusOf({ spec }: PodObject, { machine, ready, restarts, states }: Pod): object {
   const [{ name, image }] = spec.containers
   return {
     phase: 'Running',
     podIP: machine.address,
     podIPs: [{ ip: machine.address }],
     conditions: [{ type: 'Ready', status: ready ? 'True' : 'False', lastTransitionTime: new Date().toISOString() }],
-    containerStatuses: [{ name, image, ready, restartCount: restarts }],
+    containerStatuses: [{ name, image, ready, restartCount: restarts, ...states }],
   }
 }

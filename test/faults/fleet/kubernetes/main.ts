@@ -11,7 +11,7 @@ import { hasUsers, shareCheckout } from '../site.js'
 import type { Trial } from '../trial.js'
 import { TrialRunner } from '../trial-runner.js'
 import { Cluster, type Kind } from './cluster.js'
-import { ControlPlane, missingPrograms } from './control-plane.js'
+import { ControlPlane, kubernetesMissing } from './control-plane.js'
 import { steps } from './workloads.js'
 
 const WRITE_PERIOD_MS = 100
@@ -28,18 +28,12 @@ async function operate(trial: Trial, api: ControlPlane, kind: Kind): Promise<voi
     if (new RegExp(values.grep).test(name)) await trial.step(name, expected, () => act(cluster))
 }
 
-function reasonToSkip(): string | undefined {
-  const missing = missingPrograms()
-  if (missing.length === 0) return namespacesMissing()
-  return `Kubernetes is not installed: ${missing.join(', ')} not found; run .ci/install kubernetes`
-}
-
 async function main(): Promise<number> {
   const kinds = Object.keys(steps) as Kind[]
   if (!positionals.every(name => Object.hasOwn(steps, name))) throw new Error(`the workloads are ${kinds.join(', ')}`)
   builtFile('examples', 'deploy', 'service.js')
   if (!insideNamespaces()) {
-    const reason = reasonToSkip()
+    const reason = kubernetesMissing() ?? namespacesMissing()
     if (reason === undefined) return runInside()
     console.log(`skipped: ${reason}`)
     return 0

@@ -37,12 +37,17 @@ export interface Container {
 
 export interface Volume {
   readonly name: string
-  readonly secret?: { readonly secretName: string; readonly defaultMode: number }
+  readonly secret?: {
+    readonly secretName: string
+    readonly defaultMode: number
+    readonly items?: readonly { readonly key: string }[]
+  }
   readonly persistentVolumeClaim?: { readonly claimName: string }
 }
 
 export interface PodObject extends ApiObject {
   readonly spec: {
+    readonly serviceAccountName?: string
     readonly terminationGracePeriodSeconds: number
     readonly securityContext: {
       readonly runAsUser: number
@@ -57,7 +62,7 @@ export interface PodObject extends ApiObject {
 
 export interface Secret extends ApiObject {
   /** In base64. */
-  readonly data: Readonly<Record<string, string>>
+  readonly data?: Readonly<Record<string, string>>
 }
 
 export interface EndpointSlice extends ApiObject {

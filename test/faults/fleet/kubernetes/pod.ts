@@ -19,6 +19,24 @@ const BREAK = ['--import', 'data:text/javascript,process.send = () => process.ex
 /** The first wait before a restart, which then doubles. A kubelet begins with 10 s by default. */
 const BACK_OFF_MS = 1000
 
+/** What a test changes in the way that each container is run. */
+export type Runtime = (launch: Launch, image: string) => Launch
+
+interface Placement {
+  readonly machine: Machine
+  readonly volumes: Volumes
+  readonly runtime: Runtime
+  /** Called when the status has changed. */
+  changed(): void
+}
+
+/** One run of the container, with the fields of Kubernetes' `ContainerStateTerminated`. */
+interface Run {
+  readonly startedAt: string
+  finishedAt?: string
+  exitCode?: number
+}
+
 export class Pod {
   readonly name: string
   readonly machine: Machine
@@ -28,14 +46,18 @@ export class Pod {
   hasBeenReady = false
   restarts = 0
   terminating = false
-  #staysDown = false
+  /** Its node is down or cut off from the API server, so the kubelet neither stops it nor reports its end. */
+  isOutOfReach = false
+  #backOffEnds: Promise<unknown> | undefined
+  readonly #runs: Run[] = []
+  readonly #runtime: Runtime
   readonly #trial: Trial
   readonly #object: PodObject
   readonly #container: Container
   readonly #changed: () => void
 
-  /** @param changed called when `ready` or `restarts` has changed */
-  constructor(trial: Trial, object: PodObject, machine: Machine, volumes: Volumes, changed: () => void) {
+  constructor(trial: Trial, object: PodObject, { machine, volumes, runtime, changed }: Placement) {
+    this.#runtime = runtime
     this.name = object.metadata.name
     this.machine = machine
     this.volumes = volumes
@@ -44,6 +66,15 @@ export class Pod {
     this.#container = object.spec.containers[0]
     this.#changed = changed
     this.instance = this.#start()
+  }
+
+  /** `state` and `lastState` of the container's status. */
+  get states(): object {
+    const [last, before] = this.#runs.toReversed() as [Run, Run?]
+    const lastState = before === undefined ? {} : { terminated: before }
+    if (last.finishedAt === undefined) return { state: { running: last }, lastState }
+    if (this.terminating) return { state: { terminated: last }, lastState }
+    return { state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: { terminated: last } }
   }
 
   /** Runs the command in the container, as `kubectl exec POD -- npx vivarium` does. Resolves with its output. */
@@ -65,15 +96,16 @@ export class Pod {
     await this.powerOff()
   }
 
-  /** The container ends, and waits in its back-off until the pod is deleted. */
-  async crashLoop(): Promise<void> {
-    this.#staysDown = true
+  /** The container ends, and waits in its back-off until `ends` resolves or the pod is deleted. */
+  async crashLoop(ends: Promise<unknown> = new Promise(() => undefined)): Promise<void> {
+    this.#backOffEnds = ends
     await this.instance.kill()
   }
 
   /** No connection closes. */
   async powerOff(): Promise<void> {
     this.terminating = true
+    this.isOutOfReach = true
     await this.machine.unplug()
     await this.instance.kill()
   }
@@ -81,19 +113,24 @@ export class Pod {
   #start(): Instance {
     const { image, command, readinessProbe, livenessProbe } = this.#container
     const isBroken = image === BROKEN_IMAGE
-    const instance = this.#trial.start(this.#launch(installed(command).toSpliced(1, 0, ...(isBroken ? BREAK : []))))
+    const launch = this.#launch(installed(command).toSpliced(1, 0, ...(isBroken ? BREAK : [])))
+    const run: Run = { startedAt: new Date().toISOString() }
+    const instance = this.#trial.start(this.#runtime(launch, image))
+    this.#runs.push(run)
     instance.ending = isBroken
     const demandAlive = (alive: boolean) => ok(alive, `the liveness probe of ${this.name} failed`)
     this.#trial.background(this.#probe(instance, readinessProbe, ready => this.#setReady(ready)))
     this.#trial.background(this.#probe(instance, livenessProbe, demandAlive))
-    this.#trial.background(instance.ended.then(() => this.#restart()))
+    this.#trial.background(instance.ended.then(({ code }) => this.#restart(run, code ?? 137)))
     return instance
   }
 
-  async #restart(): Promise<void> {
-    this.#setReady(false)
-    await pause(BACK_OFF_MS * 2 ** this.restarts)
-    if (this.terminating || this.#staysDown) return
+  async #restart(ended: Run, exitCode: number): Promise<void> {
+    if (!this.isOutOfReach) Object.assign(ended, { finishedAt: new Date().toISOString(), exitCode })
+    this.ready = false
+    this.#changed()
+    await Promise.all([pause(BACK_OFF_MS * 2 ** this.restarts), this.#backOffEnds])
+    if (this.terminating) return
     this.instance = this.#start()
     this.restarts++
     this.#changed()

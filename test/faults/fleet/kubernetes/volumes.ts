@@ -14,6 +14,9 @@ import { dirname, join } from 'node:path'
 import { hasUsers } from '../site.js'
 import type { ApiObject, PodObject, Secret } from './objects.js'
 
+/** Pods know it as `/var/run/…`. The test has its own `/run`. */
+const ACCOUNT_FOLDER = '/run/secrets/kubernetes.io/serviceaccount'
+
 /** The claims and secrets of a namespace, by name. */
 export interface VolumeSources {
   readonly claims: ReadonlyMap<string, ApiObject>
@@ -23,7 +26,8 @@ export interface VolumeSources {
 export function canMount({ spec }: PodObject, { claims, secrets }: VolumeSources): boolean {
   return spec.volumes.every(({ secret, persistentVolumeClaim }) => {
     const source = secret ? secrets.get(secret.secretName) : claims.get(persistentVolumeClaim!.claimName)
-    return source !== undefined && source.metadata.deletionTimestamp === undefined
+    const hasKeys = secret?.items?.every(({ key }) => secrets.get(secret.secretName)?.data?.[key]) ?? true
+    return source !== undefined && source.metadata.deletionTimestamp === undefined && hasKeys
   })
 }
 
@@ -44,11 +48,19 @@ export class Volumes {
     this.updateSecrets()
   }
 
+  /** The prefix of a command that finds these files where a pod has those of its service account. */
+  mountAccount(files: Readonly<Record<'token' | 'namespace' | 'ca.crt', string>>): string[] {
+    const folder = join(this.root, 'account')
+    for (const each of [folder, ACCOUNT_FOLDER]) mkdirSync(each, { recursive: true })
+    for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content)
+    return ['sh', '-c', `mount --bind "$0" ${ACCOUNT_FOLDER} && exec "$@"`, folder]
+  }
+
   /** The files of a secret are links by way of `..data`, and that link changes in one step. */
   updateSecrets(): void {
     for (const { path, secret } of this.#mounts()) {
       if (secret === undefined) continue
-      const { metadata, data } = this.#sources.secrets.get(secret.secretName)!
+      const { metadata, data = {} } = this.#sources.secrets.get(secret.secretName)!
       const version = `..${metadata.resourceVersion}`
       if (existsSync(join(path, version))) continue
       mkdirSync(join(path, version), { recursive: true })

@@ -1,0 +1,98 @@
+/**
+ * npm run suite -- store [--on file,s3,kubernetes] [--rows NAME,…] [--most 30] [--no-timing] [--keep]
+ *
+ * Takes fleets of real processes with a store through rows.ts, under load. Exits with 1 after a violation.
+ * - The platforms run side by side with --no-timing, and one after the other without it.
+ * - A row that fails keeps its directory, with the log of all processes. With --keep every row does.
+ */
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { parseArgs } from 'node:util'
+import { buildRelease, hasCommit, RELEASE_0_3 } from '../../../release/upgrade/releases.js'
+import { builtFile } from '../../../support/built.js'
+import { minioMissing, startMinio } from '../../../support/minio.js'
+import { insideNamespaces, namespacesMissing, prepareInside, runInside } from '../../network/namespaces.js'
+import { ControlPlane, kubernetesMissing } from '../kubernetes/control-plane.js'
+import { checkout, shareCheckout } from '../site.js'
+import type { Trial } from '../trial.js'
+import { TrialRunner } from '../trial-runner.js'
+import { onFiles, onS3 } from './containers.js'
+import { Fleet } from './fleet.js'
+import type { Platform } from './platform.js'
+import { onKubernetes } from './pods.js'
+import { PLATFORMS, type PlatformName, rows } from './rows.js'
+
+const WRITE_PERIOD_MS = 50
+
+const flag = { type: 'boolean', default: false } as const
+const text = (value: string) => ({ type: 'string', default: value }) as const
+const { values } = parseArgs({
+  options: {
+    on: text(PLATFORMS.join()),
+    rows: text(Object.keys(rows).join()),
+    most: text('30'),
+    'no-timing': flag,
+    keep: flag,
+  },
+})
+const timing = !values['no-timing']
+
+function chosen<Name extends string>(given: string, names: readonly Name[]): Name[] {
+  const unknown = given.split(',').find(name => !names.includes(name as Name))
+  if (unknown !== undefined) throw new Error(`${unknown} is none of ${names.join(', ')}`)
+  return given.split(',') as Name[]
+}
+
+/** Resolves with the way to make a platform for a row, or with the reason to skip. */
+async function startServer(name: PlatformName): Promise<string | ((trial: Trial, row: string) => Promise<Platform>)> {
+  if (name === 'file') return onFiles
+  const missing = name === 's3' ? minioMissing() : kubernetesMissing()
+  if (missing !== undefined) return missing
+  if (name === 's3') {
+    const server = await startMinio()
+    return (trial, row) => onS3(trial, server, row)
+  }
+  const api = new ControlPlane()
+  await api.start()
+  return (trial, row) => onKubernetes(trial, api, row)
+}
+
+/** Its packages are below the shared checkout, which every user can read. */
+async function oldRelease({ directory }: Trial): Promise<string> {
+  await buildRelease(RELEASE_0_3, join(directory, 'release'), checkout)
+  return pathToFileURL(join(directory, 'release/release.mjs')).href
+}
+
+async function play(runner: TrialRunner, name: PlatformName, names: readonly string[]): Promise<void> {
+  const platformFor = await startServer(name)
+  if (typeof platformFor === 'string') return console.log(`skipped: ${platformFor}`)
+  for (const row of names.filter(each => rows[each]!.on?.includes(name) ?? true)) {
+    if (row === 'upgrade' && !hasCommit(RELEASE_0_3)) console.log('skipped: upgrade, which needs the history of Git')
+    else
+      await runner.run(`${name}: ${row}`, async trial => {
+        const platform = await platformFor(trial, row)
+        const settings = { most: Number(values.most), timing, oldRelease: () => oldRelease(trial) }
+        await rows[row]!.play(new Fleet(trial, platform, settings))
+      })
+  }
+}
+
+async function main(): Promise<number> {
+  const [platforms, names] = [chosen(values.on, PLATFORMS), chosen(values.rows, Object.keys(rows))]
+  builtFile('examples', 'deploy', 'service.js')
+  if (!insideNamespaces()) {
+    const missing = namespacesMissing()
+    if (missing === undefined) return runInside()
+    console.log(`skipped: ${missing}`)
+    return 0
+  }
+  prepareInside()
+  await shareCheckout()
+  console.log(`store test: a write every ${WRITE_PERIOD_MS} ms; times are ${timing ? '' : 'not '}checked`)
+  const runner = new TrialRunner({ writePeriodMs: WRITE_PERIOD_MS, timing, keep: values.keep })
+  if (timing) for (const name of platforms) await play(runner, name, names)
+  else await Promise.all(platforms.map(name => play(runner, name, names)))
+  return runner.finish()
+}
+
+process.exit(await main())

@@ -1,0 +1,290 @@
+/** The table of docs/operating/production.md, row by row. Each row begins with an empty store. */
+import { deepEqual, equal, ok } from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { setTimeout as pause } from 'node:timers/promises'
+import type { Instance } from '../instance.js'
+import { cutBetween } from '../site.js'
+import type { Fleet } from './fleet.js'
+import type { Undo } from './platform.js'
+
+export const PLATFORMS = ['file', 's3', 'kubernetes'] as const
+export type PlatformName = (typeof PLATFORMS)[number]
+
+interface Row {
+  /** @default all */
+  readonly on?: readonly PlatformName[]
+  play(fleet: Fleet): Promise<void>
+}
+
+export const rows: Readonly<Record<string, Row>> = {
+  short: { on: ['file'], play: short },
+  'first-start': { play: fleet => fleet.scale(5) },
+  scaling: { play: scaling },
+  'two-voters': { play: twoVoters },
+  'full-stop': { play: fullStop },
+  crashes: { play: crashes },
+  'store-fails': { play: storeFails },
+  record: { play: record },
+  upgrade: { play: upgrade },
+  'no-proof': { on: ['s3'], play: noProof },
+  'forced-deletion': { on: ['kubernetes'], play: forcedDeletion },
+}
+
+const TIE_BREAK_MS = 2000
+const BACKUP_MS = 5000
+/** The bound of a loss holds while the store keeps up, which a busy machine does not promise. */
+const BACKUP_UNTIMED_MS = 15_000
+const LEASE_MS = 8000
+const WITH_LEASE = { VIVARIUM_STORE_LEASE_MS: String(LEASE_MS) }
+/** For this long, a test watches that something does not happen. */
+const WATCH_MS = 6000
+const [RECORD, BACKUP_INDEX] = ['record', 'backup']
+const CRASH = { outage: true, listsEnded: true }
+const LOSS = /Any later write is lost/
+
+/** For the gate. */
+async function short(fleet: Fleet): Promise<void> {
+  await fleet.platform.configure({ VIVARIUM_SESSION_TIMEOUT: '4000' })
+  await fleet.scale(2)
+  await fleet.step('the leader is killed', 1, CRASH, () => fleet.platform.crash([fleet.trial.leader]))
+  await stopAll(fleet, 1)
+}
+
+async function scaling(fleet: Fleet): Promise<void> {
+  const rollOut = (size: number) => fleet.step(`a rollout of ${size}`, size, {}, () => fleet.platform.rollOut())
+  for (const size of [1, 2, 4]) {
+    await fleet.scale(size)
+    await rollOut(size)
+  }
+  for (const size of [fleet.settings.most, 2, 1]) await fleet.scale(size)
+}
+
+async function twoVoters(fleet: Fleet): Promise<void> {
+  const { trial, platform } = fleet
+  const faults: Readonly<Record<string, (victim: Instance, other: Instance) => Promise<Undo>>> = {
+    killed: victim => platform.crash([victim]),
+    frozen: async victim => freeze(victim),
+    'cut off': (victim, other) => cutBetween(victim.launch.machine, other.launch.machine),
+  }
+  await fleet.scale(2)
+  for (const [name, fault] of Object.entries(faults)) {
+    for (const role of name === 'cut off' ? (['leading'] as const) : (['leading', 'following'] as const)) {
+      await fleet.step(`the ${role} voter is ${name}`, 2, { ...CRASH, stopMsMax: TIE_BREAK_MS }, async () => {
+        const [both, [victim]] = [fleet.running, trial.withRole(role) as [Instance]]
+        const undo = await fault(victim, both.find(each => each !== victim)!)
+        const winner = await trial.eventually(() => Promise.any(both.map(each => fleet.write(each).then(() => each))))
+        const loser = both.find(each => each !== winner)!
+        fleet.excused.add(loser)
+        await fleet.takesNoWrite([loser], WATCH_MS)
+        await undo()
+      })
+    }
+  }
+}
+
+function freeze({ child }: Instance): Undo {
+  child.kill('SIGSTOP')
+  return async () => child.kill('SIGCONT')
+}
+
+async function fullStop(fleet: Fleet): Promise<void> {
+  await fleet.scale(1)
+  for (const size of [2, 4, 3]) await stopAll(fleet, size)
+  await fleet.step('all are recreated', 3, { outage: true }, () => fleet.platform.recreate())
+}
+
+function stopAll(fleet: Fleet, size: number): Promise<void> {
+  return fleet.step(`scale from ${fleet.running.length} to 0 and to ${size}`, size, { outage: true }, async () => {
+    await fleet.platform.scale(0)
+    await fleet.platform.scale(size)
+  })
+}
+
+async function crashes(fleet: Fleet): Promise<void> {
+  const { trial, platform } = fleet
+  if (platform.store.processes === undefined) await platform.configure(WITH_LEASE)
+  for (const size of [1, 3]) {
+    await fleet.scale(size)
+    await fleet.step(`all of ${size} crash`, size, CRASH, async () => {
+      const restart = await losing(fleet, () => platform.crash(fleet.running))
+      await restart()
+      await fleet.logs(LOSS)
+    })
+  }
+  // The leader has every acknowledged write.
+  await fleet.step('both followers crash', 3, CRASH, async () => {
+    const { leader } = trial
+    fleet.excused.add(leader)
+    const restart = await platform.crash(trial.withRole('following'))
+    await trial.eventually(() => fleet.write(leader))
+    await restart()
+  })
+  await fleet.step('the leader and a follower crash', 3, CRASH, async () => {
+    const [survivor, follower] = trial.withRole('following') as [Instance, Instance]
+    // It starts again if the backup is newer than its copy.
+    fleet.excused.add(survivor)
+    const restart = await losing(fleet, () => platform.crash([trial.leader, follower]))
+    await restart()
+    await fleet.logs(LOSS)
+  })
+}
+
+/** The fault may lose the writes of the backup's delay. The wait before it leaves older ones, which must stay. */
+async function losing(fleet: Fleet, fault: () => Promise<Undo>): Promise<Undo> {
+  const boundMs = fleet.settings.timing ? BACKUP_MS : BACKUP_UNTIMED_MS
+  await pause(boundMs + 1000)
+  const since = performance.now() - boundMs
+  const undo = await fault()
+  await pause(1000) // for the answers in flight
+  fleet.trial.mayLoseWritesSince(since)
+  return undo
+}
+
+async function storeFails(fleet: Fleet): Promise<void> {
+  const { trial, platform } = fleet
+  await fleet.scale(2)
+  for (const [name, fault] of Object.entries(platform.faults)) {
+    await fleet.step(`the store: ${name}`, 2, { stopMsMax: TIE_BREAK_MS }, async () => {
+      const undo = await fault()
+      await fleet.reports(trial.leader, 'store-unavailable')
+      await pause(WATCH_MS)
+      await Promise.all([fleet.lockGoesRound(), ...fleet.running.map(each => fleet.write(each, 15_000))])
+      await undo()
+    })
+    await fleet.step(`the store: ${name}, at a start`, 2, { outage: true }, async () => {
+      await platform.scale(0)
+      const undo = await fault()
+      const [instance, started] = await fleet.begins(() => platform.scale(2))
+      await fleet.reports(instance, 'store-unavailable')
+      await fleet.takesNoWrite(fleet.running, WATCH_MS)
+      await undo()
+      await started
+    })
+  }
+}
+
+async function record(fleet: Fleet): Promise<void> {
+  const { trial, platform } = fleet
+  const { store } = platform
+  const limit = () => AbortSignal.timeout(30_000)
+  const read = () => store.read(RECORD, limit())
+  const remove = () => store.delete(RECORD, limit())
+  const put = (data: Uint8Array) =>
+    trial.eventually(async () => ok(await store.write(RECORD, data, (await read())?.version, limit())))
+
+  await fleet.scale(1)
+  const foreign = (await read())!.data
+  await fleet.step('another fleet begins in the emptied store', 1, { outage: true, startsEmpty: true }, async () => {
+    await platform.scale(0)
+    for (const name of [RECORD, BACKUP_INDEX]) await store.delete(name, limit())
+    await platform.scale(1)
+  })
+  const old = (await read())!.data
+  await fleet.scale(2)
+  const damages = { deleted: remove, 'rolled back': () => put(old), damaged: () => put(randomBytes(200)) }
+  for (const [name, damage] of Object.entries(damages)) {
+    await fleet.step(`the record is ${name}`, 2, {}, async () => {
+      await damage()
+      const began = performance.now()
+      await fleet.logs(new RegExp(`warn: the record in the store was ${name}`))
+      ok(!fleet.settings.timing || performance.now() - began < BACKUP_MS, 'the leader notices late')
+      await fleet.reports(trial.leader, 'store-damaged')
+    })
+  }
+  await fleet.step("the record is another fleet's", 2, {}, async () => {
+    await put(foreign)
+    await fleet.reports(trial.leader, 'store-conflict')
+    await pause(WATCH_MS)
+    deepEqual(Buffer.from((await read())!.data), Buffer.from(foreign), 'the leader has overwritten it')
+    await remove()
+    await trial.eventually(async () => ok(await read(), 'the leader writes no record'))
+  })
+  await stopAll(fleet, 1)
+  await fleet.step('the record is missing beside a backup', 2, { outage: true }, async () => {
+    await platform.scale(0)
+    await remove()
+    const [instance, started] = await fleet.begins(() => platform.scale(1))
+    await fleet.reports(instance, 'store-damaged')
+    await fleet.takesNoWrite([instance], WATCH_MS)
+    equal(await read(), undefined)
+    await consent(fleet, started)
+  })
+}
+
+/** Starts a second instance with the token that the first one logs. */
+async function consent(fleet: Fleet, started: Promise<unknown>): Promise<void> {
+  const [, token] = await fleet.logs(/VIVARIUM_RECOVER=([\w-]+)/)
+  await fleet.platform.configure({ VIVARIUM_RECOVER: token! })
+  await Promise.all([started, fleet.platform.scale(2)])
+}
+
+/** A fleet of release 0.3 in memory moves to a store and back. Then it moves again, and lets go of its seeds. */
+async function upgrade(fleet: Fleet): Promise<void> {
+  const { platform, settings } = fleet
+  const both = { VIVARIUM_JOIN: 'dns://shop-peers:2888', VIVARIUM_DATA_DIR: ':memory:' }
+  const old = { ...both, VIVARIUM_STORE: '', RELEASE: await settings.oldRelease() }
+  await platform.configure(old)
+  await fleet.scale(3)
+  await fleet.step('from 0.3 to a store', 3, {}, () => platform.rollOut(both))
+  await fleet.step('back to 0.3', 3, {}, () => platform.rollOut(old))
+  await fleet.step('to the store again', 3, {}, () => platform.rollOut(both))
+  await fleet.step('without VIVARIUM_JOIN', 3, {}, () => platform.rollOut({}))
+  await stopAll(fleet, 1)
+}
+
+/** S3 cannot prove that a process has ended. */
+async function noProof(fleet: Fleet): Promise<void> {
+  const { trial, platform } = fleet
+  await fleet.scale(1)
+  await fleet.step('the voter crashes; an operator consents', 2, CRASH, async () => {
+    const [instance, started] = await fleet.begins(await losing(fleet, () => platform.crash(fleet.running)))
+    await fleet.reports(instance, 'store-waits')
+    await fleet.takesNoWrite([instance], WATCH_MS)
+    await consent(fleet, started)
+  })
+  await fleet.step('a rollout sets the lease', 2, {}, () => platform.rollOut(WITH_LEASE))
+  await fleet.step('with the lease, the store is down', 2, { outage: true }, async () => {
+    for (const instance of fleet.running) fleet.excused.add(instance)
+    const undo = await platform.faults.down!()
+    await pause(LEASE_MS)
+    await fleet.takesNoWrite(fleet.running, WATCH_MS)
+    await undo()
+  })
+  await fleet.scale(1)
+  await fleet.step('with the lease, the voter is frozen and replaced', 1, CRASH, async () => {
+    const { leader } = trial
+    fleet.excused.add(leader)
+    const thaw = await losing(fleet, async () => freeze(leader))
+    await platform.scale(2)
+    // It ends by itself when it finds its successor, unless it can join that one.
+    leader.ending = true
+    await thaw()
+    await pause(WATCH_MS)
+    await platform.crash([leader])
+  })
+}
+
+/** The object of the pod is gone, so its token is invalid, and its process still runs. */
+async function forcedDeletion(fleet: Fleet): Promise<void> {
+  const { trial, platform } = fleet
+  await fleet.scale(1)
+  await fleet.step('the voter is deleted by force, and is reached', 1, CRASH, async () => {
+    const end = await platform.deleteByForce!(trial.leader)
+    const successor = await fleet.other([trial.leader])
+    await trial.eventually(() => fleet.write(successor))
+    await pause(WATCH_MS)
+    fleet.excused.add(successor)
+    await end()
+  })
+  await fleet.step('the voter is deleted by force, and is cut off', 1, CRASH, async () => {
+    const { leader } = trial
+    const end = await losing(fleet, async () => {
+      await leader.launch.machine.unplug()
+      return platform.deleteByForce!(leader)
+    })
+    const successor = await fleet.other([leader])
+    await fleet.reports(successor, 'store-waits')
+    await fleet.takesNoWrite([successor], 3 * WATCH_MS)
+    await end()
+  })
+}
