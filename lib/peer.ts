@@ -18,7 +18,6 @@ import type { StartedClient } from './start/started-client.js'
 /**
  * Gives a client of the ensemble that the environment names. docs/reference/variables.md has all variables.
  * - Nothing set: a lone peer, in memory. With `VIVARIUM_DATA_DIR` it keeps its data.
-<<<<<<< Updated upstream
  * - `VIVARIUM_STORE` and `VIVARIUM_SECRET_FILE`: a member of a fleet of any size.
  * - `VIVARIUM_JOIN`, `VIVARIUM_SECRET_FILE` and `VIVARIUM_DATA_DIR`: a member of a fleet without a store.
 =======
