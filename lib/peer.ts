@@ -20,9 +20,6 @@ import type { StartedClient } from './start/started-client.js'
  * - Nothing set: a lone peer, in memory. With `VIVARIUM_DATA_DIR` it keeps its data.
  * - `VIVARIUM_STORE` and `VIVARIUM_SECRET_FILE`: a member of a fleet of any size.
  * - `VIVARIUM_JOIN`, `VIVARIUM_SECRET_FILE` and `VIVARIUM_DATA_DIR`: a member of a fleet without a store.
-=======
- * - `VIVARIUM_JOIN`, `VIVARIUM_SECRET_FILE` and `VIVARIUM_DATA_DIR`: a member, with autopilot, in a worker thread.
->>>>>>> Stashed changes
  * - `VIVARIUM_CONNECT`: a client of a remote ensemble.
  * - The variables of another program that runs on this machine: a client of its peer, as for a migration.
  *
