@@ -21,8 +21,8 @@ describe('the record of a fleet', () => {
     expect(decodeRecord(encodeRecord(later))).to.deep.equal(later)
   })
 
-  it('is refused in a later format', () => {
-    refused(() => decodeRecord(bytesOf({ format: 2 })), 'DATA_TOO_NEW')
+  it('is refused in a later format', async () => {
+    await refused(() => decodeRecord(bytesOf({ format: 2 })), 'DATA_TOO_NEW')
   })
 
   it('counts as damaged without a field that a decision needs', () => {
