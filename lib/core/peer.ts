@@ -268,7 +268,7 @@ export class PeerCore {
         return this.#roles.onListCommitted()
       case 'recovered':
         this.#members.hearOfRecovery(input.list)
-        return this.#replaceList(input.list, 'a recovery has replaced the ensemble')
+        return this.#replaceList(input.list, 'a new ensemble begins')
       case 'tieBreakWon':
         return this.#onTieBreakWon(input.logged)
       case 'leaseRenewed':

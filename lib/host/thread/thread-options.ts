@@ -22,7 +22,8 @@ export function crossingOptions(options: PeerOptions, byDefault: boolean): Cross
   // `toStrictEqual` and `instanceof` would fail on the results of calls.
   if (byDefault && !(structuredClone({}) instanceof Object))
     throw new ZooKeeperError('BAD_OPTIONS', "messages of a thread are foreign objects in a vm context, such as Jest's")
-  const { transport, logger, audit, storage, clock, random, authSchemes = [], signal: _, ...data } = options
+  const { transport, logger, audit, storage, clock, random, authSchemes = [], signal: _, store, ...rest } = options
+  const data = { ...rest, ...(typeof store === 'string' && { store }) }
   const findsSeeds = typeof data.join === 'function'
   if (findsSeeds) delete data.join
   const blueprint = transport && blueprintOf(transport)
@@ -30,6 +31,7 @@ export function crossingOptions(options: PeerOptions, byDefault: boolean): Cross
   const refused = [
     transport && !blueprint && 'transport (use tcp() or ipc())',
     storage && 'storage (use dataDir)',
+    typeof store === 'object' && 'store (use a URL)',
     authSchemes.length > 0 && 'authSchemes',
     clock && 'clock',
     random && 'random',
