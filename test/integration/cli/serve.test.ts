@@ -72,6 +72,28 @@ describe('vivarium serve', function () {
     await serving(plain!)
   })
 
+  for (const [given, expected] of [
+    [[], '--heap-growing-percent=300'],
+    [['--heap_growing_percent=50'], '--heap-growing-percent=50'],
+  ] as const) {
+    it(`runs V8 with ${expected} if Node.js has ${given[0] ?? 'no flag'}`, async () => {
+      const file = join(folder, 'zoo.cfg')
+      writeFileSync(file, `dataDir=:memory:\nclientPort=${await freePorts(1)}\nclientPortAddress=127.0.0.1`)
+      // The tag is a hash of V8's version and flags.
+      const printsTag =
+        'import v8 from "node:v8"; process.on("exit", () => console.log("tag", v8.cachedDataVersionTag()))'
+      const preload = ['--import', `data:text/javascript,${printsTag}`]
+      const args = [...given, ...preload, '--import', 'tsx', MAIN, 'serve', file]
+      const program = new RunningProgram(process.execPath, args, { cwd: ROOT })
+      running.push(program)
+      await program.line(/standalone/)
+      program.signal('SIGTERM')
+      await program.ended
+      const { stdout } = spawnSync(process.execPath, [expected, ...preload, '--eval', '0'], { encoding: 'utf8' })
+      expect(program.lines).to.include(stdout.trim())
+    })
+  }
+
   it('ends with the npx that started it, though npm passes no SIGTERM on', async () => {
     const { npmShell } = await servedByNpm('vivarium')
     npmShell.signal('SIGTERM')

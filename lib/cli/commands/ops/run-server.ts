@@ -19,6 +19,7 @@ import { contentsOf, settingsOf } from '../../../zookeeper/server/tls/tls-settin
 import { NO_TLS } from '../../zoo-cfg/cfg-tls.js'
 import { inFile, textOrLatin1 } from '../../zoo-cfg/properties.js'
 import { MEMORY, readZooCfg, type ZooCfg } from '../../zoo-cfg/zoo-cfg.js'
+import { raiseHeapGrowth } from './heap-growth.js'
 import { foldersOfZooKeeper, warnOfMissingImport } from './missing-import.js'
 
 interface ServeOptions {
@@ -44,6 +45,7 @@ export async function serve(
   const peer = await except('ABORTED', Peer.open(options))
   if (peer === undefined) return
   try {
+    raiseHeapGrowth()
     say(described(peer, cfg))
     warnOfMissingImport(peer, cfg, folders, message => logger.warn(message))
     await ended(peer, signal)
