@@ -57,6 +57,7 @@ export class S3Store implements Store {
     for (let attempt = 1; ; attempt++) {
       try {
         const command = new this.#sdk.PutObjectCommand({ ...object, ...condition, Body: data })
+        command.middlewareStack.add(onOwnConnection, { step: 'build' })
         return versionIn((await this.#client.send(command, { abortSignal })).ETag)
       } catch (error) {
         const { name: code } = error as Error
@@ -97,6 +98,14 @@ export class S3Store implements Store {
     const { name, message } = cause as Error
     const hint = status === 403 ? `. The request needs valid credentials with ${permissions}` : ''
     return new Error(`the bucket ${this.#bucket} answers ${status} ${name} (${message})${hint}`, { cause })
+  }
+}
+
+/** MinIO closes the connection after a refused write, and does not say so. The next request would be lost on it. */
+function onOwnConnection<Args extends { request: unknown }, Result>(next: (args: Args) => Result) {
+  return (args: Args): Result => {
+    Object.assign((args.request as { headers: object }).headers, { connection: 'close' })
+    return next(args)
   }
 }
 

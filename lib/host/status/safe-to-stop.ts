@@ -87,8 +87,9 @@ function whyUnsettled(host: StatusSource, quorum: Quorum, caughtUp: readonly Pee
   if (host.firstServedAt === undefined || clock.now() - host.firstServedAt >= limitMs) return undefined
   const voters = [...quorum.voters]
   const breaksTies = host.store?.breaksTies && autopilot?.voters !== 1
-  if (mayGetVote && voters.length === (breaksTies ? 1 : 2))
-    return `${breaksTies ? 'one voter survives' : 'two voters survive'} no stop, and this standby has no vote yet`
+  if (mayGetVote && voters.length === 1 && breaksTies) return 'this standby has not become the second voter yet'
+  if (mayGetVote && voters.length === 2 && !breaksTies)
+    return 'two voters survive no stop, and this standby has no vote yet'
   if (voters.every(voter => survives(quorum, caughtUp, voter) || !survives(quorum, voters, voter))) return undefined
   const lagging = voters.filter(voter => !caughtUp.includes(voter))
   return `the quorum survives no further stop while it lacks ${namedVoters(lagging)}`

@@ -118,7 +118,9 @@ export class BackupKeeper extends StoreTask {
       const chunks = chunksOf([...replica.tree.entries()], [...replica.sessions.all()])
       await this.#upload({ zxid: replica.zxid, digest: replica.digest, chunks }, signal)
     }
-    const sessionMs = [...replica.sessions.all()].reduce((most, { timeoutMs }) => Math.max(most, timeoutMs), 0)
+    // Only a session with ephemeral znodes has leases. That of a leader which has removed itself stays open, too.
+    const owners = [...replica.sessions.all()].filter(({ session }) => [...replica.tree.ephemerals.of(session)].length)
+    const sessionMs = owners.reduce((most, { timeoutMs }) => Math.max(most, timeoutMs), 0)
     const content = { ...this.#record.contentAfter(found.record), hasBackup: true }
     return (await store.write(found, { ...content, end: { by: self.incarnation, sessionMs } }, signal)) !== undefined
   }

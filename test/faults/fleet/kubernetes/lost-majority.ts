@@ -1,6 +1,6 @@
 /**
- * Loses the data of both followers, and recovers as docs/operating/deploy.md says. The leader has every acknowledged
- * write.
+ * Loses the data of both followers, and recovers as docs/operating/deploy-kubernetes.md says.
+ * The leader has every acknowledged write.
  */
 import { ok } from 'node:assert/strict'
 import { join } from 'node:path'
