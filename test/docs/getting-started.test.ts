@@ -1,13 +1,10 @@
 /**
  * Follows docs/guide/getting-started.md as its reader does: saves each block with the mark `saved`, and runs the lines
- * of the blocks with the mark `commands`. Free ports replace those of the page. The steps share their data directories.
+ * of the blocks with the mark `commands`. Free ports replace those of the page. The steps share their store.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { filter, firstValueFrom } from 'rxjs'
-import { connect } from '../../lib/index.js'
-import { Lock } from '../../lib/recipes/index.js'
 import { builtFile, root } from '../support/built.js'
 import { freeBasePort } from '../support/free-ports.js'
 import { RunningProgram } from '../support/running-program.js'
@@ -15,8 +12,12 @@ import { eventually } from '../support/until.js'
 import { textOf } from './page-list.js'
 
 const PAGE = 'docs/guide/getting-started.md'
-const PORTS = [2181, 2881, 2882, 2883, 2891, 2892, 2893]
-const REPORT = /^writing the report of /
+const PORTS = [3001, 3002]
+const LOCKED = /^has the lock$/
+const JOB = /^\w+ from the job of (.*)/
+const WELCOME = /^welcome from the job of /
+/** In a container, a member would take the address of its interface. */
+const env = { VIVARIUM_ADDRESS: '127.0.0.1' }
 const CLEAN_EXIT = { code: 0, signal: null }
 
 describe(PAGE, function () {
@@ -29,10 +30,9 @@ describe(PAGE, function () {
 
   /** `exec` lets a signal reach the program itself. */
   function run(name: string): RunningProgram[] {
-    const programs = commands.get(name)!.map(line => {
-      const command = line.replace('npx vivarium', `node '${builtFile('lib', 'cli', 'main.js')}'`)
-      return new RunningProgram('/bin/sh', ['-c', `exec env ${command}`], { cwd: folder })
-    })
+    const programs = commands
+      .get(name)!
+      .map(line => new RunningProgram('/bin/sh', ['-c', `exec env ${line}`], { cwd: folder, env }))
     started.push(...programs)
     return programs
   }
@@ -58,51 +58,35 @@ describe(PAGE, function () {
   after(() => rmSync(folder, { recursive: true, force: true }))
 
   it('lets a process wait until another one has released the lock', async () => {
-    await run('dev')[0]!.line(/^export /)
-    await using zk = await connect(`127.0.0.1:${portOf(2181)}`)
-    const lock = new Lock(zk, '/locks/report')
-    const lease = await lock.acquire()
-    const [program] = run('lock') as [RunningProgram]
-    await firstValueFrom(lock.waiters$.pipe(filter(waiters => waiters.length === 1)))
-    expect(program.lines).to.deep.equal([])
-    await lease.release()
-    expect(await program.ended).to.deep.equal(CLEAN_EXIT)
-    expect(program.lines).to.deep.equal(['has the lock', 'is done'])
+    const programs = run('lock')
+    const first = await Promise.any(programs.map(program => program.line(LOCKED).then(() => program)))
+    const second = programs.find(program => program !== first)!
+    await second.line(LOCKED)
+    expect(first.lines).to.include('is done')
+    expect(await Promise.all(programs.map(({ ended }) => ended))).to.deep.equal([CLEAN_EXIT, CLEAN_EXIT])
   })
 
-  it('runs the job in one of three processes, and in another one after Ctrl-C', async () => {
-    const fleet = run('job')
-    const first = await Promise.any(fleet.map(program => program.line(REPORT).then(() => program)))
-    const others = fleet.filter(program => program !== first)
-    // A whole period passes, in which the others would have run the job too.
-    await first.line(REPORT, first.lines.length)
-    expect(others.flatMap(({ lines }) => lines.filter(line => REPORT.test(line)))).to.deep.equal([])
-    await stop(first, 'SIGINT')
-    await Promise.any(others.map(program => program.line(REPORT)))
-    const reports = fleet.flatMap(({ lines }) => lines.filter(line => REPORT.test(line)))
-    expect(reports).to.deep.equal([...new Set(reports)])
-  })
-
-  it('brings a greeting to every process, continues with two of three, and answers reads with one', async () => {
-    const ask = async (shown: number, path = '/', method = 'GET') => {
-      const response = await fetch(`http://127.0.0.1:${portOf(shown)}${path}`, { method })
-      return { status: response.status, text: await response.text() }
-    }
-    const readiness = (shown: number, wanted: number) =>
-      eventually(async () => expect((await ask(shown, '/readyz')).status).to.equal(wanted))
+  it('shares a greeting and a job between two instances, through Ctrl-C and a stop of both', async () => {
+    const ask = async (shown: number, path = '/', method = 'GET') =>
+      (await fetch(`http://127.0.0.1:${portOf(shown)}${path}`, { method })).text()
+    const expectWelcome = (shown: number, path?: string, method?: string) =>
+      eventually(async () => expect(await ask(shown, path, method)).to.equal('{"greeting":"welcome"}'))
     const fleet = run('service')
-    await Promise.all([2891, 2892, 2893].map(shown => readiness(shown, 200)))
+    const first = await Promise.any(fleet.map(program => program.line(JOB).then(() => program)))
+    const second = fleet.find(program => program !== first)!
 
-    await ask(2891, '/greeting/welcome', 'PUT')
-    await Promise.all(fleet.map(program => program.line(/^the greeting is welcome$/)))
-    expect(await ask(2893)).to.deep.equal({ status: 200, text: '{"greeting":"welcome"}' })
+    await expectWelcome(3001, '/greeting/welcome', 'PUT')
+    await expectWelcome(3002)
+    // A whole period passes, in which the other would have run the job too.
+    await first.line(JOB, first.lines.length)
+    expect(second.lines.filter(line => JOB.test(line))).to.deep.equal([])
 
-    await stop(fleet[0]!, 'SIGTERM')
-    expect(await ask(2893, '/greeting/bye', 'PUT')).to.deep.equal({ status: 200, text: '{"greeting":"bye"}' })
+    await stop(first, 'SIGINT')
+    await second.line(WELCOME)
+    await stop(second, 'SIGTERM')
+    const runs = fleet.flatMap(({ lines }) => lines.flatMap(line => JOB.exec(line)?.[1] ?? []))
+    expect(runs).to.deep.equal([...new Set(runs)])
 
-    await fleet[1]!.kill()
-    await eventually(async () => expect((await ask(2893, '/readyz')).text).to.include('no-quorum'))
-    await readiness(2893, 200)
-    expect(await ask(2893)).to.deep.equal({ status: 200, text: '{"greeting":"bye"}' })
+    await Promise.any(run('service').map(program => program.line(WELCOME)))
   })
 })

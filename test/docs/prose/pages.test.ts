@@ -9,7 +9,7 @@ import { filesNamedIn, GENERATED, programsOf, proseOf } from '../markdown.js'
 import { docs, pages, textOf } from '../page-list.js'
 
 const COLUMNS_MAX = 120
-const README_LINES_MAX = 200
+const README_LINES_MAX = 130
 /** Outside docs/internals/, and without code blocks. */
 const MANUAL_WORDS_MAX = 38_000
 const LINES_OF_FIRST_PROGRAM_MAX = 15

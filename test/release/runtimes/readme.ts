@@ -1,7 +1,7 @@
 /**
  * npm run suite -- runtimes [--grep Bun]
  *
- * Bun and Deno run the programs of the README, with the packed package. Needs npm's registry.
+ * Bun and Deno run the README's program and the manual's three members, with the packed package. Needs npm's registry.
  * The runtimes come from their own npm packages, and stay below node_modules/.cache.
  */
 import { existsSync, writeFileSync } from 'node:fs'
@@ -28,7 +28,10 @@ for (let round = 0; round < 2; round++) {
   await zk.close()
 }`
 
-const programs = joined(programsOf(textOf('README.md'))).filter(({ marks }) => !marks.has('shape'))
+const programs = [
+  ...joined(programsOf(textOf('README.md'))).filter(({ marks }) => !marks.has('shape')),
+  ...programsOf(textOf('docs/guide/groups.md')).filter(({ marks }) => marks.has('members')),
+]
 
 /** The install script of each package puts the binary in its place. */
 async function install(name: string, version: string): Promise<string> {
@@ -89,7 +92,7 @@ describe('the programs of the README', function () {
       }
 
       for (const [index, program] of programs.entries())
-        it(`program ${index + 1} prints what the README shows`, () =>
+        it(`program ${index + 1} prints what its page shows`, () =>
           program.marks.has('members') ? expectMembers(program) : expectOutput(program.text, program.output))
 
       it('a peer keeps its data on disk', () => expectOutput(ON_DISK, ['1', '2']))
