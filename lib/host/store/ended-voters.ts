@@ -30,7 +30,7 @@ export class EndedVoters {
 
   async prove(record: FleetRecord, signal: AbortSignal): Promise<Proofs> {
     const entries = new Map(entriesIn(record.list).map(entry => [entry.incarnation, entry]))
-    const proofs = (record.end === undefined ? record.processes : []).map(async ({ incarnation, process }) => {
+    const proofs = (record.end?.by === undefined ? record.processes : []).map(async ({ incarnation, process }) => {
       return [incarnation, await this.#proofOf(process, entries.get(incarnation), signal)] as const
     })
     return new Map(await Promise.all(proofs))
@@ -59,9 +59,12 @@ export class EndedVoters {
 
   #waits(record: FleetRecord, proofs: Proofs, survivors: ReadonlySet<string>): [ms: number, why: string][] {
     const { end, sessionMs, voters, list } = record
-    if (end !== undefined) return [[survivors.size > 0 ? 0 : end.sessionMs, 'clients may still hold leases']]
-    const lost = entriesIn(list).filter(({ incarnation }) => !survivors.has(incarnation!))
     const unaccounted = [...proofs].filter(([member, proof]) => proof !== 'ended' && !survivors.has(member))
+    if (end !== undefined) {
+      const ms = unaccounted.length > 0 ? sessionMs : end.sessionMs
+      return [[survivors.size > 0 ? 0 : ms, 'clients may still hold leases']]
+    }
+    const lost = entriesIn(list).filter(({ incarnation }) => !survivors.has(incarnation!))
     const leases = unaccounted.map(([member]) => (voters.includes(member) ? leaseOf(record, member) : 0))
     const hasClients = lost.some(each => (each.clientAddress ?? each.secureClientAddress) !== undefined)
     const onDisks = lost.filter(each => !each.volatile && voters.includes(each.incarnation!))

@@ -95,7 +95,9 @@ export class Survivor extends StoreTask {
     const list = this.#recovery.listOf(assessment, record.epoch)
     const lossEpoch = record.end === undefined ? list.version.epoch : record.lossEpoch
     if (backup !== undefined && isAfter(backup.zxid, survivors[0]!.copy.zxid)) {
-      const ended = await store.write(found, { ...record, end: { sessionMs: 0 }, lossEpoch }, signal)
+      // The survivors may still hold leases. Those of the other processes have ended.
+      const processes = record.processes.filter(({ incarnation }) => present.has(incarnation))
+      const ended = await store.write(found, { ...record, processes, end: { sessionMs: 0 }, lossEpoch }, signal)
       return ended !== undefined && this.#giveWay()
     }
     const next = { list, epoch: list.version.epoch, voters: [self.incarnation], tieBreak: undefined, end: undefined }

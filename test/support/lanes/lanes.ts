@@ -13,6 +13,7 @@ export const lanes = {
     'integration/channels/real-time',
     'simulation/outages/full-size',
     'simulation/partitions/full-size',
+    'simulation/fleet/store/full-size',
     'release/upgrade/fleet-upgrade',
     'release/upgrade/secrets',
     'integration/process/many-cycles',

@@ -7,9 +7,11 @@ import { Violation } from '../../checkers/violation.js'
 
 export class Verdict {
   violation: { readonly row: string; readonly message: string } | undefined
+  /** Rows that promise nothing in this run. */
+  readonly excused = new Set<string>()
 
   report(row: string, message: string): void {
-    this.violation ??= { row, message }
+    if (!this.excused.has(row)) this.violation ??= { row, message }
   }
 
   /** An error that is not a Violation is reported as R1. */

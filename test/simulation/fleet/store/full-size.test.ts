@@ -1,0 +1,26 @@
+import { expect } from 'chai'
+import { storeMutants } from './store-mutants.js'
+import { storeRun } from './store-run.js'
+import { toThirty } from './stories/starts-and-stops.js'
+import { stories } from './stories/stories.js'
+
+/** Any change of the code changes what a seed does, so a mutant may need more than one. */
+const SEEDS = [1, 2, 3, 4, 5]
+
+describe('simulated fleets with a store, at full size', function () {
+  this.timeout(600_000)
+
+  it(toThirty.name, async () => expect((await storeRun(toThirty, 1)).violation).to.equal(undefined))
+
+  for (const mutant of storeMutants) {
+    it(`break a promise if ${mutant.name}`, async () => {
+      const chosen = stories.filter(({ name }) => mutant.fails.test(name))
+      expect(chosen).to.not.deep.equal([])
+      for (const story of chosen) {
+        let row: string | undefined
+        for (const seed of SEEDS) row ??= (await storeRun(story, seed, mutant)).violation?.row
+        expect(row, story.name).to.match(/^A\d+$/)
+      }
+    })
+  }
+})

@@ -1,0 +1,85 @@
+/**
+ * Watches every step of every core, and every acknowledged write.
+ * - There is one leader in an epoch and one state at a zxid. An ensemble that is replaced commits nothing more (A1).
+ * - Each new leader has every acknowledged write. Only a new ensemble after a crash may lack the last ones (A6).
+ */
+import type { SteppedCore } from '../../../../lib/host/stepped-core.js'
+import type { PeerId } from '../../../../lib/model/ids.js'
+import { bootstrapIdOf } from '../../../../lib/model/members/lineage.js'
+import { formatZxid, isAfter, ZERO, type Zxid } from '../../../../lib/model/zxid.js'
+import type { Timeline } from '../../../../lib/testing/virtual/timeline.js'
+import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.js'
+import type { Verdict } from '../../host/checkers/verdict.js'
+
+export interface Acknowledged {
+  readonly path: string
+  readonly at: number
+  readonly ensemble: string | undefined
+}
+
+export class KeptWrites implements PeerObserver {
+  /** The bootstrap ids of the ensembles that have served, in that order. */
+  readonly ensembles: string[] = []
+  /** Without those that a crash has lost. */
+  acknowledged: Acknowledged[] = []
+  lost = 0
+  /** A new ensemble may lack the writes from this time on. */
+  mayLoseFrom = Number.POSITIVE_INFINITY
+  /** The row that a lost write breaks. */
+  row = 'A1'
+  readonly #time: Timeline
+  readonly #verdict: Verdict
+  readonly #facts = new Map<string, unknown>()
+  readonly #applied = new Map<string, Zxid>()
+  readonly #checked = new WeakMap<SteppedCore, Zxid>()
+
+  constructor(time: Timeline, verdict: Verdict) {
+    this.#time = time
+    this.#verdict = verdict
+  }
+
+  /** The answer of a replaced ensemble may arrive late. Its write is lost with the crash. */
+  acknowledge(path: string, core: SteppedCore): void {
+    const ensemble = bootstrapIdOf(core.status.appliedList)
+    if (ensemble === this.ensembles.at(-1)) this.acknowledged.push({ path, at: this.#time.now(), ensemble })
+  }
+
+  stepped(machine: PeerId, core: SteppedCore): void {
+    const { role, serving, epoch, applied, appliedList } = core.status
+    const ensemble = bootstrapIdOf(appliedList)
+    if (!serving || ensemble === undefined) return
+    if (role === 'leading') {
+      if (this.#agree(`the leader of epoch ${epoch} in ${ensemble}`, machine))
+        this.#checkLeader(machine, core, ensemble)
+      if (isAfter(applied, this.#applied.get(ensemble) ?? ZERO)) {
+        this.#applied.set(ensemble, applied)
+        if (ensemble !== this.ensembles.at(-1))
+          this.#verdict.report('A1', `machine ${machine} commits ${formatZxid(applied)} in a replaced ensemble`)
+      }
+    }
+    if (this.#checked.get(core) === applied) return
+    this.#checked.set(core, applied)
+    this.#agree(`the state at ${formatZxid(core.replica.zxid)} in ${ensemble}`, JSON.stringify(core.replica.digest))
+  }
+
+  #checkLeader(machine: PeerId, { replica }: SteppedCore, ensemble: string): void {
+    const isNew = !this.ensembles.includes(ensemble)
+    if (isNew) this.ensembles.push(ensemble)
+    const missing = new Set(this.acknowledged.filter(({ path }) => replica.tree.get(path) === undefined))
+    const [first] = missing
+    if (first !== undefined && !(isNew && first.at >= this.mayLoseFrom)) {
+      const age = Math.round(this.#time.now() - first.at)
+      this.#verdict.report(this.row, `machine ${machine} leads without ${first.path}, acknowledged ${age} ms ago`)
+    }
+    this.lost += missing.size
+    this.acknowledged = this.acknowledged.filter(each => !missing.has(each))
+  }
+
+  /** True the first time. */
+  #agree(what: string, value: unknown): boolean {
+    const known = this.#facts.get(what)
+    if (known === undefined) this.#facts.set(what, value)
+    else if (known !== value) this.#verdict.report('A1', `${what} is both ${known} and ${value}`)
+    return known === undefined
+  }
+}

@@ -1,0 +1,283 @@
+/** Mutants of the code that uses the store. Each names the stories that must fail with it, and each story has one. */
+
+import type { Input } from '../../../../lib/core/input.js'
+import { PeerCore } from '../../../../lib/core/peer.js'
+import { rules } from '../../../../lib/host/members/rules.js'
+import { BackupKeeper } from '../../../../lib/host/store/backup-keeper.js'
+import { EndedVoters } from '../../../../lib/host/store/ended-voters.js'
+import { FleetStore } from '../../../../lib/host/store/fleet-store.js'
+import { MemberStore } from '../../../../lib/host/store/member-store.js'
+import type { FleetRecord } from '../../../../lib/host/store/record.js'
+import { RecordKeeper } from '../../../../lib/host/store/record-keeper.js'
+import { Restoration } from '../../../../lib/host/store/restoration.js'
+import { StoreTask } from '../../../../lib/host/store/store-task.js'
+import { Survivor } from '../../../../lib/host/store/survivor.js'
+import { TieBreaker } from '../../../../lib/host/store/tie-breaker.js'
+import { ZERO } from '../../../../lib/model/zxid.js'
+import { EncryptedStore } from '../../../../lib/store/encrypted-store.js'
+import { StoredBackups } from '../../../../lib/store/stored-backups.js'
+import { replaceGetter, replaceMethod } from '../../mutants/mutant.js'
+
+type Undo = () => void
+
+export interface StoreMutant {
+  readonly name: string
+  /** Matches the names of its stories. */
+  readonly fails: RegExp
+  readonly apply: () => Undo
+}
+
+const FOR_EVER = Number.POSITIVE_INFINITY
+
+function changeRecords(change: (record: FleetRecord) => Partial<FleetRecord>): Undo {
+  return replaceMethod(FleetStore.prototype, 'read', read => {
+    return async function (this: FleetStore, signal) {
+      const { record, ...found } = await read.call(this, signal)
+      return { ...found, record: record && { ...record, ...change(record) } }
+    }
+  })
+}
+
+function writeWithoutCondition(): Undo {
+  return replaceMethod(FleetStore.prototype, 'write', write => {
+    return async function (this: FleetStore, _, content, signal) {
+      for (;;) {
+        const written = await write.call(this, await this.read(signal), content, signal)
+        if (written !== undefined) return written
+      }
+    }
+  })
+}
+
+function changeProofs(proof: 'ended' | 'unproven'): Undo {
+  return replaceMethod(EndedVoters.prototype, 'prove', () => async ({ processes }: FleetRecord) => {
+    return new Map(processes.map(({ incarnation }) => [incarnation, proof]))
+  })
+}
+
+function changeInputs(change: (input: Input, core: PeerCore) => Input): Undo {
+  return replaceMethod(PeerCore.prototype, 'step', step => {
+    return function (this: PeerCore, input, now) {
+      return step.call(this, change(input, this), now)
+    }
+  })
+}
+
+/** Changes the pause after each round of a task. Without `change`, the task does nothing. */
+function changeRounds(task: { readonly prototype: object }, change?: (ms: number) => number): Undo {
+  return replaceMethod(task.prototype as { run(signal: AbortSignal): Promise<number> }, 'run', run => {
+    return async function (this: object, signal) {
+      return change === undefined ? FOR_EVER : change(await run.call(this, signal))
+    }
+  })
+}
+
+const skipRules = (...names: readonly string[]): Undo =>
+  together(
+    ...names.map(name => {
+      const index = rules.findIndex(rule => rule.name === name)
+      return replaceMethod(rules as (typeof rules)[number][], index, () => () => undefined)
+    }),
+  )
+
+const together =
+  (...undos: readonly Undo[]): Undo =>
+  () => {
+    for (const undo of undos) undo()
+  }
+
+export const storeMutants: readonly StoreMutant[] = [
+  {
+    name: 'a write of the record has no condition',
+    fails: /start at once|loses and delays calls/,
+    apply: writeWithoutCondition,
+  },
+  {
+    name: 'discovery ignores the record',
+    fails: /finds it in the store|starts while the record is missing/,
+    apply: () => replaceMethod(MemberStore.prototype, 'discoverer', () => bySeeds => bySeeds),
+  },
+  {
+    name: 'an instance does not recognise its own first record',
+    fails: /has written the first record/,
+    apply: () =>
+      replaceMethod(Restoration.prototype, 'attempt', attempt => {
+        return function (this: Restoration, { record, ...found }, members, signal) {
+          return attempt.call(this, { ...found, record: record && { ...record, voters: ['another'] } }, members, signal)
+        }
+      }),
+  },
+  {
+    name: 'a voter that stops keeps its vote, and no tie is broken',
+    fails: /and 1 instances|a rollout of|stop of all [235], the next/,
+    apply: () => together(skipRules('releaseVoters', 'handOver', 'shrinkToOne'), changeRounds(TieBreaker)),
+  },
+  {
+    name: 'a member takes its own record for that of another fleet',
+    fails: /a rolling restart|return with their disks/,
+    apply: () => replaceMethod(FleetStore.prototype, 'relationTo', () => async () => 'foreign' as const),
+  },
+  {
+    name: 'a record is never retired',
+    fails: /moves to a store/,
+    apply: () => changeRecords(() => ({ retired: undefined })),
+  },
+  {
+    name: 'the last voter stops without a backup',
+    fails: /stop of all 1, the next|a newer fleet has stopped|while the last one stops/,
+    apply: () =>
+      replaceMethod(BackupKeeper.prototype, 'finish', finish => {
+        return function (this: BackupKeeper) {
+          const undo = replaceMethod(StoredBackups.prototype, 'upload', () => async () => undefined)
+          return finish.call(this).finally(undo)
+        }
+      }),
+  },
+  {
+    name: 'no voter claims a tie-break',
+    fails: /one goes on within 2 s|tie-break waits/,
+    apply: () => changeRounds(TieBreaker),
+  },
+  {
+    name: 'a voter does not recognise its own claim',
+    fails: /claim has taken effect/,
+    apply: () => changeRecords(({ tieBreak }) => ({ tieBreak: tieBreak && { ...tieBreak, winner: 'another' } })),
+  },
+  {
+    name: 'a claim bars no other voter',
+    fails: /is cut off, one goes on/,
+    apply: () => changeRecords(({ list }) => ({ tieBreak: undefined, list: { ...list, version: ZERO } })),
+  },
+  {
+    name: 'the winner of a tie-break goes on whatever its list has become',
+    fails: /an unused claim is closed/,
+    apply: () =>
+      changeInputs((input, { status }) =>
+        input.kind === 'tieBreakWon' ? { ...input, logged: status.list.version } : input,
+      ),
+  },
+  {
+    name: 'any voter may claim a tie-break',
+    fails: /none of three voters/,
+    apply: () =>
+      replaceGetter(PeerCore.prototype, 'tieBreakClaim', claim => {
+        return function (this: PeerCore) {
+          const { list, role } = this.status
+          return claim.call(this) ?? (role === 'looking' ? { applied: list.version, logged: list.version } : undefined)
+        }
+      }),
+  },
+  {
+    name: 'backups are five times as rare',
+    fails: /after a crash of all/,
+    apply: () => changeRounds(BackupKeeper, ms => 5 * ms),
+  },
+  {
+    name: 'no survivor recovers',
+    fails: /crash of most voters/,
+    apply: () => changeRounds(Survivor),
+  },
+  {
+    name: 'a survivor ignores the backup',
+    fails: /the backup wins/,
+    apply: () => replaceMethod(FleetStore.prototype, 'intactBackup', () => async () => undefined),
+  },
+  {
+    name: 'a survivor ignores an open claim',
+    fails: /does not recover beside a voter/,
+    apply: () => changeRecords(() => ({ tieBreak: undefined })),
+  },
+  {
+    name: 'a new ensemble waits for no disk and no lease',
+    fails: /one returns long before|a missing pod counts|a restored fleet grants no lease/,
+    apply: () => replaceMethod(EndedVoters.prototype, 'wait', () => () => undefined),
+  },
+  {
+    name: 'health() says nothing of the store',
+    fails: /and health\(\) says so/,
+    apply: () => replaceGetter(StoreTask.prototype, 'failure', () => () => undefined),
+  },
+  {
+    name: 'a vote does not wait for the record',
+    fails: /a standby gets no vote/,
+    apply: () =>
+      together(
+        replaceMethod(RecordKeeper.prototype, 'mayPromote', () => () => true),
+        replaceGetter(StoreTask.prototype, 'failure', () => () => undefined),
+      ),
+  },
+  {
+    name: 'an object that cannot be read counts as missing',
+    fails: /no instance begins empty/,
+    apply: () =>
+      replaceMethod(EncryptedStore.prototype, 'read', read => {
+        return function (this: EncryptedStore, name, signal) {
+          return read.call(this, name, signal).catch(() => undefined)
+        }
+      }),
+  },
+  {
+    name: 'the leader reads the record only when its list changes',
+    fails: /writes a record again|stops once the store names its successor/,
+    apply: () => changeRounds(RecordKeeper, ms => (ms < 1000 ? ms : FOR_EVER)),
+  },
+  {
+    name: 'a store without a record counts as empty',
+    fails: /is no first start/,
+    apply: () =>
+      replaceMethod(Restoration.prototype, 'attempt', attempt => {
+        return function (this: Restoration, found, members, signal) {
+          const undo = replaceMethod(StoredBackups.prototype, 'latest', () => async () => undefined)
+          return attempt.call(this, found.record ? found : {}, members, signal).finally(undo)
+        }
+      }),
+  },
+  {
+    name: 'a leader writes over a later epoch',
+    fails: /does not write over their record/,
+    apply: () => changeRecords(() => ({ epoch: 0 })),
+  },
+  {
+    name: 'a leader takes any record for its own',
+    fails: /objects of another fleet/,
+    apply: () => replaceMethod(FleetStore.prototype, 'relationTo', () => async () => 'own' as const),
+  },
+  {
+    name: 'a voter that does not answer counts as ended',
+    fails: /frozen and cut off|during a short partition|only with a token/,
+    apply: () => changeProofs('ended'),
+  },
+  {
+    name: 'no proof counts',
+    fails: /dies right after its write|its address refuses|disks that do not return/,
+    apply: () => changeProofs('unproven'),
+  },
+  {
+    name: 'a member with a disk opens without the record',
+    fails: /before it serves alone|for its former process/,
+    apply: () => replaceMethod(MemberStore.prototype, 'register', () => async () => undefined),
+  },
+  {
+    name: 'an instance takes over after one lease, although the record changes',
+    fails: /reaches only the store/,
+    apply: () =>
+      together(
+        writeWithoutCondition(),
+        replaceMethod(EndedVoters.prototype, 'wait', wait => {
+          return function (this: EndedVoters, record, proofs, survivors) {
+            return wait.call(this, { ...record, generation: 0 }, proofs, survivors)
+          }
+        }),
+      ),
+  },
+  {
+    name: 'the lease of a leader never ends',
+    fails: /reaches nothing|outage of the store stops writes/,
+    apply: () => changeInputs(input => (input.kind === 'leaseRenewed' ? { ...input, until: FOR_EVER } : input)),
+  },
+  {
+    name: 'the record does not say which voters have a lease',
+    fails: /replace crashed voters without a proof/,
+    apply: () => changeRecords(({ processes }) => ({ processes: processes.map(each => ({ ...each, process: '0:' })) })),
+  },
+]

@@ -1,0 +1,54 @@
+/** Plays one story of a fleet with a store. The peers have their default timeouts. */
+import { watchForUncaught } from '../../host/uncaught.js'
+import type { FleetResult, FleetRunOptions } from '../fleet-run.js'
+import { type Setting, StoredFleet } from './stored-fleet.js'
+
+export interface Story {
+  /** Begins with the row of the guarantees that it is about. */
+  readonly name: string
+  readonly setting?: Partial<Setting>
+  /** Patches code for the run, and returns the function that undoes it. */
+  readonly prepare?: () => () => void
+  play(fleet: StoredFleet): Promise<void>
+}
+
+/** No story takes this long, unless a call hangs. */
+const RUN_MAX_MS = 3_600_000
+
+const USUAL: Omit<Setting, 'seed'> = {
+  ...{ proof: 'locks', hasDisks: false, storeLeaseMs: undefined, freeAddressesAreSilent: true },
+  ...{ networkMs: 1, diskMs: 2, storeMs: 20 },
+}
+
+export async function storeRun(
+  story: Story,
+  seed: number,
+  { apply, trace }: FleetRunOptions = {},
+): Promise<FleetResult> {
+  const fleet = new StoredFleet({ ...USUAL, ...story.setting, seed }, trace)
+  const { time, verdict, writes, ensemble, application } = fleet
+  const undo = [apply?.(), story.prepare?.(), watchForUncaught(verdict, () => undefined)]
+  let isOver = false
+  writes.row = story.name.split(':')[0]!
+  try {
+    void story
+      .play(fleet)
+      .catch(verdict.fail)
+      .then(() => (isOver = true))
+    if (!(await time.run(RUN_MAX_MS, () => isOver || verdict.violation !== undefined)))
+      verdict.report('R1', 'a call hangs')
+  } catch (error) {
+    verdict.fail(error)
+  } finally {
+    for (const each of undo) each?.()
+  }
+  const counts = {
+    writes: writes.acknowledged.length,
+    'lost writes': writes.lost,
+    ensembles: writes.ensembles.length,
+    'tie-breaks': fleet.warnings.filter(message => message.includes('won the tie-break')).length,
+    turns: application.turns,
+    seconds: Math.round(time.now() / 1000),
+  }
+  return { violation: verdict.violation, traceHash: ensemble.traceHash, counts }
+}

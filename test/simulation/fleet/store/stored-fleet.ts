@@ -1,0 +1,240 @@
+/** A fleet with a store on virtual time: its instances, their platform, and what a story does to them. */
+import type { PeerOptions } from '../../../../lib/host/options/peer-options.js'
+import type { HealthCause } from '../../../../lib/model/health-causes.js'
+import type { PeerId } from '../../../../lib/model/ids.js'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
+import { VirtualTime } from '../../../../lib/testing/virtual/timeline.js'
+import { VirtualEnsemble } from '../../../../lib/testing/virtual/virtual-ensemble.js'
+import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
+import { Verdict } from '../../host/checkers/verdict.js'
+import { machineLogger } from '../machine-logger.js'
+import type { Problem } from '../rollouts/cluster.js'
+import { Application } from './application.js'
+import { Instance } from './instance.js'
+import { KeptWrites } from './kept-writes.js'
+import { type Proof, type StoreFault, VirtualStore } from './virtual-store.js'
+
+export interface Setting {
+  readonly seed: number
+  readonly proof: Proof
+  readonly hasDisks: boolean
+  readonly storeLeaseMs: number | undefined
+  /** A dial to an address without a process gets no answer. Otherwise it is refused. */
+  readonly freeAddressesAreSilent: boolean
+  /** Mean delays. That of the store is a round trip. */
+  readonly networkMs: number
+  readonly diskMs: number
+  readonly storeMs: number
+}
+
+/** The defaults of `storeBackupMs` and `sessionTimeoutMaxMs`. */
+export const BACKUP_MS = 5000
+export const SESSION_MAX_MS = 40_000
+/** Longer than the longest wait before a restoration, and autopilot's wait for an absent member after it. */
+const STUCK_MS = 150_000
+const MACHINES = 100
+const LOOK_MS = 50
+
+export class StoredFleet {
+  readonly time = new VirtualTime()
+  readonly verdict = new Verdict()
+  readonly writes = new KeptWrites(this.time, this.verdict)
+  readonly setting: Setting
+  readonly random: SeededRandom
+  readonly ensemble: VirtualEnsemble
+  readonly store: VirtualStore
+  readonly application: Application
+  readonly instances: Instance[] = []
+  /** The warnings of all peers. */
+  readonly warnings: string[] = []
+  readonly #trace: ((line: string) => void) | undefined
+  /** Since when the fleet has been settled and without a fault. */
+  #calmSince: number | undefined
+  /** The backup has the writes from before this time. */
+  #backedUpUntil = 0
+
+  constructor(setting: Setting, trace: ((line: string) => void) | undefined) {
+    const { seed, networkMs, diskMs, freeAddressesAreSilent } = setting
+    this.setting = setting
+    this.#trace = trace
+    this.random = new SeededRandom(seed, 'story')
+    this.store = new VirtualStore(this.time, new SeededRandom(seed, 'store'), setting, text => this.note(text))
+    this.application = new Application(this)
+    this.ensemble = new VirtualEnsemble({
+      ...{ timeline: this.time, seed, voters: MACHINES, networkMs, diskMs, observer: this.writes },
+      peer: { closeTimeoutMs: 10_000 },
+      pace: (_, random) => ({ offsetMs: random.below(1_000_000), timerLateMs: () => random.between(0, 2) }),
+      logger: id => {
+        const logger = machineLogger(id, this.time, trace)
+        const warn: typeof logger.warn = (message, fields) => {
+          this.warnings.push(message)
+          logger.warn(message, fields)
+        }
+        return { ...logger, warn }
+      },
+    })
+    const { network } = this.ensemble
+    const joins = network.joins.bind(network)
+    network.joins = (from, to) => {
+      const { process, isSilent } = this.ensemble.peer(to)
+      return joins(from, to) && (process !== undefined || !(isSilent || freeAddressesAreSilent))
+    }
+  }
+
+  get wanted(): Instance[] {
+    return this.instances.filter(({ isWanted }) => isWanted)
+  }
+
+  get leader(): Instance {
+    return this.wanted.find(({ leads }) => leads)!
+  }
+
+  /** The voters beside the leader. */
+  get followers(): Instance[] {
+    return this.wanted.filter(({ votes, leads }) => votes && !leads)
+  }
+
+  get standbys(): Instance[] {
+    return this.wanted.filter(({ votes }) => !votes)
+  }
+
+  isStopping(machine: VirtualPeer): boolean {
+    return this.instances[machine.id - 1]!.isStopping
+  }
+
+  /** Starts more instances, each on a new machine. */
+  add(count: number, options: Partial<PeerOptions> = {}): Instance[] {
+    return Array.from({ length: count }, () => {
+      const instance = new Instance(this, this.ensemble.peer((this.instances.length + 1) as PeerId), options)
+      this.instances.push(instance)
+      instance.start()
+      return instance
+    })
+  }
+
+  /** Starts a fleet, and lets it work until a backup has its first writes. */
+  async begin(count: number, options: Partial<PeerOptions> = {}): Promise<Instance[]> {
+    const instances = this.add(count, options)
+    await this.settle('A2')
+    await this.pass(BACKUP_MS + 1000)
+    return instances
+  }
+
+  async stop(instances: readonly Instance[]): Promise<void> {
+    await Promise.all(instances.map(each => each.stop()))
+  }
+
+  /** No bytes pass between these instances and any other machine. The store stays in reach. */
+  cutOff(...instances: readonly Instance[]): void {
+    const { network, peers } = this.ensemble
+    const ids = instances.map(({ machine }) => machine.id)
+    this.trouble(`${instances.join(' and ')} is cut off`)
+    for (const other of [...peers.keys()].filter(id => !ids.includes(id))) {
+      for (const id of ids) {
+        network.block(id, other)
+        network.block(other, id)
+      }
+    }
+  }
+
+  /** @param only the store fails for no other instance */
+  failStore(fault: StoreFault, only?: Instance): void {
+    this.trouble(`the store is ${fault.name || 'faulty'} for ${only ?? 'all'}`)
+    this.store.faults.add((call, ...rest) => (only && call.machine !== only.machine ? undefined : fault(call, ...rest)))
+  }
+
+  /** Ends every freeze, partition and fault of the store. */
+  heal(): void {
+    this.note('all faults end')
+    for (const each of this.instances) each.resume()
+    this.ensemble.network.heal()
+    this.store.faults.clear()
+  }
+
+  /** From a fault until the fleet has settled, a new ensemble may lack the writes that no backup had to have. */
+  trouble(text: string): void {
+    const now = this.time.now()
+    this.note(text)
+    if (now - (this.#calmSince ?? now) >= BACKUP_MS) this.#backedUpUntil = now - BACKUP_MS
+    this.#calmSince = undefined
+    this.writes.mayLoseFrom = this.#backedUpUntil
+  }
+
+  /** Waits until every wanted instance takes writes, and as many vote as should. */
+  async settle(row: string): Promise<void> {
+    await this.takeWrites(row, this.wanted)
+    await this.until(row, () => {
+      const { wanted } = this
+      const [voters, target] = [wanted.filter(({ votes }) => votes).length, Math.min(wanted.length, 3)]
+      return (voters < target || !wanted.some(({ leads }) => leads)) && `${voters} of ${wanted.length} instances vote`
+    })
+    if (this.store.faults.size > 0) return
+    this.#calmSince ??= this.time.now()
+    this.writes.mayLoseFrom = Number.POSITIVE_INFINITY
+  }
+
+  /** Waits until each of them has an acknowledged write that it has sent since this call. */
+  takeWrites(row: string, instances: readonly Instance[], withinMs = STUCK_MS): Promise<void> {
+    const since = this.time.now()
+    const problem = () => {
+      const idle = instances.find(({ machine }) => (this.application.lastWrite.get(machine) ?? -1) < since)
+      return idle && `${idle} takes no write within ${withinMs} ms`
+    }
+    return this.until(row, problem, withinMs)
+  }
+
+  /** A problem that stays for that time is a violation of the row. */
+  async until(row: string, problem: Problem, withinMs = STUCK_MS): Promise<void> {
+    const limit = this.time.now() + withinMs
+    while (problem() && this.time.now() < limit) await this.pass(Math.min(LOOK_MS, limit - this.time.now()))
+    this.check(row, problem())
+  }
+
+  /** A problem at any moment of that time is a violation of the row. */
+  async never(row: string, problem: Problem, forMs: number): Promise<void> {
+    for (const limit = this.time.now() + forMs; this.time.now() < limit; await this.pass(LOOK_MS))
+      this.check(row, problem())
+  }
+
+  /** So many ensembles have served, one after the other. */
+  hasHadEnsembles(row: string, count: number): void {
+    const { length } = this.writes.ensembles
+    this.check(row, length !== count && `${length} ensembles have served, not ${count}`)
+  }
+
+  /** None of these instances has lost a lease or failed. */
+  areUndisturbed(row: string, instances: readonly Instance[] = this.instances): void {
+    for (const each of instances) {
+      this.check(row, this.application.lostLeases.includes(each.machine) && `${each} has lost a lease`)
+      this.check(row, each.errors.length > 0 && `${each} has failed: ${each.errors[0]!.message}`)
+    }
+  }
+
+  /** None of them serves for that time. */
+  wait(row: string, instances: readonly Instance[], forMs: number): Promise<void> {
+    return this.never(row, () => instances.filter(({ serves }) => serves).map(each => `${each} serves`)[0], forMs)
+  }
+
+  reports(row: string, instance: Instance, code: HealthCause['code'], withinMs: number): Promise<void> {
+    return this.until(row, () => !instance.reports(code) && `${instance} does not report ${code}`, withinMs)
+  }
+
+  hasWarned(row: string, pattern: RegExp): void {
+    this.check(row, !this.warnings.some(message => pattern.test(message)) && `no peer has warned ${pattern}`)
+  }
+
+  check(row: string, problem: ReturnType<Problem>): void {
+    if (!problem) return
+    const causes = this.wanted.flatMap(each => each.causes.map(({ code, message }) => `${each}: ${code}: ${message}`))
+    this.verdict.report(row, [problem, ...causes].join('; '))
+  }
+
+  pass(ms: number): Promise<void> {
+    return new Promise(resolve => this.time.after(ms, resolve))
+  }
+
+  note(text: string): void {
+    this.ensemble.note(text)
+    this.#trace?.(`${this.time.now().toFixed(3).padStart(11)}  ${text}`)
+  }
+}

@@ -1,0 +1,171 @@
+/**
+ * A store on virtual time, with faults, and the platform's word on processes.
+ * A call travels to the store, takes effect there, and its answer travels back. Either way may take any time.
+ */
+import type { ProcessState, Store, StoredObject } from '../../../../lib/store/store.js'
+import type { SeededRandom } from '../../../../lib/testing/seeded-random.js'
+import type { Timeline } from '../../../../lib/testing/virtual/timeline.js'
+import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
+import type { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
+
+/**
+ * - `locks`: the end of a process is known at once, as on `file://`.
+ * - `kubelet`: it is reported after a second, and the pod is missing some seconds later.
+ * - `none`: the platform gives no proof.
+ */
+export type Proof = 'locks' | 'kubelet' | 'none'
+
+export interface Call {
+  readonly machine: VirtualPeer
+  readonly kind: 'read' | 'write' | 'delete' | 'register' | 'stateOf'
+  readonly name: string
+}
+
+/** The delays of one call, from its start. `NEVER` loses the request or the answer. */
+export interface Fate {
+  readonly effectMs: number
+  readonly answerMs: number
+  /** The answer is an error, whether the call takes effect or not. */
+  readonly fails?: boolean
+}
+
+/** Changes the fate of a call, or leaves it alone. */
+export type StoreFault = (call: Call, usual: Fate, random: SeededRandom) => Fate | undefined
+
+export const NEVER = Number.POSITIVE_INFINITY
+export const RECORD = 'record'
+export const isRecordWrite = ({ kind, name }: Call) => kind === 'write' && name === RECORD
+
+const REPORTED_AFTER_MS = 1000
+const MISSING_AFTER_MS = 6000
+
+export const storeFaults = {
+  down: () => ({ effectMs: NEVER, answerMs: NEVER }),
+  refusing: (_, { answerMs }) => ({ effectMs: NEVER, answerMs, fails: true }),
+  slow: () => ({ effectMs: 1500, answerMs: 3000 }),
+  /** One call in five has a lost or late answer, or takes effect after its error. */
+  erratic(_, { effectMs, answerMs }, random) {
+    if (!random.withProbability(0.2)) return undefined
+    const lateMs = answerMs + random.between(0, 8000)
+    return random.pick([
+      { effectMs, answerMs: NEVER },
+      { effectMs, answerMs, fails: true },
+      { effectMs, answerMs: lateMs },
+      { effectMs: lateMs, answerMs, fails: true },
+      { effectMs: lateMs, answerMs: lateMs },
+    ])
+  },
+} satisfies Record<string, StoreFault>
+
+/** Gives the next write of the record by this machine that fate. Other calls pass. */
+export function nextRecordWrite(machine: VirtualPeer, fate: Fate): StoreFault & { hasStruck: boolean } {
+  const once = (call: Call) => {
+    if (once.hasStruck || call.machine !== machine || !isRecordWrite(call)) return undefined
+    once.hasStruck = true
+    return fate
+  }
+  once.hasStruck = false
+  return once
+}
+
+interface Registered {
+  readonly machine: VirtualPeer
+  readonly process: VirtualProcess
+  endedAt?: number
+  isDeleted?: boolean
+}
+
+export class VirtualStore {
+  readonly objects = new Map<string, StoredObject>()
+  /** The first that changes a call decides. */
+  readonly faults = new Set<StoreFault>()
+  /** The writes that have taken effect. */
+  readonly written: Call[] = []
+  readonly #time: Timeline
+  readonly #random: SeededRandom
+  readonly #options: { readonly proof: Proof; readonly storeMs: number }
+  readonly #note: (text: string) => void
+  readonly #processes: Registered[] = []
+
+  constructor(
+    time: Timeline,
+    random: SeededRandom,
+    options: { readonly proof: Proof; readonly storeMs: number },
+    note: (text: string) => void,
+  ) {
+    this.#time = time
+    this.#random = random
+    this.#options = options
+    this.#note = note
+  }
+
+  /** The adapter for the next process of the machine. */
+  adapter(machine: VirtualPeer): Store {
+    const call = <T>(kind: Call['kind'], name: string, effect: () => T) => this.#call({ machine, kind, name }, effect)
+    const processes = {
+      register: () => {
+        const id = this.#processes.push({ machine, process: machine.process! }) - 1
+        return call('register', '', () => String(id))
+      },
+      stateOf: (id: string) => call('stateOf', id, () => this.#stateOf(this.#processes[Number(id)]!)),
+    }
+    return {
+      maxBytes: 1024 * 1024,
+      read: name => call('read', name, () => this.objects.get(name)),
+      write: (name, data, expected) =>
+        call('write', name, () => this.#write({ machine, kind: 'write', name }, new Uint8Array(data), expected)),
+      delete: name => call('delete', name, () => void this.objects.delete(name)),
+      processes: this.#options.proof === 'none' ? undefined : processes,
+    }
+  }
+
+  /** Tells the platform of the processes that have ended. */
+  reap(): void {
+    for (const each of this.#processes) if (!each.process.alive) each.endedAt ??= this.#time.now()
+  }
+
+  /** The platform forgets the process of this machine, whether it runs or not. */
+  deleteByForce(machine: VirtualPeer): void {
+    this.#processes.findLast(each => each.machine === machine)!.isDeleted = true
+  }
+
+  /** Changes one bit of the object. */
+  damage(name: string): void {
+    const { data, version } = this.objects.get(name)!
+    this.objects.set(name, { data: data.with(-1, data.at(-1)! ^ 1), version: `${version} damaged` })
+  }
+
+  #write(call: Call, data: Uint8Array, expected: string | undefined): string | undefined {
+    if (this.objects.get(call.name)?.version !== expected) return undefined
+    const version = String(this.written.push(call))
+    this.objects.set(call.name, { data, version })
+    if (call.name === RECORD) this.#note(`machine ${call.machine.id} has written the record`)
+    return version
+  }
+
+  #stateOf({ endedAt, isDeleted }: Registered): ProcessState {
+    if (isDeleted) return 'missing'
+    if (endedAt === undefined) return 'running'
+    if (this.#options.proof === 'locks') return 'ended'
+    const ms = this.#time.now() - endedAt
+    return ms < REPORTED_AFTER_MS ? 'running' : ms < MISSING_AFTER_MS ? 'ended' : 'missing'
+  }
+
+  /** It ignores the signal, as an adapter may. */
+  #call<T>(call: Call, effect: () => T): Promise<T> {
+    const { process } = call.machine
+    const oneWayMs = () => 0.1 + this.#random.waiting(this.#options.storeMs / 2)
+    const effectMs = oneWayMs()
+    const usual: Fate = { effectMs, answerMs: effectMs + oneWayMs() }
+    let fate: Fate | undefined
+    for (const fault of this.faults) fate ??= fault(call, usual, this.#random)
+    return new Promise((resolve, reject) => {
+      if (process === undefined) return
+      const { effectMs, answerMs, fails } = fate ?? usual
+      let result: T
+      const answer = () => (fails ? reject(new Error('the store refuses')) : resolve(result))
+      if (effectMs !== NEVER) this.#time.after(effectMs, () => (result = effect()))
+      if (answerMs !== NEVER) this.#time.after(answerMs, () => process.enter(answer))
+    })
+  }
+}
