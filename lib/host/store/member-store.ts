@@ -64,7 +64,7 @@ export class MemberStore implements JoinStore {
     return register(context, this.#store, member, returns)
   }
 
-  /** The tasks run until the core has stopped, because a member that stops may still need a tie-break or a successor. */
+  /** The tasks run until the core has stopped, because a member that stops may need a tie-break or a successor. */
   start(member: MemberContext, recovery: Recovery): Promise<void> {
     const { host } = member
     const context = { ...member, store: this.#store }

@@ -6,8 +6,10 @@ import { voterSetsOf } from '../../core/quorum/member-lists.js'
 import { quorumInEach } from '../../core/quorum/quorum.js'
 import { blockingCause, type HealthCause } from '../../model/health-causes.js'
 import { recoveriesOf, succeeds, zxidIn } from '../../model/members/lineage.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
 import { STORE_RETRY_MS, SURVIVOR_WAIT_MS } from '../../model/timing.js'
 import { compareZxid, formatZxid, isAfter, sameZxid } from '../../model/zxid.js'
+import { defined } from '../../platform/option-checks.js'
 import { entryOf } from '../join/entries.js'
 import { named } from '../join/initial-voters.js'
 import type { Assessment, Survivor as Copy } from '../join/recovery/assessment.js'
@@ -43,7 +45,7 @@ export class Survivor extends StoreTask {
     return isFounder ? this.#recovery.found(list) : succession.supersede(list)
   }
 
-  #hasKept(list: FleetRecord['list']): boolean {
+  #hasKept(list: DynamicConfig): boolean {
     return sameZxid(zxidIn(recoveriesOf(list)[0]!), this.context.host.core.status.logged)
   }
 
@@ -92,7 +94,7 @@ export class Survivor extends StoreTask {
     if (wait !== undefined) return this.#report(wait)
 
     const backup = await store.intactBackup(signal)
-    const list = this.#recovery.listOf(assessment, record.epoch)
+    const list = this.#withProcesses(this.#recovery.listOf(assessment, record.epoch), record)
     const lossEpoch = record.end === undefined ? list.version.epoch : record.lossEpoch
     if (backup !== undefined && isAfter(backup.zxid, survivors[0]!.copy.zxid)) {
       // The survivors may still hold leases. Those of the other processes have ended.
@@ -107,6 +109,16 @@ export class Survivor extends StoreTask {
     host.logger.warn('the other voters have ended; recovering from this copy. Any later write is lost', fields)
     await this.follow(written)
     return this.#report(undefined)
+  }
+
+  /** A survivor that the best copy does not list would otherwise pass for a member without the store. */
+  #withProcesses(list: DynamicConfig, record: FleetRecord): DynamicConfig {
+    const known = [this.context.self, ...record.list.members]
+    const members = list.members.map(entry => {
+      const { process, volatile } = known.find(({ incarnation }) => incarnation === entry.incarnation) ?? {}
+      return entry.process === undefined ? { ...entry, ...defined({ process, volatile }) } : entry
+    })
+    return { ...list, members }
   }
 
   #giveWay(): true {
