@@ -1,12 +1,15 @@
 /**
  * A store as the members use it: objects are encrypted, and each call has a timeout and a stable error code.
  * Any call may reject with STORE_FAILED, or with ABORTED by its signal.
+ * It still reads with the secrets that it had last. So a secret that is replaced in one step loses no object.
  */
-import { ZooKeeperError } from '../model/errors.js'
+import { type Outcome, ZooKeeperError } from '../model/errors.js'
 import type { Clock } from '../platform/clock.js'
 import { decrypt, encrypt, idOfSecrets, OVERHEAD_BYTES } from './object-cipher.js'
 import type { ProcessRegistry, Store, StoredObject } from './store.js'
 import { callStore } from './store-call.js'
+
+const SECRETS_KEPT = 8
 
 export interface EncryptedStoreOptions {
   /** One to three, in any order. Each call asks again, so they may change. */
@@ -37,6 +40,8 @@ export class EncryptedStore {
   readonly processes: ProcessRegistry | undefined
   readonly #store: Store
   readonly #options: EncryptedStoreOptions
+  /** The current secrets, and then the withdrawn ones. */
+  #known: Uint8Array[] = []
 
   constructor(store: Store, options: EncryptedStoreOptions) {
     this.#store = store
@@ -51,19 +56,21 @@ export class EncryptedStore {
 
   /** Changes when the secrets do. */
   get secretsId(): string {
-    return idOfSecrets(this.#options.secrets())
+    return idOfSecrets(this.#secrets())
   }
 
   /** The same store with another timeout. */
   withTimeout(timeoutMs: number): EncryptedStore {
-    return new EncryptedStore(this.#store, { ...this.#options, timeoutMs })
+    const other = new EncryptedStore(this.#store, { ...this.#options, timeoutMs })
+    other.#known = this.#known
+    return other
   }
 
   /** Rejects with STORE_SECRET_WRONG, DATA_TOO_NEW or a `DamagedObjectError`. */
   async read(name: string, signal: AbortSignal): Promise<DecryptedObject | undefined> {
     const stored = await this.#read(name, signal)
     if (stored === undefined) return undefined
-    const object = decrypt(name, stored.data, this.#options.secrets())
+    const object = decrypt(name, stored.data, this.#secrets(), this.#known)
     switch (object.kind) {
       case 'intact':
         return { data: object.data, version: stored.version, hasOtherSecrets: object.hasOtherSecrets }
@@ -99,20 +106,32 @@ export class EncryptedStore {
       const message = `"${name}" has ${data.length} bytes, and an object of the store holds ${this.maxBytes}`
       throw new ZooKeeperError('DATA_TOO_LARGE', message)
     }
-    const bytes = encrypt(name, data, this.#options.secrets())
-    return this.#call(`write "${name}"`, signal, inner => this.#store.write(name, bytes, expected, inner))
+    const bytes = encrypt(name, data, this.#secrets())
+    return this.#call(`write "${name}"`, signal, inner => this.#store.write(name, bytes, expected, inner), 'unknown')
   }
 
   delete(name: string, signal: AbortSignal): Promise<void> {
-    return this.#call(`delete "${name}"`, signal, inner => this.#store.delete(name, inner))
+    return this.#call(`delete "${name}"`, signal, inner => this.#store.delete(name, inner), 'unknown')
+  }
+
+  #secrets(): readonly Uint8Array[] {
+    const current = this.#options.secrets()
+    const withdrawn = this.#known.filter(known => current.every(each => Buffer.compare(each, known) !== 0))
+    this.#known.splice(0, SECRETS_KEPT, ...[...current, ...withdrawn].slice(0, SECRETS_KEPT))
+    return current
   }
 
   #read(name: string, signal: AbortSignal): Promise<StoredObject | undefined> {
     return this.#call(`read "${name}"`, signal, inner => this.#store.read(name, inner))
   }
 
-  #call<T>(what: string, signal: AbortSignal, call: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  #call<T>(
+    what: string,
+    signal: AbortSignal,
+    call: (signal: AbortSignal) => Promise<T>,
+    outcome?: Outcome,
+  ): Promise<T> {
     const { clock, timeoutMs } = this.#options
-    return callStore(what, { clock, timeoutMs, signal }, call)
+    return callStore(what, { clock, timeoutMs, signal }, call, outcome)
   }
 }

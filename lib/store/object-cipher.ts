@@ -43,7 +43,13 @@ export function encrypt(name: string, data: Uint8Array, secrets: readonly Uint8A
   return bytes
 }
 
-export function decrypt(name: string, stored: Uint8Array, secrets: readonly Uint8Array[]): Decrypted {
+/** @param withdrawn secrets that open the object too, and do not count as current */
+export function decrypt(
+  name: string,
+  stored: Uint8Array,
+  secrets: readonly Uint8Array[],
+  withdrawn: readonly Uint8Array[],
+): Decrypted {
   const bytes = Buffer.from(stored.buffer, stored.byteOffset, stored.length)
   if (bytes.length <= MAGIC.length + CRC_BYTES || !MAGIC.equals(bytes.subarray(0, MAGIC.length)))
     return { kind: 'damaged', why: 'it does not begin like an object of vivarium' }
@@ -56,14 +62,16 @@ export function decrypt(name: string, stored: Uint8Array, secrets: readonly Uint
 
   const salt = bytes.subarray(SALT_AT, SLOTS_AT)
   const slots = Array.from({ length: count }, (_, index) => bytes.subarray(SLOTS_AT + index * SLOT_BYTES))
-  const keys = secrets.flatMap(secret => {
+  const keyBy = (secret: Uint8Array) => {
     const id = keyId(secret, salt)
     const slot = slots.find(each => id.equals(each.subarray(0, ID_BYTES)))
     return slot === undefined ? [] : [masked(slot.subarray(ID_BYTES, SLOT_BYTES), secret, salt)]
-  })
-  if (keys.length === 0) return { kind: 'unknown-secret' }
+  }
+  const keys = secrets.flatMap(keyBy)
+  const key = keys[0] ?? withdrawn.flatMap(keyBy)[0]
+  if (key === undefined) return { kind: 'unknown-secret' }
 
-  const decipher = createDecipheriv('aes-256-gcm', keys[0]!, NONCE, { authTagLength: TAG_BYTES })
+  const decipher = createDecipheriv('aes-256-gcm', key, NONCE, { authTagLength: TAG_BYTES })
     .setAAD(Buffer.concat([bytes.subarray(0, bodyAt), Buffer.from(name)]))
     .setAuthTag(bytes.subarray(tagAt, tagAt + TAG_BYTES))
   const data = decipher.update(bytes.subarray(bodyAt, tagAt))

@@ -19,6 +19,7 @@ export function requireOptional<Name extends keyof Packages>(name: Name, user: s
   try {
     return requireInstalled(name)
   } catch (cause) {
-    throw new ZooKeeperError('BAD_OPTIONS', `${user} cannot load ${name}: ${reasonIn(cause)}`, { cause })
+    const advice = `Install a release of it that supports Node.js ${process.versions.node}`
+    throw new ZooKeeperError('BAD_OPTIONS', `${user} cannot load ${name} (${reasonIn(cause)}). ${advice}`, { cause })
   }
 }

@@ -3,6 +3,8 @@
  * - The SDK repeats no request. After a lost answer, the repeat of a write would fail on the write's own effect.
  * - MinIO ignores `If-Match` on a missing object, so a write first asks whether the object exists. A delete between the
  *   two requests goes unnoticed there. Members write no object that they delete, except a part for a new secret.
+ * - MinIO closes a connection unannounced when it refuses a write, possibly before the body is sent. So no connection
+ *   serves again after a write there, and a large object is not sent if it exists.
  */
 import type * as S3 from '@aws-sdk/client-s3'
 import { checkName } from './object-name.js'
@@ -11,6 +13,7 @@ import type { Store, StoredObject } from './store.js'
 
 /** How often a write is sent if S3 answers that a concurrent request has kept it from taking effect. */
 const ATTEMPTS_MAX = 4
+const LARGE_BYTES = 32 * 1024
 
 export class S3Store implements Store {
   readonly maxBytes = 16 * 1024 * 1024
@@ -30,8 +33,18 @@ export class S3Store implements Store {
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
     }
-    const config = AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL ? compatible : { followRegionRedirects: true }
+    const isAmazon = !AWS_ENDPOINT_URL_S3 && !AWS_ENDPOINT_URL
+    const config = isAmazon ? { followRegionRedirects: true } : compatible
     this.#client = new this.#sdk.S3Client({ ...config, maxAttempts: 1 })
+    if (isAmazon) return
+    this.#client.middlewareStack.add(
+      next => args => {
+        const { method, headers } = args.request as { method: string; headers: object }
+        if (method === 'PUT') Object.assign(headers, { connection: 'close' })
+        return next(args)
+      },
+      { step: 'build' },
+    )
   }
 
   async read(name: string, abortSignal: AbortSignal): Promise<StoredObject | undefined> {
@@ -52,7 +65,9 @@ export class S3Store implements Store {
     abortSignal: AbortSignal,
   ): Promise<string | undefined> {
     const object = this.#locate(name)
-    if (expected !== undefined && !(await this.#exists(object, abortSignal))) return undefined
+    const mustExist = expected !== undefined
+    if ((mustExist || data.length > LARGE_BYTES) && (await this.#exists(object, abortSignal)) !== mustExist)
+      return undefined
     const condition = expected === undefined ? { IfNoneMatch: '*' } : { IfMatch: expected }
     for (let attempt = 1; ; attempt++) {
       try {

@@ -1,9 +1,9 @@
 /** Gives each call of a store a timeout and a stable error code, whatever the adapter does. */
-import { reasonIn, ZooKeeperError } from '../model/errors.js'
+import { type Outcome, reasonIn, ZooKeeperError } from '../model/errors.js'
 import type { Clock } from '../platform/clock.js'
 import { waitFor, within } from '../platform/waits.js'
 
-export const STORE_TIMEOUT_MS = 5_000
+const STORE_TIMEOUT_MS = 5_000
 
 export interface CallLimits {
   readonly clock: Pick<Clock, 'schedule'>
@@ -13,19 +13,21 @@ export interface CallLimits {
 }
 
 /**
- * Rejects with STORE_FAILED or ABORTED, also if the adapter ignores its signal. The call may then still take effect.
+ * Rejects with STORE_FAILED or ABORTED, also if the adapter ignores its signal.
  * @param what such as `read "record"`
+ * @param outcome of its errors. A write or delete may still take effect.
  */
 export function callStore<T>(
   what: string,
   { clock, signal, timeoutMs = STORE_TIMEOUT_MS }: CallLimits,
   call: (signal: AbortSignal) => Promise<T>,
+  outcome: Outcome = 'not-applied',
 ): Promise<T> {
   const failed = (why: string, cause?: unknown) =>
-    new ZooKeeperError('STORE_FAILED', `the store cannot ${what}: ${why}`, { cause, outcome: 'unknown' })
+    new ZooKeeperError('STORE_FAILED', `the store cannot ${what}: ${why}`, { cause, outcome })
   const atLimit = (): never => {
     if (!signal.aborted) throw failed(`no answer within ${timeoutMs} ms`)
-    throw new ZooKeeperError('ABORTED', `${what}: aborted by its signal`, { cause: signal.reason, outcome: 'unknown' })
+    throw new ZooKeeperError('ABORTED', `${what}: aborted by its signal`, { cause: signal.reason, outcome })
   }
   return within(clock, timeoutMs, signal, inner =>
     waitFor<T>(clock, { signal: inner }, atLimit, (resolve, reject) => {

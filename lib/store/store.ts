@@ -5,6 +5,7 @@
  * - The data are opaque: vivarium encrypts them before they come here.
  */
 
+/** What a read finds. */
 export interface StoredObject {
   readonly data: Uint8Array
   /** Changes with the data. It may repeat when the data do, as an ETag does. */
@@ -14,8 +15,14 @@ export interface StoredObject {
 /** `missing`: the platform knows no such process. That is no proof of its end. */
 export type ProcessState = 'running' | 'ended' | 'missing'
 
+/**
+ * The adapter of a store, for the option `store`. `storeChecks` of `vivarium/testing/compliance` tests one.
+ * Reads and writes of one name must be linearizable. A call whose outcome is unknown must reject.
+ *
+ * @example await Peer.open({ store: postgresStore(pool, 'shop'), bootstrap: 'single', dataDir: ':memory:', transport })
+ */
 export interface Store {
-  /** The most bytes of one object. */
+  /** The most bytes of one object, at least 16 KiB. A compressed backup may be 64 times as large. */
   readonly maxBytes: number
   /**
    * Resolves with undefined only if the store says that there is no such object.
@@ -34,6 +41,7 @@ export interface Store {
   close?(): Promise<void>
 }
 
+/** The platform's knowledge of the processes that use a store. */
 export interface ProcessRegistry {
   /** Resolves with an id of this process, which no other process has had or will have. It holds until `close()`. */
   register(signal: AbortSignal): Promise<string>

@@ -3,8 +3,8 @@
  * - The index has the id of the next upload. The uploader that creates part 0 of that id owns it.
  * - An uploader that finds part 0 taken moves the index to the next id. The owner can then not finish.
  * - An id is never used again, so a late write or delete harms no backup.
- * - The index lists the parts that no backup needs, and each upload first deletes them. A part stays behind only if its
- *   write takes effect after further uploads, or if the index is lost.
+ * - The index lists the parts that no backup needs, and each upload first deletes them. A displaced uploader also
+ *   deletes its own. A part stays behind only if it is written after its deletion and its uploader fails too.
  * An upload of one part takes four requests.
  */
 import { createHash } from 'node:crypto'
@@ -21,6 +21,8 @@ const PART_BYTES_MAX = 2 * 1024 * 1024
 const PART_TIMEOUT_MS = 30_000
 /** How often a call begins again after another uploader has changed the index. */
 const ATTEMPTS_MAX = 8
+/** After this many uploads, the parts of a displaced one are deleted once more, because of its late writes. */
+const LATE_UPLOADS = 16
 
 export interface BackupOrigin {
   readonly zxid: Zxid
@@ -37,6 +39,10 @@ export interface StoredBackup extends BackupOrigin {
 interface Parts {
   readonly id: number
   readonly parts: number
+  /** Its uploader may have written further parts before it was displaced. */
+  readonly mayHaveMore?: boolean
+  /** Garbage that waits for the upload with this id. */
+  readonly dueAt?: number
 }
 
 interface Entry extends StoredBackup, Parts {
@@ -56,12 +62,6 @@ interface ReadIndex {
   readonly index: Index
   readonly version: string
   readonly hasOtherSecrets?: boolean
-}
-
-/** An id that this uploader owns. */
-interface Claim extends ReadIndex {
-  /** The uploads that it has displaced. */
-  readonly abandoned: readonly Parts[]
 }
 
 /** Each method rejects as `EncryptedStore` does. */
@@ -99,7 +99,7 @@ export class StoredBackups {
     signal: AbortSignal,
   ): Promise<StoredBackup | undefined> {
     const [time, secretsId, hash] = [this.#clock.wall(), this.#store.secretsId, createHash('sha256')]
-    let claim: Claim | undefined
+    let claim: ReadIndex | undefined
     let [parts, bytes] = [0, 0]
     for await (const part of toParts(chunks, Math.min(this.#store.maxBytes, PART_BYTES_MAX))) {
       bytes += part.length
@@ -133,7 +133,10 @@ export class StoredBackups {
     }
   }
 
-  /** Writes again whatever has other secrets than the current ones. If nothing has, it takes one request. */
+  /**
+   * Writes again whatever has other secrets than the current ones, and displaces an unfinished upload.
+   * If the secrets are the same, it takes one request.
+   */
   async encryptAgain(signal: AbortSignal): Promise<void> {
     const { secretsId } = this.#store
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -142,33 +145,38 @@ export class StoredBackups {
       const { index, version, hasOtherSecrets } = read
       const which = (['latest', 'former'] as const).find(each => index[each] && index[each].secretsId !== secretsId)
       if (which === undefined && !hasOtherSecrets) return
-      await this.#delete(index.garbage, signal)
-      const changed = which && { [which]: { ...index[which], secretsId } }
+      await this.#delete(dueIn(index), signal)
+      if (await this.#parts.has(partName(index.nextId, 0), signal)) {
+        await this.#delete(await this.#displace(read, signal), signal)
+        continue
+      }
       if (which !== undefined) await this.#encryptParts(index[which]!, signal)
-      await this.#write({ ...index, ...changed, garbage: [] }, version, signal)
+      const changed = which && { [which]: { ...index[which], secretsId } }
+      await this.#write({ ...index, ...changed, garbage: waitingIn(index) }, version, signal)
     }
     throw contended()
   }
 
-  /** Writes part 0. Resolves with undefined if the store has a later backup. */
-  async #claim(zxid: Zxid, part: Uint8Array, signal: AbortSignal): Promise<Claim | undefined> {
-    const abandoned: Parts[] = []
+  /** Writes part 0 of the next id, and resolves with the index. Resolves with undefined if the store has a later backup. */
+  async #claim(zxid: Zxid, part: Uint8Array, signal: AbortSignal): Promise<ReadIndex | undefined> {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const read = await this.#readOrCreate(signal)
       if (read === undefined) continue
-      const { index, version } = read
-      if (hasLater(index, zxid)) return undefined
-      await this.#delete(index.garbage, signal)
-      const id = index.nextId
-      if ((await this.#parts.write(partName(id, 0), part, undefined, signal)) !== undefined)
-        return { index, version, abandoned }
-      let found = 1
-      while (await this.#parts.has(partName(id, found), signal)) found += 1
-      // The write of one more part may be in flight.
-      const garbage = [{ id, parts: found + 1 }]
-      if (await this.#write({ ...index, nextId: id + 1, garbage }, version, signal)) abandoned.push(...garbage)
+      if (hasLater(read.index, zxid)) return undefined
+      await this.#delete(dueIn(read.index), signal)
+      if ((await this.#parts.write(partName(read.index.nextId, 0), part, undefined, signal)) !== undefined) return read
+      await this.#displace(read, signal)
     }
     throw contended()
+  }
+
+  /** Ends the upload that owns the next id. Resolves with its parts, or with none if the index has changed. */
+  async #displace({ index, version }: ReadIndex, signal: AbortSignal): Promise<readonly Parts[]> {
+    const id = index.nextId
+    // The write of one more part may be in flight.
+    const displaced = { id, parts: (await this.#firstMissing(id, 1, signal)) + 1, mayHaveMore: true }
+    const garbage = [...waitingIn(index), displaced, { ...displaced, dueAt: id + LATE_UPLOADS }]
+    return (await this.#write({ ...index, nextId: id + 1, garbage }, version, signal)) === undefined ? [] : [displaced]
   }
 
   /** False if the upload is displaced. It asks first, because no index would list the parts that it writes then. */
@@ -178,16 +186,15 @@ export class StoredBackups {
   }
 
   /** False if the upload is displaced. */
-  async #commit(claim: Claim, entry: Entry, signal: AbortSignal): Promise<boolean> {
+  async #commit(claim: ReadIndex, entry: Entry, signal: AbortSignal): Promise<boolean> {
     let read: ReadIndex | undefined = claim
     for (let attempt = 0; read?.index.nextId === entry.id; attempt++) {
       if (attempt === ATTEMPTS_MAX) throw contended()
       const { latest, former } = read.index
       const [kept, dropped] = latest && sameZxid(latest.zxid, entry.zxid) ? [former, latest] : [latest, former]
-      // The next upload deletes the abandoned parts once more, after their late writes.
-      const garbage = [...claim.abandoned, ...(dropped ? [{ id: dropped.id, parts: dropped.parts }] : [])]
-      if (await this.#write({ nextId: entry.id + 1, latest: entry, former: kept, garbage }, read.version, signal))
-        return true
+      const garbage = [...waitingIn(read.index), ...(dropped ? [{ id: dropped.id, parts: dropped.parts }] : [])]
+      const index = { nextId: entry.id + 1, latest: entry, former: kept, garbage }
+      if ((await this.#write(index, read.version, signal)) !== undefined) return true
       read = await this.#read(signal)
     }
     return read?.index.latest?.id === entry.id && read.index.latest.sha256 === entry.sha256
@@ -229,8 +236,17 @@ export class StoredBackups {
   }
 
   async #delete(garbage: readonly Parts[], signal: AbortSignal): Promise<void> {
-    for (const { id, parts } of garbage)
-      for (let number = parts - 1; number >= 0; number--) await this.#store.delete(partName(id, number), signal)
+    for (const { id, parts, mayHaveMore } of garbage) {
+      const end = mayHaveMore ? await this.#firstMissing(id, parts, signal) : parts
+      // The last part goes first, so an interruption leaves no gap.
+      for (let number = end - 1; number >= 0; number--) await this.#store.delete(partName(id, number), signal)
+    }
+  }
+
+  async #firstMissing(id: number, from: number, signal: AbortSignal): Promise<number> {
+    let number = from
+    while (await this.#parts.has(partName(id, number), signal)) number += 1
+    return number
   }
 
   /** Undefined if another uploader has created the index at the same time. */
@@ -271,6 +287,14 @@ function summaryOf(entry: Entry | undefined): StoredBackup | undefined {
 
 function hasLater({ latest }: Index, zxid: Zxid): boolean {
   return latest !== undefined && isAfter(latest.zxid, zxid)
+}
+
+function dueIn({ garbage, nextId }: Index): Parts[] {
+  return garbage.filter(({ dueAt = 0 }) => dueAt <= nextId)
+}
+
+function waitingIn({ garbage, nextId }: Index): Parts[] {
+  return garbage.filter(({ dueAt = 0 }) => dueAt > nextId)
 }
 
 function isListed({ latest, former }: Index, id: number): boolean {

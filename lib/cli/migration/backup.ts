@@ -12,20 +12,27 @@ import { Variables } from '../../start/variables.js'
 import { type Call, refuse } from '../command.js'
 import { isTerminal, readInput, unreadable } from '../input.js'
 import type { Output } from '../output.js'
+import { connectionFlags } from '../server-flags.js'
 import { saveFile } from './export-output.js'
-import type { keyFlag } from './import-flags.js'
+import { type backupFlags, type keyFlag, refuseFlags, storedFlags } from './import-flags.js'
 
 type BackupCall = Call<typeof keyFlag>
 
-export async function backup(call: BackupCall): Promise<void> {
+export async function backup(call: Call<typeof backupFlags>): Promise<void> {
   const { out, signal } = call
   const file = call.operands[0]!
   if (file === '-' && isTerminal(out.stdout)) refuse('a backup is binary. Name a file, or redirect the output')
   const secret = await secretFor(call)
-  const zk = await call.connect()
+  const { store } = call.flags
+  if (store === undefined) refuseFlags(call, storedFlags, 'needs --store')
+  else refuseFlags(call, connectionFlags, 'has no effect with --store')
+  const source =
+    store === undefined
+      ? takeBackup(await call.connect(), secret, signal)
+      : (await import('./stored-backup.js')).storedBackup(call, store, secret)
   let summary!: BackupSummary
   async function* bytes(): AsyncGenerator<Uint8Array> {
-    summary = yield* takeBackup(zk, secret, signal)
+    summary = yield* source
   }
   await (file === '-' ? print(bytes(), out) : saveFile(bytes(), file, signal))
   out[file === '-' ? 'diagnostic' : 'result']({ kind: 'saved', ...summary }, `saved: ${describe(summary)}`)

@@ -43,6 +43,22 @@ export const keyFlag = { 'key-file': { value: 'FILE', kind: 'file', help: 'the k
 export const KEY_SOURCES =
   'The key comes from --key-file, or else from VIVARIUM_BACKUP_KEY_FILE or VIVARIUM_BACKUP_KEY.'
 
+export const storedFlags = {
+  former: { help: "takes the store's backup before the latest" },
+  'secret-file': {
+    value: 'FILE',
+    kind: 'file',
+    help: 'has the secret of the peers (VIVARIUM_SECRET_FILE, VIVARIUM_SECRET)',
+  },
+} as const satisfies Flags
+
+export const backupFlags = {
+  ...keyFlag,
+  store: { value: 'URL', help: 'takes the latest backup from this store, and asks no peer' },
+  ...storedFlags,
+  ...serverFlags,
+} as const satisfies Flags
+
 export const importFlags = {
   yes: { help: 'writes; without it the import is a dry run' },
   'dry-run': { help: 'only shows what would be written (the default)' },
@@ -72,6 +88,6 @@ export const restoreFlags = {
 export type ImportCall = Call<typeof importFlags>
 
 /** Refuses flags that would have no effect, since the operator may be relying on them. */
-export function refuseFlags(call: ImportCall, flags: Flags, why: string): void {
+export function refuseFlags(call: { readonly flags: object }, flags: Flags, why: string): void {
   for (const name of Object.keys(flags)) if (name in call.flags) refuse(`--${name} ${why}`)
 }

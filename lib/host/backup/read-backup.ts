@@ -2,7 +2,7 @@
 import type { Znode } from '../../model/tree/znode.js'
 import { BackupCheck, type BackupSummary } from './backup-check.js'
 import { damaged, PREFIX_BYTES, truncated } from './backup-frames.js'
-import { HEADER_BYTES, openHeader } from './backup-header.js'
+import { HEADER_BYTES, newHeader, openHeader } from './backup-header.js'
 import { decodeBackupRecord } from './backup-records.js'
 
 /**
@@ -14,6 +14,34 @@ export async function readBackup(
   secret: Uint8Array | undefined,
   collected?: Map<string, Znode>,
 ): Promise<BackupSummary> {
+  const records = recordsIn(source, secret, collected)
+  for (;;) {
+    const { done, value } = await records.next()
+    if (done) return value
+  }
+}
+
+/** Verifies a backup that is not encrypted, and yields it as a file with this key. Throws as `readBackup` rejects. */
+export async function* copyBackup(
+  source: AsyncIterable<Uint8Array>,
+  secret: Uint8Array | undefined,
+): AsyncGenerator<Uint8Array, BackupSummary> {
+  const { header, frames } = await newHeader(secret)
+  const records = recordsIn(source, undefined, undefined)
+  for (let index = 0; ; index++) {
+    const { done, value } = await records.next()
+    if (done) return { ...value, bytes: frames.bytes, encrypted: secret !== undefined }
+    if (index === 0) yield header
+    yield frames.seal(value)
+  }
+}
+
+/** Yields each record after its check. */
+async function* recordsIn(
+  source: AsyncIterable<Uint8Array>,
+  secret: Uint8Array | undefined,
+  collected: Map<string, Znode> | undefined,
+): AsyncGenerator<Uint8Array, BackupSummary> {
   const pieces = source[Symbol.asyncIterator]()
   try {
     const input = new Input(pieces)
@@ -21,7 +49,9 @@ export async function readBackup(
     const check = new BackupCheck(collected)
     while (check.contents === undefined) {
       const body = await input.exactly(frames.lengthIn(await input.exactly(PREFIX_BYTES)))
-      check.take(decodeBackupRecord(frames.open(body)))
+      const record = frames.open(body)
+      check.take(decodeBackupRecord(record))
+      yield record
     }
     if ((await input.upTo(1)).length > 0) throw damaged(`other bytes follow its end at byte ${frames.bytes}`)
     return { ...check.contents, bytes: frames.bytes, encrypted: secret !== undefined }

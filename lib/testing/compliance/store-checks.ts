@@ -110,7 +110,8 @@ export const writing: CheckGroup<StoreBench> = {
   async 'is refused if it expects no object and there is one'(bench) {
     const store = await bench.open()
     await bench.put(store, 'a', 'first')
-    assert.equal(await store.write('a', Buffer.from('second'), undefined, bench.signal), undefined)
+    for (const bytes of [1, Math.min(store.maxBytes, BYTES_USED / 2)])
+      assert.equal(await store.write('a', randomBytes(bytes), undefined, bench.signal), undefined)
     assert.equal(await bench.text(store, 'a'), 'first')
   },
 

@@ -1,6 +1,11 @@
+import { existsSync } from 'node:fs'
+import { readdir, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { openStore } from '../../../lib/store/index.js'
+import { expect } from 'chai'
+import { openStore, type Store } from '../../../lib/store/index.js'
 import { storeChecks } from '../../../lib/testing/compliance/index.js'
+import { refused, rejectionOf } from '../../support/refusal.js'
 import { runChecks } from '../../support/run-checks.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
@@ -14,3 +19,36 @@ runChecks(
     endProcess: store => store.close!(),
   }),
 )
+
+describe('the directory of a store', () => {
+  const signal = new AbortController().signal
+  const data = Buffer.from('data')
+  let folder: string
+  let store: Store
+  beforeEach(async () => {
+    folder = join(testFolder(), 'store')
+    store = await openStore(pathToFileURL(folder).href)
+  })
+
+  it('is not created by a read', async () => {
+    expect([await store.read('a', signal), existsSync(folder)]).to.eql([undefined, false])
+  })
+
+  it('is an error, and not empty, if it is a file', async () => {
+    await writeFile(folder, '')
+    expect(await rejectionOf(store.read('a', signal))).to.include({ code: 'ENOTDIR' })
+  })
+
+  it('takes a write after an operator has deleted it, or the file of an object', async () => {
+    const version = await store.write('a', data, undefined, signal)
+    await rm(join(folder, 'a.object', (await readdir(join(folder, 'a.object')))[0]!))
+    expect(await store.write('a', data, version, signal)).to.equal(undefined)
+    expect(await store.write('a', data, undefined, signal)).to.equal(version)
+    await rm(folder, { recursive: true })
+    expect(await store.write('a', data, undefined, signal)).to.equal(version)
+  })
+
+  it('gets no name that leads out of it', async () => {
+    await refused(store.write('../a', data, undefined, signal), 'BAD_ARGUMENTS')
+  })
+})

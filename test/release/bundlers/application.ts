@@ -6,10 +6,12 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { firstValueFrom, map } from 'rxjs'
 import { type Client, cbor, json, Peer, type PeerOptions, start, syncFolder } from 'vivarium'
 import { adminHandler } from 'vivarium/http'
 import { Schedule } from 'vivarium/recipes'
+import { openStore } from 'vivarium/store'
 import { tcp } from 'vivarium/transports/tcp'
 
 const features = {
@@ -20,6 +22,7 @@ const features = {
   toml: (folder: string) => withPeer(async peer => sync(await peer.client(), folder, 'a.toml', 'burst = 1\n')),
   cron: () => withPeer(async peer => runSchedule(await peer.client())),
   start: startBoth,
+  store: useStores,
   rxjs: () => withPeer(async peer => observe(await peer.client())),
 }
 
@@ -66,6 +69,15 @@ async function restart(options: PeerOptions): Promise<void> {
     withPeer(async peer => use(await peer.client({ codec: cbor })), { ...options, transport: tcp({ port: 0 }) })
   await open(zk => zk.create('/kept', { name: 'kept' }))
   await open(async zk => deepStrictEqual((await zk.get('/kept')).value, { name: 'kept' }))
+}
+
+/** The project does not have the client of S3, which must not break a build. */
+async function useStores(folder: string): Promise<void> {
+  const { signal } = new AbortController()
+  const store = await openStore(pathToFileURL(folder).href)
+  await store.write('a', Buffer.from('kept'), undefined, signal)
+  strictEqual(String((await store.read('a', signal))?.data), 'kept')
+  match(await openStore('s3://backups/shop').then(String, String), /npm install @aws-sdk\/client-s3/)
 }
 
 async function startBoth(): Promise<void> {

@@ -7,9 +7,12 @@ import { createServer, get, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { basename, join } from 'node:path'
 import { text as textOf } from 'node:stream/consumers'
+import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
 import { connect, json, Peer, type PeerOptions, syncFolder, text } from 'vivarium'
 import { adminHandler } from 'vivarium/http'
+import { openStore } from 'vivarium/store'
+import { storeChecks } from 'vivarium/testing/compliance'
 import { ipc } from 'vivarium/transports/ipc'
 import { builtFile, root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
@@ -151,6 +154,26 @@ describe('on Windows', function () {
       } finally {
         server.close().closeAllConnections()
       }
+    })
+  })
+
+  describe('a store at file://', () => {
+    const url = () => pathToFileURL(join(folder, 'store')).href
+    const create = () => ({ open: () => openStore(url()) })
+    for (const { name, run } of storeChecks({ create, endProcess: store => store.close!() })) it(name, run)
+
+    it('proves the end of a killed process', async () => {
+      const { signal } = new AbortController()
+      const register = `import { openStore } from 'vivarium/store'
+        console.log('id', await (await openStore(process.argv[2])).processes.register())
+        setInterval(() => {}, 1000)`
+      await writeFile(join(folder, 'register.mjs'), register)
+      const program = node('register.mjs', url())
+      const [, id] = await program.line(/^id (.+)/)
+      const { processes } = await openStore(url())
+      expect(await processes!.stateOf(id!, signal)).to.equal('running')
+      await kill(program)
+      expect(await processes!.stateOf(id!, signal)).to.equal('ended')
     })
   })
 

@@ -1,7 +1,7 @@
 /** `vivarium backup`, `verify` and `restore`. */
 import { command } from '../../command.js'
-import { KEY_SOURCES, keyFlag, restoreFlags } from '../../migration/import-flags.js'
-import { jsonFlag, serverFlags } from '../../server-flags.js'
+import { backupFlags, KEY_SOURCES, keyFlag, restoreFlags } from '../../migration/import-flags.js'
+import { jsonFlag } from '../../server-flags.js'
 
 const operands = [{ name: 'FILE', kind: 'file' }] as const
 const exitCodes = { 65: 'the file is truncated, damaged or not a backup', 77: 'the key is wrong or missing' }
@@ -13,11 +13,12 @@ export const backup = command({
 FILE is replaced only by a complete backup; - is standard output. With a key it is encrypted.
 ${KEY_SOURCES}`,
   operands,
-  flags: { ...keyFlag, ...serverFlags },
+  flags: backupFlags,
   outsideShell: true,
   examples: [
     'vivarium backup shop.backup --key-file backup.key',
     'vivarium backup - --server app1:2181 | gzip > shop.gz',
+    'vivarium backup shop.backup --store s3://backups/shop --secret-file /etc/shop/secret',
   ],
   hints: {
     NO_AUTH: "--sasl-file or --auth-file gives a super user's identity: VIVARIUM_SASL of start(), or superDigest",

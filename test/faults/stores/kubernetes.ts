@@ -1,0 +1,178 @@
+/** The store at `kubernetes://`, against the API server with RBAC. The test reports the states in the kubelet's place. */
+import { execFileSync } from 'node:child_process'
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import type { Store } from '../../../lib/store/index.js'
+import { ACCOUNT_FOLDER } from '../../../lib/store/kubernetes/api-server.js'
+import { openKubernetesStore } from '../../../lib/store/kubernetes/kubernetes-store.js'
+import { storeChecks } from '../../../lib/testing/compliance/index.js'
+import { install } from '../../release/node-versions/install.js'
+import { VERSIONS } from '../../release/node-versions/selection.js'
+import { root } from '../../support/built.js'
+import { refused, rejectionOf } from '../../support/refusal.js'
+import { runChecks } from '../../support/run-checks.js'
+import { temporaryFolder } from '../../support/temporary-folders.js'
+import { eventually } from '../../support/until.js'
+import { API_PORT, CERTIFICATE, ControlPlane } from '../fleet/kubernetes/control-plane.js'
+import { expectRestart } from './restart.js'
+
+const { signal } = new AbortController()
+const DATA = Buffer.from('data')
+const NAMESPACE = '/api/v1/namespaces/shop'
+const IN_POD = { KUBERNETES_SERVICE_HOST: '127.0.0.1', KUBERNETES_SERVICE_PORT: `${API_PORT}` }
+
+const secondsFromNow = (seconds: number) => new Date(Date.now() + seconds * 1000).toISOString()
+const finished = (finishedAt: string | null) => ({ terminated: { exitCode: 137, finishedAt } })
+const RUNNING = { running: {} }
+
+describe('the store at kubernetes://', () => {
+  const api = new ControlPlane()
+  const pods = new Map<Store, string>()
+  let count = 0
+  const newName = () => `name-${++count}`
+
+  /** Creates a pod, and the folder that the kubelet would mount. */
+  async function createPod({ name = newName(), account = 'shop', containers = ['app'], folder = temporaryFolder() }) {
+    const spec = { serviceAccountName: account, containers: containers.map(each => ({ name: each, image: 'shop' })) }
+    await api.send('POST', `${NAMESPACE}/pods`, { metadata: { name }, spec })
+    const request = { spec: { boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name } } }
+    const path = `${NAMESPACE}/serviceaccounts/${account}/token`
+    const { status } = await api.send<{ status: { token: string } }>('POST', path, request)
+    writeFileSync(join(folder, 'token'), status.token)
+    writeFileSync(join(folder, 'namespace'), 'shop')
+    copyFileSync(CERTIFICATE, join(folder, 'ca.crt'))
+    return { name, folder }
+  }
+
+  async function inPod(storeName: string, options: Parameters<typeof createPod>[0] = {}): Promise<Store> {
+    const { name, folder } = await createPod(options)
+    const store = openKubernetesStore(storeName, { ...IN_POD, HOSTNAME: 'the-node' }, folder)
+    pods.set(store, name)
+    return store
+  }
+
+  async function report(store: Store, containers: Record<string, object>, phase = 'Running'): Promise<void> {
+    const containerStatuses = Object.entries(containers).map(([name, states]) => ({ name, image: 'shop', ...states }))
+    await api.send('PATCH', `${NAMESPACE}/pods/${pods.get(store)}/status`, { status: { phase, containerStatuses } })
+  }
+
+  let observer: Store
+  const stateOf = (id: string) => observer.processes!.stateOf(id, signal)
+
+  before(async function () {
+    this.timeout(300_000)
+    await api.start()
+    await api.send('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } })
+    for (const name of ['shop', 'unbound'])
+      await api.send('POST', `${NAMESPACE}/serviceaccounts`, { metadata: { name } })
+    const [rbac, metadata] = ['/apis/rbac.authorization.k8s.io/v1/namespaces/shop', { name: 'shop' }]
+    const rules = [
+      { apiGroups: [''], resources: ['configmaps'], verbs: ['get', 'create', 'update', 'delete'] },
+      { apiGroups: [''], resources: ['pods'], verbs: ['get'] },
+    ]
+    await api.send('POST', `${rbac}/roles`, { metadata, rules })
+    const subjects = [{ kind: 'ServiceAccount', name: 'shop', namespace: 'shop' }]
+    await api.send('POST', `${rbac}/rolebindings`, { metadata, subjects, roleRef: { kind: 'Role', name: 'shop' } })
+    observer = await inPod('shop')
+    await eventually(() => observer.read('a', signal))
+  })
+
+  const create = (name = newName()) => ({ open: () => inPod(name) })
+  const endProcess = (store: Store) => report(store, { app: { state: finished(secondsFromNow(0)) } })
+  runChecks('complies:', storeChecks({ create, endProcess }))
+
+  it("keeps a tree over a restart, from the peer's own thread", async () => {
+    // This file system exists only in the test's namespaces.
+    expect(execFileSync('findmnt', ['-no', 'FSTYPE', '-T', '/var/run'], { encoding: 'utf8' })).to.include('tmpfs')
+    mkdirSync(ACCOUNT_FOLDER, { recursive: true })
+    await createPod({ folder: ACCOUNT_FOLDER })
+    Object.assign(process.env, IN_POD, { KUBECONFIG: '' })
+    await expectRestart('kubernetes://restart', true)
+  })
+
+  it('names the missing permission', async () => {
+    const store = await inPod('shop', { account: 'unbound' })
+    expect((await rejectionOf(store.read('a', signal))).message).to.match(/403: .*cannot get resource "configmaps"/)
+    expect((await rejectionOf(store.write('a', DATA, undefined, signal))).message).to.include('cannot create')
+    expect((await rejectionOf(store.processes!.register(signal))).message).to.include('cannot get resource "pods"')
+  })
+
+  it('takes up a renewed token', async () => {
+    const folder = temporaryFolder()
+    const store = await inPod('shop', { account: 'unbound', folder })
+    await createPod({ folder })
+    expect(await store.read('a', signal)).to.equal(undefined)
+  })
+
+  it('says what a pod without a token needs', async () => {
+    const { message } = await refused(() => openKubernetesStore('shop', IN_POD, temporaryFolder()), 'BAD_OPTIONS')
+    expect(message).to.include('automountServiceAccountToken')
+  })
+
+  it('works with KUBECONFIG, and then proves no end', async () => {
+    const file = join(temporaryFolder(), 'kubeconfig')
+    const config = {
+      clusters: [
+        { name: 'a', cluster: { server: `https://127.0.0.1:${API_PORT}`, 'certificate-authority': CERTIFICATE } },
+      ],
+      users: [{ name: 'a', user: { token: api.token } }],
+      contexts: [{ name: 'a', context: { cluster: 'a', user: 'a', namespace: 'shop' } }],
+      'current-context': 'a',
+    }
+    const program = `import { openStore } from 'vivarium/store'
+      const store = await openStore('kubernetes://shop').catch(error => void console.log(error.reason))
+      if (store) console.log(await store.write('outside', Buffer.from('data')), store.processes)`
+    const options = { cwd: root, env: { KUBECONFIG: file }, encoding: 'utf8' } as const
+    // The client needs Node.js 22. main.ts has installed it.
+    const { binary } = (await install(VERSIONS[1]!)) as { binary: string }
+    const run = () => execFileSync(binary, ['--input-type=module', '-e', program], options).trim()
+    expect(run()).to.include('a kubeconfig that can be read (ENOENT)')
+    writeFileSync(file, JSON.stringify(config))
+    const printed = run()
+    const { data, version } = (await observer.read('outside', signal))!
+    expect([data, printed]).to.eql([DATA, `${version} undefined`])
+  })
+
+  describe('a process', () => {
+    it('has ended when its container has restarted', async () => {
+      const store = await inPod('shop')
+      const id = await store.processes!.register(signal)
+      await report(store, { app: { state: RUNNING, lastState: finished(secondsFromNow(0)) } })
+      expect(await stateOf(id)).to.equal('ended')
+    })
+
+    it('has not ended when the end of the run before it is reported late', async () => {
+      const store = await inPod('shop')
+      await report(store, { app: { state: RUNNING } })
+      const id = await store.processes!.register(signal)
+      await report(store, { app: { state: RUNNING, lastState: finished(secondsFromNow(-process.uptime())) } })
+      expect(await stateOf(id)).to.equal('running')
+    })
+
+    it("has not ended by a report that it has seen, even if its clock is behind the node's", async () => {
+      const store = await inPod('shop')
+      await report(store, { app: { state: RUNNING, lastState: finished(secondsFromNow(60)) } })
+      expect(await stateOf(await store.processes!.register(signal))).to.equal('running')
+    })
+
+    it('has not ended with a sidecar, or by the phase that a controller sets', async () => {
+      const store = await inPod('shop', { containers: ['proxy', 'app'] })
+      const id = await store.processes!.register(signal)
+      await report(store, { proxy: { state: finished(secondsFromNow(0)) }, app: { state: RUNNING } }, 'Failed')
+      expect(await stateOf(id)).to.equal('running')
+    })
+
+    it('is missing if the kubelet has lost its container, its pod is deleted, or another pod has the name', async () => {
+      const name = newName()
+      const store = await inPod('shop', { name })
+      const id = await store.processes!.register(signal)
+      await report(store, { app: { state: finished(null) } })
+      expect(await stateOf(id)).to.equal('missing')
+      await api.send('DELETE', `${NAMESPACE}/pods/${name}?gracePeriodSeconds=0`)
+      expect(await stateOf(id)).to.equal('missing')
+      await endProcess(await inPod('shop', { name }))
+      expect(await stateOf(id)).to.equal('missing')
+    })
+  })
+})

@@ -1,0 +1,46 @@
+/**
+ * npm run suite -- stores [s3] [postgres] [kubernetes]
+ *
+ * Tests the adapters against real servers on loopback. Exits with 1 after a failure.
+ */
+import { fileURLToPath } from 'node:url'
+import Mocha from 'mocha'
+import { install } from '../../release/node-versions/install.js'
+import { VERSIONS } from '../../release/node-versions/selection.js'
+import { minioMissing } from '../../support/minio.js'
+import { kubernetesMissing } from '../fleet/kubernetes/control-plane.js'
+import { insideNamespaces, namespacesMissing, prepareInside, runInside } from '../network/namespaces.js'
+
+const reasonsToSkip = {
+  s3: minioMissing,
+  postgres: () => undefined,
+  kubernetes: async () =>
+    kubernetesMissing() ?? namespacesMissing() ?? Reflect.get(await install(VERSIONS[1]!), 'skipped'),
+}
+
+/** Resolves with the number of failures. */
+async function runTests(name: string): Promise<number> {
+  const mocha = new Mocha({ timeout: 120_000, slow: 5000 })
+  await mocha.addFile(fileURLToPath(new URL(`${name}.ts`, import.meta.url))).loadFilesAsync()
+  return new Promise(resolve => mocha.run(resolve))
+}
+
+async function main(wanted: readonly string[]): Promise<number> {
+  const names = Object.keys(reasonsToSkip)
+  if (!wanted.every(name => names.includes(name))) throw new Error(`the stores are ${names.join(', ')}`)
+  // The control plane has fixed ports, so it runs in namespaces of its own.
+  if (insideNamespaces()) {
+    prepareInside()
+    return runTests('kubernetes')
+  }
+  let failures = 0
+  for (const [name, reasonToSkip] of Object.entries(reasonsToSkip)) {
+    if (wanted.length > 0 && !wanted.includes(name)) continue
+    const reason = await reasonToSkip()
+    if (reason !== undefined) console.log(`skipped: ${reason}`)
+    else failures += await (name === 'kubernetes' ? runInside() : runTests(name))
+  }
+  return failures
+}
+
+process.exit((await main(process.argv.slice(2))) === 0 ? 0 : 1)

@@ -1,0 +1,29 @@
+/** The fleet whose stores lie beside this file. `node --import tsx test/release/stored/fleet.ts NAME` adds one. */
+import { join } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { Peer, text } from '../../../lib/index.js'
+import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+
+export const here = fileURLToPath(new URL('.', import.meta.url))
+export const SECRETS = ['the first secret of the golden fleet', 'the second secret of the golden fleet']
+
+export function openFleet(directory: string, storeSecret: readonly string[]): Promise<Peer> {
+  return Peer.open({
+    ensemble: 'golden',
+    store: pathToFileURL(directory).href,
+    storeSecret,
+    bootstrap: 'single',
+    dataDir: ':memory:',
+    transport: memory({ network: memoryNetwork(), name: 'golden' }),
+  })
+}
+
+/** Two runs, so that the store has a former backup. The long value takes several blocks. */
+async function make(name: string): Promise<void> {
+  for (const [path, value] of Object.entries({ '/first': 'grün', '/second': 'long '.repeat(60_000) })) {
+    await using peer = await openFleet(join(here, name), SECRETS)
+    await (await peer.client({ codec: text })).create(path, value)
+  }
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) await make(process.argv[2]!)

@@ -1,0 +1,96 @@
+import { fileURLToPath } from 'node:url'
+import { expect } from 'chai'
+import { checkConditionalWrites } from '../../../lib/store/conditional-writes.js'
+import { MemoryStore, type Store } from '../../../lib/store/index.js'
+import { requireOptional } from '../../../lib/store/optional-package.js'
+import { checkStoreUrl } from '../../../lib/store/store-url.js'
+import { storeChecks } from '../../../lib/testing/compliance/index.js'
+import { refused } from '../../support/refusal.js'
+import { VirtualClock } from '../../support/virtual-clock.js'
+import { intercepted, signal } from './stores.js'
+
+describe('the URL of a store', () => {
+  it('names a directory, a bucket or ConfigMaps', () => {
+    const file = 'file:///C:/var/my%20shop'
+    const urls = [file, 's3://backups/eu/shop/', 's3://backups', 'kubernetes://shop-2/']
+    expect(urls.map(checkStoreUrl)).to.eql([
+      { kind: 'file', directory: fileURLToPath(file) },
+      { kind: 's3', bucket: 'backups', prefix: 'eu/shop/' },
+      { kind: 's3', bucket: 'backups', prefix: '' },
+      { kind: 'kubernetes', name: 'shop-2' },
+    ])
+  })
+
+  for (const [url, why] of [
+    ['', 'must be kubernetes://NAME, s3://'],
+    ['/var/lib/shop', 'must be kubernetes://NAME, s3://'],
+    ['postgres://app:hunter2@db/shop', 'must be kubernetes://NAME, s3://'],
+    ['s3://key:hunter2@backups/shop', 'no password'],
+    ['s3://backups/shop?secret=hunter2', 'no "?"'],
+    ['s3://minio:9000/backups', 'AWS_ENDPOINT_URL'],
+    ['s3:///shop', 'must be s3://BUCKET/PREFIX'],
+    ['s3://backups/my shop', 'prefix'],
+    ['file://var/lib/shop', 'three slashes'],
+    ['file://./shop', 'three slashes'],
+    ['file:///', 'three slashes'],
+    ['file:///var/a%2Fb', 'names no directory'],
+    ['file:///var/lib/shop\n', 'control character'],
+    ['kubernetes://Shop', 'lowercase'],
+    ['kubernetes://default/shop', 'must be kubernetes://NAME'],
+    ['kubernetes://', 'must be kubernetes://NAME'],
+  ] as const)
+    it(`is refused: ${JSON.stringify(url)}`, async () => {
+      const { message } = await refused(() => checkStoreUrl(url), 'BAD_OPTIONS')
+      expect(message).to.include(why).and.not.include('hunter2')
+    })
+})
+
+describe("a platform's client that is not installed", () => {
+  it('is named with the command that installs it', async () => {
+    const { reason } = await refused(() => requireOptional('./absent' as never, 'a store at s3://'), 'BAD_OPTIONS')
+    expect(reason).to.equal('a store at s3:// needs a further package. Run: npm install ./absent')
+  })
+})
+
+describe('a store without compare-and-set', () => {
+  /** From the expected and the actual version, the one that the store takes for the condition. */
+  type Flaw = (expected: string | undefined, actual: string | undefined) => string | undefined
+  const flawed = (store: Store, flaw: Flaw): Store => ({
+    ...store,
+    write: async (name, data, expected) =>
+      store.write(name, data, flaw(expected, (await store.read(name, signal))?.version), signal),
+  })
+  const check = (store: Store) => checkConditionalWrites(store, { clock: new VirtualClock(), signal })
+  const flaws: Record<string, Flaw> = {
+    'expects an old version': (expected, actual) => expected && actual && actual,
+    'expects no object where there is one': (expected, actual) => expected ?? actual,
+    'expects a version of a missing object': (expected, actual) => actual && expected,
+    'refused to create': () => 'never',
+    'has not changed the version': expected => expected && 'never',
+  }
+
+  for (const [why, flaw] of Object.entries(flaws))
+    it(`fails each start and the compliance suite: ${why}`, async () => {
+      const store = flawed(new MemoryStore().open(), flaw)
+      for (const _ of ['first', 'second']) expect((await refused(check(store), 'BAD_OPTIONS')).message).to.include(why)
+      const create = () => {
+        const shared = new MemoryStore()
+        return { open: () => flawed(shared.open(), flaw) }
+      }
+      const checks = storeChecks({ create }).filter(({ name }) => name.startsWith('a write is refused'))
+      const results = await Promise.allSettled(checks.map(({ run }) => run()))
+      expect(results.map(({ status }) => status)).to.include('rejected')
+    })
+
+  it('is not mistaken for one that fails, or for one that 30 processes check at once', async () => {
+    const shared = new MemoryStore()
+    await refused(check(intercepted(shared.open(), () => Promise.reject(new Error('down')))), 'STORE_FAILED')
+    const slow = (turns: number) =>
+      intercepted(shared.open(), async call => {
+        for (let turn = 0; turn < turns; turn++) await null
+        return call()
+      })
+    await Promise.all(Array.from({ length: 30 }, (_, index) => check(slow(index))))
+    expect(shared.names()).to.eql(['check'])
+  })
+})
