@@ -12,7 +12,7 @@ const CHUNKS = {
   joining: /^lib\/host\/(join\/open-joining|members\/autopilot)\./,
   directory: /^lib\/storage\/level\/directory\/application-lock\./,
   level: /^lib\/storage\/level\/level-location\./,
-  store: /^lib\/host\/store\//,
+  store: /^lib\/(host\/store\/|store\/open-store\.)/,
   start: /^lib\/start\/(instance|own-peer)\./,
   sockets: /^(transports\/(tcp|ipc|stream)\/|lib\/platform\/transport\/(listener|socket-file)\.)/,
   connection: /^lib\/(zookeeper\/client\/(open-connection|member-status)|start\/remote-ensemble)\./,

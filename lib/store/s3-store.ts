@@ -21,6 +21,7 @@ export class S3Store implements Store {
   readonly #client: S3.S3Client
   readonly #bucket: string
   readonly #prefix: string
+  readonly #isAmazon: boolean
 
   constructor({ bucket, prefix }: { readonly bucket: string; readonly prefix: string }) {
     this.#bucket = bucket
@@ -33,18 +34,9 @@ export class S3Store implements Store {
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
     }
-    const isAmazon = !AWS_ENDPOINT_URL_S3 && !AWS_ENDPOINT_URL
-    const config = isAmazon ? { followRegionRedirects: true } : compatible
+    this.#isAmazon = !AWS_ENDPOINT_URL_S3 && !AWS_ENDPOINT_URL
+    const config = this.#isAmazon ? { followRegionRedirects: true } : compatible
     this.#client = new this.#sdk.S3Client({ ...config, maxAttempts: 1 })
-    if (isAmazon) return
-    this.#client.middlewareStack.add(
-      next => args => {
-        const { method, headers } = args.request as { method: string; headers: object }
-        if (method === 'PUT') Object.assign(headers, { connection: 'close' })
-        return next(args)
-      },
-      { step: 'build' },
-    )
   }
 
   async read(name: string, abortSignal: AbortSignal): Promise<StoredObject | undefined> {
@@ -72,7 +64,7 @@ export class S3Store implements Store {
     for (let attempt = 1; ; attempt++) {
       try {
         const command = new this.#sdk.PutObjectCommand({ ...object, ...condition, Body: data })
-        command.middlewareStack.add(onOwnConnection, { step: 'build' })
+        if (!this.#isAmazon) command.middlewareStack.add(closeAfterwards, { step: 'build' })
         return versionIn((await this.#client.send(command, { abortSignal })).ETag)
       } catch (error) {
         const { name: code } = error as Error
@@ -116,8 +108,7 @@ export class S3Store implements Store {
   }
 }
 
-/** MinIO closes the connection after a refused write, and does not say so. The next request would be lost on it. */
-function onOwnConnection<Args extends { request: unknown }, Result>(next: (args: Args) => Result) {
+function closeAfterwards<Args extends { request: unknown }, Result>(next: (args: Args) => Result) {
   return (args: Args): Result => {
     Object.assign((args.request as { headers: object }).headers, { connection: 'close' })
     return next(args)

@@ -157,7 +157,7 @@ export class StoredBackups {
     throw contended()
   }
 
-  /** Writes part 0 of the next id, and resolves with the index. Resolves with undefined if the store has a later backup. */
+  /** Writes part 0 of the next id. Resolves with the index, or with undefined if it has a later backup. */
   async #claim(zxid: Zxid, part: Uint8Array, signal: AbortSignal): Promise<ReadIndex | undefined> {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const read = await this.#readOrCreate(signal)

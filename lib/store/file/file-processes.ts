@@ -55,7 +55,7 @@ export class FileProcesses implements ProcessRegistry {
   async stateOf(id: string): Promise<ProcessState> {
     if (!ID.test(id)) return 'missing'
     if (this.#own.has(id)) return 'running'
-    const state = await this.#probe(id).catch(unlessMissing)
+    const state = await this.#tryLock(id).catch(unlessMissing)
     // Another process may have found the end first.
     if (await stat(join(this.#root, id + ENDED)).catch(unlessMissing)) return 'ended'
     return state ?? 'missing'
@@ -93,7 +93,7 @@ export class FileProcesses implements ProcessRegistry {
     await Promise.all([join(folder, 'lock'), folder, this.#root, join(this.#root, '..')].map(syncDirectory))
   }
 
-  async #probe(id: string): Promise<ProcessState> {
+  async #tryLock(id: string): Promise<ProcessState> {
     if (!(await this.#isOriginal(id))) return 'missing'
     const folder = join(this.#root, id)
     let lock: FileLock | undefined

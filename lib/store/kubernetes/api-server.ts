@@ -1,7 +1,7 @@
 /**
  * Requests to the API server of Kubernetes, over `node:https`.
  * - In a pod they carry the token of the service account. It is read for each request, because the kubelet renews it.
- * - Elsewhere, and with KUBECONFIG, `@kubernetes/client-node` supplies the address and the credentials.
+ * - Elsewhere, and with KUBECONFIG, the official client supplies the address and the credentials.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'

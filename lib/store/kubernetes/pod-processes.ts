@@ -43,7 +43,7 @@ export interface OwnContainer {
   readonly name?: string | undefined
 }
 
-/** The token names the pod, also where the host name is another. The path of the termination log names the container. */
+/** The token names the pod, whatever the host name is. The path of the termination log names the container. */
 export function ownContainer(token: string, { HOSTNAME }: NodeJS.ProcessEnv, mounts = readMounts()): OwnContainer {
   const { name: pod = HOSTNAME || hostname(), uid } = podIn(token) ?? {}
   const [, name] = /\/containers\/([a-z\d-]+)\/\w+ \/dev\/termination-log /.exec(mounts) ?? []
