@@ -1,5 +1,5 @@
 /**
- * npm run suite -- stores [s3] [postgres] [kubernetes]
+ * npm run suite -- adapters [s3] [postgres] [kubernetes]
  *
  * Tests the adapters against real servers on loopback. Exits with 1 after a failure.
  */
