@@ -2,7 +2,7 @@
  * The leader uploads a backup whenever its tree has changed, within `storeBackupMs`. The last voter uploads one more
  * when its core has stopped, and then ends the ensemble in the record.
  */
-import { ZooKeeperError } from '../../model/errors.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { type HealthCause, warningCause } from '../../model/health-causes.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import { bootstrapIdOf } from '../../model/members/lineage.js'
@@ -22,12 +22,15 @@ type State = Pick<SnapshotReader, 'zxid' | 'digest' | 'chunks'>
 
 /** Of `storeBackupMs`, this share passes between two backups. The rest is for the upload. */
 const PAUSE_SHARE = 0.6
+/** The backup of a tree that does not change is read back at this interval. */
+const VERIFY_EVERY_MS = 300_000
 /** The etcd of Kubernetes keeps each write for minutes, and has a quota of 2 GiB. */
 const PACED_BYTES_PER_MS = 512
 
 export class BackupKeeper extends StoreTask {
   readonly #record: RecordKeeper
   #saved: Zxid | undefined
+  #verifyAt = 0
   /** Of the last upload, compressed. */
   #bytes = 0
   /** When the store last had the whole tree. */
@@ -67,7 +70,8 @@ export class BackupKeeper extends StoreTask {
     this.#currentAt ??= began
     // Each round reads the index, so a backup that is deleted or damaged is made again.
     this.#saved = (await store.intactBackup(signal))?.zxid
-    const isUploaded = this.#hasChanged
+    const isUploaded = this.#hasChanged || (began >= this.#verifyAt && (await this.#isDamaged(signal)))
+    if (isUploaded || began >= this.#verifyAt) this.#verifyAt = began + VERIFY_EVERY_MS
     if (isUploaded) {
       const snapshot = await host.snapshot()
       await this.#upload(snapshot, signal).finally(() => snapshot.close())
@@ -79,6 +83,17 @@ export class BackupKeeper extends StoreTask {
     const pacedMs = isUploaded && store.hasSmallObjects ? this.#bytes / PACED_BYTES_PER_MS : 0
     // A large tree takes at most half of the leader's time.
     return Math.max(tookMs, pacedMs, PAUSE_SHARE * options.store!.backupMs - tookMs)
+  }
+
+  async #isDamaged(signal: AbortSignal): Promise<boolean> {
+    try {
+      for await (const _ of this.context.store.backups.download('latest', signal));
+      return false
+    } catch (error) {
+      if (!hasCode(error, 'STORE_DAMAGED')) throw error
+      this.warn(warningCause('store-damaged', `${reasonIn(error)}; the leader uploads it again`))
+      return true
+    }
   }
 
   /**
