@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
+import type { Adapter } from 'socket.io-adapter'
 import { ROOT } from './root.js'
 
 export interface RedisClient {
@@ -21,7 +22,7 @@ const FOLDER = path.join(ROOT, 'benchmarks/redis-clients')
 const require = createRequire(path.join(FOLDER, 'package.json'))
 
 export function hasRedisClients(): boolean {
-  return existsSync(path.join(FOLDER, 'node_modules/ioredis'))
+  return existsSync(path.join(FOLDER, 'node_modules/@socket.io/redis-adapter'))
 }
 
 /** @param inFlight with more than one call in flight, the calls of an event-loop turn share a write to the socket */
@@ -30,6 +31,10 @@ export async function openRedis(port: number, inFlight: number): Promise<RedisCl
   const client: RedisClient = new Redis({ host: '127.0.0.1', port, enableAutoPipelining: inFlight > 1 })
   await client.ping()
   return client
+}
+
+export function redisAdapter(publisher: RedisClient, subscriber: RedisClient, key: string): () => Adapter {
+  return require('@socket.io/redis-adapter').createAdapter(publisher, subscriber, { key })
 }
 
 /** With its cache of refused keys, so that a refusal needs no request either. */

@@ -17,6 +17,7 @@ import { fleet } from './fleet/fleet.js'
 import { instruments } from './instruments.js'
 import { mixed } from './mixed.js'
 import { reads } from './reads.js'
+import { bus } from './redis/bus.js'
 import { rateLimiter } from './redis/rate-limiter.js'
 import { topic } from './redis/topic.js'
 import { sessions } from './sessions.js'
@@ -32,6 +33,7 @@ export const questions: readonly (Question | FreshQuestion)[] = [
   blocks,
   blocking,
   restart,
+  bus,
   writes,
   reads,
   localReads,

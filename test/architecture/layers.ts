@@ -361,6 +361,12 @@ export const layers: readonly Layer[] = [
     name: 'integrations/openfeature',
     may: ['platform', 'client', 'recipes', 'rxjs', '@openfeature/flagd-core', '@openfeature/server-sdk'],
   },
+  {
+    name: 'integrations/socket.io',
+    may: ['client', 'recipes', 'node:crypto', 'socket.io-adapter'],
+    mayAsType: ['rxjs'],
+    reason: 'node:crypto: the subject of a namespace is a hash',
+  },
   { name: 'integrations/undici', may: ['platform', 'client', 'recipes', 'undici'], mayAsType: ['rxjs'] },
 
   {

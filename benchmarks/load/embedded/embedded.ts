@@ -7,6 +7,7 @@ import type { Load } from '../closed-loop.js'
 import type { PacedLoad } from '../paced-writes.js'
 import { type BlockingWrites, blockingWrites, type WriteDelays } from './blocking-writes.js'
 import { type BlockJob, backup, firstCheckpoint, longestBlock, watchLoop } from './blocks.js'
+import type { Broadcasts } from './broadcasts.js'
 import { type EmbeddedCalls, type EmbeddedPacedWrites, embeddedCalls, embeddedPacedWrites } from './embedded-calls.js'
 import { liveBytes } from './live-bytes.js'
 import { type LocalLoad, type LocalReads, localReads } from './local-reads.js'
@@ -21,6 +22,7 @@ export type MemberJob =
   | MirrorReads
   | Decisions
   | Messages
+  | Broadcasts
   | BlockJob
   | { readonly kind: 'serve HTTP' }
   | { readonly kind: 'liveBytes' }
@@ -34,6 +36,7 @@ export interface MemberResult {
   readonly 'mirror reads': LocalLoad
   readonly decisions: Load
   readonly messages: Deliveries
+  readonly broadcasts: Deliveries
   readonly 'watch loop': undefined
   readonly 'longest block': number
   readonly 'first checkpoint': undefined
@@ -59,6 +62,8 @@ export function runInMember(peer: Peer, job: MemberJob): Promise<MemberResult[Me
       return import('./topics-and-limits.js').then(({ decisions }) => decisions(peer, job))
     case 'messages':
       return import('./topics-and-limits.js').then(({ messages }) => messages(peer, job))
+    case 'broadcasts':
+      return import('./broadcasts.js').then(({ broadcasts }) => broadcasts(peer, job))
     case 'watch loop':
       return Promise.resolve(watchLoop())
     case 'longest block':

@@ -23,6 +23,7 @@ export interface Decisions extends FleetLoad {
   readonly limit: number
   /** How many keys all members use in turn. With 0, each decision has a new key. */
   readonly keys: number
+  readonly durable: boolean
 }
 
 export interface Messages extends FleetLoad {
@@ -84,10 +85,11 @@ async function loadOf(job: FleetLoad, call: () => Promise<unknown>): Promise<Loa
   return load
 }
 
-async function openLimiter(peer: Peer, { name, limit, inFlight, redisPort }: Decisions) {
+async function openLimiter(peer: Peer, { name, limit, durable, inFlight, redisPort }: Decisions) {
   if (redisPort === undefined) {
     const zk = await peer.client()
-    const options = { limit, windowMs: WINDOW_MS, whenUnavailable: 'throw', timeout: 30_000 } as const
+    const timeout = durable ? 30_000 : undefined
+    const options = { limit, windowMs: WINDOW_MS, durable, whenUnavailable: 'throw', timeout } as const
     const limiter = new RateLimiter(zk, `/limits/${name}`, options)
     return { take: (key: string): Promise<unknown> => limiter.take(key), close: (): Promise<unknown> => zk.close() }
   }

@@ -18,6 +18,8 @@ export interface Round {
 export interface Row {
   readonly id: string
   readonly what: string
+  /** The load has a fixed rate. */
+  readonly onlyLatency?: boolean
   run(load: Omit<FleetLoad, 'inFlight'>): Promise<Round>
 }
 
@@ -27,11 +29,15 @@ const SET_UP_MS = 500
 const WARM_TIMES = 2
 
 /** The rate, the median latency and the p99 of each row. */
-export async function besideRedis(contest: Contest, rows: readonly Row[]): Promise<Figure[]> {
-  await using redis = contest.options.alone || whyNoRedis().length > 0 ? undefined : await startRedis()
+export async function besideRedis(
+  contest: Contest,
+  rows: readonly Row[],
+  { alone } = contest.options,
+): Promise<Figure[]> {
+  await using redis = alone || whyNoRedis().length > 0 ? undefined : await startRedis()
   const figures: Figure[] = []
   let runs = 0
-  for (const { id, what, run } of rows) {
+  for (const { id, what, onlyLatency, run } of rows) {
     const turnOn = (server: Redis | undefined) => () => {
       const { ms } = contest.options
       const times = { startAt: monotonicMs() + SET_UP_MS, warmMs: WARM_TIMES * ms, ms }
@@ -62,7 +68,7 @@ export async function besideRedis(contest: Contest, rows: readonly Row[]): Promi
         latencies: mergeDistributions(rounds.map(({ latencies }) => latencies)),
         ...((who === 'Redis' || missed > 0) && { detail }),
       }
-      figures.push(rate, latency('median', 0.5), latency('p99', 0.99))
+      figures.push(...(onlyLatency ? [] : [rate]), latency('median', 0.5), latency('p99', 0.99))
     }
   }
   return figures

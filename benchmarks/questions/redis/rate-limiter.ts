@@ -1,5 +1,7 @@
 /** Question: how many decisions a second does a rate limit of three processes make, and how long does one take? */
+import type { Contest } from '../../contest.js'
 import { whyNoRedis } from '../../ensembles/redis.js'
+import type { Decisions } from '../../load/embedded/topics-and-limits.js'
 import type { Question } from '../../question.js'
 import { mergeDistributions } from '../../statistics.js'
 import { besideRedis, type Row } from './beside-redis.js'
@@ -19,24 +21,29 @@ export const rateLimiter: Question = {
   title: 'How many decisions a second does a rate limit make, and how long does one take?',
   absent: whyNoRedis,
   ask(contest) {
-    const { vivarium, options } = contest
+    const { options } = contest
     const rows = CASES.flatMap(({ id, what, limit, keys, usual }) =>
-      (options.inFlight ?? (options.full ? [1, 64] : usual)).map(
-        inFlight =>
-          ({
-            id: `limit-${id}-${inFlight}`,
-            what: `${what}, 3 × ${inFlight} in flight`,
-            async run(load) {
-              const job = { kind: 'decisions', ...load, inFlight, limit, keys } as const
-              const loads = await Promise.all(vivarium.hosts.map((_, server) => vivarium.embedded(server, job)))
-              return {
-                perSecond: loads.reduce((sum, { perSecond }) => sum + perSecond, 0),
-                latencies: mergeDistributions(loads.map(({ latencies }) => latencies)),
-              }
-            },
-          }) satisfies Row,
-      ),
+      (options.inFlight ?? (options.full ? [1, 64] : usual)).map(inFlight => ({
+        id: `limit-${id}-${inFlight}`,
+        what: `${what}, 3 × ${inFlight} in flight`,
+        run: decisionsOn(contest, { inFlight, limit, keys, durable: true }),
+      })),
     )
     return besideRedis(contest, rows)
   },
+}
+
+/** The rate is that of all members together. */
+export function decisionsOn(
+  { vivarium }: Contest,
+  decisions: Pick<Decisions, 'inFlight' | 'limit' | 'keys' | 'durable'>,
+): Row['run'] {
+  return async load => {
+    const job = { kind: 'decisions', ...load, ...decisions } as const
+    const loads = await Promise.all(vivarium.hosts.map((_, server) => vivarium.embedded(server, job)))
+    return {
+      perSecond: loads.reduce((sum, { perSecond }) => sum + perSecond, 0),
+      latencies: mergeDistributions(loads.map(({ latencies }) => latencies)),
+    }
+  }
 }

@@ -10,7 +10,7 @@ import { RateLimit } from '../../model/rate-limit.js'
 import type { ClientClock, Clock } from '../../platform/clock.js'
 import { refuseOldHosts } from '../../platform/old-hosts.js'
 import type { AnyClient } from '../../recipes/lease/znodes.js'
-import type { LimitedKeys } from '../../recipes/rate-limiter/limited-keys.js'
+import type { Keys } from '../../recipes/rate-limiter/limited-keys.js'
 import type { RateLimitStoreOptions } from '../../recipes/rate-limiter/rate-limiter.js'
 import { RateLimiters } from '../../recipes/rate-limiter/rate-limiters.js'
 import { LIMIT_MAX, type Rate } from '../../recipes/rate-limiter/token-record.js'
@@ -28,7 +28,7 @@ export interface VivariumStoreOptions extends RateLimitStoreOptions {
 }
 
 interface Limiter {
-  readonly keys: LimitedKeys
+  readonly keys: Keys
   readonly rate: Rate
 }
 
@@ -42,7 +42,9 @@ const WARNING_INTERVAL_MS = 60_000
  * Makes express-rate-limit 7 or 8, or express-slow-down 2 or 3, count in all processes together. Each middleware needs
  * a store and a path of its own. With `passOnStoreError`, `whenUnavailable` is `'throw'` by default.
  *
- * @example app.use(rateLimit({ limit: 100, windowMs: 60_000, store: new VivariumStore(zk, '/limits/api') }))
+ * @example
+ * const store = new VivariumStore(zk, '/limits/api', { durable: false })
+ * app.use(rateLimit({ limit: 100, windowMs: 60_000, store }))
  */
 export class VivariumStore implements Store {
   /** The path. The middleware tells its stores apart by it. */
@@ -78,7 +80,10 @@ export class VivariumStore implements Store {
     if (options.passOnStoreError) this.#limiters.byDefault('throw')
   }
 
-  /** Counts a hit. Rejects as `RateLimiter.take` does. */
+  /**
+   * Counts a hit. A refused one takes no token, and still adds to `totalHits`, so `used === limit + 1` marks the first
+   * refusal. Rejects as `RateLimiter.take` does.
+   */
   async increment(key: string): Promise<ClientRateLimitInfo> {
     const { keys, rate } = await this.#limiterOf(key)
     const { allowed, remaining, resetMs, retryAfterMs, degraded } = await keys.decide('take', String(key), rate)

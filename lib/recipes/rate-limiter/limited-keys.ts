@@ -3,8 +3,7 @@
  * It ends the calls that wait too long, and decides them by the option `whenUnavailable`.
  */
 import type { ClientInternals } from '../../client/session/client-internals.js'
-import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
-import { RateLimit } from '../../model/rate-limit.js'
+import { ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { inDoubt, untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
@@ -14,8 +13,7 @@ import { KeySweeper } from './key-sweeper.js'
 import { KeyTokens, type Question, type RateLimitDecision } from './key-tokens.js'
 import type { Rate } from './token-record.js'
 import { TokenStore } from './token-store.js'
-
-export type WhenUnavailable = 'refuse' | 'allow' | 'throw'
+import { fallbackOf, type WhenUnavailable } from './when-unavailable.js'
 
 export interface KeysOptions {
   readonly whenUnavailable?: WhenUnavailable | undefined
@@ -25,33 +23,31 @@ export interface KeysOptions {
   readonly ownsParent?: boolean | undefined
 }
 
-const UNAVAILABLE: readonly ErrorCode[] = ['OPERATION_TIMEOUT', 'NOT_READ_ONLY', 'QUOTA_EXCEEDED', 'STORAGE_LOW']
+/** What the durable keys and those in memory have in common. */
+export type Keys = Pick<LimitedKeys, 'internals' | 'decide' | 'reset'>
+
 export const TIMEOUT_MS = 2000
-/** The longest wait before another attempt, if it is unknown when tokens will be free. */
-export const RETRY_MS = 1000
 /** Behind other processes or other keys, a call waits for up to this many timeouts, while the ensemble answers. */
 const TIMEOUTS_MAX = 5
 /** With more keys ahead, a call waits only for one timeout. So a lasting flood does not lengthen every wait. */
 const BACKLOG_MAX = 20_000
-const WARNING_INTERVAL_MS = 60_000
 
 export class LimitedKeys {
   readonly internals: ClientInternals
-  readonly #whenUnavailable: WhenUnavailable
+  readonly #fallback: ReturnType<typeof fallbackOf>
   readonly #timeout: number
   readonly #store: TokenStore
   readonly #sweeper: KeySweeper
   readonly #keys = new Map<string, KeyTokens>()
-  readonly #warnings = new RateLimit<ErrorCode>(WARNING_INTERVAL_MS)
 
   /** @param rate of the first call */
   constructor(zk: AnyClient, path: string, rate: Rate, options: KeysOptions) {
-    const { whenUnavailable = 'refuse', timeout = TIMEOUT_MS, acl } = options
-    this.#whenUnavailable = whenUnavailable
+    const { whenUnavailable, timeout = TIMEOUT_MS, acl } = options
     this.#timeout = timeout
     this.#store = new TokenStore(zk, path, rate, { acl, timeout })
     this.#sweeper = new KeySweeper(this.#store, () => void sweepAbandoned(this.#store, options.ownsParent === true))
     this.internals = this.#store.internals
+    this.#fallback = fallbackOf(this.internals, path, whenUnavailable)
   }
 
   /** A refund always rejects if the ensemble is unavailable. */
@@ -68,17 +64,8 @@ export class LimitedKeys {
       const known = limits.signal?.aborted ? undefined : this.#keys.get(key)?.decide(question)
       return known ?? (await this.#ask(key, question, limits))
     } catch (error) {
-      const isUnavailable = error instanceof ZooKeeperError && UNAVAILABLE.includes(error.code)
-      if (!isUnavailable || purpose === 'refund' || this.#whenUnavailable === 'throw') throw error
-      const allowed = this.#whenUnavailable === 'allow'
-      const { path, busyKeys } = this.#store
-      if (this.#warnings.admit(this.internals.clock.now(), error.code) > 0)
-        this.internals.warn(
-          `The rate limiter ${path} ${allowed ? 'allows' : 'refuses'} calls without counting: ` +
-            `${error.reason}. Keys that wait: ${busyKeys}`,
-          { path, code: error.code },
-        )
-      return { allowed, remaining: 0, retryAfterMs: allowed ? 0 : RETRY_MS, resetMs: RETRY_MS, degraded: true }
+      if (purpose === 'refund') throw error
+      return this.#fallback(error, `. Keys that wait: ${this.#store.busyKeys}`)
     }
   }
 

@@ -1,7 +1,7 @@
 /**
  * A rate limit for all processes together, over a sliding window (K12).
  * A token is counted in the tree before it is granted, and stays counted for a whole window after its last possible
- * use. A fault can therefore waste tokens, but cannot add any.
+ * use. A fault can therefore waste tokens, but cannot add any. With `durable: false`, `memory/` counts instead.
  */
 import { badArguments } from '../../client/values/client-options.js'
 import { TIMER_MS_MAX } from '../../model/timing.js'
@@ -13,6 +13,7 @@ import {
   oneOf,
   optionErrors,
   throwIfAny,
+  trueOrFalse,
   wholeNumber,
 } from '../../platform/option-checks.js'
 import { ConcurrencyLimit } from '../lease/concurrency-limit.js'
@@ -20,11 +21,22 @@ import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/re
 import { beforeWaiting, checkWait, sleep, type WaitOptions, withLimits } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import type { RateLimitDecision } from './key-tokens.js'
-import { LimitedKeys, RETRY_MS } from './limited-keys.js'
+import { type Keys, LimitedKeys } from './limited-keys.js'
+import { MemoryKeys } from './memory/memory-keys.js'
+import { SharedCounts } from './memory/shared-counts.js'
 import { LIMIT_MAX, type Rate } from './token-record.js'
+import { RETRY_MS } from './when-unavailable.js'
 
 /** The options of a `RateLimiter` other than its rate. The stores for frameworks take them too. */
 export interface RateLimitStoreOptions extends AclOptions {
+  /**
+   * With `false`, one instance counts each key in its memory, and a decision needs no write and no quorum. Counts are
+   * exact, and move when an instance joins or stops. A crash forgets the counts of that instance. While an instance is
+   * unreachable, the next one counts its keys from zero. The two kinds of limiter do not share their counts.
+   *
+   * @default true
+   */
+  readonly durable?: boolean | undefined
   /**
    * The decision if the ensemble gives none within `timeout`, as without a quorum, or has no room for a new key.
    * `'refuse'` keeps the limit. `'allow'` keeps the service open, without a limit. `'throw'` rejects with the error.
@@ -35,6 +47,7 @@ export interface RateLimitStoreOptions extends AclOptions {
   /**
    * How long a decision waits for the ensemble, in ms. Once the ensemble has been silent that long, calls do not wait.
    * A stall of this process does not count. Behind other processes or keys, a call may wait five times as long.
+   * With `durable: false` it limits the wait for the key's owner, which by default the next instance ends within 1 s.
    *
    * @default 2000
    */
@@ -56,6 +69,7 @@ export interface TakeOptions extends WaitOptions {
 }
 
 export const storeChecks: Checks<RateLimitStoreOptions> = {
+  durable: trueOrFalse,
   whenUnavailable: oneOf(['refuse', 'allow', 'throw']),
   timeout: wholeNumber({ min: 1, max: TIMER_MS_MAX }),
   acl: anyValue,
@@ -65,10 +79,13 @@ const checks: Checks<RateLimiterOptions> = {
   windowMs: wholeNumber({ min: 10, max: 366 * 86_400_000 }),
   ...storeChecks,
 }
+/** Checking options takes longer than a decision in memory. */
+const NO_OPTIONS: TakeOptions = {}
 
 /**
  * Allows each key at most `limit` tokens in any `windowMs`, in all processes together. A key is any text, such as a
- * user or an address. About 600,000 keys can be in use at a time. Keep one limiter for the life of the client.
+ * user or an address. About 600,000 keys can be in use at a time, or with `durable: false` a million for each
+ * instance. Keep one limiter for the life of the client.
  *
  * @example
  * const limiter = new RateLimiter(zk, '/limits/api', { limit: 100, windowMs: 60_000 })
@@ -82,7 +99,7 @@ export class RateLimiter {
   /** The length of the window. */
   readonly windowMs: number
   readonly #rate: Rate
-  readonly #keys: LimitedKeys
+  readonly #keys: Keys
   /** The calls of `acquire` that wait, by key. */
   readonly #acquiring = new Map<string, ConcurrencyLimit>()
 
@@ -95,7 +112,11 @@ export class RateLimiter {
     this.limit = limit
     this.windowMs = windowMs
     this.#rate = { limit, windowMs }
-    this.#keys = new LimitedKeys(zk, path, this.#rate, { ...options, acl: aclOption(`RateLimiter ${path}`, options) })
+    const checked = { ...options, acl: aclOption(`RateLimiter ${path}`, options) }
+    this.#keys =
+      options.durable === false
+        ? new MemoryKeys(SharedCounts.of(zk, path, checked), checked)
+        : new LimitedKeys(zk, path, this.#rate, checked)
   }
 
   /**
@@ -105,7 +126,7 @@ export class RateLimiter {
    *
    * @example if (!(await limiter.take(request.ip)).allowed) response.writeHead(429).end()
    */
-  async take(key = '', options: TakeOptions = {}): Promise<RateLimitDecision> {
+  async take(key = '', options: TakeOptions = NO_OPTIONS): Promise<RateLimitDecision> {
     return this.#keys.decide('take', key, this.#rate, this.#costOf('take', key, options), options)
   }
 
@@ -176,6 +197,7 @@ export class RateLimiter {
   /** Validates the arguments of a call. */
   #costOf(call: string, key: string, options: TakeOptions): number {
     this.#checkKey(call, key)
+    if (options === NO_OPTIONS) return 1
     checkNames(call, options, ['cost', 'signal', 'timeout'])
     checkWait(call, options.signal, options.timeout)
     const cost: unknown = options.cost ?? 1

@@ -11,9 +11,12 @@ import { checkOptions } from '../../platform/option-checks.js'
 import { waitFor } from '../../platform/waits.js'
 import { aclOption, checkedPath } from '../lease/recipe-options.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { type KeysOptions, LimitedKeys, TIMEOUT_MS, type WhenUnavailable } from './limited-keys.js'
+import { type Keys, type KeysOptions, LimitedKeys, TIMEOUT_MS } from './limited-keys.js'
+import { MemoryKeys } from './memory/memory-keys.js'
+import { SharedCounts } from './memory/shared-counts.js'
 import { type RateLimitStoreOptions, storeChecks } from './rate-limiter.js'
 import { LIMIT_MAX, type Rate } from './token-record.js'
+import type { WhenUnavailable } from './when-unavailable.js'
 
 /** Bounds the memory if 0.3 has left many limiters. One that is dropped is made again on demand. */
 const KEPT_MAX = 1000
@@ -28,7 +31,9 @@ export class RateLimiters {
   readonly #zk: AnyClient
   readonly #path: string
   #options: KeysOptions
-  readonly #kept = new Map<string, LimitedKeys>()
+  /** With `durable: false`, they have the keys of all limiters. */
+  readonly #counts: SharedCounts | undefined
+  readonly #kept = new Map<string, Keys>()
   #names: ReadonlySet<string> | undefined
   #listed: Promise<void> | undefined
   /** When the next listing is due. */
@@ -42,6 +47,7 @@ export class RateLimiters {
     this.#path = checkedPath(store, path)
     checkOptions(store, options, storeChecks, 'BAD_ARGUMENTS')
     this.#options = { ...options, acl: aclOption(store, options) }
+    if (options.durable === false) this.#counts = SharedCounts.of(zk, path, this.#options)
   }
 
   /** Sets `whenUnavailable`, unless the application has. Call it before `of`. */
@@ -62,11 +68,13 @@ export class RateLimiters {
   }
 
   /** @param name of its znode below the path. Without one, the limiter is at the path. */
-  of(rate: Rate, name?: string): LimitedKeys {
+  of(rate: Rate, name?: string): Keys {
     const path = name === undefined ? this.#path : joinPath(this.#path, name)
     const keys =
       this.#kept.get(path) ??
-      new LimitedKeys(this.#zk, path, rate, { ...this.#options, ownsParent: name !== undefined })
+      (this.#counts === undefined
+        ? new LimitedKeys(this.#zk, path, rate, { ...this.#options, ownsParent: name !== undefined })
+        : new MemoryKeys(this.#counts, this.#options, name))
     this.#kept.delete(path)
     this.#kept.set(path, keys)
     if (this.#kept.size > KEPT_MAX) this.#kept.delete(this.#kept.keys().next().value!)
@@ -74,7 +82,8 @@ export class RateLimiters {
   }
 
   /** The limiter that 0.3 has made under this name, if there is one. Never rejects. */
-  async former(rate: Rate, name: string): Promise<LimitedKeys | undefined> {
+  async former(rate: Rate, name: string): Promise<Keys | undefined> {
+    if (this.#counts !== undefined) return undefined
     const { clock } = this.internals
     if (clock.now() >= this.#listAt) {
       const { timeout = TIMEOUT_MS } = this.#options

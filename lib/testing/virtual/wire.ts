@@ -248,7 +248,7 @@ export class Wire implements Connection {
     other.#deliver()
     if (other.#decoder.midFrame && !other.#paused && !other.#ended) other.#handlers?.receiving?.(first)
     // Simulates the reuse of the buffer, which reveals a receiver that keeps a view.
-    if (!other.#paused) arrived.fill(0xa5)
+    if (!other.#paused && other.#handlers !== undefined) arrived.fill(0xa5)
     return true
   }
 

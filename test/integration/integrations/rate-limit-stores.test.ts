@@ -12,6 +12,7 @@ import { type Options, rateLimit } from 'express-rate-limit'
 import { type Client, Peer } from '../../../lib/index.js'
 import { VivariumStore, type VivariumStoreOptions } from '../../../lib/integrations/express-rate-limit/index.js'
 import { VivariumThrottlerStorage } from '../../../lib/integrations/nestjs/throttler/index.js'
+import type { RateLimitStoreOptions } from '../../../lib/recipes/index.js'
 
 // Express has no types of its own.
 const express = createRequire(import.meta.url)('express')
@@ -19,8 +20,13 @@ const HOUR_MS = 3_600_000
 /** No decision of these tests is left to `whenUnavailable` because the machine is slow. */
 const LONG_TIMEOUT = { timeout: 30_000 }
 
-describe('stores for rate limits', function () {
-  this.timeout(60_000)
+for (const durable of [true, false])
+  describe(`stores for rate limits with durable: ${durable}`, function () {
+    this.timeout(60_000)
+    describeStores({ ...LONG_TIMEOUT, durable })
+  })
+
+function describeStores(common: RateLimitStoreOptions): void {
   let peer: Peer
   let closers: (() => unknown)[]
   let urls: string[]
@@ -59,7 +65,7 @@ describe('stores for rate limits', function () {
       logged = []
       decrements = []
       const start = async () => {
-        const store = new VivariumStore(await peer.client(), '/limits/api', { ...LONG_TIMEOUT, ...storeOptions })
+        const store = new VivariumStore(await peer.client(), '/limits/api', { ...common, ...storeOptions })
         const decrement = store.decrement.bind(store)
         store.decrement = key => decrements[decrements.push(decrement(key)) - 1]!
         const log = (error: unknown) => logged.push(error)
@@ -121,7 +127,7 @@ describe('stores for rate limits', function () {
       expect(
         await peer
           .client()
-          .then(zk => new VivariumStore(zk, '/limits/api'))
+          .then(zk => new VivariumStore(zk, '/limits/api', common))
           .then(hitsOfAda),
       ).to.equal(2)
     })
@@ -196,7 +202,7 @@ describe('stores for rate limits', function () {
       Get('strict')(...method('strict'))
       Throttle({ default: { limit: 1 } })(...method('strict'))
       for (const _ of [1, 2]) {
-        const storage = new VivariumThrottlerStorage(await peer.client(), '/limits', LONG_TIMEOUT)
+        const storage = new VivariumThrottlerStorage(await peer.client(), '/limits', common)
         class App {}
         Module({
           imports: [ThrottlerModule.forRoot({ throttlers, storage })],
@@ -240,4 +246,4 @@ describe('stores for rate limits', function () {
         expect(Number(headers.get('retry-after-a.b'))).to.be.within(7140, 7200)
     })
   })
-})
+}

@@ -65,12 +65,15 @@ describe('VivariumStore', () => {
 describe('VivariumThrottlerStorage', function () {
   this.timeout(30_000)
 
-  for (const blockDuration of [0, 2100, 5100, 9100])
-    it(`decides as the throttler's own storage, with ttl 5100 and blockDuration ${blockDuration}`, async () => {
+  const cases = [true, false].flatMap(durable =>
+    [0, 2100, 5100, 9100].map(blockDuration => ({ durable, blockDuration })),
+  )
+  for (const { durable, blockDuration } of cases)
+    it(`decides as the throttler's own storage: ttl 5100, blockDuration ${blockDuration}, durable ${durable}`, async () => {
       await using ensemble = await openEnsemble(1, { seed: 1 })
       const { clock } = ensemble
       const storages = [await ensemble.client(1), await ensemble.client(1)].map(
-        zk => new VivariumThrottlerStorage(zk, '/limits'),
+        zk => new VivariumThrottlerStorage(zk, '/limits', { durable }),
       )
       const own = new ThrottlerStorageService()
       const began = clock.now()

@@ -11,13 +11,15 @@ import { LIMIT_MAX } from '../../../recipes/rate-limiter/token-record.js'
 
 /**
  * Makes @nestjs/throttler 5 or 6 count in all processes together.
+ * - `limit`, `ttl` and `blockDuration` may differ by route or request. A key keeps its hits when they change.
+ * - After a block, by default of `ttl`, a key counts from zero. With `blockDuration: 0` the window only slides.
  *
  * @example
  * ThrottlerModule.forRootAsync({
  *   inject: [Client],
  *   useFactory: (zk: Client) => ({
  *     throttlers: [{ limit: 100, ttl: 60_000 }],
- *     storage: new VivariumThrottlerStorage(zk, '/limits'),
+ *     storage: new VivariumThrottlerStorage(zk, '/limits', { durable: false }),
  *   }),
  * })
  */

@@ -1,0 +1,254 @@
+/**
+ * An adapter for Socket.IO: its cluster adapter, with a `Bus` between the servers.
+ * - A namespace is a subject. Each server has a further subject for the responses to its requests.
+ * - The bus knows the subscribers of a subject, so the adapter needs no heartbeats.
+ * - A call takes effect on this server before it returns, as with the Redis adapter. The cluster adapter would defer
+ *   that, and `socket.emit` would overtake an earlier `io.emit`.
+ */
+import { createHash } from 'node:crypto'
+import type { Subscription } from 'rxjs'
+import {
+  Adapter,
+  type BroadcastOptions,
+  ClusterAdapter,
+  type ClusterMessage,
+  type ClusterResponse,
+  MessageType,
+  type Room,
+} from 'socket.io-adapter'
+import { internalsOf } from '../../client/session/client-internals.js'
+import { badArguments } from '../../client/values/client-options.js'
+import type { Codec } from '../../client/values/codec.js'
+import { reasonIn } from '../../model/errors.js'
+import { RateLimit } from '../../model/rate-limit.js'
+import { Bus, type BusOptions } from '../../recipes/bus/bus.js'
+import type { AnyClient } from '../../recipes/lease/znodes.js'
+import { type AdapterParser, jsonParser } from './json-parser.js'
+
+/** The options of `createAdapter`: those of `Bus.open`, and a parser. */
+export interface AdapterOptions extends BusOptions {
+  /**
+   * Encodes the messages between the instances. All need the same. Set it if the server's own parser carries more than
+   * JSON and binary data.
+   *
+   * @default JSON with binary data
+   */
+  readonly parser?: AdapterParser | undefined
+}
+
+/** The adapter of a namespace. It emits `gap` when its clients may have missed a broadcast of another instance. */
+export interface VivariumAdapter extends Adapter {
+  /** The rooms of the namespace on all instances. Rejects as `fetchSockets` does. */
+  allRooms(): Promise<Set<Room>>
+}
+
+type Problem = 'send' | 'gap'
+
+/** What the adapters of one server share. */
+interface Shared {
+  readonly bus: Bus<Buffer>
+  readonly parser: AdapterParser
+  /** The bus closes with the last of them. */
+  readonly adapters: Set<Adapter>
+  warn(problem: Problem, message: string): void
+}
+
+/** The sockets of a server may not fit into one message. Then each part has their total number. */
+type Sockets = { requestId: string; sockets: unknown[]; total?: number }
+
+const WARNING_INTERVAL_MS = 60_000
+/** The most sockets and bytes in one part of a response to `fetchSockets`. */
+const PART_SOCKETS = 200
+const PART_BYTES = 512 * 1024
+const DONE = Promise.resolve()
+const local = Adapter.prototype
+
+const buffers: Codec<Buffer> = { name: 'Socket.IO', encode: bytes => bytes, decode: bytes => Buffer.from(bytes) }
+
+/**
+ * Makes the Socket.IO servers of all instances act as one. Call it once for each server. It opens a `Bus` at `path`,
+ * which closes with the server or the client. Rejects as `Bus.open` does. Needs Socket.IO 4.7.5 or later.
+ *
+ * @example const io = new Server(httpServer, { adapter: await createAdapter(zk, '/socket.io') })
+ */
+export async function createAdapter(
+  zk: AnyClient,
+  path: string,
+  { parser = jsonParser, ...options }: AdapterOptions = {},
+): Promise<(namespace: Adapter['nsp']) => VivariumAdapter> {
+  const internals = internalsOf(zk)
+  if (typeof parser?.encode !== 'function' || typeof parser.decode !== 'function')
+    throw badArguments('createAdapter: parser must have the functions encode and decode', path)
+  const warnings = new RateLimit<Problem>(WARNING_INTERVAL_MS)
+  const shared: Shared = {
+    bus: await Bus.open(zk.withCodec(buffers), path, options),
+    parser,
+    adapters: new Set(),
+    warn(problem, message) {
+      if (warnings.admit(internals.clock.now(), problem) > 0) internals.warn(message, { path })
+    },
+  }
+  // Socket.IO calls it with `new`, which an arrow function does not allow.
+  return function adapterOf(namespace) {
+    return new BusAdapter(namespace, shared)
+  }
+}
+
+class BusAdapter extends ClusterAdapter implements VivariumAdapter {
+  readonly #shared: Shared
+  readonly #subject: string
+  /** Each message begins with the id of its sender, which then need not decode it. */
+  readonly #sender = Buffer.from(this.uid)
+  readonly #subscriptions: readonly Subscription[]
+  /** The parts of responses that have arrived, by server and request. They are dropped when no request waits. */
+  readonly #parts = new Map<string, unknown[]>()
+  #fetches = 0
+
+  constructor(namespace: Adapter['nsp'], shared: Shared) {
+    super(namespace)
+    this.#shared = shared
+    // A client chooses the name of a dynamic namespace, which may be too long for a subject.
+    this.#subject = createHash('sha256').update(namespace.name).digest('base64url').slice(0, 22)
+    shared.adapters.add(this)
+    this.#subscriptions = [this.uid, this.#subject].map(subject =>
+      shared.bus.messages$(subject).subscribe({
+        next: record => {
+          if (record.type === 'message') this.#receive(record.value)
+          else if (record.type === 'gap') this.#missed(subject, 'a connection broke, or this instance was too slow')
+        },
+        error: error => this.#missed(subject, reasonIn(error)),
+      }),
+    )
+  }
+
+  override async close(): Promise<void> {
+    const { adapters, bus } = this.#shared
+    for (const subscription of this.#subscriptions) subscription.unsubscribe()
+    if (adapters.delete(this) && adapters.size === 0) await bus.close()
+  }
+
+  override async serverCount(): Promise<number> {
+    return Math.max(1, this.#shared.bus.subscribers(this.#subject))
+  }
+
+  override async fetchSockets(opts: BroadcastOptions): Promise<{ readonly rooms: Iterable<Room> }[]> {
+    this.#fetches += 1
+    try {
+      return await super.fetchSockets(opts)
+    } finally {
+      if (--this.#fetches === 0) this.#parts.clear()
+    }
+  }
+
+  async allRooms(): Promise<Set<Room>> {
+    const sockets = await this.fetchSockets({ rooms: new Set(), except: new Set(), flags: {} })
+    return new Set(sockets.flatMap(({ rooms }) => [...rooms]))
+  }
+
+  override broadcast(packet: unknown, opts: BroadcastOptions): Promise<void> {
+    this.#tellOthers(MessageType.BROADCAST, opts, { packet })
+    local.broadcast.call(this, packet, opts)
+    return DONE
+  }
+
+  override addSockets(opts: BroadcastOptions, rooms: Room[]): Promise<void> {
+    this.#tellOthers(MessageType.SOCKETS_JOIN, opts, { rooms })
+    local.addSockets.call(this, opts, rooms)
+    return DONE
+  }
+
+  override delSockets(opts: BroadcastOptions, rooms: Room[]): Promise<void> {
+    this.#tellOthers(MessageType.SOCKETS_LEAVE, opts, { rooms })
+    local.delSockets.call(this, opts, rooms)
+    return DONE
+  }
+
+  override disconnectSockets(opts: BroadcastOptions, close: boolean): Promise<void> {
+    this.#tellOthers(MessageType.DISCONNECT_SOCKETS, opts, { close })
+    local.disconnectSockets.call(this, opts, close)
+    return DONE
+  }
+
+  /** There is no backlog, and so no offset. */
+  protected override async doPublish(message: ClusterMessage): Promise<string> {
+    await this.#send(this.#subject, message)
+    return ''
+  }
+
+  protected override async doPublishResponse(requester: string, response: ClusterResponse): Promise<void> {
+    if (response.type !== MessageType.FETCH_SOCKETS_RESPONSE) return this.#send(requester, response)
+    const { requestId, sockets } = response.data
+    const total = sockets.length
+    const sendPart = async (part: unknown[]): Promise<void> => {
+      const bytes = this.#encode({ ...response, data: { requestId, sockets: part, total } })
+      if (bytes.length <= PART_BYTES || part.length === 1) return this.#shared.bus.publish(requester, bytes)
+      await sendPart(part.slice(0, part.length / 2))
+      await sendPart(part.slice(part.length / 2))
+    }
+    try {
+      for (let sent = 0; sent === 0 || sent < total; sent += PART_SOCKETS)
+        await sendPart(sockets.slice(sent, sent + PART_SOCKETS))
+    } catch (error) {
+      this.#notSent(error)
+    }
+  }
+
+  #tellOthers(type: MessageType, { rooms, except = new Set(), flags }: BroadcastOptions, data: object): void {
+    if (flags?.local) return
+    const opts = { rooms: [...rooms], except: [...except], flags }
+    void this.#send(this.#subject, { type, uid: this.uid, nsp: this.nsp.name, data: { opts, ...data } })
+  }
+
+  /** Never fails: Socket.IO has no way to report that, and an exception would let a client end the process. */
+  #send(subject: string, message: object): Promise<void> {
+    try {
+      return this.#shared.bus.publish(subject, this.#encode(message)).catch(this.#notSent)
+    } catch (error) {
+      this.#notSent(error)
+      return DONE
+    }
+  }
+
+  readonly #notSent = (error: unknown): void =>
+    this.#shared.warn('send', `A message of Socket.IO does not reach the other instances: ${reasonIn(error)}`)
+
+  #encode(message: object): Buffer {
+    const encoded = this.#shared.parser.encode(message)
+    return typeof encoded === 'string' ? Buffer.from(this.uid + encoded) : Buffer.concat([this.#sender, encoded])
+  }
+
+  #receive(bytes: Buffer): void {
+    const { length } = this.#sender
+    if (bytes.toString('latin1', 0, length) === this.uid) return
+    let message: ClusterMessage | ClusterResponse
+    try {
+      message = this.#shared.parser.decode(bytes.subarray(length)) as typeof message
+    } catch (error) {
+      this.#missed(this.#subject, `the parser cannot decode it: ${reasonIn(error)}`)
+      return
+    }
+    if (message.type === MessageType.BROADCAST && message.data.requestId === undefined) {
+      // With `connectionStateRecovery`, the cluster adapter would append an offset to the arguments.
+      const { rooms, except, flags } = message.data.opts
+      local.broadcast.call(this, message.data.packet, { rooms: new Set(rooms), except: new Set(except), flags })
+    } else if (message.type === MessageType.FETCH_SOCKETS_RESPONSE) this.#receivePart(message, message.data)
+    else this.onMessage(message as ClusterMessage)
+  }
+
+  /** After a lost part the response stays incomplete, and its request times out. */
+  #receivePart(response: ClusterResponse, { requestId, sockets, total }: Sockets): void {
+    if (this.#fetches === 0) return
+    const id = `${response.uid} ${requestId}`
+    const all = this.#parts.get(id) ?? []
+    all.push(...sockets)
+    this.#parts.set(id, all)
+    if (all.length !== total) return
+    this.#parts.delete(id)
+    this.onResponse({ ...response, data: { requestId, sockets: all } } as ClusterResponse)
+  }
+
+  #missed(subject: string, why: string): void {
+    this.#shared.warn('gap', `Socket.IO may have missed a message of another instance: ${why}`)
+    if (subject === this.#subject) this.emit('gap')
+  }
+}

@@ -1,0 +1,4 @@
+/** The entry point `vivarium/socket.io`. Exports only. */
+
+export { type AdapterOptions, createAdapter, type VivariumAdapter } from './adapter.js'
+export type { AdapterParser } from './json-parser.js'

@@ -1,0 +1,292 @@
+/**
+ * The counts of `durable: false`: one instance counts each slot of keys in its memory, without a lease (K17).
+ * - An instance sends on the questions and the keys that it does not own, so the views of two may differ for a while.
+ * - Keys move to an instance only when all send it their questions, and it holds those until the keys have arrived.
+ *   One that stops holds its questions until its keys have left. So counts stay exact.
+ * - Keys are acknowledged when they have reached their owner, however many instances they pass.
+ * - A question that gets no answer skips that instance. The next one counts from zero, and hands over later.
+ */
+import { type ClientInternals, chrootOf, internalsOf } from '../../../client/session/client-internals.js'
+import type { ZooKeeperError } from '../../../model/errors.js'
+import { joinPath } from '../../../model/tree/path.js'
+import { pause, waitFor } from '../../../platform/waits.js'
+import { Mesh } from '../../bus/mesh.js'
+import { isUnknown } from '../../lease/scope.js'
+import type { AnyClient } from '../../lease/znodes.js'
+import { type KeysOptions, TIMEOUT_MS } from '../limited-keys.js'
+import { InstanceCalls } from './instance-calls.js'
+import { type Answer, KeyCounts, type MovedKey, type Question, slotOf } from './key-counts.js'
+import { SlotOwners, STATES, type State } from './slot-owners.js'
+
+/** `lost` is for a refund that may have been applied, and so is not repeated. */
+export type Outcome = Answer | 'lost'
+
+/** The ids of the instances that a question must not go to. */
+type Skipped = readonly string[]
+
+interface Call {
+  readonly question: Question
+  readonly slot: number
+  readonly skipped: Skipped
+  readonly resolve: (outcome: Outcome | Promise<Outcome>) => void
+}
+
+const NONE: Skipped = []
+/** These keep a message below 1 MiB, and its handling within a few ms. */
+const QUESTIONS_PER_CALL = 500
+const MOVED_BYTES_MAX = 256 * 1024
+const SWEEP_MS = 5000
+const KEYS_PER_SWEEP_STEP = 5000
+const SWEEP_STEP_MS = 10
+
+const opened = new WeakMap<ClientInternals, Map<string, SharedCounts>>()
+
+export class SharedCounts {
+  readonly internals: ClientInternals
+  readonly path: string
+  readonly #mesh: Mesh
+  readonly #calls: InstanceCalls
+  readonly #counts = new KeyCounts()
+  /** How long questions wait for the bus to open, and then for the keys. */
+  readonly #joinMs: number
+  /** Of the other instances. */
+  readonly #states = new Map<string, State>()
+  readonly #handovers = new Set<Promise<unknown>>()
+  readonly #batches = new Set<Promise<unknown>>()
+  /** Undefined until the bus is open. */
+  #state: State | undefined
+  #forQuestions!: SlotOwners
+  #forKeys!: SlotOwners
+  /** Questions wait for it. */
+  #barrier: Promise<void> | undefined
+  #unsent: Call[] = []
+  #wasAsked = false
+  #isSweeping = false
+  #ended: ZooKeeperError | undefined
+
+  /** The limiters of one client and path share their counts, which end with the client. */
+  static of(zk: AnyClient, path: string, options: KeysOptions): SharedCounts {
+    const internals = internalsOf(zk)
+    const all = opened.get(internals) ?? new Map<string, SharedCounts>()
+    const id = `${chrootOf(zk) ?? ''}${path}`
+    const known = all.get(id)
+    const counts = known !== undefined && known.#ended === undefined ? known : new SharedCounts(zk, path, options)
+    opened.set(internals, all.set(id, counts))
+    return counts
+  }
+
+  private constructor(zk: AnyClient, path: string, { acl, timeout = TIMEOUT_MS }: KeysOptions) {
+    this.internals = internalsOf(zk)
+    this.path = path
+    this.#joinMs = timeout / 2
+    this.#mesh = new Mesh(zk, joinPath(path, 'bus'), { acl })
+    this.#calls = new InstanceCalls(this.internals.clock, {
+      handle: (name, value, from) => this.#handle(name, value, from),
+      changed: () => this.#changed(),
+    })
+    const end = (error: ZooKeeperError): void => {
+      this.#ended = error
+    }
+    this.#mesh.use(this.#calls)
+    this.#mesh.use({
+      frame: () => undefined,
+      linked: ({ id }) => void (this.#state && this.#tell(id, this.#state)),
+      unlinked: ({ id }) => this.#states.delete(id),
+      closing: () => this.#stop(),
+      ended: end,
+    })
+    this.#changed()
+    this.#mesh.opened.then(() => {
+      if (!this.#isLeaving) void this.#hold(this.#untilJoinMs(this.#join()))
+    }, end)
+  }
+
+  /** Synchronous for a key of this instance. Fails only with the error that has ended the bus. */
+  ask(question: Question, skipped = NONE): Outcome | Promise<Outcome> {
+    if (this.#ended !== undefined) throw this.#ended
+    // Without a quorum the bus does not open, and this instance counts alone.
+    if (this.#state === undefined && !this.#wasAsked) void this.#hold(this.#untilJoinMs(this.#mesh.opened))
+    this.#wasAsked = true
+    if (this.#barrier !== undefined) return this.#awaited(this.#barrier).then(() => this.ask(question, skipped))
+    const slot = slotOf(question[1])
+    if (this.#forQuestions.of(slot, skipped) !== this.#mesh.id)
+      return new Promise(resolve => {
+        if (this.#unsent.push({ question, slot, skipped, resolve }) === 1)
+          this.#mesh.afterLoop(this.#sendAll.bind(this, this.internals.clock.waiting?.()))
+      })
+    const answer = this.#counts.decide(slot, question, this.internals.clock.now())
+    if (!this.#isSweeping) void this.#sweep()
+    return answer
+  }
+
+  /** The questions of one turn of the event loop share their calls. Their owners may have changed meanwhile. */
+  #sendAll(waited: (() => void) | undefined): void {
+    const batches = new Map<string, Call[]>()
+    for (const call of this.#unsent.splice(0)) {
+      const owner = this.#forQuestions.of(call.slot, call.skipped)
+      const name = call.skipped.length === 0 ? owner : `${owner} ${call.skipped}`
+      if (owner === this.#mesh.id || this.#barrier !== undefined) this.#repeat(call, call.skipped)
+      else if (batches.has(name)) batches.get(name)!.push(call)
+      else batches.set(name, [call])
+    }
+    for (const batch of batches.values())
+      while (batch.length > 0)
+        void this.#awaited(tracked(this.#batches, this.#send(batch.splice(0, QUESTIONS_PER_CALL))))
+    waited?.()
+  }
+
+  async #send(batch: readonly Call[]): Promise<void> {
+    const { slot, skipped } = batch[0]!
+    const owner = this.#forQuestions.of(slot, skipped)
+    // The owner may still take this instance for the owner.
+    const request = [this.#isLeaving ? [...skipped, this.#mesh.id] : skipped, batch.map(({ question }) => question)]
+    try {
+      const outcomes = await this.#calls.call<Outcome[]>(owner, 'questions', request)
+      for (const [at, { resolve }] of batch.entries()) resolve(outcomes[at]!)
+    } catch (error) {
+      for (const call of batch)
+        if (call.question[0] === 'refund' && isUnknown(error)) call.resolve('lost')
+        else this.#repeat(call, [...skipped, owner])
+    }
+  }
+
+  #repeat({ question, resolve }: Call, skipped: Skipped): void {
+    resolve((async () => this.ask(question, skipped))())
+  }
+
+  #handle(name: string, value: unknown, from: string): unknown {
+    if (name === 'questions') {
+      const [skipped, questions] = value as [Skipped, Question[]]
+      const outcomes = questions.map(question => this.ask(question, skipped))
+      if (!outcomes.some(each => each instanceof Promise)) return outcomes
+      return tracked(this.#batches, Promise.all(outcomes)).catch(() => undefined)
+    }
+    if (name === 'keys') {
+      this.#counts.moveIn(value as MovedKey[], this.internals.clock.now())
+      if (!this.#isSweeping) void this.#sweep()
+      return this.#handOver().then(() => true)
+    }
+    if (!STATES.includes(name as State)) return undefined
+    this.#states.set(from, name as State)
+    this.#changed()
+    return name === 'joined' ? Promise.all(this.#handovers).then(() => true) : true
+  }
+
+  get #isLeaving(): boolean {
+    return this.#state === 'stopping' || this.#state === 'stopped'
+  }
+
+  #changed(): void {
+    const own = this.#mesh.id
+    const ownersIn = (...states: readonly (State | undefined)[]): SlotOwners => {
+      const others = this.#calls.instances.filter(id => states.includes(this.#states.get(id)))
+      return new SlotOwners(own, this.#state === undefined || this.#isLeaving ? others : [own, ...others])
+    }
+    this.#forQuestions = ownersIn('joining', 'joined', 'stopping')
+    this.#forKeys = ownersIn('joined')
+    void this.#handOver()
+  }
+
+  /** Sends the keys that this instance does not own to their owners. */
+  #handOver(): Promise<unknown> {
+    return tracked(this.#handovers, this.#sendKeys())
+  }
+
+  async #sendKeys(): Promise<void> {
+    const [own, { clock }] = [this.#mesh.id, this.internals]
+    const failed: string[] = []
+    const send = ([owner, keys]: [string, MovedKey[]]) =>
+      this.#calls.call(owner, 'keys', keys).catch(() => {
+        failed.push(owner)
+        // If they have arrived all the same, they count twice.
+        this.#counts.moveIn(keys, clock.now())
+      })
+    for (;;) {
+      const parts = new Map<string, MovedKey[]>()
+      let room = MOVED_BYTES_MAX
+      for (const slot of this.#counts.slots()) {
+        const owner = room > 0 ? this.#forKeys.of(slot, failed) : own
+        if (owner === own) continue
+        if (!parts.has(owner)) parts.set(owner, [])
+        room -= this.#counts.moveOut(slot, parts.get(owner)!, room, clock.now())
+      }
+      if (parts.size === 0) return
+      await Promise.all([...parts].map(send))
+    }
+  }
+
+  async #join(): Promise<void> {
+    await this.#announce('joining')
+    if (!this.#isLeaving) await this.#announce('joined')
+  }
+
+  async #stop(): Promise<void> {
+    await this.#hold(this.#announce('stopping').then(() => settled(this.#handovers)))
+    await this.#announce('stopped')
+    // Another instance would repeat a question whose answer it does not get.
+    await settled(this.#batches)
+  }
+
+  #announce(state: State): Promise<unknown> {
+    this.#state = state
+    const told = Promise.all([...this.#mesh.links.keys()].map(id => this.#tell(id, state)))
+    this.#changed()
+    return told
+  }
+
+  /** An instance that misses it gets the state with its next link. */
+  #tell(id: string, state: State): Promise<unknown> | undefined {
+    return id === this.#mesh.id ? undefined : this.#calls.call(id, state).catch(() => undefined)
+  }
+
+  /** Forgets expired keys, and hands over those that it has counted for an unreachable owner. */
+  async #sweep(): Promise<void> {
+    const [{ clock }, { signal }] = [this.internals, this.#mesh]
+    this.#isSweeping = true
+    do {
+      await pause(clock, SWEEP_MS, signal)
+      let keys = 0
+      for (const slot of this.#counts.slots()) {
+        keys += this.#counts.sweep(slot, clock.now())
+        if (keys < KEYS_PER_SWEEP_STEP) continue
+        await pause(clock, SWEEP_STEP_MS, signal)
+        keys = 0
+      }
+      await this.#handOver()
+    } while (this.#counts.size > 0 && !signal.aborted)
+    this.#isSweeping = false
+  }
+
+  /** Holds the questions until `work` has resolved. */
+  #hold(work: Promise<unknown>): Promise<void> {
+    const barrier = work.then(() => {
+      if (this.#barrier === barrier) this.#barrier = undefined
+    })
+    this.#barrier = barrier
+    return barrier
+  }
+
+  /** Lets virtual time advance meanwhile. */
+  #awaited(work: Promise<unknown>): Promise<unknown> {
+    return work.finally(this.internals.clock.waiting?.())
+  }
+
+  #untilJoinMs(work: Promise<unknown>): Promise<unknown> {
+    return waitFor<unknown>(
+      this.internals.clock,
+      { ms: this.#joinMs, signal: this.#mesh.signal },
+      () => undefined,
+      resolve => void work.then(resolve, resolve),
+    )
+  }
+}
+
+function tracked(inFlight: Set<Promise<unknown>>, work: Promise<unknown>): Promise<unknown> {
+  inFlight.add(work)
+  return work.finally(() => inFlight.delete(work))
+}
+
+/** Also waits for the work that begins meanwhile. */
+async function settled(inFlight: ReadonlySet<Promise<unknown>>): Promise<void> {
+  while (inFlight.size > 0) await Promise.allSettled(inFlight)
+}

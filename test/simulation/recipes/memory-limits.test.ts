@@ -1,0 +1,86 @@
+/**
+ * `durable: false` counts exactly while instances join and stop, alone or at the same moment (K17).
+ * The checker: the answers for a key must count 1, 2, 3 and so on, each once.
+ */
+import { expect } from 'chai'
+import type { Client } from '../../../lib/index.js'
+import { RateLimiter } from '../../../lib/recipes/index.js'
+import { InstanceCalls } from '../../../lib/recipes/rate-limiter/memory/instance-calls.js'
+import { openEnsemble } from '../../../lib/testing/index.js'
+import { SeededRandom } from '../../../lib/testing/seeded-random.js'
+import { upTo } from '../../support/peers/observations.js'
+import { replaceMethod } from '../mutants/mutant.js'
+
+const { TEST_SEED = '1' } = process.env
+const SEEDS = 12
+const [KEYS, STEPS, LIMIT] = [40, 300, 1e6]
+/** When many start at once, one may take over a second to join. By default it would then count alone. */
+const OPTIONS = { durable: false, timeout: 10_000 }
+
+interface Instance {
+  readonly zk: Client
+  readonly limiter: RateLimiter
+  readonly hits: Promise<unknown>[]
+}
+
+/** Resolves with the keys whose counts were wrong. */
+async function inexactKeys(seed: number): Promise<string[]> {
+  const random = new SeededRandom(seed, 'limits in memory')
+  await using ensemble = await openEnsemble(3, { seed, networkMs: 1 + random.below(5) })
+  const counts = new Map(upTo(KEYS).map(key => [`${key}`, [] as number[]]))
+  const spare = await Promise.all(upTo(40).map(() => ensemble.client(1 + random.below(3))))
+  const instances: Instance[] = []
+  const stops: Promise<unknown>[] = []
+  const join = (zk: Client) => {
+    const limiter = new RateLimiter(zk, '/limits/api', { limit: LIMIT, windowMs: 3_600_000, ...OPTIONS })
+    instances.push({ zk, limiter, hits: [] })
+  }
+  // A service ends its own requests before it stops. The first instance stays, so that the keys have a place.
+  const stop = (at: number) => {
+    const [{ zk, hits }] = instances.splice(at, 1) as [Instance]
+    stops.push(Promise.all(hits).then(() => zk.close()))
+  }
+  const hit = ({ limiter, hits }: Instance, key: string) =>
+    hits.push(limiter.take(key).then(({ remaining }) => counts.get(key)!.push(LIMIT - remaining)))
+
+  join(spare.pop()!)
+  await instances[0]!.limiter.peek()
+  for (const _ of upTo(STEPS)) {
+    for (let changes = random.below(25) === 0 ? 1 + random.below(3) : 0; changes > 0; changes--)
+      if (random.below(6) < instances.length - 1) stop(1 + random.below(instances.length - 1))
+      else if (spare.length > 0) join(spare.pop()!)
+    for (const _ of upTo(4)) hit(instances[random.below(instances.length)]!, `${1 + random.below(KEYS)}`)
+    await ensemble.advance(random.below(4))
+  }
+  await ensemble.run(Promise.all([...stops, ...instances.flatMap(({ hits }) => hits)]), 3000)
+  return [...counts].flatMap(([key, seen]) => (seen.sort((a, b) => a - b).every((n, at) => n === at + 1) ? [] : key))
+}
+
+describe('rate limits in memory', function () {
+  this.timeout(120_000)
+  const seeds = upTo(SEEDS).map(number => Number(TEST_SEED) + number - 1)
+
+  it('K17: count exactly while instances join and stop', async () => {
+    for (const seed of seeds) expect(await inexactKeys(seed), `seed ${seed}`).to.deep.equal([])
+  })
+
+  const mutants = {
+    keys: 'an instance drops the keys that it should hand over',
+    joined: 'an instance that joins does not ask for its keys',
+    stopping: 'an instance hands over without announcing its stop',
+  }
+  for (const [omitted, name] of Object.entries(mutants))
+    it(`catch the mutant: ${name}`, async () => {
+      const restore = replaceMethod(InstanceCalls.prototype, 'call', call => {
+        return function (this: InstanceCalls, id: string, name: string, value?: unknown) {
+          return (name === omitted ? Promise.resolve(true) : call.call(this, id, name, value)) as never
+        }
+      })
+      try {
+        for (const seed of upTo(SEEDS)) if ((await inexactKeys(seed)).length > 0) return
+        expect.fail('no seed catches it')
+      } finally {
+        restore()
+      }
+    })
+})
