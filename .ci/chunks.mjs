@@ -6,8 +6,10 @@
  */
 const CHUNKS = {
   'installed-package': /^lib\/platform\/installed-package\./,
-  base: /^lib\/index\./,
+  base: /^lib\/(index|model\/release)\./,
+  spawn: /^lib\/host\/thread\/node\/spawn-worker\./,
   client: /^lib\/client\/client\./,
+  facade: /^lib\/host\/peer\./,
   peer: /^lib\/(compose|storage\/memory\/memory-location)\./,
   joining: /^lib\/host\/(join\/open-joining|members\/autopilot)\./,
   directory: /^lib\/storage\/level\/directory\/application-lock\./,
@@ -32,7 +34,10 @@ const CHUNKS = {
 
 /** These must load without a peer. What they have in common with a peer goes into the chunk `client`. */
 const WITHOUT_PEER = ['sockets', 'connection', 'settings', 'folder', 'recipes', 'http', 'command']
-const OF_PEER = ['peer', 'joining', 'level', 'start']
+const OF_PEER = ['peer', 'joining', 'level', 'start', 'thread']
+/** These must load without the core, if that runs in a thread. What they share with it goes into the chunk `facade`. */
+const WITHOUT_CORE = ['start', 'thread']
+const OF_CORE = ['peer', 'joining', 'store']
 
 /**
  * @param {Map<string, readonly string[]>} imports the static imports of each module, by paths such as `lib/peer.js`
@@ -44,12 +49,14 @@ export function assignChunks(imports) {
     for (const path of reached) for (const imported of imports.get(path) ?? []) reached.add(imported)
     return [...reached]
   }
-  const ofPeer = new Set(reachedBy(...OF_PEER))
-  const shared = reachedBy(...WITHOUT_PEER).filter(path => ofPeer.has(path))
+  const common = (some, others) => {
+    const ofOthers = new Set(reachedBy(...others))
+    return reachedBy(...some).filter(path => ofOthers.has(path))
+  }
+  const shared = { client: common(WITHOUT_PEER, OF_PEER), facade: common(WITHOUT_CORE, OF_CORE) }
   const chunkOf = new Map()
   for (const chunk of Object.keys(CHUNKS))
-    for (const path of [...reachedBy(chunk), ...(chunk === 'client' ? shared : [])])
-      if (!chunkOf.has(path)) chunkOf.set(path, chunk)
+    for (const path of [...reachedBy(chunk), ...(shared[chunk] ?? [])]) if (!chunkOf.has(path)) chunkOf.set(path, chunk)
   return chunkOf
 }
 

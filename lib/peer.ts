@@ -37,8 +37,30 @@ import type { StartedClient } from './start/started-client.js'
 // biome-ignore lint/suspicious/noExplicitAny: the type of the codec json
 export async function start<T = any>(options: StartOptions<T> = {}): Promise<StartedClient<T>> {
   const opener = callerOf(new Error())
-  const { takeInstance } = await import('./start/instance.js')
-  return takeInstance(options, (given, ...more) => openPeer(given, opener, ...more)).catch(rethrowWithCallers)
+  // Later calls wait too, so that the first one stays the first.
+  spare ??= spawnFor(options)
+  const endSpare = await spare
+  try {
+    const { takeInstance } = await import('./start/instance.js')
+    return await takeInstance(options, (given, ...more) => openPeer(given, opener, ...more)).catch(rethrowWithCallers)
+  } finally {
+    endSpare?.()
+  }
+}
+
+let spare: ReturnType<typeof spawnFor> | undefined
+
+/**
+ * Lets the peer's thread load its code while the first call of `start` loads the client. It is a guess from unchecked
+ * input, and start/own-thread.ts decides. Resolves with a function that ends a thread which was not needed.
+ */
+async function spawnFor(options: StartOptions | null): Promise<(() => void) | undefined> {
+  const { VIVARIUM_THREAD, VIVARIUM_JOIN, VIVARIUM_STORE } = options?.env ?? process.env
+  const asked = options?.peer?.thread ?? (VIVARIUM_THREAD ? /1|true/.test(VIVARIUM_THREAD) : undefined)
+  if (!(asked ?? (VIVARIUM_JOIN || VIVARIUM_STORE))) return undefined
+  // In a runtime without workers, opening the peer reports that.
+  const spawning = await import('./host/thread/node/spawn-worker.js').catch(() => undefined)
+  return spawning?.spawnAhead(asked === undefined)
 }
 
 /**

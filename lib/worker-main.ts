@@ -1,15 +1,16 @@
 /** The entry point of the peer's thread: opens an ordinary peer and serves it to the application until it ends. */
 import { workerData } from 'node:worker_threads'
 import type { Blueprint } from '../transports/blueprint.js'
-import { type IpcOptions, ipc } from '../transports/ipc/index.js'
-import { type TcpOptions, tcp } from '../transports/tcp/index.js'
+import type { IpcOptions } from '../transports/ipc/index.js'
+import type { TcpOptions } from '../transports/tcp/index.js'
 import { openLocalPeer } from './compose.js'
 import { resolvePeerOptions } from './host/options/peer-options.js'
 import { lastReplicaOf } from './host/thread/last-replica.js'
 import { PeerMailbox } from './host/thread/mailbox.js'
+import type { Of } from './host/thread/messages.js'
 import { answerOver, closeCalls } from './host/thread/node/blocking-calls.js'
 import { paced } from './host/thread/node/paced-port.js'
-import type { WorkerData } from './host/thread/node/peer-worker.js'
+import type { WorkerPorts } from './host/thread/node/spawn-worker.js'
 import { pack } from './host/thread/packed.js'
 import { servePeer } from './host/thread/peer-server.js'
 import { relayedFind, relayedSignal } from './host/thread/relayed-join.js'
@@ -18,22 +19,23 @@ import { answersOf } from './host/thread/synchronous-reads.js'
 import { systemClock } from './platform/clock.js'
 import type { Transport } from './platform/transport/transport.js'
 
-async function run({ options, opener, messages, calls }: WorkerData): Promise<void> {
-  process.once('exit', () => closeCalls(calls))
-  // The process may exit while the peer opens. The other calls come only after it has opened.
-  const answers = { exit: () => process.exit() }
-  answerOver(calls, answers)
-  const clock = systemClock()
-  const mailbox = new PeerMailbox(paced(messages), clock)
-  relaySpans(mailbox)
+const { messages, calls }: WorkerPorts = workerData
+const clock = systemClock()
+const mailbox = new PeerMailbox(paced(messages), clock)
+// The process may exit while the peer opens. The other calls come only after it has opened.
+const answers = { exit: () => process.exit() }
+
+async function run({ options, opener }: Of<'open'>): Promise<void> {
+  // Before the first await, because the abort may follow in the same batch.
+  const signal = relayedSignal(mailbox)
   try {
     const resolved = resolvePeerOptions({
       ...options.data,
-      ...(options.transport && { transport: transportOf(options.transport) }),
+      ...(options.transport && { transport: await transportOf(options.transport) }),
       ...(options.hasLogger && { logger: relayedLogger(mailbox) }),
       ...(options.hasAudit && { audit: relayedAudit(mailbox) }),
       ...(options.findsSeeds && { join: relayedFind(mailbox) }),
-      signal: relayedSignal(mailbox),
+      signal,
       clock,
     })
     mailbox.send({ kind: 'started' })
@@ -50,8 +52,12 @@ async function run({ options, opener, messages, calls }: WorkerData): Promise<vo
   }
 }
 
-function transportOf({ kind, options }: Blueprint): Transport {
-  return kind === 'tcp' ? tcp(options as TcpOptions) : ipc(options as IpcOptions)
+async function transportOf({ kind, options }: Blueprint): Promise<Transport> {
+  if (kind === 'tcp') return (await import('../transports/tcp/tcp-transport.js')).tcp(options as TcpOptions)
+  return (await import('../transports/ipc/index.js')).ipc(options as IpcOptions)
 }
 
-void run(workerData)
+process.once('exit', () => closeCalls(calls))
+answerOver(calls, answers)
+relaySpans(mailbox)
+mailbox.on({ open: run })

@@ -53,6 +53,10 @@ export class LocalSockets {
     return all.filter((_, at) => answers[at])
   }
 
+  /** Whether that process has the directory and the ports that this one wants. */
+  readonly isInOwnPlace = ({ instance }: LocalProcess): boolean =>
+    this.instance === undefined || instance === this.instance
+
   /** Call it while this process has the directory or the port. Returns a function that stops listening. */
   async listen(accept: (socket: Socket) => void): Promise<() => void> {
     const prefix = this.#prefix()

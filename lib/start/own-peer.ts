@@ -36,7 +36,7 @@ export async function openOwnPeer(dependencies: BackendDependencies): Promise<Ba
   const opener = threadChoice(dependencies)
   const { make, instances } = await ownOptions(dependencies, sockets, pm2 !== undefined)
   const running = await sockets.running()
-  const inOwnPlace = running.filter(({ instance }) => sockets.instance === undefined || instance === sockets.instance)
+  const inOwnPlace = running.filter(sockets.isInOwnPlace)
   // A second instance of the service is no script. `Peer.open` refuses it.
   if (inOwnPlace.length > 0 && !cluster.isWorker && !inOwnPlace.some(({ isSameProgram }) => isSameProgram))
     return (await import('./beside-service.js')).openBesideService(inOwnPlace[0]!.path, dependencies)
@@ -86,7 +86,8 @@ class OwnPeer implements Backend {
     openPeer: (waiting: (cause: HealthCause) => void) => Promise<OpenedPeer>,
     replacesTheOnly: boolean,
   ): Promise<void> {
-    const { ended, pm2, variables, signal, guarded } = this.#dependencies
+    const { ended, pm2, variables, signal, guarded, sockets } = this.#dependencies
+    const formerRuns = async () => (await sockets.running()).some(sockets.isInOwnPlace)
     let cancelLimit: (() => void) | undefined
     await new Promise<void>(resolve => {
       const open = () =>
@@ -108,7 +109,7 @@ class OwnPeer implements Backend {
       }
       // `keepQuorum` of another instance may have the directory of a member. A lone peer can have only one instance.
       const mayWait = pm2 !== undefined && (variables.mode === 'member' || (pm2.isRestart && !instanceOf(variables)))
-      const opening = mayWait ? takeOver(open, pm2.takeoverMs, signal, waiting) : open()
+      const opening = mayWait ? takeOver(open, pm2.takeoverMs, signal, { waiting, formerRuns }) : open()
       this.#opening = opening.then(peer => this.#opened(peer), refused).then(resolve)
     })
     cancelLimit?.()

@@ -46,15 +46,19 @@ export function pm2Of(env: Environment): Pm2 | undefined {
   }
 }
 
-/**
- * Repeats `open` while another process has the directory or the port.
- * @param waiting gets the first refusal
- */
+interface Takeover {
+  /** Gets the first refusal. */
+  waiting(refusal: ZooKeeperError): void
+  /** True while the former process has not begun to stop. No attempt is made then, because each starts a thread. */
+  formerRuns(): Promise<boolean>
+}
+
+/** Repeats `open` while another process has the directory or the port. */
 export async function takeOver<T>(
   open: () => Promise<T>,
   limitMs: number,
   signal: AbortSignal,
-  waiting: (refusal: ZooKeeperError) => void,
+  { waiting, formerRuns }: Takeover,
 ): Promise<T> {
   const clock = systemClock()
   const deadline = clock.now() + limitMs
@@ -64,8 +68,10 @@ export async function takeOver<T>(
     } catch (error) {
       if (!(hasCode(error, 'DATA_DIR_LOCKED') || hasCode(error, 'PORT_IN_USE')) || clock.now() >= deadline) throw error
       if (isFirst) waiting(error as ZooKeeperError)
-      await pause(clock, RETRY_MS, signal)
-      signal.throwIfAborted()
+      do {
+        await pause(clock, RETRY_MS, signal)
+        signal.throwIfAborted()
+      } while (clock.now() < deadline && (await formerRuns()))
     }
   }
 }

@@ -18,8 +18,6 @@ export const backlogLimits = {
   auditEvents: 100_000,
   /** Over the limit, only the latest status is sent (peer-server.ts). */
   statuses: 1000,
-  /** Sent to the peer's thread. Over the limit, none is sent (thread-attachments.ts). */
-  heartbeats: 1000,
 }
 
 /** The estimated size of an event or a change, excluding its path and data. */

@@ -1,9 +1,9 @@
 /**
  * The peer's end of the application's channels: forwards each attachment, feed and call to a local channel.
  *
- * - The core renews the application's sessions only on the heartbeats that arrive here.
- * - Each thread has its own clock. A heartbeat arrives after it was sent, which bounds the offset between the clocks.
- *   So the application's copy of a deadline is early by one message delay, and never late.
+ * - The core renews the application's sessions only while its heartbeat advances.
+ * - Each thread has its own clock. A heartbeat is read after it was written, which bounds the offset between the clocks.
+ *   So the application's copy of a deadline is early by the age of one heartbeat, and never late.
  */
 import type { Channel } from '../../client/channel/channel.js'
 import type { Input } from '../../core/input.js'
@@ -15,7 +15,7 @@ import type { Caller, Of, Rights } from './messages.js'
 import { answerCall } from './promised-calls.js'
 import { ServedAttachment } from './served-attachment.js'
 import { ServedFeed } from './served-feed.js'
-import { heartbeatMs } from './shared-deadline.js'
+import { READS_PER_TICK, SharedHeartbeat, scheduleBeat } from './shared-heartbeat.js'
 
 interface Host {
   push(input: Input): void
@@ -31,6 +31,7 @@ export class ChannelServer {
   readonly #feeds = new Map<number, ServedFeed>()
   /** A lower bound of the application's clock minus the peer's clock. */
   #leadMs = Number.NEGATIVE_INFINITY
+  #lastBeat: number | undefined
   #cancelSharing: (() => void) | undefined
 
   constructor(mailbox: PeerMailbox, host: Host, options: Options, limits = backlogLimits) {
@@ -41,7 +42,6 @@ export class ChannelServer {
     const events = new Backlog(mailbox, limits.eventBytes)
     const changes = new Backlog(mailbox, limits.feedBytes)
     mailbox.on({
-      heartbeat: ({ now }) => this.heartbeat(now),
       attach: message => this.#attach(message, events),
       request: ({ id, cxid, request }) => this.#attachments.get(id)?.send(cxid, request),
       detach: ({ id }) => this.#attachments.get(id)?.detach(),
@@ -62,9 +62,11 @@ export class ChannelServer {
     })
   }
 
-  /** @param sentAt on the application's clock. */
-  heartbeat(sentAt: number): void {
-    this.#leadMs = sentAt - this.#options.clock.now()
+  #read(heartbeat: SharedHeartbeat): void {
+    const beat = heartbeat.read()
+    if (beat === this.#lastBeat) return
+    this.#lastBeat = beat
+    this.#leadMs = beat - this.#options.clock.now()
     this.#host.push({ kind: 'heartbeat' })
   }
 
@@ -73,6 +75,8 @@ export class ChannelServer {
   }
 
   #attach(message: Of<'attach'>, events: Backlog): void {
+    const heartbeat = new SharedHeartbeat(message.heartbeat)
+    this.#read(heartbeat)
     const attachment = new ServedAttachment(message, {
       mailbox: this.#mailbox,
       channel: this.#channel(message.identities, message.embedded),
@@ -84,13 +88,13 @@ export class ChannelServer {
       },
     })
     this.#attachments.set(message.id, attachment)
-    if (this.#attachments.size === 1) this.#shareDeadlines()
+    if (this.#attachments.size === 1) this.#shareDeadlines(heartbeat)
   }
 
   /** Runs on this thread's timer: the application may be stalled by the time the leader confirms its heartbeat. */
-  #shareDeadlines(): void {
-    const { clock, protocol } = this.#options
+  #shareDeadlines(heartbeat: SharedHeartbeat): void {
+    this.#read(heartbeat)
     for (const attachment of this.#attachments.values()) attachment.shareDeadline()
-    this.#cancelSharing = clock.schedule(heartbeatMs(protocol), () => this.#shareDeadlines())
+    this.#cancelSharing = scheduleBeat(this.#options, READS_PER_TICK, () => this.#shareDeadlines(heartbeat))
   }
 }

@@ -7,7 +7,6 @@ import type { CommittedTransaction, FollowedZnode, FollowOptions } from '../../c
 import type { ErrorCode, Outcome } from '../../model/errors.js'
 import type { Health, HealthCause } from '../../model/health-causes.js'
 import type { ClientRequest, LookUpRequest } from '../../model/messages/request.js'
-import type { Response } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import type { Identities } from '../../model/tree/acl.js'
 import type { Zxid } from '../../model/zxid.js'
@@ -19,6 +18,8 @@ import type { Addresses } from '../running-peer.js'
 import type { Question } from '../status/peer-inspection.js'
 import type { LastReplica } from './last-replica.js'
 import type { Packed, PackedStatus } from './packed.js'
+import type { PackedResponse } from './packed-response.js'
+import type { CrossingOptions } from './thread-options.js'
 
 type Message<Kind extends string, Fields = unknown> = { readonly kind: Kind } & Readonly<Fields>
 type About<Kind extends string, Fields = unknown> = Message<Kind, { id: number } & Fields>
@@ -41,9 +42,9 @@ export type Call =
   | Message<'certificates', { changes: Certificates }>
 
 export type ToPeer =
-  /** `now` is on the application's clock. */
-  | Message<'heartbeat', { now: number }>
-  | About<'attach', Caller & { options: AttachOptions; heldUntil: SharedArrayBuffer }>
+  /** The first message. `opener` is the application's call site. */
+  | Message<'open', { options: CrossingOptions; opener: string }>
+  | About<'attach', Caller & { options: AttachOptions; heldUntil: SharedArrayBuffer; heartbeat: SharedArrayBuffer }>
   | About<'request', { cxid: number; request: ClientRequest }>
   | About<'detach'>
   | About<'follow', { identities: Rights; path: string; options: FollowOptions }>
@@ -57,7 +58,7 @@ export type ToPeer =
 export type ToApplication =
   // The calls of a `ChannelReceiver`.
   | About<'attached', { session: Parameters<ChannelReceiver['attached']>[0] }>
-  | About<'reply', { cxid: number; zxid: Zxid; response: Response }>
+  | About<'reply', { cxid: number; zxid: Zxid; response: PackedResponse }>
   | About<'failed', { cxid: number; code: ErrorCode; outcome: Outcome }>
   | About<'event', { event: WatchEvent }>
   | About<'serving', { serving: boolean; confirming: boolean | undefined }>

@@ -11,6 +11,7 @@ import type { WatchEvent } from '../../model/messages/watch-event.js'
 import { type Backlog, OVERHEAD_BYTES } from './backlog.js'
 import type { PeerMailbox } from './mailbox.js'
 import type { Of } from './messages.js'
+import { packResponse } from './packed-response.js'
 import { SharedDeadline } from './shared-deadline.js'
 
 interface ServedAttachmentDependencies {
@@ -39,7 +40,8 @@ export class ServedAttachment {
         this.shareDeadline()
         mailbox.send({ kind: 'attached', id, session })
       },
-      reply: (cxid, zxid, response) => mailbox.send({ kind: 'reply', id, cxid, zxid, response }),
+      reply: (cxid, zxid, response) =>
+        mailbox.send({ kind: 'reply', id, cxid, zxid, response: packResponse(response) }),
       failed: (cxid, code, outcome) => mailbox.send({ kind: 'failed', id, cxid, code, outcome }),
       event: event => this.#event(event),
       serving: (serving, confirming) => mailbox.send({ kind: 'serving', id, serving, confirming }),

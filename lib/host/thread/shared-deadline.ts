@@ -2,14 +2,8 @@
  * The deadline of a session's lease, on the application's clock, in shared memory. The peer's thread writes it.
  * The application reads it without a message, so it can check a lease in the middle of a long computation.
  */
-import type { ProtocolOptions } from '../../core/protocol-options.js'
 
 const NOT_HELD = -(2n ** 63n)
-
-/** The leader pings twice a tick, and each pong should have a heartbeat to report, also if one comes late. */
-export function heartbeatMs({ tickMs, sessionTimeoutMinMs }: ProtocolOptions): number {
-  return Math.ceil(Math.min(tickMs, sessionTimeoutMinMs) / 8)
-}
 
 export class SharedDeadline {
   readonly memory: SharedArrayBuffer

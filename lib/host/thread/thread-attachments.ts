@@ -10,10 +10,11 @@ import type { ErrorCode } from '../../model/errors.js'
 import type { ClientRequest, MultiStep } from '../../model/messages/request.js'
 import type { ClientClock } from '../../platform/clock.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { Backlog, backlogLimits } from './backlog.js'
 import type { ApplicationMailbox } from './mailbox.js'
 import type { Caller } from './messages.js'
-import { heartbeatMs, SharedDeadline } from './shared-deadline.js'
+import { unpackResponse } from './packed-response.js'
+import { SharedDeadline } from './shared-deadline.js'
+import { BEATS_PER_TICK, SharedHeartbeat, scheduleBeat } from './shared-heartbeat.js'
 
 export interface ThreadChannelOptions extends Pick<ResolvedPeerOptions, 'protocol' | 'historyKept' | 'logger'> {
   /** The clock of the application's thread. Its origin may differ from that of the peer's clock. */
@@ -23,7 +24,7 @@ export interface ThreadChannelOptions extends Pick<ResolvedPeerOptions, 'protoco
 export class ThreadAttachments {
   readonly #mailbox: ApplicationMailbox
   readonly #options: ThreadChannelOptions
-  readonly #heartbeats: Backlog
+  readonly #heartbeat = new SharedHeartbeat()
   readonly #receivers = new Map<number, ChannelReceiver>()
   #cancelHeartbeat: (() => void) | undefined
   #lastId = 0
@@ -32,10 +33,9 @@ export class ThreadAttachments {
   constructor(mailbox: ApplicationMailbox, options: ThreadChannelOptions) {
     this.#mailbox = mailbox
     this.#options = options
-    this.#heartbeats = new Backlog(mailbox, backlogLimits.heartbeats)
     mailbox.on({
       attached: ({ id, session }) => this.#dispatch(id, to => to.attached(session)),
-      reply: ({ id, cxid, zxid, response }) => this.#dispatch(id, to => to.reply(cxid, zxid, response)),
+      reply: ({ id, cxid, zxid, response }) => this.#dispatch(id, to => to.reply(cxid, zxid, unpackResponse(response))),
       failed: ({ id, cxid, code, outcome }) => this.#dispatch(id, to => to.failed(cxid, code, outcome)),
       event: ({ id, event }) => this.#dispatch(id, to => to.event(event)),
       serving: ({ id, serving, confirming }) => this.#dispatch(id, to => to.serving(serving, confirming)),
@@ -52,7 +52,8 @@ export class ThreadAttachments {
     else {
       // The peer needs a reading of this thread's clock before it can share a deadline.
       this.#beat()
-      this.#mailbox.send({ kind: 'attach', id, ...caller, options, heldUntil: deadline.memory })
+      const shared = { heldUntil: deadline.memory, heartbeat: this.#heartbeat.memory }
+      this.#mailbox.send({ kind: 'attach', id, ...caller, options, ...shared })
     }
     return {
       send: (cxid, request) => this.#send(id, cxid, request),
@@ -68,13 +69,9 @@ export class ThreadAttachments {
   }
 
   #beat(): void {
-    const { clock, protocol } = this.#options
     this.#cancelHeartbeat?.()
-    this.#cancelHeartbeat = clock.schedule(heartbeatMs(protocol), () => this.#beat())
-    if (this.#heartbeats.full) return
-    this.#mailbox.send({ kind: 'heartbeat', now: clock.now() })
-    this.#heartbeats.add(1)
-    this.#mailbox.flush()
+    this.#cancelHeartbeat = scheduleBeat(this.#options, BEATS_PER_TICK, () => this.#beat())
+    this.#heartbeat.beat(this.#options.clock.now())
   }
 
   #send(id: number, cxid: number, request: ClientRequest): void {

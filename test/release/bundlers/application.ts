@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { firstValueFrom, map } from 'rxjs'
-import { type Client, cbor, json, Peer, type PeerOptions, start, syncFolder } from 'vivarium'
+import { type Client, cbor, json, type LogFields, Peer, type PeerOptions, start, syncFolder } from 'vivarium'
 import { adminHandler } from 'vivarium/http'
 import { Schedule } from 'vivarium/recipes'
 import { openStore } from 'vivarium/store'
@@ -17,6 +17,7 @@ import { tcp } from 'vivarium/transports/tcp'
 const features = {
   disk: (dataDir: string) => restart({ id: 1, dataDir, historyKept: { ageMs: 60_000 } }),
   thread: (dataDir: string) => restart({ id: 1, dataDir, thread: true }),
+  member: startMember,
   page: () => withPeer(loadPage),
   yaml: (folder: string) => withPeer(async peer => sync(await peer.client(), folder, 'a.yaml', 'burst: 1\n')),
   toml: (folder: string) => withPeer(async peer => sync(await peer.client(), folder, 'a.toml', 'burst = 1\n')),
@@ -88,6 +89,24 @@ async function startBoth(): Promise<void> {
     strictEqual((await lone.get('/a')).value, 1)
   } finally {
     await lone.close()
+  }
+}
+
+/** It must work in any case. If it has no thread, the feature fails with the reason in its log. */
+async function startMember(): Promise<void> {
+  const probe = createServer().listen(0, '127.0.0.1')
+  await once(probe, 'listening')
+  const VIVARIUM_JOIN = `127.0.0.1:${(probe.address() as AddressInfo).port}`
+  await once(probe.close(), 'close')
+  const env = { VIVARIUM_JOIN, VIVARIUM_VOTERS: '1', VIVARIUM_SECRET: 'x'.repeat(16), VIVARIUM_DATA_DIR: ':memory:' }
+  const reasons: unknown[] = []
+  const warn = (_: string, { why }: LogFields = {}) => void reasons.push(why)
+  const zk = await start({ env, wait: true, logger: { debug() {}, info() {}, warn, error() {} } })
+  try {
+    await zk.create('/a', 1)
+    ok(zk.peer!.status.thread, `it works in the main thread: ${reasons.find(Boolean)}`)
+  } finally {
+    await zk.close()
   }
 }
 

@@ -32,7 +32,7 @@ type Trial = (places: Places) => Promise<void>
 const node = process.execPath
 const requireTool = createRequire(join(cache, 'package.json'))
 const NEXT_LINE = "serverExternalPackages: ['vivarium']"
-const FROM_PACKAGE: readonly Feature[] = ['disk', 'thread', 'page']
+const FROM_PACKAGE: readonly Feature[] = ['disk', 'thread', 'member', 'page']
 
 /** The slow ones come first. */
 export const trials: Readonly<Record<string, Trial>> = {

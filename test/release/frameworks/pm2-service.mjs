@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import { start } from 'vivarium'
 import { untilShutdown } from 'vivarium/recipes'
 
-const zk = await start({ stopOnSignal: true, peer: { thread: process.env.THREAD === '1' } })
+const zk = await start({ stopOnSignal: true })
 const answers = {
   '/health': () => ({ ok: zk.health().ok, pid: process.pid }),
   '/orders': () => zk.getChildren('/orders', { fresh: true }),

@@ -162,7 +162,10 @@ export function describePm2(): void {
     })
 
     it('keeps the data of members in memory, also when no seed is left', async () => {
-      await shop.configure({ kill_timeout: shipped.kill_timeout }, { VIVARIUM_DATA_DIR: ':memory:', THREAD: '1' })
+      await shop.configure(
+        { kill_timeout: shipped.kill_timeout },
+        { VIVARIUM_DATA_DIR: ':memory:', VIVARIUM_THREAD: '0' },
+      )
       await shop.start()
       await shop.underLoad('reload shop', 'scale shop 6', 'scale shop 3', 'reload shop')
     })

@@ -1,5 +1,5 @@
 /** What bundlers and file tracers rely on, without the tools of `npm run suite -- bundlers`. Needs a build. */
-import { mkdirSync, readFileSync, symlinkSync } from 'node:fs'
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { expect } from 'chai'
 import { type BuildOptions, build } from 'esbuild'
@@ -54,12 +54,24 @@ describe('a bundle of the package', function () {
   it('says what to install or set if the package is missing', async () => {
     await bundle('alone/app.mjs')
     const failures = await failuresOf('alone/app.mjs')
-    expect(failures).to.have.all.keys('disk', 'thread', 'page', 'yaml')
+    expect(failures).to.have.all.keys('disk', 'thread', 'member', 'page', 'yaml')
     expect(failures.disk).to.match(/^STORAGE_FAILED: /)
     expect(failures.thread).to.match(/^BAD_OPTIONS: /)
+    expect(failures.member).to.match(/^it works in the main thread: /)
     expect(failures.page).to.include('NO_SCRIPT').and.not.include(folder)
     for (const message of Object.values(failures))
       expect(message).to.include('node_modules folder').and.include("serverExternalPackages: ['vivarium']")
+  })
+
+  it('starts no thread from another version of the package', async () => {
+    const installed = join(folder, 'other', 'node_modules', 'vivarium')
+    mkdirSync(installed, { recursive: true })
+    symlinkSync(builtFile(), join(installed, 'dist'), 'junction')
+    writeFileSync(join(installed, 'package.json'), JSON.stringify({ ...manifest, version: '0.1.0' }))
+    await bundle('other/app.mjs')
+    const { thread, member } = await failuresOf('other/app.mjs')
+    expect(thread).to.match(/^BAD_OPTIONS: .*the installed package is 0\.1\.0/)
+    expect(member).to.match(/^it works in the main thread: .*the installed package is 0\.1\.0/)
   })
 
   it('leaves out the files that a tracer keeps', async () => {

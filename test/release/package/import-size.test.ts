@@ -4,6 +4,7 @@ import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { builtFile, root } from '../../support/built.js'
+import { freePorts } from '../../support/free-ports.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
 const run = promisify(execFile)
@@ -37,7 +38,7 @@ function partsOf(files: readonly string[]): string[] {
   return [...new Set(names)].filter(name => !['base', 'requires', 'rolldown-runtime'].includes(name))
 }
 
-const ON_DISK = ['client', 'peer', 'directory', 'level', 'classic-level', 'node-gyp-build']
+const ON_DISK = ['client', 'facade', 'peer', 'directory', 'level', 'classic-level', 'node-gyp-build']
 const START_FILES_MAX = 20
 
 describe('importing the package', function () {
@@ -61,7 +62,7 @@ describe('importing the package', function () {
 
   it('loads with the first peer what its options need', async () => {
     const files = await filesLoadedBy("await (await vivarium.Peer.open({ id: 1, dataDir: ':memory:' })).close()")
-    expect(partsOf(files)).to.have.members(['client', 'peer'])
+    expect(partsOf(files)).to.have.members(['client', 'facade', 'peer'])
   })
 
   it('loads few files until the first write of a peer on disk', async () => {
@@ -80,6 +81,18 @@ describe('importing the package', function () {
       await zk.close()`)
     expect(partsOf(files)).to.have.members([...ON_DISK, 'start'])
     expect(files.length, files.join('\n')).to.be.at.most(START_FILES_MAX)
+  })
+
+  it("loads neither the core nor LevelDB in the application's thread, if a member has its own", async () => {
+    const [port] = await freePorts(1)
+    const env = {
+      VIVARIUM_JOIN: `127.0.0.1:${port}`,
+      VIVARIUM_SECRET: 'sixteen bytes or more',
+      VIVARIUM_DATA_DIR: dataDir,
+      VIVARIUM_LOG_LEVEL: 'error',
+    }
+    const files = await filesLoadedBy(`await (await vivarium.start({ env: ${JSON.stringify(env)} })).close()`)
+    expect(partsOf(files)).to.have.members(['spawn', 'client', 'facade', 'start', 'sockets', 'directory', 'thread'])
   })
 
   it("gives observables of the application's RxJS, and keeps the names of classes and methods", async () => {

@@ -11,9 +11,11 @@ import { joined, type Program, programsOf } from '../../docs/markdown.js'
 import { textOf } from '../../docs/page-list.js'
 import { exactly, startMembers } from '../../docs/page-members.js'
 import { root } from '../../support/built.js'
+import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { npmInstall, pack, run, write } from '../bundlers/project.js'
+import { MEMBER_OUTPUT, memberProgram } from '../member-program.js'
 
 const runtimes = [
   { name: 'Bun', version: '1.5.0', flags: ['--no-install'] },
@@ -96,6 +98,9 @@ describe('the programs of the README', function () {
           program.marks.has('members') ? expectMembers(program) : expectOutput(program.text, program.output))
 
       it('a peer keeps its data on disk', () => expectOutput(ON_DISK, ['1', '2']))
+
+      it('a member has its own thread', async () =>
+        expectOutput(memberProgram((await freePorts(1))[0]!), MEMBER_OUTPUT))
     })
 })
 

@@ -18,6 +18,7 @@ import { builtFile, root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { removeFolder, testFolder } from '../../support/temporary-folders.js'
+import { MEMBER_OUTPUT, memberProgram } from '../member-program.js'
 
 const COMMAND = builtFile('lib', 'cli', 'main.js')
 
@@ -175,6 +176,12 @@ describe('on Windows', function () {
       await kill(program)
       expect(await processes!.stateOf(id!, signal)).to.equal('ended')
     })
+  })
+
+  it('a member of start() has its own thread', async () => {
+    await writeFile(join(folder, 'main.mjs'), memberProgram((await freePorts(1))[0]!))
+    const program = node('main.mjs')
+    expect([(await program.ended).code, program.lines]).to.deep.equal([0, MEMBER_OUTPUT])
   })
 
   describe('three members', () => {

@@ -119,6 +119,26 @@ describe('a channel to a peer in another thread', () => {
     ])
   })
 
+  it('gets the same data and Stat as a client in the thread of the peer', async () => {
+    const two = await TwoThreads.open()
+    const [zk, other] = [await two.client(), await two.outsider()]
+    await two.run(zk.create('/a/b', 'x'.repeat(600), { parents: true, ephemeral: true }))
+    await two.run(zk.create('/a/c', ''))
+    await two.advance(100)
+    for (const value of ['é', 'ÿ\0', 'short']) await two.run(zk.set('/a', value))
+    for (const path of ['/', '/a', '/a/b', '/a/c'])
+      expect(await two.run(zk.get(path))).to.deep.equal(await two.run(other.get(path)))
+  })
+
+  it('sends no message while the application is idle', async () => {
+    const two = await TwoThreads.open()
+    await two.client()
+    await two.advance(100)
+    const before = two.posted
+    await two.advance(30_000)
+    expect([two.posted - before, two.peer.status().clients]).to.deep.equal([0, 1])
+  })
+
   it("does not copy the rest of a codec's buffer", async () => {
     const two = await TwoThreads.open()
     const codec = makeCodec('pooled', () => new Uint8Array(100_000).subarray(0, 600), String)

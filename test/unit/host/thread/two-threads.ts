@@ -20,7 +20,11 @@ class PeerClock extends VirtualClock {
 
 class Port extends EventEmitter {
   readonly sent: unknown[][] = []
-  postMessage = (batch: unknown) => void this.sent.push(structuredClone(batch) as unknown[])
+  posted = 0
+  postMessage = (batch: unknown): void => {
+    this.posted++
+    this.sent.push(structuredClone(batch) as unknown[])
+  }
 }
 
 export class TwoThreads {
@@ -54,6 +58,11 @@ export class TwoThreads {
   /** Messages that wait for the application. */
   get unread(): number {
     return this.#peerPort.sent.flat().length
+  }
+
+  /** The batches of both directions so far. */
+  get posted(): number {
+    return this.#port.posted + this.#peerPort.posted
   }
 
   client(options: ClientOptions<string> = {}): Promise<Client<string>> {
