@@ -29,6 +29,8 @@ export class Application {
   /** The last grant of each lock. */
   readonly grants = new Map<string, Grant>()
   turns = 0
+  /** It keeps its leases, and changes nothing. */
+  isIdle = false
   readonly #fleet: StoredFleet
   readonly #random: SeededRandom
   readonly #clients = new Map<VirtualPeer, Client>()
@@ -45,7 +47,7 @@ export class Application {
     const runs = () => process!.alive && host!.lifecycle.state === 'running' && !this.#fleet.isStopping(machine)
     const repeat = async (meanMs: number, action: () => Promise<unknown>, goesOn = runs) => {
       while (goesOn()) {
-        await action().catch(error => this.#failed(error))
+        if (!this.isIdle) await action().catch(error => this.#failed(error))
         await new Promise<void>(resolve => process!.after(this.#random.waiting(meanMs), resolve))
       }
     }

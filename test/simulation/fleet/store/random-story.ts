@@ -4,7 +4,7 @@ import type { Instance } from './instance.js'
 import type { Story } from './store-run.js'
 import type { Setting, StoredFleet } from './stored-fleet.js'
 import { harms } from './stories/store-troubles.js'
-import { RECORD, storeFaults } from './virtual-store.js'
+import { isRecordWrite, RECORD, storeFaults } from './virtual-store.js'
 
 const EVENTS = 8
 const SIZE_MAX = 5
@@ -38,6 +38,29 @@ async function lastingFault(fleet: StoredFleet): Promise<void> {
   else victim[fault]()
   const healthy = wanted.filter(each => fault === 'store' || each !== victim)
   for (let round = 0; round < 3; round++) await fleet.takeWrites(fault === 'store' ? 'A7' : 'A4', healthy, 15_000)
+}
+
+/** Writes of the record take effect or are answered late, and their writers crash or freeze meanwhile. */
+function strikeWriters(fleet: StoredFleet): void {
+  const { random, time } = fleet
+  let strikes = 3
+  fleet.failStore((call, usual) => {
+    const writer = fleet.wanted.find(({ machine }) => machine === call.machine)
+    if (strikes === 0 || writer === undefined || !isRecordWrite(call) || random.withProbability(0.5)) return undefined
+    strikes -= 1
+    const effectMs = random.pick([usual.effectMs, 1000, 4000])
+    const strike = random.pick([
+      () => writer.freeze(),
+      () => fleet.cutOff(writer),
+      () => {
+        writer.kill()
+        restart(fleet, writer)
+      },
+    ])
+    const isDue = () => writer.isWanted && fleet.store.faults.size > 0
+    time.after(random.between(0, 2 * usual.answerMs), () => isDue() && strike())
+    return { effectMs, answerMs: effectMs + random.pick([1, 2000]) }
+  })
 }
 
 /** A freeze, a partition and a fault of the store last until a later `heal`. */
@@ -129,6 +152,7 @@ export function randomStory(seed: number): Story {
       for (const [index, name] of names.entries()) {
         if (harm && index === EVENTS / 2) await harmRecord(fleet, harm)
         if (isErratic) fleet.failStore(storeFaults.erratic)
+        else if (seed % 2 === 0) strikeWriters(fleet)
         fleet.note(`EVENT ${name}`)
         await events[name](fleet)
         await shortly(fleet)

@@ -14,7 +14,7 @@ import { StoreTask } from '../../../../lib/host/store/store-task.js'
 import { Survivor } from '../../../../lib/host/store/survivor.js'
 import { TieBreaker } from '../../../../lib/host/store/tie-breaker.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
-import { EncryptedStore } from '../../../../lib/store/encrypted-store.js'
+import { type DecryptedObject, EncryptedStore } from '../../../../lib/store/encrypted-store.js'
 import { StoredBackups } from '../../../../lib/store/stored-backups.js'
 import { replaceGetter, replaceMethod } from '../../mutants/mutant.js'
 
@@ -208,7 +208,7 @@ export const storeMutants: readonly StoreMutant[] = [
   },
   {
     name: 'an object that cannot be read counts as missing',
-    fails: /no instance begins empty/,
+    fails: /no instance begins empty|gives its error, and no empty/,
     apply: () =>
       replaceMethod(EncryptedStore.prototype, 'read', read => {
         return function (this: EncryptedStore, name, signal) {
@@ -279,5 +279,46 @@ export const storeMutants: readonly StoreMutant[] = [
     name: 'the record does not say which voters have a lease',
     fails: /replace crashed voters without a proof/,
     apply: () => changeRecords(({ processes }) => ({ processes: processes.map(each => ({ ...each, process: '0:' })) })),
+  },
+  {
+    name: 'an instance restores the former backup without consent',
+    fails: /a token restores the former/,
+    apply: () =>
+      replaceMethod(StoredBackups.prototype, 'download', download => {
+        return function (this: StoredBackups, _, signal) {
+          return download.call(this, 'former', signal)
+        }
+      }),
+  },
+  {
+    name: 'no backup is encrypted again',
+    fails: /a new secret encrypts/,
+    apply: () => replaceMethod(StoredBackups.prototype, 'encryptAgain', () => async () => undefined),
+  },
+  {
+    name: 'the leader forgets what it has uploaded',
+    fails: /is not uploaded again/,
+    apply: () => replaceMethod(FleetStore.prototype, 'intactBackup', () => async () => undefined),
+  },
+  {
+    name: 'the leader takes a damaged object for an intact one',
+    fails: /replaces a damaged/,
+    apply() {
+      const last = new Map<string, DecryptedObject | undefined>()
+      return together(
+        replaceMethod(StoredBackups.prototype, 'download', () => async function* () {}),
+        replaceMethod(EncryptedStore.prototype, 'read', read => {
+          return async function (this: EncryptedStore, name, signal) {
+            last.set(name, await read.call(this, name, signal).catch(() => last.get(name)))
+            return last.get(name)
+          }
+        }),
+      )
+    },
+  },
+  {
+    name: 'health() says nothing of the backup',
+    fails: /a large tree is split/,
+    apply: () => replaceGetter(BackupKeeper.prototype, 'warning', () => () => undefined),
   },
 ]

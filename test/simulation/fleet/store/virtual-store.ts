@@ -76,6 +76,7 @@ interface Registered {
 }
 
 export class VirtualStore {
+  maxBytes = 1024 * 1024
   readonly objects = new Map<string, StoredObject>()
   /** The first that changes a call decides. */
   readonly faults = new Set<StoreFault>()
@@ -110,7 +111,7 @@ export class VirtualStore {
       stateOf: (id: string) => call('stateOf', id, () => this.#stateOf(this.#processes[Number(id)]!)),
     }
     return {
-      maxBytes: 1024 * 1024,
+      maxBytes: this.maxBytes,
       read: name => call('read', name, () => this.objects.get(name)),
       write: (name, data, expected) =>
         call('write', name, () => this.#write({ machine, kind: 'write', name }, new Uint8Array(data), expected)),

@@ -3,6 +3,7 @@ import type { Story } from '../store-run.js'
 import { BACKUP_MS } from '../stored-fleet.js'
 import { nextRecordWrite, storeFaults } from '../virtual-store.js'
 
+/** One attempt to join waits 7 s for the silent addresses of the dead voters. */
 const RESTORED_MS = 10_000
 
 export const crashes: Story[] = [
@@ -14,7 +15,9 @@ export const crashes: Story[] = [
       for (const round of [2, 3]) {
         await fleet.pass(BACKUP_MS + fleet.random.between(0, BACKUP_MS))
         for (const each of fleet.wanted) each.kill()
-        await fleet.takeWrites('A6', fleet.add(size), RESTORED_MS)
+        const next = fleet.add(size)
+        await fleet.until('A6', () => !next.some(({ serves }) => serves) && 'no instance serves', RESTORED_MS)
+        await fleet.takeWrites('A6', next, RESTORED_MS)
         await fleet.settle('A6')
         fleet.hasHadEnsembles('A6', round)
       }
