@@ -15,6 +15,7 @@ const CHUNKS = {
   directory: /^lib\/storage\/level\/directory\/application-lock\./,
   level: /^lib\/storage\/level\/level-location\./,
   store: /^lib\/(host\/store\/|store\/open-store\.)/,
+  adapters: /^lib\/store\/(file\/|kubernetes\/|s3-store\.)/,
   start: /^lib\/start\/(instance|own-peer)\./,
   sockets: /^(transports\/(tcp|ipc|stream)\/|lib\/platform\/transport\/(listener|socket-file)\.)/,
   connection: /^lib\/(zookeeper\/client\/(open-connection|member-status)|start\/remote-ensemble)\./,

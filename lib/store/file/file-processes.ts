@@ -5,7 +5,7 @@
  *   that is still the file. So a deleted or copied folder proves nothing, and its process locks a new one.
  * - An empty file `ID.ended` replaces the folder of an ended process. The newest of these files are kept.
  */
-import { randomBytes, randomInt } from 'node:crypto'
+import { randomBytes, randomInt, randomUUID } from 'node:crypto'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
@@ -65,7 +65,7 @@ export class FileProcesses implements ProcessRegistry {
   repair(): Promise<void> {
     return this.#inTurn(async () => {
       for (const [id, lock] of this.#own) {
-        if (lock !== undefined && (await this.#isOriginal(id))) continue
+        if (lock !== undefined && (await this.#markOf(id)) !== undefined) continue
         this.#own.set(id, undefined)
         await removeFolder(join(this.#root, id))
         await lock?.release()
@@ -88,24 +88,26 @@ export class FileProcesses implements ProcessRegistry {
     const lock = await (await loadLocks()).lockDirectory(folder)
     if (lock === undefined) throw new Error(`another process has locked ${folder}`)
     this.#own.set(id, lock)
-    await writeDurably(join(folder, INODE), Buffer.from(await this.#inodeOf(id)))
+    await writeDurably(join(folder, INODE), Buffer.from(`${await this.#inodeOf(id)} ${randomUUID()}`))
     // The proof must also hold after a power cut.
     await Promise.all([join(folder, 'lock'), folder, this.#root, join(this.#root, '..')].map(syncDirectory))
   }
 
   async #tryLock(id: string): Promise<ProcessState> {
-    if (!(await this.#isOriginal(id))) return 'missing'
+    const mark = await this.#markOf(id)
+    if (mark === undefined) return 'missing'
     const folder = join(this.#root, id)
     let lock: FileLock | undefined
     try {
       lock = await (await loadLocks()).lockDirectory(folder)
     } catch (error) {
       // Another process may be removing the folder.
-      if (await this.#isOriginal(id)) throw error
+      if ((await this.#markOf(id)) === mark) throw error
       return 'missing'
     }
     if (lock === undefined) return 'running'
-    if (await this.#isOriginal(id)) return this.#markEnded(id, lock)
+    // With another mark, this lock is on a folder that the process has replaced meanwhile.
+    if ((await this.#markOf(id)) === mark) return this.#markEnded(id, lock)
     await lock.release()
     return 'missing'
   }
@@ -122,9 +124,10 @@ export class FileProcesses implements ProcessRegistry {
     return 'ended'
   }
 
-  async #isOriginal(id: string): Promise<boolean> {
+  /** The text of the file `inode`, which differs for each lock. Undefined unless it names the file that is there. */
+  async #markOf(id: string): Promise<string | undefined> {
     const both = Promise.all([readFile(join(this.#root, id, INODE), 'utf8'), this.#inodeOf(id)])
-    return (await both.then(([named, actual]) => named === actual, unlessMissing)) ?? false
+    return both.then(([mark, inode]) => (mark.startsWith(`${inode} `) ? mark : undefined), unlessMissing)
   }
 
   async #inodeOf(id: string): Promise<string> {

@@ -72,13 +72,13 @@ async function restart(options: PeerOptions): Promise<void> {
   await open(async zk => deepStrictEqual((await zk.get('/kept')).value, { name: 'kept' }))
 }
 
-/** The project does not have the client of S3, which must not break a build. */
+/** The client of S3 must not break a build, whether the project has it or not. No request is sent. */
 async function useStores(folder: string): Promise<void> {
   const { signal } = new AbortController()
   const store = await openStore(pathToFileURL(folder).href)
   await store.write('a', Buffer.from('kept'), undefined, signal)
   strictEqual(String((await store.read('a', signal))?.data), 'kept')
-  match(await openStore('s3://backups/shop').then(String, String), /npm install @aws-sdk\/client-s3/)
+  await openStore('s3://backups/shop').catch(error => match(String(error), /npm install @aws-sdk\/client-s3/))
 }
 
 async function startBoth(): Promise<void> {
