@@ -207,7 +207,6 @@ export const layers: readonly Layer[] = [
     name: 'recipes/sockets',
     files: ['lib/recipes/bus/tcp-network.ts', 'lib/recipes/bus/own-address.ts'],
     may: ['platform', 'platform/transport', 'client', 'transports', 'transports/tcp', 'node:*'],
-    mayAsType: ['recipes'],
     reason: 'sockets and TLS load with the first bus',
   },
   {

@@ -1,18 +1,22 @@
 /**
  * Sends each request to one member of a group.
  * - A request moves on to another member only if no connection came about, so it is sent at most once.
- * - A request tries each member at most once.
+ * - A request without a key tries each member at most once. One with a key goes only to the owner of that key.
  * - The balancer ends with its client, so it never uses a list of members that cannot change any more.
  */
-import type { Subscription } from 'rxjs'
+import type { Observable, Subscription } from 'rxjs'
 import type { Dispatcher, Pool } from 'undici'
 import type { ClientInternals } from '../../client/session/client-internals.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { queueMicrotask } from '../../platform/timers.js'
 import { waitFor } from '../../platform/waits.js'
+import { type Owner, shareOf } from '../../recipes/bus/owners.js'
 import type { Group } from '../../recipes/groups/group.js'
 import { catchUnsent, fail, type Handler } from './handlers.js'
 import type { MemberPools } from './member-pools.js'
+
+/** The pause after an owner has refused a connection. */
+const REDIAL_MS = 100
 
 export class Balancer {
   readonly #path: string
@@ -21,6 +25,8 @@ export class Balancer {
   readonly #waitMs: number
   readonly #waiting = new Set<() => void>()
   readonly #subscription: Subscription | undefined
+  #ownersSubscription: Subscription | undefined
+  #owners: readonly (Owner | undefined)[] = []
   #isListed = false
   #ended: Error | undefined
 
@@ -33,18 +39,29 @@ export class Balancer {
       next: members => {
         this.#isListed = true
         pools.update(members)
-        if (pools.size > 0) this.#wake()
+        this.#wake()
       },
       error: error => void this.close(error),
       complete: () => void this.close(this.#error('CLOSED', 'cannot be called: the client is closed')),
     })
   }
 
-  send(given: Dispatcher.DispatchOptions, handler: Handler): void {
+  /** Call it once, before the first request with a key. */
+  follow(owners$: Observable<readonly (Owner | undefined)[]>): void {
+    this.#ownersSubscription = owners$.subscribe({
+      next: owners => {
+        this.#owners = owners
+        this.#wake()
+      },
+      error: error => void this.close(error),
+    })
+  }
+
+  send(given: Dispatcher.DispatchOptions, handler: Handler, key?: string): void {
     const options = withLastingHeaders(given)
+    if (key !== undefined) return this.#attemptOwner(options, handler, shareOf(key), this.#clock.now() + this.#waitMs)
     if (this.#pools.size > 0 || this.#ended !== undefined) return this.#attempt(options, handler, new Set())
-    const { signal } = options as { readonly signal?: unknown }
-    this.#awaitMember(signal instanceof AbortSignal ? signal : undefined).then(
+    this.#awaitChange(options, this.#waitMs, () => this.#pools.size > 0).then(
       () => this.#attempt(options, handler, new Set()),
       error => fail(handler, error),
     )
@@ -54,6 +71,7 @@ export class Balancer {
   close(reason: Error = this.#error('CLOSED', 'cannot be called: the dispatcher is closed')): Promise<void> {
     this.#ended ??= reason
     this.#subscription?.unsubscribe()
+    this.#ownersSubscription?.unsubscribe()
     this.#wake()
     return this.#pools.close()
   }
@@ -66,25 +84,58 @@ export class Balancer {
   #attempt(options: Dispatcher.DispatchOptions, handler: Handler, tried: Set<Pool>, cause?: Error): void {
     const pool = this.#pools.next(tried)
     if (pool === undefined) return fail(handler, this.#ended ?? this.#noMember(cause))
+    this.#dispatch(pool, options, handler, error => this.#attempt(options, handler, tried.add(pool), error))
+  }
+
+  /** @param cause why the last attempt got no connection */
+  #attemptOwner(
+    options: Dispatcher.DispatchOptions,
+    handler: Handler,
+    share: number,
+    until: number,
+    cause?: Error,
+  ): void {
+    const poolOfOwner = () => this.#pools.of(this.#owners[share]?.name ?? '')
+    const pool = poolOfOwner()
+    const again = (afterMs: number, error?: Error): void => {
+      const leftMs = until - this.#clock.now()
+      if (this.#ended !== undefined || leftMs <= 0) return fail(handler, this.#ended ?? this.#noOwner(error))
+      this.#awaitChange(options, Math.min(afterMs, leftMs), () => poolOfOwner() !== pool).then(
+        () => this.#attemptOwner(options, handler, share, until, error),
+        aborted => fail(handler, aborted),
+      )
+    }
+    if (pool === undefined) again(this.#waitMs, cause)
+    else this.#dispatch(pool, options, handler, error => again(REDIAL_MS, error))
+  }
+
+  #dispatch(
+    pool: Pool,
+    options: Dispatcher.DispatchOptions,
+    handler: Handler,
+    unconnected: (error: Error) => void,
+  ): void {
     const unsent = (error: Error): void =>
-      queueMicrotask(() => {
-        if (this.#pools.isConnectionError(error)) this.#attempt(options, handler, tried.add(pool), error)
-        else fail(handler, error)
-      })
+      queueMicrotask(() => (this.#pools.isConnectionError(error) ? unconnected(error) : fail(handler, error)))
     pool.dispatch(options, catchUnsent(handler, unsent))
   }
 
-  /** Also resolves at the timeout. */
-  #awaitMember(signal: AbortSignal | undefined): Promise<void> {
+  /** Resolves when the condition holds, at the timeout, or at the end. Rejects if the request's signal aborts. */
+  #awaitChange(options: Dispatcher.DispatchOptions, ms: number, holds: () => boolean): Promise<void> {
+    const given = (options as { readonly signal?: unknown }).signal
+    const signal = given instanceof AbortSignal ? given : undefined
     const atLimit = (): void => signal?.throwIfAborted()
-    return waitFor(this.#clock, { ms: this.#waitMs, signal, isAwaited: true }, atLimit, resolve => {
-      this.#waiting.add(resolve)
-      return () => void this.#waiting.delete(resolve)
+    return waitFor(this.#clock, { ms, signal, isAwaited: true }, atLimit, resolve => {
+      const check = (): void => {
+        if (this.#ended !== undefined || holds()) resolve()
+      }
+      this.#waiting.add(check)
+      return () => void this.#waiting.delete(check)
     })
   }
 
   #wake(): void {
-    for (const resolve of this.#waiting) resolve()
+    for (const check of this.#waiting) check()
   }
 
   #noMember(cause: Error | undefined): ZooKeeperError {
@@ -95,6 +146,12 @@ export class Balancer {
     }
     const what = this.#isListed ? 'has no healthy member with an address' : 'cannot be read from the ensemble'
     return this.#error('NO_MEMBER', `${what} after ${this.#waitMs} ms (waitForMemberMs)`)
+  }
+
+  #noOwner(cause: Error | undefined): ZooKeeperError {
+    const what =
+      cause === undefined ? "has no healthy member with the name of the key's owner" : "cannot reach the key's owner"
+    return this.#error('NO_MEMBER', `${what} after ${this.#waitMs} ms (waitForMemberMs)`, cause)
   }
 
   #error(code: 'CLOSED' | 'NO_MEMBER', what: string, cause?: Error): ZooKeeperError {

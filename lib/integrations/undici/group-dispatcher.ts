@@ -7,10 +7,11 @@ import { reasonIn } from '../../model/errors.js'
 import { TIMER_MS_MAX } from '../../model/timing.js'
 import { nameOf } from '../../model/tree/path.js'
 import { type Checks, checkOptions, defined, isRecord, must, wholeNumber } from '../../platform/option-checks.js'
+import { checkService, owners$ } from '../../recipes/bus/owners.js'
 import { Group } from '../../recipes/groups/group.js'
 import { checkedPath } from '../../recipes/lease/recipe-options.js'
 import { Balancer } from './balancer.js'
-import { withKnownHandlers } from './handlers.js'
+import { fail, withKnownHandlers } from './handlers.js'
 import { MemberPools, parseOrigin } from './member-pools.js'
 
 /** The options of `new GroupDispatcher`. */
@@ -27,16 +28,38 @@ export interface GroupDispatcherOptions {
    * @default { connectTimeout: 2000, allowH2: false }
    */
   readonly pool?: Pool.Options | undefined
+  /**
+   * Sends a request with a key to the instance that owns that key on a `Bus`. That instance must have the same `name`
+   * in the group and on the bus, as it has by default.
+   *
+   * @default all requests go by round robin
+   * @example { bus: '/bus', service: 'rooms', key: ({ path }) => path.split('/')[2] }
+   */
+  readonly owner?: OwnerOptions | undefined
+}
+
+/** The option `owner` of a `GroupDispatcher`. */
+export interface OwnerOptions {
+  /** The path of the bus. */
+  readonly bus: string
+  /** As in `bus.serve`. */
+  readonly service: string
+  /** The key of a request. Without one, any member gets the request. */
+  key(request: Dispatcher.DispatchOptions): string | undefined
 }
 
 const checks: Checks<GroupDispatcherOptions> = {
   origin: must(value => typeof value === 'string' && parseOrigin(value) !== undefined, 'a URL such as http://orders'),
   waitForMemberMs: wholeNumber({ min: 0, max: TIMER_MS_MAX }),
   pool: must(isRecord, 'an object'),
+  owner: must(
+    value => typeof (value as Partial<OwnerOptions> | null)?.key === 'function',
+    '{ bus, service, key }, with a function as key',
+  ),
 }
 
 /**
- * Spreads HTTP requests over the healthy members of a `Group`, by round robin.
+ * Spreads HTTP requests over the healthy members of a `Group`, by round robin or to the owner of a key.
  * - If a connection fails, the request goes to another member. A request that may have been sent is never repeated.
  * - A request fails with NO_MEMBER if no member takes it, and with CLOSED or the client's error once the client has
  *   ended. `fetch` has that error as the `cause` of its TypeError.
@@ -66,9 +89,12 @@ export class GroupDispatcher extends Dispatcher implements AsyncDisposable {
     const url = parseOrigin(options.origin ?? `http://${nameOf(path)}`)
     if (url === undefined) throw badArguments(`GroupDispatcher: ${path} does not end in a host name; set origin`, path)
     this.origin = url.origin
+    const { owner } = options
+    if (owner !== undefined) checkService(owner.service, checkedPath('GroupDispatcher: owner', owner.bus))
     const internals = internalsOf(zk)
     const pools = new MemberPools(internals, url.protocol, poolOptions(url, options), this)
     this.balancer = new Balancer(new Group(zk, path), pools, internals.clock, options.waitForMemberMs ?? 5000)
+    if (owner !== undefined) this.balancer.follow(owners$(zk, owner.bus, owner.service))
 
     const others = getGlobalDispatcher()
     // undici's WebSocket and EventSource read their size limits from the dispatcher.
@@ -76,7 +102,16 @@ export class GroupDispatcher extends Dispatcher implements AsyncDisposable {
     this.router = withKnownHandlers({
       dispatch: (request, handler) => {
         if (!this.isForGroup(request)) return others.dispatch(request, handler)
-        this.balancer.send(request, handler)
+        let key: string | undefined
+        try {
+          key = owner?.key(request)
+          if (key !== undefined && typeof key !== 'string')
+            throw badArguments('GroupDispatcher: a key must be a string')
+        } catch (error) {
+          fail(handler, error as Error)
+          return true
+        }
+        this.balancer.send(request, handler, key)
         return true
       },
     })

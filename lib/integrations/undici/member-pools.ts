@@ -20,6 +20,7 @@ export class MemberPools {
   readonly #closing = new Map<Pool, Promise<void>>()
   readonly #events: Dispatcher
   #byOrigin = new Map<string, Pool>()
+  #byName = new Map<string, Pool | undefined>()
   #pools: readonly Pool[] = []
   #turn: number
 
@@ -41,6 +42,7 @@ export class MemberPools {
     const former = this.#byOrigin
     const origins = new Set(members.flatMap(member => this.#originOf(member) ?? []))
     this.#byOrigin = new Map([...origins].map(origin => [origin, former.get(origin) ?? this.#open(origin)]))
+    this.#byName = new Map(members.map(member => [member.name, this.#byOrigin.get(this.#originOf(member) ?? '')]))
     this.#pools = [...this.#byOrigin.values()]
     for (const [origin, pool] of former) if (!origins.has(origin)) this.#retire(pool)
   }
@@ -57,6 +59,11 @@ export class MemberPools {
       avoided ??= pool
     }
     return avoided
+  }
+
+  /** Undefined unless a healthy member with an address has this name. */
+  of(name: string): Pool | undefined {
+    return this.#byName.get(name)
   }
 
   /** Whether a pool has failed to connect with this error. A pool reports that just after failing its requests. */

@@ -1,5 +1,4 @@
 /** The network of a `Bus`: TCP (recipes/bus/tcp-network.ts), or that of a virtual ensemble. */
-import type { ClientClock } from '../clock.js'
 import type { Connection } from './transport.js'
 
 /** An id has this many hexadecimal digits. */
@@ -19,6 +18,12 @@ export interface BusInstance {
   readonly accept: ((connection: Connection) => void) | undefined
 }
 
+/** Where an instance listens on a real network. By default it finds that out. */
+export interface BusPlace {
+  readonly address?: string | undefined
+  readonly port?: number | undefined
+}
+
 /** One instance on the network. */
 export interface BusEndpoint {
   /** Has no slash. Undefined if the instance does not listen. */
@@ -34,11 +39,11 @@ export interface BusEndpoint {
 const NETWORK = Symbol.for('vivarium.Clock.busNetwork')
 
 /** All clients of a virtual process have its clock, so a bus finds the network of that process there. */
-export function attachBusNetwork(clock: ClientClock, network: BusNetwork): void {
+export function attachBusNetwork(clock: object, network: BusNetwork): void {
   Object.defineProperty(clock, NETWORK, { value: network })
 }
 
 /** Undefined for a real process. */
-export function busNetworkOf(clock: ClientClock): BusNetwork | undefined {
+export function busNetworkOf(clock: object): BusNetwork | undefined {
   return (clock as { readonly [NETWORK]?: BusNetwork })[NETWORK]
 }

@@ -26,7 +26,7 @@ export function randomHex(random: ClientRandom, length: number): string {
   return Array.from({ length: length / 8 }, () => random.uint32().toString(16).padStart(8, '0')).join('')
 }
 
-/** The key, now and after each change. Fails with INVALID_DATA for a short one. */
+/** The key, now and after each change. Fails with INVALID_DATA if the first one is short. */
 export function key$(zk: AnyClient, path: string, acl: Acl | undefined, signal: AbortSignal): Observable<Uint8Array> {
   const keyPath = joinPath(path, 'key')
   const internals = internalsOf(zk)
@@ -40,11 +40,12 @@ export function key$(zk: AnyClient, path: string, acl: Acl | undefined, signal: 
     await inContainers(zk, keyPath, signal, () => client.create(keyPath, key, options), inherited)
   }
   return client.data$(keyPath).pipe(
-    concatMap(async ({ exists, value }) => {
+    concatMap(async ({ exists, value }, index) => {
       if (!exists) return untilDone(internals, signal, create)
       if (value !== undefined && value.length >= KEY_BYTES) return value
       const message = `${keyPath} has fewer than ${KEY_BYTES} bytes, so it is no key of a bus. Delete it`
-      throw new ZooKeeperError('INVALID_DATA', message, { path: keyPath })
+      if (index === 0) throw new ZooKeeperError('INVALID_DATA', message, { path: keyPath })
+      return void internals.warn(`${message}. Until then, this instance keeps the former key`, { path: keyPath })
     }),
     filter(key => key !== undefined),
   )

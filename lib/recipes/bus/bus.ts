@@ -81,7 +81,7 @@ export class Bus<T> implements AsyncDisposable {
     this.path = path
     this.#internals = internalsOf(zk)
     this.#codec = codec
-    const mesh = new Mesh(zk, path, { ...options, acl })
+    const mesh = new Mesh(zk, path, { ...options, name, acl })
     this.#mesh = mesh
     this.#publisher = new Publisher(mesh, this.#internals.clock)
     this.#subscriptions = new Subscriptions(mesh, this.#publisher, codec, this.#internals.clock)

@@ -3,14 +3,19 @@
  * - The ensemble decides who is there. A link ends only when its connection does, or its instance has left the group.
  * - Either side may dial, so it is enough that one of two instances can reach the other.
  * - A link has ended before the next one with that instance begins.
- * - Frames are handled for at most SLICE_MS in one turn of the event loop.
  */
 import { Observable, Subscription, switchMap } from 'rxjs'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { CONNECT_MS } from '../../model/timing.js'
 import type { Acl } from '../../model/tree/acl.js'
-import { type BusEndpoint, type BusNetwork, busNetworkOf, ID_LENGTH } from '../../platform/transport/bus-network.js'
+import {
+  type BusEndpoint,
+  type BusNetwork,
+  type BusPlace,
+  busNetworkOf,
+  ID_LENGTH,
+} from '../../platform/transport/bus-network.js'
 import type { Connection } from '../../platform/transport/transport.js'
 import { backOff, pause, waitFor, within } from '../../platform/waits.js'
 import { Group, type Membership } from '../groups/group.js'
@@ -19,6 +24,7 @@ import type { AnyClient } from '../lease/znodes.js'
 import { instancesPath, key$, type Listing, listings$, memberName, randomHex } from './bus-znodes.js'
 import { decodeFrame, encodeFrame, type Frame, Type } from './frames.js'
 import { Link, Loopback } from './link.js'
+import { TimeSlices } from './time-slices.js'
 
 /** A user of the links. None of its methods may throw. */
 export interface Protocol {
@@ -38,11 +44,11 @@ export interface Protocol {
   ended?(error: ZooKeeperError): void
 }
 
-export interface MeshOptions {
+export interface MeshOptions extends BusPlace {
+  /** The data of its member, for operators. */
+  readonly name?: string | undefined
   readonly acl?: Acl | undefined
   readonly listen?: boolean | undefined
-  readonly address?: string | undefined
-  readonly port?: number | undefined
 }
 
 /** Another member of the group. */
@@ -60,9 +66,6 @@ const SECOND_DIAL_MS = 500
 const [REDIAL_FIRST_MS, REDIAL_LONGEST_MS] = [25, 2000]
 /** An instance without a link is reported at this interval. */
 const MISSED_MS = 5000
-const SLICE_MS = 2
-/** The clock is read after this many frames or KiB. */
-const WORK_PER_READING = 16
 
 export class Mesh {
   /** Of this instance. It outlives sessions. */
@@ -77,13 +80,11 @@ export class Mesh {
   readonly #links = new Map<string, Link>()
   readonly #ending = new AbortController()
   readonly #subscriptions = new Subscription()
-  readonly #paused = new Set<Connection>()
+  readonly #slices: TimeSlices
   #network!: BusNetwork
   #endpoint: BusEndpoint | undefined
   #membership: Membership<unknown> | undefined
   #connections = 0
-  #work = 0
-  #sliceBegan: number | undefined
   #onProgress: (() => void) | undefined
   #closed: Promise<void> | undefined
 
@@ -93,6 +94,7 @@ export class Mesh {
     this.#internals = internalsOf(zk)
     this.path = path
     this.id = randomHex(this.#internals.random, ID_LENGTH)
+    this.#slices = new TimeSlices(this.#internals.clock, this.afterLoop, (link, bytes) => this.#receive(link, bytes))
     this.opened = this.#open(options)
     this.opened.catch(this.#fail)
   }
@@ -141,7 +143,7 @@ export class Mesh {
     this.#greet(new Loopback(this.afterLoop))
     const name = memberName(id, endpoint.address)
     const background: ScopeOptions = { signal, background: true }
-    this.#membership = await new Group(zk, instancesPath(path), { acl }).join({ name }, background)
+    this.#membership = await new Group(zk, instancesPath(path), { acl }).join({ name, data: options.name }, background)
     signal.throwIfAborted()
     this.#subscriptions.add(this.#membership.present$.subscribe({ error: this.#fail }))
     const listings = listings$(zk, path, name)
@@ -150,26 +152,23 @@ export class Mesh {
     await this.#allReady()
   }
 
+  /** An instance that joins later waits for this one. */
   #allReady(): Promise<void> {
     const { signal } = this
+    const earlier = [this.id, ...this.#instances.keys()]
     const isReady = (id: string): boolean => {
       const link = this.#links.get(id)
-      return link !== undefined && this.#protocols.every(protocol => protocol.isReady?.(link) ?? true)
+      if (link !== undefined) return this.#protocols.every(protocol => protocol.isReady?.(link) ?? true)
+      return id !== this.id && (this.#instances.get(id)?.saidBye ?? !this.#instances.has(id))
     }
-    return waitFor<void>(
-      this.#internals.clock,
-      { ms: GRACE_MS, signal },
-      () => signal.throwIfAborted(),
-      resolve => {
-        this.#onProgress = () => {
-          if (isReady(this.id) && [...this.#instances].every(([id, { saidBye }]) => saidBye || isReady(id))) resolve()
-        }
-        this.#onProgress()
-        return () => {
-          this.#onProgress = undefined
-        }
-      },
-    )
+    const atLimit = (): void => signal.throwIfAborted()
+    return waitFor(this.#internals.clock, { ms: GRACE_MS, signal }, atLimit, resolve => {
+      this.#onProgress = () => earlier.every(isReady) && resolve()
+      this.#onProgress()
+      return () => {
+        this.#onProgress = undefined
+      }
+    })
   }
 
   async #close(reason: ZooKeeperError): Promise<void> {
@@ -264,10 +263,9 @@ export class Mesh {
     const isCurrent = (): boolean => link !== undefined && this.#links.get(link.id) === link
     connection.start({
       frame: bytes => {
+        if (link !== undefined) return this.#slices.take(link, bytes)
         const frame = decodeFrame(bytes)
-        if (frame === undefined) return connection.destroy()
-        if (isCurrent()) return this.#receive(link!, frame, bytes.length)
-        if (link !== undefined || frame.type !== Type.HELLO || this.signal.aborted) return
+        if (frame?.type !== Type.HELLO || this.signal.aborted) return connection.destroy()
         cancel()
         link = new Link(frame.name, connection, frame.name < this.id ? frame.number : number)
         this.#link(link)
@@ -307,31 +305,14 @@ export class Mesh {
     for (const protocol of this.#protocols) protocol.unlinked?.(link, saidBye)
   }
 
-  #receive(link: Link, frame: Frame, bytes: number): void {
+  /** A frame that has waited for its turn may outlive its link. */
+  #receive(link: Link, bytes: Uint8Array): void {
+    if (this.#links.get(link.id) !== link) return
+    const frame = decodeFrame(bytes)
+    if (frame === undefined) return link.connection.destroy()
     link.received += 1
     if (frame.type === Type.BYE) this.#unlink(link, true)
     else for (const protocol of this.#protocols) protocol.frame(link, frame)
     this.#onProgress?.()
-    this.#work += 1 + (bytes >> 10)
-    if (this.#work >= WORK_PER_READING) this.#yieldIfDue(link.connection)
-  }
-
-  /** A socket may deliver 2 MiB in one turn. A session and its leases need their timers and answers meanwhile. */
-  #yieldIfDue(connection: Connection): void {
-    this.#work = 0
-    const now = this.#internals.clock.now()
-    if (this.#sliceBegan === undefined) {
-      this.#sliceBegan = now
-      this.afterLoop(this.#endSlice)
-    } else if (now - this.#sliceBegan >= SLICE_MS) {
-      connection.pause()
-      this.#paused.add(connection)
-    }
-  }
-
-  readonly #endSlice = (): void => {
-    this.#sliceBegan = undefined
-    for (const connection of this.#paused) connection.resume()
-    this.#paused.clear()
   }
 }

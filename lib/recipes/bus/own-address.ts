@@ -5,11 +5,11 @@ import { isIP, isIPv6 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { resolveHost } from '../../../transports/tcp/resolve-host.js'
 import { isLoopback, parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
+import type { Client } from '../../client/client.js'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import type { BusPlace } from '../../platform/transport/bus-network.js'
 import { within } from '../../platform/waits.js'
-import type { AnyClient } from '../lease/znodes.js'
-import type { MeshOptions } from './mesh.js'
 
 interface Place {
   /** What the others dial. */
@@ -21,7 +21,7 @@ interface Place {
 
 const LOOKUP_MS = 2000
 
-export async function placeOf(zk: AnyClient, options: MeshOptions): Promise<Place> {
+export async function placeOf(zk: Client<unknown>, options: BusPlace): Promise<Place> {
   const env = internalsOf(zk).started?.env ?? process.env
   // `docker run --env-file` keeps the quotes.
   const variable = (name: string) => env[name]?.trim().replace(/^(["'])(.*)\1$/, '$2') || undefined
@@ -44,7 +44,7 @@ function portIn(text: string | undefined, instance = ''): number {
  * The instances are where the ensemble is reachable, so the address on the route to it is the one that they reach.
  * A server without members tells a client the address that it sees. Loopback is left if all is on this machine.
  */
-async function addressTowardsEnsemble(zk: AnyClient): Promise<string> {
+async function addressTowardsEnsemble(zk: Client<unknown>): Promise<string> {
   const [list, identities] = await Promise.all([zk.memberList().catch(() => undefined), zk.whoAmI().catch(() => [])])
   const hosts = [
     ...Object.values(list?.members ?? {}).flatMap(({ address }) => parseTcpAddress(address)?.host ?? []),

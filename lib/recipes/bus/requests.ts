@@ -7,7 +7,7 @@
 import { Subscription } from 'rxjs'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { type Codec, tryDecode } from '../../client/values/codec.js'
-import { type ErrorCode, type Outcome, ZooKeeperError } from '../../model/errors.js'
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { backOff, waitFor } from '../../platform/waits.js'
 import type { WaitOptions } from '../lease/scope.js'
@@ -15,25 +15,28 @@ import type { AnyClient } from '../lease/znodes.js'
 import { encodeFrame, type Frame, Type } from './frames.js'
 import type { Link } from './link.js'
 import type { Mesh, Protocol } from './mesh.js'
-import { checkService, type Owner, owners$, shareOf } from './owners.js'
+import { checkService, owners$, SHARES, shareOf } from './owners.js'
 
+/** The way to the owner of one share. */
 interface Route {
   readonly service: string
-  owners: readonly (Owner | undefined)[]
-  /** The requests that are not in flight, by share. */
-  readonly waiting: Map<number, Set<Pending>>
+  /** The id of the instance. */
+  owner: string | undefined
+  /** The requests that are not in flight. */
+  readonly waiting: Set<Pending>
+  /** The retries since the last answer. */
+  retries: number
+  /** Set while the route backs off after NOT_OWNER. */
+  cancelRetry: (() => void) | undefined
 }
 
 interface Pending {
   readonly route: Route
-  readonly share: number
   readonly frame: Uint8Array
   readonly resolve: (answer: never) => void
   readonly reject: (error: unknown) => void
   /** Set while it is in flight. */
-  link?: Link | undefined
-  refusals: number
-  cancelRetry?: () => void
+  link: Link | undefined
 }
 
 const TIMEOUT_MS = 30_000
@@ -46,7 +49,8 @@ export class Requests<T> implements Protocol {
   readonly #clock: ClientClock
   readonly #mesh: Mesh
   readonly #codec: Codec<T>
-  readonly #routes = new Map<string, Route>()
+  /** By service and share. */
+  readonly #routes = new Map<string, readonly Route[]>()
   readonly #pending = new Map<number, Pending>()
   readonly #watches = new Subscription()
   #pendingBytes = 0
@@ -61,30 +65,30 @@ export class Requests<T> implements Protocol {
 
   request(service: string, key: string, payload: Uint8Array | null, options: WaitOptions): Promise<T> {
     const { signal, timeout = TIMEOUT_MS } = options
-    const route = this.#routes.get(service) ?? this.#follow(service)
+    const route = (this.#routes.get(service) ?? this.#follow(service))[shareOf(key)]!
     const number = ++this.#lastNumber
     const frame = encodeFrame(Type.REQUEST, number, `${service}/${key}`, payload)
     if (this.#pending.size >= PENDING_MAX || this.#pendingBytes + frame.length > PENDING_BYTES_MAX)
-      throw this.#error(route, 'OVERLOADED', `${PENDING_MAX} requests or 64 MiB of this instance are unanswered`)
-    let pending: Pending | undefined
+      throw this.#error({ route }, 'OVERLOADED', `${PENDING_MAX} requests or 64 MiB of this instance are unanswered`)
+    let sent: Pending | undefined
     const atLimit = (limit: 'timeout' | 'signal'): never => {
-      const outcome = pending?.link === undefined ? 'not-applied' : 'unknown'
-      if (limit === 'signal') throw this.#error(route, 'ABORTED', 'aborted by its signal', outcome, signal?.reason)
-      const why = outcome === 'unknown' ? 'the owner has not answered' : 'the key has no reachable owner'
-      throw this.#error(route, 'OPERATION_TIMEOUT', `${why} after ${timeout} ms`, outcome)
+      const link = sent?.link
+      if (limit === 'signal') throw this.#error({ route, link }, 'ABORTED', 'aborted by its signal', signal?.reason)
+      const why = link === undefined ? 'the key has no reachable owner' : 'the owner has not answered'
+      throw this.#error({ route, link }, 'OPERATION_TIMEOUT', `${why} after ${timeout} ms`)
     }
     return waitFor<T>(this.#clock, { ms: timeout, signal, isAwaited: true }, atLimit, (resolve, reject) => {
       if (signal?.aborted) return undefined
-      const own: Pending = { route, share: shareOf(key), frame, resolve, reject, refusals: 0 }
-      pending = own
-      this.#pending.set(number, own)
+      const pending: Pending = { route, frame, resolve, reject, link: undefined }
+      sent = pending
+      this.#pending.set(number, pending)
       this.#pendingBytes += frame.length
-      this.#wait(own)
-      this.#send(route, own.share)
+      route.waiting.add(pending)
+      this.#send(route)
       return () => {
         this.#pending.delete(number)
         this.#pendingBytes -= frame.length
-        this.#stopWaiting(own)
+        route.waiting.delete(pending)
       }
     })
   }
@@ -93,20 +97,16 @@ export class Requests<T> implements Protocol {
     if (type < Type.ANSWER || type > Type.FAILED) return
     const pending = this.#pending.get(number)
     if (pending?.link !== link) return
-    const { route, share, resolve, reject } = pending
-    if (type === Type.NOT_OWNER) {
-      // One of the two views is behind. If it is that of the owner, no change here follows.
-      this.#wait(pending)
-      const ms = backOff(pending.refusals++, RETRY_FIRST_MS, RETRY_LONGEST_MS)
-      pending.cancelRetry = this.#clock.schedule(ms, () => this.#send(route, share))
-    } else if (type === Type.ANSWER) {
-      const { value, invalid } = tryDecode(this.#codec, payload, this.#mesh.path)
-      if (invalid === undefined) resolve(value as never)
-      else reject(this.#error(route, invalid.code, `the answer does not decode`, 'unknown', invalid))
-    } else {
+    const { route, resolve, reject } = pending
+    if (type === Type.NOT_OWNER) return this.#retry(pending)
+    route.retries = 0
+    if (type !== Type.ANSWER) {
       const reason = Buffer.from(payload ?? []).toString()
-      reject(this.#error(route, name as ErrorCode, reason, type === Type.REFUSED ? 'not-applied' : 'unknown'))
+      return reject(this.#error(type === Type.REFUSED ? { route } : pending, name as ErrorCode, reason))
     }
+    const { value, invalid } = tryDecode(this.#codec, payload, this.#mesh.path)
+    if (invalid === undefined) resolve(value as never)
+    else reject(this.#error(pending, invalid.code, 'the answer does not decode', invalid))
   }
 
   linked(): void {
@@ -120,65 +120,77 @@ export class Requests<T> implements Protocol {
   unlinked(link: Link, saidBye: boolean): void {
     for (const pending of this.#pending.values()) {
       if (pending.link !== link) continue
-      if (saidBye) this.#wait(pending)
-      else pending.reject(this.#error(pending.route, 'CONNECTION_LOSS', 'the link with the owner has ended', 'unknown'))
+      if (saidBye) this.#retry(pending)
+      else pending.reject(this.#error(pending, 'CONNECTION_LOSS', 'the link with the owner has ended'))
     }
-    this.#sendAll()
   }
 
   ended({ code, reason }: ZooKeeperError): void {
     this.#watches.unsubscribe()
-    for (const { route, link, reject } of this.#pending.values())
-      reject(this.#error(route, code, reason, link === undefined ? 'not-applied' : 'unknown'))
+    for (const pending of this.#pending.values()) pending.reject(this.#error(pending, code, reason))
+    for (const routes of this.#routes.values()) for (const { cancelRetry } of routes) cancelRetry?.()
   }
 
-  #follow(service: string): Route {
+  #follow(service: string): readonly Route[] {
     checkService(service, this.#mesh.path)
-    const route: Route = { service, owners: [], waiting: new Map() }
-    this.#routes.set(service, route)
+    const routes = Array.from(
+      { length: SHARES },
+      (): Route => ({ service, owner: undefined, waiting: new Set(), retries: 0, cancelRetry: undefined }),
+    )
+    this.#routes.set(service, routes)
     const watch = owners$(this.#zk, this.#mesh.path, service).subscribe({
       next: owners => {
-        route.owners = owners
-        for (const share of [...route.waiting.keys()]) this.#send(route, share)
+        for (const [share, route] of routes.entries()) {
+          if (route.owner === owners[share]?.id) continue
+          route.owner = owners[share]?.id
+          route.retries = 0
+          this.#resume(route)
+        }
       },
       error: error => {
         this.#routes.delete(service)
-        for (const waiting of route.waiting.values()) for (const { reject } of waiting) reject(error)
+        for (const { waiting } of routes) for (const { reject } of waiting) reject(error)
       },
     })
     this.#watches.add(watch)
-    return route
+    return routes
   }
 
-  #wait(pending: Pending): void {
-    const { route, share } = pending
+  /** One of the two views is behind. If it is that of the owner, no change of the owners follows here. */
+  #retry(pending: Pending): void {
+    const { route } = pending
     pending.link = undefined
-    route.waiting.set(share, (route.waiting.get(share) ?? new Set<Pending>()).add(pending))
+    route.waiting.add(pending)
+    route.cancelRetry ??= this.#clock.schedule(backOff(route.retries++, RETRY_FIRST_MS, RETRY_LONGEST_MS), () =>
+      this.#resume(route),
+    )
   }
 
-  #stopWaiting(pending: Pending): void {
-    const { route, share } = pending
-    pending.cancelRetry?.()
-    const waiting = route.waiting.get(share)
-    if (waiting?.delete(pending) && waiting.size === 0) route.waiting.delete(share)
+  #resume(route: Route): void {
+    route.cancelRetry?.()
+    route.cancelRetry = undefined
+    this.#send(route)
   }
 
   #sendAll(): void {
-    for (const route of this.#routes.values()) for (const share of [...route.waiting.keys()]) this.#send(route, share)
+    for (const routes of this.#routes.values()) for (const route of routes) this.#send(route)
   }
 
-  /** Sends the waiting requests of a share in order, as far as its link takes them. */
-  #send(route: Route, share: number): void {
-    const link = this.#mesh.links.get(route.owners[share]?.id ?? '')
-    for (const pending of route.waiting.get(share) ?? []) {
-      if (link === undefined || link.isCongested || !link.offer(pending.frame)) return
-      this.#stopWaiting(pending)
+  /** Sends the waiting requests in order, as far as the link takes them. */
+  #send({ owner = '', waiting, cancelRetry }: Route): void {
+    const link = this.#mesh.links.get(owner)
+    if (link === undefined || cancelRetry !== undefined) return
+    for (const pending of waiting) {
+      if (link.isCongested || !link.offer(pending.frame)) return
+      waiting.delete(pending)
       pending.link = link
     }
   }
 
-  #error({ service }: Route, code: ErrorCode, why: string, outcome?: Outcome, cause?: unknown): ZooKeeperError {
+  /** A request with a link may have been handled. */
+  #error({ route, link }: { route: Route; link?: Link | undefined }, code: ErrorCode, why: string, cause?: unknown) {
     const { path } = this.#mesh
-    return new ZooKeeperError(code, `a request to ${service} of ${path}: ${why}`, { path, outcome, cause })
+    const outcome = link === undefined ? 'not-applied' : 'unknown'
+    return new ZooKeeperError(code, `a request to ${route.service} of ${path}: ${why}`, { path, outcome, cause })
   }
 }

@@ -22,7 +22,8 @@ import type { Mesh, Protocol } from './mesh.js'
 import { contenderOf, SHARES, shareOf } from './owners.js'
 
 /** Handles a request at the owner of its key. It should end soon after `lease.signal` has aborted. */
-export type BusHandler<T> = (key: string, request: T, lease: Lease) => T | Promise<T> | void | Promise<void>
+// biome-ignore lint/suspicious/noConfusingVoidType: a handler need not answer, and may be asynchronous
+export type BusHandler<T> = (key: string, request: T, lease: Lease) => T | void | Promise<T | void>
 
 /** The options of `Bus.serve`. */
 export interface ServeOptions extends WaitOptions {
@@ -154,7 +155,7 @@ export class Services<T> implements Protocol {
     share.running.add(running)
   }
 
-  /** A handler that has just seen its lease end may still answer. */
+  /** A closed client has lost its leases, but the handlers may still answer. */
   closing(): Promise<unknown> {
     return this.stop()
   }

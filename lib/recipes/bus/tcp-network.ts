@@ -12,14 +12,19 @@ import { EXCHANGE_FRAMES } from '../../../transports/tcp/secret-exchange.js'
 import { SecretGuard } from '../../../transports/tcp/secret-guard.js'
 import { SharedSecret } from '../../../transports/tcp/shared-secret.js'
 import { formatTcpAddress, parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
+import type { Client } from '../../client/client.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { CONNECT_MS } from '../../model/timing.js'
 import { setImmediate } from '../../platform/timers.js'
-import { type BusEndpoint, type BusInstance, type BusNetwork, ID_LENGTH } from '../../platform/transport/bus-network.js'
+import {
+  type BusEndpoint,
+  type BusInstance,
+  type BusNetwork,
+  type BusPlace,
+  ID_LENGTH,
+} from '../../platform/transport/bus-network.js'
 import type { Connection } from '../../platform/transport/transport.js'
-import type { AnyClient } from '../lease/znodes.js'
-import type { MeshOptions } from './mesh.js'
 import { placeOf } from './own-address.js'
 
 const SOCKETS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 10_000 } as const
@@ -29,7 +34,7 @@ const CLOSE_MS = 1000
 /** A replaced key holds this long, so that the instances can prove the next one on their connections. */
 const FORMER_KEY_MS = 5000
 
-export function tcpNetwork(zk: AnyClient, options: MeshOptions): BusNetwork {
+export function tcpNetwork(zk: Client<unknown>, options: BusPlace): BusNetwork {
   return {
     afterLoop: callback => void setImmediate(callback),
     async open(instance) {
@@ -56,7 +61,7 @@ class TcpEndpoint implements BusEndpoint {
     this.#guard = new SecretGuard([new SharedSecret(instance.key)], RUNTIME_HAS_PSK ? 'preferred' : 'unavailable')
   }
 
-  async listen(zk: AnyClient, options: MeshOptions): Promise<void> {
+  async listen(zk: Client<unknown>, options: BusPlace): Promise<void> {
     const { address, host, port } = await placeOf(zk, options)
     // A script beside the service has its variables, and so has the next process of a reload.
     for (const attempt of new Set([port, 0])) {

@@ -60,6 +60,25 @@ describe('Bus over TCP', () => {
       for (const each of heard) expect(each).to.deep.equal(['start', large, ...upTo(1000)])
     })
 
+  it('lets timers run between the messages of a burst', async () => {
+    const [member, client] = [await open(zk), await open(await remote())]
+    const heard = await listen(member)
+    member.messages$('news').subscribe(() => {
+      for (const end = performance.now() + 0.2; performance.now() < end; );
+    })
+    let [before, most] = [0, 0]
+    const timer = setInterval(() => {
+      most = Math.max(most, heard.length - before)
+      before = heard.length
+    }, 1)
+    closing.push(() => clearInterval(timer))
+    for (const index of upTo(500)) void client.publish('news', index)
+    await until('the messages', () => before === 501)
+    expect(heard).to.deep.equal(['start', ...upTo(500)])
+    // A slice of 2 ms ends at a multiple of 16 messages, however slow the machine is.
+    expect(most).to.be.at.most(48)
+  })
+
   it('shares the port of VIVARIUM_BUS_PORT among its buses, keeps them apart, and frees it', async () => {
     const [one, other] = [await open(zk, '/one'), await open(zk, '/other')]
     expect([await addresses('/one'), await addresses('/other')].flat()).to.deep.equal(

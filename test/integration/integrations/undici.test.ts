@@ -11,7 +11,7 @@ import { text } from 'node:stream/consumers'
 import { expect } from 'chai'
 import * as undici from 'undici'
 import type { Client, ZooKeeperError } from 'vivarium'
-import { Group } from 'vivarium/recipes'
+import { Bus, Group } from 'vivarium/recipes'
 import { type Ensemble, openEnsemble } from 'vivarium/testing'
 import { GroupDispatcher, type GroupDispatcherOptions } from 'vivarium/undici'
 import { type Credentials, makeAuthority } from '../../support/certificates.js'
@@ -83,6 +83,48 @@ describe('GroupDispatcher', () => {
     },
   }
   const call = callers['its own fetch']!
+
+  describe('with the option owner', () => {
+    const owner = { bus: '/bus', service: 'rooms', key: ({ path }: { path: string }) => path.slice(1) || undefined }
+    const get = async (rooms: GroupDispatcher, key: string) => (await rooms.fetch(`/${key}`)).text()
+    const own = async (name: string) => (await Bus.open(zk, '/bus', { name })).serve('rooms', () => undefined)
+
+    it('sends each request to the owner of its key, and one without a key to any member', async () => {
+      for (const name of 'abc') await member(name)
+      const [a, b] = [await own('a'), await own('b')]
+      const rooms = open({ owner })
+      await spread()
+      const keys = [...'0123456789']
+      const owners = () => Promise.all(keys.map(key => get(rooms, key)))
+      const expected = keys.map(key => (a.leaseOf(key) ? 'a' : b.leaseOf(key) && 'b'))
+      expect(await owners())
+        .to.deep.equal(expected)
+        .and.include.members(['a', 'b'])
+      expect(await times(3, () => get(rooms, ''))).to.equal('a b c')
+      await a.close()
+      await spread()
+      expect(new Set(await owners())).to.deep.equal(new Set('b'))
+    })
+
+    it('waits for the next owner if the owner refuses the connection, and tries no other member', async () => {
+      await deadMember('a')
+      await member('b')
+      const a = await own('a')
+      const { code, message } = await failureOf(get(open({ owner, waitForMemberMs: 300 }), 'x'))
+      expect([code, message.includes("cannot reach the key's owner")]).to.deep.equal(['NO_MEMBER', true])
+      const answer = get(open({ owner, waitForMemberMs: 600_000 }), 'x')
+      await a.close()
+      await own('b')
+      expect(await answer).to.equal('b')
+    })
+
+    it('refuses an invalid option, and fails a request whose key is no string', async () => {
+      for (const change of [{ bus: 'bus' }, { service: 'a/b' }, { key: 'id' }])
+        expect(() => open({ owner: { ...owner, ...change } as never })).to.throw('BAD_ARGUMENTS')
+      const rooms = open({ owner: { ...owner, key: () => 7 as never } })
+      expect((await failureOf(get(rooms, 'x'))).code).to.equal('BAD_ARGUMENTS')
+    })
+  })
 
   for (const [caller, call] of Object.entries(callers))
     describe(`called by ${caller}`, () => {

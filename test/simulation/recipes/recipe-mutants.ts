@@ -18,6 +18,7 @@ import { Topic } from '../../../lib/recipes/topic/topic.js'
 import { channelLeaseMutants } from '../channels/channel-mutants.js'
 import { every } from '../host/mutants/host-mutant.js'
 import { replaceMethod } from '../mutants/mutant.js'
+import { busMutants } from './bus-mutants.js'
 import type { RecipeMutant, RecipeScenarioChange } from './recipe-scenario.js'
 
 const lock: RecipeScenarioChange = { recipes: ['lock'] }
@@ -51,6 +52,7 @@ function replaceMembers(change: (names: readonly string[]) => string[]): () => v
 
 export const recipeMutants: readonly RecipeMutant[] = [
   ...channelLeaseMutants,
+  ...busMutants,
   {
     name: 'a fence belongs to the session and not to the grant',
     rows: ['K1'],

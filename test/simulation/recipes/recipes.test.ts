@@ -32,6 +32,13 @@ describe('simulation of leases and recipes', function () {
     expect((await recipeRun(3)).traceHash).to.equal((await recipeRun(3)).traceHash)
   })
 
+  it('K15, K16: holds for a bus, which runs the same way every time', async () => {
+    const run = (seed: number, recipe: string) => recipeRun(seed, { scenario: { recipes: [recipe] } })
+    const runs = [await run(3, 'bus'), await run(3, 'bus'), await run(8, 'bus'), await run(4, 'bus-owners')]
+    expect(runs.flatMap(({ violation }) => violation ?? [])).to.deep.equal([])
+    expect(runs[0]!.traceHash).to.equal(runs[1]!.traceHash)
+  })
+
   const kills = readKills()
   for (const mutant of recipeMutants) {
     it(`${mutant.rows.join(' or ')}: notices that ${mutant.name}`, async () => {

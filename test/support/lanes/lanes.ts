@@ -36,6 +36,7 @@ export const lanes = {
     'zookeeper/',
     'integration/admin/',
     'integration/backup/',
+    'integration/bus/',
     'components/host/backup/',
     'components/store/',
     'integration/cli/',

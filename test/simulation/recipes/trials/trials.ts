@@ -1,5 +1,7 @@
 /** The trial of each recipe, by the name that `--recipe` takes. */
 import { barrierTrial } from './barrier-trial.js'
+import { busOwnersTrial } from './bus-owners-trial.js'
+import { busTrial } from './bus-trial.js'
 import { counterTrial } from './counter-trial.js'
 import { doubleBarrierTrial } from './double-barrier-trial.js'
 import { groupTrial } from './group-trial.js'
@@ -37,6 +39,8 @@ export const separateTrials: Readonly<Record<string, MakeTrial>> = {
   'multi-lock': multiLockTrial,
   'rate-limiter': rateLimiterTrial,
   topic: topicTrial,
+  bus: busTrial,
+  'bus-owners': busOwnersTrial,
 }
 
 export const trials = { ...drawnTrials, ...separateTrials }

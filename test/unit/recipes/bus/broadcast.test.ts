@@ -4,9 +4,9 @@ import { firstValueFrom, take, toArray } from 'rxjs'
 import { json, Permission, raw, text } from '../../../../lib/index.js'
 import { Link } from '../../../../lib/recipes/bus/link.js'
 import { Bus } from '../../../../lib/recipes/index.js'
+import { BusBench } from '../../../integration/bus/bus-bench.js'
 import { replaceMethod } from '../../../simulation/mutants/mutant.js'
 import { resultOf, upTo } from '../../../support/peers/observations.js'
-import { BusBench } from './bus-bench.js'
 
 const MIB = 1024 * 1024
 
@@ -63,16 +63,6 @@ describe('Bus: broadcasts', () => {
     await settle(20_000)
     expect(heard).to.deep.equal(upTo(6))
     expect(await bench.one.zk.getChildren('/bus/instances')).to.have.length(3)
-  })
-
-  it('tell a new instance of more subjects than fit into a queue', async () => {
-    const subject = (index: number) => `${index}`.padEnd(1000, '.')
-    for (const index of upTo(9000)) {
-      bench.one.bus.messages$(subject(index)).subscribe()
-      if (index % 1000 === 0) await settle()
-    }
-    const { bus } = await bench.open(2)
-    expect(upTo(9000).filter(index => bus.subscribers(subject(index)) !== 1)).to.deep.equal([])
   })
 
   it('go on without a quorum', async () => {
@@ -194,6 +184,15 @@ describe('Bus: broadcasts', () => {
       expect(await resultOf(Bus.open(zk, '/bus', options as never))).to.equal('BAD_ARGUMENTS')
     await zk.create('/other/key', 'short', { parents: true })
     expect(await resultOf(Bus.open(zk, '/other'))).to.equal('INVALID_DATA')
+  })
+
+  it('go on with a warning when the key is overwritten with a short one', async () => {
+    const heard = await bench.listen(bench.two)
+    await bench.one.zk.set('/bus/key', 'short')
+    await settle()
+    await bench.one.bus.publish('news', 1)
+    await settle()
+    expect([heard, bench.warnings.filter(line => line.includes('keeps the former key')).length]).to.deep.equal([[1], 3])
   })
 
   it('are closed to a client that may only read the recipe', async () => {

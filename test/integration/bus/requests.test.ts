@@ -1,8 +1,7 @@
 /** Requests to the owner of a key, on virtual time. */
 import { expect } from 'chai'
-import type { ZooKeeperError } from '../../../../lib/index.js'
-import type { BusService } from '../../../../lib/recipes/index.js'
-import { resultOf, upTo } from '../../../support/peers/observations.js'
+import type { ZooKeeperError } from '../../../lib/index.js'
+import { resultOf, upTo } from '../../support/peers/observations.js'
 import { BusBench, type Instance } from './bus-bench.js'
 
 const KEYS = upTo(300).map(index => `room-${index}`)
@@ -18,11 +17,11 @@ describe('Bus: requests', () => {
 
   it('run at one owner for all callers, and only the keys of an instance that joins move, to a higher fence', async () => {
     const { one, two, three } = bench
-    const services: Record<string, BusService> = { one: await serve(one, 'one'), two: await serve(two, 'two') }
+    const earlier = { one: await serve(one, 'one'), two: await serve(two, 'two') }
     await settle()
     const before = await owners(three)
     expect(await owners(one)).to.deep.equal(before)
-    services.three = await serve(three, 'three')
+    const services = { ...earlier, three: await serve(three, 'three') }
     await settle()
     const after = await owners(two)
     const moved = after.filter((owner, at) => owner.fence !== before[at]!.fence)
@@ -103,22 +102,6 @@ describe('Bus: requests', () => {
     expect(await failure(one.bus.request('rooms', 'large', 0))).to.equal('DATA_TOO_LARGE unknown')
     const { code, message } = (await one.bus.request('rooms', 'a/b', 0).catch(error => error)) as ZooKeeperError
     expect([code, message.endsWith('it is full')]).to.deep.equal(['HANDLER_FAILED', true])
-  })
-
-  it('wait for room in the queue, and are refused past 64 MiB or 10,000', async () => {
-    const { one, two } = bench
-    await two.bus.serve('rooms', () => 'ok')
-    for (const [count, request] of [
-      [64, 'x'.repeat(2 ** 20 - 100)],
-      [10_000, ''],
-    ] as const) {
-      const results = await Promise.all(upTo(count + 1).map(() => failure(one.bus.request('rooms', 'a', request))))
-      expect([results.lastIndexOf('ok'), ...new Set(results)]).to.deep.equal([
-        count - 1,
-        'ok',
-        'OVERLOADED not-applied',
-      ])
-    }
   })
 
   it('refuse bad input', async () => {

@@ -1,0 +1,109 @@
+/** The znodes and frames of a bus as release 0.4 writes them. An instance of that release runs beside later ones. */
+import { expect } from 'chai'
+import { internalsOf } from '../../../lib/client/session/client-internals.js'
+import { text } from '../../../lib/index.js'
+import { busNetworkOf } from '../../../lib/platform/transport/bus-network.js'
+import type { Connection } from '../../../lib/platform/transport/transport.js'
+import { shareOf } from '../../../lib/recipes/bus/owners.js'
+import { Bus } from '../../../lib/recipes/index.js'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+
+const KEY = '00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff'
+const ID = 'ffffffffffffffff'
+const MEMBER = '_c_1b4e28ba-2fa1-41d2-a83f-0016d3cca427-member-0000000000'
+const LOCK = '_c_6fa459ea-ee8a-4ca4-a94e-db77e160355e-lock-0000000000'
+/** The instance ID listens on machine 1, and owns the key `a`. */
+const ZNODES = {
+  '/bus/key': KEY,
+  [`/bus/instances/${ID}@1`]: '{"data":"web-1:4711"}',
+  [`/bus/services/rooms/members/${MEMBER}`]: `${ID} web-1:4711`,
+  [`/bus/services/rooms/shares/51/${LOCK}`]: MEMBER,
+}
+
+/** Type, number and length of the name in hexadecimal digits, then name and payload as text. */
+const frameOf = (line: string) =>
+  Buffer.concat([Buffer.from(line.slice(0, 20).replaceAll(' ', ''), 'hex'), Buffer.from(line.slice(21))])
+const lineOf = (bytes: Buffer) =>
+  `${bytes.toString('hex', 0, 1)} ${bytes.toString('hex', 1, 7)} ${bytes.toString('hex', 7, 9)} ${bytes.subarray(9)}`.trim()
+
+describe('a bus of release 0.4', () => {
+  let ensemble: Ensemble
+  afterEach(() => ensemble?.close())
+
+  it('has the same share for each key', () => {
+    expect(['', 'a', 'room-17', 'é😀'].map(shareOf)).to.deep.equal([11, 51, 28, 48])
+  })
+
+  it('is found by its znodes, and exchanges the same frames', async () => {
+    ensemble = await openEnsemble(1, { seed: 1 })
+    const zk = await ensemble.client(1, { codec: text })
+    for (const [path, value] of Object.entries(ZNODES)) await zk.create(path, value, { parents: true })
+    const got: string[] = []
+    let connection: Connection | undefined
+    const send = (...lines: string[]) => {
+      for (const line of lines) connection!.send([frameOf(line)])
+      return ensemble.advance(500)
+    }
+    const accept = (accepted: Connection): void => {
+      connection = accepted
+      accepted.start({ frame: bytes => got.push(lineOf(Buffer.from(bytes))), closed() {}, drained() {} })
+      for (const line of [`01 000000000001 0010 ${ID}`, '03 000000000007 0004 news', '06 000000000000 0000'])
+        accepted.send([frameOf(line)])
+    }
+    await busNetworkOf(internalsOf(zk).clock)!.open({ id: ID, key: Buffer.from(KEY), accept })
+
+    const bus = await Bus.open(zk, '/bus', { name: 'web-2:4712' })
+    const own = (await zk.getChildren('/bus/instances')).find(name => !name.startsWith(ID))!
+    const id = own.slice(0, 16)
+    expect([own, (await zk.get(`/bus/instances/${own}`)).value]).to.deep.equal([`${id}@1`, '{"data":"web-2:4712"}'])
+    const records: unknown[] = []
+    const subscription = bus.messages$('é').subscribe(record => records.push(record))
+    await bus.publish('news', 'hi')
+    await send(
+      '04 000000000001 0002 é',
+      '87 000000000000 0002 éone',
+      '07 000000000000 0002 é',
+      '08 000000000003 0002 é',
+    )
+    await send('7f 000000000000 0000', '03 000000000008 0001 b')
+    subscription.unsubscribe()
+    const failure = ({ code, outcome }: { code: string; outcome: string }) => `${code} ${outcome}`
+    const answers = Promise.all(['1', '2', '3'].map(request => bus.request('rooms', 'a', request).catch(failure)))
+    await send()
+    await send('0b 000000000001 0000', '8c 000000000002 000a OVERLOADEDwhy', '8d 000000000003 000e HANDLER_FAILEDwhy')
+    await send('8a 000000000001 0000 yes')
+    await bus.serve('echo', (key, request) => (key === 'a' ? request : Promise.reject(new Error('why'))))
+    await send()
+    const [member] = await zk.getChildren('/bus/services/echo/members')
+    expect((await zk.get(`/bus/services/echo/members/${member}`)).value).to.equal(`${id} web-2:4712`)
+    for (const request of ['89 000000000001 0006 echo/ahi', '09 000000000002 0006 echo/b', '09 000000000003 0003 x/a'])
+      await send(request)
+    await bus.close()
+    await send()
+
+    expect(records).to.deep.equal([
+      { type: 'start' },
+      { type: 'message', value: 'one' },
+      { type: 'message', value: undefined },
+      { type: 'gap', missed: 3 },
+    ])
+    expect(await answers).to.deep.equal(['yes', 'OVERLOADED not-applied', 'HANDLER_FAILED unknown'])
+    expect(got).to.deep.equal([
+      `01 000000000002 0010 ${id}`,
+      '06 000000000000 0000',
+      '04 000000000007 0004 news',
+      '03 000000000001 0002 é',
+      '87 000000000000 0004 newshi',
+      '84 000000000008 0001 b\x01',
+      '05 000000000001 0002 é',
+      '89 000000000001 0007 rooms/a1',
+      '89 000000000002 0007 rooms/a2',
+      '89 000000000003 0007 rooms/a3',
+      '89 000000000001 0007 rooms/a1',
+      '8a 000000000001 0000 hi',
+      '8d 000000000002 000e HANDLER_FAILEDwhy',
+      '0b 000000000003 0000',
+      '02 000000000000 0000',
+    ])
+  })
+})

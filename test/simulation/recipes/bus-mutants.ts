@@ -1,0 +1,87 @@
+/** Mutants of the bus, and the rows that they break. */
+
+import { aborted } from '../../../lib/platform/waits.js'
+import { encodeFrame, Type } from '../../../lib/recipes/bus/frames.js'
+import { Link } from '../../../lib/recipes/bus/link.js'
+import { Requests } from '../../../lib/recipes/bus/requests.js'
+import { Subscriptions } from '../../../lib/recipes/bus/subscriptions.js'
+import { Partition } from '../../../lib/recipes/groups/partition.js'
+import type { Lease } from '../../../lib/recipes/index.js'
+import { every } from '../host/mutants/host-mutant.js'
+import { replaceMethod } from '../mutants/mutant.js'
+import type { RecipeMutant } from './recipe-scenario.js'
+
+const broadcasts = { rows: ['K15'], scenario: { recipes: ['bus'] } }
+const owners = { rows: ['K16'], scenario: { recipes: ['bus-owners'] } }
+
+/** Changes what a partition runs for each share. */
+function replaceWork(change: (work: (lease: Lease) => unknown, lease: Lease) => unknown): () => void {
+  return replaceMethod(Partition.prototype, 'run', run => {
+    return function (this: Partition, work, options) {
+      return run.call(this, (lease, share) => change(given => work(given, share), lease), options)
+    }
+  })
+}
+
+export const busMutants: readonly RecipeMutant[] = [
+  {
+    ...broadcasts,
+    name: 'a bus sends a message after the next one',
+    apply() {
+      const [now, held] = [every(20), new WeakMap<Link, Uint8Array[]>()]
+      return replaceMethod(Link.prototype, 'offer', offer => {
+        return function (this: Link, frame) {
+          const frames = [frame, ...(held.get(this) ?? [])]
+          held.set(this, now() ? frames.splice(0) : [])
+          return frames.every(each => offer.call(this, each))
+        }
+      })
+    },
+  },
+  {
+    ...broadcasts,
+    name: 'a bus does not report the messages that did not fit into a queue',
+    apply: () =>
+      replaceMethod(Link.prototype, 'send', send => {
+        return function (this: Link, frame) {
+          send.call(this, frame[0] === Type.GAP ? encodeFrame(0) : frame)
+        }
+      }),
+  },
+  {
+    ...broadcasts,
+    name: 'a bus reports a broken link only when it breaks, and not when it is back',
+    apply: () =>
+      replaceMethod(Subscriptions.prototype, 'frame', frame => {
+        return function (this: Subscriptions<unknown>, link, given) {
+          frame.call(this, link, given.type === Type.SUBSCRIBED ? { ...given, payload: null } : given)
+        }
+      }),
+  },
+  {
+    ...broadcasts,
+    name: 'a bus does not report an instance that has gone without a link',
+    scenario: { recipes: ['bus'], faultEveryMs: 600, faults: ['partition', 'crashSilently'] },
+    apply: () => replaceMethod(Subscriptions.prototype, 'missed', () => () => undefined),
+  },
+  {
+    ...owners,
+    name: 'a bus repeats a request after a broken link',
+    apply: () =>
+      replaceMethod(Requests.prototype, 'unlinked', unlinked => {
+        return function (this: Requests<unknown>, link) {
+          unlinked.call(this, link, true)
+        }
+      }),
+  },
+  {
+    ...owners,
+    name: 'a bus passes a key on while its handlers run',
+    apply: () => replaceWork((work, lease) => Promise.race([work(lease), aborted(lease.signal)])),
+  },
+  {
+    ...owners,
+    name: 'a bus handles requests after the end of their lease',
+    apply: () => replaceWork((work, lease) => void work({ ...lease, signal: new AbortController().signal } as Lease)),
+  },
+]
