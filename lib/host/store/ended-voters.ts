@@ -87,11 +87,11 @@ export class EndedVoters {
     const answer = await within(options.clock, ASK_MS, signal, ask =>
       sendRequest(entry.address, { kind: 'query' }, ask),
     )
-    // The founder of an ensemble answers as a joining peer until it opens.
-    const isFounder = answer.kind === 'joining' && answer.self.incarnation === entry.incarnation
-    const isVacant = hasNoMember(answer) && !isFounder && !isLocal(entry.address)
+    // The first voter of an ensemble answers as a joining peer until it opens.
+    const isFirstVoter = answer.kind === 'joining' && answer.self.incarnation === entry.incarnation
+    const isVacant = hasNoMember(answer) && !isFirstVoter && !isLocal(entry.address)
     if (isVacant && (entry.volatile || state === 'missing')) return 'ended'
-    const isThere = isFounder || (answer.kind === 'member' && answer.copy?.incarnation === entry.incarnation)
+    const isThere = isFirstVoter || (answer.kind === 'member' && answer.copy?.incarnation === entry.incarnation)
     return state === 'missing' && !isThere ? 'silent' : 'unproven'
   }
 }

@@ -24,7 +24,7 @@ import { EndedVoters } from './ended-voters.js'
 import type { FleetStore, Found } from './fleet-store.js'
 import { type FleetRecord, relationOf } from './record.js'
 
-const FOUNDER = 1 as PeerId
+const FIRST_ID = 1 as PeerId
 const NOBODY: ReadonlySet<string> = new Set()
 const DAMAGE_CODES = ['STORE_DAMAGED', 'BACKUP_DAMAGED', 'BACKUP_TRUNCATED', 'FILE_INVALID'] as const
 /** The last leader may have been elected just before it could write the record. */
@@ -107,9 +107,9 @@ export class Restoration {
     const epoch = epochAfter(last, backup?.time ?? clock.wall(), clock.wall(), protocol.firstEpoch === 'clock')
     const recoveryId = `${formatZxid(kept)}-${Buffer.from(random.bytes(6)).toString('hex')}`
     const bootstrapId = bootstrapIdOf(record?.list) ?? backup?.bootstrapId
-    const replaced = { lastId: FOUNDER, ...(bootstrapId !== undefined && bootstrapIdField(bootstrapId)) }
+    const replaced = { lastId: FIRST_ID, ...(bootstrapId !== undefined && bootstrapIdField(bootstrapId)) }
     const { incarnation, process } = self()
-    const voter = { ...self(), id: FOUNDER, role: 'participant' as const }
+    const voter = { ...self(), id: FIRST_ID, role: 'participant' as const }
     return {
       list: recoveredList(replaced, { recoveryId, epoch, voter, standbys: [] }),
       epoch,
@@ -133,16 +133,16 @@ export class Restoration {
   /** The member logs its list when it opens, as after any recovery. */
   async #install(list: DynamicConfig, tree: Tree | undefined): Promise<Outcome> {
     const { location, self } = this.#context
-    if (tree === undefined) return { id: FOUNDER, list }
+    if (tree === undefined) return { id: FIRST_ID, list }
     const at = zxid(list.version.epoch - 1, 1)
     const znodes = withoutEphemerals(tree.znodes, at)
     const header = prepareTree(znodes, at)
     await location.release()
-    const storage = location.storage(FOUNDER, self().incarnation)
+    const storage = location.storage(FIRST_ID, self().incarnation)
     await storage.open()
     await installTree(storage, header, chunksOf([...znodes], [])).finally(() => storage.close())
     await location.take()
-    return { id: FOUNDER, list }
+    return { id: FIRST_ID, list }
   }
 }
 

@@ -41,8 +41,8 @@ export class Survivor extends StoreTask {
     const { host, self } = this.context
     const { succession } = this.#recovery
     if (!succeeds(list, succession.list)) return void host.fail('ENSEMBLE_MISMATCH', WENT_ON)
-    const isFounder = entryOf(list, self)?.role === 'participant' && this.#hasKept(list)
-    return isFounder ? this.#recovery.found(list) : succession.supersede(list)
+    const isFirstVoter = entryOf(list, self)?.role === 'participant' && this.#hasKept(list)
+    return isFirstVoter ? this.#recovery.found(list) : succession.supersede(list)
   }
 
   #hasKept(list: DynamicConfig): boolean {
