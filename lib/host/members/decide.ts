@@ -12,7 +12,7 @@ import type { DynamicConfig } from '../../model/members/member-list.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
 import { isExpected, type Plan, rules } from './rules.js'
-import { EnsembleHealth, idsOf, isTemporary, named, type Situation, without } from './voter-safety.js'
+import { EnsembleHealth, idsOf, isStandby, isTemporary, named, type Situation, without } from './voter-safety.js'
 import { asStandby } from './voter-selection.js'
 
 export interface Step {
@@ -38,7 +38,8 @@ export function decide(situation: Situation): Decision {
   const failuresSurvived = Math.max(0, survived)
   if (former !== undefined) return { failuresSurvived, waiting: ['a change of the voters is in progress'] }
   if (!ensemble.hasQuorum(ensemble.voters)) return { failuresSurvived, waiting: ['no quorum keeps up with the leader'] }
-  const waiting = ensemble.canPromote ? [] : ['no standby can get a vote while the store fails']
+  const mustWait = !ensemble.canPromote && ensemble.nonVoters.some(isStandby)
+  const waiting = mustWait ? ['no standby can get a vote while the store fails'] : []
   for (const rule of rules) {
     const plan = rule(ensemble)
     if (plan === undefined) continue

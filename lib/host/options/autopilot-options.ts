@@ -18,7 +18,7 @@ export const autopilotNumbers = {
  */
 export interface AutopilotOptions extends NumberOptions<typeof autopilotNumbers> {
   /**
-   * The target number of voters. With 1, one member votes while there are fewer than three, and three vote from then on.
+   * The target number of voters. With 1, one member votes until there are three, and then three do.
    * @default 3, or the initial number in `members` or `bootstrap` if that is larger
    */
   readonly voters?: 1 | 3 | 5 | 7 | undefined

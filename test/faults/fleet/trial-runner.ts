@@ -29,7 +29,7 @@ export class TrialRunner {
     const trial = new Trial(writePeriodMs)
     // The log also outlasts a trial that is interrupted.
     keepFolder(trial.directory)
-    const problems: string[] = []
+    const { problems } = trial
     await trial.site.open()
     await scenario(trial).catch(error => problems.push(error.message))
     await trial.close()

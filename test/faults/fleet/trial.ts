@@ -25,6 +25,8 @@ export class Trial {
   readonly site = new Site(this.directory)
   readonly running = new Set<Instance>()
   readonly results: StepResult[] = []
+  /** These fail the trial, and let it go on. */
+  readonly problems: string[] = []
   /** The status of each process when the fleet last settled. */
   statuses = new Map<Instance, StatusReport>()
   onStart: (instance: Instance) => void = () => undefined

@@ -6,6 +6,7 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as pause } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { root } from '../../support/built.js'
@@ -15,6 +16,7 @@ import { until } from '../../support/until.js'
 import { install } from './projects.js'
 
 const [shipped] = createRequire(import.meta.url)(join(root, 'examples/deploy/ecosystem.config.cjs')).apps
+const [withStore] = createRequire(import.meta.url)(join(root, 'examples/deploy/pm2.config.cjs')).apps
 const INSTANCES_MAX = 6
 const WRITERS = 4
 
@@ -168,6 +170,16 @@ export function describePm2(): void {
       )
       await shop.start()
       await shop.underLoad('reload shop', 'scale shop 6', 'scale shop 3', 'reload shop')
+    })
+
+    it('with a store, reloads and scales from one instance on, and keeps the data without any', async () => {
+      const none = { VIVARIUM_JOIN: '', VIVARIUM_PEER_PORT: '', VIVARIUM_CLIENT_PORT: '', VIVARIUM_DATA_DIR: '' }
+      const store = pathToFileURL(temporaryFolder()).href
+      await shop.configure(withStore, { ...none, VIVARIUM_STORE: store, THREAD: '1' })
+      await shop.start()
+      await shop.underLoad('reload shop', 'scale shop 4', 'scale shop 1', 'reload shop')
+      await shop.pm2('delete shop')
+      await shop.start()
     })
 
     it('reloads a lone peer with a directory', async () => {

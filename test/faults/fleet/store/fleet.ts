@@ -3,7 +3,7 @@
  * - each lock has had one holder at a time, with growing fences, and is granted again;
  * - no instance has lost a lease, unless the step has excused it.
  */
-import { deepEqual, match, ok } from 'node:assert/strict'
+import { match, ok } from 'node:assert/strict'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Health } from '../../../../lib/index.js'
 import type { Instance } from '../instance.js'
@@ -57,13 +57,16 @@ export class Fleet {
     })
     const excused = [...this.excused].map(each => this.#names.get(each))
     this.excused.clear()
-    const problems = [...this.#holders.violations(), ...this.#holders.takeLosses(each => excused.includes(each))]
-    deepEqual(problems, [], `${name}: ${problems.join('; ')}`)
+    for (const loss of this.#holders.takeLosses(each => excused.includes(each)))
+      this.trial.problems.push(`${name}: ${loss}`)
+    const violations = this.#holders.violations()
+    ok(violations.length === 0, `${name}: ${violations.join('; ')}`)
     ok(this.running.length === size, `${name}: ${this.running.length} instances run`)
   }
 
   scale(size: number): Promise<void> {
-    const name = this.running.length === 0 ? `${size} start at once` : `scale from ${this.running.length} to ${size}`
+    const name =
+      this.running.length === 0 ? `the first start of ${size}` : `scale from ${this.running.length} to ${size}`
     return this.step(name, size, {}, () => this.platform.scale(size))
   }
 
