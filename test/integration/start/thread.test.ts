@@ -160,6 +160,14 @@ describe('the thread of a member', function () {
       expect(outputs.join()).to.not.include(FALLBACK)
     })
 
+    it("gives way to the main thread if clones are foreign objects, as in Jest's vm context", async () => {
+      const foreign =
+        "const vm = await import('node:vm'); globalThis.structuredClone = () => vm.runInNewContext('({})')"
+      expect(await outputOf([], foreign))
+        .to.include(FALLBACK)
+        .and.include('vm context')
+    })
+
     it('gives way to the main thread if workers are forbidden, or if it dies at its start', async () => {
       const permission = process.allowedNodeEnvironmentFlags.has('--permission') ? '' : 'experimental-'
       const network = process.allowedNodeEnvironmentFlags.has('--allow-net') ? ['--allow-net'] : []
