@@ -9,6 +9,7 @@ import { createHash } from 'node:crypto'
 import type { Subscription } from 'rxjs'
 import {
   Adapter,
+  type BroadcastFlags,
   type BroadcastOptions,
   ClusterAdapter,
   type ClusterMessage,
@@ -52,6 +53,9 @@ interface Shared {
   readonly adapters: Set<Adapter>
   warn(problem: Problem, message: string): void
 }
+
+/** A broadcast without acknowledgements. It is half as long as the cluster adapter's message, and gets no offset. */
+type Broadcast = [packet: unknown, rooms: Room[], except: Room[], flags: BroadcastFlags]
 
 /** The sockets of a server may not fit into one message. Then each part has their total number. */
 type Sockets = { requestId: string; sockets: unknown[]; total?: number }
@@ -146,7 +150,8 @@ class BusAdapter extends ClusterAdapter implements VivariumAdapter {
   }
 
   override broadcast(packet: unknown, opts: BroadcastOptions): Promise<void> {
-    this.#tellOthers(MessageType.BROADCAST, opts, { packet })
+    const { rooms, except = [], flags = {} } = opts
+    if (!flags.local) void this.#send(this.#subject, [packet, [...rooms], [...except], flags] satisfies Broadcast)
     local.broadcast.call(this, packet, opts)
     return DONE
   }
@@ -220,17 +225,16 @@ class BusAdapter extends ClusterAdapter implements VivariumAdapter {
   #receive(bytes: Buffer): void {
     const { length } = this.#sender
     if (bytes.toString('latin1', 0, length) === this.uid) return
-    let message: ClusterMessage | ClusterResponse
+    let message: Broadcast | ClusterMessage | ClusterResponse
     try {
       message = this.#shared.parser.decode(bytes.subarray(length)) as typeof message
     } catch (error) {
       this.#missed(this.#subject, `the parser cannot decode it: ${reasonIn(error)}`)
       return
     }
-    if (message.type === MessageType.BROADCAST && message.data.requestId === undefined) {
-      // With `connectionStateRecovery`, the cluster adapter would append an offset to the arguments.
-      const { rooms, except, flags } = message.data.opts
-      local.broadcast.call(this, message.data.packet, { rooms: new Set(rooms), except: new Set(except), flags })
+    if (Array.isArray(message)) {
+      const [packet, rooms, except, flags] = message
+      local.broadcast.call(this, packet, { rooms: new Set(rooms), except: new Set(except), flags })
     } else if (message.type === MessageType.FETCH_SOCKETS_RESPONSE) this.#receivePart(message, message.data)
     else this.onMessage(message as ClusterMessage)
   }

@@ -5,9 +5,11 @@
  *   second one, so the data of a client cannot forge a reference.
  */
 
-/** Converts the messages between the instances to bytes and back. `notepack.io` and `@msgpack/msgpack` fit. */
+/** Converts the messages between the instances to bytes and back. The module `notepack.io` is one. */
 export interface AdapterParser {
+  /** A string is sent as UTF-8. */
   encode(message: unknown): Uint8Array | string
+  /** If it throws, the adapter reports a gap. */
   decode(bytes: Buffer): unknown
 }
 

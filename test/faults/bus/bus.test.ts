@@ -59,13 +59,15 @@ describe('a bus between three members', function () {
     for (const state of await statesOf(all)) expect(state.silentLosses).to.equal(0)
   })
 
-  it('K16: fails no request when an owner gets SIGTERM', async () => {
+  it('K16, K17: fails no request and forgets no count when an owner gets SIGTERM', async () => {
     const [caller, staying, stopping] = all as [Instance, Instance, Instance]
     for (const each of [staying, stopping]) await each.ask('serve')
     await caller.ask('requests')
+    expect(await stopping.ask('count')).to.deep.equal([1])
     stopping.signal('SIGTERM')
     expect(await stopping.ended).to.include({ code: 0 })
     expect(await caller.ask('stop')).to.have.members([staying.child.pid, stopping.child.pid])
+    expect(await caller.ask('count')).to.deep.equal([2])
   })
 })
 

@@ -3,11 +3,12 @@ import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { start } from 'vivarium'
-import { Bus, Lock } from 'vivarium/recipes'
+import { Bus, Lock, RateLimiter } from 'vivarium/recipes'
 
 const zk = await start({ stopOnSignal: true, wait: true })
 const bus = await Bus.open(zk, '/bus')
 const lease = await new Lock(zk, `/locks/${process.pid}`).acquire()
+const limiter = new RateLimiter(zk, '/limits/api', { limit: 100, windowMs: 600_000, durable: false, timeout: 30_000 })
 const heard = { messages: 0, gaps: 0, silentLosses: 0 }
 /** The number of each sender's last message, and how many gaps came before it. */
 const last = new Map()
@@ -52,6 +53,11 @@ const commands = {
     epoch: zk.peer?.status.epoch,
   }),
   addresses: async () => (await zk.getChildren('/bus/instances', { fresh: true })).map(name => name.split('@')[1]),
+  /** Takes a token of each of many keys, and resolves with the different counts. */
+  async count() {
+    const decisions = await Promise.all(Array.from({ length: 3000 }, (_, key) => limiter.take(`${key}`)))
+    return [...new Set(decisions.map(({ remaining }) => 100 - remaining))]
+  },
   serve: async () => void (await bus.serve('rooms', () => pause(20, process.pid))),
   /** Sends requests until the command `stop`. Resolves with the owners that have answered, and the errors. */
   async requests() {

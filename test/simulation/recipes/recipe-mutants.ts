@@ -13,6 +13,7 @@ import { hasCode, ZooKeeperError } from '../../../lib/model/errors.js'
 import { SuspendAwareClock } from '../../../lib/platform/suspend-aware-clock.js'
 import { Counter } from '../../../lib/recipes/counters/counter.js'
 import { KnownContenders } from '../../../lib/recipes/lease/known-contenders.js'
+import { InstanceCalls } from '../../../lib/recipes/rate-limiter/memory/instance-calls.js'
 import { TokenStore } from '../../../lib/recipes/rate-limiter/token-store.js'
 import { Topic } from '../../../lib/recipes/topic/topic.js'
 import { channelLeaseMutants } from '../channels/channel-mutants.js'
@@ -317,6 +318,22 @@ export const recipeMutants: readonly RecipeMutant[] = [
           return { ...(await write.call(this, key, state, asked, ticket)), sentAt: this.internals.clock.now() }
         }
       }),
+  },
+  {
+    name: 'a limiter in memory does not announce itself on a new link',
+    rows: ['K17'],
+    scenario: { recipes: ['memory-limiter'], faultEveryMs: 300, faults: ['resetLink'] },
+    apply: () => {
+      const told = new WeakMap<InstanceCalls, Set<string>>()
+      return replaceMethod(InstanceCalls.prototype, 'call', call => {
+        return function (this: InstanceCalls, id: string, name: string, value?: unknown) {
+          const ids = told.get(this) ?? new Set()
+          if (name === 'joined' && ids.has(id)) return Promise.resolve(true) as never
+          if (name === 'joined') told.set(this, ids.add(id))
+          return call.call(this, id, name, value) as never
+        }
+      })
+    },
   },
   {
     name: 'a topic keeps no receipt of what is published',

@@ -59,6 +59,7 @@ export class SharedCounts {
   #forKeys!: SlotOwners
   /** Questions wait for it. */
   #barrier: Promise<void> | undefined
+  #stopped: Promise<unknown> | undefined
   #unsent: Call[] = []
   #wasAsked = false
   #isSweeping = false
@@ -84,8 +85,11 @@ export class SharedCounts {
       handle: (name, value, from) => this.#handle(name, value, from),
       changed: () => this.#changed(),
     })
+    // The process may exit as soon as its client is closed. Its last requests still get their decisions.
+    const forgetStop = this.internals.started?.beforeStop(() => this.#stop())
     const end = (error: ZooKeeperError): void => {
       this.#ended = error
+      forgetStop?.()
     }
     this.#mesh.use(this.#calls)
     this.#mesh.use({
@@ -221,8 +225,10 @@ export class SharedCounts {
   }
 
   async #stop(): Promise<void> {
-    await this.#hold(this.#announce('stopping').then(() => settled(this.#handovers)))
-    await this.#announce('stopped')
+    this.#stopped ??= this.#hold(this.#announce('stopping').then(() => settled(this.#handovers))).then(() =>
+      this.#announce('stopped'),
+    )
+    await this.#stopped
     // Another instance would repeat a question whose answer it does not get.
     await settled(this.#batches)
   }

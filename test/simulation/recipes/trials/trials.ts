@@ -8,6 +8,7 @@ import { groupTrial } from './group-trial.js'
 import { latchTrial } from './latch-trial.js'
 import { leadTrial } from './lead-trial.js'
 import { lockTrial } from './lock-trial.js'
+import { memoryLimiterTrial } from './memory-limiter-trial.js'
 import { multiLockTrial } from './multi-lock-trial.js'
 import { partitionTrial } from './partition-trial.js'
 import { queueTrial } from './queue-trial.js'
@@ -37,6 +38,7 @@ export const drawnTrials: Readonly<Record<string, MakeTrial>> = {
 /** These run alone, in runs of their own. */
 export const separateTrials: Readonly<Record<string, MakeTrial>> = {
   'multi-lock': multiLockTrial,
+  'memory-limiter': memoryLimiterTrial,
   'rate-limiter': rateLimiterTrial,
   topic: topicTrial,
   bus: busTrial,
