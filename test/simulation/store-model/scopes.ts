@@ -51,6 +51,8 @@ export const small: Readonly<Record<string, Scope>> = {
 /** For `npm run suite -- store-model`. */
 export const large: Readonly<Record<string, Scope>> = {
   'from one voter to two and back': { ...one, changes: 2, claims: 1, elections: 1 },
+  'from one voter to any others, twice': { members: 'ABC', voters: 'A', changes: 2, claims: 1 },
+  'two claims and two changes': { ...two, changes: 2, claims: 2, elections: 1 },
   'from three voters to any others': { ...three, changes: 1, claims: 1, elections: 1 },
   'a recovery during a change': { ...three, changes: 1, crashes: 2, replacements: 1 },
   'disks, stops and two replacements': {

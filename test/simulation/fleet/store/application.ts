@@ -6,9 +6,20 @@ import type { Client } from '../../../../lib/client/client.js'
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
 import { type Lease, Lock } from '../../../../lib/recipes/index.js'
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
+import type { Timeline } from '../../../../lib/testing/virtual/timeline.js'
 import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
-import type { StoredFleet } from './stored-fleet.js'
+import type { Verdict } from '../../host/checkers/verdict.js'
+import type { KeptWrites } from './kept-writes.js'
+
+/** What the application needs of its fleet. */
+interface Fleet {
+  readonly setting: { readonly seed: number }
+  readonly time: Timeline
+  readonly verdict: Verdict
+  readonly writes: KeptWrites
+  isStopping(machine: VirtualPeer): boolean
+}
 
 const WRITE_EVERY_MS = 500
 const TURN_EVERY_MS = 2000
@@ -31,12 +42,12 @@ export class Application {
   turns = 0
   /** It keeps its leases, and changes nothing. */
   isIdle = false
-  readonly #fleet: StoredFleet
+  readonly #fleet: Fleet
   readonly #random: SeededRandom
   readonly #clients = new Map<VirtualPeer, Client>()
   #names = 0
 
-  constructor(fleet: StoredFleet) {
+  constructor(fleet: Fleet) {
     this.#fleet = fleet
     this.#random = new SeededRandom(fleet.setting.seed, 'application')
   }

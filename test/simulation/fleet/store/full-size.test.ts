@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { storeMutants } from './store-mutants.js'
 import { storeRun } from './store-run.js'
 import { toThirty } from './stories/starts-and-stops.js'
-import { stories } from './stories/stories.js'
+import { isLong, stories } from './stories/stories.js'
 
 /** Any change of the code changes what a seed does, so a mutant may need more than one. */
 const SEEDS = [1, 2, 3, 4, 5]
@@ -10,7 +10,8 @@ const SEEDS = [1, 2, 3, 4, 5]
 describe('simulated fleets with a store, at full size', function () {
   this.timeout(600_000)
 
-  it(toThirty.name, async () => expect((await storeRun(toThirty, 1)).violation).to.equal(undefined))
+  for (const story of [toThirty, ...stories.filter(isLong)])
+    it(story.name, async () => expect((await storeRun(story, 1)).violation).to.equal(undefined))
 
   for (const mutant of storeMutants) {
     it(`break a promise if ${mutant.name}`, async () => {

@@ -3,8 +3,22 @@ import type { PeerOptions } from '../../../../lib/host/options/peer-options.js'
 import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { HealthCause } from '../../../../lib/model/health-causes.js'
 import { votersOf } from '../../../../lib/model/members/ensemble-config.js'
+import type { Timeline } from '../../../../lib/testing/virtual/timeline.js'
 import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
-import type { StoredFleet } from './stored-fleet.js'
+import type { Verdict } from '../../host/checkers/verdict.js'
+import type { Application } from './application.js'
+import type { VirtualStore } from './virtual-store.js'
+
+/** What an instance needs of its fleet. */
+interface Fleet {
+  readonly setting: { readonly hasDisks: boolean; readonly storeLeaseMs: number | undefined }
+  readonly time: Timeline
+  readonly verdict: Verdict
+  readonly store: VirtualStore
+  readonly application: Application
+  note(text: string): void
+  trouble(text: string): void
+}
 
 export const SECRET = 'the secret of the simulated fleet'
 const RESTART_MS = 1000
@@ -17,9 +31,9 @@ export class Instance {
   isStopping = false
   /** Why its peer has failed, or has not opened or closed. */
   readonly errors: Error[] = []
-  readonly #fleet: StoredFleet
+  readonly #fleet: Fleet
 
-  constructor(fleet: StoredFleet, machine: VirtualPeer, options: Partial<PeerOptions>) {
+  constructor(fleet: Fleet, machine: VirtualPeer, options: Partial<PeerOptions>) {
     this.#fleet = fleet
     this.machine = machine
     this.options = options

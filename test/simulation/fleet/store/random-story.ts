@@ -3,7 +3,7 @@ import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import type { Instance } from './instance.js'
 import type { Story } from './store-run.js'
 import type { Setting, StoredFleet } from './stored-fleet.js'
-import { harms } from './stories/store-troubles.js'
+import { harms } from './stories/failing-store.js'
 import { isRecordWrite, RECORD, storeFaults } from './virtual-store.js'
 
 const EVENTS = 8

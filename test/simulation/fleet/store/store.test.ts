@@ -1,4 +1,4 @@
-/** Each story once. full-size.test.ts has the mutants, and main.ts plays more seeds. */
+/** Most stories, once. full-size.test.ts has the others and the mutants, and main.ts plays more seeds. */
 import { expect } from 'chai'
 import { EndedVoters } from '../../../../lib/host/store/ended-voters.js'
 import { processName } from '../../../../lib/host/store/record.js'
@@ -7,12 +7,12 @@ import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.
 import { randomStory } from './random-story.js'
 import { storeMutants } from './store-mutants.js'
 import { storeRun } from './store-run.js'
-import { stories } from './stories/stories.js'
+import { isLong, stories } from './stories/stories.js'
 
 describe('simulated fleets with a store', function () {
   this.timeout(120_000)
 
-  for (const story of stories)
+  for (const story of stories.filter(each => !isLong(each)))
     it(story.name, async () => expect((await storeRun(story, 1)).violation).to.equal(undefined))
 
   // The virtual network has no loopback address.

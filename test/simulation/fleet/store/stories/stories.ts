@@ -1,8 +1,19 @@
+import type { Story } from '../store-run.js'
 import { backups } from './backups.js'
 import { crashes } from './crashes.js'
+import { failingStore } from './failing-store.js'
 import { proofs } from './proofs.js'
 import { startsAndStops } from './starts-and-stops.js'
-import { storeTroubles } from './store-troubles.js'
 import { twoVoters } from './two-voters.js'
 
-export const stories = [...startsAndStops, ...twoVoters, ...crashes, ...storeTroubles, ...proofs, ...backups]
+export const stories = [...startsAndStops, ...twoVoters, ...crashes, ...failingStore, ...proofs, ...backups]
+
+/** Variants of other stories, and those with many members or minutes. They run in the lane `long`. */
+const LONG = [
+  /and 1 instances with disks|a rollout of 3|moves to a store|stop of all 5/,
+  /of two voters with disks|voters of 5 instances|disks that do not return|after a crash of all 2/,
+  /the store is (slow|refusing)|was damaged is no first start|a damaged part of the backup/,
+  /the proof "(kubelet|none)"|during a short partition|reaches only the store|for its former process/,
+]
+
+export const isLong = ({ name }: Story) => LONG.some(pattern => pattern.test(name))

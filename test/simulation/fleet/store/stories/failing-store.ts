@@ -145,4 +145,4 @@ const lostRecords: Story[] = [
   },
 ]
 
-export const storeTroubles = [...outages, ...lostRecords]
+export const failingStore = [...outages, ...lostRecords]
