@@ -11,7 +11,7 @@ import { setTimeout } from 'node:timers/promises'
 import { type Peer, text } from '../../../lib/index.js'
 import { Bus } from '../../../lib/recipes/index.js'
 import { monotonicMs } from '../../machine.js'
-import { openRedis, redisAdapter } from '../../redis-clients.js'
+import { openRedis, type RedisClient, redisAdapter } from '../../redis-clients.js'
 import { distribution } from '../../statistics.js'
 import type { Deliveries, FleetLoad } from './topics-and-limits.js'
 
@@ -90,7 +90,7 @@ async function openBus(peer: Peer, { name, inFlight, redisPort }: Broadcasts, li
   await subscriber.subscribe(name)
   return {
     send: message => void publisher.publish(name, message),
-    close: () => Promise.all([publisher.quit(), subscriber.quit()]),
+    close: () => quit(publisher, subscriber),
   }
 }
 
@@ -124,6 +124,12 @@ async function openAdapter(peer: Peer, { name, inFlight, redisPort }: Broadcasts
   const [publisher, subscriber] = [await openRedis(redisPort, inFlight), await openRedis(redisPort, 1)]
   return {
     adapter: redisAdapter(publisher, subscriber, name),
-    close: () => Promise.all([publisher.quit(), subscriber.quit()]),
+    close: () => quit(publisher, subscriber),
   }
+}
+
+/** `quit` overtakes the commands that wait for their pipeline, and they would reject. */
+async function quit(publisher: RedisClient, subscriber: RedisClient): Promise<void> {
+  await publisher.ping()
+  await Promise.all([publisher.quit(), subscriber.quit()])
 }
