@@ -58,7 +58,7 @@ export function readRecent<T>(source: object, read: () => T): T {
 }
 
 /** The same, after a new report. */
-export async function readFresh<T>(source: object, read: () => T): Promise<T> {
+export async function readRenewed<T>(source: object, read: () => T): Promise<T> {
   await reportsOf(source)?.refresh()
   return readRecent(source, read)
 }

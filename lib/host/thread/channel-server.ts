@@ -2,7 +2,7 @@
  * The peer's end of the application's channels: forwards each attachment, feed and call to a local channel.
  *
  * - The core renews the application's sessions only while its heartbeat advances.
- * - Each thread has its own clock. A heartbeat is read after it was written, which bounds the offset between the clocks.
+ * - Each thread has its own clock. A heartbeat is read after it was written, which bounds the offset of the clocks.
  *   So the application's copy of a deadline is early by the age of one heartbeat, and never late.
  */
 import type { Channel } from '../../client/channel/channel.js'

@@ -4,7 +4,7 @@
  */
 import type { Client } from '../../client/client.js'
 import type { OpenedPeer } from '../../host/peer.js'
-import { inspectionOf, readFresh } from '../../host/status/peer-inspection.js'
+import { inspectionOf, readRenewed } from '../../host/status/peer-inspection.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { formatId } from '../../model/ids.js'
 import type { InspectedMember, InspectionKind, Inspections, RoleChange } from '../../model/messages/inspection.js'
@@ -71,7 +71,7 @@ class PeerSource implements Source {
   }
 
   async client(): Promise<Client> {
-    const { ok, reasons } = await readFresh(this.#peer, () => this.#peer.health())
+    const { ok, reasons } = await readRenewed(this.#peer, () => this.#peer.health())
     if (!ok) throw new ZooKeeperError('CONNECTION_LOSS', `this member cannot read the tree: ${reasons[0]}`)
     return this.#session.get()
   }
@@ -113,7 +113,7 @@ class PeerSource implements Source {
     } catch {
       // The peer's thread has exited or does not respond. Its health reports which.
       const peer = this.#peer
-      const [status, { causes }] = await readFresh(peer, () => [peer.status, peer.health()] as const)
+      const [status, { causes }] = await readRenewed(peer, () => [peer.status, peer.health()] as const)
       const { id, ensemble, state, role, epoch, applied, members } = status
       return {
         ...{ id, ensemble, state, role, epoch, serving: false, applied: formatId(applied) },
