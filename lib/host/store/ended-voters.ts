@@ -36,6 +36,13 @@ export class EndedVoters {
     return new Map(await Promise.all(proofs))
   }
 
+  /** Whether the ensemble or any voter may have ended. It asks only about the voters. */
+  async mayLackVoter(record: FleetRecord, signal: AbortSignal): Promise<boolean> {
+    const processes = record.processes.filter(({ incarnation }) => record.voters.includes(incarnation))
+    const proofs = await this.prove({ ...record, processes }, signal)
+    return record.end !== undefined || [...proofs.values()].some(proof => proof !== 'unproven')
+  }
+
   /** The addresses of the voters that may still act. */
   running(record: FleetRecord, proofs: Proofs, survivors: ReadonlySet<string>): readonly string[] {
     if (record.end !== undefined) return []

@@ -77,6 +77,8 @@ export class Survivor extends StoreTask {
     const { host, store, self } = this.context
     // The backup of an ensemble that has ended has all writes, so a member that stops has nothing to save.
     if (record.end !== undefined && host.departure?.own !== undefined) return this.#report(undefined)
+    // Asking about every member would take the time of a large fleet that only holds an election.
+    if (host.loss === undefined && !(await this.#ended.mayLackVoter(record, signal))) return this.#report(undefined)
     // The proofs come first. A survivor that had no leader before them could have elected one with a voter since.
     const proofs = await this.#ended.prove(record, signal)
     const assessment = this.#recovery.assess(await this.#recovery.query([]))
