@@ -42,7 +42,7 @@ const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 10_000 } as const
 /** Socket options of a plain server. A TLS server sets the same on each connection. */
 const PLAIN = { noDelay: true, ...KEEP_ALIVE } as const
 /** The frames of the exchange come before the owner's first frame. Without TLS, each frame has a seal. */
-const SEALED = { greetingFrames: EXCHANGE_FRAMES + 1, overheadBytes: SEAL_BYTES } as const
+export const SEALED = { greetingFrames: EXCHANGE_FRAMES + 1, overheadBytes: SEAL_BYTES } as const
 
 /**
  * A transport over TCP. Members' addresses are `tcp://host:port`, with IPv6 literals in brackets.

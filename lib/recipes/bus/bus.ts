@@ -58,7 +58,7 @@ const serveChecks: Checks<ServeOptions> = { ...limitChecks, onRelease: aFunction
  *
  * @example
  * await using bus = await Bus.open(zk, '/bus')
- * bus.messages$('products').subscribe(record => (record.type === 'message' ? cache.delete(record.value) : cache.clear()))
+ * bus.messages$('products').subscribe(one => (one.type === 'message' ? cache.delete(one.value) : cache.clear()))
  * await bus.publish('products', 'sku-17')
  */
 export class Bus<T> implements AsyncDisposable {

@@ -3,11 +3,12 @@
  * - Frames arrive in order until the link ends. Only the last ones may be lost.
  * - At most 8 MiB wait. Values stop at 7 MiB, which leaves room for the frames that report their loss.
  */
-import { FRAME_HEADER_BYTES } from '../../platform/transport/frame.js'
 import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.js'
 
 export const QUEUE_BYTES_MAX = 8 * 1024 * 1024
 const VALUES_BYTES_MAX = 7 * 1024 * 1024
+/** As in platform/transport/frame.ts. The package bundles that file with TLS, which the recipes must not load. */
+const FRAME_HEADER_BYTES = 4
 const HIGH_WATER_BYTES = 1024 * 1024
 
 export class Link {

@@ -17,7 +17,7 @@ import {
   ID_LENGTH,
 } from '../../platform/transport/bus-network.js'
 import type { Connection } from '../../platform/transport/transport.js'
-import { backOff, pause, waitFor, within } from '../../platform/waits.js'
+import { backOff, onLimits, pause, waitFor, within } from '../../platform/waits.js'
 import { Group, type Membership } from '../groups/group.js'
 import { type ScopeOptions, stateWhere } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
@@ -135,12 +135,12 @@ export class Mesh {
     const keys = key$(zk, path, acl, signal)
     const key = (await stateWhere(keys, () => true, signal))!
     this.#network = busNetworkOf(this.#internals.clock) ?? (await import('./tcp-network.js')).tcpNetwork(zk, options)
-    const accept = listen ? (connection: Connection) => this.#greet(connection) : undefined
+    const accept = listen ? (connection: Connection) => this.#handshake(connection) : undefined
     const endpoint = await this.#network.open({ id, key, accept })
     this.#endpoint = endpoint
     signal.throwIfAborted()
     this.#subscriptions.add(keys.subscribe({ next: next => endpoint.replaceKey(next), ...untilEnd }))
-    this.#greet(new Loopback(this.afterLoop))
+    this.#handshake(new Loopback(this.afterLoop))
     const name = memberName(id, endpoint.address)
     const background: ScopeOptions = { signal, background: true }
     this.#membership = await new Group(zk, instancesPath(path), { acl }).join({ name, data: options.name }, background)
@@ -234,7 +234,7 @@ export class Mesh {
         try {
           const connection = await within(clock, CONNECT_MS, signal, limit => endpoint.dial(id, to, limit))
           if (signal.aborted) return connection.destroy()
-          await new Promise<void>(resolve => this.#greet(connection, resolve))
+          await new Promise<void>(resolve => this.#handshake(connection, resolve))
         } catch (error) {
           why = reasonIn(error)
         }
@@ -255,10 +255,14 @@ export class Mesh {
   }
 
   /** Both sides begin with HELLO, and make the connection a link when they have that of the other side. */
-  #greet(connection: Connection, closed?: () => void): void {
+  #handshake(connection: Connection, closed?: () => void): void {
     if (this.signal.aborted) return void connection.destroy()
     const number = ++this.#connections
-    const cancel = this.#internals.clock.schedule(CONNECT_MS, () => connection.destroy())
+    const cancel = onLimits(this.#internals.clock, { ms: CONNECT_MS, signal: this.signal }, () => {
+      cancel()
+      connection.destroy()
+      closed?.()
+    })
     let link: Link | undefined
     const isCurrent = (): boolean => link !== undefined && this.#links.get(link.id) === link
     connection.start({
@@ -280,7 +284,7 @@ export class Mesh {
         closed?.()
         if (!isCurrent()) return
         this.#unlink(link!, false)
-        if (link!.isOwn) this.#greet(new Loopback(this.afterLoop))
+        if (link!.isOwn) this.#handshake(new Loopback(this.afterLoop))
         else this.#connect(link!.id, REDIAL_FIRST_MS)
       },
     })

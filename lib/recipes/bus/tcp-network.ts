@@ -6,12 +6,11 @@
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import type { StreamLink } from '../../../transports/stream-link.js'
 import { StreamSockets } from '../../../transports/stream-sockets.js'
-import { SEAL_BYTES } from '../../../transports/tcp/frame-seal.js'
 import { RUNTIME_HAS_PSK } from '../../../transports/tcp/psk-tls.js'
-import { EXCHANGE_FRAMES } from '../../../transports/tcp/secret-exchange.js'
 import { SecretGuard } from '../../../transports/tcp/secret-guard.js'
 import { SharedSecret } from '../../../transports/tcp/shared-secret.js'
 import { formatTcpAddress, parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
+import { SEALED } from '../../../transports/tcp/tcp-transport.js'
 import type { Client } from '../../client/client.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { reasonIn, ZooKeeperError } from '../../model/errors.js'
@@ -28,7 +27,6 @@ import type { Connection } from '../../platform/transport/transport.js'
 import { placeOf } from './own-address.js'
 
 const SOCKETS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 10_000 } as const
-const FRAMING = { greetingFrames: EXCHANGE_FRAMES + 1, overheadBytes: SEAL_BYTES } as const
 const SCHEME = 'tcp://'
 const CLOSE_MS = 1000
 /** A replaced key holds this long, so that the instances can prove the next one on their connections. */
@@ -50,7 +48,7 @@ class TcpEndpoint implements BusEndpoint {
   readonly #instance: BusInstance
   readonly #internals: ClientInternals
   readonly #guard: SecretGuard
-  readonly #dialled = new StreamSockets(FRAMING)
+  readonly #dialled = new StreamSockets(SEALED)
   readonly #accepted = new Map<StreamLink, Promise<unknown>>()
   #port: SharedPort | undefined
   #cancelFormerKey: (() => void) | undefined
@@ -130,7 +128,7 @@ const ports = new Map<string, SharedPort>()
 /** A listener that passes each connection to the instance whose id it begins with. */
 class SharedPort {
   readonly #place: string
-  readonly #sockets = new StreamSockets(FRAMING)
+  readonly #sockets = new StreamSockets(SEALED)
   readonly #instances = new Map<string, Accept>()
   readonly #listening: Promise<number>
 

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { expect } from 'chai'
-import { type Client, connect as connectTo, json, start } from '../../../lib/index.js'
+import { type Client, connect as connectTo, json, raw, start } from '../../../lib/index.js'
 import { Bus, type BusOptions } from '../../../lib/recipes/index.js'
 import { freePorts } from '../../support/free-ports.js'
 import { resultOf, upTo } from '../../support/peers/observations.js'
@@ -43,6 +43,11 @@ describe('Bus over TCP', () => {
     bus.messages$('news').subscribe(record => heard.push(record.type === 'message' ? record.value : record.type))
     await until('start', () => heard.length > 0)
     return heard
+  }
+
+  async function copyKeyTo(path: string): Promise<void> {
+    const bytes = zk.withCodec(raw)
+    await bytes.create(`${path}/key`, (await bytes.get('/bus/key')).value)
   }
 
   const addresses = async (path: string) => (await zk.getChildren(`${path}/instances`)).map(name => name.split('@')[1])
@@ -121,9 +126,7 @@ describe('Bus over TCP', () => {
     const name = `${id}@127.0.0.1:${(proxy.address() as AddressInfo).port}`
     // Two further buses that find the member behind the proxy. One has its key.
     for (const path of ['/wrong', '/right']) await zk.create(`${path}/instances/${name}`, undefined, { parents: true })
-    await zk.create('/right/key', undefined)
-    const bytes = zk.withCodec<Uint8Array>({ name: 'bytes', encode: value => value, decode: value => value.slice() })
-    await bytes.set('/right/key', (await bytes.get('/bus/key')).value)
+    await copyKeyTo('/right')
     for (const path of ['/wrong', '/right']) await (await open(zk, path, { listen: false })).publish('news', path)
     await until('the messages', () => heard.length > 1)
     expect(heard).to.deep.equal(['start', '/right'])
@@ -132,16 +135,22 @@ describe('Bus over TCP', () => {
       .and.not.match(/news|right/)
   })
 
-  it('gets another key when the key is deleted, without a gap', async () => {
-    const [member, client] = [await open(zk), await open(await remote())]
-    const heard = await listen(member)
+  it('replaces a deleted key without a gap, and ends the connections that have only the former one', async () => {
+    const member = await open(zk)
+    const [name] = await zk.getChildren('/bus/instances')
+    const client = await open(await remote())
+    const heard = await listen(client)
+    await listen(member)
+    await zk.create(`/former/instances/${name}`, undefined, { parents: true })
+    await copyKeyTo('/former')
+    const former = await open(zk, '/former', { listen: false })
+    await until('the link', () => former.subscribers('news') === 1)
     await zk.delete('/bus/key')
+    await until('the end of the link', () => former.subscribers('news') === 0, 15_000)
     const later = await open(await remote())
-    await until('the link', () => later.subscribers('news') === 1)
-    await client.publish('news', 1)
-    await until('the messages', () => heard.length > 1)
-    await later.publish('news', 2)
-    await until('the messages', () => heard.length > 2)
-    expect(heard).to.deep.equal(['start', 1, 2])
+    await until('the links', () => later.subscribers('news') === 2)
+    await member.publish('news', 1)
+    await until('the message', () => heard.length > 1)
+    expect(heard).to.deep.equal(['start', 1])
   })
 })

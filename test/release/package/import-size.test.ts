@@ -60,6 +60,12 @@ describe('importing the package', function () {
     expect(parts).to.have.members(['client', 'recipes', 'rxjs', 'http', 'sockets'])
   })
 
+  it('loads no TLS with the recipes', async () => {
+    const source = `${load('lib', 'recipes', 'index.js')}; console.log(process.moduleLoadList.join())`
+    const { stdout } = await run(process.execPath, ['--input-type=module', '-e', source])
+    expect(stdout.split(',')).to.include('NativeModule os').and.not.include('NativeModule tls')
+  })
+
   it('loads with the first peer what its options need', async () => {
     const files = await filesLoadedBy("await (await vivarium.Peer.open({ id: 1, dataDir: ':memory:' })).close()")
     expect(partsOf(files)).to.have.members(['client', 'facade', 'peer'])
