@@ -6,6 +6,7 @@ module.exports = {
       script: '/srv/shop/service.js',
       instances: 2,
       exec_mode: 'cluster',
+      listen_timeout: 30_000, // a reload stops the old process when the new one listens, or after this time
       kill_timeout: 30_000,
       env: {
         VIVARIUM_STORE: 'file:///var/lib/shop',
