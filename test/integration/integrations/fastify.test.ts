@@ -73,6 +73,8 @@ describe('fastifyVivarium', () => {
       VIVARIUM_SECRET: 'a secret of more than thirty-two characters',
       VIVARIUM_DATA_DIR: ':memory:',
       VIVARIUM_LOG_LEVEL: 'error',
+      // A thread would compile the sources within the time that Fastify gives a plugin.
+      VIVARIUM_THREAD: '0',
     }
     const { app } = await open({ env, probes: { details: true }, metrics: true })
     const ready = await app.inject('/readyz')
