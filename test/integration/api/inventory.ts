@@ -39,6 +39,7 @@ export async function subjectsAt(ensemble: Ensemble, root: string) {
     members: [await new recipes.Group(zk, path()).join(), await new recipes.Group(zk, path()).join()],
     nodes: [await node(), await node()],
     schedule: await recipes.Schedule.open(zk, path(), '@daily'),
+    buses: [await recipes.Bus.open(zk, path()), await recipes.Bus.open(zk, path())],
     mirror: await zk.mirror(root),
     settings: await settings(zk, path(), { defaults: {} }),
   }
@@ -145,6 +146,9 @@ export function recipeCalls(subjects: Subjects): Record<string, Call> {
     'Counter.add': options => new recipes.Counter(zk, path()).add(1, options),
     'Counter.get': options => new recipes.Counter(zk, path()).get(options),
     'IdAllocator.next': options => new recipes.IdAllocator(zk, path()).next(options),
+    'Bus.serve': options => subjects.buses[0]!.serve(`service${path().replaceAll('/', '-')}`, () => 1, options),
+    'Bus.request': options => subjects.buses[0]!.request('unserved', 'key', 1, options),
+    'Bus.close': options => subjects.buses[1]!.close(options),
     'Topic.publish': options => new recipes.Topic(zk, path()).publish(1, options),
     'RateLimiter.take': options => limiter().take('a', options),
     'RateLimiter.acquire': options => limiter().acquire('a', options),

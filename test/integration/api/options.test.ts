@@ -26,6 +26,7 @@ function constructors(zk: Client<unknown>, path: string): Record<string, Call> {
     DoubleBarrier: options => new recipes.DoubleBarrier(zk, path, merged({ members: 1 }, options)),
     Latch: options => new recipes.Latch(zk, path, merged({ count: 1 }, options)),
     Partition: options => new recipes.Partition(zk, path, 1, options),
+    Bus: options => recipes.Bus.open(zk, path, options),
     PersistentNode: options => new recipes.PersistentNode(zk, path, undefined, options),
     Counter: options => new recipes.Counter(zk, path, options),
     IdAllocator: options => new recipes.IdAllocator(zk, path, options),
