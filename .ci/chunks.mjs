@@ -20,6 +20,7 @@ const CHUNKS = {
   sockets: /^(transports\/(tcp|ipc|stream)\/|lib\/platform\/transport\/(listener|socket-file)\.)/,
   connection: /^lib\/(zookeeper\/client\/(open-connection|member-status)|start\/remote-ensemble)\./,
   'client-port': /^lib\/zookeeper\/(server\/client-port|words\/admin-server)\./,
+  script: /^lib\/start\/(beside-service|script-port)\./,
   thread: /^lib\/host\/thread\//,
   settings: /^lib\/client\/settings\/open-settings\./,
   folder: /^lib\/client\/folder\/run-sync\./,

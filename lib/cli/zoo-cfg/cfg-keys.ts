@@ -7,7 +7,7 @@
  * - `vivarium`: not at all.
  * Source: QuorumPeerConfig.parseProperties, and the administrator's guide.
  */
-export type CfgSource = 'file' | 'both' | 'property' | 'vivarium'
+type CfgSource = 'file' | 'both' | 'property' | 'vivarium'
 
 export const cfgKeys = {
   dataDir: 'file',

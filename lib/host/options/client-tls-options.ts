@@ -48,7 +48,7 @@ const certificateChecks: Checks<Certificates> = {
   crl: store,
 }
 
-export const tlsChecks: Checks<ClientTlsOptions> = {
+const tlsChecks: Checks<ClientTlsOptions> = {
   ...certificateChecks,
   port: wholeNumber({ min: 0, max: 65_535 }),
   host: name,
@@ -61,7 +61,7 @@ export const tlsChecks: Checks<ClientTlsOptions> = {
   reloadMs: wholeNumber({ min: 0, max: 86_400_000 }),
 }
 
-export const saslChecks: Checks<ClientSaslOptions> = {
+const saslChecks: Checks<ClientSaslOptions> = {
   users: must(
     value => isRecord(value) && entriesOf(value).flat().every(isName),
     '{ name: password }, none of them empty',

@@ -6,7 +6,7 @@
  */
 import { BLOCK } from '../token-record.js'
 
-export const SLOTS = 1024
+const SLOTS = 1024
 export const KEYS_MAX = 1_000_000
 /** From this number of expiry times on, a key rounds them up to this part of the window. */
 const TIMES_EXACT = 128
