@@ -1,6 +1,8 @@
 /** The table of docs/operating/production.md, row by row. Each row begins with an empty store. */
+
 import { deepEqual, equal, ok } from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
+import { availableParallelism } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Instance } from '../instance.js'
 import { cutBetween } from '../site.js'
@@ -56,6 +58,10 @@ async function scaling(fleet: Fleet): Promise<void> {
     await fleet.scale(size)
     await rollOut(size)
   }
+  // Processes that load share the processors of one machine. With 26 at once on 2 cores, a leader stalls for 5 s and
+  // loses its leases. The simulation starts 30 at once.
+  const step = 2 * availableParallelism()
+  for (let size = 4 + step; size < fleet.settings.most; size += step) await fleet.scale(size)
   for (const size of [fleet.settings.most, 2, 1]) await fleet.scale(size)
 }
 
