@@ -48,7 +48,12 @@ export function addRoutes(app: FastifyInstance, zk: StartedClient, options: Fast
     const given = probes === true ? {} : probes
     const probe = healthHandler(zk, { ...given, details: given.details ?? false })
     // The router may have ignored the case of the URL, or a slash at its end.
-    for (const url of healthPaths) app.get(url, ROUTE, ({ method }, reply) => probe({ method, url }, reply))
+    for (const url of healthPaths)
+      app.get(url, ROUTE, ({ method }, reply) => {
+        // Given the reply itself, a probe that waits for the peer's thread would bypass the hooks.
+        probe({ method, url }, { raw: reply.raw, code: status => reply.code(status) })
+        return reply
+      })
   }
   if (metrics !== false) {
     const { path = '/metrics', ...others } = metrics === true ? {} : metrics

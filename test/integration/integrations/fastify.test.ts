@@ -42,6 +42,15 @@ describe('fastifyVivarium', () => {
     expect([await statusOf(app, '/metrics'), await statusOf(app, '/admin/')]).to.deep.equal([404, 404])
   })
 
+  it("passes the answer of a probe through the hooks, also if it waits for the peer's thread", async function () {
+    // The thread compiles the sources.
+    this.timeout(15_000)
+    const { app } = await open({ peer: { thread: true }, wait: true }, { pluginTimeout: 0 })
+    app.addHook('onSend', async (_request, reply) => void reply.header('x-hook', 'ran'))
+    const { body, headers } = await app.inject('/livez')
+    expect([body, headers['x-hook']]).to.deep.equal(['{"ok":true}', 'ran'])
+  })
+
   it('puts its routes where the options say', async () => {
     const metrics = { path: '/prometheus', labels: { service: 'shop' } }
     const { app } = await open({ prefix: '/internal', probes: false, metrics })
