@@ -14,6 +14,7 @@ import { consistencySuite } from './mirrors/consistency.js'
 import { mirrorSuite } from './mirrors/mirror.js'
 import { settingsSuite } from './mirrors/settings.js'
 import { barrierSuite } from './recipes/barrier.js'
+import { busSuite } from './recipes/bus.js'
 import { counterSuite, idAllocatorSuite } from './recipes/counter.js'
 import { doubleBarrierSuite } from './recipes/double-barrier.js'
 import { groupSuite } from './recipes/group.js'
@@ -48,6 +49,7 @@ export const suites = [
   mirrorSuite,
   settingsSuite,
   barrierSuite,
+  busSuite,
   counterSuite,
   idAllocatorSuite,
   doubleBarrierSuite,

@@ -11,6 +11,7 @@ import { backlogLimits } from '../../../lib/host/thread/backlog.js'
 import { ChannelServer } from '../../../lib/host/thread/channel-server.js'
 import { ApplicationMailbox, PeerMailbox, type ThreadPort } from '../../../lib/host/thread/mailbox.js'
 import { ThreadChannels } from '../../../lib/host/thread/thread-channels.js'
+import { attachBusNetwork, busNetworkOf } from '../../../lib/platform/transport/bus-network.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
@@ -46,6 +47,7 @@ export class ApplicationThread {
     const worker = peer.process!
     const options = peer.options!
     this.process = worker.thread({ offsetMs: random.below(1_000_000), sleeps: true }, () => this.#channels.end())
+    attachBusNetwork(this.process.clock, busNetworkOf(worker.clock)!)
     this.#random = random
     const toWorker = messagesTo(worker, timeline, random)
     const toApplication = messagesTo(this.process, timeline, random)
