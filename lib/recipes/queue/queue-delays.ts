@@ -14,7 +14,7 @@ import { READING_MS_MAX } from '../lease/leader-time.js'
 import { sharedRead } from '../lease/per-path.js'
 import { answered } from '../lease/scope.js'
 import type { QueueContext } from './queue-item.js'
-import { delayOf } from './queue-layout.js'
+import { delayOf, lengthOf } from './queue-layout.js'
 
 /** The most delays that one pass ends. */
 const ENDS_AT_ONCE = 100
@@ -63,10 +63,9 @@ export class QueueDelays {
     const deadlines = new Map<string, number>()
     const unknown: string[] = []
     for (const name of this.#names) {
-      const { until, isLocal } = delayOf(name)
       const known = this.#deadlines.get(name)
       if (known !== undefined) deadlines.set(name, known)
-      else if (!isLocal && until > earliest + READING_MS_MAX) unknown.push(name)
+      else if (delayOf(name).until > earliest + READING_MS_MAX) unknown.push(name)
     }
     while (unknown.length > 0) await this.#readDeadlines(unknown.splice(-READS_AT_ONCE), deadlines)
     this.#deadlines = deadlines
@@ -77,7 +76,6 @@ export class QueueDelays {
     this.#comparedAt = clock.now()
   }
 
-  /** The length of a delay is its time minus the `ctime` of its znode. Both come from the same clock. */
   async #readDeadlines(names: readonly string[], deadlines: Map<string, number>): Promise<void> {
     const { zk, layout } = this.#context
     const internals = internalsOf(zk)
@@ -86,7 +84,7 @@ export class QueueDelays {
     for (const [index, name] of names.entries()) {
       const result = results[index]!
       if (result instanceof ZooKeeperError) continue
-      deadlines.set(name, internals.clock.now() + delayOf(name).until - result.stat.ctime)
+      deadlines.set(name, internals.clock.now() + lengthOf(name, result.value, result.stat))
     }
   }
 

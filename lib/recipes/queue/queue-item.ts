@@ -7,7 +7,7 @@
 import { type MultiOp, op } from '../../client/calls/transaction.js'
 import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
-import { json } from '../../client/values/codec.js'
+import { json, raw } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { limitsIn } from '../../platform/ignored-options.js'
@@ -19,7 +19,7 @@ import { checkNames } from '../lease/recipe-options.js'
 import { answered, untilEnd, type WaitOptions } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import type { QueueFolders } from './queue-folders.js'
-import { priorityOf, type QueueLayout } from './queue-layout.js'
+import { lengthData, priorityOf, type QueueLayout } from './queue-layout.js'
 
 /** The state that the parts of one queue share. */
 export interface QueueContext {
@@ -185,8 +185,9 @@ export class QueueItem<T> implements AsyncDisposable {
   async #delay(ms: number, over: AbortSignal): Promise<void> {
     const { zk, layout, folders, time } = this.#context
     const acl = await folders.acl(over)
-    const parked = layout.park(this.id, await time.now(over), ms, acl)
-    await this.#write(zk, [op.delete(layout.lock(this.id)), ...parked], over)
+    const now = await time.now(over)
+    const parked = layout.park(this.id, now, ms, acl, lengthData(now, ms))
+    await this.#write(zk.withCodec(raw), [op.delete(layout.lock(this.id)), ...parked], over)
   }
 
   async #makeDeadLetter(reason: unknown, over: AbortSignal): Promise<void> {

@@ -12,6 +12,7 @@
  */
 
 import { type MultiOp, op } from '../../client/calls/transaction.js'
+import { text } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath } from '../../model/tree/path.js'
@@ -55,10 +56,13 @@ export class QueueLayout {
     return joinPath(this.dead, id)
   }
 
-  /** Parks an item that has no lock for `delay` ms. */
-  park(id: string, now: TimeBounds, delay: number, acl: Acl): MultiOp<never>[] {
+  /**
+   * Parks an item that has no lock for `delay` ms.
+   * @param length the data of the delay's znode, from `lengthData`
+   */
+  park<V>(id: string, now: TimeBounds, delay: number, acl: Acl, length: V | undefined): MultiOp<V>[] {
     const name = `${digits(now.latest + delay)}${now.isLocal ? LOCAL : '-'}${id}`
-    return [this.lock(id), joinPath(this.delayed, name)].map(path => op.create<never>(path, undefined, { acl }))
+    return [op.create<V>(this.lock(id), undefined, { acl }), op.create(joinPath(this.delayed, name), length, { acl })]
   }
 }
 
@@ -108,6 +112,18 @@ export function compareText(a: string, b: string): number {
 export function delayOf(name: string): { readonly id: string; readonly until: number; readonly isLocal: boolean } {
   const until = Number(name.slice(0, TIME_DIGITS))
   return { id: name.slice(TIME_DIGITS + 1), until, isLocal: name[TIME_DIGITS] === LOCAL }
+}
+
+/** The data of a delay's znode. Only a local delay needs any: the length of another one follows from its `ctime`. */
+export function lengthData(now: TimeBounds, delay: number): Uint8Array | undefined {
+  return now.isLocal ? text.encode(String(Math.ceil(delay))) : undefined
+}
+
+/** The length of a delay in ms. Infinite for a local delay without data, as release 0.3 writes it. */
+export function lengthOf(name: string, data: Uint8Array | undefined, { ctime }: Stat): number {
+  const { until, isLocal } = delayOf(name)
+  if (!isLocal) return until - ctime
+  return Number(new TextDecoder().decode(data)) || Number.POSITIVE_INFINITY
 }
 
 export function reservationLabel(count: number): string {

@@ -5,8 +5,8 @@
  * - The transaction that creates the items deletes the reservation. So a retry finds out whether it took effect.
  */
 import { type MultiOp, op } from '../../client/calls/transaction.js'
-import { internalsOf } from '../../client/session/client-internals.js'
-import { raw } from '../../client/values/codec.js'
+import { codecOf, internalsOf } from '../../client/session/client-internals.js'
+import { encodeValue, raw } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { ConcurrencyLimit, callsAtOnce } from '../lease/concurrency-limit.js'
@@ -14,9 +14,9 @@ import { createContender, type OwnContender } from '../lease/contender.js'
 import { inOneSession, once } from '../lease/once.js'
 import { answered, beforeWaiting, Retry, unlessAborted } from '../lease/scope.js'
 import { compareSequence } from '../lease/sequence.js'
-import { uuid } from '../lease/znodes.js'
+import { type AnyClient, uuid } from '../lease/znodes.js'
 import type { QueueContext } from './queue-item.js'
-import { delayedEntry, entryPrefix, reservationLabel, reservationOf } from './queue-layout.js'
+import { delayedEntry, entryPrefix, lengthData, reservationLabel, reservationOf } from './queue-layout.js'
 
 /** Bounds the length of a listing of `puts/`. */
 const PUTS_AT_ONCE = 200
@@ -26,6 +26,12 @@ interface Put<T> {
   readonly priority: number
   /** In ms. */
   readonly delay: number
+}
+
+/** The steps that create the items of a put, and the client whose codec fits them. */
+interface Items {
+  readonly zk: AnyClient
+  readonly steps: readonly MultiOp<unknown>[]
 }
 
 /** The queue at one moment. */
@@ -71,11 +77,11 @@ export class QueueWriter<T> {
     const count = put.values.length
     // A full queue refuses without a write.
     if (this.#listing.size + count > this.#sizeMax) this.#checkSize(await this.#list(signal), count)
-    const steps = await this.#steps(put, acl, signal)
+    const items = await this.#items(put, acl, signal)
     const reservation = await createContender(zk, layout.puts, reservationLabel(count), '', signal, acl)
     try {
       await this.#room(reservation.name, count, signal)
-      await this.#write(reservation, steps, signal)
+      await this.#write(reservation, items, signal)
     } catch (error) {
       // If this fails, the reservation goes with the session.
       const left = reservation.leave().catch(() => undefined)
@@ -129,20 +135,27 @@ export class QueueWriter<T> {
     return this.#listing
   }
 
-  async #steps({ values, priority, delay }: Put<T>, acl: Acl, signal: AbortSignal): Promise<MultiOp<T>[]> {
+  async #items({ values, priority, delay }: Put<T>, acl: Acl, signal: AbortSignal): Promise<Items> {
     const { zk, layout, time } = this.#context
-    if (delay === 0)
-      return values.map(value => op.create(layout.entry(entryPrefix(priority)), value, { sequential: true, acl }))
+    if (delay === 0) {
+      const path = layout.entry(entryPrefix(priority))
+      return { zk, steps: values.map(value => op.create(path, value, { sequential: true, acl })) }
+    }
     const now = await time.now(signal)
     const id = uuid(internalsOf(zk).random).slice(0, 8)
-    return values.flatMap((value, index) => {
+    // A transaction has one codec, and the length of a delay is no value of it. A client of 0.2 hides its codec.
+    const codec = codecOf<T>(zk)
+    const length = codec && lengthData(now, delay)
+    const steps = values.flatMap((value, index) => {
       const name = delayedEntry(priority, now.latest + delay, `${id}-${String(index).padStart(3, '0')}`)
-      return [...layout.park(name, now, delay, acl), op.create(layout.entry(name), value, { acl })]
+      const path = layout.entry(name)
+      const data = codec === undefined ? value : (encodeValue(codec, value, path) ?? undefined)
+      return [...layout.park(name, now, delay, acl, length), op.create(path, data, { acl })]
     })
+    return { zk: codec === undefined ? zk : zk.withCodec(raw), steps }
   }
 
-  #write({ path, session }: OwnContender, steps: readonly MultiOp<T>[], signal: AbortSignal): Promise<void> {
-    const { zk } = this.#context
+  #write({ path, session }: OwnContender, { zk, steps }: Items, signal: AbortSignal): Promise<void> {
     const internals = internalsOf(zk)
     const write = inOneSession(internals, async () => {
       // In another session, a retry would mistake the missing reservation for a success.

@@ -54,6 +54,47 @@ describe('recipes after the clocks were ahead', () => {
     expect(taken).to.deep.equal(['after 20', 'before 30'])
   })
 
+  describe('K5: end a delay after its length, if it was written by a process whose clock is still ahead', () => {
+    let ahead: Queue<string>
+    let delayedAt: number
+
+    beforeEach(async () => {
+      await world.of(zk.create('/stamped', ''))
+      const follower = all.find(({ peer }) => peer.status.role === 'following')!
+      for (const { process } of all) if (process !== follower.process) process.stepWall(-AHEAD_MS)
+      await world.pass(100_000)
+      ahead = new Queue(await world.of(follower.peer.client({ codec: text })), '/queue')
+      zk = await world.of(all.find(machine => machine !== follower)!.peer.client({ codec: text }))
+      delayedAt = world.time.now()
+    })
+
+    async function expectDeliveryAfter(seconds: number): Promise<void> {
+      await world.of(zk.sync())
+      const [name] = await world.of(zk.getChildren('/queue/delayed'))
+      expect(name).to.match(/^\d{15}\+entry-/)
+      // The format of 0.4, which every later release reads.
+      expect((await world.of(zk.get(`/queue/delayed/${name}`))).value).to.equal(`${seconds}000`)
+      const taken: string[] = []
+      void new Queue(zk, '/queue').take().then(({ value }) => {
+        taken.push(`${value} ${Math.round((world.time.now() - delayedAt) / 1000)}`)
+      })
+      await world.pass(60_000)
+      expect(taken).to.deep.equal([`item ${seconds}`])
+    }
+
+    it('in a put', async () => {
+      await world.of(ahead.put('item', { delay: 20_000 }))
+      await expectDeliveryAfter(20)
+    })
+
+    it('in a retry', async () => {
+      await world.of(ahead.put('item'))
+      const item = await world.of(ahead.take())
+      await world.of(item.retry({ delay: 30_000 }))
+      await expectDeliveryAfter(30)
+    })
+  })
+
   async function runsOf(cron: string): Promise<number[]> {
     const runs: number[] = []
     const schedule = await Schedule.open(zk, '/schedule', cron)
