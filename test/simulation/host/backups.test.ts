@@ -11,6 +11,7 @@ import { openEnsemble } from '../../../lib/testing/index.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { addLarge, sink, znodesIn } from '../../support/peers/backups.js'
 import { codeOf } from '../../support/refusal.js'
+import { replaceMethod } from '../mutants/mutant.js'
 
 const { BACKUP_SEEDS = '6' } = process.env
 const ROUNDS = 8
@@ -91,16 +92,15 @@ describe('backups under faults', function () {
     expect(outcomes.filter(outcome => outcome === 'OK').length).to.be.within(outcomes.length / 2, outcomes.length - 1)
   })
 
-  const mutants: [string, object, string][] = [
-    ['without a sync', Client.prototype, 'sync'],
-    ['of an earlier checkpoint', Checkpointer.prototype, 'take'],
-  ]
-  for (const [bug, prototype, method] of mutants)
+  const mutants = {
+    'without a sync': () => replaceMethod(Client.prototype, 'sync', () => async () => 0n),
+    'of an earlier checkpoint': () => replaceMethod(Checkpointer.prototype, 'take', () => async () => {}),
+  }
+  for (const [bug, apply] of Object.entries(mutants))
     it(`catch a mutant: a backup ${bug}`, async () => {
-      const original = Reflect.get(prototype, method)
-      Reflect.set(prototype, method, async () => {})
+      const undo = apply()
       const found = await campaign().catch(String)
-      Reflect.set(prototype, method, original)
+      undo()
       expect(found).to.match(/an acknowledged write is missing/)
     })
 })
