@@ -20,8 +20,6 @@ import { type Round, runRound } from './round.js'
 import { type Row, rows } from './rows.js'
 import { columns, figuresOf, latencyLines, violationsOf } from './verdict.js'
 
-const LAST_RELEASE = '2a8db0b9'
-
 const { values } = parseArgs({
   options: {
     rows: { type: 'string' },
@@ -64,10 +62,10 @@ if (release === undefined) chosen = chosen.filter(({ old }) => old === undefined
 
 /** The URL of its code. Undefined in a checkout without its commit. */
 async function lastRelease(): Promise<string | undefined> {
-  const { buildRelease, hasCommit } = await import('../../release/upgrade/releases.js')
-  if (!hasCommit(LAST_RELEASE)) return void console.log(`skipped: old members: Git has no commit ${LAST_RELEASE}`)
+  const { buildRelease, hasCommit, RELEASE_0_2 } = await import('../../release/upgrade/releases.js')
+  if (!hasCommit(RELEASE_0_2)) return void console.log(`skipped: old members: Git has no commit ${RELEASE_0_2}`)
   const folder = temporaryFolder()
-  await buildRelease(LAST_RELEASE, join(folder, 'release'))
+  await buildRelease(RELEASE_0_2, join(folder, 'release'))
   return pathToFileURL(join(folder, 'release', 'release.mjs')).href
 }
 

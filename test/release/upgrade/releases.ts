@@ -11,7 +11,7 @@ import { tcp } from '../../../transports/tcp/index.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
-export const LAST_RELEASE = '2a8db0b9'
+export const RELEASE_0_2 = '2a8db0b9'
 export const RELEASE_0_3 = '243639ad'
 export const present = { Peer, text, tcp, connect, Lock }
 export type Release = typeof present

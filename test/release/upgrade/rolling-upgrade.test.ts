@@ -13,11 +13,11 @@ import { addLarge, backupOf } from '../../support/peers/backups.js'
 import { codeOf } from '../../support/refusal.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { IDS, MixedEnsemble } from './mixed-ensemble.js'
-import { buildRelease, hasCommit, LAST_RELEASE, present, RELEASE_0_3, type Release } from './releases.js'
+import { buildRelease, hasCommit, present, RELEASE_0_2, RELEASE_0_3, type Release } from './releases.js'
 
 /** The last build with peer protocol 4. */
 const PROTOCOL_4 = '29f8289b'
-const FIRST_RELEASE = '0156496'
+const RELEASE_0_1 = '0156496'
 
 const until = (peer: Peer, holds: (status: Peer['status']) => boolean) =>
   firstValueFrom(peer.status$.pipe(filter(holds)))
@@ -37,7 +37,7 @@ describe('a rolling upgrade', function () {
   const folder = testFolder()
   let ensemble: MixedEnsemble
   before(async () => {
-    for (const commit of [RELEASE_0_3, LAST_RELEASE, PROTOCOL_4, FIRST_RELEASE].filter(hasCommit))
+    for (const commit of [RELEASE_0_3, RELEASE_0_2, PROTOCOL_4, RELEASE_0_1].filter(hasCommit))
       releases.set(commit, await buildRelease(commit, join(folder, commit)))
   })
   beforeEach(async () => {
@@ -58,7 +58,7 @@ describe('a rolling upgrade', function () {
     vivarium([...words.split(' '), '-s', ids.map(id => `127.0.0.1:${ensemble.peer(id).clientPort!.port}`).join()])
   const refusal = (id: number) => ensemble.peer(id).confirmUpgrade().catch(String)
 
-  for (const commit of [RELEASE_0_3, LAST_RELEASE])
+  for (const commit of [RELEASE_0_3, RELEASE_0_2])
     from(commit, 'loses no write, and can be taken back (B5)', async old => {
       await startAll(old)
       await ensemble.roll(IDS, present)
@@ -67,7 +67,7 @@ describe('a rolling upgrade', function () {
       await ensemble.check()
     })
 
-  for (const commit of [RELEASE_0_3, LAST_RELEASE, FIRST_RELEASE])
+  for (const commit of [RELEASE_0_3, RELEASE_0_2, RELEASE_0_1])
     from(commit, 'keeps every exported value, and every method of Client and Peer', async old => {
       expect(Object.keys({ ...everything, ...recipes, tcp: present.tcp })).to.include.members(Object.keys(old))
       const methodsOf = async ({ Peer }: Release) => {
@@ -102,7 +102,7 @@ describe('a rolling upgrade', function () {
     await ensemble.roll([3, 1], old)
   })
 
-  for (const commit of [LAST_RELEASE, PROTOCOL_4, FIRST_RELEASE])
+  for (const commit of [RELEASE_0_2, PROTOCOL_4, RELEASE_0_1])
     from(commit, 'takes traced writes at an old leader and at an old client port', async old => {
       await startAll(old)
       await ensemble.roll([1], present)
@@ -199,7 +199,7 @@ describe('a rolling upgrade', function () {
     expect(await refusal(1)).to.match(/UNIMPLEMENTED: .* member 3 \(no link, last protocol unknown\)/)
   })
 
-  from(FIRST_RELEASE, 'waits for an old member that is down, and has no way back once all are new', async old => {
+  from(RELEASE_0_1, 'waits for an old member that is down, and has no way back once all are new', async old => {
     await startAll(old)
     await ensemble.roll([3, 2], present)
     await Promise.all([2, 3].map(linked))

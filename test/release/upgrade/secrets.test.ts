@@ -11,22 +11,21 @@ import { NEW, OLD, OTHER, SecretBench } from '../../support/peers/secret-transpo
 import { steadyClock } from '../../support/steady-clock.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { IDS, MixedEnsemble } from './mixed-ensemble.js'
-import { buildRelease, hasCommit, present, type Release } from './releases.js'
+import { buildRelease, hasCommit, present, RELEASE_0_2, type Release } from './releases.js'
 
-const RELEASE = '2a8db0b9'
 const WAIT_MS = 100_000
 
-describe(`a secret beside ${RELEASE}`, function () {
+describe(`a secret beside ${RELEASE_0_2}`, function () {
   this.timeout(120_000)
   const folder = testFolder()
   let old: Release
   let bench: SecretBench
   before(async function () {
-    if (!hasCommit(RELEASE)) {
-      console.log(`      skipped: this copy of the repository does not have the commit ${RELEASE}`)
+    if (!hasCommit(RELEASE_0_2)) {
+      console.log(`      skipped: this copy of the repository does not have the commit ${RELEASE_0_2}`)
       this.skip()
     }
-    old = await buildRelease(RELEASE, join(folder, RELEASE))
+    old = await buildRelease(RELEASE_0_2, join(folder, RELEASE_0_2))
   })
   beforeEach(() => {
     bench = new SecretBench()
