@@ -1,61 +1,15 @@
-/**
- * Follows docs/guide/getting-started.md as its reader does: saves each block with the mark `saved`, and runs the lines
- * of the blocks with the mark `commands`. Free ports replace those of the page. The steps share their store.
- */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { expect } from 'chai'
-import { builtFile, root } from '../support/built.js'
-import { freeBasePort } from '../support/free-ports.js'
-import { RunningProgram } from '../support/running-program.js'
 import { eventually } from '../support/until.js'
-import { textOf } from './page-list.js'
+import { CLEAN_EXIT, followPage, stop } from './page-commands.js'
 
 const PAGE = 'docs/guide/getting-started.md'
-const PORTS = [3001, 3002]
 const LOCKED = /^has the lock$/
 const JOB = /^\w+ from the job of (.*)/
 const WELCOME = /^welcome from the job of /
-/** In a container, a member would take the address of its interface. */
-const env = { VIVARIUM_ADDRESS: '127.0.0.1' }
-const CLEAN_EXIT = { code: 0, signal: null }
 
 describe(PAGE, function () {
   this.timeout(60_000)
-  // Inside the package, so that 'vivarium' resolves to the package by its own name, as in an application.
-  const folder = join(root, 'dist', 'getting-started')
-  const commands = new Map<string, string[]>()
-  const started: RunningProgram[] = []
-  let portOf: (shown: number) => number
-
-  /** `exec` lets a signal reach the program itself. */
-  function run(name: string): RunningProgram[] {
-    const programs = commands
-      .get(name)!
-      .map(line => new RunningProgram('/bin/sh', ['-c', `exec env ${line}`], { cwd: folder, env }))
-    started.push(...programs)
-    return programs
-  }
-
-  async function stop(program: RunningProgram, signal: NodeJS.Signals): Promise<void> {
-    program.signal(signal)
-    expect(await program.ended, program.lines.join('\n')).to.deep.equal(CLEAN_EXIT)
-  }
-
-  before(async () => {
-    builtFile('lib', 'index.js')
-    mkdirSync(folder, { recursive: true })
-    const base = await freeBasePort(PORTS.length)
-    portOf = shown => base + 1 + PORTS.indexOf(shown)
-    const page = textOf(PAGE).replaceAll(new RegExp(`\\b(${PORTS.join('|')})\\b`, 'g'), shown => `${portOf(+shown)}`)
-    for (const [, mark, name, text] of page.matchAll(/<!-- (saved|commands): (\S+) -->\n```\w+\n([\s\S]*?)\n```/g)) {
-      if (mark === 'saved') writeFileSync(join(folder, name!), `${text}\n`)
-      else commands.set(name!, text!.split('\n'))
-    }
-    expect(await run('secret')[0]!.ended).to.deep.equal(CLEAN_EXIT)
-  })
-  afterEach(() => Promise.all(started.splice(0).map(program => program.kill())))
-  after(() => rmSync(folder, { recursive: true, force: true }))
+  const { run, portOf } = followPage(PAGE, [3001, 3002])
 
   it('lets a process wait until another one has released the lock', async () => {
     const programs = run('lock')

@@ -6,7 +6,7 @@
  *   `unordered`: in any order. `quiet`: the page shows no output. `ports: 3`: the argument is a base port for 3.
  * - `<!-- members: 3 -->`: it runs as three processes, and each prints the last line shown. `restarts`: so does
  *   the first one again, after a kill and a restart.
- * - `<!-- saved: NAME -->`: getting-started.test.ts saves it, and runs it with the commands of its page.
+ * - `<!-- saved: NAME -->`: the test of its page saves it, and runs the page's commands (page-commands.ts).
  * - `<!-- shape -->`: it shows the form of a call and does not run.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
