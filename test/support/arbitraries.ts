@@ -202,6 +202,7 @@ export const peerMessages: ByKind<PeerMessage> = {
         origin: fc.constant(true as const),
         promised: uint32,
         suspects: fc.constant(true as const),
+        hasLed: fc.constant(true as const),
         lists: fc.record({ epoch: uint32, voterSets }),
         voterSets,
       },

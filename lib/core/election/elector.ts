@@ -44,6 +44,8 @@ export class Elector {
   #granted: ReadonlySet<PeerId> | undefined
   /** The role ends because its candidate has found a better one. That does not show that this peer must lead. */
   #wasOutvoted = false
+  /** In every notification from this peer's first election on. */
+  #hasLed: Pick<Notification, 'hasLed'> = {}
 
   constructor(deps: ElectorDependencies) {
     this.#deps = deps
@@ -167,6 +169,7 @@ export class Elector {
       epoch: epoch ?? vote.epoch,
       round: this.#round,
       ...this.candidacy.own,
+      ...this.#hasLed,
       ...(voterSets ? { voterSets } : lists && { lists }),
     }
   }
@@ -192,7 +195,7 @@ export class Elector {
         lists: () => epochs.lists,
         peers: {
           announce: notification => {
-            for (const [, link] of links.entries()) outbox.send(link, notification)
+            for (const [, link] of links.entries()) outbox.send(link, { ...notification, ...this.#hasLed })
           },
           reply: (to, notification) => {
             const link = links.linkTo(to)
@@ -229,6 +232,7 @@ export class Elector {
     const { leader } = decision.vote
     this.#round = decision.round
     if (leader !== this.#deps.self && this.#deps.links.linkTo(leader) === undefined) return this.look(false)
+    if (leader === this.#deps.self) this.#hasLed = { hasLed: true }
     this.#setOutcome(decision.vote, granted)
     this.#deps.decided(leader, now)
   }

@@ -126,7 +126,6 @@ export class Liveness {
 
   onLinked(peer: PeerId, now: number): void {
     this.#contacts.set(peer, { silentSince: now, state: 'quiet' })
-    this.#timeout.linked(peer, now)
   }
 
   forget(peer: PeerId): void {
@@ -140,6 +139,7 @@ export class Liveness {
 
   onMessage(peer: PeerId, link: LinkId, message: PeerMessage, now: number): void {
     this.#heard(peer, now)
+    if (message.kind === 'notification') this.#timeout.notified(peer, message.hasLed === true, now)
     if (this.#learning === undefined) return
     const { learner, detector, wait } = this.#learning
     if (message.kind === 'probeRequest') detector.onProbeRequest(message.leader)

@@ -5,7 +5,7 @@
  * - So does deposing a leader to no avail. Otherwise a slow link, or a request that blocks every leader, would cause
  *   one election after the other.
  * - So does the second deposed leader that soon returns: the wait then outlasts such pauses for as long as they recur.
- *   The first one proves little, since the next leader may have no pauses.
+ *   The first one proves little, since the next leader may have no pauses. One that has restarted proves nothing.
  * - A member that leaves waits longer. A needless election would take the time in which its vote must move.
  */
 import type { PeerId } from '../../model/ids.js'
@@ -63,11 +63,11 @@ export class ProbeTimeout {
     this.#silentSince.set(leader, now - silentMs)
   }
 
-  /** A handshake with this peer shows that it runs. */
-  linked(peer: PeerId, now: number): void {
+  /** This peer has sent a notification. If it has led since it started, its silence was a pause. */
+  notified(peer: PeerId, hasLed: boolean, now: number): void {
     const pauseMs = now - (this.#silentSince.get(peer) ?? Number.NEGATIVE_INFINITY)
     this.#silentSince.delete(peer)
-    if (pauseMs > this.#pauseMsMax) return
+    if (!hasLed || pauseMs > this.#pauseMsMax) return
     if (now - this.#returnedAt <= RETURNS_WITHIN_TICKS * this.#options.tickMs) {
       this.#neededMs = Math.max(this.#neededMs, Math.min(2 * pauseMs, this.#pauseMsMax))
       this.#raise(this.#neededMs, now)

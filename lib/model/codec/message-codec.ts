@@ -100,7 +100,7 @@ const messages = new UnionCodec<PeerMessage>({
       if (added === 0) return common
       const flags = reader.uint()
       const ofLists = added - (flags & 8 ? 2 : 1)
-      if (flags > 31 || (flags === 0 && added === 1) || ofLists < 0 || ofLists > 2)
+      if (flags > 63 || (flags === 0 && added === 1) || ofLists < 0 || ofLists > 2)
         return reader.fail('invalid voter-state flags')
       return {
         ...common,
@@ -109,6 +109,7 @@ const messages = new UnionCodec<PeerMessage>({
         ...(flags & 4 ? { origin: true } : {}),
         ...(flags & 8 ? { promised: reader.uint() } : {}),
         ...(flags & 16 ? { suspects: true } : {}),
+        ...(flags & 32 ? { hasLed: true } : {}),
         ...(ofLists === 1 ? { voterSets: readVoterSets(reader) } : {}),
         ...(ofLists === 2 ? { lists: { epoch: reader.uint(), voterSets: readVoterSets(reader) } } : {}),
       }
@@ -454,10 +455,9 @@ function without<T>(value: T, [name, ...inner]: readonly string[]): T {
   return (inner.length === 0 ? rest : { ...rest, [name]: without(field, inner) }) as T
 }
 
-function voterStateFlags({ unsynced, empty, origin, promised, suspects }: Notification): number {
-  return (
-    (unsynced ? 1 : 0) + (empty ? 2 : 0) + (origin ? 4 : 0) + (promised === undefined ? 0 : 8) + (suspects ? 16 : 0)
-  )
+function voterStateFlags({ unsynced, empty, origin, promised, suspects, hasLed }: Notification): number {
+  const ofDisk = (unsynced ? 1 : 0) + (empty ? 2 : 0) + (origin ? 4 : 0) + (promised === undefined ? 0 : 8)
+  return ofDisk + (suspects ? 16 : 0) + (hasLed ? 32 : 0)
 }
 
 /** The number of optional items after the round. The voter-state flags come first if there is any other. */

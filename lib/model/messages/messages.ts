@@ -42,6 +42,8 @@ export interface Notification {
   readonly voterSets?: readonly VoterSet[]
   /** A learner's leader has not answered its probe in time, or a leader hears no quorum. Both keep their roles. */
   readonly suspects?: true
+  /** The sender has been elected since it started. So a deposed leader that returns has not restarted meanwhile. */
+  readonly hasLed?: true
 }
 
 /** candidate → voter: the election has stalled. My log ends here, in this current epoch. Do you vote for me? */

@@ -71,7 +71,7 @@ const txns: Since<Txn> = {
  * An older link gets the message without them.
  */
 export const messageVersions = {
-  notification: { since: 1, lists: 4, voterSets: DYNAMIC_CONFIG_SINCE, promised: 5, suspects: PROBES_SINCE },
+  notification: { since: 1, lists: 4, voterSets: DYNAMIC_CONFIG_SINCE, promised: 5, suspects: PROBES_SINCE, hasLed: 7 },
   learnerInfo: { since: 1 },
   leaderInfo: { since: 1 },
   ackEpoch: { since: 1 },

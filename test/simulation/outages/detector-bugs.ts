@@ -63,7 +63,18 @@ export const stalledPeerAccuses: Bug = {
 export const returnsTeachNothing: Bug = {
   name: 'a deposed leader that returns does not lengthen the wait',
   rows: ['L16'],
-  apply: () => replaceMethod(ProbeTimeout.prototype, 'linked', () => () => {}),
+  apply: () => replaceMethod(ProbeTimeout.prototype, 'notified', () => () => {}),
+}
+
+export const restartsLengthenTheWait: Bug = {
+  name: 'a deposed leader that has restarted lengthens the wait',
+  rows: ['L10'],
+  apply: () =>
+    replaceMethod(ProbeTimeout.prototype, 'notified', notified => {
+      return function (this: ProbeTimeout, peer, _hasLed, now) {
+        notified.call(this, peer, true, now)
+      }
+    }),
 }
 
 export const onlyMessagesCount: Bug = {

@@ -3,6 +3,8 @@ import type { PeerStatus } from '../../../lib/core/peer-status.js'
 import { Lock } from '../../../lib/recipes/index.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { Violation } from '../checkers/violation.js'
+import { plays } from '../scripted/played.js'
+import { restartsLengthenTheWait } from './detector-bugs.js'
 import { cutOff, type Fault, frozen, silences } from './member-faults.js'
 import { ALL_TIMEOUTS_MS, Outage, type OutageOptions, TICK_MS } from './outage.js'
 import { combined, describeSetting, type Size, seedsUpTo, settings } from './size.js'
@@ -47,6 +49,27 @@ export function silentLeader(size: Size): void {
         script.equal('L12', 'the elections', outage.elections.length - outage.handovers, size.freezes)
         await outage.loseNothing(outage.applications)
       })
+
+    plays(
+      'when each frozen leader is killed, and restarts at once',
+      async () => {
+        const outage = await Outage.begin({ seed: 1, voters: 3, observers: 0, writers: 'none' })
+        const { script } = outage
+        const times: number[] = []
+        while (times.length < size.freezes) {
+          const zk = await script.client(outage.followers[0]!, { sessionTimeoutMs: 10_000 })
+          const { leader, now } = outage
+          frozen(outage, leader)
+          await script.of(zk.set('/', `${now}`))
+          times.push(outage.now - now)
+          leader.crash(false)
+          await script.of(leader.start())
+          await outage.caughtUp(WORST_MS)
+        }
+        demandTimes(times)
+      },
+      restartsLengthenTheWait,
+    )
   })
 
   describe('L10: an idle ensemble replaces a silent leader within 2 s, without any call', () => {

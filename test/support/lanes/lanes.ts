@@ -50,6 +50,7 @@ export const lanes = {
     'docs/certificates-page',
     'docs/client-tls-page',
     'docs/feature-flags',
+    'docs/guide/socket-io',
     'docs/monitoring',
     'integration/ensemble/secret-rotation',
     'integration/ensemble/fences',

@@ -182,7 +182,7 @@ describe('the timeout of a probe', () => {
       return pausesMs.map((pauseMs, index) => {
         const [leader, at] = [(index + 1) as PeerId, index * everyMs]
         timeout.left(leader, 300, at + 300)
-        timeout.linked(leader, at + pauseMs)
+        timeout.notified(leader, true, at + pauseMs)
         return timeout.ms(at + pauseMs)
       })
     }
