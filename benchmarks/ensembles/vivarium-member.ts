@@ -18,8 +18,9 @@ const send = (message: MemberStatus | Answer) => process.connected && process.se
 const jobs = watchesLoop ? await import('../load/embedded/embedded.js') : undefined
 const own = peers[id - 1]!
 const { peer, close } = await (callsStart ? started() : opened())
-void jobs?.runInMember(peer, { kind: 'watch loop' })
 peer.status$.subscribe(({ role, serving, epoch }) => send({ kind: 'status', role, serving, epoch }))
+// After the first subscription, which loads RxJS.
+void jobs?.runInMember(peer, { kind: 'watch loop' })
 process.on('disconnect', () => void close())
 // The harness has ended while the peer opened.
 if (!process.connected) void close()
