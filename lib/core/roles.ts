@@ -280,7 +280,6 @@ export class Roles {
     // A quorum has promised a later epoch to another leader, so this peer's epoch can commit nothing more.
     if (this.#established && hasLeader && heard.leader !== this.leaderId && heard.epoch > this.epoch) {
       const reason = `peer ${heard.leader} leads a later epoch`
-      this.liveness.onDeposed(now)
       leader?.stepDown(reason)
       learner?.leave(reason)
     } else if (this.liveness.suspects && heard.role === 'leading' && !heard.suspects && peer !== this.leaderId)

@@ -199,7 +199,7 @@ export class Elector {
           },
           reply: (to, notification) => {
             const link = links.linkTo(to)
-            if (link !== undefined) outbox.send(link, notification)
+            if (link !== undefined) outbox.send(link, { ...notification, ...this.#hasLed })
           },
           linked: () => links.peers(),
         },

@@ -128,11 +128,6 @@ export class Liveness {
     this.#contacts.set(peer, { silentSince: now, state: 'quiet' })
   }
 
-  /** The others have deposed the leader without this peer, which was paused or cut off. Its return counts here too. */
-  onDeposed(now: number): void {
-    if (this.#learning !== undefined) this.#timeout.left(this.#learning.learner.leader, 0, now)
-  }
-
   forget(peer: PeerId): void {
     this.#contacts.delete(peer)
   }

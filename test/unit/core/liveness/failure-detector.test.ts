@@ -61,23 +61,21 @@ describe('the failure detector', () => {
     expect(ensemble.pass(20_000, () => ensemble.leaders(1)[0] === 2)).to.be.within(351, 1350)
   })
 
-  it('waits longer after two leaders have returned, also at a member that has missed their elections', () => {
+  it('hears from a deposed leader that it has led, in each notification', () => {
     const ensemble = new Ensemble()
-    const leader = () => ensemble.leaders(1)[0]!
-    for (const _ of [1, 2]) {
-      const deposed = leader()
-      for (const id of [deposed, 4]) ensemble.cut(id)
-      ensemble.write(1)
-      ensemble.held.clear()
-      ensemble.cut(deposed)
-      ensemble.pass(1000)
-      ensemble.held.clear()
-      ensemble.relink()
-      ensemble.pass(1000)
+    ensemble.cut(3)
+    ensemble.write(1)
+    ensemble.pass(20_000, () => ensemble.leaders(3)[0] === undefined)
+    ensemble.held.clear()
+    ensemble.pass(1000)
+    const heard = new Set<string>()
+    ensemble.filter = (from, _to, message) => {
+      if (from === 3 && message.kind === 'notification') heard.add(`${message.role} ${message.hasLed}`)
+      return true
     }
-    ensemble.cut(4, [leader()])
-    ensemble.write(4, 1)
-    expect(ensemble.pass(20_000, () => ensemble.peer(4).core.suspects)).to.be.within(1500, 2100)
+    ensemble.relink()
+    ensemble.pass(1000)
+    expect([...heard]).to.deep.equal(['looking true', 'following true'])
   })
 
   it('leaves it to syncLimitTicks with probeTimeoutMs: 0', () => {
