@@ -17,7 +17,7 @@ import { ipc } from 'vivarium/transports/ipc'
 import { builtFile, root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
-import { removeFolder, testFolder } from '../../support/temporary-folders.js'
+import { testFolder } from '../../support/temporary-folders.js'
 import { MEMBER_OUTPUT, memberProgram } from '../member-program.js'
 
 const COMMAND = builtFile('lib', 'cli', 'main.js')
@@ -40,7 +40,8 @@ describe('on Windows', function () {
   })
   afterEach(async () => {
     await kill(...programs.splice(0))
-    removeFolder(folder)
+    // A process that has just ended may still have it as its working directory. Only this call retries after that.
+    await rm(folder, { recursive: true, force: true, maxRetries: 10 })
   })
 
   function node(...args: string[]): RunningProgram {
