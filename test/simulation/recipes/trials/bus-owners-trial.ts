@@ -72,7 +72,7 @@ export const busOwnersTrial: MakeTrial = ({ chain, random, noting }) => {
   return {
     async work(life) {
       while (life.goesOn) {
-        const bus = await life.call('open', () => Bus.open(life.zk.withCodec(text), PATH))
+        const bus = await life.call('open', () => Bus.open(life.zk.withCodec(text), PATH, { name: life.name }))
         if (bus === undefined) return
         const serves = random.withProbability(0.6)
         if (serves) await serve(life, bus)

@@ -19,7 +19,8 @@ export const multiLockTrial: MakeTrial = world => {
       while (life.goesOn) {
         await life.pause(random.waiting(50))
         const paths = Array.from({ length: 1 + random.below(4) }, () => random.pick(PATHS))
-        const lock = paths.length === 1 ? new Lock(life.zk, paths[0]!) : new MultiLock(life.zk, paths)
+        const { zk, name } = life
+        const lock = paths.length === 1 ? new Lock(zk, paths[0]!, { name }) : new MultiLock(zk, paths, { name })
         const lease = random.withProbability(0.2)
           ? await life.call('tryAcquire', () => lock.tryAcquire())
           : await life.wait('acquire', limits => lock.acquire(limits))
