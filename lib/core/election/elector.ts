@@ -44,7 +44,7 @@ export class Elector {
   #granted: ReadonlySet<PeerId> | undefined
   /** The role ends because its candidate has found a better one. That does not show that this peer must lead. */
   #wasOutvoted = false
-  /** In every notification from this peer's first election on. */
+  /** Part of every notification, once this peer has been elected. */
   #hasLed: Pick<Notification, 'hasLed'> = {}
 
   constructor(deps: ElectorDependencies) {

@@ -57,11 +57,11 @@ if (!insideNamespaces()) {
 }
 prepareInside()
 console.log(`outages: ${chosen.length} rows, ${modes.join(' and ')} thread, seed ${seed}`)
-const release = chosen.some(({ old }) => old !== undefined) ? await lastRelease() : undefined
+const release = chosen.some(({ old }) => old !== undefined) ? await buildOldRelease() : undefined
 if (release === undefined) chosen = chosen.filter(({ old }) => old === undefined)
 
 /** The URL of its code. Undefined in a checkout without its commit. */
-async function lastRelease(): Promise<string | undefined> {
+async function buildOldRelease(): Promise<string | undefined> {
   const { buildRelease, hasCommit, RELEASE_0_2 } = await import('../../release/upgrade/releases.js')
   if (!hasCommit(RELEASE_0_2)) return void console.log(`skipped: old members: Git has no commit ${RELEASE_0_2}`)
   const folder = temporaryFolder()
