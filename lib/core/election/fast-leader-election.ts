@@ -201,7 +201,9 @@ export class FastLeaderElection {
     if (heard.round > this.#round) {
       this.#round = heard.round
       this.#ballots.clear()
-      this.#vote = mayAdopt && (isBetter(heard, this.#ownVote) || !this.#votes) ? voteOf(heard) : this.#ownVote
+      // The others count an origin's vote once they have heard every voter, which may be before the origin has.
+      const onlyListens = !this.#votes && !this.#voterState.own.origin
+      this.#vote = mayAdopt && (isBetter(heard, this.#ownVote) || onlyListens) ? voteOf(heard) : this.#ownVote
       this.#finalizeAt = undefined
       this.#announce()
     } else if (mayAdopt && isBetter(heard, this.#vote)) {

@@ -171,27 +171,3 @@ describe('a peer that closes', () => {
     expect(bench.peer(3).core.status.logged).to.not.deep.equal(ZERO)
   })
 })
-
-describe('a start from the data of an origin', () => {
-  it('Z29: elects no empty voter while the origin is slow, and votes in an earlier round', () => {
-    const bench = new Bench(3)
-    const startOrigin = () => bench.start(2, { accepted: 1000, current: 0, origin: true }, logOf(1, 3))
-    for (const id of [1, 3]) bench.start(id, FRESH)
-    startOrigin()
-    bench.filter = (_from, _to, { kind }) => kind !== 'learnerInfo'
-    bench.relink()
-    bench.pass(50)
-    expect(bench.peer(1).core.status.role).to.equal('following')
-    startOrigin()
-    bench.filter = () => true
-    for (const id of [1, 3]) bench.held.add(`${id} 2`)
-    bench.relink()
-    bench.pass(1000)
-    expect([1, 3].filter(id => bench.serving(id))).to.deep.equal([])
-    bench.held.clear()
-    bench.pass(100)
-    bench.relink()
-    bench.pass(5000, () => bench.serving(1, 2, 3))
-    for (const id of [1, 2, 3]) expect(bench.peer(id).core.status.applied).to.deep.equal(zxid(1, 3))
-  })
-})

@@ -83,4 +83,29 @@ describe('the origin of an ensemble', () => {
     expect(bench.serving(1, 2, 3)).to.equal(true)
     expect(bench.peer(3).core.status.applied).to.deep.equal(zxid(3, 4))
   })
+
+  const unheardByOrigin = {
+    'is slow, and votes in an earlier round': [1, 3],
+    'hears one of them in a later round, and not yet the other': [3],
+  }
+  for (const [name, unheard] of Object.entries(unheardByOrigin))
+    it(`Z29: lets no empty voter win while it ${name}`, () => {
+      const bench = begin(FRESH, ORIGIN, FRESH)
+      bench.filter = (_from, _to, { kind }) => kind !== 'learnerInfo'
+      bench.pass(50)
+      expect(bench.peer(1).core.status.role).to.equal('following')
+      bench.start(2, ORIGIN, LOG)
+      bench.filter = () => true
+      for (const id of unheard) bench.held.add(`${id} 2`)
+      bench.relink()
+      bench.pass(1000)
+      expect([1, 3].filter(id => bench.serving(id))).to.deep.equal([])
+      bench.held.clear()
+      // A follower closes its link when its candidate does not lead, and a host dials again.
+      for (let ms = 0; ms < 5000; ms += 100) {
+        bench.relink()
+        bench.pass(100)
+      }
+      for (const id of [1, 2, 3]) expect(bench.peer(id).core.status.applied).to.deep.equal(zxid(3, 4))
+    })
 })
