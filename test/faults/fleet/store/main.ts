@@ -2,7 +2,8 @@
  * npm run suite -- store [--on file,s3,kubernetes] [--rows NAME,…] [--most 30] [--no-timing] [--keep]
  *
  * Takes fleets of real processes with a store through rows.ts, under load. Exits with 1 after a violation.
- * - The platforms run side by side with --no-timing, and one after the other without it.
+ * - The platforms run one after the other. With --no-timing they run side by side, except in the rows that need the
+ *   whole machine.
  * - A row that fails keeps its directory, with the log of all processes. With --keep every row does.
  */
 import { join } from 'node:path'
@@ -43,8 +44,11 @@ function chosen<Name extends string>(given: string, names: readonly Name[]): Nam
   return given.split(',') as Name[]
 }
 
+type PlatformFor = (trial: Trial, row: string) => Promise<Platform>
+type Server = readonly [PlatformName, PlatformFor]
+
 /** Resolves with the way to make a platform for a row, or with the reason to skip. */
-async function startServer(name: PlatformName): Promise<string | ((trial: Trial, row: string) => Promise<Platform>)> {
+async function startServer(name: PlatformName): Promise<string | PlatformFor> {
   if (name === 'file') return onFiles
   const missing = name === 's3' ? minioMissing() : kubernetesMissing()
   if (missing !== undefined) return missing
@@ -63,9 +67,7 @@ async function oldRelease({ directory }: Trial): Promise<string> {
   return pathToFileURL(join(directory, 'release/release.mjs')).href
 }
 
-async function play(runner: TrialRunner, name: PlatformName, names: readonly string[]): Promise<void> {
-  const platformFor = await startServer(name)
-  if (typeof platformFor === 'string') return console.log(`skipped: ${platformFor}`)
+async function play(runner: TrialRunner, [name, platformFor]: Server, names: readonly string[]): Promise<void> {
   for (const row of names.filter(each => rows[each]!.on?.includes(name) ?? true)) {
     if (row === 'upgrade' && !hasCommit(RELEASE_0_3)) console.log('skipped: upgrade, which needs the history of Git')
     else
@@ -90,8 +92,16 @@ async function main(): Promise<number> {
   await shareCheckout()
   console.log(`store test: a write every ${WRITE_PERIOD_MS} ms; times are ${timing ? '' : 'not '}checked`)
   const runner = new TrialRunner({ writePeriodMs: WRITE_PERIOD_MS, timing, keep: values.keep })
-  if (timing) for (const name of platforms) await play(runner, name, names)
-  else await Promise.all(platforms.map(name => play(runner, name, names)))
+  const servers: Server[] = []
+  for (const name of platforms) {
+    const platformFor = await startServer(name)
+    if (typeof platformFor === 'string') console.log(`skipped: ${platformFor}`)
+    else servers.push([name, platformFor])
+  }
+  const alone = names.filter(row => timing || rows[row]!.alone)
+  const sideBySide = names.filter(row => !alone.includes(row))
+  await Promise.all(servers.map(server => play(runner, server, sideBySide)))
+  for (const server of servers) await play(runner, server, alone)
   return runner.finish()
 }
 

@@ -15,13 +15,15 @@ export type PlatformName = (typeof PLATFORMS)[number]
 interface Row {
   /** @default all */
   readonly on?: readonly PlatformName[]
+  /** The row takes all processors, so no other platform runs beside it. */
+  readonly alone?: true
   play(fleet: Fleet): Promise<void>
 }
 
 export const rows: Readonly<Record<string, Row>> = {
   short: { on: ['file'], play: short },
   'first-start': { play: fleet => fleet.scale(5) },
-  scaling: { play: scaling },
+  scaling: { alone: true, play: scaling },
   'two-voters': { play: twoVoters },
   'full-stop': { play: fullStop },
   crashes: { play: crashes },
