@@ -450,8 +450,7 @@ export class HostActor {
     work.then(
       result =>
         verdict.guard(() => {
-          // A closing client opens a last session for the calls that wait for one, and does not report it.
-          if (session.isBetween && !session.renews) session.renewed(client.session, now())
+          if (!session.renews) this.#noticeLastSession(client, session)
           session.answered(call, result)
           checkSpan?.({ result })
           for (const mirror of this.mirrors) mirror.answered()
@@ -465,6 +464,19 @@ export class HostActor {
           checkSpan?.({ error })
         }),
     )
+  }
+
+  /**
+   * A closing client opens a last session for the calls that wait, and does not report it. Its former session has
+   * expired, or was that of a read-only server.
+   */
+  #noticeLastSession(client: Client<string>, history: SessionHistory): void {
+    const mayHaveMoved = this.#closing && this.#scenario.channel === 'wire' && !history.isBetween
+    if (mayHaveMoved && client.session.id !== history.id) {
+      history.ended()
+      history.swapped()
+    }
+    if (history.isBetween) history.renewed(client.session, this.#dependencies.now())
   }
 
   /** The wire has no code for STORAGE_LOW. These runs set no quotas. */
