@@ -42,6 +42,9 @@ export type RecordContent = Omit<FleetRecord, 'generation'>
 /** Another ensemble, as seen from one's own. A `successor` has replaced it. */
 export type Relation = 'own' | 'successor' | 'predecessor' | 'foreign'
 
+/** The last leader may have been elected just before it could write the record. */
+export const UNRECORDED_EPOCHS = 2
+
 const FORMAT = 1
 
 export function encodeRecord(record: FleetRecord): Uint8Array {

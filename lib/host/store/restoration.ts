@@ -22,13 +22,11 @@ import type { MemberState } from '../join/messages.js'
 import { epochAfter, recoveredList } from '../join/recovery/recovered-list.js'
 import { EndedVoters } from './ended-voters.js'
 import type { FleetStore, Found } from './fleet-store.js'
-import { type FleetRecord, relationOf } from './record.js'
+import { type FleetRecord, relationOf, UNRECORDED_EPOCHS } from './record.js'
 
 const FIRST_ID = 1 as PeerId
 const NOBODY: ReadonlySet<string> = new Set()
 const DAMAGE_CODES = ['STORE_DAMAGED', 'BACKUP_DAMAGED', 'BACKUP_TRUNCATED', 'FILE_INVALID'] as const
-/** The last leader may have been elected just before it could write the record. */
-const UNRECORDED_EPOCHS = 2
 
 export class Restoration {
   readonly #context: JoiningContext

@@ -1,6 +1,7 @@
 /**
  * What a member without a leader does with the store. It follows the record to a new ensemble. If it has the best copy
- * and the other voters have ended, it recovers, as it would with an operator's token.
+ * and the other voters have ended, it recovers, as it would with an operator's token. If no member has a copy, it ends
+ * the ensemble, so that its next process restores the backup.
  */
 import { voterSetsOf } from '../../core/quorum/member-lists.js'
 import { quorumInEach } from '../../core/quorum/quorum.js'
@@ -12,13 +13,14 @@ import { compareZxid, formatZxid, isAfter, sameZxid } from '../../model/zxid.js'
 import { defined } from '../../platform/option-checks.js'
 import { entryOf } from '../join/entries.js'
 import { named } from '../join/initial-voters.js'
+import type { MemberState } from '../join/messages.js'
 import type { Assessment, Survivor as Copy } from '../join/recovery/assessment.js'
 import type { Recovery } from '../join/recovery/recovery.js'
 import { waitLog } from '../join/wait-log.js'
 import { spacingMs } from '../links/dial-targets.js'
-import { EndedVoters } from './ended-voters.js'
+import { EndedVoters, type Proofs } from './ended-voters.js'
 import type { Found } from './fleet-store.js'
-import { type FleetRecord, relationOf } from './record.js'
+import { type FleetRecord, relationOf, UNRECORDED_EPOCHS } from './record.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 
 export class Survivor extends StoreTask {
@@ -78,13 +80,17 @@ export class Survivor extends StoreTask {
     // The backup of an ensemble that has ended has all writes, so a member that stops has nothing to save.
     if (record.end !== undefined && host.departure?.own !== undefined) return this.#report(undefined)
     // Asking about every member would take the time of a large fleet that only holds an election.
-    if (host.loss === undefined && !(await this.#ended.mayLackVoter(record, signal))) return this.#report(undefined)
+    // A member without a copy finds no loss, and a lease proves the end of a voter only by a wait.
+    const mayBeLost = host.loss !== undefined || (store.leaseMs !== undefined && hasNoCopy(this.#recovery.report))
+    if (!mayBeLost && !(await this.#ended.mayLackVoter(record, signal))) return this.#report(undefined)
     // The proofs come first. A survivor that had no leader before them could have elected one with a voter since.
     const proofs = await this.#ended.prove(record, signal)
-    const assessment = this.#recovery.assess(await this.#recovery.query([]))
+    const others = await this.#recovery.query([])
+    const assessment = this.#recovery.assess(others)
     const { logged } = host.core.status
     if (record.end !== undefined && isAfter((await store.intactBackup(signal))?.zxid ?? logged, logged))
       return this.#giveWay()
+    if ([this.#recovery.report, ...others].every(hasNoCopy)) return this.#endWithoutCopy(found, record, proofs, signal)
     if (typeof assessment === 'string' || mayGoOn(assessment, record)) return this.#report(undefined)
     const { survivors } = assessment
     if (survivors[0]!.copy.incarnation !== self.incarnation) return this.#report(undefined)
@@ -111,6 +117,20 @@ export class Survivor extends StoreTask {
     host.logger.warn('the other voters have ended; recovering from this copy. Any later write is lost', fields)
     await this.follow(written)
     return this.#report(undefined)
+  }
+
+  /** The voters have ended between this member's admission and its first sync. A restart alone would keep its id. */
+  async #endWithoutCopy(found: Found, record: FleetRecord, proofs: Proofs, signal: AbortSignal): Promise<boolean> {
+    const { host, store, self } = this.context
+    const present = new Set([self.incarnation])
+    if (record.voters.includes(self.incarnation) || this.#ended.running(record, proofs, present).length > 0)
+      return this.#report(undefined)
+    const wait = this.#ended.wait(record, proofs, present)
+    if (wait !== undefined) return this.#report(wait)
+    const ended = { ...record, processes: [], end: { sessionMs: 0 }, lossEpoch: record.epoch + UNRECORDED_EPOCHS + 1 }
+    if (record.end === undefined && (await store.write(found, ended, signal)) === undefined) return false
+    host.fail('ENSEMBLE_MISMATCH', `the voters have ended before this member got the data. ${AGAIN}`)
+    return true
   }
 
   /** A survivor that the best copy does not list would otherwise pass for a member without the store. */
@@ -142,6 +162,10 @@ export class Survivor extends StoreTask {
 
 const AGAIN = 'Start this instance again: it joins with a new id'
 const WENT_ON = `the store says that the fleet has gone on without this member. ${AGAIN}`
+
+function hasNoCopy({ copy }: Pick<MemberState, 'copy'>): boolean {
+  return copy?.epoch === 0 && copy.role === 'looking'
+}
 
 /** Whether any survivor could still be elected by the others, or use its claim for a tie-break. */
 function mayGoOn({ survivors }: Assessment, { tieBreak }: FleetRecord): boolean {

@@ -174,7 +174,7 @@ export const storeMutants: readonly StoreMutant[] = [
   },
   {
     name: 'no survivor recovers',
-    fails: /crash of most voters/,
+    fails: /crash of most voters|before it has sent the data/,
     apply: () => changeRounds(Survivor),
   },
   {

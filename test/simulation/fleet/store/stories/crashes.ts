@@ -82,6 +82,24 @@ export const crashes: Story[] = [
       fleet.hasHadEnsembles('A6', 2)
     },
   },
+  ...Object.entries<Story['setting']>({
+    'in memory': {},
+    'with a disk': { hasDisks: true },
+    'with a lease': { proof: 'none', storeLeaseMs: 3000 },
+  }).map<Story>(([how, setting]) => ({
+    name: `A6: a new member ${how} restores the backup, if the only voter crashes before it has sent the data`,
+    setting: { ...setting },
+    async play(fleet) {
+      const [voter] = await fleet.begin(1)
+      const [member] = fleet.add(1)
+      while (member!.machine.host === undefined) await fleet.pass(0.2)
+      voter!.kill()
+      fleet.check('A6', member!.machine.host.core.status.epoch > 0 && 'the member has got the data')
+      await fleet.settle('A6')
+      fleet.hasHadEnsembles('A6', 2)
+      fleet.hasWarned('A6', /later write is lost/)
+    },
+  })),
   {
     name: 'A6: a standby does not recover beside a voter that waits for the answer to its claim',
     async play(fleet) {
