@@ -50,8 +50,11 @@ export class LifetimeChecker implements WorldObserver, LedgerListener {
     if (this.#ledger.record(peer.id).status.role !== 'leading') return
     for (const effect of effects) {
       if (effect.kind !== 'append') continue
-      for (const { session, txn, zxid } of effect.proposals)
+      for (const { session, txn, zxid } of effect.proposals) {
+        // A deposed leader can commit nothing, and the model may have another znode at that path.
+        if (zxid.epoch < this.#ledger.last.epoch) continue
         if (session === NO_SESSION && txn.kind === 'delete') this.#reaps(peer, txn.path, formatZxid(zxid), monotonic)
+      }
     }
   }
 
