@@ -76,6 +76,8 @@ class Road implements ChannelAttachment {
   readonly #process: VirtualProcess | undefined
   #attachment: ChannelAttachment | undefined
   #live = true
+  /** After AUTH_FAILED an attachment ends with that code (channel.ts), also if the peer's next message is lost. */
+  #isRefused = false
   /** The peer has noticed the end. */
   #left = false
   /** Messages to the peer are held until this time after the application has left it. */
@@ -143,7 +145,11 @@ class Road implements ChannelAttachment {
         this.#back(() => {
           if (cxid !== PING) this.#receiver.reply(cxid, zxid, response)
         }),
-      failed: (cxid, code, outcome) => this.#back(() => this.#receiver.failed(cxid, code, outcome)),
+      failed: (cxid, code, outcome) =>
+        this.#back(() => {
+          this.#isRefused ||= code === 'AUTH_FAILED'
+          this.#receiver.failed(cxid, code, outcome)
+        }),
       event: event => this.#back(() => this.#receiver.event(event)),
       serving: serving =>
         this.#back(() => {
@@ -167,7 +173,7 @@ class Road implements ChannelAttachment {
     if (!this.#live) return
     this.#live = false
     this.#dependencies.lost()
-    this.#receiver.detached(code)
+    this.#receiver.detached(this.#isRefused ? 'AUTH_FAILED' : code)
   }
 
   /** Sends pings, and leaves a peer that is silent or has been without service for too long. */
