@@ -3,9 +3,11 @@
  * A file has the scenario in full, and each fault by name with the effect that it had when the violation was found.
  * If a fault has another effect today, the file is only one more run.
  */
+import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { root } from '../../support/built.js'
 import type { HostScenarioChange } from '../host/host-scenario.js'
 import type { Depth } from '../outcome.js'
 import type { RecipeScenarioChange } from '../recipes/recipe-scenario.js'
@@ -74,8 +76,9 @@ export function saveRegression({ after }: Shrunk, into = directory): string {
   return file
 }
 
-/** A line for each value, lists on one. */
+/** The file gets committed, so it must pass the linter. */
 function format(regression: Regression): string {
-  const text = JSON.stringify(regression, (_, value) => value ?? null, 2)
-  return `${text.replaceAll(/\[[^[\]{}]*\]/g, list => list.replaceAll(/\s*\n\s*/g, ' ').replaceAll(/^\[ | \]$/g, end => end.trim()))}\n`
+  const input = JSON.stringify(regression, (_, value) => value ?? null, 2)
+  const biome = join(root, 'node_modules/.bin/biome')
+  return execFileSync(biome, ['format', '--stdin-file-path=run.json'], { cwd: root, input, encoding: 'utf8' })
 }

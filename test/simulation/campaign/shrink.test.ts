@@ -1,4 +1,5 @@
 /** Shrinking removes what a violation does not need, and the rest still violates the same row. */
+import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
 import { testFolder } from '../../support/temporary-folders.js'
 import { readKills } from '../mutants/run/kills.js'
@@ -81,6 +82,13 @@ describe('shrinking', function () {
         const after = { job: { seed, depth, change }, violation, caused } as unknown as JobResult
         expect(jobOf(saveRegression({ before: after, after }, directory)).change).to.deep.equal(change)
       }
+  })
+
+  it('saves a file as the formatter wants it, with a long list on several lines', () => {
+    const change = { short: [1, 2, 3], long: ['a'.repeat(60), 'b'.repeat(60)] }
+    const after = { job: { seed: 1, change }, violation: { row: 'Z8', message: 'imagined' } } as unknown as JobResult
+    const lines = readFileSync(saveRegression({ before: after, after }, testFolder()), 'utf8').split('\n')
+    expect(lines).to.include.members(['    "short": [1, 2, 3],', '    "long": ['])
   })
 
   const mutants: readonly Pick<Job, 'mutant' | 'depth'>[] = [
