@@ -1,30 +1,18 @@
 /** The znodes and frames of a bus as release 0.4 writes them. An instance of that release runs beside later ones. */
 import { expect } from 'chai'
-import { internalsOf } from '../../../lib/client/session/client-internals.js'
 import { text } from '../../../lib/index.js'
-import { busNetworkOf } from '../../../lib/platform/transport/bus-network.js'
-import type { Connection } from '../../../lib/platform/transport/transport.js'
 import { shareOf } from '../../../lib/recipes/bus/owners.js'
 import { Bus } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+import { earlierInstance, ID } from './earlier-instance.js'
 
-const KEY = '00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff'
-const ID = 'ffffffffffffffff'
 const MEMBER = '_c_1b4e28ba-2fa1-41d2-a83f-0016d3cca427-member-0000000000'
 const LOCK = '_c_6fa459ea-ee8a-4ca4-a94e-db77e160355e-lock-0000000000'
-/** The instance ID listens on machine 1, and owns the key `a`. */
+/** The instance ID owns the key `a`. */
 const ZNODES = {
-  '/bus/key': KEY,
-  [`/bus/instances/${ID}@1`]: '{"data":"web-1:4711"}',
   [`/bus/services/rooms/members/${MEMBER}`]: `${ID} web-1:4711`,
   [`/bus/services/rooms/shares/51/${LOCK}`]: MEMBER,
 }
-
-/** Type, number and length of the name in hexadecimal digits, then name and payload as text. */
-const frameOf = (line: string) =>
-  Buffer.concat([Buffer.from(line.slice(0, 20).replaceAll(' ', ''), 'hex'), Buffer.from(line.slice(21))])
-const lineOf = (bytes: Buffer) =>
-  `${bytes.toString('hex', 0, 1)} ${bytes.toString('hex', 1, 7)} ${bytes.toString('hex', 7, 9)} ${bytes.subarray(9)}`.trim()
 
 describe('a bus of release 0.4', () => {
   let ensemble: Ensemble
@@ -37,20 +25,9 @@ describe('a bus of release 0.4', () => {
   it('is found by its znodes, and exchanges the same frames', async () => {
     ensemble = await openEnsemble(1, { seed: 1 })
     const zk = await ensemble.client(1, { codec: text })
+    const opening = ['03 000000000007 0004 news', '06 000000000000 0000']
+    const { got, send } = await earlierInstance(ensemble, '/bus', { opening })
     for (const [path, value] of Object.entries(ZNODES)) await zk.create(path, value, { parents: true })
-    const got: string[] = []
-    let connection: Connection | undefined
-    const send = (...lines: string[]) => {
-      for (const line of lines) connection!.send([frameOf(line)])
-      return ensemble.advance(500)
-    }
-    const accept = (accepted: Connection): void => {
-      connection = accepted
-      accepted.start({ frame: bytes => got.push(lineOf(Buffer.from(bytes))), closed() {}, drained() {} })
-      for (const line of [`01 000000000001 0010 ${ID}`, '03 000000000007 0004 news', '06 000000000000 0000'])
-        accepted.send([frameOf(line)])
-    }
-    await busNetworkOf(internalsOf(zk).clock)!.open({ id: ID, key: Buffer.from(KEY), accept })
 
     const bus = await Bus.open(zk, '/bus', { name: 'web-2:4712' })
     const own = (await zk.getChildren('/bus/instances')).find(name => !name.startsWith(ID))!

@@ -64,6 +64,7 @@ export const lanes = {
     'release/golden/',
     'release/stored/',
     'release/rate-limits/',
+    'release/delays/',
     'simulation/scripted/',
     'simulation/transcripts/',
   ],

@@ -1,0 +1,16 @@
+/** Makes the golden directory, once: node --import tsx test/release/delays/make.ts */
+import { readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { withQueue } from './queue.js'
+
+const dataDir = fileURLToPath(new URL('directory', import.meta.url))
+// After this the ensemble's time stands still, so the next process times its delays by its own clock.
+await withQueue(dataDir, 2, (_, zk) => zk.create('/stamped', ''))
+await withQueue(dataDir, 1, async queue => {
+  await queue.put('long', { delay: 600_000 })
+  await queue.put('short', { delay: 20 })
+})
+// These name times, paths and processes of this machine.
+for (const name of await readdir(dataDir, { recursive: true }))
+  if (/(^|\/)(LOG|LOG\.old|LOCK|held)$/.test(name)) await rm(join(dataDir, name), { recursive: true })
