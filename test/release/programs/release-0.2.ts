@@ -1,5 +1,5 @@
 /** A program of release 0.2 that implements its interfaces. It compiles with that release, so change nothing. */
-import type { Health, Peer } from 'vivarium'
+import type { Health, MemberReport, Peer, StatusReport } from 'vivarium'
 import { healthHandler, metricsHandler } from 'vivarium/http'
 
 const draining: Health = { ok: false, reasons: ['draining'], causes: [] }
@@ -11,6 +11,12 @@ class OwnHealth implements Health {
 }
 
 export const stub: Pick<Peer, 'health'> = { health: () => ({ ok: true, reasons: [], causes: [] }) }
+
+export function withOneMember(status: StatusReport): StatusReport {
+  const { id, address, role } = status.members[0]!
+  const member: MemberReport = { id, address, role, self: true, connected: true, trouble: undefined }
+  return { ...status, members: [member] }
+}
 
 export function probes(peer: Peer, isDraining: () => boolean): unknown[] {
   return [
