@@ -71,7 +71,10 @@ export class Mesh {
   /** Of this instance. It outlives sessions. */
   readonly id: string
   readonly path: string
-  /** Resolves when this instance is a member, and is linked with all others or has waited GRACE_MS for them. */
+  /**
+   * Resolves when this instance is a member, and is linked with all others or has waited GRACE_MS for them. If the mesh
+   * ends before that, it rejects with the reason.
+   */
   readonly opened: Promise<void>
   readonly #zk: AnyClient
   readonly #internals: ClientInternals
@@ -95,7 +98,11 @@ export class Mesh {
     this.path = path
     this.id = randomHex(this.#internals.random, ID_LENGTH)
     this.#slices = new TimeSlices(this.#internals.clock, this.afterLoop, (link, bytes) => this.#receive(link, bytes))
-    this.opened = this.#open(options)
+    this.opened = this.#open(options).catch(error => {
+      // A step that the end of the mesh cuts short says only ABORTED.
+      this.signal.throwIfAborted()
+      throw error
+    })
     this.opened.catch(this.#fail)
   }
 
