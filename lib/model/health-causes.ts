@@ -35,6 +35,8 @@ const nextSteps = {
   'store-damaged': 'Find out what has deleted or changed the objects of the store',
   'store-conflict': 'Give each fleet a store of its own',
   'store-waits': 'Wait. The instance goes on by itself',
+  'fleet-unreachable':
+    'Let the instances reach each other: check the network, the firewall, and VIVARIUM_ADDRESS on each of them',
   'backup-late': 'Check the store, and the size of the tree',
 
   'member-down': 'Start that member. If it runs, check its address and the network',

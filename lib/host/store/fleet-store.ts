@@ -40,6 +40,8 @@ export class FleetStore {
   process: string | undefined
   /** The last record that was read or written. */
   last: FleetRecord | undefined
+  /** Whether any read of the record has failed in this process, the opening of the store included. */
+  hasFailed = false
   readonly #options: ResolvedPeerOptions
   readonly #openStore: OpenStore
   #adapter: Store | undefined
@@ -54,6 +56,11 @@ export class FleetStore {
     this.#openStore = openStore
     this.#options = options
     this.leaseMs = options.store!.leaseMs
+  }
+
+  /** Valid after the first read. */
+  get objects(): EncryptedStore {
+    return this.#opened!.objects
   }
 
   /** Valid after the first read. */
@@ -74,14 +81,15 @@ export class FleetStore {
 
   /** Also rejects with BAD_OPTIONS, if the store is unfit or its client is missing. */
   async read(signal: AbortSignal): Promise<Found> {
-    this.#opened ??= await this.#open(signal)
     try {
+      this.#opened ??= await this.#open(signal)
       const object = await this.#timed(this.#opened.objects.read(RECORD, signal))
       const record = object && decodeRecord(object.data)
       this.#saw(record)
       return object === undefined ? {} : { record, version: object.version, hasOtherSecrets: object.hasOtherSecrets }
     } catch (error) {
       if (error instanceof DamagedObjectError) return { version: error.version }
+      this.hasFailed = true
       throw error
     }
   }
