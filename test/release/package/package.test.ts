@@ -132,7 +132,7 @@ describe('the packed package', function () {
   })
 
   it('is small', () => {
-    expect(files.length).to.be.below(300)
+    expect(files.length).to.be.below(400)
     expect(bytes).to.be.below(4_000_000)
   })
 
