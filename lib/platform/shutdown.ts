@@ -30,6 +30,25 @@ interface Member {
   warn(message: string): void
 }
 
+/** What a `Shutdown` uses of its process. */
+export interface ShutdownRuntime {
+  readonly signals: Record<'prependListener' | 'off', (name: NodeJS.Signals, listener: SignalListener) => void>
+  /** Returns a function that cancels the timer. */
+  schedule(afterMs: number, callback: () => void): () => void
+  watchHttp(drain: HttpDrain): void
+}
+
+type SignalListener = (name: NodeJS.Signals) => void
+
+export const systemShutdownRuntime: ShutdownRuntime = {
+  signals: process,
+  schedule(afterMs, callback) {
+    const timer = setTimeout(callback, afterMs)
+    return () => clearTimeout(timer)
+  },
+  watchHttp: drain => drain.watch(),
+}
+
 export class Shutdown {
   readonly #controller = new AbortController()
   readonly signal = this.#controller.signal
@@ -40,6 +59,7 @@ export class Shutdown {
   readonly http = new HttpDrain()
   readonly #close: () => Promise<void>
   readonly #member: Member | undefined
+  readonly #runtime: ShutdownRuntime
   readonly #isUnderNodemon: boolean
   readonly #signals: readonly NodeJS.Signals[]
   readonly #works = new Set<Work>()
@@ -58,9 +78,10 @@ export class Shutdown {
   })
 
   /** @param member if the target is a member, which can leave */
-  constructor(close: () => Promise<void>, member?: Member) {
+  constructor(close: () => Promise<void>, member?: Member, runtime = systemShutdownRuntime) {
     this.#close = close
     this.#member = member
+    this.#runtime = runtime
     this.#isUnderNodemon = member !== undefined && isUnderNodemon()
     this.#signals = member === undefined ? STOP_SIGNALS : [...STOP_SIGNALS, LEAVE_SIGNAL]
   }
@@ -68,7 +89,7 @@ export class Shutdown {
   /** For a framework that has its own listeners for the signals, and calls `begin` or `hold`. */
   adopt(): void {
     this.#hasOwner = true
-    this.http.watch()
+    this.#runtime.watchHttp(this.http)
   }
 
   /** Listens for the signals from now on, also while there is no work. */
@@ -112,11 +133,11 @@ export class Shutdown {
     }
     const timeout = [...this.#works].reduce((longest, work) => Math.max(longest, work.timeout), 0)
     this.#closed = new Promise<void>(resolve => {
-      const timer = setTimeout(resolve, timeout)
+      const cancel = this.#runtime.schedule(timeout, resolve)
       this.#closeNow = () => {
-        clearTimeout(timer)
+        cancel()
         // The framework may have got the same signal, and be about to call `hold`.
-        if (this.#hasOwner) setTimeout(resolve, 0)
+        if (this.#hasOwner) this.#runtime.schedule(0, resolve)
         else resolve()
       }
     }).then(() => (this.#isHeld ? undefined : this.#close().finally(() => this.end())))
@@ -153,7 +174,7 @@ export class Shutdown {
 
   #stopListening(): void {
     this.#isListening = false
-    for (const name of this.#signals) process.off(name, this.#onSignal)
+    for (const name of this.#signals) this.#runtime.signals.off(name, this.#onSignal)
   }
 
   /** Further signals are ignored until the target is closed, because npm repeats the one from the terminal. */
@@ -167,9 +188,9 @@ export class Shutdown {
   #startListening(): void {
     if (this.signal.aborted || this.#isListening) return
     this.#isListening = true
-    this.http.watch()
+    this.#runtime.watchHttp(this.http)
     // First, because another listener may close a server, or remove itself.
-    for (const name of this.#signals) process.prependListener(name, this.#onSignal)
+    for (const name of this.#signals) this.#runtime.signals.prependListener(name, this.#onSignal)
   }
 }
 

@@ -18,10 +18,10 @@ import { systemClock } from '../platform/clock.js'
 import { limitsIn } from '../platform/ignored-options.js'
 import { consoleLogger, guardLogger, type Logger, type LogLevel, logLevels } from '../platform/logger.js'
 import { oneOf, wholeNumber } from '../platform/option-checks.js'
-import { exitSoon, SHUTDOWN, Shutdown } from '../platform/shutdown.js'
+import { exitSoon, SHUTDOWN, Shutdown, type ShutdownRuntime, systemShutdownRuntime } from '../platform/shutdown.js'
 import { stopNextServer } from '../platform/stopping/next-server.js'
 import { waitFor } from '../platform/waits.js'
-import type { Backend, OpenPeer } from './backend.js'
+import type { Backend, BackendDependencies, OpenPeer } from './backend.js'
 import { checkStartOptions, clientOptionsOf, type StartOptions, WHY_ALONE } from './start-options.js'
 import { REMOTE, type StartedClient } from './started-client.js'
 import { type Environment, Variables } from './variables.js'
@@ -32,17 +32,40 @@ const WAIT_MS = 30_000
 
 const INSTANCES = Symbol.for('vivarium.instances')
 
+/** What `start` uses of its process. The simulation has one for each of its processes. */
+export interface Runtime extends ShutdownRuntime {
+  /** Keeps the instances. */
+  readonly global: object
+  openBackend(dependencies: BackendDependencies): Promise<Backend>
+  exitSoon(hasFailed: boolean): void
+}
+
+const systemRuntime: Runtime = {
+  ...systemShutdownRuntime,
+  global: globalThis,
+  openBackend: async dependencies =>
+    dependencies.variables.mode === 'remote'
+      ? (await import('./remote-ensemble.js')).openRemote(dependencies)
+      : (await import('./own-peer.js')).openOwnPeer(dependencies),
+  exitSoon,
+}
+
 /** Implements `start`, which is documented in lib/peer.ts. */
-export async function takeInstance<T>(options: StartOptions<T>, openPeer: OpenPeer): Promise<StartedClient<T>> {
+export async function takeInstance<T>(
+  options: StartOptions<T>,
+  openPeer: OpenPeer,
+  runtime = systemRuntime,
+): Promise<StartedClient<T>> {
   checkStartOptions(options)
   const variables = new Variables(options.env ?? process.env)
   const { key } = variables
-  const global = globalThis as { [INSTANCES]?: Map<string, Instance> }
+  const global = runtime.global as { [INSTANCES]?: Map<string, Instance> }
   global[INSTANCES] ??= new Map()
   const instances = global[INSTANCES]
   for (let former = instances.get(key); former?.isClosing; former = instances.get(key)) await former.closed
   if (options.signal?.aborted) throw aborted(options.signal)
-  const instance = instances.get(key) ?? new Instance(options, variables, openPeer, () => instances.delete(key))
+  const instance =
+    instances.get(key) ?? new Instance(options, variables, openPeer, runtime, () => instances.delete(key))
   instances.set(key, instance)
   return instance.take(options)
 }
@@ -53,6 +76,7 @@ class Instance {
   readonly #logger: Logger
   readonly #codec: Codec<unknown> | undefined
   readonly #shutdown: Shutdown
+  readonly #runtime: Runtime
   readonly #forget: () => void
   readonly #opening: Promise<Backend>
   #client: StartedClient | undefined
@@ -65,7 +89,7 @@ class Instance {
   #failure: ZooKeeperError | undefined
   #closing: Promise<void> | undefined
 
-  constructor(options: StartOptions, variables: Variables, openPeer: OpenPeer, forget: () => void) {
+  constructor(options: StartOptions, variables: Variables, openPeer: OpenPeer, runtime: Runtime, forget: () => void) {
     const { mode } = variables
     const level = variables.text('VIVARIUM_LOG_LEVEL', oneOf(logLevels)) as LogLevel | undefined
     const logger = options.logger ?? consoleLogger({ level: level ?? (mode === 'member' ? 'info' : 'warn') })
@@ -73,12 +97,13 @@ class Instance {
     this.#env = options.env ?? process.env
     this.#logger = guardLogger(logger, {}, () => undefined)
     this.#codec = options.codec
+    this.#runtime = runtime
     this.#forget = forget
     const close = async (): Promise<void> => {
       await this.#close()
       if (this.#failure !== undefined) throw this.#failure
     }
-    this.#shutdown = new Shutdown(close, mode === 'member' ? this.#logger : undefined)
+    this.#shutdown = new Shutdown(close, mode === 'member' ? this.#logger : undefined, runtime)
     this.#opening = this.#open(options, logger, openPeer)
   }
 
@@ -120,11 +145,7 @@ class Instance {
     for (const warning of variables.warnings) this.#logger.warn(warning)
     variables.checkMode()
     const sessionTimeoutMs = variables.number('VIVARIUM_SESSION_TIMEOUT', wholeNumber({ min: 1, max: 3_600_000 }))
-    const open =
-      variables.mode === 'remote'
-        ? (await import('./remote-ensemble.js')).openRemote
-        : (await import('./own-peer.js')).openOwnPeer
-    return open({
+    return this.#runtime.openBackend({
       variables,
       env: this.#env,
       bootstrap: options.bootstrap ?? true,
@@ -225,7 +246,7 @@ class Instance {
       this.#logger.error('the peer did not close cleanly', { error })
       throw error
     } finally {
-      if (this.#endsProcess) exitSoon(hasFailed)
+      if (this.#endsProcess) this.#runtime.exitSoon(hasFailed)
       else this.#forget()
       this.#shutdown.end()
     }

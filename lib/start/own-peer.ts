@@ -16,25 +16,40 @@ import { aloneByMistake } from './alone.js'
 import { type Backend, type BackendDependencies, onEnd } from './backend.js'
 import { LocalSockets } from './local-sockets.js'
 import { OpeningChannel } from './opening-channel.js'
-import { ownOptions } from './own-options.js'
+import { type OwnOptions, ownOptions } from './own-options.js'
 import { threadChoice } from './own-thread.js'
 import { instanceOf } from './peer-variables.js'
 import { type Instances, keepQuorum, type Pm2, pm2Of, takeOver } from './pm2.js'
 
+/** What depends on the sockets, the DNS and the files of the machine. The simulation has its own. */
+export interface Machine {
+  readonly sockets: Pick<LocalSockets, 'running' | 'isInOwnPlace' | 'listen'>
+  options(): Promise<OwnOptions>
+}
+
+function systemMachine(dependencies: BackendDependencies): Machine {
+  const { variables, env } = dependencies
+  const sockets = new LocalSockets(variables, env)
+  return { sockets, options: () => ownOptions(dependencies, sockets, pm2Of(env) !== undefined) }
+}
+
 interface OwnPeerDependencies extends BackendDependencies {
-  readonly sockets: LocalSockets
+  readonly sockets: Machine['sockets']
   readonly pm2: Pm2 | undefined
   readonly instances: Instances | undefined
   readonly warning: HealthCause | undefined
 }
 
 /** Resolves when the peer has opened, or has locked its directory, listens, and looks for the others. */
-export async function openOwnPeer(dependencies: BackendDependencies): Promise<Backend> {
+export async function openOwnPeer(
+  dependencies: BackendDependencies,
+  { sockets, options } = systemMachine(dependencies),
+): Promise<Backend> {
   const { variables, env, guarded } = dependencies
-  const [sockets, pm2] = [new LocalSockets(variables, env), pm2Of(env)]
+  const pm2 = pm2Of(env)
   const warning = aloneByMistake(variables, env, dependencies.whyAlone)
   const opener = threadChoice(dependencies)
-  const { make, instances } = await ownOptions(dependencies, sockets, pm2 !== undefined)
+  const { make, instances } = await options()
   const running = await sockets.running()
   const inOwnPlace = running.filter(sockets.isInOwnPlace)
   // A second instance of the service is no script. `Peer.open` refuses it.
