@@ -18,7 +18,7 @@ import type { StartedClient } from './start/started-client.js'
 /**
  * Gives a client of the ensemble that the environment names. docs/reference/variables.md has all variables.
  * - Nothing set: a lone peer, in memory. With `VIVARIUM_DATA_DIR` it keeps its data.
- * - `VIVARIUM_STORE` and `VIVARIUM_SECRET_FILE`: a member of a fleet of any size.
+ * - `VIVARIUM_STORE` and `VIVARIUM_SECRET_FILE`: a member of a fleet of any size. `peer.store` can name the store too.
  * - `VIVARIUM_JOIN`, `VIVARIUM_SECRET_FILE` and `VIVARIUM_DATA_DIR`: a member of a fleet without a store.
  * - `VIVARIUM_CONNECT`: a client of a remote ensemble.
  * - The variables of another program that runs on this machine: a client of its peer, as for a migration.
@@ -57,7 +57,7 @@ let spare: ReturnType<typeof spawnFor> | undefined
 async function spawnFor(options: StartOptions | null): Promise<(() => void) | undefined> {
   const { VIVARIUM_THREAD, VIVARIUM_JOIN, VIVARIUM_STORE } = options?.env ?? process.env
   const asked = options?.peer?.thread ?? (VIVARIUM_THREAD ? /1|true/.test(VIVARIUM_THREAD) : undefined)
-  if (!(asked ?? (VIVARIUM_JOIN || VIVARIUM_STORE))) return undefined
+  if (!(asked ?? (VIVARIUM_JOIN || VIVARIUM_STORE || typeof options?.peer?.store === 'string'))) return undefined
   // In a runtime without workers, opening the peer reports that.
   const spawning = await import('./host/thread/node/spawn-worker.js').catch(() => undefined)
   return spawning?.spawnAhead(asked === undefined)

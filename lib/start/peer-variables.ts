@@ -68,7 +68,7 @@ export function memberOptions(
     variables.has(name),
   )
   const dataDir = variables.text('VIVARIUM_DATA_DIR') ?? MEMORY
-  if (!variables.has('VIVARIUM_DATA_DIR') && !variables.has('VIVARIUM_STORE'))
+  if (!variables.has('VIVARIUM_DATA_DIR') && variables.store === undefined)
     variables.refuse(`VIVARIUM_DATA_DIR is missing: a member needs a directory of its own, or ${MEMORY}`)
   const voters = (variables.number('VIVARIUM_VOTERS', autopilotChecks.voters) ?? 3) as 1 | 3 | 5 | 7
   // `pm2 scale` removes the first instances, so any instance must be able to keep a vote.
@@ -108,13 +108,14 @@ function storeOf(variables: Variables): StoreOptions {
   const storeBackupMs = variables.number('VIVARIUM_STORE_BACKUP_MS', storeChecks.storeBackupMs)
   const storeLeaseMs = variables.number('VIVARIUM_STORE_LEASE_MS', storeChecks.storeLeaseMs)
   for (const name of ['VIVARIUM_STORE_BACKUP_MS', 'VIVARIUM_STORE_LEASE_MS'] as const)
-    if (variables.has(name) && !variables.has('VIVARIUM_STORE')) variables.refuse(`${name} needs VIVARIUM_STORE`)
+    if (variables.has(name) && variables.store === undefined) variables.refuse(`${name} needs VIVARIUM_STORE`)
   return defined({ store, storeBackupMs, storeLeaseMs })
 }
 
 /** The instances of a store in a directory run on one host, and find each other only there. */
 function sharesHost(variables: Variables): boolean {
-  return !variables.has('VIVARIUM_JOIN') && variables.text('VIVARIUM_STORE')?.startsWith('file:') === true
+  const { store } = variables
+  return !variables.has('VIVARIUM_JOIN') && typeof store === 'string' && store.startsWith('file:')
 }
 
 /** On one host, a fixed port would allow only one instance. */

@@ -6,6 +6,7 @@
  * - No message shows a value that may be a secret.
  */
 import { homedir } from 'node:os'
+import type { StoreOptions } from '../host/options/store-options.js'
 import { nearest } from '../platform/nearest.js'
 import { type Check, must, throwIfAny } from '../platform/option-checks.js'
 import { readSecretText } from '../platform/secret-files.js'
@@ -137,8 +138,11 @@ export class Variables {
   readonly warnings: string[] = []
   readonly #values = new Map<string, string>()
   readonly #errors: string[] = []
+  readonly #givenStore: StoreOptions['store']
 
-  constructor(env: Environment) {
+  /** @param store the option `peer.store`, which makes a member as `VIVARIUM_STORE` does */
+  constructor(env: Environment, store?: StoreOptions['store']) {
+    this.#givenStore = store
     const given = Object.keys(env)
       .sort()
       .map(key => ({ key, name: withoutStrayText(key), text: String(env[key] ?? '') }))
@@ -159,7 +163,12 @@ export class Variables {
 
   get mode(): Mode {
     if (this.has('VIVARIUM_CONNECT')) return 'remote'
-    return this.has('VIVARIUM_JOIN') || this.has('VIVARIUM_STORE') ? 'member' : 'lone'
+    return this.has('VIVARIUM_JOIN') || this.store !== undefined ? 'member' : 'lone'
+  }
+
+  /** The store that decides the defaults of a member. If both are set, the peer still opens that of the option. */
+  get store(): StoreOptions['store'] {
+    return this.text('VIVARIUM_STORE') ?? this.#givenStore
   }
 
   /** The same for all environments that describe the same client. */

@@ -1,9 +1,11 @@
 import { expect } from 'chai'
 import { memberOptions } from '../../../lib/start/peer-variables.js'
 import { Variables } from '../../../lib/start/variables.js'
+import { MemoryStore } from '../../../lib/store/memory-store.js'
 
-function member(env: Record<string, string>) {
-  const variables = new Variables({ VIVARIUM_SECRET: 'sixteen bytes or more', ...env })
+function member(env: Record<string, string>, store?: Variables['store']) {
+  const variables = new Variables({ VIVARIUM_SECRET: 'sixteen bytes or more', ...env }, store)
+  variables.checkMode()
   const options = memberOptions(variables, () => ['10.0.0.7'])
   variables.throwIfRefused()
   return { mode: variables.mode, ...options }
@@ -42,4 +44,24 @@ describe('VIVARIUM_STORE', () => {
     it(`is refused: ${why}`, () => {
       expect(() => member(env)).to.throw(why)
     })
+})
+
+describe('the option peer.store of start', () => {
+  it('makes a member, which takes the other variables of a store', () => {
+    const { mode, peer } = member({ VIVARIUM_STORE_LEASE_MS: '20000' }, new MemoryStore())
+    expect(mode).to.equal('member')
+    expect(peer).to.include({ dataDir: ':memory:', bootstrap: 'single', storeLeaseMs: 20_000 })
+  })
+
+  it('has the defaults of the variable if it is a URL', () => {
+    for (const url of ['file:///var/lib/shop', 's3://bucket/shop'])
+      expect(member({}, url).tcp).to.deep.equal(member({ VIVARIUM_STORE: url }).tcp)
+  })
+
+  it('has no effect beside VIVARIUM_CONNECT', () => {
+    const variables = new Variables({ VIVARIUM_CONNECT: 'shop:2181' }, 's3://bucket/shop')
+    variables.checkMode()
+    variables.throwIfRefused()
+    expect(variables.mode).to.equal('remote')
+  })
 })
