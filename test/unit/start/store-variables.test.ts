@@ -48,7 +48,7 @@ describe('VIVARIUM_STORE', () => {
 
 describe('the option peer.store of start', () => {
   it('makes a member, which takes the other variables of a store', () => {
-    const { mode, peer } = member({ VIVARIUM_STORE_LEASE_MS: '20000' }, new MemoryStore())
+    const { mode, peer } = member({ VIVARIUM_STORE_LEASE_MS: '20000' }, new MemoryStore().open())
     expect(mode).to.equal('member')
     expect(peer).to.include({ dataDir: ':memory:', bootstrap: 'single', storeLeaseMs: 20_000 })
   })
