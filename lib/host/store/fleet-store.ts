@@ -4,6 +4,7 @@
  */
 import { hasCode, reasonIn } from '../../model/errors.js'
 import { blockingCause, type HealthCause } from '../../model/health-causes.js'
+import { invariant } from '../../model/invariant.js'
 import { bootstrapIdField } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { storeKeysOf } from '../../platform/auth/store-keys.js'
@@ -17,6 +18,7 @@ import {
   decodeRecord,
   encodeRecord,
   type FleetRecord,
+  lostBy,
   processName,
   type RecordContent,
   type Relation,
@@ -46,8 +48,9 @@ export class FleetStore {
   readonly #openStore: OpenStore
   #adapter: Store | undefined
   #opened: { readonly objects: EncryptedStore; readonly backups: StoredBackups } | undefined
-  /** The highest that this peer has seen, so that it writes none twice. */
-  #generation = 0
+  /** The highest generations that this peer has seen, and has tried to write. It writes none twice. */
+  #seenGeneration = 0
+  #sentGeneration = 0
   #backupsSecretsId: string | undefined
   /** The calls on the record that are in flight. */
   readonly #calls = new Set<{ readonly since: number }>()
@@ -96,7 +99,11 @@ export class FleetStore {
 
   /** Replaces what was `found`. Resolves with undefined if another write came first. */
   async write(found: Found, content: RecordContent, signal: AbortSignal): Promise<FleetRecord | undefined> {
-    const record = { ...content, generation: ++this.#generation }
+    // A record that was rolled back is replaced from memory.
+    const lost = found.record?.generation === this.#seenGeneration ? lostBy(content, found.record) : undefined
+    invariant(lost === undefined, `a write of the record would lose ${lost}`)
+    this.#sentGeneration = Math.max(this.#sentGeneration, this.#seenGeneration) + 1
+    const record = { ...content, generation: this.#sentGeneration }
     const version = await this.#timed(this.#opened!.objects.write(RECORD, encodeRecord(record), found.version, signal))
     if (version === undefined) return undefined
     this.#saw(record)
@@ -150,7 +157,7 @@ export class FleetStore {
 
   #saw(record: FleetRecord | undefined): void {
     this.last = record ?? this.last
-    this.#generation = Math.max(this.#generation, record?.generation ?? 0)
+    this.#seenGeneration = Math.max(this.#seenGeneration, record?.generation ?? 0)
   }
 
   #timed<T>(answer: Promise<T>): Promise<T> {

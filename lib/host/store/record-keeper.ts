@@ -7,14 +7,22 @@
 import { type HealthCause, warningCause } from '../../model/health-causes.js'
 import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import { bootstrapIdOf } from '../../model/members/lineage.js'
-import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
 import { STORE_SINCE } from '../../model/messages/peer-protocol.js'
 import { RECORD_READ_MS, STORE_RETRY_MS } from '../../model/timing.js'
 import { isAfter, sameZxid, ZERO } from '../../model/zxid.js'
 import { entriesIn } from '../links/known-members.js'
 import { submitChange } from '../members/member-changes.js'
 import type { Found } from './fleet-store.js'
-import { type FleetRecord, type MemberProcess, partsOf, processIn, type RecordContent, relationOf } from './record.js'
+import {
+  type Damage,
+  leaderContent,
+  leaseEnd,
+  namedDuring,
+  type Promotion,
+  reviewPromotion,
+  reviewRecord,
+} from './leader-rules.js'
+import { type FleetRecord, partsOf, type RecordContent, relationOf } from './record.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 
 /** One leadership of this peer. */
@@ -22,14 +30,11 @@ interface Leadership {
   readonly epoch: number
   /** The voters that every write since the last answered one has named. */
   named: ReadonlySet<string>
-  /** Standbys that autopilot is about to promote, and the list from which it has decided. */
-  promoted?: { readonly incarnations: readonly string[]; readonly list: DynamicConfig }
+  promoted?: Promotion
   hasWritten: boolean
 }
 
 const FOLLOWER_READ_MS = 5000
-/** Older ones are forgotten. */
-const FORMER_PROCESSES_MAX = 254
 /** A repaired record stays in `health()` this long. */
 const DAMAGE_SHOWN_MS = 60_000
 
@@ -74,11 +79,10 @@ export class RecordKeeper extends StoreTask {
     const incarnations = members.flatMap(({ incarnation }) => incarnation ?? [])
     if (leadership === undefined || this.#conflict !== undefined) return this.#conflict !== undefined
     const { list } = this.context.host.core.status
-    const earlier = leadership.promoted?.list === list ? leadership.promoted.incarnations : []
-    leadership.promoted = { incarnations: [...new Set([...earlier, ...incarnations])], list }
-    const isNamed = incarnations.every(each => leadership.named.has(each))
-    if (!isNamed && leadership.promoted.incarnations.length > earlier.length) this.wake()
-    return isNamed
+    const verdict = reviewPromotion(leadership.named, leadership.promoted, { incarnations, list })
+    leadership.promoted = verdict.promoted
+    if (verdict.mustWrite) this.wake()
+    return verdict.isAllowed
   }
 
   backedUp(): void {
@@ -124,24 +128,18 @@ export class RecordKeeper extends StoreTask {
   async #review(found: Found, leadership: Leadership, signal: AbortSignal): Promise<boolean> {
     const { host, store } = this.context
     const list = host.links.known.committed ?? host.core.status.appliedList
-    const { record } = found
     // The first leader of a fleet that began by `join` has no bootstrap id yet, and no record that could end it.
     if (bootstrapIdOf(list) === undefined) return this.#renewLease(this.context.options.clock.now())
     const relation = await store.relationTo(found, list, signal)
     if (this.#current() !== leadership) return false
-    if (record !== undefined && (relation === 'successor' || (relation === 'own' && record.end !== undefined))) {
-      this.#superseded(record)
-      return true
-    }
-    if (relation === 'foreign' || relation === 'successor') return this.#reportConflict()
+    const verdict = reviewRecord({ found, relation, known: this.#known, epoch: leadership.epoch })
+    if (verdict.kind === 'conflict') return this.#reportConflict()
     this.#conflict = undefined
-    if (relation === 'own' && record !== undefined && record.epoch > leadership.epoch) return true
-    const isRolledBack = record !== undefined && record.generation < (this.#known?.generation ?? 0)
-    if (isRolledBack || (record === undefined && (found.version !== undefined || relation !== 'none' || this.#known)))
-      this.#reportDamage(isRolledBack ? 'rolled back' : found.version === undefined ? 'deleted' : 'damaged')
-    const base = record === undefined || isRolledBack ? (this.#known ?? record) : record
-    this.#known = base
-    return this.#write(found, base, leadership, signal)
+    if (verdict.kind === 'superseded') this.#superseded(verdict.by)
+    if (verdict.kind !== 'write') return true
+    if (verdict.damage !== undefined) this.#reportDamage(verdict.damage)
+    this.#known = verdict.base
+    return this.#write(found, verdict.base, leadership, signal)
   }
 
   async #write(found: Found, base: FleetRecord | undefined, leadership: Leadership, signal: AbortSignal) {
@@ -152,7 +150,7 @@ export class RecordKeeper extends StoreTask {
     const isSame = base === found.record && JSON.stringify(content) === JSON.stringify(base)
     if (isSame && leadership.hasWritten && !found.hasOtherSecrets && store.leaseMs === undefined) return true
     const began = options.clock.now()
-    leadership.named = new Set(content.voters.filter(each => leadership.named.has(each)))
+    leadership.named = namedDuring(leadership.named, content)
     leadership.hasWritten = false
     const written = await store.write(found, content, signal)
     if (written === undefined) return false
@@ -168,40 +166,16 @@ export class RecordKeeper extends StoreTask {
   #content(base: FleetRecord | undefined, { epoch, promoted }: Pick<Leadership, 'epoch' | 'promoted'>): RecordContent {
     const { host, options } = this.context
     const { list, appliedList } = host.core.status
-    const voters = [appliedList, list].flatMap(({ members, former = [] }) =>
-      [members, former].flatMap(each => each.filter(({ id }) => votersOf({ members: each }).has(id))),
-    )
-    const candidates = promoted !== undefined && compareLists(promoted.list, list) === 0 ? promoted.incarnations : []
-    const isOwn = base !== undefined && bootstrapIdOf(base.list) === bootstrapIdOf(appliedList)
-    return {
-      ...base,
-      list: appliedList,
+    return leaderContent(base, {
       epoch,
-      voters: [...new Set([...voters.flatMap(({ incarnation }) => incarnation ?? []), ...candidates])].sort(),
-      processes: this.#processes(base, entriesIn(list, appliedList)),
-      sessionMs: Math.max(options.protocol.sessionTimeoutMaxMs, isOwn ? base.sessionMs : 0),
-      hasBackup: this.#hasBackup || base?.hasBackup,
-      retired: this.hasOutsiders || undefined,
-      // An operator has recovered the ensemble.
-      ...(base !== undefined &&
-        !isOwn && { tieBreak: undefined, end: undefined, lossEpoch: appliedList.version.epoch }),
-    }
-  }
-
-  /** A member that returns registers its process before it updates its entry. So only a changed entry is newer. */
-  #processes(base: FleetRecord | undefined, members: readonly Member[]): readonly MemberProcess[] {
-    const recorded = new Map(entriesIn(...(base ? [base.list] : [])).map(each => [each.incarnation, each.process]))
-    const current = new Map<string, string>()
-    for (const { incarnation, process } of members) {
-      if (incarnation === undefined || process === undefined || current.has(incarnation)) continue
-      const isNews = recorded.has(incarnation) && recorded.get(incarnation) !== process
-      current.set(incarnation, (isNews || base === undefined ? undefined : processIn(base, incarnation)) ?? process)
-    }
-    const former = (base?.processes ?? []).filter(
-      each => !current.has(each.incarnation) && !this.#ended.has(each.process),
-    )
-    const listed = [...current].map(([incarnation, process]) => ({ incarnation, process }))
-    return [...former.slice(-FORMER_PROCESSES_MAX), ...listed]
+      list,
+      appliedList,
+      promoted,
+      ended: this.#ended,
+      sessionMs: options.protocol.sessionTimeoutMaxMs,
+      hasBackup: this.#hasBackup,
+      hasOutsiders: this.hasOutsiders,
+    })
   }
 
   /** A member that was removed while it ran may return, and get a lease before the record has it again. */
@@ -247,10 +221,9 @@ export class RecordKeeper extends StoreTask {
     return FOLLOWER_READ_MS
   }
 
-  /** The lease ends 1 % early, for the drift of the clocks. */
   #renewLease(began: number): true {
     const { host, store } = this.context
-    if (store.leaseMs !== undefined) host.push({ kind: 'leaseRenewed', until: began + 0.99 * store.leaseMs })
+    if (store.leaseMs !== undefined) host.push({ kind: 'leaseRenewed', until: leaseEnd(began, store.leaseMs) })
     return true
   }
 
@@ -262,7 +235,7 @@ export class RecordKeeper extends StoreTask {
     return true
   }
 
-  #reportDamage(what: string): void {
+  #reportDamage(what: Damage): void {
     const cause = warningCause('store-damaged', `the record in the store was ${what}; the leader writes it again`)
     this.#damage = { cause, at: this.context.options.clock.now() }
     this.warn(cause)

@@ -3,9 +3,10 @@
  * docs/internals/format.md the format. Fields of later releases are kept.
  */
 import { ZooKeeperError } from '../../model/errors.js'
+import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import { bootstrapIdOf, originOf, succeeds } from '../../model/members/lineage.js'
 import { type DynamicConfig, hasShape, isDynamicConfig, isText, parseAs } from '../../model/members/member-list.js'
-import { isAfter, isZxid, type Zxid } from '../../model/zxid.js'
+import { isAfter, isZxid, ZERO, type Zxid } from '../../model/zxid.js'
 
 export interface FleetRecord {
   /** Grows with each write. A store's own version may repeat with the content. */
@@ -86,6 +87,32 @@ export function relationOf(other: Pick<DynamicConfig, 'version' | 'founding'>, o
   if (succeeds(own, other)) return 'predecessor'
   if (originOf(other) !== originOf(own)) return 'foreign'
   return isAfter(other.version, own.version) ? 'successor' : 'predecessor'
+}
+
+/** What `next` loses of the record that it replaces, although every writer must keep it. Undefined if nothing. */
+export function lostBy(next: RecordContent, old: FleetRecord): string | undefined {
+  const relation = relationOf(old.list, next.list)
+  if (relation === 'predecessor') return undefined
+  if (relation !== 'own') return relation === 'foreign' ? 'another fleet' : 'a later ensemble'
+  if (next.epoch < old.epoch) return 'a later epoch'
+  if (next.sessionMs < old.sessionMs) return 'the longest session timeout'
+  if (old.hasBackup && !next.hasBackup) return 'the mark of a backup'
+  if (old.lossEpoch !== undefined && next.lossEpoch === undefined) return 'the epoch of a loss'
+  const [claim, nextClaim] = [old.tieBreak, next.tieBreak]
+  if (claim && nextClaim?.winner !== claim.winner && !isAfter(nextClaim?.logged ?? ZERO, claim.logged)) return 'a claim'
+  if (votingIncarnations(next.list).some(each => old.voters.includes(each) && !next.voters.includes(each)))
+    return 'a voter'
+  const losesProcess = ({ incarnation = '', process }: Member) =>
+    process !== undefined && processIn(old, incarnation) !== undefined && processIn(next, incarnation) === undefined
+  return next.end === undefined && next.list.members.some(losesProcess) ? 'the process of a member' : undefined
+}
+
+/** For a joint configuration, those of both sets. */
+export function votingIncarnations({ members, former = [] }: DynamicConfig): readonly string[] {
+  return [members, former].flatMap(set => {
+    const voters = votersOf({ members: set })
+    return set.filter(({ id }) => voters.has(id)).flatMap(({ incarnation }) => incarnation ?? [])
+  })
 }
 
 export function processIn({ processes }: Pick<FleetRecord, 'processes'>, incarnation: string): string | undefined {

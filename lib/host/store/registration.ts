@@ -10,10 +10,23 @@ import { STORE_RETRY_MS } from '../../model/timing.js'
 import { backOff, jitter, pause, within } from '../../platform/waits.js'
 import type { OpeningContext, Stale } from '../join/context.js'
 import { entryOf } from '../join/entries.js'
-import type { StoredJoinState } from '../join/messages.js'
+import type { MemberConfig, StoredJoinState } from '../join/messages.js'
 import { waitLog } from '../join/wait-log.js'
 import { type FleetStore, waitingCause } from './fleet-store.js'
-import { processIn } from './record.js'
+import { type FleetRecord, processIn, type RecordContent, type Relation } from './record.js'
+
+export interface RegistrationFacts {
+  readonly record: FleetRecord | undefined
+  readonly relation: Relation | 'none'
+  readonly incarnation: string
+  readonly memberConfig: MemberConfig
+  readonly process: string
+  /** False while a new member leaves the write to its leader. */
+  readonly writes: boolean
+}
+
+/** With a record, the member opens once it has written that. */
+export type Registration = 'open' | 'again' | 'foreign' | Stale | RecordContent
 
 const LEADER_WRITES_MS = 1000
 const PAUSE_MS_MAX = 500
@@ -35,7 +48,7 @@ export function register(
         const outcome = await tryRegister(store, member, clock.now() >= writesAt, signal)
         // A new member has found a fleet that runs, whose leader reports the conflict.
         if (outcome === 'foreign' && isReturning) throw foreign()
-        if (outcome === 'foreign') return undefined
+        if (outcome === 'foreign' || outcome === 'open') return undefined
         if (outcome !== 'again') return outcome
       } catch (error) {
         const cause = waitingCause(error)
@@ -53,24 +66,32 @@ export function register(
 
 async function tryRegister(
   store: FleetStore,
-  { incarnation, memberConfig: { id, list } }: Required<StoredJoinState>,
+  member: Required<StoredJoinState>,
   writes: boolean,
   signal: AbortSignal,
-): Promise<Stale | 'foreign' | 'again' | undefined> {
+): Promise<Exclude<Registration, RecordContent>> {
   const found = await store.read(signal)
-  const { record } = found
+  const { list } = member.memberConfig
   // An initial voter that has never served belongs to no ensemble yet.
-  if (bootstrapIdOf(list) === undefined) return undefined
+  if (bootstrapIdOf(list) === undefined) return 'open'
   const relation = await store.relationTo(found, list, signal)
+  const verdict = reviewRegistration({ ...member, record: found.record, relation, process: store.process!, writes })
+  if (typeof verdict === 'string') return verdict
+  return (await store.write(found, verdict, signal)) ? 'open' : 'again'
+}
+
+/** The last voter takes back its own end when it returns. */
+export function reviewRegistration(facts: RegistrationFacts): Registration {
+  const { record, relation, incarnation, process } = facts
+  const { id, list } = facts.memberConfig
   if (relation === 'foreign') return relation
-  if (record === undefined) return relation === 'successor' ? 'superseded' : undefined
+  if (record === undefined) return relation === 'successor' ? 'superseded' : 'open'
   const hasEnded = relation === 'own' && record.end !== undefined && record.end.by !== incarnation
   const isLeftOut = relation === 'successor' && (record.end ?? !entryOf(record.list, { id, incarnation }))
   if (hasEnded || isLeftOut) return list.version.epoch < (record.lossEpoch ?? 0) ? 'superseded' : 'displaced'
-  if (!writes) return processIn(record, incarnation) === store.process ? undefined : 'again'
+  if (!facts.writes) return processIn(record, incarnation) === process ? 'open' : 'again'
   const others = record.processes.filter(each => each.incarnation !== incarnation)
-  const processes = [...others, { incarnation, process: store.process! }]
-  return (await store.write(found, { ...record, processes, end: undefined }, signal)) ? undefined : 'again'
+  return { ...record, processes: [...others, { incarnation, process }], end: undefined }
 }
 
 function foreign(): ZooKeeperError {

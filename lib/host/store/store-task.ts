@@ -1,6 +1,7 @@
 /** A job of a running member that uses the store. It runs one round at a time, and again after any failure. */
 import { hasCode } from '../../model/errors.js'
 import { type HealthCause, warningCause } from '../../model/health-causes.js'
+import { InvariantViolation } from '../../model/invariant.js'
 import { STORE_RETRY_MS } from '../../model/timing.js'
 import { backOff, jitter, waitFor } from '../../platform/waits.js'
 import type { MemberContext } from '../join/context.js'
@@ -42,7 +43,8 @@ export abstract class StoreTask {
         failures = 0
         this.#report(undefined)
       } catch (error) {
-        if (!signal.aborted) this.#report({ ...causeOfFailure(error), blocking: false })
+        if (error instanceof InvariantViolation) host.fail('INTERNAL', error.message)
+        else if (!signal.aborted) this.#report({ ...causeOfFailure(error), blocking: false })
         ms = backOff(failures++, STORE_RETRY_MS, RETRY_MS_MAX)
         if (hasCode(error, 'DATA_TOO_LARGE')) ms = TOO_LARGE_RETRY_MS
       }
