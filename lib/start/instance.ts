@@ -57,7 +57,7 @@ export async function takeInstance<T>(
   runtime = systemRuntime,
 ): Promise<StartedClient<T>> {
   checkStartOptions(options)
-  const variables = new Variables(options.env ?? process.env)
+  const variables = new Variables(options.env ?? process.env, options.peer?.store)
   const { key } = variables
   const global = runtime.global as { [INSTANCES]?: Map<string, Instance> }
   global[INSTANCES] ??= new Map()

@@ -97,8 +97,9 @@ export class LocalSockets {
     const dataDir = variables.text('VIVARIUM_DATA_DIR') ?? MEMORY
     const hasPort = variables.has('VIVARIUM_CLIENT_PORT') || (variables.mode !== 'lone' && !takesAnyPort(variables))
     if (dataDir === MEMORY && !hasPort) return undefined
-    // Without a store, the name is that of release 0.3.
-    const store = variables.text('VIVARIUM_STORE') ?? []
+    // Without a store, the name is that of release 0.3. An adapter has no name, so the working directory stands for it.
+    const named = variables.has('VIVARIUM_JOIN') ? variables.text('VIVARIUM_STORE') : variables.store
+    const store = typeof named === 'object' ? process.cwd() : (named ?? [])
     const place = dataDir === MEMORY ? MEMORY : attempt(() => realpathSync(dataDir))
     return place && `${digest([place, ...OF_PLACE.map(name => variables.text(name))].concat(store), 16)}-`
   }
