@@ -21,6 +21,14 @@ const allowed: Readonly<Record<LifecycleState, readonly LifecycleState[]>> = {
   failed: [],
 }
 
+/** A key of the error. It is a string, because a symbol does not reach another thread. */
+const IS_LEFT_OUT = 'isLeftOut'
+
+/** Whether a healthy member has failed only because it is out of its fleet. A new peer with its options can join. */
+export function isLeftOut(error: ZooKeeperError | undefined): boolean {
+  return error !== undefined && IS_LEFT_OUT in error
+}
+
 export class Lifecycle {
   #state: LifecycleState = 'opening'
   #error: ZooKeeperError | undefined
@@ -47,6 +55,12 @@ export class Lifecycle {
     if (this.ended) return
     this.#state = 'failed'
     this.#error = new ZooKeeperError(code, message, cause === undefined ? {} : { cause })
+  }
+
+  failAsLeftOut(code: ErrorCode, message: string): void {
+    if (this.ended) return
+    this.fail(code, message)
+    Object.defineProperty(this.#error, IS_LEFT_OUT, { value: true })
   }
 
   refusal(): ZooKeeperError | undefined {

@@ -16,7 +16,7 @@ import { queueMicrotask } from '../platform/timers.js'
 import type { SnapshotHeader, SnapshotReader, Storage, StorageSizes } from '../storage/storage.js'
 import type { ChannelOptions } from './clients/local-channel.js'
 import type { Loss } from './join/recovery/loss.js'
-import { Lifecycle } from './lifecycle.js'
+import { isLeftOut, Lifecycle } from './lifecycle.js'
 import type { RecoveredPeer } from './log/recovery.js'
 import { WholeState } from './log/whole-state.js'
 import type { Departures } from './members/departures.js'
@@ -268,6 +268,17 @@ export class PeerHost implements StatusSource {
     this.#stop()
   }
 
+  /**
+   * Like `fail`, for a healthy member that must join again: `start()` then opens a new peer. The listeners learn of the
+   * failure before the clients and feeds end, so that `start()` can keep its own.
+   */
+  failAsLeftOut(code: ErrorCode, message: string): void {
+    if (this.#stepper.stopped) return
+    this.#lifecycle.failAsLeftOut(code, message)
+    this.publish()
+    this.fail(code, message)
+  }
+
   /** Stops the peer permanently: refuses further input, detaches the clients and releases all resources. */
   #stop(): void {
     if (this.#stepper.stopped) return
@@ -276,7 +287,9 @@ export class PeerHost implements StatusSource {
     this.#teardown = this.#release()
     // close() rejects with this error. If the peer stops by itself, only the log has it.
     this.#teardown.catch((error: unknown) => this.logger.error('this peer could not be closed cleanly', { error }))
-    this.parts.channels.close('CLOSED')
+    const detachClients = () => this.parts.channels.close('CLOSED')
+    if (isLeftOut(this.#lifecycle.error)) queueMicrotask(detachClients)
+    else detachClients()
     this.parts.spans.close(this.options.clock.now())
     this.publish()
   }
