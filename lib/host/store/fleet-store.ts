@@ -10,6 +10,7 @@ import type { DynamicConfig } from '../../model/members/member-list.js'
 import { storeKeysOf } from '../../platform/auth/store-keys.js'
 import { checkConditionalWrites } from '../../store/conditional-writes.js'
 import { DamagedObjectError, EncryptedStore } from '../../store/encrypted-store.js'
+import { knowsAbsence } from '../../store/lock-id.js'
 import type { ProcessState, Store } from '../../store/store.js'
 import { type StoredBackup, StoredBackups } from '../../store/stored-backups.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -19,6 +20,7 @@ import {
   encodeRecord,
   type FleetRecord,
   lostBy,
+  partsOf,
   processName,
   type RecordContent,
   type Relation,
@@ -42,8 +44,8 @@ export class FleetStore {
   process: string | undefined
   /** The last record that was read or written. */
   last: FleetRecord | undefined
-  /** Whether any read of the record has failed in this process, the opening of the store included. */
-  hasFailed = false
+  /** When a read of the record, or the opening of the store, has last failed. */
+  failedAt: number | undefined
   readonly #options: ResolvedPeerOptions
   readonly #openStore: OpenStore
   #adapter: Store | undefined
@@ -92,7 +94,7 @@ export class FleetStore {
       return object === undefined ? {} : { record, version: object.version, hasOtherSecrets: object.hasOtherSecrets }
     } catch (error) {
       if (error instanceof DamagedObjectError) return { version: error.version }
-      this.hasFailed = true
+      this.failedAt = this.#options.clock.now()
       throw error
     }
   }
@@ -137,7 +139,9 @@ export class FleetStore {
 
   /** Undefined if the platform cannot tell. */
   async stateOf(id: string, signal: AbortSignal): Promise<ProcessState | undefined> {
-    return id === '' ? undefined : this.#opened!.objects.processes?.stateOf(id, signal)
+    const state = id === '' ? undefined : await this.objects.processes?.stateOf(id, signal)
+    // A lock that is not found may be held elsewhere, and locks know nothing of other platforms' processes.
+    return state === 'missing' && !knowsAbsence(partsOf(this.process!).id, id) ? undefined : state
   }
 
   async close(): Promise<void> {

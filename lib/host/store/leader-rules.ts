@@ -2,6 +2,7 @@
 import type { Member } from '../../model/members/ensemble-config.js'
 import { bootstrapIdOf } from '../../model/members/lineage.js'
 import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
+import { isAfter, type Zxid } from '../../model/zxid.js'
 import { entriesIn } from '../links/known-members.js'
 import type { Found } from './fleet-store.js'
 import {
@@ -43,11 +44,15 @@ export interface LeaderFacts {
   readonly list: DynamicConfig
   readonly appliedList: DynamicConfig
   readonly promoted?: Promotion | undefined
-  /** The processes of former members that do not run. */
+  /** The processes of former members that can hold no lease any more. */
   readonly ended: ReadonlySet<string>
   readonly sessionMs: number
   readonly hasBackup: boolean
   readonly hasOutsiders: boolean
+  readonly hasClientPort: boolean
+  readonly applied: Zxid
+  /** The ids of the sessions that are open at `applied`. Needed only if the record has sessions. */
+  readonly openSessions: ReadonlySet<string>
 }
 
 /** Older ones are forgotten. */
@@ -74,14 +79,19 @@ export function leaderContent(base: FleetRecord | undefined, facts: LeaderFacts)
   const voters = [appliedList, list].flatMap(votingIncarnations)
   const candidates = promoted !== undefined && compareLists(promoted.list, list) === 0 ? promoted.incarnations : []
   const isOwn = base !== undefined && bootstrapIdOf(base.list) === bootstrapIdOf(appliedList)
+  const entries = entriesIn(list, appliedList)
+  const listsClientPort = entries.some(each => (each.clientAddress ?? each.secureClientAddress) !== undefined)
+  const sessions = base?.sessions?.filter(({ id, zxid }) => isAfter(zxid, facts.applied) || facts.openSessions.has(id))
   return {
     ...base,
     list: appliedList,
     epoch: Math.max(epoch, isOwn ? base.epoch : 0),
     voters: [...new Set([...voters, ...candidates])].sort(),
-    processes: processesAfter(base, entriesIn(list, appliedList), facts.ended),
+    processes: processesAfter(base, entries, facts.ended),
     sessionMs: Math.max(facts.sessionMs, isOwn ? base.sessionMs : 0),
     hasBackup: facts.hasBackup || base?.hasBackup,
+    hasClientPort: facts.hasClientPort || listsClientPort || base?.hasClientPort,
+    sessions: sessions?.length ? sessions : undefined,
     retired: facts.hasOutsiders || undefined,
     // An operator has recovered the ensemble.
     ...(base !== undefined && !isOwn && { tieBreak: undefined, end: undefined, lossEpoch: appliedList.version.epoch }),

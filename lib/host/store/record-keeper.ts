@@ -48,6 +48,8 @@ export class RecordKeeper extends StoreTask {
   #conflict: HealthCause | undefined
   #damage: { readonly cause: HealthCause; readonly at: number } | undefined
   #ended = new Set<string>()
+  /** Since when the platform has not reported a former member's process as running. */
+  #absentSince = new Map<string, number>()
   #hasBackup = false
   #hasRetired = false
 
@@ -118,6 +120,8 @@ export class RecordKeeper extends StoreTask {
     const { role, epoch } = this.context.host.core.status
     if (role !== 'leading' || this.#leadership?.epoch !== epoch) {
       this.#leadership = role === 'leading' ? { epoch, named: new Set(), hasWritten: false } : undefined
+      this.#absentSince.clear()
+      this.#ended.clear()
       this.ownsStore = false
       this.#conflict = undefined
     }
@@ -166,6 +170,7 @@ export class RecordKeeper extends StoreTask {
   #content(base: FleetRecord | undefined, { epoch, promoted }: Pick<Leadership, 'epoch' | 'promoted'>): RecordContent {
     const { host, options } = this.context
     const { list, appliedList } = host.core.status
+    const { replica } = host.core
     return leaderContent(base, {
       epoch,
       list,
@@ -175,6 +180,9 @@ export class RecordKeeper extends StoreTask {
       sessionMs: options.protocol.sessionTimeoutMaxMs,
       hasBackup: this.#hasBackup,
       hasOutsiders: this.hasOutsiders,
+      hasClientPort: options.clientPort !== undefined,
+      applied: replica.zxid,
+      openSessions: new Set(base?.sessions && [...replica.sessions.all()].map(({ session }) => String(session))),
     })
   }
 
@@ -183,7 +191,16 @@ export class RecordKeeper extends StoreTask {
     const listed = new Set(entriesIn(this.context.host.core.status.list).map(({ incarnation }) => incarnation))
     const former = (this.#known?.processes ?? []).filter(({ incarnation }) => !listed.has(incarnation))
     const states = await Promise.all(former.map(each => this.context.store.stateOf(partsOf(each.process).id, signal)))
-    this.#ended = new Set(former.filter((_, index) => states[index] !== 'running').map(({ process }) => process))
+    const [now, before] = [this.context.options.clock.now(), this.#absentSince]
+    this.#absentSince = new Map()
+    this.#ended = new Set()
+    for (const [index, { process }] of former.entries()) {
+      if (states[index] === 'running') continue
+      const since = before.get(process) ?? now
+      this.#absentSince.set(process, since)
+      // Without a proof of its end, it may hold a lease for one more session timeout.
+      if (states[index] === 'ended' || now - since >= this.#known!.sessionMs) this.#ended.add(process)
+    }
   }
 
   /** A claim that was not used would keep the other voter from winning the next tie-break. Any later list closes it. */

@@ -31,6 +31,19 @@ export interface FleetRecord {
   readonly lossEpoch?: number | undefined
   /** A member runs without the store, so the record may be stale. */
   readonly retired?: boolean | undefined
+  /** When a restore has begun this ensemble, in ms since 1970. */
+  readonly beganAt?: number | undefined
+  /** A member of this ensemble has a client port, or has had one. */
+  readonly hasClientPort?: boolean | undefined
+  /** The sessions of other processes that may hold leases. */
+  readonly sessions?: readonly RecordedSession[] | undefined
+}
+
+export interface RecordedSession {
+  readonly id: string
+  readonly timeoutMs: number
+  /** A replica that has applied this zxid, and lacks the session, has seen it end. */
+  readonly zxid: Zxid
 }
 
 export interface MemberProcess {
@@ -77,6 +90,8 @@ function isRecord(value: unknown): value is FleetRecord {
     tieBreak: each => hasShape(each, { winner: isText, logged: isZxid }, {}),
     end: each => hasShape(each, { sessionMs: isCount }, { by: isText }),
     lossEpoch: isCount,
+    beganAt: Number.isFinite,
+    sessions: all(each => hasShape(each, { id: isText, timeoutMs: isCount, zxid: isZxid }, {})),
   })
 }
 
@@ -97,6 +112,7 @@ export function lostBy(next: RecordContent, old: FleetRecord): string | undefine
   if (next.epoch < old.epoch) return 'a later epoch'
   if (next.sessionMs < old.sessionMs) return 'the longest session timeout'
   if (old.hasBackup && !next.hasBackup) return 'the mark of a backup'
+  if (old.hasClientPort && !next.hasClientPort && next.end === undefined) return 'the mark of a client port'
   if (old.lossEpoch !== undefined && next.lossEpoch === undefined) return 'the epoch of a loss'
   const [claim, nextClaim] = [old.tieBreak, next.tieBreak]
   if (claim && nextClaim?.winner !== claim.winner && !isAfter(nextClaim?.logged ?? ZERO, claim.logged)) return 'a claim'

@@ -21,6 +21,7 @@ export interface RegistrationFacts {
   readonly incarnation: string
   readonly memberConfig: MemberConfig
   readonly process: string
+  readonly hasClientPort: boolean
   /** False while a new member leaves the write to its leader. */
   readonly writes: boolean
 }
@@ -41,11 +42,12 @@ export function register(
   const { clock, random } = options
   const { timeoutMs, signal: outer } = options.join!
   const writesAt = clock.now() + (isReturning ? 0 : LEADER_WRITES_MS)
+  const hasClientPort = options.clientPort !== undefined
   const log = waitLog(clock, logger, 'waiting for the store')
   return within(clock, timeoutMs, outer, async signal => {
     for (let attempt = 0; !signal.aborted; attempt++) {
       try {
-        const outcome = await tryRegister(store, member, clock.now() >= writesAt, signal)
+        const outcome = await tryRegister(store, { ...member, hasClientPort, writes: clock.now() >= writesAt }, signal)
         // A new member has found a fleet that runs, whose leader reports the conflict.
         if (outcome === 'foreign' && isReturning) throw foreign()
         if (outcome === 'foreign' || outcome === 'open') return undefined
@@ -66,8 +68,7 @@ export function register(
 
 async function tryRegister(
   store: FleetStore,
-  member: Required<StoredJoinState>,
-  writes: boolean,
+  member: Omit<RegistrationFacts, 'record' | 'relation' | 'process'>,
   signal: AbortSignal,
 ): Promise<Exclude<Registration, RecordContent>> {
   const found = await store.read(signal)
@@ -75,7 +76,7 @@ async function tryRegister(
   // An initial voter that has never served belongs to no ensemble yet.
   if (bootstrapIdOf(list) === undefined) return 'open'
   const relation = await store.relationTo(found, list, signal)
-  const verdict = reviewRegistration({ ...member, record: found.record, relation, process: store.process!, writes })
+  const verdict = reviewRegistration({ ...member, record: found.record, relation, process: store.process! })
   if (typeof verdict === 'string') return verdict
   return (await store.write(found, verdict, signal)) ? 'open' : 'again'
 }
@@ -89,9 +90,11 @@ export function reviewRegistration(facts: RegistrationFacts): Registration {
   const hasEnded = relation === 'own' && record.end !== undefined && record.end.by !== incarnation
   const isLeftOut = relation === 'successor' && (record.end ?? !entryOf(record.list, { id, incarnation }))
   if (hasEnded || isLeftOut) return list.version.epoch < (record.lossEpoch ?? 0) ? 'superseded' : 'displaced'
-  if (!facts.writes) return processIn(record, incarnation) === process ? 'open' : 'again'
+  const addsClientPort = facts.hasClientPort && !record.hasClientPort
+  if (!facts.writes && !addsClientPort) return processIn(record, incarnation) === process ? 'open' : 'again'
   const others = record.processes.filter(each => each.incarnation !== incarnation)
-  return { ...record, processes: [...others, { incarnation, process }], end: undefined }
+  const processes = [...others, { incarnation, process }]
+  return { ...record, processes, end: undefined, ...(addsClientPort && { hasClientPort: true }) }
 }
 
 function foreign(): ZooKeeperError {

@@ -75,6 +75,9 @@ describe('the record that a leader writes', () => {
     sessionMs: 1000,
     hasBackup: false,
     hasOutsiders: false,
+    hasClientPort: false,
+    applied: zxid(5, 3),
+    openSessions: new Set(['open']),
   }
   const promoted = { incarnations: ['c'], list: record.list }
   const rows: [string, Partial<LeaderFacts>, Partial<FleetRecord>][] = [
@@ -110,6 +113,13 @@ describe('the record that a leader writes', () => {
     expect(leaderContent({ ...record, ...registered }, usual)).to.deep.include(registered)
   })
 
+  it('keeps the mark of a client port, and each session that it has not seen end', () => {
+    const session = (id: string, counter: number) => ({ id, timeoutMs: 4000, zxid: zxid(5, counter) })
+    const kept = { hasClientPort: true, sessions: [session('open', 2), session('not applied', 4)] }
+    const sessions = [...kept.sessions, session('closed', 3)]
+    expect(leaderContent({ ...record, ...kept, sessions }, usual)).to.deep.include(kept)
+  })
+
   it('comes before a vote, and is due once for each candidate', () => {
     expect(reviewPromotion(new Set('ab'), undefined, promoted)).to.include({ isAllowed: false, mustWrite: true })
     expect(reviewPromotion(new Set('ab'), promoted, promoted)).to.include({ isAllowed: false, mustWrite: false })
@@ -137,13 +147,23 @@ describe('a member that registers', () => {
     ['obeys the end of another', { record: ended, incarnation: 'b' }, 'displaced'],
     ['waits for its leader to write', { writes: false }, 'again'],
     ['opens when its leader has written', { writes: false, record: registered }, 'open'],
+    [
+      'writes the first client port at once',
+      { writes: false, hasClientPort: true },
+      { ...registered, hasClientPort: true },
+    ],
     ['opens on a new store', { record: undefined, relation: 'none' }, 'open'],
     ['leaves another fleet alone', { relation: 'foreign' }, 'foreign'],
     ['gives way to a successor that has its writes', replaced(5), 'displaced'],
     ['gives way to a successor that may lack its writes', replaced(6), 'superseded'],
     ['gives way to the backup of a successor', { record: undefined, relation: 'successor' }, 'superseded'],
   ]
-  const member = { incarnation: 'a', process: '0:a2', memberConfig: { id: 1 as PeerId, list: record.list } }
+  const member = {
+    incarnation: 'a',
+    process: '0:a2',
+    hasClientPort: false,
+    memberConfig: { id: 1 as PeerId, list: record.list },
+  }
   for (const [name, facts, verdict] of rows)
     it(name, () => {
       expect(reviewRegistration({ ...member, record, relation: 'own', writes: true, ...facts })).to.deep.equal(verdict)
