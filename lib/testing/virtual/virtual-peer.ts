@@ -57,6 +57,16 @@ export interface PeerObserver {
   stepped?(peer: PeerId, core: SteppedCore, input: Input, now: Now, effects: readonly Effect[]): void
 }
 
+/** For a peer that runs in a thread of the caller's process. The caller ends that thread, by `crash`. */
+export interface Embedding {
+  readonly thread: VirtualProcess
+  readonly network: VirtualNetwork
+  /** Ends the wait for an id. */
+  readonly signal: AbortSignal
+  waiting(cause: HealthCause): void
+  compose(host: PeerHost, options: ResolvedPeerOptions): LocalPeer
+}
+
 /** Operations do not use the thread pool, so there is no queueing delay. */
 const noPool: PoolSampler = { ask: done => done(), loopBusyMs: () => 0, threads: 1 }
 const noDns = () => Promise.reject(new ZooKeeperError('TRANSPORT_FAILED', 'a virtual network has no DNS'))
@@ -80,6 +90,7 @@ export class VirtualPeer {
   #process: VirtualProcess | undefined
   /** Ends the wait for an id when the process crashes. */
   #starting: AbortController | undefined
+  #embedding: Embedding | undefined
   #host: PeerHost | undefined
   #opened: OpenedPeer | undefined
 
@@ -106,16 +117,19 @@ export class VirtualPeer {
    * Rejects like Peer.open, or with CLOSED if the peer crashes meanwhile. Time must pass for it to settle.
    * @param more options of this start only
    */
-  async start(more: Partial<PeerOptions> = {}): Promise<OpenedPeer> {
+  async start(more: Partial<PeerOptions> = {}, embedding?: Embedding): Promise<OpenedPeer> {
     if (this.#host?.lifecycle.ended) this.crash(false)
     if (this.process !== undefined) throw new ZooKeeperError('BAD_ARGUMENTS', `peer ${this.id} is up already`)
-    const { timeline, network, pace, random, members, logger } = this.#dependencies
+    const { timeline, pace, random, members, logger } = this.#dependencies
+    const { network } = embedding ?? this.#dependencies
     const options = { ...this.#dependencies.options, ...more }
-    const process = new VirtualProcess(timeline, pace)
+    const process = embedding?.thread ?? new VirtualProcess(timeline, pace)
     attachBusNetwork(process.clock, virtualBusNetwork(network, this.addressNumber, process))
     this.#process = process
     this.starts += 1
+    this.#embedding = embedding
     this.#starting = new AbortController()
+    embedding?.signal.addEventListener('abort', () => this.#starting!.abort())
     const joins = (options.join ?? options.bootstrap ?? options.store) !== undefined && options.id === undefined
     const resolved = resolvePeerOptions({
       // Tests of applications may name zxids and fences, so those of a fixed list begin in epoch 1.
@@ -135,6 +149,7 @@ export class VirtualPeer {
       const location = async () => this.disk.location(process, options.dataDir === ':memory:')
       const waiting = (cause: HealthCause): void => {
         this.waitsFor = cause
+        embedding?.waiting(cause)
       }
       const memberStore = async () => new MemberStore(resolved, noUrls)
       const dependencies = { location, open, lookUp: noDns, memberStore, waiting }
@@ -142,7 +157,7 @@ export class VirtualPeer {
       return this.#opened!
     } catch (error) {
       if (joins && !process.alive) throw new ZooKeeperError('CLOSED', `peer ${this.id} has crashed`, { cause: error })
-      if (process.alive) this.crash(false)
+      if (process.alive && embedding === undefined) this.crash(false)
       throw error
     }
   }
@@ -158,7 +173,7 @@ export class VirtualPeer {
       host.abandon()
       throw new ZooKeeperError('CLOSED', `peer ${this.id} has crashed`)
     }
-    const peer = new LocalPeer(host, resolved)
+    const peer = this.#embedding?.compose(host, resolved) ?? new LocalPeer(host, resolved)
     this.options = resolved
     this.#host = host
     void startAutopilot(host, resolved)
@@ -191,7 +206,8 @@ export class VirtualPeer {
     if (process === undefined) return
     process.kill()
     this.isSilent = silently
-    this.#dependencies.network.crashed(process, silently)
+    const { network } = this.#embedding ?? this.#dependencies
+    network.crashed(process, silently)
     this.disk.crash()
     this.#starting?.abort()
     this.#host?.abandon()

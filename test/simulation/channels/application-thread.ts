@@ -65,7 +65,7 @@ export class ApplicationThread {
 }
 
 /** One direction: the sender posts, and the receiver listens. */
-function messagesTo(receiver: VirtualProcess, timeline: Timeline, random: SeededRandom): ThreadPort {
+export function messagesTo(receiver: VirtualProcess, timeline: Timeline, random: SeededRandom): ThreadPort {
   const messages: unknown[] = []
   let receive: (message: unknown) => void
   return {

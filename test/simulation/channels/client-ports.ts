@@ -14,6 +14,20 @@ export const clientPort = { port: 2181, sasl: { users: { [sasl.username]: sasl.p
 
 const dependencies = new WeakMap<PeerHost, ClientPort>()
 
+/** The port as the peer's status and its entry in the member list name it. */
+export function statedClientPort(
+  peer: VirtualPeer,
+): Pick<ClientPort, 'address' | 'secureAddress' | 'view' | 'certificates'> {
+  return {
+    address: { host: `10.0.0.${peer.id}`, port: clientPort.port },
+    secureAddress: undefined,
+    certificates: undefined,
+    get view() {
+      return clientPortOf(peer)!.view
+    },
+  }
+}
+
 /** Undefined while the peer accepts no connections. */
 export function clientPortOf({ host, options }: VirtualPeer): ClientPort | undefined {
   if (host?.lifecycle.state !== 'running' || options?.clientPort === undefined) return undefined

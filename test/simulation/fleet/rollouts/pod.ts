@@ -1,10 +1,8 @@
-/** One instance of a service, as its supervisor sees it. While it is wanted, it starts again after each exit. */
+/** One pod of a service that calls `Peer.open` with `join`. */
 import type { PeerOptions } from '../../../../lib/host/options/peer-options.js'
 import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
-import type { HealthCause } from '../../../../lib/model/health-causes.js'
 import { Readiness } from '../../../../lib/monitoring/readiness.js'
-import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
-import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
+import { Supervised } from '../supervised.js'
 import type { Cluster } from './cluster.js'
 import type { Generations } from './generations.js'
 import type { Writers } from './writers.js'
@@ -25,37 +23,19 @@ interface Service {
 
 const BACK_OFF_MS = 5000
 
-export class Pod {
-  readonly machine: VirtualPeer
-  isWanted = false
-  isStopping = false
+export class Pod extends Supervised {
   /** Further options of its next starts. */
   options: Partial<PeerOptions> = {}
   readonly #cluster: Cluster
   readonly #service: Service
   readonly #isTemporary: boolean
   #readiness = new Readiness()
-  #unpublish: (() => void) | undefined
 
   constructor(cluster: Cluster, service: Service, isTemporary: boolean) {
+    super(cluster, service, cluster.newMachine(service.generations))
     this.#cluster = cluster
     this.#service = service
     this.#isTemporary = isTemporary
-    this.machine = cluster.newMachine(service.generations)
-  }
-
-  get address(): string {
-    return addressOf(this.machine.addressNumber)
-  }
-
-  get isUp(): boolean {
-    return this.#unpublish !== undefined
-  }
-
-  /** What its probes report. */
-  get causes(): readonly HealthCause[] {
-    const { opened, waitsFor } = this.machine
-    return opened?.health().causes ?? (this.isUp && waitsFor ? [waitsFor] : [])
   }
 
   /** The answer of its readiness probe, if that is 503. */
@@ -73,13 +53,9 @@ export class Pod {
     return this.machine.opened?.health().safeToStop === true
   }
 
-  toString(): string {
-    return `machine ${this.machine.id}`
-  }
-
   start(afterMs = 0): void {
     this.isWanted = true
-    this.#cluster.time.after(afterMs, () => this.isWanted && !this.isUp && this.#run())
+    this.#cluster.time.after(afterMs, () => this.startIfDown())
   }
 
   /** Resolves when the process has exited. */
@@ -101,12 +77,8 @@ export class Pod {
     }
     machine.crash(how === 'loss of power')
     this.#service.generations.stopsSince.delete(machine.id)
-    cluster.note(`${this} has exited`)
-    this.#unpublish!()
-    this.#unpublish = undefined
-    this.isStopping = false
     if (!this.#service.hasVolumes) this.wipe()
-    if (this.isWanted) this.start(cluster.random.waiting(500))
+    this.exited(() => cluster.random.waiting(500))
   }
 
   wipe(): void {
@@ -114,10 +86,9 @@ export class Pod {
     this.#service.generations.forget(this.machine.id)
   }
 
-  #run(): void {
+  protected run(): void {
     this.#readiness = new Readiness()
-    this.#unpublish = this.#cluster.publish(this.machine, this.#service)
-    this.#cluster.note(`${this} starts at ${this.address}${this.#isTemporary ? ', temporary' : ''}`)
+    if (this.#isTemporary) this.#cluster.note(`${this} is temporary`)
     this.#open()
   }
 
@@ -143,11 +114,11 @@ export class Pod {
 
   /** A peer may refuse to open if discovery shows only another ensemble. Its pod keeps the address, and tries again. */
   #refused(error: Error, hasFoundOwn: boolean): void {
-    const [cluster, published] = [this.#cluster, this.#unpublish]
+    const [cluster, published] = [this.#cluster, this.endpoint]
     if (hasFoundOwn || !this.#service.sharesName || !hasCode(error, 'ENSEMBLE_MISMATCH'))
       cluster.verdict.report('P7', `${this} does not open: ${error.stack}`)
     cluster.count('refusals')
-    cluster.time.after(BACK_OFF_MS, () => this.#unpublish === published && !this.isStopping && this.#open())
+    cluster.time.after(BACK_OFF_MS, () => this.endpoint === published && !this.isStopping && this.#open())
   }
 
   /** A peer may ask for a restart if it has nothing to lose, or if a recovery has left it out. */

@@ -5,20 +5,20 @@
 import type { Client } from '../../../../lib/client/client.js'
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
 import { type Lease, Lock } from '../../../../lib/recipes/index.js'
+import type { StartedClient } from '../../../../lib/start/started-client.js'
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import type { Timeline } from '../../../../lib/testing/virtual/timeline.js'
 import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
-import type { Verdict } from '../../host/checkers/verdict.js'
+import type { Platform } from '../platform.js'
 import type { KeptWrites } from './kept-writes.js'
+import type { Setting } from './setting.js'
+import type { StartedProcess } from './started-process.js'
 
 /** What the application needs of its fleet. */
-interface Fleet {
-  readonly setting: { readonly seed: number }
-  readonly time: Timeline
-  readonly verdict: Verdict
+interface Fleet extends Platform {
+  readonly setting: Setting
   readonly writes: KeptWrites
-  isStopping(machine: VirtualPeer): boolean
+  trouble(text: string): void
 }
 
 const WRITE_EVERY_MS = 500
@@ -52,24 +52,25 @@ export class Application {
     this.#random = new SeededRandom(fleet.setting.seed, 'application')
   }
 
-  /** Runs until the peer stops. */
-  async run(machine: VirtualPeer): Promise<void> {
-    const { process, host } = machine
-    const runs = () => process!.alive && host!.lifecycle.state === 'running' && !this.#fleet.isStopping(machine)
-    const repeat = async (meanMs: number, action: () => Promise<unknown>, goesOn = runs) => {
-      while (goesOn()) {
+  /** Runs until the client begins to stop. */
+  run(machine: VirtualPeer, running: StartedProcess, zk: StartedClient): void {
+    const fleet = this.#fleet
+    const process = running.mainThread
+    const runs = () => process.alive && !zk.signal.aborted
+    const repeat = async (meanMs: number, action: () => Promise<unknown>) => {
+      while (runs()) {
         if (!this.isIdle) await action().catch(error => this.#failed(error))
-        await new Promise<void>(resolve => process!.after(this.#random.waiting(meanMs), resolve))
+        await new Promise<void>(resolve => process.after(this.#random.waiting(meanMs), resolve))
       }
     }
-    if (process === undefined || host === undefined) return
-    let zk: Client | undefined
-    const connect = async () => (zk = await machine.client<Uint8Array>({ timeout: 5000, onExpiry: 'renew' }))
-    await repeat(10, connect, () => zk === undefined && runs())
-    if (zk === undefined) return
     this.#clients.set(machine, zk)
-    const hold = (path: string) => this.hold(zk!, path, `machine ${machine.id}`, process)
-    void repeat(WRITE_EVERY_MS, () => this.write(machine))
+    const hold = (path: string) => this.hold(zk, path, `machine ${machine.id}`, process)
+    void repeat(WRITE_EVERY_MS, async () => {
+      if ((await this.write(machine)) || fleet.setting.program !== 'exits' || !runs()) return
+      fleet.trouble(`machine ${machine.id} exits, because a write has failed`)
+      fleet.count('exits')
+      running.exit()
+    })
     void repeat(100, async () => (await hold('/long')).lost)
     void repeat(100, async () => {
       await (await hold(`/own-${++this.#names}`)).lost
@@ -85,16 +86,16 @@ export class Application {
 
   /** Resolves with whether the write is acknowledged. */
   async write(machine: VirtualPeer): Promise<boolean> {
-    const [zk, { host }] = [this.#clients.get(machine), machine]
+    const zk = this.#clients.get(machine)
     const [path, sentAt] = [`/write-${++this.#names}`, this.#fleet.time.now()]
-    if (zk === undefined || host === undefined) return false
+    if (zk === undefined) return false
     try {
       await zk.create(path)
     } catch (error) {
       this.#failed(error)
       return false
     }
-    this.#fleet.writes.acknowledge(path, host.core)
+    this.#fleet.writes.acknowledge(path)
     this.lastWrite.set(machine, Math.max(sentAt, this.lastWrite.get(machine) ?? 0))
     return true
   }

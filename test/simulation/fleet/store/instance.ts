@@ -1,41 +1,51 @@
-/** One instance of a service with a store, and its supervisor, which starts it again when its peer fails. */
+/** One instance of a service with a store: its variables, its program, and what its supervisor does to it. */
 import type { PeerOptions } from '../../../../lib/host/options/peer-options.js'
 import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { HealthCause } from '../../../../lib/model/health-causes.js'
 import { votersOf } from '../../../../lib/model/members/ensemble-config.js'
-import type { Timeline } from '../../../../lib/testing/virtual/timeline.js'
+import { GRACE_PERIOD_MS } from '../../../../lib/model/timing.js'
+import type { StartedClient } from '../../../../lib/start/started-client.js'
+import type { Environment } from '../../../../lib/start/variables.js'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
+import type { VirtualNetwork } from '../../../../lib/testing/virtual/virtual-network.js'
 import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
-import type { Verdict } from '../../host/checkers/verdict.js'
+import { sasl } from '../../channels/client-ports.js'
+import type { Platform } from '../platform.js'
+import { Supervised } from '../supervised.js'
 import type { Application } from './application.js'
+import type { Setting } from './setting.js'
+import { StartedProcess } from './started-process.js'
 import type { VirtualStore } from './virtual-store.js'
 
 /** What an instance needs of its fleet. */
-interface Fleet {
-  readonly setting: { readonly hasDisks: boolean; readonly storeLeaseMs: number | undefined }
-  readonly time: Timeline
-  readonly verdict: Verdict
+interface Fleet extends Platform {
+  readonly setting: Setting
   readonly store: VirtualStore
   readonly application: Application
-  note(text: string): void
   trouble(text: string): void
 }
 
 export const SECRET = 'the secret of the simulated fleet'
 const RESTART_MS = 1000
+const STORE_URLS = { locks: 'file:///var/lib/shop', kubelet: 'kubernetes://shop', none: 's3://bucket/shop' }
 
-export class Instance {
-  readonly machine: VirtualPeer
-  /** Further options of its next starts. */
+export class Instance extends Supervised {
+  /** Options of its next starts, which override those of the variables. */
   options: Partial<PeerOptions>
-  isWanted = false
-  isStopping = false
+  /** Undefined while it is down. */
+  running: StartedProcess | undefined
+  /** What `start()` has returned in the running process. */
+  zk: StartedClient | undefined
   /** Why its peer has failed, or has not opened or closed. */
   readonly errors: Error[] = []
   readonly #fleet: Fleet
+  readonly #random: SeededRandom
+  readonly #onExit: (() => void)[] = []
 
   constructor(fleet: Fleet, machine: VirtualPeer, options: Partial<PeerOptions>) {
+    super(fleet, fleet, machine)
     this.#fleet = fleet
-    this.machine = machine
+    this.#random = new SeededRandom(fleet.setting.seed, `${this}`)
     this.options = options
   }
 
@@ -52,11 +62,6 @@ export class Instance {
     return status !== undefined && !status.list.former && votersOf(status.appliedList).has(this.machine.opened!.id)
   }
 
-  get causes(): readonly HealthCause[] {
-    const { opened, waitsFor } = this.machine
-    return opened?.health().causes ?? (waitsFor ? [waitsFor] : [])
-  }
-
   reports(code: HealthCause['code']): boolean {
     return this.causes.some(cause => cause.code === code)
   }
@@ -67,79 +72,96 @@ export class Instance {
     return /VIVARIUM_RECOVER=(0x[\w-]+)/.exec(texts.join(' '))?.[1]
   }
 
-  toString(): string {
-    return `machine ${this.machine.id}`
-  }
-
   start(): void {
-    const [fleet, { machine }] = [this.#fleet, this]
-    const { hasDisks, storeLeaseMs } = fleet.setting
     this.isWanted = true
-    if (machine.process !== undefined) return
-    fleet.note(`${this} starts`)
-    const opening = machine.start({
-      ...{ store: fleet.store.adapter(machine), storeSecret: SECRET, storeLeaseMs, bootstrap: { expect: 3 } },
-      ...(!hasDisks && { dataDir: ':memory:' }),
-      ...this.options,
-    })
-    const { process } = machine
-    const failed = (error: Error | undefined) => {
-      if (
-        error !== undefined &&
-        !hasCode(error, 'CLOSED') &&
-        !this.isStopping &&
-        (machine.process ?? process) === process
-      )
-        this.#failed(error)
-    }
-    opening.then(peer => {
-      peer.status$.subscribe({ complete: () => failed(peer.status.error) })
-      return fleet.application.run(machine)
-    }, failed)
+    this.startIfDown()
   }
 
-  /** Stops it gracefully. Resolves when the process has exited. */
+  /** Sends SIGTERM. Resolves when the process has exited, which it must within the grace period. */
   async stop(): Promise<void> {
+    const [fleet, { running }] = [this.#fleet, this]
     this.isWanted = false
-    if (this.isStopping) return
-    this.isStopping = true
-    this.#fleet.note(`${this} stops`)
-    this.resume()
-    await this.machine.opened?.close().catch(error => {
-      this.#fleet.note(`${this}: ${error.message}`)
-      this.errors.push(error)
-    })
-    this.#exit(false)
-    this.isStopping = false
+    if (running === undefined) return
+    if (!this.isStopping) {
+      this.isStopping = true
+      fleet.note(`${this} stops`)
+      this.resume()
+      running.terminate()
+      running.process.after(GRACE_PERIOD_MS, () => fleet.verdict.report('R3', `${this} outlasts its grace period`))
+    }
+    await new Promise<void>(resolve => this.#onExit.push(resolve))
   }
 
   /** @param silently the machine fails too, so its connections stay open and its address does not answer */
   kill(silently = false): void {
     this.isWanted = false
     this.#fleet.trouble(`${this} is killed`)
-    this.#exit(silently)
+    if (this.endpoint !== undefined) this.endpoint.isSilent = silently
+    this.running?.exit(silently)
   }
 
   freeze(): void {
     this.#fleet.trouble(`${this} freezes`)
-    this.machine.process?.pause()
+    this.running?.process.pause()
   }
 
   resume(): void {
-    this.machine.process?.resume()
+    this.running?.process.resume()
+    this.running?.mainThread.resume('block')
   }
 
-  #exit(silently: boolean): void {
-    this.machine.crash(silently)
-    this.#fleet.store.reap()
+  protected run(network: VirtualNetwork = this.#fleet.ensemble.network): void {
+    const [fleet, { machine, options }] = [this.#fleet, this]
+    const { time, store, setting } = fleet
+    const running = new StartedProcess({
+      ...{ time, store, machine, network, random: this.#random, logger: fleet.loggerOf(machine.id) },
+      // `VIVARIUM_JOIN` would give this too, but it takes no virtual address.
+      options: { ...(options.join && { bootstrap: { expect: 3 } }), ...options },
+      failed: error => this.#failed(error),
+      exited: () => this.#exited(),
+    })
+    this.running = running
+    const stopOnSignal = setting.program !== 'stays'
+    const exit = () => void running.mainThread.after(0, () => running.exit())
+    running.start({ env: this.#variables, stopOnSignal }).then(
+      zk => {
+        if (running !== this.running) return
+        this.zk = zk
+        if (!stopOnSignal) running.signals.on('SIGTERM', () => zk.close().then(exit, exit))
+        fleet.application.run(machine, running, zk)
+      },
+      error => {
+        if (!(error instanceof ZooKeeperError)) fleet.verdict.fail(error)
+        fleet.note(`start() of ${this} rejects: ${error.message}`)
+        exit()
+      },
+    )
+  }
+
+  get #variables(): Environment {
+    const { proof, hasDisks, storeLeaseMs, hasClientPorts } = this.#fleet.setting
+    return {
+      VIVARIUM_STORE: STORE_URLS[proof],
+      VIVARIUM_SECRET: SECRET,
+      VIVARIUM_ADDRESS: `10.0.0.${this.machine.addressNumber}`,
+      VIVARIUM_STORE_LEASE_MS: storeLeaseMs?.toString(),
+      ...(hasDisks && { VIVARIUM_DATA_DIR: '/virtual' }),
+      ...(hasClientPorts && { VIVARIUM_SASL: `${sasl.username}:${sasl.password}` }),
+    }
+  }
+
+  #exited(): void {
+    this.running = undefined
+    this.zk = undefined
+    this.exited(() => RESTART_MS)
+    for (const resolve of this.#onExit.splice(0)) resolve()
   }
 
   #failed(error: Error): void {
+    if (this.isStopping && hasCode(error, 'ABORTED')) return
     if (!(error instanceof ZooKeeperError) || error.code === 'INTERNAL' || error.code === 'HISTORY_CONFLICT')
       this.#fleet.verdict.report('R1', `${this} has failed: ${error.stack}`)
     this.#fleet.note(`${this} has failed: ${error.message}`)
     this.errors.push(error)
-    this.#exit(false)
-    this.#fleet.time.after(RESTART_MS, () => this.isWanted && this.start())
   }
 }

@@ -3,6 +3,7 @@
  * - There is one leader in an epoch and one state at a zxid. An ensemble that is replaced commits nothing more (A1).
  * - Each new leader has every acknowledged write. Only a new ensemble after a crash may lack the last ones (A6).
  */
+import type { Effect } from '../../../../lib/core/effect.js'
 import type { SteppedCore } from '../../../../lib/host/stepped-core.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { bootstrapIdOf } from '../../../../lib/model/members/lineage.js'
@@ -30,6 +31,8 @@ export class KeptWrites implements PeerObserver {
   readonly #time: Timeline
   readonly #verdict: Verdict
   readonly #facts = new Map<string, unknown>()
+  /** The ensemble that has proposed each znode last. */
+  readonly #proposedIn = new Map<string, string>()
   readonly #applied = new Map<string, Zxid>()
   readonly #checked = new WeakMap<SteppedCore, Zxid>()
 
@@ -39,15 +42,21 @@ export class KeptWrites implements PeerObserver {
   }
 
   /** The answer of a replaced ensemble may arrive late. Its write is lost with the crash. */
-  acknowledge(path: string, core: SteppedCore): void {
-    const ensemble = bootstrapIdOf(core.status.appliedList)
+  acknowledge(path: string, core?: SteppedCore): void {
+    const ensemble = core ? bootstrapIdOf(core.status.appliedList) : this.#proposedIn.get(path)
+    if (ensemble === undefined) this.#verdict.report('A1', `${path} is acknowledged, and no leader has proposed it`)
     if (ensemble === this.ensembles.at(-1)) this.acknowledged.push({ path, at: this.#time.now(), ensemble })
   }
 
-  stepped(machine: PeerId, core: SteppedCore): void {
+  stepped(machine: PeerId, core: SteppedCore, _input: unknown, _now: unknown, effects: readonly Effect[]): void {
     const { role, serving, epoch, applied, appliedList } = core.status
     const ensemble = bootstrapIdOf(appliedList)
-    if (!serving || ensemble === undefined) return
+    if (ensemble === undefined) return
+    for (const effect of role === 'leading' ? effects : []) {
+      for (const { txn } of effect.kind === 'append' ? effect.proposals : [])
+        if (txn.kind === 'create') this.#proposedIn.set(txn.path, ensemble)
+    }
+    if (!serving) return
     if (role === 'leading') {
       if (this.#agree(`the leader of epoch ${epoch} in ${ensemble}`, machine))
         this.#checkLeader(machine, core, ensemble)

@@ -1,8 +1,9 @@
 /** The platform, the store's faults and the events that a seed stands for. */
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import type { Instance } from './instance.js'
+import type { Setting } from './setting.js'
 import type { Story } from './store-run.js'
-import type { Setting, StoredFleet } from './stored-fleet.js'
+import type { StoredFleet } from './stored-fleet.js'
 import { harms } from './stories/failing-store.js'
 import { isRecordWrite, RECORD, storeFaults } from './virtual-store.js'
 
@@ -92,7 +93,7 @@ const events = {
   heal: (fleet: StoredFleet) => fleet.heal(),
 }
 
-function settingOf(random: SeededRandom): Omit<Setting, 'seed'> {
+function settingOf(random: SeededRandom): Partial<Setting> {
   const proof = random.pick(['locks', 'kubelet', 'kubelet', 'none', 'none'] as const)
   return {
     proof,

@@ -1,7 +1,8 @@
 /** Plays one story of a fleet with a store. The peers have their default timeouts. */
 import { watchForUncaught } from '../../host/uncaught.js'
 import type { FleetResult, FleetRunOptions } from '../fleet-run.js'
-import { type Setting, StoredFleet } from './stored-fleet.js'
+import { type Setting, USUAL } from './setting.js'
+import { StoredFleet } from './stored-fleet.js'
 
 export interface Story {
   /** Begins with the row of the guarantees that it is about. */
@@ -14,11 +15,6 @@ export interface Story {
 
 /** No story takes this long, unless a call hangs. */
 const RUN_MAX_MS = 3_600_000
-
-const USUAL: Omit<Setting, 'seed'> = {
-  ...{ proof: 'locks', hasDisks: false, storeLeaseMs: undefined, freeAddressesAreSilent: true },
-  ...{ networkMs: 1, diskMs: 2, storeMs: 20 },
-}
 
 export async function storeRun(
   story: Story,

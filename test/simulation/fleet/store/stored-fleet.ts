@@ -1,84 +1,37 @@
 /** A fleet with a store on virtual time: its instances, their platform, and what a story does to them. */
 import type { PeerOptions } from '../../../../lib/host/options/peer-options.js'
 import type { HealthCause } from '../../../../lib/model/health-causes.js'
-import type { PeerId } from '../../../../lib/model/ids.js'
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import { VirtualTime } from '../../../../lib/testing/virtual/timeline.js'
-import { VirtualEnsemble } from '../../../../lib/testing/virtual/virtual-ensemble.js'
-import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
-import { Verdict } from '../../host/checkers/verdict.js'
-import { machineLogger } from '../machine-logger.js'
-import type { Problem } from '../rollouts/cluster.js'
+import { Platform, type Problem, type Trace } from '../platform.js'
 import { Application } from './application.js'
 import { Instance } from './instance.js'
 import { KeptWrites } from './kept-writes.js'
-import { type Proof, type StoreFault, VirtualStore } from './virtual-store.js'
-
-export interface Setting {
-  readonly seed: number
-  readonly proof: Proof
-  readonly hasDisks: boolean
-  readonly storeLeaseMs: number | undefined
-  /** A dial to an address without a process gets no answer. Otherwise it is refused. */
-  readonly freeAddressesAreSilent: boolean
-  /** Mean delays. That of the store is a round trip. */
-  readonly networkMs: number
-  readonly diskMs: number
-  readonly storeMs: number
-}
+import type { Setting } from './setting.js'
+import { type StoreFault, VirtualStore } from './virtual-store.js'
 
 /** The defaults of `storeBackupMs` and `sessionTimeoutMaxMs`. */
 export const BACKUP_MS = 5000
 export const SESSION_MAX_MS = 40_000
 /** Longer than the longest wait before a restoration, and autopilot's wait for an absent member after it. */
 const STUCK_MS = 150_000
-const MACHINES = 100
 const LOOK_MS = 50
 
-export class StoredFleet {
-  readonly time = new VirtualTime()
-  readonly verdict = new Verdict()
+export class StoredFleet extends Platform {
   readonly writes = new KeptWrites(this.time, this.verdict)
   readonly setting: Setting
-  readonly random: SeededRandom
-  readonly ensemble: VirtualEnsemble
   readonly store: VirtualStore
   readonly application: Application
   readonly instances: Instance[] = []
-  /** The warnings of all peers. */
-  readonly warnings: string[] = []
-  readonly #trace: ((line: string) => void) | undefined
   /** Since when the fleet has been settled and without a fault. */
   #calmSince: number | undefined
   /** The backup has the writes from before this time. */
   #backedUpUntil = 0
 
-  constructor(setting: Setting, trace: ((line: string) => void) | undefined) {
-    const { seed, networkMs, diskMs, freeAddressesAreSilent } = setting
+  constructor(setting: Setting, trace: Trace) {
+    super(setting, trace)
     this.setting = setting
-    this.#trace = trace
-    this.random = new SeededRandom(seed, 'story')
-    this.store = new VirtualStore(this.time, new SeededRandom(seed, 'store'), setting, text => this.note(text))
+    this.store = new VirtualStore(this.time, new SeededRandom(setting.seed, 'store'), setting, text => this.note(text))
     this.application = new Application(this)
-    this.ensemble = new VirtualEnsemble({
-      ...{ timeline: this.time, seed, voters: MACHINES, networkMs, diskMs, observer: this.writes },
-      peer: { closeTimeoutMs: 10_000 },
-      pace: (_, random) => ({ offsetMs: random.below(1_000_000), timerLateMs: () => random.between(0, 2) }),
-      logger: id => {
-        const logger = machineLogger(id, this.time, trace)
-        const warn: typeof logger.warn = (message, fields) => {
-          this.warnings.push(message)
-          logger.warn(message, fields)
-        }
-        return { ...logger, warn }
-      },
-    })
-    const { network } = this.ensemble
-    const joins = network.joins.bind(network)
-    network.joins = (from, to) => {
-      const { process, isSilent } = this.ensemble.peer(to)
-      return joins(from, to) && (process !== undefined || !(isSilent || freeAddressesAreSilent))
-    }
   }
 
   get wanted(): Instance[] {
@@ -98,14 +51,10 @@ export class StoredFleet {
     return this.wanted.filter(({ votes }) => !votes)
   }
 
-  isStopping(machine: VirtualPeer): boolean {
-    return this.instances[machine.id - 1]!.isStopping
-  }
-
   /** Starts more instances, each on a new machine. */
   add(count: number, options: Partial<PeerOptions> = {}): Instance[] {
     return Array.from({ length: count }, () => {
-      const instance = new Instance(this, this.ensemble.peer((this.instances.length + 1) as PeerId), options)
+      const instance = new Instance(this, this.newMachine(this.writes), options)
       this.instances.push(instance)
       instance.start()
       return instance
@@ -127,7 +76,7 @@ export class StoredFleet {
   /** No bytes pass between these instances and any other machine. The store stays in reach. */
   cutOff(...instances: readonly Instance[]): void {
     const { network, peers } = this.ensemble
-    const ids = instances.map(({ machine }) => machine.id)
+    const ids = instances.map(({ machine }) => machine.addressNumber)
     this.trouble(`${instances.join(' and ')} is cut off`)
     for (const other of [...peers.keys()].filter(id => !ids.includes(id))) {
       for (const id of ids) {
@@ -185,8 +134,7 @@ export class StoredFleet {
 
   /** A problem that stays for that time is a violation of the row. */
   async until(row: string, problem: Problem, withinMs = STUCK_MS): Promise<void> {
-    const limit = this.time.now() + withinMs
-    while (problem() && this.time.now() < limit) await this.pass(Math.min(LOOK_MS, limit - this.time.now()))
+    await this.ends(problem, withinMs, LOOK_MS)
     this.check(row, problem())
   }
 
@@ -227,14 +175,5 @@ export class StoredFleet {
     if (!problem) return
     const causes = this.wanted.flatMap(each => each.causes.map(({ code, message }) => `${each}: ${code}: ${message}`))
     this.verdict.report(row, [problem, ...causes].join('; '))
-  }
-
-  pass(ms: number): Promise<void> {
-    return new Promise(resolve => this.time.after(ms, resolve))
-  }
-
-  note(text: string): void {
-    this.ensemble.note(text)
-    this.#trace?.(`${this.time.now().toFixed(3).padStart(11)}  ${text}`)
   }
 }

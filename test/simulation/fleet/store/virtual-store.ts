@@ -100,12 +100,15 @@ export class VirtualStore {
     this.#note = note
   }
 
-  /** The adapter for the next process of the machine. */
-  adapter(machine: VirtualPeer): Store {
+  /** The adapter for the next peer of the machine. @param process the one that has the peer's thread */
+  adapter(machine: VirtualPeer, process?: VirtualProcess): Store {
     const call = <T>(kind: Call['kind'], name: string, effect: () => T) => this.#call({ machine, kind, name }, effect)
     const processes = {
       register: () => {
-        const id = this.#processes.push({ machine, process: machine.process! }) - 1
+        // A file lock is of one peer, and a pod's name is of the whole process.
+        const holder = (this.#options.proof === 'kubelet' && process) || machine.process!
+        const known = this.#processes.findIndex(each => each.process === holder)
+        const id = known >= 0 ? known : this.#processes.push({ machine, process: holder }) - 1
         return call('register', '', () => String(id))
       },
       stateOf: (id: string) => call('stateOf', id, () => this.#stateOf(this.#processes[Number(id)]!)),
@@ -144,10 +147,10 @@ export class VirtualStore {
     return version
   }
 
-  #stateOf({ endedAt, isDeleted }: Registered): ProcessState {
+  #stateOf({ process, endedAt, isDeleted }: Registered): ProcessState {
     if (isDeleted) return 'missing'
+    if (this.#options.proof === 'locks') return process.alive ? 'running' : 'ended'
     if (endedAt === undefined) return 'running'
-    if (this.#options.proof === 'locks') return 'ended'
     const ms = this.#time.now() - endedAt
     return ms < REPORTED_AFTER_MS ? 'running' : ms < MISSING_AFTER_MS ? 'ended' : 'missing'
   }

@@ -1,0 +1,23 @@
+/** How a simulated service is deployed. */
+import type { PlatformSetting } from '../platform.js'
+import type { Proof } from './virtual-store.js'
+
+export interface Setting extends PlatformSetting {
+  readonly proof: Proof
+  readonly hasDisks: boolean
+  readonly hasClientPorts: boolean
+  readonly storeLeaseMs: number | undefined
+  /** The mean time of a round trip to the store. */
+  readonly storeMs: number
+  /**
+   * - `stops`: it has `stopOnSignal`, so the process exits if its client has ended.
+   * - `exits`: the process also exits at once when a write fails, as at an unhandled rejection.
+   * - `stays`: it catches every error, and closes its client at SIGTERM.
+   */
+  readonly program: 'stops' | 'exits' | 'stays'
+}
+
+export const USUAL: Omit<Setting, 'seed'> = {
+  ...{ proof: 'locks', hasDisks: false, hasClientPorts: false, storeLeaseMs: undefined, program: 'stops' },
+  ...{ addresses: 'own', freeAddressesAreSilent: true, networkMs: 1, diskMs: 2, storeMs: 20 },
+}

@@ -1,0 +1,94 @@
+/** One process that runs the real `start()`. Only its clock, signals, network, store adapter and exit are simulated. */
+import { EventEmitter } from 'node:events'
+import type { PeerOptions } from '../../../../lib/host/options/peer-options.js'
+import type { Logger } from '../../../../lib/platform/logger.js'
+import { attachBusNetwork } from '../../../../lib/platform/transport/bus-network.js'
+import type { BackendDependencies, OpenPeer } from '../../../../lib/start/backend.js'
+import { type Runtime, takeInstance } from '../../../../lib/start/instance.js'
+import { type Machine, openOwnPeer } from '../../../../lib/start/own-peer.js'
+import { memberOptions } from '../../../../lib/start/peer-variables.js'
+import type { StartOptions } from '../../../../lib/start/start-options.js'
+import type { StartedClient } from '../../../../lib/start/started-client.js'
+import { virtualBusNetwork } from '../../../../lib/testing/virtual/virtual-bus-network.js'
+import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
+import { openInThread, type ThreadDependencies } from './peer-thread.js'
+import type { VirtualStore } from './virtual-store.js'
+
+interface ProcessDependencies extends Omit<ThreadDependencies, 'process' | 'mainThread'> {
+  readonly store: VirtualStore
+  readonly logger: Logger
+  /** They override the options that the variables give. */
+  readonly options: Partial<PeerOptions>
+  exited(): void
+}
+
+const noSockets: Machine['sockets'] = {
+  running: async () => [],
+  isInOwnPlace: () => false,
+  listen: async () => () => undefined,
+}
+
+export class StartedProcess {
+  /** All its threads. */
+  readonly process: VirtualProcess
+  readonly mainThread: VirtualProcess
+  readonly signals = new EventEmitter()
+  readonly #dependencies: ProcessDependencies
+
+  constructor(dependencies: ProcessDependencies) {
+    const { time, random, machine, network } = dependencies
+    this.#dependencies = dependencies
+    this.process = new VirtualProcess(time, { timerLateMs: () => random.between(0, 2) })
+    this.mainThread = this.process.thread({ offsetMs: random.below(1_000_000), sleeps: true }, () => undefined)
+    attachBusNetwork(this.mainThread.clock, virtualBusNetwork(network, machine.addressNumber, this.mainThread))
+  }
+
+  start(options: StartOptions): Promise<StartedClient> {
+    const { process, mainThread, signals } = this
+    const runtime: Runtime = {
+      global: {},
+      signals,
+      schedule: mainThread.clock.schedule,
+      watchHttp: () => undefined,
+      exitSoon: () => void mainThread.after(0, () => this.exit()),
+      openBackend: given => openOwnPeer(given, { sockets: noSockets, options: async () => this.#options(given) }),
+    }
+    const openPeer: OpenPeer = (given, waiting, thread) => {
+      // A story may kill a process before its first event. Its microtasks still run.
+      if (!process.alive) return new Promise(() => undefined)
+      thread?.byDefault?.started()
+      return openInThread(given, waiting, { ...this.#dependencies, process, mainThread })
+    }
+    return takeInstance({ ...options, logger: this.#dependencies.logger }, openPeer, runtime)
+  }
+
+  /** Sends SIGTERM, which ends a process without a listener. */
+  terminate(): void {
+    this.mainThread.after(0, () => this.signals.emit('SIGTERM', 'SIGTERM') || this.exit())
+  }
+
+  /** @param silently the machine fails too, so its connections stay open */
+  exit(silently = false): void {
+    const { machine, network, store, exited } = this.#dependencies
+    if (!this.process.alive) return
+    machine.crash(silently)
+    this.process.kill()
+    network.crashed(this.mainThread, silently)
+    store.reap()
+    exited()
+  }
+
+  #options({ variables, logger, signal }: BackendDependencies): { make(): PeerOptions } {
+    const { machine, network, random, store, options } = this.#dependencies
+    const { peer, tcp } = memberOptions(variables)
+    variables.throwIfRefused()
+    const make = (): PeerOptions => ({
+      ...{ ...peer, logger, signal, random, clock: this.mainThread.clock },
+      transport: network.transport(machine.addressNumber, this.mainThread),
+      store: store.adapter(machine, this.process),
+      storeSecret: tcp.secret,
+      ...options,
+    })
+    return { make }
+  }
+}
