@@ -274,7 +274,8 @@ export class PeerHost implements StatusSource {
    */
   failAsLeftOut(code: ErrorCode, message: string): void {
     if (this.#stepper.stopped) return
-    this.#lifecycle.failAsLeftOut(code, message)
+    const isStopping = this.#closing !== undefined || this.departure?.own !== undefined
+    if (!isStopping) this.#lifecycle.failAsLeftOut(code, message)
     this.publish()
     this.fail(code, message)
   }

@@ -1,5 +1,5 @@
 /** The health of a started client for a caller that can neither wait nor block on the peer's thread. */
-import { type Reports, readRecent, reportsOf } from '../host/status/peer-inspection.js'
+import { readRecent, reportsOf } from '../host/status/peer-inspection.js'
 import type { Health } from '../model/health-causes.js'
 import { systemClock } from '../platform/clock.js'
 import { pause } from '../platform/waits.js'
@@ -11,19 +11,18 @@ const REFRESH_MS = 500
 export function recentHealth(zk: StartedClient): () => Health {
   let isRefreshing = false
   return () => {
-    const reports = reportsOf(zk)
-    if (reports !== undefined && !isRefreshing) {
+    if (reportsOf(zk) !== undefined && !isRefreshing) {
       isRefreshing = true
-      void keepRefreshing(reports, zk.signal)
+      void keepRefreshing(zk)
     }
     return readRecent(zk, () => zk.health())
   }
 }
 
-async function keepRefreshing(reports: Reports, signal: AbortSignal): Promise<void> {
+async function keepRefreshing(zk: StartedClient): Promise<void> {
   const clock = systemClock()
-  while (!signal.aborted) {
-    await reports.refresh()
-    await pause(clock, REFRESH_MS, signal)
+  while (!zk.signal.aborted) {
+    await reportsOf(zk)?.refresh()
+    await pause(clock, REFRESH_MS, zk.signal)
   }
 }

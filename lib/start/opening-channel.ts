@@ -3,9 +3,12 @@
  *
  * - Until the peer opens, it is like a peer with an empty replica and no leader: attachments and feeds wait.
  * - Afterwards it only forwards. If the peer never opens, all that waits ends with CLOSED.
+ * - `reset` begins the same again for the next peer.
  */
 import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../client/channel/channel.js'
+import type { SubtreeFeedReceiver } from '../client/channel/subtree-feed.js'
 import type { ChannelHistory } from '../client/channel/znode-history.js'
+import { ZooKeeperError } from '../model/errors.js'
 import type { ClientClock } from '../platform/clock.js'
 import { queueMicrotask } from '../platform/timers.js'
 
@@ -20,6 +23,8 @@ export class OpeningChannel implements Channel {
   /** The peer has told the client to close its session. */
   isPeerClosing = false
   readonly #waiting = new Set<() => void>()
+  /** The session comes first, so its leases abort before any code of the application sees a stale feed. */
+  readonly #onReset = new Set<() => void>()
   #opened: Channel | undefined
   #isSettled = false
 
@@ -27,14 +32,16 @@ export class OpeningChannel implements Channel {
     this.clock = clock
     this.dataBytesMax = dataBytesMax
     this.warn = warn
-    // A client reads the history only when it has a session, so the peer has opened.
-    const history = () => this.#opened!.history!
+    const history = (): ChannelHistory => {
+      if (this.#opened === undefined) throw new ZooKeeperError('CONNECTION_LOSS', 'the history needs an open peer')
+      return this.#opened.history!
+    }
     this.history = !keepsHistory
       ? undefined
       : {
-          at: (...given) => history().at(...given),
-          changes: (...given) => history().changes(...given),
-          differences: (...given) => history().differences(...given),
+          at: async (...given) => history().at(...given),
+          changes: async (...given) => history().changes(...given),
+          differences: async (...given) => history().differences(...given),
         }
   }
 
@@ -43,6 +50,17 @@ export class OpeningChannel implements Channel {
     this.#opened = opened
     this.#isSettled = true
     for (const resume of [...this.#waiting]) resume()
+  }
+
+  /** Leaves the peer, before that ends its clients. When it returns, the session has expired and the feeds are stale. */
+  reset(): void {
+    this.#opened = undefined
+    this.#isSettled = false
+    for (const callback of [...this.#onReset]) if (this.#onReset.has(callback)) callback()
+  }
+
+  onReplaced(callback: () => void): void {
+    this.#onReset.add(callback)
   }
 
   attach(options: AttachOptions, receiver: ChannelReceiver): ChannelAttachment {
@@ -68,11 +86,25 @@ export class OpeningChannel implements Channel {
     }
   }
 
-  readonly followSubtree: Channel['followSubtree'] = (path, options, receiver) =>
-    this.#whenOpen(
-      opened => opened.followSubtree!(path, options, receiver),
-      () => receiver.ended(undefined),
-    )
+  readonly followSubtree: Channel['followSubtree'] = (path, options, receiver) => {
+    const follow = (from: typeof options, to: SubtreeFeedReceiver) =>
+      this.#whenOpen(
+        opened => opened.followSubtree!(path, from, to),
+        () => to.ended(undefined),
+      )
+    let stop = follow(options, receiver)
+    const followNext = (): void => {
+      stop()
+      // The next replica may lack transactions that the receiver has, so the feed cannot resume after them.
+      stop = follow({ ...options, since: undefined, sinceTime: undefined }, afterStale(receiver))
+      receiver.stale(true)
+    }
+    this.#onReset.add(followNext)
+    return () => {
+      this.#onReset.delete(followNext)
+      stop()
+    }
+  }
 
   readonly readReplica: Channel['readReplica'] = async request => this.#opened?.readReplica?.(request)
 
@@ -95,4 +127,18 @@ export class OpeningChannel implements Channel {
       stop?.()
     }
   }
+}
+
+/** For a receiver that is stale from its former feed. A feed that begins live does not report that. */
+function afterStale(receiver: SubtreeFeedReceiver): SubtreeFeedReceiver {
+  let hasReported = false
+  const stale = (isStale: boolean): void => {
+    hasReported = true
+    receiver.stale(isStale)
+  }
+  const snapshot: SubtreeFeedReceiver['snapshot'] = (...given) => {
+    receiver.snapshot(...given)
+    if (!hasReported) stale(false)
+  }
+  return { ...receiver, stale, snapshot }
 }

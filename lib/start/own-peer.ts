@@ -1,8 +1,15 @@
-/** The backend for a lone peer and for a member. Its client exists before a new member has found the others. */
+/**
+ * The backend for a lone peer and for a member.
+ *
+ * - Its client exists before a new member has found the others.
+ * - A member whose fleet has gone on without it gets a new peer under the same client. The session expires first, then
+ *   the former peer releases everything, and only then the next one opens.
+ */
 import cluster from 'node:cluster'
 import type { Socket } from 'node:net'
 import { type Client, openClient } from '../client/client.js'
 import { internalsOf } from '../client/session/client-internals.js'
+import { isLeftOut } from '../host/lifecycle.js'
 import { resolvePeerOptions } from '../host/options/peer-options.js'
 import { clientAccess, type OpenedPeer } from '../host/peer.js'
 import { recentStatus } from '../host/status/peer-inspection.js'
@@ -10,7 +17,8 @@ import { ZooKeeperError } from '../model/errors.js'
 import { blockingCause, type Health, type HealthCause, healthOf, withCause } from '../model/health-causes.js'
 import { RELOAD_WAIT_MS, SESSION_CLOSE_MS } from '../model/timing.js'
 import { systemClock } from '../platform/clock.js'
-import { onAbort } from '../platform/waits.js'
+import { backOff, onAbort, pause } from '../platform/waits.js'
+import type { Store } from '../store/store.js'
 import type { ClientPort } from '../zookeeper/server/client-port.js'
 import { aloneByMistake } from './alone.js'
 import { type Backend, type BackendDependencies, onEnd } from './backend.js'
@@ -20,6 +28,9 @@ import { type OwnOptions, ownOptions } from './own-options.js'
 import { threadChoice } from './own-thread.js'
 import { instanceOf } from './peer-variables.js'
 import { type Instances, keepQuorum, type Pm2, pm2Of, takeOver } from './pm2.js'
+
+/** The pause before a new peer doubles from the first to the last value, until a peer has lasted that long. */
+const [REOPEN_MS, REOPEN_MS_MAX] = [100, 30_000]
 
 /** What depends on the sockets, the DNS and the files of the machine. The simulation has its own. */
 export interface Machine {
@@ -38,6 +49,8 @@ interface OwnPeerDependencies extends BackendDependencies {
   readonly pm2: Pm2 | undefined
   readonly instances: Instances | undefined
   readonly warning: HealthCause | undefined
+  /** @param waiting gets each reason for which the peer has not opened yet */
+  openNext(waiting: (cause: HealthCause) => void): Promise<OpenedPeer>
 }
 
 /** Resolves when the peer has opened, or has locked its directory, listens, and looks for the others. */
@@ -60,10 +73,14 @@ export async function openOwnPeer(
   const { warn } = guarded
   const channel = new OpeningChannel({ clock, dataBytesMax: protocol.dataBytesMax, warn }, historyKept !== undefined)
   const client = await openClient(channel, dependencies.client, random)
-  const backend = new OwnPeer(client, channel, { ...dependencies, sockets, pm2, instances, warning })
+  const store = dependencies.peer?.store
+  const shared = typeof store === 'object' && { store: sharedByPeers(store) }
+  const makeNext = () => ({ ...make(), ...shared })
+  const openNext: OwnPeerDependencies['openNext'] = waiting => opener(makeNext, clock, waiting)
+  const backend = new OwnPeer(client, channel, { ...dependencies, sockets, pm2, instances, warning, openNext })
   if (warning !== undefined) warn(`${warning.message}. ${warning.next}`, { health: warning.code })
   const replacesTheOnly = cluster.isWorker && running.length > 0 && running.length === inOwnPlace.length
-  await backend.open(waiting => opener(make, clock, waiting), replacesTheOnly)
+  await backend.open(replacesTheOnly)
   return backend
 }
 
@@ -74,11 +91,14 @@ class OwnPeer implements Backend {
   readonly #channel: OpeningChannel
   readonly #dependencies: OwnPeerDependencies
   #waitsFor = blockingCause('not-running', 'the peer is opening')
-  /** Resolves when `Peer.open` has settled. */
+  /** Resolves when the last `Peer.open` has settled. */
   #opening: Promise<void> | undefined
   #listening: Promise<unknown> | undefined
   #scripts: Promise<ClientPort> | undefined
   #keepingQuorum: Promise<void> | undefined
+  /** The last session of the former peer. */
+  #formerSession = 0n
+  #reopenings = 0
 
   constructor(client: Client<unknown>, channel: OpeningChannel, dependencies: OwnPeerDependencies) {
     this.client = client
@@ -97,16 +117,13 @@ class OwnPeer implements Backend {
    * In a reload it resolves when the former process has ended, so that the other instances take the requests until
    * then. It resolves earlier for the only instance, and after `RELOAD_WAIT_MS`. Then calls wait.
    */
-  async open(
-    openPeer: (waiting: (cause: HealthCause) => void) => Promise<OpenedPeer>,
-    replacesTheOnly: boolean,
-  ): Promise<void> {
-    const { ended, pm2, variables, signal, guarded, sockets } = this.#dependencies
+  async open(replacesTheOnly: boolean): Promise<void> {
+    const { pm2, variables, signal, guarded, sockets, openNext } = this.#dependencies
     const formerRuns = async () => (await sockets.running()).some(sockets.isInOwnPlace)
     let cancelLimit: (() => void) | undefined
     await new Promise<void>(resolve => {
       const open = () =>
-        openPeer(cause => {
+        openNext(cause => {
           this.#waitsFor = cause
           this.#listen()
           resolve()
@@ -118,14 +135,10 @@ class OwnPeer implements Backend {
         if (replacesTheOnly) resolve()
         else if (pm2!.isRestart) cancelLimit = systemClock().schedule(RELOAD_WAIT_MS, resolve)
       }
-      const refused = (error: ZooKeeperError): void => {
-        ended(error)
-        this.#channel.settle(undefined)
-      }
       // `keepQuorum` of another instance may have the directory of a member. A lone peer can have only one instance.
       const mayWait = pm2 !== undefined && (variables.mode === 'member' || (pm2.isRestart && !instanceOf(variables)))
       const opening = mayWait ? takeOver(open, pm2.takeoverMs, signal, { waiting, formerRuns }) : open()
-      this.#opening = opening.then(peer => this.#opened(peer), refused).then(resolve)
+      this.#opening = opening.then(this.#opened, this.#refused).then(resolve)
     })
     cancelLimit?.()
     await this.#listening
@@ -133,7 +146,7 @@ class OwnPeer implements Backend {
 
   health(): Health {
     const health = this.peer?.health() ?? healthOf([this.#waitsFor])
-    const lacksSession = health.ok && this.client.session.id === 0n
+    const lacksSession = health.ok && this.client.session.id === this.#formerSession
     return lacksSession ? withCause(health, blockingCause('not-running', 'the client has no session yet')) : health
   }
 
@@ -142,8 +155,12 @@ class OwnPeer implements Backend {
     await this.#opening
     await Promise.allSettled([this.#listening, this.#keepingQuorum, this.#scripts?.then(port => port.close())])
     const { peer } = this
-    if (peer === undefined) return
-    await (leaves && this.#dependencies.variables.mode === 'member' && isRunning(peer) ? peer.leave() : peer.close())
+    const { variables, peer: given } = this.#dependencies
+    try {
+      await (leaves && variables.mode === 'member' && peer && isRunning(peer) ? peer.leave() : peer?.close())
+    } finally {
+      if (typeof given?.store === 'object') await given.store.close?.()
+    }
   }
 
   /** Listens until stopping begins, so that the next process of a restart does not take itself for a script. */
@@ -159,7 +176,7 @@ class OwnPeer implements Backend {
     if (peer === undefined) return void socket.destroy()
     // Other processes connect without data to see whether this one runs. The port is loaded only for a script.
     socket.once('data', (first: Buffer) => {
-      if (this.#dependencies.signal.aborted) return void socket.destroy()
+      if (this.#dependencies.signal.aborted || peer !== this.peer) return void socket.destroy()
       socket.pause().unshift(first)
       this.#scripts ??= import('./script-port.js').then(({ scriptPort }) =>
         scriptPort(peer, this.#dependencies.guarded),
@@ -168,22 +185,69 @@ class OwnPeer implements Backend {
     })
   }
 
-  #opened(peer: OpenedPeer): void {
+  readonly #opened = (peer: OpenedPeer): void => {
     const { channel, leaseLost, onEnded, addWarning } = clientAccess.get(peer)!
-    const { warning, pm2, instances, guarded, signal } = this.#dependencies
+    const { warning, pm2, instances, guarded, signal, ended } = this.#dependencies
+    const { clock } = this.#channel
+    const [openedAt, inUse] = [clock.now(), new AbortController()]
     if (warning !== undefined) addWarning(warning)
     this.peer = peer
     this.#listen()
-    this.#keepingQuorum = instances && keepQuorum(peer, instances, pm2!, guarded, signal)
+    this.#keepingQuorum =
+      instances && keepQuorum(peer, instances, pm2!, guarded, AbortSignal.any([signal, inUse.signal]))
     internalsOf(this.client).leaseLost = leaseLost
     this.#channel.settle(channel())
-    onEnded(({ state, error }) => {
-      if (state === 'closed') this.#dependencies.ended()
-      if (state === 'failed')
-        this.#dependencies.ended(
-          new ZooKeeperError(error!.code, `the peer has failed: ${error!.reason}`, { cause: error }),
-        )
+    onEnded(({ error }) => {
+      inUse.abort()
+      if (error === undefined) return ended()
+      if (!isLeftOut(error) || signal.aborted)
+        return ended(new ZooKeeperError(error.code, `the peer has failed: ${error.reason}`, { cause: error }))
+      if (clock.now() - openedAt >= REOPEN_MS_MAX) this.#reopenings = 0
+      this.#opening = this.#replace(peer).then(this.#opened, this.#refused)
     })
+  }
+
+  readonly #refused = (error: ZooKeeperError): void => {
+    this.#dependencies.ended(error)
+    this.#channel.settle(undefined)
+  }
+
+  /** Ends the session and its leases synchronously. Resolves with the next peer. */
+  async #replace(former: OpenedPeer): Promise<OpenedPeer> {
+    const { pm2, guarded, signal, openNext } = this.#dependencies
+    const afterMs = backOff(this.#reopenings++, REOPEN_MS, REOPEN_MS_MAX)
+    guarded.warn('this instance needs no restart: its session has expired, and it joins with a new peer', { afterMs })
+    this.peer = undefined
+    this.#waitsFor = blockingCause('joining', 'the fleet has gone on without this member, which joins again')
+    this.#formerSession = this.client.session.id
+    this.#channel.reset()
+    // The peer logs what it cannot release, and the next one fails if it needs that.
+    await Promise.allSettled([former.close(), this.#keepingQuorum, this.#scripts?.then(port => port.close())])
+    this.#scripts = undefined
+    await pause(this.#channel.clock, afterMs, signal)
+    signal.throwIfAborted()
+    const open = () =>
+      openNext(cause => {
+        this.#waitsFor = cause
+      })
+    // `keepQuorum` of another instance may have taken the directory meanwhile.
+    return pm2 ? takeOver(open, pm2.takeoverMs, signal, { waiting() {}, formerRuns: async () => false }) : open()
+  }
+}
+
+/** The application's adapter serves each peer in turn. So no peer closes it, and the process registers only once. */
+function sharedByPeers(store: Store): Store {
+  const { processes } = store
+  let id: string | undefined
+  return {
+    maxBytes: store.maxBytes,
+    processes: processes && {
+      register: async signal => (id ??= await processes.register(signal)),
+      stateOf: (...given) => processes.stateOf(...given),
+    },
+    read: (...given) => store.read(...given),
+    write: (...given) => store.write(...given),
+    delete: (...given) => store.delete(...given),
   }
 }
 

@@ -120,6 +120,11 @@ export interface Channel {
    * that cancels the callback. @default the client finds out when it next attaches
    */
   readonly onStopped?: ((callback: () => void) => () => void) | undefined
+  /**
+   * Calls back each time that the replica has stopped and another one will follow. That one may lack transactions which
+   * the client has seen. The client leaves its attachment, and its session expires.
+   */
+  onReplaced?(callback: () => void): void
   /** Why attaching fails, for an error message. @default the peer has no working ensemble */
   blockingCause?(): string
   /** The replica may refuse a check by zxid with UNIMPLEMENTED. `transact` then checks by versions. @default false */

@@ -4,7 +4,7 @@
  *
  * - A call is sent only while attached, after the client's identities and watches.
  * - Only the channel knows the deadline that the leader confirmed. It reports either expiry or that deadline.
- * - `lastZxidSeen` never decreases, even across sessions. Only ordinary replies change it (C3).
+ * - `lastZxidSeen` never decreases, unless the replica is replaced. Only ordinary replies increase it (C3).
  */
 
 import type { ErrorCode } from '../../model/errors.js'
@@ -83,6 +83,7 @@ export class Reconnector {
       bytes: options.pendingBytesMax,
       inFlight: options.inFlightMax,
     })
+    channel.onReplaced?.(() => this.#onReplaced())
   }
 
   get info(): SessionInfo {
@@ -257,11 +258,20 @@ export class Reconnector {
   #expireAt(heldUntil: number): void {
     const { expiresWithLease, clock } = this.#channel
     if (expiresWithLease !== true || heldUntil === Number.NEGATIVE_INFINITY) return
-    this.#cancelExpiry = clock.schedule(Math.max(0, heldUntil - clock.now()), () => {
-      this.#cancelBackOff?.()
-      this.#attachment?.leave()
-      this.#onDetached('SESSION_EXPIRED')
-    })
+    this.#cancelExpiry = clock.schedule(Math.max(0, heldUntil - clock.now()), () => this.#expire())
+  }
+
+  #expire(): void {
+    this.#cancelBackOff?.()
+    this.#attachment?.leave()
+    this.#onDetached('SESSION_EXPIRED')
+  }
+
+  #onReplaced(): void {
+    if (this.#isOver) return
+    this.lastZxidSeen = ZERO
+    this.#attempt = 0
+    this.#expire()
   }
 
   #onFormerClosed(code: ErrorCode | undefined): void {

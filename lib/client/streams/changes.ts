@@ -62,7 +62,10 @@ export interface TransactionRecord<T> extends FeedRecord {
 export interface ResynchronisedRecord<T> extends FeedRecord {
   readonly type: 'resynchronised'
   readonly znodes: ReadonlyMap<string, FeedZnode<T>>
-  /** The paths in `znodes` that were created or set after the last record, sorted. */
+  /**
+   * The paths in `znodes` that were created or set after the last record, sorted. All paths if `start()` has opened a
+   * new peer, because a restored backup may have older values.
+   */
   readonly changed: readonly string[]
 }
 /** The change of one znode in a transaction of `changes$`. */
@@ -114,8 +117,9 @@ export function followChanges<T>(
         const former = last
         last = zxid
         const record = { zxid: zxidToBigint(zxid), token: tokens.make({ zxid, time }), znodes: values.znodes(znodes) }
-        if (why === 'begin') return sink.next(withJsonForm({ type: 'snapshot', ...record }))
-        const isNew = ({ stat }: FollowedZnode) => former === undefined || isAfter(stat.mzxid, former)
+        if (why === 'begin' && former === undefined) return sink.next(withJsonForm({ type: 'snapshot', ...record }))
+        const isNew = ({ stat }: FollowedZnode) =>
+          why === 'begin' || former === undefined || isAfter(stat.mzxid, former)
         const changed = [...znodes].filter(([, znode]) => isNew(znode)).map(([each]) => chroot.toClient(each))
         sink.next(withJsonForm({ type: 'resynchronised', ...record, changed: changed.sort() }))
       },

@@ -3,7 +3,7 @@
  *
  * - A stream has at most one read in flight. Events during that read cause one more. So the last state is never lost,
  *   a burst of changes costs at most two reads, and nothing is buffered.
- * - States are monotonic. An equal state is repeated only if `stale` changed.
+ * - States are monotonic, unless the ensemble has lost writes. An equal state is repeated only if `stale` changed.
  * - A stream ends by unsubscribe, `close()` or a typed error.
  */
 
@@ -13,6 +13,7 @@ import type { Response } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import { compareZxid, isAfter, type Zxid } from '../../model/zxid.js'
 import { isTransient } from '../channel/retry.js'
+import type { HeldSession } from '../session/client-internals.js'
 import { replyError } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
 import { RetryTimer } from '../session/session-timers.js'
@@ -118,6 +119,8 @@ export class ZnodeStream<P extends Projection> implements WatchObserver, StateSo
   readonly #sink: StateSink<Observed<ZnodeState<P>>>
   readonly #read: ConflatedRead
   #last: Observed<ZnodeState<P>> | undefined
+  /** The session that has read `#last`. */
+  #readBy: HeldSession | undefined
   /** False while the peer refuses the watch, so changes are not reported. */
   #watched = true
 
@@ -190,7 +193,10 @@ export class ZnodeStream<P extends Projection> implements WatchObserver, StateSo
     const state = (isMissing ? undefined : sorted) as ZnodeState<P>
     const stale = !this.#session.current
     const last = this.#last
-    const order = last === undefined ? 1 : compare(this.#projection, state, last.state)
+    const compared = last === undefined ? 1 : compare(this.#projection, state, last.state)
+    // A new session may belong to an ensemble that was restored from a backup. Then the older state is the current one.
+    const order = this.#readBy === this.#session.held.present ? compared : Math.abs(compared)
+    this.#readBy = this.#session.held.present
     if (order >= 0) this.#last = { state, zxid, stale }
     // A reply is at least as new as anything the session saw before it (C3), so it covers all subscribers so far.
     const { subscriptions } = this.#sink

@@ -65,12 +65,15 @@ export function adminHandler(source: OpenedPeer | StartedClient, options: AdminO
     throw new ZooKeeperError('BAD_OPTIONS', 'admin page: identities needs a peer in this process. Use VIVARIUM_AUTH')
   const own = { ...options, token: options.token ?? randomToken() }
   let service: Promise<AdminService> | undefined
+  let servedPeer: OpenedPeer | undefined
   let isClosed = false
 
   const handle = async (request: RawRequest, response: RawResponse): Promise<void> => {
     const { incoming, outgoing, body } = takeOver(request, response)
     try {
       if (isClosed) throw new ZooKeeperError('CLOSED', 'the admin page is closed')
+      // A started client may get a new peer. The service of the former one has closed with it.
+      if (isStarted(source) && source.peer !== servedPeer) [service, servedPeer] = [undefined, source.peer]
       service ??= load(source, own)
       await (await service).handle(incoming, outgoing, body)
     } catch (error) {

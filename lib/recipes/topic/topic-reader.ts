@@ -6,7 +6,7 @@
  */
 import type { Subscriber } from 'rxjs'
 import type { Client } from '../../client/client.js'
-import { internalsOf } from '../../client/session/client-internals.js'
+import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import type { ExistsState } from '../../client/streams/streams.js'
 import { type Codec, raw, tryDecode } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
@@ -55,6 +55,8 @@ export interface Position {
 
 /** Before the first message of a topic. */
 const BEGINNING: Position = { folder: '0', next: 0 }
+/** Matches no folder. */
+const LOST_FOLDER = ''
 
 /** Throws INVALID_TOKEN. */
 export function positionOf(token: string, path: string): Position {
@@ -74,6 +76,8 @@ export class TopicReader<T> {
   #known: { readonly stat: Stat; readonly end: number } | undefined
   /** A state from the watch that is not yet in `#known`. */
   #change: ExistsState | undefined
+  /** The session in which `#known` was listed. */
+  #listedIn: HeldSession | undefined
   #isStarted = false
   #isReading = false
 
@@ -120,6 +124,7 @@ export class TopicReader<T> {
   async #catchUp(source: TopicSource, signal: AbortSignal): Promise<void> {
     for (;;) {
       signal.throwIfAborted()
+      if (this.#mayHaveLostWrites) await this.#verifyPosition()
       this.#applyChange()
       if (this.#known === undefined) await this.#list(source)
       if (this.#known === undefined) return
@@ -137,6 +142,21 @@ export class TopicReader<T> {
         this.#emit(read.value, read.stat)
       }
     }
+  }
+
+  /** A new session may belong to an ensemble that was restored from a backup, and gives out the same numbers again. */
+  get #mayHaveLostWrites(): boolean {
+    const [known, change] = [this.#known?.stat, this.#change?.stat]
+    if (known === undefined || change === undefined || change.pzxid === known.pzxid) return false
+    return internalsOf(this.#zk).session !== this.#listedIn
+  }
+
+  /** The next listing reports a gap if the last number that was read is unused, or belongs to a later message. */
+  async #verifyPosition(): Promise<void> {
+    const { next } = this.#position!
+    const last = await this.#zk.exists(this.#layout.message((next - 1) | 0), { signal: this.#stop.signal })
+    if (last && last.czxid > this.#known!.stat.pzxid) this.#position = { folder: LOST_FOLDER, next }
+    this.#known = undefined
   }
 
   #applyChange(): void {
@@ -175,6 +195,7 @@ export class TopicReader<T> {
     const end = numbers.length === 0 ? deleted : (numbers.at(-1)! + 1) | 0
     const folder = `${stat.czxid.toString(36)}-${stat.ctime.toString(36)}`
     this.#known = { stat, end }
+    this.#listedIn = internalsOf(this.#zk).session
     this.#begin({ folder, next: end })
 
     const { folder: former, next } = this.#position!
