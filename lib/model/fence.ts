@@ -57,6 +57,30 @@ export function successorEpoch(last: Zxid, wall: number, elections = 0): number 
   return first + Math.min(wanted, Math.max(0, Math.floor((EPOCHS_END - first) / 2)))
 }
 
+/** What is known of an ensemble that another replaces. */
+export interface OldEnsemble {
+  /** Its newest zxid or epoch. */
+  readonly last: Zxid
+  /** When that was current, in milliseconds since 1970. */
+  readonly knownAt: number
+  /** Its leaders have written their epochs to a store, whose record `last` includes. */
+  readonly isRecorded?: boolean
+}
+
+/**
+ * An epoch whose zxids and fences pass those that the lost members may have given out, and those of any ensemble since.
+ * A store restores at each start of a crash loop. So far ahead of the clock, it skips only one epoch for each second.
+ * @param takesClock false keeps an ensemble in low epochs there, unless the copy is very old
+ */
+export function epochAfter({ last, knownAt, isRecorded }: OldEnsemble, wall: number, takesClock: boolean): number {
+  const seconds = Math.ceil((wall - knownAt) / 1000)
+  const usual = successorEpoch(last, wall, Math.max(0, seconds))
+  const first = highEpochAfter(last)
+  // A clock that has gone back says nothing about the time since, so its error counts.
+  if (isRecorded && first > epochAt(wall)) return Math.min(usual, first + Math.abs(seconds))
+  return Math.max(usual, takesClock ? epochAt(wall) - 1 : 0)
+}
+
 /** An epoch whose tokens pass this one, which is a zxid or a fence. */
 export function epochPassing(token: Zxid): number {
   return token.epoch > LOW_START_MAX ? highEpochAfter(token) : successorEpoch(token, 0)

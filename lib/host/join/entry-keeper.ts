@@ -11,10 +11,11 @@ import { sameZxid, ZERO } from '../../model/zxid.js'
 import { pause } from '../../platform/waits.js'
 import { spacingMs } from '../links/dial-targets.js'
 import { Redial } from '../links/dialer.js'
+import { addressState, judgeEnd } from '../process-end.js'
 import { type Admission, isStaying } from './admission.js'
 import type { MemberContext } from './context.js'
 import { entryOf, isCurrent, isSameEnsemble } from './entries.js'
-import { areInMemory, hasNoMember } from './former-members.js'
+import { areInMemory } from './former-members.js'
 import { type JoinResponse, type MemberState, refused, type SendRequest } from './messages.js'
 import { lostVoters } from './missing-quorum.js'
 import { addressesIn, PeerQuery, type QueryResult, rotated, SAMPLE_SIZE, voterAddresses } from './peer-query.js'
@@ -87,7 +88,7 @@ export class EntryKeeper {
       if (answer.kind === 'refused') log(answer.reason)
       if (answer.kind !== 'displaced') continue
       const message = `this peer was removed, and another member has the id ${id}. Open it again to get a new id`
-      host.fail('DUPLICATE_PEER', message)
+      host.failAsLeftOut('DUPLICATE_PEER', message)
     }
     this.#isJoining = false
   }
@@ -133,10 +134,11 @@ export class EntryKeeper {
   #failIfStranded({ members, answers }: QueryResult): void {
     const { host, signal } = this.#context
     if (signal.aborted || members.length === 0 || !sameZxid(host.core.status.logged, ZERO)) return
-    const hasEnded = ({ list }: MemberState) =>
-      areInMemory(list.members) && voterAddresses(list).every(at => hasNoMember(answers.get(at)))
+    // A hint is enough, because this peer replaces nothing. Its next start asks for the proof.
+    const seemsEnded = (at: string) => judgeEnd({ address: addressState(answers.get(at)) }) !== 'none'
+    const hasEnded = ({ list }: MemberState) => areInMemory(list.members) && voterAddresses(list).every(seemsEnded)
     if (!members.every(hasEnded)) return
     const why = 'the ensemble was in memory, and all its voters have ended before this peer got the data'
-    host.fail('CONNECTION_LOSS', `${why}. Open it again to begin a new ensemble`)
+    host.failAsLeftOut('CONNECTION_LOSS', `${why}. Open it again to begin a new ensemble`)
   }
 }

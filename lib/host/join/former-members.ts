@@ -7,8 +7,9 @@
  */
 import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
 import { entriesIn } from '../links/known-members.js'
+import { type AddressState, addressState, judgeEnd } from '../process-end.js'
 import { isSameEnsemble } from './entries.js'
-import type { InitialVoter, JoinResponse } from './messages.js'
+import type { InitialVoter } from './messages.js'
 import { type QueryResult, SAMPLE_SIZE } from './peer-query.js'
 
 interface Process {
@@ -47,15 +48,12 @@ export class FormerMembers {
   /** Takes the proofs of a query. Call it before `met` and `chosen` get the news of the same query. */
   review({ answers, members }: QueryResult): void {
     for (const each of this.#ensembles)
-      each.left = each.left.filter(({ address }) => !hasNoMember(answers.get(address)))
+      each.left = each.left.filter(({ address }) => mayRun(addressState(answers.get(address))))
     this.#ensembles = this.#ensembles.filter(({ left }) => left.length > 0)
     const initial = this.#initial
     if (initial === undefined || members.length > 0) return
-    initial.left = initial.left.filter(({ address, incarnation }) => {
-      const answer = answers.get(address)
-      // An initial voter answers as a joining peer until it has heard that it was chosen.
-      return answer?.kind === 'joining' ? answer.self.incarnation === incarnation : !hasNoMember(answer)
-    })
+    // An initial voter answers as a joining peer until it has heard that it was chosen.
+    initial.left = initial.left.filter(each => mayRun(addressState(answers.get(each.address), each.incarnation)))
     if (initial.left.length > 0) return
     this.#endedVoters.add(initial.key)
     this.#initial = undefined
@@ -82,9 +80,9 @@ export class FormerMembers {
   }
 }
 
-/** Whether the outcome of a request proves that no member runs at that address. */
-export function hasNoMember(answer: JoinResponse | undefined): boolean {
-  return answer?.kind === 'joining' || (answer?.kind === 'refused' && answer.isVacant === true)
+/** Where a store has a fleet, its record decides, and no bootstrap asks this. */
+function mayRun(address: AddressState): boolean {
+  return judgeEnd({ address, isInMemory: true }) !== 'proof'
 }
 
 export function areInMemory(members: readonly Process[]): boolean {

@@ -11,7 +11,7 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { blockingCause, type HealthCause } from '../../model/health-causes.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import { bootstrapIdOf } from '../../model/members/lineage.js'
-import { ADDRESS_KEPT_MS } from '../../model/timing.js'
+import { ADDRESS_KEPT_MS, RESTART_CHECK_MS } from '../../model/timing.js'
 import { jitter, pause, within } from '../../platform/waits.js'
 import { spacingMs } from '../links/dial-targets.js'
 import { Redial } from '../links/dialer.js'
@@ -57,6 +57,7 @@ export class JoiningPeer {
   #contact: string | undefined
   #waits = blockingCause('joining', 'no peer has answered yet')
   #furtherAsked = 0
+  #hasQueried = false
 
   constructor(opening: OpeningContext, stored: StoredJoinState, data: EarlierData | undefined) {
     const { options, location, store } = opening
@@ -117,7 +118,10 @@ export class JoiningPeer {
     if (data !== undefined && !data.epochs.origin) return resumeFixedList(this.#context, data, signal)
 
     const waitedMs = options.clock.now() - this.#startedAt
-    const view = await this.#query(waitedMs, signal)
+    // A process in a crash loop must get to the store's proofs before a request to a silent voter fails.
+    const limitMs = store?.hasRecord && !this.#hasQueried ? RESTART_CHECK_MS : undefined
+    const view = await within(options.clock, limitMs, signal, limit => this.#query(waitedMs, limit))
+    this.#hasQueried = true
     await this.#bootstrap.review(view)
     const { members } = view
     const serving = members.filter(member => member.serving)

@@ -1,6 +1,6 @@
 /**
  * Explains a query that has found members, but none that serves. A voter that does not answer may be slow to return.
- * It counts as lost only on evidence:
+ * With a store, only host/store/ says that it is lost. Without one, it counts as lost on this evidence:
  * - An empty peer answers at its address.
  * - It was in memory, and its address refuses connections.
  * - Discovery lists an empty peer for each missing voter, and no address at which such a voter could be starting.
@@ -10,8 +10,8 @@ import type { HealthCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
+import { addressState, judgeEnd } from '../process-end.js'
 import { quorumCause } from '../status/quorum-causes.js'
-import { hasNoMember } from './former-members.js'
 import type { QueryResult } from './peer-query.js'
 
 /** The cause of a joining peer. `view` has at least one member. */
@@ -42,12 +42,12 @@ export function lostVoters(view: QueryResult, discovered: readonly string[]): Pe
     successors.filter(({ self }) => self.stay !== 'temporary').length >=
       missing.filter(({ stay }) => stay === 'permanent').length
   const taken = new Set(empty.flatMap(addressesOf))
-  return missing
-    .filter(
-      ({ address, volatile }) =>
-        areAllReplaced || taken.has(address) || (volatile && hasNoMember(answers.get(address))),
-    )
-    .map(({ id }) => id)
+  const isLost = ({ address, volatile, process }: Member) => {
+    const store = process === undefined ? undefined : {}
+    const end = judgeEnd({ address: addressState(answers.get(address)), isInMemory: volatile, store })
+    return end === 'proof' || (store === undefined && (areAllReplaced || taken.has(address)))
+  }
+  return missing.filter(isLost).map(({ id }) => id)
 }
 
 function newestList({ members }: QueryResult): DynamicConfig {

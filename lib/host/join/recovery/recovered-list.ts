@@ -1,11 +1,10 @@
 /** The first list of a recovered ensemble: one voter, and as standbys the members that keep their ids. */
 
-import { epochAt, successorEpoch } from '../../../model/fence.js'
 import { withOnlyVoter } from '../../../model/members/changed-members.js'
 import type { Member } from '../../../model/members/ensemble-config.js'
 import { bootstrapIdField, bootstrapIdOf, successorOf } from '../../../model/members/lineage.js'
 import type { DynamicConfig } from '../../../model/members/member-list.js'
-import { type Zxid, zxid } from '../../../model/zxid.js'
+import { zxid } from '../../../model/zxid.js'
 
 interface Recovered {
   readonly recoveryId: string
@@ -27,14 +26,4 @@ export function recoveredList(
     ...(replaced.lastId !== undefined && { lastId: replaced.lastId }),
     ...bootstrapIdField(successorOf(bootstrapIdOf(replaced), recoveryId)),
   }
-}
-
-/**
- * An epoch whose zxids and fences pass those that the lost members may have given out, and those of any ensemble since.
- * @param last the newest zxid or epoch of the copy
- * @param takesClock false keeps an ensemble in low epochs there, unless the copy is very old
- */
-export function epochAfter(last: Zxid, copiedAt: number, wall: number, takesClock: boolean): number {
-  const seconds = Math.max(0, Math.ceil((wall - copiedAt) / 1000))
-  return Math.max(successorEpoch(last, wall, seconds), takesClock ? epochAt(wall) - 1 : 0)
 }

@@ -4,7 +4,7 @@
  * - The member with the best copy recovers when it gets that token, and after a query of its own has confirmed it.
  */
 
-import { HIGH_EPOCHS_SINCE } from '../../../model/fence.js'
+import { epochAfter, HIGH_EPOCHS_SINCE } from '../../../model/fence.js'
 import { type Member, votersOf } from '../../../model/members/ensemble-config.js'
 import { bootstrapIdOf, recoveriesOf, zxidIn } from '../../../model/members/lineage.js'
 import type { DynamicConfig } from '../../../model/members/member-list.js'
@@ -15,12 +15,12 @@ import { submitChange } from '../../members/member-changes.js'
 import { SEEDS_MAX } from '../../options/join-options.js'
 import type { MemberContext } from '../context.js'
 import { entryOf } from '../entries.js'
-import { type JoinRequest, type JoinResponse, type MemberState, refused } from '../messages.js'
+import { type JoinRequest, type JoinResponse, type MemberState, reasonOf, refused } from '../messages.js'
 import { addressesIn, type Found, membersAt } from '../peer-query.js'
 import { type Assessment, assess, type Survivor } from './assessment.js'
 import { isToken, type Loss } from './loss.js'
 import { copyOf } from './own-copy.js'
-import { epochAfter, recoveredList } from './recovered-list.js'
+import { recoveredList } from './recovered-list.js'
 import { requestRecovery, whyNotRecovered } from './requests.js'
 import { Succession } from './succession.js'
 
@@ -30,6 +30,8 @@ const WARN_EVERY_MS = 30_000
 
 export class Recovery {
   readonly succession: Succession
+  /** Set while a store may show that the other voters run. This member then reports that, and offers no token. */
+  inPlaceOfOffer: Pick<Loss, 'message' | 'next'> | undefined
   readonly #context: MemberContext
   /** From the option `recover`, until this member has served. */
   #token: string | undefined
@@ -137,8 +139,11 @@ export class Recovery {
     }
     const { loss, survivors } = assessment
     if (loss.token === token && survivors[0]!.copy.incarnation === self.incarnation) return this.#recover(assessment)
-    this.#report(loss)
-    return { kind: 'loss', loss }
+    const { message, next } = this.inPlaceOfOffer ?? loss
+    this.#report({ ...loss, message, next })
+    return this.inPlaceOfOffer && loss.token !== token
+      ? refused(reasonOf(`${message}. ${next}`))
+      : { kind: 'loss', loss }
   }
 
   /** Asks all known and discovered addresses but these, and acts on the other side of a recovery. */
@@ -181,8 +186,8 @@ export class Recovery {
     return { kind: 'recovered' }
   }
 
-  /** The first list of the new ensemble. @param knownEpoch one that the old ensemble is known to have reached */
-  listOf({ loss, survivors }: Assessment, knownEpoch = 0): DynamicConfig {
+  /** The first list of the new ensemble. @param recordedEpoch that of the old ensemble's record in a store */
+  listOf({ loss, survivors }: Assessment, recordedEpoch?: number): DynamicConfig {
     const { options } = this.#context
     const { list: replaced } = this.succession
     const { copy } = survivors[0]!
@@ -192,9 +197,10 @@ export class Recovery {
       return { ...entry, incarnation, address }
     })
     const [voter, ...standbys] = entries.filter(({ id }, index) => entries.findIndex(each => each.id === id) === index)
-    const last = [copy.zxid, zxid(Math.max(copy.epoch, knownEpoch), 0), replaced.version].reduce(later)
+    const last = [copy.zxid, zxid(Math.max(copy.epoch, recordedEpoch ?? 0), 0), replaced.version].reduce(later)
     const takesClock = options.protocol.firstEpoch === 'clock' && !newest.members.some(each => this.#isOld(each))
-    const epoch = epochAfter(last, copy.time, options.clock.wall(), takesClock)
+    const old = { last, knownAt: copy.time, isRecorded: recordedEpoch !== undefined }
+    const epoch = epochAfter(old, options.clock.wall(), takesClock)
     const ids = { ...replaced, lastId: newest.lastId ?? voter!.id }
     return recoveredList(ids, { recoveryId: loss.token, epoch, voter: voter!, standbys })
   }
@@ -223,6 +229,7 @@ export class Recovery {
     if (before === undefined) this.#warnedAt = now
     if (loss === undefined || now - this.#warnedAt < WARN_EVERY_MS) return
     this.#warnedAt = now
-    host.logger.warn('the ensemble has no quorum', { why: loss.message, next: loss.next })
+    const message = this.inPlaceOfOffer ? 'this member reaches no quorum' : 'the ensemble has no quorum'
+    host.logger.warn(message, { why: loss.message, next: loss.next })
   }
 }

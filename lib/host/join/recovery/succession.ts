@@ -98,7 +98,7 @@ export class Succession {
     const message =
       'the ensemble was recovered without this member, whose data may have writes that the recovery has lost. ' +
       'Start it again: it moves its data to before-recovery-member/, and joins with a new id'
-    this.#context.host.fail('ENSEMBLE_MISMATCH', message)
+    this.#context.host.failAsLeftOut('ENSEMBLE_MISMATCH', message)
     return refused(message)
   }
 }

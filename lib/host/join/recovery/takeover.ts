@@ -7,6 +7,7 @@
 import { applyTxn } from '../../../core/operations/apply-txn.js'
 import { Replica } from '../../../core/replica.js'
 import { ZooKeeperError } from '../../../model/errors.js'
+import { epochAfter } from '../../../model/fence.js'
 import { blockingCause, type HealthCause } from '../../../model/health-causes.js'
 import { bootstrapIdOf } from '../../../model/members/lineage.js'
 import { isAfter, later, type Zxid, zxid } from '../../../model/zxid.js'
@@ -16,7 +17,7 @@ import type { EarlierData, JoiningContext } from '../context.js'
 import { entryFor } from '../entries.js'
 import { type MemberConfig, type MemberState, whyNot } from '../messages.js'
 import { type Found, membersAt } from '../peer-query.js'
-import { epochAfter, recoveredList } from './recovered-list.js'
+import { recoveredList } from './recovered-list.js'
 
 /**
  * Resolves with the id and member list of the restored peer, or with the reason to wait.
@@ -79,7 +80,7 @@ async function askLeader(
   const last = later(zxid(copy!.zxid.epoch + 2, copy!.zxid.counter), zxid(data.epochs.accepted, 0))
   const wall = options.clock.wall()
   const takesClock = options.protocol.firstEpoch === 'clock'
-  const epoch = epochAfter(last, wall, wall, takesClock)
+  const epoch = epochAfter({ last, knownAt: wall }, wall, takesClock)
   const standbys = replaced.members.filter(({ address }) => address !== self.address)
   const ids = { ...replaced, lastId: entry.id }
   const list = recoveredList(ids, { recoveryId: recoveryIdOf(data.incarnation), epoch, voter: entry, standbys })

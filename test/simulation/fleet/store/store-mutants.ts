@@ -13,6 +13,7 @@ import { Restoration } from '../../../../lib/host/store/restoration.js'
 import { StoreTask } from '../../../../lib/host/store/store-task.js'
 import { Survivor } from '../../../../lib/host/store/survivor.js'
 import { TieBreaker } from '../../../../lib/host/store/tie-breaker.js'
+import { WaitedTime } from '../../../../lib/host/store/waited-time.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 import { type DecryptedObject, EncryptedStore } from '../../../../lib/store/encrypted-store.js'
 import { StoredBackups } from '../../../../lib/store/stored-backups.js'
@@ -49,9 +50,9 @@ function writeWithoutCondition(): Undo {
   })
 }
 
-function changeProofs(proof: 'ended' | 'unproven'): Undo {
+function changeProofs(end: 'proof' | 'none'): Undo {
   return replaceMethod(EndedVoters.prototype, 'prove', () => async ({ processes }: FleetRecord) => {
-    return new Map(processes.map(({ incarnation }) => [incarnation, proof]))
+    return new Map(processes.map(({ incarnation }) => [incarnation, { end, runs: false }]))
   })
 }
 
@@ -190,7 +191,7 @@ export const storeMutants: readonly StoreMutant[] = [
   {
     name: 'a new ensemble waits for no disk and no lease',
     fails: /one returns long before|a missing pod counts|a restored fleet grants no lease/,
-    apply: () => replaceMethod(EndedVoters.prototype, 'wait', () => () => undefined),
+    apply: () => replaceMethod(WaitedTime.prototype, 'count', () => async () => FOR_EVER),
   },
   {
     name: 'health() says nothing of the store',
@@ -245,12 +246,12 @@ export const storeMutants: readonly StoreMutant[] = [
   {
     name: 'a voter that does not answer counts as ended',
     fails: /frozen and cut off|during a short partition|only with a token/,
-    apply: () => changeProofs('ended'),
+    apply: () => changeProofs('proof'),
   },
   {
     name: 'no proof counts',
-    fails: /dies right after its write|its address refuses|disks that do not return/,
-    apply: () => changeProofs('unproven'),
+    fails: /dies right after its write|disks that do not return/,
+    apply: () => changeProofs('none'),
   },
   {
     name: 'a member with a disk opens without the record',
@@ -263,9 +264,9 @@ export const storeMutants: readonly StoreMutant[] = [
     apply: () =>
       together(
         writeWithoutCondition(),
-        replaceMethod(EndedVoters.prototype, 'wait', wait => {
-          return function (this: EndedVoters, record, proofs, survivors) {
-            return wait.call(this, { ...record, generation: 0 }, proofs, survivors)
+        replaceMethod(WaitedTime.prototype, 'count', count => {
+          return function (this: WaitedTime, subject, signal) {
+            return count.call(this, { ...subject, record: { ...subject.record, generation: 0 }, backup: '' }, signal)
           }
         }),
       ),

@@ -23,7 +23,7 @@ const byPlatform: Story[] = [
       fleet.cutOff(voter!)
       const next = fleet.add(1)
       await fleet.wait('A10', next, LONG_MS)
-      await fleet.reports('A10', next[0]!, 'store-waits', 1000)
+      await fleet.reports('A10', next[0]!, proof === 'none' ? 'store-waits' : 'fleet-unreachable', 1000)
       fleet.heal()
       await fleet.settle('A10')
       fleet.hasHadEnsembles('A10', 1)
@@ -44,12 +44,12 @@ const byPlatform: Story[] = [
     },
   },
   {
-    name: 'A10: a missing pod counts as ended once it has been silent for the longest session timeout',
-    setting: { proof: 'kubelet' },
+    name: 'A10: a missing pod counts as ended once it has been away for the longest session timeout, though it refuses',
+    setting: { proof: 'kubelet', freeAddressesAreSilent: false },
     async play(fleet) {
       const [voter] = await fleet.begin(1)
       fleet.store.deleteByForce(voter!.machine)
-      voter!.kill(true)
+      voter!.kill()
       const next = fleet.add(1)
       await fleet.wait('A10', next, SESSION_MAX_MS)
       await fleet.takeWrites('A10', next, 15_000)
@@ -64,31 +64,28 @@ const byPlatform: Story[] = [
       // Two sides commit for a moment, because the assumption about a deletion by force does not hold.
       fleet.verdict.excused.add('A1').add('A8')
       fleet.cutOff(voter!)
-      await fleet.takeWrites('A10', fleet.add(1))
+      const next = fleet.add(1)
+      // Its backups show that it runs.
+      await fleet.wait('A10', next, LONG_MS)
+      fleet.failStore(storeFaults.refusing, voter!)
+      await fleet.takeWrites('A10', next)
+      fleet.store.faults.clear()
       await fleet.until('A10', () => voter!.errors.length === 0 && `${voter} runs on`, 3000)
     },
   },
 ]
 
 const byAddresses: Story[] = [
-  {
-    name: 'A10: without a proof, a voter in memory has ended if its address refuses connections',
-    setting: { proof: 'none', freeAddressesAreSilent: false },
-    async play(fleet) {
-      for (const each of await fleet.begin(2)) each.kill()
-      await fleet.takeWrites('A10', fleet.add(1), 10_000)
-    },
-  },
-  {
-    name: 'A10: without a proof, a voter with a disk is replaced only with a token',
-    setting: { proof: 'none', freeAddressesAreSilent: false, hasDisks: true },
+  ...[false, true].map<Story>(hasDisks => ({
+    name: `A10: a voter ${hasDisks ? 'with a disk' : 'in memory'} whose address refuses is replaced only with a token`,
+    setting: { proof: 'none', freeAddressesAreSilent: false, hasDisks },
     async play(fleet) {
       for (const each of await fleet.begin(1)) each.kill()
       const [next] = fleet.add(1)
       await fleet.wait('A10', [next!], LONG_MS)
       await fleet.takeWrites('A10', fleet.add(1, { recover: next!.token }), 5000)
     },
-  },
+  })),
   {
     name: 'A10: a voter that restarts from its disk reads the record before it serves alone',
     setting: { hasDisks: true },
