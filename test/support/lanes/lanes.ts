@@ -8,7 +8,7 @@ import { root } from '../built.js'
  * in their lane.
  */
 export const lanes = {
-  /** `.ci/run --full`: soak tests, and the real-time run of suites that `extended` runs on virtual time. */
+  /** `.ci/run --faults`: soak tests, and the real-time run of suites that `extended` runs on virtual time. */
   long: [
     'integration/channels/real-time',
     'simulation/outages/full-size',

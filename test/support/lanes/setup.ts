@@ -4,7 +4,7 @@ import { removeTestFolders } from '../temporary-folders.js'
 
 const TIMEOUT_FACTOR = 4
 
-// `.ci/run --full` sets a fresh seed. With the fixed one, only a change of behaviour fails a property test.
+// `.ci/run --search` sets a fresh seed. With the fixed one, only a change of behaviour fails a property test.
 const { TEST_SEED = '1' } = process.env
 fc.configureGlobal({ seed: Number(TEST_SEED) })
 
