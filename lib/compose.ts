@@ -10,9 +10,11 @@ import type { PeerHost } from './host/peer-host.js'
 import { LocalPeer } from './host/running-peer.js'
 import { healthLog } from './host/status/health-log.js'
 import { serverFacts, serverLists, serverMode } from './host/status/server-facts.js'
+import type { MemberStore } from './host/store/member-store.js'
 import type { HealthCause } from './model/health-causes.js'
 import { guardLogger } from './platform/logger.js'
 import type { DataLocation, Storage } from './storage/storage.js'
+import type { OwnLock } from './store/process-locks.js'
 import type { ClientPort, ClientPortDependencies } from './zookeeper/server/client-port.js'
 import type { AdminServerDependencies } from './zookeeper/words/admin-server.js'
 
@@ -28,11 +30,13 @@ export async function openPeer(options: PeerOptions, opener: string, waiting: Wa
 /**
  * Opens a peer in this thread.
  * @param opener the application's call site of `Peer.open`.
+ * @param lock that of the application, if that runs in another thread.
  */
 export async function openLocalPeer(
   resolved: ResolvedPeerOptions,
   opener: string,
   waiting?: Waiting,
+  lock?: OwnLock,
 ): Promise<LocalPeer> {
   // The host reports a logger that throws.
   resolved.transport?.logTo?.(guardLogger(resolved.logger, {}, () => undefined))
@@ -41,13 +45,21 @@ export async function openLocalPeer(
   return openJoining(resolved, {
     location: () => locationOf(resolved, opener),
     lookUp: async (name, signal) => (await import('../transports/tcp/resolve-seeds.js')).resolveSeeds(name, signal),
-    async memberStore() {
-      const { MemberStore } = await import('./host/store/member-store.js')
-      return new MemberStore(resolved, async url => (await import('./store/open-store.js')).openStore(url))
-    },
+    memberStore: () => memberStoreOf(resolved, lock),
     open: options => openMember(options, opener),
     ...(waiting && { waiting }),
   })
+}
+
+async function memberStoreOf(resolved: ResolvedPeerOptions, lock: OwnLock | undefined): Promise<MemberStore> {
+  const [{ MemberStore }, { openPeerStore }] = await Promise.all([
+    import('./host/store/member-store.js'),
+    import('./store/peer-store.js'),
+  ])
+  const options = resolved.store!
+  const open = () => openPeerStore({ ...options, lock, logger: guardLogger(resolved.logger, {}, () => undefined) })
+  const store = typeof options.store === 'string' ? options.store : await open()
+  return new MemberStore({ ...resolved, store: { ...options, store } }, open)
 }
 
 async function openMember(resolved: ResolvedPeerOptions, opener: string): Promise<LocalPeer> {

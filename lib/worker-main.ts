@@ -14,6 +14,7 @@ import type { WorkerPorts } from './host/thread/node/spawn-worker.js'
 import { pack } from './host/thread/packed.js'
 import { servePeer } from './host/thread/peer-server.js'
 import { relayedFind, relayedSignal } from './host/thread/relayed-join.js'
+import { relayedLock } from './host/thread/relayed-lock.js'
 import { relayedAudit, relayedLogger, relaySpans } from './host/thread/relayed-output.js'
 import { answersOf } from './host/thread/synchronous-reads.js'
 import { systemClock } from './platform/clock.js'
@@ -26,8 +27,8 @@ const mailbox = new PeerMailbox(paced(messages), clock)
 const answers = { exit: () => process.exit() }
 
 async function run({ options, opener }: Of<'open'>): Promise<void> {
-  // Before the first await, because the abort may follow in the same batch.
-  const signal = relayedSignal(mailbox)
+  // Before the first await, because their messages may follow in the same batch.
+  const [signal, lock] = [relayedSignal(mailbox), relayedLock(mailbox)]
   try {
     const resolved = resolvePeerOptions({
       ...options.data,
@@ -40,7 +41,7 @@ async function run({ options, opener }: Of<'open'>): Promise<void> {
     })
     mailbox.send({ kind: 'started' })
     mailbox.flush()
-    const peer = await openLocalPeer(resolved, opener, cause => mailbox.send({ kind: 'waiting', cause }))
+    const peer = await openLocalPeer(resolved, opener, cause => mailbox.send({ kind: 'waiting', cause }), lock)
     Object.assign(answers, answersOf(peer))
     await servePeer(mailbox, peer, resolved).finally(() => {
       if (options.byDefault)

@@ -23,6 +23,11 @@ export function checkStoreUrl(text: string): StoreAddress {
   return { kind: 'kubernetes', name: url.host }
 }
 
+/** Undefined unless a valid URL has a character that is probably left from a shell, a list or a JSON file. */
+export function strayCharacterIn(url: string): string | undefined {
+  return /[;,"'`“”‘’]/.exec(url)?.[0]
+}
+
 function fileAddress(url: URL): StoreAddress {
   if (url.host !== '' || url.pathname === '/')
     throw badUrl('must have three slashes and an absolute path, such as file:///var/lib/shop')

@@ -150,7 +150,9 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'storage/lock',
-    files: ['file-lock', 'application-lock', 'directory-owner'].map(name => `lib/storage/level/directory/${name}.ts`),
+    files: ['file-lock', 'application-lock', 'directory-owner', 'kernel-id'].map(
+      name => `lib/storage/level/directory/${name}.ts`,
+    ),
     may: ['storage/level', 'node:*'],
     reason: 'Node.js takes a lock on a file by a command or a socket',
   },
@@ -163,11 +165,17 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'store/adapters',
-    files: ['index.ts', 'open-store.ts', 'optional-package.ts', 's3-store.ts', 'file/', 'kubernetes/'].map(
-      name => `lib/store/${name}`,
-    ),
-    may: ['platform', 'platform/package', 'platform/system', 'storage/level', 'store', 'node:*'],
-    mayAsType: ['storage/lock', '@aws-sdk/client-s3', '@kubernetes/client-node'],
+    files: [
+      'index.ts',
+      'open-store.ts',
+      'peer-store.ts',
+      'optional-package.ts',
+      's3-store.ts',
+      'file/',
+      'kubernetes/',
+    ].map(name => `lib/store/${name}`),
+    may: ['platform', 'platform/package', 'platform/system', 'storage/level', 'storage/lock', 'store', 'node:*'],
+    mayAsType: ['@aws-sdk/client-s3', '@kubernetes/client-node'],
     reason: 'storage/level: durable files, and the lock of a directory',
   },
 
@@ -243,13 +251,23 @@ export const layers: readonly Layer[] = [
   {
     name: 'host/thread',
     may: ['platform', 'platform/*', 'client', 'host', 'host/metrics', 'transports'],
-    mayAsType: CONTRACTS,
+    mayAsType: [...CONTRACTS, 'store'],
     reason: 'both ends work over any message port, so the simulation runs them',
   },
   {
     name: 'host/thread/node',
-    may: ['platform', 'platform/*', 'storage/lock', 'client', 'host', 'host/*', 'transports', 'node:*'],
-    reason: "storage/lock: the application's thread holds a lock of its own",
+    may: [
+      'platform',
+      'platform/*',
+      'storage/lock',
+      'store/adapters',
+      'client',
+      'host',
+      'host/*',
+      'transports',
+      'node:*',
+    ],
+    reason: "storage/lock, store/adapters: the application's thread holds locks of its own",
   },
 
   { name: 'zookeeper/jute', may: [] },

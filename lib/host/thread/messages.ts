@@ -52,6 +52,8 @@ export type ToPeer =
   | (Call & { readonly id: number })
   | About<'seeds', { seeds: readonly string[] }>
   | About<'noSeeds', { why: string }>
+  | Message<'lockHeld', { process: string }>
+  | Message<'lockFailed', { why: string }>
   | Message<'abortJoining'>
   | Message<'close'>
 
@@ -77,6 +79,7 @@ export type ToApplication =
   | About<'findSeeds'>
   | About<'endFinding'>
   // The peer itself.
+  | Message<'holdLock'>
   | Message<'log', { level: LogLevel; message: string; fields: readonly (readonly [string, Packed])[] }>
   | Message<'span', { span: RelayedSpan }>
   | Message<'audit', { event: AuditEvent }>

@@ -57,7 +57,8 @@ export class ThreadAttachments {
     }
     return {
       send: (cxid, request) => this.#send(id, cxid, request),
-      heldUntil: () => deadline.read(),
+      // Also for a client that is between two attachments: the locks of this process are released next.
+      heldUntil: () => (this.#ended ? Number.NEGATIVE_INFINITY : deadline.read()),
       detach: () => this.#detach(id),
     }
   }

@@ -59,6 +59,8 @@ interface ThreadedPeerOptions extends ThreadChannelOptions {
   readonly sampler?: PoolSampler
   /** The error that the application's logger threw. */
   readonly loggerFailure: () => unknown
+  /** Releases what proves that this process runs. Called when the thread has ended and no lease is valid. */
+  readonly release?: () => Promise<void>
 }
 
 export class ThreadedPeer implements RunningPeer {
@@ -71,6 +73,7 @@ export class ThreadedPeer implements RunningPeer {
   readonly #readings: TimedRead<readonly Reading[]>
   readonly #addresses: Addresses
   readonly #listeners = new Set<() => void>()
+  readonly #released: Promise<void>
   /** The last status that was sent to the listeners. */
   #published: StatusReport
   #closing: Promise<void> | undefined
@@ -98,10 +101,11 @@ export class ThreadedPeer implements RunningPeer {
         lastView = viewOf(replica)
       },
     })
-    void thread.ended.then(({ death }) => {
+    this.#released = thread.ended.then(({ death }) => {
       this.#stalls.stop()
       if (death !== undefined) this.#died(death)
       this.#channels.end()
+      return options.release?.()
     })
   }
 
@@ -181,6 +185,7 @@ export class ThreadedPeer implements RunningPeer {
   async #close(): Promise<void> {
     this.#thread.mailbox.send({ kind: 'close' })
     const { error } = await this.#thread.ended
+    await this.#released
     if (error !== undefined) throw error
   }
 

@@ -3,10 +3,10 @@
  * between threads, processes and containers.
  * - A process locks the folder `ID`, and then names the inode of the locked file in it. A free lock is a proof only if
  *   that is still the file. So a deleted or copied folder proves nothing, and its process locks a new one.
- * - An empty file `ID.ended` replaces the folder of an ended process. The newest of these files are kept.
+ * - An empty file `ID.ended` replaces the folder of an ended process. Those that were last asked for are kept.
  */
-import { randomBytes, randomInt, randomUUID } from 'node:crypto'
-import { readdir, readFile, stat } from 'node:fs/promises'
+import { randomInt, randomUUID } from 'node:crypto'
+import { readdir, readFile, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   removeFile,
@@ -16,9 +16,11 @@ import {
   writeDurably,
 } from '../../storage/level/directory/durable-file.js'
 import type { FileLock } from '../../storage/level/directory/file-lock.js'
+import { isLockId, newLockId } from '../lock-id.js'
 import type { ProcessRegistry, ProcessState } from '../store.js'
 
-const ID = /^\d{1,10}-[\da-f]{16}$/
+/** The folder of the locks in a store's directory. */
+export const PROCESSES = 'vivarium.processes'
 const ENDED = '.ended'
 const INODE = 'inode'
 /** At twice this many, the older half is removed. */
@@ -33,44 +35,50 @@ const loadLocks = () => import('../../storage/level/directory/directory-lock.js'
 
 export class FileProcesses implements ProcessRegistry {
   readonly #root: string
+  readonly #identify: (file: string) => Promise<string>
   readonly #own = new Map<string, FileLock | undefined>()
   #isClosed = false
   /** The changes of the own locks run one at a time. */
   #last: Promise<unknown> = Promise.resolve()
 
-  constructor(directory: string) {
+  /** @param identify tells a file from its copies, without blanks */
+  constructor(directory: string, identify = inodeOf) {
     this.#root = directory
+    this.#identify = identify
   }
 
   register(): Promise<string> {
+    return this.hold(newLockId())
+  }
+
+  /** Takes the lock of `id`, unless this object has it and its folder is intact. Resolves with `id`. */
+  hold(id: string): Promise<string> {
     return this.#inTurn(async () => {
       if (this.#isClosed) throw new Error('the store is closed')
-      const id = `${process.pid}-${randomBytes(8).toString('hex')}`
-      await this.#lock(id)
-      await this.#sweep(id)
+      const isNew = !this.#own.has(id)
+      await this.#keepLocked(id)
+      if (isNew) await this.#sweep(id)
       return id
     })
   }
 
   async stateOf(id: string): Promise<ProcessState> {
-    if (!ID.test(id)) return 'missing'
+    if (!isLockId(id)) return 'missing'
     if (this.#own.has(id)) return 'running'
-    const state = await this.#tryLock(id).catch(unlessMissing)
+    const state = await this.#tryLock(id).catch(unlessUnreadable)
     // Another process may have found the end first.
-    if (await stat(join(this.#root, id + ENDED)).catch(unlessMissing)) return 'ended'
-    return state ?? 'missing'
+    const ended = join(this.#root, id + ENDED)
+    if (!(await stat(ended).catch(unlessMissing))) return state ?? 'missing'
+    // A record still names this process, so the many ends of a crash loop must not evict its proof.
+    const { mtime } = await stat(this.#root)
+    await utimes(ended, mtime, mtime).catch(unlessUnreadable)
+    return 'ended'
   }
 
   /** Locks a new folder if the own one has been deleted or replaced. */
   repair(): Promise<void> {
     return this.#inTurn(async () => {
-      for (const [id, lock] of this.#own) {
-        if (lock !== undefined && (await this.#markOf(id)) !== undefined) continue
-        this.#own.set(id, undefined)
-        await removeFolder(join(this.#root, id))
-        await lock?.release()
-        await this.#lock(id)
-      }
+      for (const id of this.#own.keys()) await this.#keepLocked(id)
     })
   }
 
@@ -81,6 +89,17 @@ export class FileProcesses implements ProcessRegistry {
       this.#own.clear()
       await Promise.all(own.map(([id, lock]) => this.#markEnded(id, lock).catch(unlessMissing)))
     })
+  }
+
+  async #keepLocked(id: string): Promise<void> {
+    const lock = this.#own.get(id)
+    if (lock !== undefined && (await this.#markOf(id)) !== undefined) return
+    if (lock !== undefined) {
+      await removeFolder(join(this.#root, id))
+      this.#own.set(id, undefined)
+      await lock.release()
+    }
+    await this.#lock(id)
   }
 
   async #lock(id: string): Promise<void> {
@@ -132,13 +151,13 @@ export class FileProcesses implements ProcessRegistry {
 
   async #inodeOf(id: string): Promise<string> {
     const { HELD } = await loadLocks()
-    return String((await stat(join(this.#root, id, HELD), { bigint: true })).ino)
+    return this.#identify(join(this.#root, id, HELD))
   }
 
   async #sweep(own: string): Promise<void> {
     const timeOf = async (entry: string) => (await stat(join(this.#root, entry)).catch(unlessMissing))?.mtimeMs ?? 0
     const entries = await readdir(this.#root)
-    const others = entries.filter(entry => ID.test(entry) && entry !== own)
+    const others = entries.filter(entry => isLockId(entry) && entry !== own)
     for (let count = 0; count < SWEPT && others.length > 0; count++) {
       const id = others.splice(randomInt(others.length), 1)[0]!
       const state = await this.stateOf(id)
@@ -157,4 +176,13 @@ export class FileProcesses implements ProcessRegistry {
     this.#last = result.catch(() => {}) // its caller gets the error
     return result
   }
+}
+
+async function inodeOf(file: string): Promise<string> {
+  return String((await stat(file, { bigint: true })).ino)
+}
+
+/** For `catch`. The files of a process that ran as another user must not stop this one. */
+function unlessUnreadable(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== 'EACCES' && error.code !== 'EPERM') unlessMissing(error)
 }

@@ -19,7 +19,7 @@ import {
 } from '../../storage/level/directory/durable-file.js'
 import { checkName } from '../object-name.js'
 import type { Store, StoredObject } from '../store.js'
-import { FileProcesses } from './file-processes.js'
+import { FileProcesses, PROCESSES } from './file-processes.js'
 
 /** The folders of objects before they appear and after they have disappeared. */
 const SCRATCH = 'vivarium.tmp'
@@ -41,7 +41,7 @@ export class FileStore implements Store {
 
   constructor(directory: string) {
     this.#root = directory
-    this.processes = new FileProcesses(join(directory, 'vivarium.processes'))
+    this.processes = new FileProcesses(join(directory, PROCESSES))
   }
 
   async read(name: string, signal: AbortSignal): Promise<StoredObject | undefined> {

@@ -9,6 +9,7 @@ import { type PeerOptions, resolvePeerOptions } from '../../options/peer-options
 import { OpenedPeer } from '../../peer.js'
 import type { ThreadOfStart } from '../../running-peer.js'
 import { serveJoin } from '../relayed-join.js'
+import { serveLock } from '../relayed-lock.js'
 import { receiveOutput } from '../relayed-output.js'
 import { crossingOptions } from '../thread-options.js'
 import { ThreadedPeer } from '../threaded-peer.js'
@@ -32,7 +33,11 @@ export async function openPeerInThread(
   const logger = guardLogger(resolved.logger, id === undefined ? {} : { peer: id }, error => {
     failure = error
   })
+  const storeLock = resolved.store && (await import('../../../store/file/store-locks.js')).locksOf(resolved.store.store)
+  const release = async () =>
+    storeLock?.close().catch(error => logger.warn('the end of this process was not written to its lock', { error }))
   const thread = startWorker(crossing, opener)
+  if (storeLock !== undefined) serveLock(thread.mailbox, storeLock)
   receiveOutput(thread.mailbox, logger, audit)
   void thread.ended.then(serveJoin(thread.mailbox, options))
   const opening = new Promise<OpenedPeer>((resolve, reject) => {
@@ -41,14 +46,17 @@ export async function openPeerInThread(
       waiting: ({ cause }) => waiting(cause),
       opened: opened => {
         if (transport !== undefined) listensAt(transport, opened.address!)
-        const own = { logger, loggerFailure: () => failure, sampler: systemPoolSampler() }
+        const own = { logger, loggerFailure: () => failure, sampler: systemPoolSampler(), release }
         const peer = new ThreadedPeer(thread, opened, { ...resolved, ...own })
         resolve(new OpenedPeer(peer, resolved))
       },
     })
     void thread.ended.then(({ error, death }) => reject(error ?? death))
   })
-  const peer = await opening
+  const peer = await opening.catch(async error => {
+    await release()
+    throw error
+  })
   if (resolved.dataDir === ':memory:') return peer
   const lock = await lockForApplication(resolved.dataDir!).catch(async error => {
     await Promise.allSettled([peer.close()])

@@ -7,10 +7,11 @@
  */
 import { createHash } from 'node:crypto'
 import { readdir, readFile, readlink, stat, writeFile } from 'node:fs/promises'
-import { hostname, networkInterfaces } from 'node:os'
+import { hostname } from 'node:os'
 import path from 'node:path'
 import { hasApplication } from './application-lock.js'
 import { HELD } from './directory-lock.js'
+import { BOOT_ID, kernelHere } from './kernel-id.js'
 
 /** Earlier releases write only the first two fields. */
 interface Owner {
@@ -28,7 +29,6 @@ interface Owner {
 }
 
 const FILE = 'owner'
-const BOOT_ID = '/proc/sys/kernel/random/boot_id'
 const LOCK_ID_BYTES = 8
 
 /** The caller must hold the lock. */
@@ -96,21 +96,6 @@ export async function lockIdOf(directory: string): Promise<Uint8Array | undefine
   // The path tells snapshots apart on a network file system, where they may share device and inode.
   const digest = createHash('sha256').update(`${kernel} ${dev} ${ino} ${birthtimeNs} ${directory}`).digest()
   return Uint8Array.from(digest.subarray(0, LOCK_ID_BYTES))
-}
-
-/** Equal for the containers of one machine. Without a boot id, the addresses tell a machine from its clone. */
-async function kernelHere(): Promise<string | undefined> {
-  const boot = await readFile(BOOT_ID, 'utf8').catch(() => undefined)
-  if (boot !== undefined) return boot
-  try {
-    const addresses = Object.values(networkInterfaces()).flatMap(all => all ?? [])
-    // Temporary IPv6 addresses change by themselves.
-    const lasting = addresses.map(({ mac, family, address }) => (family === 'IPv4' ? `${mac} ${address}` : mac))
-    return [hostname(), ...new Set(lasting.sort())].join(' ')
-  } catch {
-    // Some sandboxes hide the interfaces.
-    return undefined
-  }
 }
 
 async function readOwner(directory: string): Promise<Owner | undefined> {

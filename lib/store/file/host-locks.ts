@@ -1,0 +1,93 @@
+/**
+ * Proves the end of a process on this host, for a store that knows nothing of processes.
+ * - A process has a lock in each temporary folder that it can use, and any free one proves its end. A restart empties
+ *   /dev/shm under Docker, and /tmp under systemd's `PrivateTmp`.
+ * - A lock counts only under the kernel that took it, because a reboot looks like the clone of a running machine.
+ * - The folders belong to this user alone, so no other user can forge an end.
+ * - A folder that fails gives no proof, and never stops the peer.
+ */
+import { createHash } from 'node:crypto'
+import { lstat, mkdir, stat, statfs } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { kernelHere } from '../../storage/level/directory/kernel-id.js'
+import { newLockId } from '../lock-id.js'
+import type { ProcessLocks } from '../process-locks.js'
+import type { ProcessState } from '../store.js'
+import { FileProcesses } from './file-processes.js'
+
+export interface Host {
+  readonly temporaryFolders: readonly string[]
+  /** Differs between any two machines that run. Undefined if that is unknown. */
+  kernel(): Promise<string | undefined>
+}
+
+interface Place {
+  readonly folder: string
+  readonly processes: FileProcesses
+}
+
+const OVERLAYFS = 0x794c7630
+
+export class HostLocks implements ProcessLocks {
+  readonly #id = newLockId()
+  readonly #places: readonly Place[]
+
+  /** @param storeName keeps the stores apart, so that the many ends of one fleet do not evict those of another */
+  constructor(storeName: string, host: Host = thisHost()) {
+    this.#places = [...new Set(host.temporaryFolders)].map(root => {
+      const folder = join(root, `vivarium-locks-${process.getuid?.() ?? 'user'}`)
+      return { folder, processes: new FileProcesses(join(folder, digest(storeName)), file => identityOf(file, host)) }
+    })
+  }
+
+  async hold(): Promise<string> {
+    const held = await this.#inEach(processes => processes.hold(this.#id))
+    return held.length > 0 ? this.#id : ''
+  }
+
+  async stateOf(id: string): Promise<ProcessState> {
+    const states = await this.#inEach(processes => processes.stateOf(id))
+    return states.includes('ended') ? 'ended' : states.includes('running') ? 'running' : 'missing'
+  }
+
+  async close(): Promise<void> {
+    // A lock is released also if the end cannot be written down.
+    await Promise.allSettled(this.#places.map(({ processes }) => processes.close()))
+  }
+
+  /** The results from the folders that work. */
+  async #inEach<T>(work: (processes: FileProcesses) => Promise<T>): Promise<T[]> {
+    const results = await Promise.allSettled(
+      this.#places.map(({ folder, processes }) => makePrivate(folder).then(() => work(processes))),
+    )
+    return results.flatMap(result => (result.status === 'fulfilled' ? [result.value] : []))
+  }
+}
+
+function thisHost(): Host {
+  return { temporaryFolders: [tmpdir(), ...(process.platform === 'linux' ? ['/dev/shm'] : [])], kernel: kernelHere }
+}
+
+/** On Windows, each user has a temporary folder of their own. */
+async function makePrivate(folder: string): Promise<void> {
+  await mkdir(folder, { mode: 0o700 }).catch(() => {}) // `lstat` reports that it is missing
+  const [found, user] = [await lstat(folder), process.getuid?.()]
+  if (!found.isDirectory() || (user !== undefined && (found.uid !== user || (found.mode & 0o077) !== 0)))
+    throw new Error(`${folder} is open to other users`)
+}
+
+/**
+ * A snapshot keeps inode and birth time, and has another device. Overlayfs may get another device with each start of
+ * its container. There, a file of the image gets a new birth time when it is opened to be locked.
+ */
+async function identityOf(file: string, host: Host): Promise<string> {
+  const [kernel, { dev, ino, birthtimeNs }] = await Promise.all([host.kernel(), stat(file, { bigint: true })])
+  if (kernel === undefined) throw new Error('this machine cannot be told from a clone')
+  const isOverlay = birthtimeNs !== 0n && (await statfs(file)).type === OVERLAYFS
+  return digest(`${kernel} ${isOverlay ? 0 : dev} ${ino} ${birthtimeNs}`)
+}
+
+function digest(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 32)
+}

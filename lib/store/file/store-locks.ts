@@ -1,0 +1,19 @@
+/** Chooses the locks that prove the end of a process for a store. */
+import { join } from 'node:path'
+import { newLockId } from '../lock-id.js'
+import type { ProcessLocks } from '../process-locks.js'
+import type { Store } from '../store.js'
+import { checkStoreUrl } from '../store-url.js'
+import { FileProcesses, PROCESSES } from './file-processes.js'
+import { HostLocks } from './host-locks.js'
+
+/** Undefined if the store has a proof of its own. It touches no file yet. */
+export function locksOf(store: string | Store): ProcessLocks | undefined {
+  if (typeof store !== 'string') return store.processes === undefined ? new HostLocks('') : undefined
+  const address = checkStoreUrl(store)
+  // Also outside a pod: a member of 0.4 would take the id of a lock for a missing pod.
+  if (address.kind === 'kubernetes') return undefined
+  if (address.kind === 's3') return new HostLocks(`${address.bucket}/${address.prefix}`)
+  const [processes, own] = [new FileProcesses(join(address.directory, PROCESSES)), newLockId()]
+  return { hold: () => processes.hold(own), stateOf: id => processes.stateOf(id), close: () => processes.close() }
+}

@@ -1,0 +1,37 @@
+/** Opens the store of a peer with its proof of an end, and warns of a set-up that would surprise after a crash. */
+import type { Logger } from '../platform/logger.js'
+import { locksOf } from './file/store-locks.js'
+import { openStore } from './open-store.js'
+import { type OwnLock, withLocks } from './process-locks.js'
+import type { Store } from './store.js'
+import { strayCharacterIn } from './store-url.js'
+
+interface PeerStoreOptions {
+  readonly store: string | Store
+  readonly leaseMs: number | undefined
+  /** Set if another thread holds the lock of this process. */
+  readonly lock?: OwnLock | undefined
+  readonly logger: Pick<Logger, 'warn'>
+}
+
+/** Rejects as `openStore` does. */
+export async function openPeerStore({ store, leaseMs, lock, logger }: PeerStoreOptions): Promise<Store> {
+  const adapter = typeof store === 'string' ? await openStore(store) : store
+  const locks = locksOf(store)
+  const stray = typeof store === 'string' ? strayCharacterIn(store) : undefined
+  if (stray !== undefined)
+    logger.warn(
+      `the URL of the store (VIVARIUM_STORE) has the character ${stray} as a part of its name. An instance without it ` +
+        'uses another store, and forms another fleet. If it is meant, write it percent-encoded',
+      { store },
+    )
+  if (adapter.processes === undefined && leaseMs === undefined) {
+    const exception =
+      locks === undefined ? '' : ', except after a restart in the same host or container without a reboot'
+    logger.warn(
+      `the store has no lease, and no proof that a crashed instance has ended${exception}. After a crash of all ` +
+        'voters, the fleet may wait for an operator. Set VIVARIUM_STORE_LEASE_MS or the option storeLeaseMs',
+    )
+  }
+  return locks === undefined ? adapter : withLocks(adapter, locks, lock ?? locks, logger)
+}

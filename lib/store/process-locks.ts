@@ -1,0 +1,54 @@
+/** Lets file locks answer a store's questions about processes. The locks may belong to another thread. */
+import type { Logger } from '../platform/logger.js'
+import type { ProcessState, Store } from './store.js'
+
+/** The lock of one peer and its clients. */
+export interface OwnLock {
+  /**
+   * Takes the lock, or takes it again if its file has been deleted. Each call resolves with the same id of the process.
+   * That is empty if this host has no place for a lock.
+   */
+  hold(): Promise<string>
+  /** Call it only when no lease of the peer's clients can be valid. From then on the id counts as ended. */
+  close(): Promise<void>
+}
+
+export interface ProcessLocks extends OwnLock {
+  /** `missing` if no lock of that process is found. */
+  stateOf(id: string): Promise<ProcessState>
+}
+
+/**
+ * The store with the locks as its `processes`. Each read checks the own lock, and does not wait for that.
+ * @param own holds the lock in place of `locks`
+ */
+export function withLocks(store: Store, locks: ProcessLocks, own: OwnLock, logger: Pick<Logger, 'warn'>): Store {
+  let ownId: string | undefined
+  let isChecking = false
+  let hasFailed = false
+  const check = async (): Promise<void> => {
+    isChecking = true
+    try {
+      await own.hold()
+      hasFailed = false
+    } catch (error) {
+      if (!hasFailed) logger.warn('this process has lost its lock file, so its end cannot be proven', { error })
+      hasFailed = true
+    }
+    isChecking = false
+  }
+  return {
+    maxBytes: store.maxBytes,
+    read(name, signal) {
+      if (ownId && !isChecking) void check()
+      return store.read(name, signal)
+    },
+    write: (...given) => store.write(...given),
+    delete: (...given) => store.delete(...given),
+    processes: {
+      register: async () => (ownId = await own.hold()),
+      stateOf: async id => (id === ownId ? 'running' : locks.stateOf(id)),
+    },
+    close: () => own.close().finally(() => store.close?.()),
+  }
+}
