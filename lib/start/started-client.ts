@@ -15,7 +15,10 @@ import type { ConnectOptions } from '../zookeeper/client/connect-options.js'
  */
 // biome-ignore lint/suspicious/noExplicitAny: the type of the codec json
 export interface StartedClient<T = any> extends Client<T> {
-  /** The peer in this process. Undefined with `VIVARIUM_CONNECT`, and while a new member waits to join. */
+  /**
+   * The peer in this process. Undefined with `VIVARIUM_CONNECT`, and while a member waits to join.
+   * A member whose fleet has gone on without it gets a new peer, so read this property at each use.
+   */
   readonly peer: OpenedPeer | undefined
   /**
    * Aborts when stopping begins: at `close()`, at a signal of the process, or because the peer has failed. The reason

@@ -33,6 +33,8 @@ export interface StoreOptions {
    * @default none
    */
   readonly storeLeaseMs?: number | undefined
+  /** @internal From `start()`: the store's names of earlier peers of this process, whose leases have ended. */
+  readonly formerProcesses?: readonly string[] | undefined
 }
 
 export interface ResolvedStore {
@@ -41,6 +43,7 @@ export interface ResolvedStore {
   readonly secrets: readonly (string | Uint8Array)[] | undefined
   readonly backupMs: number
   readonly leaseMs: number | undefined
+  readonly formerProcesses?: readonly string[] | undefined
 }
 
 /** Loads the adapter for a URL. */
@@ -66,13 +69,14 @@ export const storeChecks: Checks<StoreOptions> = {
   ),
   storeBackupMs: wholeNumber({ min: 100, max: DAY_MS }),
   storeLeaseMs: wholeNumber({ min: 1000, max: DAY_MS }),
+  formerProcesses: must(Array.isArray, 'a list'),
 }
 
 type Given = StoreOptions & { readonly transport?: Transport | undefined; readonly autopilot?: unknown }
 
 /** Undefined without `store`. Validation errors are added to `errors`. */
 export function resolveStore(options: Given, errors: string[]): ResolvedStore | undefined {
-  const { store, storeSecret, storeBackupMs = 5000, storeLeaseMs, transport } = options
+  const { store, storeSecret, storeBackupMs = 5000, storeLeaseMs, formerProcesses, transport } = options
   if (store === undefined) {
     for (const name of ['storeSecret', 'storeBackupMs', 'storeLeaseMs'] as const)
       if (options[name] !== undefined) errors.push(`${name} needs store`)
@@ -82,5 +86,5 @@ export function resolveStore(options: Given, errors: string[]): ResolvedStore | 
   if (storeSecret === undefined && transport !== undefined && transport.storeKeys?.() === undefined)
     errors.push('storeSecret is missing: the transport has no secret that could encrypt what is stored')
   const secrets = storeSecret === undefined ? undefined : [storeSecret].flat()
-  return { store, secrets, backupMs: storeBackupMs, leaseMs: storeLeaseMs }
+  return { store, secrets, backupMs: storeBackupMs, leaseMs: storeLeaseMs, formerProcesses }
 }
