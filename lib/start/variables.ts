@@ -112,6 +112,12 @@ function unquoted(text: string): string {
   return (/^(["'])(.*)\1$/s.exec(text.trim())?.[2] ?? text).trim()
 }
 
+/** The file may be missing, as without its volume. Base64 may begin with a slash too, but hardly with these folders. */
+function namesFile(text: string): boolean {
+  const isPath = /^(?:\/(?:etc|run|var|mnt|opt|srv|home|secrets?)\/|\.{1,2}\/|~\/|file:\/\/|[A-Z]:\\)/.test(text)
+  return isPath || hasContent(text)
+}
+
 /** `node --env-file` makes blanks, and earlier lines without a value, a part of the next name. */
 function withoutStrayText(name: string): string {
   return unquoted(
@@ -265,6 +271,11 @@ export class Variables {
       const risk = SECRETS.includes(name) ? ', so it is easy to guess' : ''
       this.warnings.push(`${name} has a placeholder that was not expanded. That text counts as its value${risk}`)
     }
+    if (name === 'VIVARIUM_SECRET' && namesFile(unquoted(text)))
+      this.warnings.push(
+        `${name} names a file. That name counts as the secret, so it is easy to guess. Use ${name}_FILE. ` +
+          'A fleet that has run needs the name as a second line of that file, until all instances have the file',
+      )
     const isSecretFile = NEVER_EMPTY.some(secret => name === `${secret}_FILE`)
     if (isSecretFile && UNEXPANDED.test(smallFile(value)?.toString() ?? ''))
       this.warnings.push(`${name} names a file with a placeholder that was not expanded, so it is easy to guess`)
