@@ -12,7 +12,7 @@ import type { Variables } from './variables.js'
 const OF_DEBIAN = '127.0.1.1'
 const LOOKUP_MS = 1000
 /** Each look-up takes a thread of libuv's pool. */
-const SEEDS_MAX = 3
+export const SEEDS_MAX = 3
 
 type Resolve = (host: string) => Promise<readonly string[]>
 
@@ -42,7 +42,7 @@ export async function reachableHost(
 }
 
 /** Empty if the name does not resolve in time. The transport reports that. */
-async function addressesOf(host: string): Promise<readonly string[]> {
+export async function addressesOf(host: string): Promise<readonly string[]> {
   if (isIP(host) !== 0) return [host]
   const finding = lookup(host, { all: true }).catch(() => [])
   const found = await waitFor<Awaited<typeof finding>>(

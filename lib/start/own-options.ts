@@ -7,6 +7,7 @@ import { whyUnreadable } from '../platform/secret-files.js'
 import type { BackendDependencies } from './backend.js'
 import type { LocalSockets } from './local-sockets.js'
 import { reachableHost } from './own-name.js'
+import { chosenAddress } from './own-network.js'
 import { loneOptions, memberOptions } from './peer-variables.js'
 import type { Instances } from './pm2.js'
 import { MEMORY } from './variables.js'
@@ -14,6 +15,8 @@ import { MEMORY } from './variables.js'
 export interface OwnOptions {
   /** Each call makes a new transport, because `Peer.open` takes one only once. */
   make(): PeerOptions
+  /** Set for a member: the address or name at which the others reach it, without a port. */
+  readonly address?: string | undefined
   /** Set for a member under PM2 that has a directory. */
   readonly instances?: Instances | undefined
 }
@@ -31,15 +34,18 @@ export async function ownOptions(
     variables.throwIfRefused()
     return { make: () => ({ ...options, ...common }) }
   }
-  const member = memberOptions(variables, undefined, { host: await reachableHost(variables, guarded), isUnderPm2 })
+  const chosen = await chosenAddress(variables, guarded)
+  const listened = chosen === undefined ? await reachableHost(variables, guarded) : undefined
+  const member = memberOptions(variables, undefined, { address: chosen, host: listened, isUnderPm2 })
   const unreadable = member.tcp.secretFile && whyUnreadable(member.tcp.secretFile)
   if (unreadable) variables.refuse(`VIVARIUM_SECRET_FILE ${unreadable}`)
   variables.throwIfRefused()
+  const address = parseTcpAddress(member.tcp.advertise ?? '')?.host ?? member.tcp.host
   const { tcp } = await import('../../transports/tcp/tcp-transport.js')
   const options = { ...member.peer, ...common, ...(!dependencies.bootstrap && { bootstrap: undefined }) }
   // Without seeds, the store knows the instances.
   if (!isUnderPm2 || sockets.instance === undefined || options.join === undefined)
-    return { make: () => ({ ...options, transport: tcp(member.tcp) }) }
+    return { address, make: () => ({ ...options, transport: tcp(member.tcp) }) }
 
   const { host, port } = parseTcpAddress(member.tcp.advertise!)!
   const firstPort = port - sockets.instance
@@ -59,6 +65,7 @@ export async function ownOptions(
     return openPeer({ ...shared, ...own }, () => undefined)
   }
   return {
+    address,
     make: () => ({ ...options, join: seeds, transport: tcp(member.tcp) }),
     instances: options.dataDir === MEMORY ? undefined : { dataDir, host, firstPort, open },
   }

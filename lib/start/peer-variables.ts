@@ -1,8 +1,8 @@
 /** Turns the variables into the options of a lone peer or of a member. */
 import { existsSync } from 'node:fs'
 import { isIPv6 } from 'node:net'
-import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
+import { isSubnet, outerAddresses } from '../../transports/tcp/own-networks.js'
 import { SECRET_BYTES_MIN, SECRETS_MAX } from '../../transports/tcp/shared-secret.js'
 import {
   formatTcpAddress,
@@ -29,8 +29,8 @@ const OF_CONTAINERS = ['/.dockerenv', '/run/.containerenv', '/var/run/secrets/ku
 const isHost = (value: unknown) => isIPv6(value as string) || isHostName(value as string)
 const aHost = must(isHost, 'an IP address or a name, without a port')
 const anAddress = must(
-  value => isHost(value) && !isWildcard(value as string),
-  'the IP address or name at which the others reach this process, without a port',
+  value => (isHost(value) && !isWildcard(value as string)) || isSubnet(value as string),
+  'the IP address or name at which the others reach this process, without a port, or its subnet or interface',
 )
 const aPort = wholeNumber({ min: 1, max: 65_535 })
 const anIndex = wholeNumber({ min: 0, max: 65_535 })
@@ -48,17 +48,22 @@ export function loneOptions(variables: Variables): PeerOptions {
 
 /**
  * @param ownAddresses the addresses of this machine that others can reach
- * @param found `host` is the interface without `VIVARIUM_LISTEN`, if that is not the member's address
+ * @param found `host` is the interface without `VIVARIUM_LISTEN`, if that is not the member's address.
+ * `address` is from own-network.ts.
  */
 export function memberOptions(
   variables: Variables,
-  ownAddresses: () => readonly string[] = systemAddresses,
-  found: { readonly host?: string | undefined; readonly isUnderPm2?: boolean } = {},
+  ownAddresses: () => readonly string[] = outerAddresses,
+  found: {
+    readonly address?: string | undefined
+    readonly host?: string | undefined
+    readonly isUnderPm2?: boolean
+  } = {},
 ): { readonly peer: PeerOptions; readonly tcp: TcpOptions } {
   const store = storeOf(variables)
   const hasSeeds = variables.has('VIVARIUM_JOIN')
   const seeds = hasSeeds ? seedsOf(variables) : []
-  const address = variables.text('VIVARIUM_ADDRESS', anAddress) ?? defaultAddress(variables, seeds, ownAddresses)
+  const address = found.address ?? variables.text('VIVARIUM_ADDRESS', anAddress) ?? onlyAddress(variables, ownAddresses)
   const host = variables.text('VIVARIUM_LISTEN', aHost) ?? found.host ?? address
   // The instances of PM2 share their variables. Each needs its own ports and directory.
   const instance = instanceOf(variables)
@@ -195,27 +200,21 @@ function defaultPort(seeds: readonly Seed[]): number {
   return others.length === 0 ? port : PEER_PORT
 }
 
-/** It never guesses: the other members could not reach one that has joined with a wrong address. */
-function defaultAddress(variables: Variables, seeds: readonly Seed[], ownAddresses: () => readonly string[]): string {
+function onlyAddress(variables: Variables, ownAddresses: () => readonly string[]): string {
   if (variables.has('VIVARIUM_ADDRESS')) return LOOPBACK
-  const hasSeeds = variables.has('VIVARIUM_JOIN')
-  if (hasSeeds && seeds.every(({ host }) => isLoopback(host))) return seeds[0]?.host === '::1' ? '::1' : LOOPBACK
-  const all = ownAddresses()
-  // Containers on one host share no loopback interface.
-  if (sharesHost(variables) && (all.length === 0 || !OF_CONTAINERS.some(existsSync))) return LOOPBACK
-  const inSeeds = all.filter(address => seeds.some(({ host }) => host === address))
-  const ofVersion4 = all.filter(address => !isIPv6(address))
-  const [address, ...others] = [inSeeds, ofVersion4, all].find(found => found.length > 0) ?? []
-  if (address === undefined || others.length > 0) {
-    const found = address === undefined ? 'no address' : `the addresses ${[address, ...others].join(', ')}`
-    variables.refuse(`VIVARIUM_ADDRESS is missing, and this machine has ${found}`)
-  }
-  return address ?? LOOPBACK
+  const all = defaultAddresses(variables, ownAddresses)
+  const found = all.length === 0 ? 'no address' : `the addresses ${all.join(', ')}`
+  if (all.length !== 1) variables.refuse(`VIVARIUM_ADDRESS is missing, and this machine has ${found}`)
+  return all[0] ?? LOOPBACK
 }
 
-/** Without loopback and link-local addresses. */
-function systemAddresses(): string[] {
-  const all = Object.values(networkInterfaces()).flatMap(addresses => addresses ?? [])
-  const isLocal = (address: string) => address.startsWith('169.254.') || address.startsWith('fe80:')
-  return [...new Set(all.flatMap(({ address, internal }) => (internal || isLocal(address) ? [] : address)))]
+/** The addresses that a member may have without `VIVARIUM_ADDRESS`. */
+export function defaultAddresses(variables: Variables, ownAddresses: () => readonly string[]): readonly string[] {
+  const seeds = parseSeeds(variables).flatMap(seed => seed?.host ?? [])
+  if (variables.has('VIVARIUM_JOIN') && seeds.every(isLoopback)) return [seeds[0] === '::1' ? '::1' : LOOPBACK]
+  const all = ownAddresses()
+  // Containers on one host share no loopback interface.
+  if (sharesHost(variables) && (all.length === 0 || !OF_CONTAINERS.some(existsSync))) return [LOOPBACK]
+  const [inSeeds, ofVersion4] = [all.filter(each => seeds.includes(each)), all.filter(each => !isIPv6(each))]
+  return [inSeeds, ofVersion4].find(found => found.length > 0) ?? all
 }

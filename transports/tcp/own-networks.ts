@@ -1,0 +1,114 @@
+/** The networks of this machine, and the choice of the address that other machines most likely reach. */
+import { readFileSync } from 'node:fs'
+import { BlockList, isIP, isIPv6 } from 'node:net'
+import { networkInterfaces } from 'node:os'
+
+export interface OwnAddress {
+  readonly address: string
+  /** Of the interface. */
+  readonly name: string
+  /** Such as `10.0.0.7/24`. */
+  readonly cidr: string
+  readonly isLoopback: boolean
+}
+
+export interface DefaultRoute {
+  /** Of the interface. */
+  readonly name: string
+  readonly gateway: string
+}
+
+/** The bridges of a host to its own containers and virtual machines, and the dummies of Kubernetes. */
+const HOST_ONLY = /^(?:docker|br-[\da-f]{12}$|podman|cni|virbr|lx[cd]br|incusbr|vboxnet|vmnet|kube-|nodelocaldns)/
+/** VirtualBox and QEMU give this address to every guest, with the default route. */
+const OF_EVERY_GUEST = '10.0.2.15'
+
+/** Without link-local addresses. */
+export function ownAddresses(): OwnAddress[] {
+  return Object.entries(networkInterfaces())
+    .flatMap(([name, all = []]) =>
+      all.map(({ address, cidr, internal }) => ({ address, name, cidr: cidr ?? '', isLoopback: internal })),
+    )
+    .filter(({ address }) => !address.startsWith('169.254.') && !address.startsWith('fe80:'))
+}
+
+/** Those that another machine may reach. */
+export function outerAddresses(own: readonly OwnAddress[] = ownAddresses()): string[] {
+  return [...new Set(own.flatMap(({ address, isLoopback }) => (isLoopback ? [] : address)))]
+}
+
+/** @example isSubnet('10.0.0.0/16') && isSubnet('fd00::/8') */
+export function isSubnet(text: string): boolean {
+  const [, address = '', bits] = /^([^/%]+)\/(\d{1,3})$/.exec(text) ?? []
+  return isIP(address) !== 0 && Number(bits) <= (isIPv6(address) ? 128 : 32)
+}
+
+/** The first address in a subnet or on an interface, IPv4 before IPv6. Undefined if there is none. */
+export function addressIn(network: string, own: readonly OwnAddress[]): string | undefined {
+  const found = own.filter(({ name, address }) => name === network || contains(network, address))
+  return (found.find(({ address }) => !isIPv6(address)) ?? found[0])?.address
+}
+
+/**
+ * The address that the others most likely reach. Among equals, replicas choose the same network by sorting.
+ * The order of the interfaces does not count, because it can differ between the containers of one service.
+ * @param others the known addresses of other members
+ */
+export function likeliestAddress(
+  own: readonly OwnAddress[],
+  others: readonly string[],
+  routes: readonly DefaultRoute[],
+): string | undefined {
+  const preferences: ((each: OwnAddress) => boolean)[] = [
+    ({ address }) => others.includes(address),
+    ({ cidr }) => others.some(other => contains(cidr, other)),
+    ({ name, address }) => !HOST_ONLY.test(name) && address !== OF_EVERY_GUEST,
+    ...routes.flatMap(route => [
+      ({ name }: OwnAddress) => name === route.name,
+      ({ cidr }: OwnAddress) => contains(cidr, route.gateway),
+    ]),
+  ]
+  const left = preferences.reduce((all, prefers) => (all.some(prefers) ? all.filter(prefers) : all), own)
+  const [lowest = ''] = left.map(({ address }) => address).sort()
+  // The first address of a network is its primary one. A later one may move to another machine.
+  return left.find(({ cidr, address }) => address === lowest || contains(cidr, lowest))?.address
+}
+
+/**
+ * IPv4 before IPv6, and the lowest metric first. Empty outside Linux.
+ * @param read gives the text of a file in /proc/net
+ */
+export function defaultRoutes(read: (file: string) => string = readTable): DefaultRoute[] {
+  const rows = (file: string) =>
+    read(file)
+      .split('\n')
+      .map(line => line.trim().split(/\s+/))
+  const ofVersion4 = rows('route').flatMap(([name = '', , gateway = '', , , , metric, mask]) =>
+    mask === '00000000' ? { name, gateway: version4Of(gateway), metric: Number(metric) } : [],
+  )
+  const ofVersion6 = rows('ipv6_route').flatMap(([, bits, , , gateway = '', metric, , , , name = '']) =>
+    bits === '00' ? { name, gateway: gateway.replace(/.{4}(?!$)/g, '$&:'), metric: Number(`0x${metric}`) } : [],
+  )
+  return [ofVersion4, ofVersion6].flatMap(routes => routes.sort((a, b) => a.metric - b.metric))
+}
+
+/** The kernel prints the four bytes as one number, in the byte order of this machine. */
+function version4Of(hex: string): string {
+  return new Uint8Array(Uint32Array.of(Number(`0x${hex}`)).buffer).join('.')
+}
+
+function readTable(file: string): string {
+  try {
+    return readFileSync(`/proc/net/${file}`, 'utf8')
+  } catch {
+    return ''
+  }
+}
+
+function contains(subnet: string, address: string): boolean {
+  const [base = '', bits] = subnet.split('/')
+  if (!isSubnet(subnet) || isIP(base) !== isIP(address)) return false
+  const [list, family] = [new BlockList(), isIPv6(base) ? 'ipv6' : 'ipv4'] as const
+  list.addSubnet(base, Number(bits), family)
+  return list.check(address, family)
+}
