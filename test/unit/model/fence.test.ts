@@ -1,6 +1,14 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { EPOCHS_END, epochAt, fenceOf, HIGH_EPOCH_MIN, nextEpoch, successorEpoch } from '../../../lib/model/fence.js'
+import {
+  EPOCHS_END,
+  epochAfter,
+  epochAt,
+  fenceOf,
+  HIGH_EPOCH_MIN,
+  nextEpoch,
+  successorEpoch,
+} from '../../../lib/model/fence.js'
 import { MAX_COUNTER, zxid, zxidToBigint } from '../../../lib/model/zxid.js'
 
 const DAY = 86_400
@@ -70,6 +78,27 @@ describe('the first epoch of an ensemble that continues another one', () => {
       expect(fenceOf(zxid(successor, 1))).to.be.above(fenceOf(zxid(epoch, 5)))
     }
   })
+})
+
+describe('the epoch after an ensemble with a store', () => {
+  it('J6: passes one election for each second, if that ensemble is far ahead of the clock', () => {
+    fc.assert(
+      fc.property(fc.integer({ min: 1001, max: 1e9 }), fc.nat(MAX_COUNTER), fc.nat(DAY), (ahead, counter, seconds) => {
+        const last = zxid(epochAt(NOW + 1000 * seconds) + ahead, counter)
+        const epoch = epochAfter({ last, knownAt: NOW, isRecorded: true }, NOW + 1000 * seconds, true)
+        expect(fenceOf(zxid(epoch, 1))).to.be.above(fenceOf(zxid(last.epoch + seconds, counter)))
+      }),
+      seeded,
+    )
+  })
+
+  it('takes under 1 % of the epochs in a month with a restore each second', () => {
+    let epoch = epochAt(NOW)
+    // The leader takes the next epoch, and the restore allows for two that the record lacks.
+    for (let wall = NOW; wall < NOW + 31_000 * DAY; wall += 1000)
+      epoch = epochAfter({ last: { epoch: epoch + 3, counter: 0 }, knownAt: wall, isRecorded: true }, wall + 1000, true)
+    expect(epoch - epochAt(NOW)).to.be.below(EPOCHS_END / 100)
+  }).timeout(20_000)
 })
 
 describe('the epoch of a time', () => {
