@@ -1,39 +1,31 @@
 /**
- * Proves the end of a process by the kubelet's report that its container has terminated.
- * - A status lags, so a new process may see the id of the container before its own. Its id therefore names a second in
- *   which it ran. The runs of one container never overlap, so a run that finished then or later proves its end.
- * - The kubelet and the process read the clock of the same node.
- * - The phase of a pod proves nothing: controllers also set it for a node that is only cut off.
- * An id is `POD/UID/CONTAINERS/SECOND/RANDOM`.
+ * Names a process by its pod and the run of its container. container-runs.ts judges the kubelet's status.
+ * An id is `POD/UID/CONTAINERS/SECOND/HEX`. HEX has 8 random digits. With one container, 8 more follow for each of the
+ * termination log's name, `began` and `seen`. Release 0.4 takes all of HEX as random.
  */
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
-import { systemClock } from '../../platform/clock.js'
+import { type Clock, systemClock } from '../../platform/clock.js'
 import { pause } from '../../platform/waits.js'
 import type { ProcessRegistry, ProcessState } from '../store.js'
 import type { ApiServer } from './api-server.js'
+import { type ContainerStatus, finishedIn, runningSince, stateIn } from './container-runs.js'
 
-const ID = /^([a-z\d][a-z\d.-]*)\/([\w-]+)\/([a-z\d,-]+)\/(\d+)\/[\da-f]+$/
+const ID = /^([a-z\d][a-z\d.-]*)\/([\w-]+)\/([a-z\d,-]+)\/(\d+)\/([\da-f]+)$/
+const LONG_HEX = /^.{8}(.{8})(.{8})(.{8})$/
+const UNKNOWN_RUN = '00000000'
+/** The kubelet looks at its containers each second. During a postStart hook it reports nothing, so the wait is short. */
+const STATUS_WAIT_MS = 2000
+const STATUS_POLL_MS = 400
 
-interface ContainerState {
-  readonly terminated?: { readonly finishedAt?: string | null }
-}
-
-interface ContainerStatus {
-  readonly name: string
-  readonly state?: ContainerState
-  readonly lastState?: ContainerState
-}
-
+type StatusList = `${'container' | 'initContainer' | 'ephemeralContainer'}Statuses`
 type Containers = readonly { readonly name: string; readonly restartPolicy?: string }[]
 
 interface Pod {
   readonly metadata: { readonly uid: string }
   readonly spec: Partial<Record<'containers' | 'initContainers' | 'ephemeralContainers', Containers>>
-  readonly status?: Partial<
-    Record<`${'container' | 'initContainer' | 'ephemeralContainer'}Statuses`, ContainerStatus[]>
-  >
+  readonly status?: { readonly phase?: string } & Partial<Record<StatusList, (ContainerStatus & { name: string })[]>>
 }
 
 export interface OwnContainer {
@@ -41,45 +33,69 @@ export interface OwnContainer {
   readonly uid?: string | undefined
   /** The name of the container, if its mounts show it. */
   readonly name?: string | undefined
+  /** The name of its termination log, which the kubelet draws anew for each run. */
+  readonly run?: string | undefined
 }
 
 /** The token names the pod, whatever the host name is. The path of the termination log names the container. */
 export function ownContainer(token: string, { HOSTNAME }: NodeJS.ProcessEnv, mounts = readMounts()): OwnContainer {
   const { name: pod = HOSTNAME || hostname(), uid } = podIn(token) ?? {}
-  const [, name] = /\/containers\/([a-z\d-]+)\/\w+ \/dev\/termination-log /.exec(mounts) ?? []
-  return { pod, uid, name }
+  const [, name, file = ''] = /\/containers\/([a-z\d-]+)\/(\w+) \/dev\/termination-log /.exec(mounts) ?? []
+  return { pod, uid, name, run: /^[\da-f]{8}$/.test(file) ? file : undefined }
 }
 
 export class PodProcesses implements ProcessRegistry {
   readonly #api: ApiServer
   readonly #own: OwnContainer
+  readonly #clock: Clock
+  readonly #uptimeSeconds: () => number
 
-  constructor(api: ApiServer, own: OwnContainer) {
+  constructor(api: ApiServer, own: OwnContainer, clock = systemClock(), uptimeSeconds = () => process.uptime()) {
     this.#api = api
     this.#own = own
+    this.#clock = clock
+    this.#uptimeSeconds = uptimeSeconds
   }
 
   async register(signal: AbortSignal): Promise<string> {
-    const clock = systemClock()
-    const { pod: name, uid } = this.#own
-    const pod = await this.#read(name, uid, signal)
-    if (pod === undefined) throw new Error(`the API server does not know the pod ${name}, in which this process runs`)
+    const clock = this.#clock
+    const pod = await this.#readOwn(signal)
     const containers = candidatesIn(pod, this.#own.name)
+    const statuses = containers.map(container => statusOf(pod, container))
+    const began = Math.floor(clock.wall() / 1000 - this.#uptimeSeconds())
     // Times of a status are whole seconds. The run before may have finished in the second in which this process began.
-    const afterStart = Math.floor(clock.wall() / 1000 - process.uptime()) + 1
-    const second = Math.max(afterStart, ...containers.map(container => finishedAt(pod, container) + 1))
-    const earlyMs = afterStart * 1000 - clock.wall()
+    const earlyMs = (began + 1) * 1000 - clock.wall()
     if (earlyMs > 0) await pause(clock, earlyMs, signal)
-    return [name, pod.metadata.uid, containers.join(), second, randomBytes(4).toString('hex')].join('/')
+    const second = Math.max(began + 1, Math.floor(clock.wall() / 1000), ...statuses.map(each => finishedIn(each) + 1))
+    const hex = [randomBytes(4).toString('hex')]
+    if (statuses.length === 1) hex.push(this.#own.run ?? UNKNOWN_RUN, hexOf(began), hexOf(runningSince(statuses[0]!)))
+    return [this.#own.pod, pod.metadata.uid, containers.join(), second, hex.join('')].join('/')
   }
 
   async stateOf(id: string, signal: AbortSignal): Promise<ProcessState> {
-    const [, name, uid, containers = '', second] = ID.exec(id) ?? []
+    const [, name, uid, containers = '', second, hex = ''] = ID.exec(id) ?? []
     const pod = name === undefined ? undefined : await this.#read(name, uid, signal)
     if (pod === undefined) return 'missing'
-    const unproven = containers.split(',').filter(container => finishedAt(pod, container) < Number(second))
-    if (unproven.length === 0) return 'ended'
-    return unproven.every(container => isLost(pod, container)) ? 'missing' : 'running'
+    const [, run = UNKNOWN_RUN, began, seen] = LONG_HEX.exec(hex) ?? []
+    // This process is in another run of that container. That proof needs no clock, and does not lag.
+    const own = this.#own
+    if (uid === own.uid && containers === own.name && run !== UNKNOWN_RUN && run !== (own.run ?? run)) return 'ended'
+    const times = { second: Number(second), ...(seen && { began: Number(`0x${began}`), seen: Number(`0x${seen}`) }) }
+    const states = containers.split(',').map(each => stateIn(statusOf(pod, each), pod.status?.phase, times))
+    return (['running', 'missing'] as const).find(state => states.includes(state)) ?? 'ended'
+  }
+
+  /** Waits briefly for a status that shows this container as running. */
+  async #readOwn(signal: AbortSignal): Promise<Pod> {
+    const { pod: name, uid } = this.#own
+    const deadline = this.#clock.now() + STATUS_WAIT_MS
+    for (;;) {
+      const pod = await this.#read(name, uid, signal)
+      if (pod === undefined) throw new Error(`the API server does not know the pod ${name}, in which this process runs`)
+      const lags = candidatesIn(pod, this.#own.name).every(each => runningSince(statusOf(pod, each)) === 0)
+      if (!lags || this.#clock.now() + STATUS_POLL_MS > deadline) return pod
+      await pause(this.#clock, STATUS_POLL_MS, signal)
+    }
   }
 
   /** Undefined also if another pod has taken the name. */
@@ -98,23 +114,14 @@ function candidatesIn({ spec }: Pod, own: string | undefined): string[] {
   return [...containers, ...sidecars].map(({ name }) => name)
 }
 
-function statusOf({ status = {} }: Pod, container: string): ContainerStatus | undefined {
+function statusOf({ status = {} }: Pod, container: string): ContainerStatus {
   const { containerStatuses = [], initContainerStatuses = [], ephemeralContainerStatuses = [] } = status
-  return [...containerStatuses, ...initContainerStatuses, ...ephemeralContainerStatuses].find(
-    ({ name }) => name === container,
-  )
+  const all = [...containerStatuses, ...initContainerStatuses, ...ephemeralContainerStatuses]
+  return all.find(({ name }) => name === container) ?? {}
 }
 
-/** The second in which the last reported run finished, or 0. */
-function finishedAt(pod: Pod, container: string): number {
-  const { state, lastState } = statusOf(pod, container) ?? {}
-  return Math.max(...[state, lastState].map(each => Date.parse(each?.terminated?.finishedAt ?? '') / 1000 || 0))
-}
-
-/** The kubelet reports a container that it cannot find as terminated, without a time. */
-function isLost(pod: Pod, container: string): boolean {
-  const terminated = statusOf(pod, container)?.state?.terminated
-  return terminated !== undefined && !terminated.finishedAt
+function hexOf(second: number): string {
+  return (second >>> 0).toString(16).padStart(8, '0')
 }
 
 function podIn(token: string): { readonly name?: string; readonly uid?: string } | undefined {

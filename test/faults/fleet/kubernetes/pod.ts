@@ -73,7 +73,8 @@ export class Pod {
     const [last, before] = this.#runs.toReversed() as [Run, Run?]
     const lastState = before === undefined ? {} : { terminated: before }
     if (last.finishedAt === undefined) return { state: { running: last }, lastState }
-    if (this.terminating) return { state: { terminated: last }, lastState }
+    // The kubelet reports a back-off only from the second crash on.
+    if (this.terminating || before === undefined) return { state: { terminated: last }, lastState }
     return { state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: { terminated: last } }
   }
 
