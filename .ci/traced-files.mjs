@@ -9,6 +9,15 @@ writeFileSync(
 import './chunks/classic-level.cjs'
 import './worker-main.js'
 import './monitoring/admin/page/main.js'
+import './traced-packages.cjs'
+`,
+)
+// What lib/store/optional-package.ts requires. A tracer skips a package in a `try` that is not installed.
+writeFileSync(
+  'dist/lib/traced-packages.cjs',
+  `// Never run. File tracers follow these calls.
+try { require('@aws-sdk/client-s3') } catch {}
+try { require('@kubernetes/client-node') } catch {}
 `,
 )
 // It must be an import, because Turbopack does not look into a file that a path names. Bundlers have the condition

@@ -46,6 +46,7 @@ export const trials: Readonly<Record<string, Trial>> = {
     await esbuild(places.project, 'esm', 'out/app.mjs', ['vivarium'])
     await traced(places, 'out/app.mjs')
   },
+  'nft-clients': tracedClients,
   webpack: bundle('out/main.js', project => webpack(project, { mode: 'production' })),
   'webpack-eval': bundle('out/main.js', project => webpack(project, { mode: 'development', entry: './app.cjs' })),
   'webpack-esm': bundle('out/main.mjs', project =>
@@ -120,6 +121,16 @@ async function traced({ project, deployed, remove }: Places, entry: string): Pro
   for (const file of fileList) cpSync(join(project, file), join(deployed, file))
   remove()
   expectWorking(await failuresOf(deployed, entry))
+}
+
+/** The tracer must copy the clients of the stores if the project has them. Two small packages stand in for those. */
+async function tracedClients({ project }: Places): Promise<void> {
+  const clients = ['@aws-sdk/client-s3', '@kubernetes/client-node'].map(name => `node_modules/${name}/index.js`)
+  write(project, Object.fromEntries(clients.map(file => [file, ''])))
+  for (const entry of ['app.mjs', 'app.cjs']) {
+    const { fileList } = await requireTool('@vercel/nft').nodeFileTrace([join(project, entry)], { base: project })
+    for (const file of clients) ok(fileList.has(file), `the files of ${entry} lack ${file}`)
+  }
 }
 
 /** Builds a route that runs the application, and asks the standalone server for it. */
