@@ -8,7 +8,7 @@ import { ACCOUNT_FOLDER, ApiServer, findAccess } from './api-server.js'
 import { ownContainer, PodProcesses } from './pod-processes.js'
 
 interface ConfigMap {
-  readonly metadata: { readonly resourceVersion: string }
+  readonly metadata: { readonly resourceVersion: string; readonly labels?: object }
   readonly binaryData?: { readonly data?: string }
 }
 
@@ -18,21 +18,29 @@ export function openKubernetesStore(storeName: string, env = process.env, accoun
   const api = new ApiServer(access)
   const fullName = (name: string) => `vivarium.${storeName}.${checkName(name)}`
   const pathOf = (name: string) => `configmaps/${fullName(name)}`
+  const get = async (name: string, signal: AbortSignal) => {
+    const answer = await api.send<ConfigMap>('GET', pathOf(name), { expected: ['NotFound'], signal })
+    return answer.refusal === undefined ? answer.object : undefined
+  }
   return {
     maxBytes: 1024 * 1024,
     processes: access.token === undefined ? undefined : new PodProcesses(api, ownContainer(access.token, env)),
 
     async read(name, signal) {
-      const answer = await api.send<ConfigMap>('GET', pathOf(name), { expected: ['NotFound'], signal })
-      if (answer.refusal !== undefined) return undefined
-      const { binaryData, metadata } = answer.object
+      const found = await get(name, signal)
+      if (found === undefined) return undefined
+      const { binaryData, metadata } = found
       return { data: Buffer.from(binaryData?.data ?? '', 'base64'), version: metadata.resourceVersion }
     },
 
     async write(name, data, resourceVersion, signal) {
+      // PUT replaces the whole object, so it repeats what other tools have added. PATCH would need a further permission.
+      const old = resourceVersion === undefined ? undefined : await get(name, signal)
+      const labels = { ...old?.metadata.labels, 'vivarium-store': storeName }
       const body = {
-        metadata: { name: fullName(name), resourceVersion, labels: { 'vivarium-store': storeName } },
-        binaryData: { data: Buffer.from(data).toString('base64') },
+        ...old,
+        metadata: { ...old?.metadata, name: fullName(name), resourceVersion, labels },
+        binaryData: { ...old?.binaryData, data: Buffer.from(data).toString('base64') },
       }
       const answer = await (resourceVersion === undefined
         ? api.send<ConfigMap>('POST', 'configmaps', { body, expected: ['AlreadyExists'], signal })
