@@ -194,7 +194,8 @@ export class StoredBackups {
       const [kept, dropped] = latest && sameZxid(latest.zxid, entry.zxid) ? [former, latest] : [latest, former]
       const garbage = [...waitingIn(read.index), ...(dropped ? [{ id: dropped.id, parts: dropped.parts }] : [])]
       const index = { nextId: entry.id + 1, latest: entry, former: kept, garbage }
-      if ((await this.#write(index, read.version, signal)) !== undefined) return true
+      // The longer timeout outlasts a Retry-After. A new upload would write the index twice, and be throttled again.
+      if ((await this.#write(index, read.version, signal, this.#parts)) !== undefined) return true
       read = await this.#read(signal)
     }
     return read?.index.latest?.id === entry.id && read.index.latest.sha256 === entry.sha256
@@ -272,8 +273,13 @@ export class StoredBackups {
     return { index: JSON.parse(new TextDecoder().decode(data)), version, hasOtherSecrets }
   }
 
-  #write(index: Index, expected: string | undefined, signal: AbortSignal): Promise<string | undefined> {
-    return this.#store.write(INDEX, Buffer.from(JSON.stringify(index)), expected, signal)
+  #write(
+    index: Index,
+    expected: string | undefined,
+    signal: AbortSignal,
+    store = this.#store,
+  ): Promise<string | undefined> {
+    return store.write(INDEX, Buffer.from(JSON.stringify(index)), expected, signal)
   }
 }
 

@@ -11,7 +11,10 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { reasonIn, ZooKeeperError } from '../../model/errors.js'
+import { systemClock } from '../../platform/clock.js'
+import { systemRandom } from '../../platform/random.js'
 import { requireOptional } from '../optional-package.js'
+import { HttpError, Throttle } from '../throttle.js'
 
 export const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount'
 
@@ -25,6 +28,12 @@ export interface Access {
 
 /** An object of the API, or the reason of the `Status` with which the server refuses. */
 export type Answer<T> = { readonly object: T; readonly refusal?: undefined } | { readonly refusal: string }
+
+interface Call {
+  readonly body?: object
+  readonly expected: readonly string[]
+  readonly signal: AbortSignal
+}
 
 /** Throws BAD_OPTIONS. */
 export function findAccess(env: NodeJS.ProcessEnv, accountFolder: string): Access {
@@ -79,8 +88,11 @@ export class ApiServer {
   readonly #access: Access
   /** An idle connection ends before a load balancer would drop it without a word. */
   readonly #agent = new Agent({ keepAlive: true, timeout: 30_000 })
+  readonly #throttle: Throttle
 
-  constructor(access: Access) {
+  constructor(access: Access, clock = systemClock()) {
+    // Only 429 says that a request has had no effect.
+    this.#throttle = new Throttle(clock, systemRandom(), [429])
     this.#access = access
   }
 
@@ -88,11 +100,11 @@ export class ApiServer {
    * Rejects with the server's message, unless it refuses the named object for one of the `expected` reasons.
    * @param path below the namespace, such as `pods/shop-0`
    */
-  async send<T>(
-    method: string,
-    path: string,
-    { body, expected, signal }: { body?: object; expected: readonly string[]; signal: AbortSignal },
-  ): Promise<Answer<T>> {
+  send<T>(method: string, path: string, call: Call): Promise<Answer<T>> {
+    return this.#throttle.send(() => this.#sendOnce<T>(method, path, call), call.signal)
+  }
+
+  async #sendOnce<T>(method: string, path: string, { body, expected, signal }: Call): Promise<Answer<T>> {
     const { server, namespace } = this.#access
     const { headers, ...credentials } = await this.#access.credentials()
     const options = { agent: this.#agent, ...credentials, method, signal }
@@ -105,11 +117,12 @@ export class ApiServer {
         .end(body && JSON.stringify(body))
     })
     const content = await text(response)
-    if (response.statusCode! < 300) return { object: JSON.parse(content) }
+    const status = response.statusCode!
+    if (status < 300) return { object: JSON.parse(content) }
     const { reason = '', message = content.slice(0, 200), details } = statusIn(content)
     // A proxy, or a missing namespace, also gives 404.
     if (expected.includes(reason) && details?.kind === path.split('/')[0]) return { refusal: reason }
-    throw new Error(`the API server answers ${response.statusCode}: ${message}`)
+    throw new HttpError(`the API server answers ${status}: ${message}`, status, response.headers)
   }
 
   close(): void {

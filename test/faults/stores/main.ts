@@ -1,7 +1,7 @@
 /**
- * npm run suite -- adapters [s3] [postgres] [kubernetes]
+ * npm run suite -- adapters [s3] [limits] [postgres] [kubernetes]
  *
- * Tests the adapters against real servers on loopback. Exits with 1 after a failure.
+ * Tests the adapters against real servers on loopback, and a stand-in with a rate limit. Exits with 1 after a failure.
  */
 import { fileURLToPath } from 'node:url'
 import Mocha from 'mocha'
@@ -13,6 +13,7 @@ import { insideNamespaces, namespacesMissing, prepareInside, runInside } from '.
 
 const reasonsToSkip = {
   s3: minioMissing,
+  limits: () => undefined,
   postgres: () => undefined,
   kubernetes: async () =>
     kubernetesMissing() ?? namespacesMissing() ?? Reflect.get(await install(VERSIONS[1]!), 'skipped'),

@@ -1,0 +1,29 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { expect } from 'chai'
+import { ApiServer } from '../../../lib/store/kubernetes/api-server.js'
+import { rejectionOf } from '../../support/refusal.js'
+import { SkippingClock } from '../../support/skipping-clock.js'
+
+describe('a request to the API server', () => {
+  it('waits for Retry-After, and is repeated only after 429', async () => {
+    const clock = new SkippingClock()
+    const statuses = [429, 504, 200]
+    const seconds: number[] = []
+    const server = createServer((_, response) => {
+      seconds.push(Math.floor(clock.now() / 1000))
+      response.writeHead(statuses.shift()!, { 'retry-after': '2' }).end('{}')
+    })
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+    const api = new ApiServer({ server: url, namespace: 'shop', credentials: async () => ({ agent: false }) }, clock)
+    const send = () => api.send('PUT', 'configmaps/a', { expected: [], signal: new AbortController().signal })
+    try {
+      expect((await rejectionOf(send())).message).to.include('answers 504')
+      expect([await send(), seconds]).to.eql([{ object: {} }, [0, 2, 4]])
+    } finally {
+      server.close()
+    }
+  })
+})

@@ -1,0 +1,72 @@
+import { expect } from 'chai'
+import { checkConditionalWrites } from '../../../lib/store/conditional-writes.js'
+import { S3Store } from '../../../lib/store/s3-store.js'
+import { type Behaviour, refusal, startBucket } from '../../support/bucket.js'
+import { refused, rejectionOf } from '../../support/refusal.js'
+import { SkippingClock } from '../../support/skipping-clock.js'
+import { VirtualClock } from '../../support/virtual-clock.js'
+
+const { signal } = new AbortController()
+
+async function open(behaviour: Behaviour) {
+  const clock = new SkippingClock()
+  const bucket = await startBucket(behaviour, () => clock.now())
+  const store = new S3Store({ bucket: 'bucket', prefix: '' }, clock)
+  return {
+    ...bucket,
+    clock,
+    check: () => checkConditionalWrites(store, { clock: new VirtualClock(), signal }),
+    read: async () => (await store.read('a', signal))!,
+    write: (text: string, expected?: string) => store.write('a', Buffer.from(text), expected, signal),
+  }
+}
+
+describe('the store at s3://', () => {
+  const fit: Record<string, Behaviour> = {
+    'limits the writes of a key by 429': { limit: refusal(429, 'TooManyRequests') },
+    'limits the writes of a key by 503': { limit: refusal(503, 'SlowDown') },
+    'is behind a proxy that answers 429 without XML': { limit: { status: 429, body: 'slow down' } },
+    'answers 409 to concurrent writes': { limit: refusal(409, 'ConcurrentModification') },
+    'matches only an ETag without quotes': { matches: (ifMatch, tag) => ifMatch === tag },
+    'ignores an ETag without quotes': { matches: (ifMatch, tag) => ifMatch === `"${tag}"` || !ifMatch.includes('"') },
+    'marks its ETags as weak': { hasWeakTags: true },
+  }
+  for (const [name, behaviour] of Object.entries(fit))
+    it(`compares and sets on a server that ${name}`, async () => {
+      using bucket = await open(behaviour)
+      await bucket.write('first')
+      expect(await bucket.write('wrong', '"0"')).to.equal(undefined)
+      const { version } = await bucket.read()
+      expect(await bucket.write('second', version)).to.equal((await bucket.read()).version)
+      expect([await bucket.write('stale', version), await bucket.write('new')]).to.eql([undefined, undefined])
+      expect(Buffer.from((await bucket.read()).data).toString()).to.equal('second')
+      await bucket.check()
+    })
+
+  const unfit: Record<string, Behaviour> = {
+    'expects an old version': { matches: () => true, limit: refusal(429, 'SlowDown') },
+    'has not changed the version': { matches: () => false },
+    '501 NotImplemented': { onPut: () => refusal(501, 'NotImplemented') },
+  }
+  for (const [why, behaviour] of Object.entries(unfit))
+    it(`refuses a server without conditional writes: ${why}`, async () => {
+      using bucket = await open(behaviour)
+      expect((await refused(bucket.check(), 'BAD_OPTIONS')).message).to.include(why)
+    })
+
+  it('waits for Retry-After', async () => {
+    using bucket = await open({ limit: refusal(503, 'SlowDown', { 'retry-after': '7' }) })
+    expect(await bucket.write('second', await bucket.write('first'))).to.be.a('string')
+    expect(bucket.clock.now()).to.be.within(7000, 7100)
+  })
+
+  for (const code of ['ServiceUnavailable', 'SlowDown'])
+    it(`does not report a write as refused that has taken effect behind 503 ${code}`, async () => {
+      const onPut: Behaviour['onPut'] = write => {
+        const reply = write()
+        return reply.status === 200 ? refusal(503, code) : reply
+      }
+      using bucket = await open({ onPut })
+      expect((await rejectionOf(bucket.write('first'))).message).to.include('the outcome is unknown')
+    })
+})
