@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { expect } from 'chai'
 import { ApiServer } from '../../../lib/store/kubernetes/api-server.js'
 import { rejectionOf } from '../../support/refusal.js'
-import { SkippingClock } from '../../support/skipping-clock.js'
+import { SkippingClock } from '../../support/stores/skipping-clock.js'
 
 describe('a request to the API server', () => {
   it('waits for Retry-After, and is repeated only after 429', async () => {

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
 import { checkConditionalWrites } from '../../../lib/store/conditional-writes.js'
 import { S3Store } from '../../../lib/store/s3-store.js'
-import { type Behaviour, refusal, startBucket } from '../../support/bucket.js'
 import { refused, rejectionOf } from '../../support/refusal.js'
-import { SkippingClock } from '../../support/skipping-clock.js'
+import { type Behaviour, refusal, startBucket } from '../../support/stores/bucket.js'
+import { SkippingClock } from '../../support/stores/skipping-clock.js'
 import { VirtualClock } from '../../support/virtual-clock.js'
 
 const { signal } = new AbortController()

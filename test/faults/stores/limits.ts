@@ -2,9 +2,9 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { expect } from 'chai'
 import type * as Vivarium from '../../../lib/index.js'
-import { type Behaviour, refusal, startBucket } from '../../support/bucket.js'
 import { builtFile } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
+import { type Behaviour, refusal, startBucket } from '../../support/stores/bucket.js'
 
 const LEASE_MS = 10_000
 

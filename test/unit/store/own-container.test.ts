@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import type { ApiServer } from '../../../lib/store/kubernetes/api-server.js'
 import { ownContainer, PodProcesses } from '../../../lib/store/kubernetes/pod-processes.js'
-import { statesFrom } from '../../support/container-statuses.js'
+import { statesFrom } from '../../support/stores/container-statuses.js'
 import { signal } from './stores.js'
 
 const MOUNTS = `2210 2201 259:1 /var/lib/kubelet/pods/5d1c/etc-hosts /etc/hosts rw,noatime - xfs /dev/nvme0n1p1 rw

@@ -5,7 +5,7 @@ import { MemoryStore } from '../../../lib/store/memory-store.js'
 import { StoredBackups } from '../../../lib/store/stored-backups.js'
 import { HttpError, Throttle } from '../../../lib/store/throttle.js'
 import { refused, rejectionOf } from '../../support/refusal.js'
-import { SkippingClock } from '../../support/skipping-clock.js'
+import { SkippingClock } from '../../support/stores/skipping-clock.js'
 import { VirtualClock } from '../../support/virtual-clock.js'
 import { encrypted, intercepted, noise, OLD, signal } from './stores.js'
 
