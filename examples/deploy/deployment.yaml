@@ -26,6 +26,7 @@ spec:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
+          matchLabelKeys: [pod-template-hash] # the pods that a rollout replaces do not count
           labelSelector:
             matchLabels: { app: shop }
       containers:

@@ -14,6 +14,13 @@ spec:
       serviceAccountName: shop
       terminationGracePeriodSeconds: 35
       securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
+      topologySpreadConstraints: # the loss of one node leaves a pod with the data
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          matchLabelKeys: [pod-template-hash] # the pods that a rollout replaces do not count
+          labelSelector:
+            matchLabels: { app: shop }
       containers:
         - name: shop
           image: registry.example/shop:1
@@ -30,13 +37,8 @@ spec:
             preStop: { sleep: { seconds: 3 } } # until the Service sends no more requests here
           volumeMounts: [{ name: secret, mountPath: /etc/shop, readOnly: true }]
       volumes:
-        - name: secret
+        - name: secret # create it apart from this file: it decrypts the store, which "kubectl delete -f" leaves
           secret: { secretName: shop, items: [{ key: secret, path: secret }], defaultMode: 0440 }
----
-apiVersion: v1
-kind: Secret
-metadata:
-  name: shop # the pods wait until you have added the key "secret"
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -12,6 +12,7 @@ import { VERSIONS } from '../../release/node-versions/selection.js'
 import { root } from '../../support/built.js'
 import { refused, rejectionOf } from '../../support/refusal.js'
 import { runChecks } from '../../support/run-checks.js'
+import { CREATING, LOST, statesFrom } from '../../support/stores/container-statuses.js'
 import { temporaryFolder } from '../../support/temporary-folders.js'
 import { eventually } from '../../support/until.js'
 import { API_PORT, CERTIFICATE, ControlPlane } from '../fleet/kubernetes/control-plane.js'
@@ -22,9 +23,9 @@ const DATA = Buffer.from('data')
 const NAMESPACE = '/api/v1/namespaces/shop'
 const IN_POD = { KUBERNETES_SERVICE_HOST: '127.0.0.1', KUBERNETES_SERVICE_PORT: `${API_PORT}` }
 
-const secondsFromNow = (seconds: number) => new Date(Date.now() + seconds * 1000).toISOString()
-const finished = (finishedAt: string | null) => ({ terminated: { exitCode: 137, finishedAt } })
-const RUNNING = { running: {} }
+// Times count from the start of this process.
+const { running, exited } = statesFrom(() => performance.timeOrigin)
+const exitedNow = () => exited(0, process.uptime())
 
 describe('the store at kubernetes://', () => {
   const api = new ControlPlane()
@@ -49,6 +50,7 @@ describe('the store at kubernetes://', () => {
     const { name, folder } = await createPod(options)
     const store = openKubernetesStore(storeName, { ...IN_POD, HOSTNAME: 'the-node' }, folder)
     pods.set(store, name)
+    await report(store, { app: { state: running(0) } })
     return store
   }
 
@@ -79,7 +81,7 @@ describe('the store at kubernetes://', () => {
   })
 
   const create = (name = newName()) => ({ open: () => inPod(name) })
-  const endProcess = (store: Store) => report(store, { app: { state: finished(secondsFromNow(0)) } })
+  const endProcess = (store: Store) => report(store, { app: { state: exitedNow() } })
   runChecks('complies:', storeChecks({ create, endProcess }))
 
   it("keeps a tree over a restart, from the peer's own thread", async () => {
@@ -89,6 +91,35 @@ describe('the store at kubernetes://', () => {
     await createPod({ folder: ACCOUNT_FOLDER })
     Object.assign(process.env, IN_POD, { KUBECONFIG: '' })
     await expectRestart('kubernetes://restart', true)
+  })
+
+  it('keeps what other tools have added to a ConfigMap', async () => {
+    const path = `${NAMESPACE}/configmaps/vivarium.shop.shared`
+    const owner = await api.send<{ metadata: { uid: string } }>('GET', `${NAMESPACE}/serviceaccounts/shop`)
+    const metadata = {
+      labels: { team: 'sales', 'vivarium-store': 'shop' },
+      annotations: { 'example.com/backup': 'daily' },
+      finalizers: ['example.com/keep'],
+      ownerReferences: [{ apiVersion: 'v1', kind: 'ServiceAccount', name: 'shop', uid: owner.metadata.uid }],
+    }
+    const before = await observer.write('shared', Buffer.from('old'), undefined, signal)
+    await api.send('PATCH', path, { metadata, data: { note: 'kept' } })
+    expect(await observer.write('shared', DATA, before, signal)).to.equal(undefined)
+    await observer.write('shared', DATA, (await observer.read('shared', signal))!.version, signal)
+    const after = await api.send<{ metadata: object }>('GET', path)
+    expect(after.metadata).to.deep.include(metadata)
+    expect(after).to.deep.include({ data: { note: 'kept' }, binaryData: { data: DATA.toString('base64') } })
+  })
+
+  it('has a manifest that spreads its pods over nodes, and whose deletion leaves the secret', async () => {
+    const kubectl = (command: string, ...more: string[]) => api.kubectl(['-n=manual', ...command.split(' '), ...more])
+    const manifest = join(root, 'examples', 'deploy', 'kubernetes.yaml')
+    await kubectl('create namespace manual')
+    await kubectl('create secret generic shop --from-literal=secret=data')
+    await kubectl('apply -f', manifest)
+    expect(await kubectl('get deployment shop -o jsonpath={..topologyKey}')).to.equal('kubernetes.io/hostname')
+    await kubectl('delete -f', manifest)
+    expect(await kubectl('get secret shop -o jsonpath={.data.secret}')).to.equal(DATA.toString('base64'))
   })
 
   it('names the missing permission', async () => {
@@ -138,28 +169,37 @@ describe('the store at kubernetes://', () => {
     it('has ended when its container has restarted', async () => {
       const store = await inPod('shop')
       const id = await store.processes!.register(signal)
-      await report(store, { app: { state: RUNNING, lastState: finished(secondsFromNow(0)) } })
+      await report(store, { app: { state: running(process.uptime() + 1), lastState: exitedNow() } })
+      expect(await stateOf(id)).to.equal('ended')
+    })
+
+    it('is missing after a reboot, and has ended when its container runs again', async () => {
+      const store = await inPod('shop')
+      const id = await store.processes!.register(signal)
+      await report(store, { app: { state: CREATING, lastState: LOST, restartCount: 1 } })
+      expect(await stateOf(id)).to.equal('missing')
+      await report(store, { app: { state: running(process.uptime() + 60), restartCount: 0 } })
       expect(await stateOf(id)).to.equal('ended')
     })
 
     it('has not ended when the end of the run before it is reported late', async () => {
       const store = await inPod('shop')
-      await report(store, { app: { state: RUNNING } })
+      await report(store, { app: { state: running(-60) } })
       const id = await store.processes!.register(signal)
-      await report(store, { app: { state: RUNNING, lastState: finished(secondsFromNow(-process.uptime())) } })
+      await report(store, { app: { state: running(0), lastState: exited(-60, 0) } })
       expect(await stateOf(id)).to.equal('running')
     })
 
     it("has not ended by a report that it has seen, even if its clock is behind the node's", async () => {
       const store = await inPod('shop')
-      await report(store, { app: { state: RUNNING, lastState: finished(secondsFromNow(60)) } })
+      await report(store, { app: { state: running(3601), lastState: exited(0, 3600) } })
       expect(await stateOf(await store.processes!.register(signal))).to.equal('running')
     })
 
     it('has not ended with a sidecar, or by the phase that a controller sets', async () => {
       const store = await inPod('shop', { containers: ['proxy', 'app'] })
       const id = await store.processes!.register(signal)
-      await report(store, { proxy: { state: finished(secondsFromNow(0)) }, app: { state: RUNNING } }, 'Failed')
+      await report(store, { proxy: { state: exitedNow() }, app: { state: running(0) } }, 'Failed')
       expect(await stateOf(id)).to.equal('running')
     })
 
@@ -167,7 +207,7 @@ describe('the store at kubernetes://', () => {
       const name = newName()
       const store = await inPod('shop', { name })
       const id = await store.processes!.register(signal)
-      await report(store, { app: { state: finished(null) } })
+      await report(store, { app: { state: LOST } })
       expect(await stateOf(id)).to.equal('missing')
       await api.send('DELETE', `${NAMESPACE}/pods/${name}?gracePeriodSeconds=0`)
       expect(await stateOf(id)).to.equal('missing')
