@@ -9,6 +9,7 @@ import { isRecordWrite, nextRecordWrite, storeFaults } from '../fleet/store/virt
 import { entryOf, ofAnotherFleet, RULE, type RuleRun, type RuleTests, statusOf } from './rule-test.js'
 
 const KEEPER = 'lib/host/store/record-keeper.ts'
+const RULES = 'lib/host/store/leader-rules.ts'
 const LEADER = 'lib/core/zab/leader.ts'
 const LEASE_MS = 10_000
 /** A leader with a lease writes the record in each round. */
@@ -29,7 +30,9 @@ export const leaderRules = {
     {
       instances: 1,
       setting: withLease,
-      mutant: [{ file: 'lib/host/store/fleet-store.ts', from: '++this.#generation', to: '1' }],
+      mutant: [
+        { file: 'lib/host/store/fleet-store.ts', from: 'generation: this.#sentGeneration', to: 'generation: 1' },
+      ],
       async play(fleet, run) {
         const writes = () => fleet.store.written.filter(isRecordWrite).length
         const [{ generation }, before] = [run.record, writes()]
@@ -56,13 +59,7 @@ export const leaderRules = {
   'a write that drops a member ends its promotion at once': [
     {
       instances: 4,
-      mutant: [
-        {
-          file: KEEPER,
-          from: 'leadership.named = new Set(content.voters.filter(each => leadership.named.has(each)))',
-          to: '',
-        },
-      ],
+      mutant: [{ file: KEEPER, from: 'namedDuring(leadership.named, content)', to: 'leadership.named' }],
       async play(fleet, run) {
         const [{ machine }, standby] = [fleet.leader, entryOf(fleet.standbys[0]!)]
         const mayPromote = () => machine.host!.store!.mayPromote([standby])
@@ -79,7 +76,7 @@ export const leaderRules = {
   'a voter stays in the record until its removal is committed': [
     {
       instances: 3,
-      mutant: [{ file: KEEPER, from: '[appliedList, list].flatMap(', to: '[{ members: list.members }].flatMap(' }],
+      mutant: [{ file: RULES, from: '[appliedList, list].flatMap(', to: '[{ members: list.members }].flatMap(' }],
       async play(fleet, run) {
         const [{ leader, followers }, { voters }] = [fleet, run.record]
         for (const each of followers) fleet.failStore(storeFaults.down, each)
@@ -93,7 +90,8 @@ export const leaderRules = {
   'a leader never writes over a later epoch': [
     {
       instances: 1,
-      mutant: [{ file: KEEPER, from: 'record.epoch > leadership.epoch', to: 'false' }],
+      setting: withLease,
+      mutant: [{ file: RULES, from: 'record.epoch > epoch', to: 'false' }],
       async play(_, run) {
         run.write({ epoch: run.record.epoch + 1 })
         const { generation } = run.record
@@ -106,7 +104,7 @@ export const leaderRules = {
     {
       when: 'of another fleet',
       instances: 1,
-      mutant: [{ file: KEEPER, from: "relation === 'foreign' ||", to: '' }],
+      mutant: [{ file: RULES, from: "relation === 'foreign' ||", to: '' }],
       async play(_, run) {
         run.write({ list: ofAnotherFleet(run.record.list) })
         const { generation } = run.record
@@ -132,7 +130,7 @@ export const leaderRules = {
     {
       instances: 2,
       setting: withLease,
-      mutant: [{ file: KEEPER, from: '...base, list:', to: '...base, tieBreak: undefined, list:' }],
+      mutant: [{ file: RULES, from: '...base, list:', to: '...base, tieBreak: undefined, list:' }],
       async play(fleet, run) {
         const logged = run.record.list.version
         run.delayWrites()
@@ -148,7 +146,7 @@ export const leaderRules = {
     {
       instances: 3,
       setting: { hasDisks: true },
-      mutant: [{ file: KEEPER, from: 'processIn(base, incarnation)', to: 'undefined' }],
+      mutant: [{ file: RULES, from: 'processIn(base, incarnation)', to: 'undefined' }],
       async play(fleet, run) {
         const follower = fleet.followers[0]!
         const { incarnation, process } = entryOf(follower)

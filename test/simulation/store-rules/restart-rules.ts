@@ -9,7 +9,7 @@ export const restartRules = {
     {
       instances: 1,
       setting: { hasDisks: true },
-      mutant: [{ file: REGISTRATION, from: 'if (!writes) return', to: 'return undefined; if (!writes) return' }],
+      mutant: [{ file: REGISTRATION, from: 'const others =', to: "return 'open'; const others =" }],
       async play(fleet, run) {
         const { leader } = fleet
         const { incarnation, process } = entryOf(leader)

@@ -4,6 +4,8 @@ import { importMutant } from './source-mutant.js'
 import * as real from './store-rules.js'
 
 const ENTRY = 'test/simulation/store-rules/store-rules.ts'
+/** The assertion would stop some mutants before their test sees them. */
+const WITHOUT_ASSERTION = { file: 'lib/host/store/fleet-store.ts', from: 'lost === undefined', to: 'true' }
 const { TEST_SEED = '1' } = process.env
 
 describe('the rules of the store, in the real code', function () {
@@ -11,7 +13,7 @@ describe('the rules of the store, in the real code', function () {
 
   for (const [rule, tests] of Object.entries(real.ruleTests)) {
     for (const [index, { when, mutant }] of tests.entries()) {
-      const name = when === undefined ? rule : `${rule} ${when}`
+      const name = when === undefined ? rule : `${rule} (${when})`
 
       it(`holds: ${name}`, async () => {
         const violation = await real.violationOf(rule, index, Number(TEST_SEED))
@@ -19,7 +21,7 @@ describe('the rules of the store, in the real code', function () {
       })
 
       it(`catches the mutant: ${name}`, async () => {
-        const mutated = await importMutant<typeof real>(ENTRY, mutant)
+        const mutated = await importMutant<typeof real>(ENTRY, [...mutant, WITHOUT_ASSERTION])
         const violation = await mutated.violationOf(rule, index, Number(TEST_SEED))
         expect(violation?.row, violation?.message).to.equal(RULE)
       })

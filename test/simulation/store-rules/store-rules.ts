@@ -7,14 +7,17 @@ import { leaderRules } from './leader-rules.js'
 import { restartRules } from './restart-rules.js'
 import { RuleRun, type RuleTests, SET_UP } from './rule-test.js'
 import { survivorRules } from './survivor-rules.js'
+import { waitRules } from './wait-rules.js'
 
 /** A rule of the model without a test and its mutant does not compile. */
-export const ruleTests: RuleTests = {
+const ofTheModel: Record<Rule, RuleTests[string]> = {
   ...leaderRules,
   ...claimRules,
   ...restartRules,
   ...survivorRules,
-} satisfies Record<Rule, RuleTests[string]>
+}
+
+export const ruleTests: RuleTests = { ...ofTheModel, ...waitRules }
 
 export async function violationOf(rule: string, index: number, seed: number): Promise<FleetResult['violation']> {
   const { instances, setting = {}, play } = ruleTests[rule]![index]!

@@ -14,7 +14,9 @@ import { storeFaults } from '../fleet/store/virtual-store.js'
 import { replaceGetter } from '../mutants/mutant.js'
 import { entryOf, ofAnotherFleet, type RuleRun, type RuleTests } from './rule-test.js'
 
+const RULES = 'lib/host/store/survivor-rules.ts'
 const SURVIVOR = 'lib/host/store/survivor.ts'
+const WITHOUT_PROOFS = { file: 'lib/host/store/replacement.ts', from: 'unproven.length > 0', to: 'false' }
 /** Longer than the wait for the leases of a member that does not answer. */
 const LONG_MS = SESSION_MAX_MS + 20_000
 
@@ -52,10 +54,7 @@ export const survivorRules = {
     {
       when: 'before a survivor recovers',
       instances: 3,
-      mutant: [
-        { file: SURVIVOR, from: 'if (running.length > 0)', to: 'if (false)' },
-        { file: 'lib/host/store/ended-voters.ts', from: 'if (voters.length > 0)', to: 'if (false)' },
-      ],
+      mutant: [WITHOUT_PROOFS],
       async play(fleet, run) {
         const [killed, frozen] = fleet.followers
         killed!.kill()
@@ -66,10 +65,7 @@ export const survivorRules = {
     {
       when: 'before an empty instance restores',
       instances: 1,
-      mutant: [
-        { file: 'lib/host/store/restoration.ts', from: 'if (running.length > 0)', to: 'if (false)' },
-        { file: 'lib/host/store/ended-voters.ts', from: 'if (voters.length > 0)', to: 'if (false)' },
-      ],
+      mutant: [WITHOUT_PROOFS],
       async play(fleet, run) {
         const { leader } = fleet
         leader.freeze()
@@ -141,7 +137,7 @@ export const survivorRules = {
     {
       when: 'if it asks',
       instances: 4,
-      mutant: [{ file: SURVIVOR, from: "relation !== 'own' ||", to: '' }],
+      mutant: [{ file: SURVIVOR, from: "relation === 'own' &&", to: '' }],
       async play(fleet, run) {
         const { list } = run.record
         loseFollowers(fleet)
@@ -157,7 +153,7 @@ export const survivorRules = {
   'the survivors can elect none of them': [
     {
       instances: 4,
-      mutant: [{ file: SURVIVOR, from: '|| quorumInEach(voterSetsOf(list)).isQuorum(backers)', to: '' }],
+      mutant: [{ file: RULES, from: '|| quorumInEach(voterSetsOf(list)).isQuorum(backers)', to: '' }],
       async play(fleet, run) {
         const [standby, { list }] = [fleet.standbys[0]!, run.record]
         // The winner of a tie-break has logged its list, and has the worse copy until it is elected.
@@ -172,7 +168,7 @@ export const survivorRules = {
   'a survivor with an open claim counts as a quorum': [
     {
       instances: 4,
-      mutant: [{ file: SURVIVOR, from: 'hasClaim ||', to: '' }],
+      mutant: [{ file: RULES, from: 'hasClaim ||', to: '' }],
       async play(fleet, run) {
         run.write({ tieBreak: { winner: entryOf(fleet.standbys[0]!).incarnation, logged: run.record.list.version } })
         loseFollowers(fleet)
