@@ -33,5 +33,6 @@ export interface Design {
   readonly hasLeases: boolean
   /** The most writes of the store that are in flight. */
   readonly inFlightMax: number
+  readonly isMutant: boolean
   obeys(rule: Rule): boolean
 }

@@ -33,7 +33,7 @@ export interface Result {
 
 export function search(scope: Scope, without?: Rule): Result {
   const { hasLeases = false, inFlightMax = 1 } = scope
-  const design: Design = { hasLeases, inFlightMax, obeys: rule => rule !== without }
+  const design: Design = { hasLeases, inFlightMax, isMutant: without !== undefined, obeys: rule => rule !== without }
   const keyOf = keys()
   const first = firstState(scope)
   const seen = new Set([keyOf(first)])

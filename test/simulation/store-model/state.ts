@@ -100,6 +100,7 @@ export const NOT_LEADING = { leads: 'no', promotable: '', hasLease: false } as c
 export const setOf = (...sets: readonly string[]) => [...new Set(sets.join(''))].sort().join('')
 export const idsOf = (members: readonly Member[]) => members.map(({ id }) => id).join('')
 export const covers = (set: string, subset: string) => [...subset].every(id => set.includes(id))
+export const idAt = (position: number) => String.fromCharCode('A'.charCodeAt(0) + position)
 export const positionOf = (id: string) => id.charCodeAt(0) - 'A'.charCodeAt(0)
 
 export function subsetsOf(set: string): string[] {

@@ -1,10 +1,22 @@
 /**
  * The store, and what members do with it. A member reads the record, decides and sends its write in one step. That
  * loses no behaviour, because the write fails if the record has changed since the read.
+ * The real code decides (decisions.ts). A mutant hides a fact from it, or changes its result.
  */
+import {
+  type Answer,
+  hasUnprovenVoter,
+  leaderMayWrite,
+  leaderRecord,
+  logAllowsClaim,
+  lostByWrite,
+  promotableDuring,
+  recordAllowsClaim,
+  registeredRecord,
+  survivorsMayGoOn,
+} from './decisions.js'
 import type { Design } from './rules.js'
 import {
-  canWin,
   change,
   covers,
   emptyMember,
@@ -19,7 +31,6 @@ import {
   type State,
   type Step,
   type StoreRecord,
-  setOf,
   spend,
   startsWith,
   subsetsOf,
@@ -38,7 +49,7 @@ function hasEnded({ members, record }: State, id: string): boolean {
 }
 
 /** A write takes effect. With a generation, each other write in flight then fails. */
-export function* takeEffect(state: State, { obeys }: Design): Generator<Step> {
+export function* takeEffect(state: State, { isMutant, obeys }: Design): Generator<Step> {
   for (const write of state.inFlight) {
     const { by, expected, record, answer, unproved } = write
     if (expected !== state.record && JSON.stringify(expected) !== JSON.stringify(state.record)) continue
@@ -46,7 +57,10 @@ export function* takeEffect(state: State, { obeys }: Design): Generator<Step> {
     const inFlight = obeys('the record has a generation') ? [] : state.inFlight.filter(each => each !== write)
     const history = record.ensemble === expected.ensemble ? state.history : []
     const next = { ...state, record, inFlight, history, isQuiet: false }
-    yield { event: `the write of ${by} takes effect`, state: change(next, by, answer) }
+    // A mutant must fail by the harm that it does, so the assertion does not stop it.
+    const lost = isMutant ? undefined : lostByWrite(record, expected)
+    const violation = lost !== undefined && `a write loses ${lost}`
+    yield { event: `the write of ${by} takes effect`, state: change(next, by, answer), violation }
   }
 }
 
@@ -65,31 +79,37 @@ export function* wait(state: State, { hasLeases, obeys }: Design): Generator<Ste
 export function* keepRecord(state: State, leader: Member, { hasLeases, obeys }: Design): Generator<Step> {
   const { record } = state
   const { id, ensemble, currentEpoch: epoch } = leader
-  if (leader.leads !== 'established' || record.end) return
-  if (record.ensemble !== ensemble && obeys('a leader never writes over another ensemble')) return
-  if (record.epoch > epoch && obeys('a leader never writes over a later epoch')) return
+  if (leader.leads !== 'established') return
+  const seen = {
+    ...record,
+    ...(!obeys('a leader never writes over another ensemble') && { ensemble }),
+    ...(!obeys('a leader never writes over a later epoch') && { epoch: 0 }),
+    ...(!obeys('a leader keeps an open claim') && { tieBreak: undefined }),
+    ...(!obeys('a leader keeps the processes') && { processes: record.processes.map(() => 0) }),
+  }
+  if (!leaderMayWrite(seen, ensemble, epoch)) return
 
-  const lists = listsOf(leader)
   const keepsFormer = obeys('a voter stays in the record until its removal is committed')
-  const needed = keepsFormer ? setOf(...lists.map(votersOf)) : lastList(leader).voters
-  const listVersion = lists[0]!.version
-  const isOpen = record.tieBreak !== undefined && record.tieBreak.version >= listVersion
-  const tieBreak = isOpen && obeys('a leader keeps an open claim') ? record.tieBreak : undefined
-  const processes = obeys('a leader keeps the processes') ? record.processes : record.processes.map(() => 0)
+  const lists = listsOf(leader).map(list =>
+    keepsFormer ? list : { version: list.version, voters: lastList(leader).voters },
+  )
+  const needed = lists.map(votersOf).join('')
   const standbys = state.members.filter(each => each.ensemble === ensemble && !needed.includes(each.id))
 
   for (const promoted of subsetsOf(state.budget.changes > 0 ? idsOf(standbys) : '')) {
-    const voters = setOf(needed, promoted)
-    const fields = { ensemble, epoch, listVersion, voters, tieBreak, processes }
-    const differs = JSON.stringify({ ...record, ...fields }) !== JSON.stringify(record)
+    const content = leaderRecord(seen, epoch, lists, promoted)
+    // The design does not rely on a closed claim, so the model drops it.
+    const isClosed = content.tieBreak !== undefined && content.tieBreak.version < content.listVersion
+    const fields = isClosed ? { ...content, tieBreak: undefined } : content
+    const differs = JSON.stringify(fields) !== JSON.stringify(record)
     if (!differs && covers(leader.promotable, promoted) && leader.hasLease === hasLeases) continue
     const promotable = obeys('a write that drops a member ends its promotion at once')
-      ? [...leader.promotable].filter(each => voters.includes(each)).join('')
+      ? promotableDuring(leader.promotable, fields)
       : leader.promotable
     // It waits for the answer to its last write only.
     const before = change(change(state, id, NOT_LEADING), id, { ...leader, promotable })
     yield {
-      event: `${id} sends the voters ${voters}`,
+      event: `${id} sends the voters ${fields.voters}`,
       state: send(before, leader, fields, { promotable: promoted, hasLease: hasLeases }),
     }
   }
@@ -99,19 +119,25 @@ export function* claim(state: State, member: Member, { obeys }: Design): Generat
   const { record } = state
   const { id, ensemble } = member
   if (state.budget.claims === 0 || ensemble === 0 || ensemble !== record.ensemble) return
-  if (record.end && obeys('an ensemble that has ended takes no claim')) return
 
   const [applied, ...later] = listsOf(member) as [List, ...List[]]
   const last = lastList(member)
-  const isInEveryQuorum = ({ voters }: List) => voters.includes(id) && voters.length <= 2
-  if (votersOf(last) === id || !votersOf(last).includes(id)) return
-  if (!isInEveryQuorum(applied) && obeys('a claimant is in every quorum of its applied list')) return
-  if (!later.every(isInEveryQuorum) && obeys('a claimant is in every quorum of its later lists')) return
-  if (last.version < record.listVersion && obeys('the list of a claimant is as late as that of the record')) return
+  // One of two voters is in every quorum.
+  const ofTwo = { version: 0, voters: `${id}Z` }
+  const lists = [
+    obeys('a claimant is in every quorum of its applied list') ? applied : ofTwo,
+    ...(obeys('a claimant is in every quorum of its later lists') ? later : []),
+  ]
+  if (!logAllowsClaim(id, lists)) return
 
+  const seen = {
+    ...record,
+    ...(!obeys('an ensemble that has ended takes no claim') && { end: '' }),
+    ...(!obeys('the list of a claimant is as late as that of the record') && { listVersion: 0 }),
+    ...(!obeys('an open claim bars the other voter') && { tieBreak: undefined }),
+  }
   const closing = obeys('only an applied list closes a claim') ? applied : last
-  const isBarred = record.tieBreak && record.tieBreak.winner !== id && record.tieBreak.version >= closing.version
-  if (isBarred && obeys('an open claim bars the other voter')) return
+  if (!recordAllowsClaim(seen, id, closing.version, last.version)) return
   const tieBreak = { winner: id, version: last.version }
   yield { event: `${id} claims`, state: send(spend(state, 'claims'), member, { tieBreak }, { won: last.version }) }
 }
@@ -153,13 +179,13 @@ export function* restart(state: State, member: Member, { obeys }: Design): Gener
     const life = obeys('a restarted member writes its process before it opens') ? 'restarting' : 'open'
     const next = change(spend(state, 'restarts'), id, { life, process: process + 1 })
     if (state.budget.restarts > 0) yield { event: `${id} restarts`, state: next }
-  } else if (ensemble !== record.ensemble || ![id, ''].includes(record.end))
-    yield { event: `${id} sets its data aside`, state: change(state, id, emptyMember(id, process)) }
-  else {
-    const processes = record.processes.with(positionOf(id), process)
-    const end = obeys('a member that returns takes back its end') ? '' : record.end
-    yield { event: `${id} sends its process`, state: send(state, member, { processes, end }, { life: 'open' }) }
+    return
   }
+  const registered = registeredRecord(record, id, ensemble, process)
+  if (registered === undefined)
+    return yield { event: `${id} sets its data aside`, state: change(state, id, emptyMember(id, process)) }
+  const { end } = obeys('a member that returns takes back its end') ? registered : record
+  yield { event: `${id} sends its process`, state: send(state, member, { ...registered, end }, { life: 'open' }) }
 }
 
 /** The first start, a restoration and a recovery: a member names itself as the voter of the next ensemble. */
@@ -186,33 +212,43 @@ interface Proof {
 }
 
 function* proofsOfEnd(state: State, asking: Member, { hasLeases, obeys }: Design): Generator<Proof> {
-  const { ensemble, voters, tieBreak, end } = state.record
+  const { record } = state
+  const { ensemble, voters, end } = record
   if (ensemble === 0 || end || state.isQuiet) return yield { proved: state, unproved: '' }
   if (hasLeases) return
 
+  const ended = [...voters].filter(id => hasEnded(state, id)).join('')
   for (const missing of subsetsOf(voters.replace(asking.life === 'open' ? asking.id : '', ''))) {
     const running = [...missing].filter(id => !hasEnded(state, id)).join('')
     const provesLater = !obeys('the proofs come before the answers of the survivors')
-    if (running !== '' && !provesLater && obeys('each voter has ended or is a survivor')) continue
-
     const answering = state.members.filter(
       ({ id }) => id === asking.id || (voters.includes(id) && !missing.includes(id)),
     )
+    const needsProofs = !provesLater && obeys('each voter has ended or is a survivor')
+    if (needsProofs && hasUnprovenVoter(record, ended, idsOf(answering))) continue
+
     const survivors = answering.filter(each => each.ensemble === ensemble)
     const isForeign = (each: Member) =>
       !survivors.includes(each) && voters.includes(each.id) && !hasEnded(state, each.id)
     if (answering.some(({ life }) => life !== 'open')) continue
     if (answering.some(isForeign) && obeys('a survivor belongs to the ensemble of the record')) continue
 
-    const best = survivors.filter(one => !survivors.some(other => isBetter(other, one)))
-    const candidates = obeys('the survivors can elect none of them') ? survivors : best
-    if (candidates.some(each => canWin(each, survivors))) continue
-    const mayGoOn = (each: Member) => each.id === tieBreak?.winner && lastList(each).version === tieBreak.version
-    if (survivors.some(mayGoOn) && obeys('a survivor with an open claim counts as a quorum')) continue
+    const seen = obeys('a survivor with an open claim counts as a quorum') ? record : { ...record, tieBreak: undefined }
+    if (survivorsMayGoOn(seen, answersOf(survivors, obeys))) continue
 
     const proved = obeys('a survivor has no leader') ? change(state, idsOf(survivors), NOT_LEADING) : state
     yield { proved, unproved: provesLater ? running : '' }
   }
+}
+
+/** The mutant looks only at the voters of the best copy. */
+function answersOf(survivors: readonly Member[], obeys: Design['obeys']): Answer[] {
+  const best = survivors.find(one => !survivors.some(other => isBetter(other, one)))!
+  return survivors.map(each => {
+    const own = lastList(each)
+    const list = obeys('the survivors can elect none of them') ? own : { ...lastList(best), version: own.version }
+    return { id: each.id, epoch: each.currentEpoch, zxid: each.log.at(-1)!.zxid, list }
+  })
 }
 
 export function* startEnsemble(state: State, { id, process, mayStart }: Member): Generator<Step> {
