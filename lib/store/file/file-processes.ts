@@ -8,6 +8,7 @@
 import { randomInt, randomUUID } from 'node:crypto'
 import { readdir, readFile, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
+import { HELD, lockDirectory } from '../../storage/level/directory/directory-lock.js'
 import {
   removeFile,
   removeFolder,
@@ -16,6 +17,7 @@ import {
   writeDurably,
 } from '../../storage/level/directory/durable-file.js'
 import type { FileLock } from '../../storage/level/directory/file-lock.js'
+import { inheritOwner } from '../../storage/level/directory/file-owner.js'
 import { isLockId, newLockId } from '../lock-id.js'
 import type { ProcessRegistry, ProcessState } from '../store.js'
 
@@ -29,9 +31,6 @@ const ENDED_KEPT = 128
 const SWEPT = 2
 /** After this time, a folder without a valid inode belongs to no process that is registering. */
 const ABANDONED_MS = 3_600_000
-
-/** LevelDB loads only for a process that registers or asks. */
-const loadLocks = () => import('../../storage/level/directory/directory-lock.js')
 
 export class FileProcesses implements ProcessRegistry {
   readonly #root: string
@@ -104,10 +103,11 @@ export class FileProcesses implements ProcessRegistry {
 
   async #lock(id: string): Promise<void> {
     const folder = join(this.#root, id)
-    const lock = await (await loadLocks()).lockDirectory(folder)
+    const lock = await lockDirectory(folder)
     if (lock === undefined) throw new Error(`another process has locked ${folder}`)
     this.#own.set(id, lock)
     await writeDurably(join(folder, INODE), Buffer.from(`${await this.#inodeOf(id)} ${randomUUID()}`))
+    inheritOwner(join(folder, INODE))
     // The proof must also hold after a power cut.
     await Promise.all([join(folder, 'lock'), folder, this.#root, join(this.#root, '..')].map(syncDirectory))
   }
@@ -118,7 +118,7 @@ export class FileProcesses implements ProcessRegistry {
     const folder = join(this.#root, id)
     let lock: FileLock | undefined
     try {
-      lock = await (await loadLocks()).lockDirectory(folder)
+      lock = await lockDirectory(folder)
     } catch (error) {
       // Another process may be removing the folder.
       if ((await this.#markOf(id)) === mark) throw error
@@ -134,6 +134,7 @@ export class FileProcesses implements ProcessRegistry {
   async #markEnded(id: string, lock: FileLock | undefined): Promise<'ended'> {
     try {
       await writeDurably(join(this.#root, id + ENDED), Buffer.alloc(0))
+      inheritOwner(join(this.#root, id + ENDED))
       await syncDirectory(this.#root)
     } finally {
       await lock?.release()
@@ -149,8 +150,7 @@ export class FileProcesses implements ProcessRegistry {
     return both.then(([mark, inode]) => (mark.startsWith(`${inode} `) ? mark : undefined), unlessMissing)
   }
 
-  async #inodeOf(id: string): Promise<string> {
-    const { HELD } = await loadLocks()
+  #inodeOf(id: string): Promise<string> {
     return this.#identify(join(this.#root, id, HELD))
   }
 

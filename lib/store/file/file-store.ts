@@ -17,6 +17,7 @@ import {
   unlessMissing,
   writeDurably,
 } from '../../storage/level/directory/durable-file.js'
+import { inheritOwner, makeFolder } from '../../storage/level/directory/file-owner.js'
 import { checkName } from '../object-name.js'
 import type { Store, StoredObject } from '../store.js'
 import { FileProcesses, PROCESSES } from './file-processes.js'
@@ -88,7 +89,8 @@ export class FileStore implements Store {
     const [draft, number] = [await this.#scratchPath(), randomInt(2 ** 47)]
     try {
       await mkdir(draft, { mode: 0o700 })
-      await writeDurably(join(draft, TEMPORARY), data)
+      inheritOwner(draft)
+      await writeOwned(join(draft, TEMPORARY), data)
       await link(join(draft, TEMPORARY), join(draft, String(number)))
       await rename(draft, folder)
     } catch (error) {
@@ -107,7 +109,7 @@ export class FileStore implements Store {
   async #replace(folder: string, data: Uint8Array, expected: string, signal: AbortSignal): Promise<Attempt> {
     const temporary = join(folder, randomUUID() + TEMPORARY)
     try {
-      const isWritten = await writeDurably(temporary, data).then(() => true, unlessMissing)
+      const isWritten = await writeOwned(temporary, data).then(() => true, unlessMissing)
       const current = await currentIn(folder, signal)
       if (current === undefined || versionOf(current.data) !== expected) return 'refused'
       const number = current.number + 1
@@ -154,7 +156,7 @@ export class FileStore implements Store {
   async #scratchPath(): Promise<string> {
     const scratch = join(this.#root, SCRATCH)
     // The root and the folders above it may be new, also those that another process has just made.
-    if ((await mkdir(scratch, { recursive: true, mode: 0o700 })) !== undefined)
+    if ((await makeFolder(scratch)) !== undefined)
       for (let folder = this.#root; folder !== dirname(folder); folder = dirname(folder))
         await syncDirectory(dirname(folder)).catch(() => {}) // this process may not be allowed to read it
     return join(scratch, randomUUID())
@@ -178,6 +180,12 @@ async function currentIn(folder: string, signal: AbortSignal) {
     }
   }
   return undefined
+}
+
+/** The file gets its owner before it gets its number, so a writer that is killed leaves none that is unreadable. */
+async function writeOwned(file: string, data: Uint8Array): Promise<void> {
+  await writeDurably(file, data)
+  inheritOwner(file)
 }
 
 async function list(folder: string): Promise<string[]> {

@@ -5,26 +5,34 @@
  *   loses it by closing any descriptor of the file LOCK: after a copy of the directory, or a second attempt to lock it.
  * The lock of log/ comes too late: LevelDB takes it as it reads the database, which table-check.ts must verify first.
  */
-import { mkdir, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { levelCause } from '../leveldb/fail-stop.js'
-import { Level } from '../leveldb/native-level.js'
+import { loadLevel } from '../leveldb/load-level.js'
+import type { Level } from '../leveldb/native-level.js'
 import { type FileLock, lockFile } from './file-lock.js'
+import { inheritOwner, makeFolder, restoreOwnerLater } from './file-owner.js'
 
 /** Relative to a data directory. */
 export const HELD = path.join('lock', 'held')
 
 /** Resolves with undefined while another owner has the lock. */
 export async function lockDirectory(directory: string): Promise<FileLock | undefined> {
+  // Fails before anything is made.
+  loadLevel()
   const location = path.join(directory, 'lock')
-  await mkdir(location, { recursive: true, mode: 0o700 })
+  await makeFolder(location)
   const held = await lockFile(path.join(directory, HELD), true)
   if (held === undefined) return undefined
+  const restoreOwner = restoreOwnerLater(directory)
+  const release = () => restoreOwner().finally(() => held.release())
   try {
     const database = await openLock(location)
-    return { release: () => database.close().finally(() => held.release()) }
+    // Another user must be able to take this lock after a kill.
+    inheritOwner(location)
+    return { release: () => database.close().finally(release) }
   } catch (error) {
-    await held.release()
+    await release()
     if (isLocked(error)) return undefined
     throw error
   }
@@ -46,7 +54,7 @@ async function openLock(location: string): Promise<Level> {
 }
 
 async function openEmpty(location: string): Promise<Level> {
-  const database = new Level(location)
+  const database = new (loadLevel().ClassicLevel)(location)
   await database.open({ createIfMissing: true, writeBufferSize: 64 * 1024, cacheSize: 0 })
   return database
 }

@@ -5,11 +5,12 @@
  * - If another user owns the given directory, such as the root of a volume, the data go into a directory below it.
  */
 
-import { chmod, mkdir, readdir, realpath, stat } from 'node:fs/promises'
+import { chmod, readdir, realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { noteNames, type StorageIdentity } from '../../storage.js'
 import { syncDirectory } from './durable-file.js'
+import { makeFolder } from './file-owner.js'
 import { readIdentity } from './identity.js'
 
 const PRIVATE = 0o700
@@ -104,7 +105,7 @@ export async function namesIn(location: string): Promise<string[]> {
 async function makeDirectory(location: string): Promise<void> {
   // Windows answers EPERM for the root of a drive, though it exists.
   if (path.resolve(location) === path.parse(path.resolve(location)).root) return
-  const made = await mkdir(location, { recursive: true, mode: PRIVATE })
+  const made = await makeFolder(location)
   if (made !== undefined) await syncDirectory(path.dirname(path.resolve(made)))
 }
 

@@ -1,15 +1,6 @@
-/** Loads LevelDB at run time. Its native part lies beside its package, so a bundler must not inline the package. */
+/** LevelDB's class. Importing this file loads the native part. */
 import type * as LevelPackage from 'classic-level'
-import { ZooKeeperError } from '../../../model/errors.js'
-import { requireInstalled } from '../../../platform/installed-package.js'
+import { loadLevel } from './load-level.js'
 
-function load(): typeof LevelPackage {
-  try {
-    return requireInstalled('classic-level')
-  } catch (cause) {
-    throw new ZooKeeperError('STORAGE_FAILED', `LevelDB cannot be loaded: ${(cause as Error).message}`, { cause })
-  }
-}
-
-export const { ClassicLevel: Level } = load()
+export const { ClassicLevel: Level } = loadLevel()
 export type Level<K = string, V = string> = LevelPackage.ClassicLevel<K, V>

@@ -14,6 +14,7 @@ import { claim, lockedByOther, unclaim } from '../directory/data-directory.js'
 import { HELD, isLocked } from '../directory/directory-lock.js'
 import { removeFolder, unlessMissing } from '../directory/durable-file.js'
 import { type FileLock, lockFile } from '../directory/file-lock.js'
+import { restoreOwnerLater } from '../directory/file-owner.js'
 import { locateData, namesIn } from '../directory/own-directory.js'
 import { openDatabase } from '../leveldb/database.js'
 import { asStorageError } from '../leveldb/fail-stop.js'
@@ -55,6 +56,7 @@ export class OfflineDirectory {
     const directory = new OfflineDirectory(location, scratchFolder, locks, removeScratch)
     try {
       if (toChange) {
+        locks.push({ release: restoreOwnerLater(location) })
         await mkdir(path.join(location, 'lock'), { mode: 0o700, recursive: true })
         await appendFile(path.join(location, 'lock', 'LOCK'), '')
       }
