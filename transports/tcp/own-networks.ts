@@ -43,10 +43,11 @@ export function isSubnet(text: string): boolean {
   return isIP(address) !== 0 && Number(bits) <= (isIPv6(address) ? 128 : 32)
 }
 
-/** The first address in a subnet or on an interface, IPv4 before IPv6. Undefined if there is none. */
-export function addressIn(network: string, own: readonly OwnAddress[]): string | undefined {
+/** The first address in a subnet or on an interface, IPv4 before IPv6, and loopback last. Undefined if there is none. */
+export function addressIn(network: string, own: readonly OwnAddress[] = ownAddresses()): string | undefined {
   const found = own.filter(({ name, address }) => name === network || contains(network, address))
-  return (found.find(({ address }) => !isIPv6(address)) ?? found[0])?.address
+  const rankOf = ({ isLoopback, address }: OwnAddress) => (isLoopback ? 2 : 0) + (isIPv6(address) ? 1 : 0)
+  return found.sort((a, b) => rankOf(a) - rankOf(b))[0]?.address
 }
 
 /**

@@ -79,6 +79,7 @@ export const optionTables = {
   connect: options(from('lib/zookeeper/client/connect-options.ts', 'ConnectOptions'), { brief: true }),
   peer: options(commonOfPeer, { brief: true }),
   'peer-join': options(ofHost('join', 'JoinOptions'), { brief: true }),
+  'peer-store': options(ofHost('store', 'StoreOptions').filter(({ text }) => text !== '')),
   'peer-access': options(ofHost('auth', 'AuthOptions'), { brief: true }),
   'peer-advanced': options(advancedOfPeer, { bounds: peerNumbers, brief: true }),
   autopilot: options(ofHost('autopilot', 'AutopilotOptions', 'autopilotNumbers'), {

@@ -65,3 +65,16 @@ describe('the option peer.store of start', () => {
     expect(variables.mode).to.equal('remote')
   })
 })
+
+describe('VIVARIUM_SECRET', () => {
+  it('gets a warning without its value if it names a file', () => {
+    for (const VIVARIUM_SECRET of ['/run/secrets/not-mounted', './secrets/vivarium', 'package-lock.json']) {
+      const warnings = new Variables({ VIVARIUM_SECRET }).warnings.join()
+      expect(warnings).to.include('Use VIVARIUM_SECRET_FILE').and.not.include(VIVARIUM_SECRET)
+    }
+  })
+
+  it('gets none for Base64 that begins with a slash', () => {
+    expect(new Variables({ VIVARIUM_SECRET: '/k3J/x9Qw1+ZtY8uLm0PbA==' }).warnings).to.deep.equal([])
+  })
+})

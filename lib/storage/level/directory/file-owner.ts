@@ -5,7 +5,17 @@
  * - For any user but root, all of this is a no-op.
  * - The calls are synchronous, so that they also work while the process exits.
  */
-import { closeSync, constants, existsSync, fstatSync, lchownSync, lstatSync, openSync, readdirSync, statSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  existsSync,
+  fstatSync,
+  lchownSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  statSync,
+} from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 

@@ -1,0 +1,97 @@
+import { expect } from 'chai'
+import { chosenAddress } from '../../../lib/start/own-network.js'
+import { Variables } from '../../../lib/start/variables.js'
+import { type DefaultRoute, defaultRoutes } from '../../../transports/tcp/own-networks.js'
+import { Heard } from '../../support/refusal.js'
+
+const names = new Map([
+  ['tasks.shop', ['10.0.1.9']],
+  ['lan', ['203.0.113.1']],
+])
+
+/** @param interfaces such as `eth0 10.0.0.7/24` */
+async function choice(interfaces: readonly string[], env: object = {}, routes: readonly DefaultRoute[] = []) {
+  const variables = new Variables({ VIVARIUM_STORE: 's3://bucket/shop', ...env })
+  const own = ['lo 127.0.0.1/8', ...interfaces].map(each => {
+    const [name, cidr] = each.split(' ') as [string, string]
+    return { name, cidr, address: cidr.split('/')[0]!, isLoopback: name === 'lo' }
+  })
+  const address = await chosenAddress(variables, new Heard(), {
+    ownAddresses: () => own,
+    defaultRoutes: () => routes,
+    addressesOf: async host => names.get(host) ?? [],
+  })
+  variables.throwIfRefused()
+  return address
+}
+
+describe('the address of a member on several networks', () => {
+  const two = ['eth0 10.0.1.7/24', 'eth1 172.18.0.2/16']
+  const byEth1 = [{ name: 'eth1', gateway: '172.18.0.1' }]
+
+  it('is on the default route, also among the addresses of one interface', async () => {
+    expect(await choice(two, {}, byEth1)).to.equal('172.18.0.2')
+    expect(await choice(['eth1 10.0.1.7/24', 'eth1 172.18.0.2/16'], {}, byEth1)).to.equal('172.18.0.2')
+  })
+
+  it('is rather on the network of the seeds, or where the member listens', async () => {
+    expect(await choice(two, { VIVARIUM_JOIN: 'dns://tasks.shop:2888' }, byEth1)).to.equal('10.0.1.7')
+    expect(await choice(two, { VIVARIUM_LISTEN: '10.0.1.7' }, byEth1)).to.equal('10.0.1.7')
+  })
+
+  it('is on the same network for replicas whose interfaces have another order', async () => {
+    expect(await choice(['eth0 172.19.0.2/16', 'eth1 172.18.0.3/16'])).to.equal('172.18.0.3')
+    expect(await choice(['eth0 172.18.0.2/16', 'eth1 172.19.0.3/16'])).to.equal('172.18.0.2')
+    expect(await choice(['eth0 fd02::2/64', 'eth1 fd01::2/64'])).to.equal('fd01::2')
+  })
+
+  it('is none that every host has, and no secondary one', async () => {
+    const shared = 'eth1 192.168.56.4/24'
+    for (const other of ['docker0 172.17.0.1/16', 'br-0123456789ab 172.18.0.1/16', 'eth0 10.0.2.15/24'])
+      expect(await choice([other, shared], {}, [{ name: 'eth0', gateway: '10.0.2.2' }])).to.equal('192.168.56.4')
+    expect(await choice([shared, 'eth1 192.168.56.100/32'])).to.equal('192.168.56.4')
+  })
+
+  it('follows the routing tables of Linux, by their metrics', () => {
+    const zero = '0'.repeat(32)
+    const route = [
+      'Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT',
+      'wlan0\t00000000\t0101A8C0\t0003\t0\t0\t600\t00000000\t0\t0\t0',
+      'eth0\t000200C0\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0',
+      'eth0\t00000000\t010200C0\t0003\t0\t0\t100\t00000000\t0\t0\t0',
+    ].join('\n')
+    const ofVersion6 = `${zero} 00 ${zero} 00 fd01${'0'.repeat(27)}1 00000400 00000001 00000000 00000003     eth1\n`
+    const routes = defaultRoutes(file => (file === 'route' ? route : ofVersion6))
+    expect(routes.map(({ name, gateway }) => `${name} ${gateway}`)).to.deep.equal([
+      'eth0 192.0.2.1',
+      'wlan0 192.168.1.1',
+      'eth1 fd01:0000:0000:0000:0000:0000:0000:0001',
+    ])
+  })
+})
+
+describe('VIVARIUM_ADDRESS', () => {
+  const own = ['eth0 fd01::2/64', 'eth0 10.0.1.7/24', 'wg0 fd02::2/64', 'lan 192.168.0.2/24']
+
+  for (const [VIVARIUM_ADDRESS, address] of [
+    ['10.0.0.0/8', '10.0.1.7'],
+    ['192.168.0.77/24', '192.168.0.2'],
+    ['fd02::/16', 'fd02::2'],
+    ['0.0.0.0/0', '10.0.1.7'],
+    ['::/0', 'fd01::2'],
+    ['eth0', '10.0.1.7'],
+    ['wg0', 'fd02::2'],
+    ['lo', '127.0.0.1'],
+    ['shop-0', undefined],
+    ['lan', undefined],
+  ])
+    it(`takes ${VIVARIUM_ADDRESS} for ${address ?? 'a host name'}`, async () => {
+      expect(await choice(own, { VIVARIUM_ADDRESS })).to.equal(address)
+    })
+
+  it('refuses a subnet in which the machine has no address', async () => {
+    const error = await choice(own, { VIVARIUM_ADDRESS: '10.9.0.0/16' }).catch(error => error)
+    expect(error.code).to.equal('BAD_OPTIONS')
+    expect(error.message).to.include('subnet 10.9.0.0/16').and.include('10.0.1.7/24 (eth0)')
+  })
+})
