@@ -66,6 +66,12 @@ export class Admission {
   }
 
   async #answer(request: JoinRequest): Promise<JoinResponse> {
+    const { store } = this.#context.host
+    const probed = request.kind === 'query' ? store?.answer(request, request.from) : undefined
+    if (probed !== undefined) return { store: await probed, ...this.#state() }
+    const mayBeCopy = request.kind === 'supersede' && !request.ifUnused && store !== undefined
+    if (mayBeCopy && (await store.isRestoredElsewhere(request.from.address, request.list)))
+      return refused('it uses another store')
     if (request.kind !== 'admit') return this.#context.recovery?.answer(request) ?? this.#state()
     const { from, bootstrapId, update } = request
     if (isForeign(this.#context.host.core.status.appliedList, bootstrapId))

@@ -20,6 +20,13 @@ export interface JoinStore {
   read(signal: AbortSignal): Promise<HealthCause | undefined>
   /** When no member serves: begins or restores the fleet, or says why not. Undefined if the store does not decide. */
   begin(context: JoiningContext, members: readonly MemberState[], signal: AbortSignal): Promise<Outcome | undefined>
+  /** Why this peer must not join the fleet that serves at this address: that one may use another store. */
+  refusal(
+    requester: Pick<MemberContext, 'options' | 'sendRequest'>,
+    at: string,
+    list: MemberState['list'],
+    signal: AbortSignal,
+  ): Promise<HealthCause | undefined>
   /** Resolves when the record has this process, or with the reason why the directory must be set aside. */
   register(context: OpeningContext, member: Required<StoredJoinState>, isReturning: boolean): Promise<Stale | undefined>
 }

@@ -181,6 +181,11 @@ export class JoiningPeer {
     const atLeader = list.members.find(member => member.id === leader && leader !== id)?.address
     const at = atLeader === undefined || this.#refusing.has(atLeader) ? found : atLeader
     this.#bootstrap.former.met(list)
+    const refusal = await this.#context.store?.refusal(this.#context, at, list, signal)
+    if (refusal !== undefined) {
+      this.#refusing.add(at)
+      return refusal
+    }
     const answer = await this.#context.sendRequest(at, { kind: 'admit', bootstrapId: bootstrapIdOf(list) }, signal)
     if (answer.kind === 'admitted') return answer.memberConfig
     this.#refusing.add(at)

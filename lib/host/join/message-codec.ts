@@ -69,6 +69,7 @@ const count = whole(1, Number.MAX_SAFE_INTEGER)
 const flag = when(value => typeof value === 'boolean')
 const id = when(isPeerId)
 const incarnation = when(value => typeof value === 'string' && /^[0-9a-f]{32}$/.test(value))
+const nonce = incarnation
 const address = text(ADDRESS_LENGTH_MAX)
 const description = {
   incarnation,
@@ -107,7 +108,7 @@ const loss = record({ token, address, missing: listOf(id, 0, MAX_PEER_ID), messa
 const sender = { ensemble: when(value => typeof value === 'string'), from: record(description) }
 
 const requests: Record<JoinRequest['kind'], Fields> = {
-  query: sender,
+  query: { ...sender, probe: optional(nonce), storeLostMs: optional(whole(0, Number.MAX_SAFE_INTEGER)) },
   recover: { ...sender, token: optional(token) },
   supersede: { ...sender, list: memberConfig.list, ifUnused: optional(flag) },
   prepare: { ...sender, ballot },
@@ -131,6 +132,7 @@ const responses: Record<JoinResponse['kind'], Fields> = {
     leader: optional(id),
     copy: optional(copy),
     loss: optional(loss),
+    store: optional(when(oneOf('same', 'mixed', 'other', 'unknown'))),
     initialVoters: optional(voters),
   },
   admitted: { memberConfig: record(memberConfig) },

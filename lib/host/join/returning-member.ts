@@ -1,7 +1,8 @@
 /**
  * What a member asks the others before it opens its directory again: whether its id is still its own.
  * - Only a serving member of its own ensemble decides that. Others of the same name may answer first.
- * - The directory is refused only if discovery shows another ensemble, and no address at which its own may be.
+ * - The directory is refused if discovery shows another ensemble, and no address at which its own may be. It is also
+ *   refused if its ensemble uses another store.
  * - It asks a few addresses, and the others only if these answers suggest such a refusal.
  */
 
@@ -25,7 +26,7 @@ import {
 
 /** Undefined if the member may open its directory. Rejects with ENSEMBLE_MISMATCH. */
 export function checkReturn(
-  { options, discover, logger }: OpeningContext,
+  { options, discover, logger, store }: OpeningContext,
   { memberConfig: { id, list }, incarnation }: Required<StoredJoinState>,
 ): Promise<Stale | undefined> {
   const sendRequest = requester(options, () => describePeer(options, { id, incarnation }))
@@ -60,6 +61,9 @@ export function checkReturn(
     if (view.members.some(supersedes)) return 'superseded'
     const own = view.members.find(decides)
     if (own !== undefined) {
+      const refusal = await store?.refusal({ options, sendRequest }, own.at, own.list, signal)
+      if (refusal?.code === 'store-conflict')
+        throw new ZooKeeperError('ENSEMBLE_MISMATCH', `${refusal.message}. ${refusal.next}`)
       const holder = own.list.members.find(each => each.id === id)?.incarnation ?? incarnation
       if (holder === incarnation) return undefined
       const { kind } = await sendRequest(own.at, { kind: 'admit', bootstrapId: bootstrapIdOf(own.list) }, signal)

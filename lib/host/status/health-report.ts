@@ -39,7 +39,8 @@ export function reportHealth(host: StatusSource): Health {
 export function healthCauses(host: StatusSource, status: BriefStatus): HealthCause[] {
   const ofLinks = linkWarnings(status, host)
   const shortfall = quorumShortfall(host, ofLinks)
-  const blocking = whyNotServing(status, host, shortfall)
+  const ofStore = host.store?.causes ?? []
+  const blocking = whyNotServing(status, host, shortfall) ?? ofStore.find(cause => cause.blocking)
   const isLost = shortfall?.code === 'majority-lost'
   const needsOtherStep = ({ code, member }: HealthCause) =>
     NEEDS_DATA.includes(code) && (isLost || (member !== undefined && host.lostVoters.includes(member)))
@@ -47,7 +48,7 @@ export function healthCauses(host: StatusSource, status: BriefStatus): HealthCau
     ...(isLost ? [{ ...shortfall, blocking: false }] : []),
     ...voterWarnings(status, host, isLost),
     ...ofLinks,
-    ...(host.store?.causes ?? []),
+    ...ofStore.filter(cause => cause !== blocking).map(cause => ({ ...cause, blocking: false })),
     ...peerWarnings(status, host),
   ].map(cause => (shortfall !== undefined && needsOtherStep(cause) ? { ...cause, next: shortfall.next } : cause))
   return blocking === undefined ? warnings : [blocking, ...warnings]

@@ -15,6 +15,7 @@ import { newHeader } from '../backup/backup-header.js'
 import { encodeBackupRecord } from '../backup/backup-records.js'
 import { checkpointRecords } from '../backup/backup-service.js'
 import { causeOfFailure } from './fleet-store.js'
+import type { LostRecord } from './lost-record.js'
 import type { RecordKeeper } from './record-keeper.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 
@@ -26,9 +27,11 @@ const PAUSE_SHARE = 0.6
 const VERIFY_EVERY_MS = 300_000
 /** The etcd of Kubernetes keeps each write for minutes, and has a quota of 2 GiB. */
 const PACED_BYTES_PER_MS = 512
+const NO_BACKUP = 'the last voter has stopped without a backup of its data, because another fleet has the store'
 
 export class BackupKeeper extends StoreTask {
   readonly #record: RecordKeeper
+  readonly #lost: Pick<LostRecord, 'isTaken'>
   #saved: Zxid | undefined
   #verifyAt = 0
   /** Of the last upload, compressed. */
@@ -36,9 +39,10 @@ export class BackupKeeper extends StoreTask {
   /** When the store last had the whole tree. */
   #currentAt: number | undefined
 
-  constructor(context: StoreContext, record: RecordKeeper) {
+  constructor(context: StoreContext, record: RecordKeeper, lost: Pick<LostRecord, 'isTaken'>) {
     super(context)
     this.#record = record
+    this.#lost = lost
   }
 
   /** The backup is late, or will not fit for long. */
@@ -98,7 +102,7 @@ export class BackupKeeper extends StoreTask {
 
   /**
    * Call it when the core has stopped gracefully. It does nothing unless this peer was the only voter.
-   * Rejects with STORAGE_FAILED after `closeTimeoutMs`.
+   * Rejects with STORAGE_FAILED after `closeTimeoutMs`, or if another fleet has taken the store.
    */
   async finish(): Promise<void> {
     const { host, options } = this.context
@@ -117,6 +121,7 @@ export class BackupKeeper extends StoreTask {
       }
       return false
     })
+    if (this.#lost.isTaken) throw new ZooKeeperError('STORAGE_FAILED', NO_BACKUP)
     if (!isDone) throw new ZooKeeperError('STORAGE_FAILED', `the last writes may be missing from the store: ${why}`)
   }
 
@@ -126,6 +131,7 @@ export class BackupKeeper extends StoreTask {
     const { replica, status } = host.core
     const found = await store.read(signal)
     const relation = await store.relationTo(found, status.appliedList, signal)
+    if (relation === 'foreign') host.logger.error(NO_BACKUP)
     if (relation === 'foreign' || relation === 'successor' || bootstrapIdOf(status.appliedList) === undefined)
       return true
     this.#saved = (await store.intactBackup(signal))?.zxid

@@ -15,6 +15,7 @@ import type { ProcessState, Store } from '../../store/store.js'
 import { type StoredBackup, StoredBackups } from '../../store/stored-backups.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { OpenStore } from '../options/store-options.js'
+import { Probes } from './probes.js'
 import {
   decodeRecord,
   encodeRecord,
@@ -46,10 +47,14 @@ export class FleetStore {
   last: FleetRecord | undefined
   /** When a read of the record, or the opening of the store, has last failed. */
   failedAt: number | undefined
+  /** A voter may have another store, so this one decides nothing for this peer (same-store.ts). */
+  isInDoubt = false
+  /** Called after each read and each answered write of the record. */
+  onRecord: ((found: Found) => void) | undefined
   readonly #options: ResolvedPeerOptions
   readonly #openStore: OpenStore
   #adapter: Store | undefined
-  #opened: { readonly objects: EncryptedStore; readonly backups: StoredBackups } | undefined
+  #opened: { readonly objects: EncryptedStore; readonly backups: StoredBackups; readonly probes: Probes } | undefined
   /** The highest generations that this peer has seen, and has tried to write. It writes none twice. */
   #seenGeneration = 0
   #sentGeneration = 0
@@ -73,6 +78,11 @@ export class FleetStore {
     return this.#opened!.backups
   }
 
+  /** Valid after the first read. */
+  get probes(): Probes {
+    return this.#opened!.probes
+  }
+
   /** Such a store is a database for configuration, and no place for bulk data. */
   get hasSmallObjects(): boolean {
     return this.#opened!.objects.maxBytes <= 1024 * 1024
@@ -90,10 +100,9 @@ export class FleetStore {
       this.#opened ??= await this.#open(signal)
       const object = await this.#timed(this.#opened.objects.read(RECORD, signal))
       const record = object && decodeRecord(object.data)
-      this.#saw(record)
-      return object === undefined ? {} : { record, version: object.version, hasOtherSecrets: object.hasOtherSecrets }
+      return this.#saw(object ? { record, version: object.version, hasOtherSecrets: object.hasOtherSecrets } : {})
     } catch (error) {
-      if (error instanceof DamagedObjectError) return { version: error.version }
+      if (error instanceof DamagedObjectError) return this.#saw({ version: error.version })
       this.failedAt = this.#options.clock.now()
       throw error
     }
@@ -108,7 +117,7 @@ export class FleetStore {
     const record = { ...content, generation: this.#sentGeneration }
     const version = await this.#timed(this.#opened!.objects.write(RECORD, encodeRecord(record), found.version, signal))
     if (version === undefined) return undefined
-    this.#saw(record)
+    this.#saw({ record, version })
     return record
   }
 
@@ -139,7 +148,11 @@ export class FleetStore {
 
   /** Undefined if the platform cannot tell. */
   async stateOf(id: string, signal: AbortSignal): Promise<ProcessState | undefined> {
-    const state = id === '' ? undefined : await this.objects.processes?.stateOf(id, signal)
+    if (id === '') return undefined
+    // An earlier peer of this process has closed, although the platform says that its container runs.
+    const isFormer = (name: string) => name !== this.process && partsOf(name).id === id
+    if (this.#options.store!.formerProcesses?.some(isFormer)) return 'ended'
+    const state = await this.objects.processes?.stateOf(id, signal)
     // A lock that is not found may be held elsewhere, and locks know nothing of other platforms' processes.
     return state === 'missing' && !knowsAbsence(partsOf(this.process!).id, id) ? undefined : state
   }
@@ -156,12 +169,15 @@ export class FleetStore {
     const objects = new EncryptedStore(this.#adapter, { clock, secrets: () => keys ?? transport!.storeKeys!()! })
     await checkConditionalWrites(this.#adapter, { clock, signal })
     this.process ??= processName(await objects.processes?.register(signal), this.leaseMs)
-    return { objects, backups: new StoredBackups(objects, clock) }
+    return { objects, backups: new StoredBackups(objects, clock), probes: new Probes(this.#adapter, this.#options) }
   }
 
-  #saw(record: FleetRecord | undefined): void {
+  #saw(found: Found): Found {
+    const { record } = found
     this.last = record ?? this.last
     this.#seenGeneration = Math.max(this.#seenGeneration, record?.generation ?? 0)
+    this.onRecord?.(found)
+    return found
   }
 
   #timed<T>(answer: Promise<T>): Promise<T> {

@@ -1,31 +1,39 @@
 /**
  * All that a peer does with the option `store`, from its start to its stop. docs/internals/store.md has the design.
- * - Before it opens: restoration.ts and registration.ts.
- * - While it runs: record-keeper.ts, backup-keeper.ts, tie-breaker.ts and survivor.ts.
+ * - Before it opens: entry-check.ts, restoration.ts and registration.ts.
+ * - While it runs: record-keeper.ts, backup-keeper.ts, tie-breaker.ts, survivor.ts, store-check.ts and lost-record.ts.
  */
 import type { HealthCause } from '../../model/health-causes.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
 import type { JoiningContext, JoinStore, MemberContext, OpeningContext, Outcome, Stale } from '../join/context.js'
 import type { Discover } from '../join/discovery.js'
 import type { MemberState, StoredJoinState } from '../join/messages.js'
-import { addressesIn } from '../join/peer-query.js'
+import { addressesIn, type Requester } from '../join/peer-query.js'
 import type { Recovery } from '../join/recovery/recovery.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { OpenStore } from '../options/store-options.js'
 import { BackupKeeper } from './backup-keeper.js'
+import { EntryCheck } from './entry-check.js'
 import { FleetStore, type Found, waitingCause } from './fleet-store.js'
+import { LostRecord } from './lost-record.js'
+import { recordingSessions } from './outside-sessions.js'
 import { RecordKeeper } from './record-keeper.js'
 import { register } from './registration.js'
+import { hasOtherUrl } from './remembered-store.js'
 import { Restoration } from './restoration.js'
+import { StoreCheck } from './store-check.js'
 import { Survivor } from './survivor.js'
 import { TieBreaker } from './tie-breaker.js'
 
 export class MemberStore implements JoinStore {
   readonly #store: FleetStore
+  readonly #entry: EntryCheck
   readonly #restorations = new WeakMap<JoiningContext, Restoration>()
   #found: Found = {}
 
   constructor(options: ResolvedPeerOptions, openStore: OpenStore) {
     this.#store = new FleetStore(options, openStore)
+    this.#entry = new EntryCheck(this.#store)
   }
 
   get process(): string | undefined {
@@ -57,11 +65,25 @@ export class MemberStore implements JoinStore {
 
   begin(context: JoiningContext, members: readonly MemberState[], signal: AbortSignal): Promise<Outcome | undefined> {
     if (!this.#restorations.has(context)) this.#restorations.set(context, new Restoration(context, this.#store))
-    return this.#restorations.get(context)!.attempt(this.#found, members, signal).catch(waitingCause)
+    const { record } = this.#found
+    // A copy that is synchronised again has lost its mark.
+    const found =
+      record && this.#entry.isOnCopy ? { ...this.#found, record: { ...record, retired: true } } : this.#found
+    return this.#restorations.get(context)!.attempt(found, members, signal).catch(waitingCause)
+  }
+
+  refusal(
+    requester: Requester,
+    at: string,
+    list: DynamicConfig,
+    signal: AbortSignal,
+  ): Promise<HealthCause | undefined> {
+    return this.#entry.refusal(requester, at, list, signal).catch(waitingCause)
   }
 
   register(context: OpeningContext, member: Required<StoredJoinState>, returns: boolean): Promise<Stale | undefined> {
-    return register(context, this.#store, member, returns)
+    this.#store.isInDoubt ||= hasOtherUrl(context.options, member)
+    return register(context, this.#store, member, returns, this.#entry)
   }
 
   /** The tasks run until the core has stopped, because a member that stops may need a tie-break or a successor. */
@@ -69,21 +91,32 @@ export class MemberStore implements JoinStore {
     const { host } = member
     const context = { ...member, store: this.#store }
     const survivor = new Survivor(context, recovery)
-    const record = new RecordKeeper(context, replacing => void survivor.follow(replacing))
-    const backups = new BackupKeeper(context, record)
-    const tasks = [record, backups, new TieBreaker(context), survivor]
+    const check = new StoreCheck(context)
+    const lost = new LostRecord(context)
+    const record = new RecordKeeper(context, check, replacing => void survivor.follow(replacing))
+    const backups = new BackupKeeper(context, record, lost)
+    const tasks = [record, backups, new TieBreaker(context), survivor, check, lost]
     host.store = {
+      process: this.process,
+      guard: channel => recordingSessions(channel, context),
       mayPromote: members => record.mayPromote(members),
+      answer({ probe, storeLostMs }, from) {
+        if (storeLostMs !== undefined) lost.told(from.address, storeLostMs)
+        return probe === undefined ? undefined : check.answer(probe, from)
+      },
+      isRestoredElsewhere: (at, list) => check.isRestoredElsewhere(at, list),
       get canPromote() {
         return record.failure === undefined
       },
       get breaksTies() {
-        return !record.hasOutsiders && !record.hasConflict
+        return !record.hasOutsiders && !record.hasConflict && !context.store.isInDoubt
       },
       get causes() {
         const failure = tasks.map(task => task.failure).find(Boolean)
         const waits = survivor.waits && { ...survivor.waits, blocking: false }
-        return [failure, ...record.causes, backups.warning, waits].filter(cause => cause !== undefined)
+        return [failure, lost.cause, check.warning, ...record.causes, backups.warning, waits].filter(
+          cause => cause !== undefined,
+        )
       },
     }
     const stopping = new AbortController()

@@ -23,6 +23,7 @@ import {
   reviewRecord,
 } from './leader-rules.js'
 import { type FleetRecord, partsOf, type RecordContent, relationOf } from './record.js'
+import type { StoreCheck } from './store-check.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 
 /** One leadership of this peer. */
@@ -42,6 +43,7 @@ export class RecordKeeper extends StoreTask {
   /** The record is this leader's, so the backups are too. */
   ownsStore = false
   readonly #superseded: (record: FleetRecord) => void
+  readonly #check: Pick<StoreCheck, 'isMixed'>
   #leadership: Leadership | undefined
   /** The last record of this ensemble. It stands in for one that is lost. */
   #known: FleetRecord | undefined
@@ -53,8 +55,9 @@ export class RecordKeeper extends StoreTask {
   #hasBackup = false
   #hasRetired = false
 
-  constructor(context: StoreContext, superseded: (record: FleetRecord) => void) {
+  constructor(context: StoreContext, check: Pick<StoreCheck, 'isMixed'>, superseded: (record: FleetRecord) => void) {
     super(context)
+    this.#check = check
     this.#superseded = superseded
     this.#known = context.store.last
   }
@@ -68,9 +71,10 @@ export class RecordKeeper extends StoreTask {
     return this.#conflict !== undefined
   }
 
-  /** A member without the store may go on after the last member with one has ended. */
+  /** A member without this store may go on after the last member with it has ended. */
   get hasOutsiders(): boolean {
     const { core, links } = this.context.host
+    if (this.#check.isMixed) return true
     const isOld = ({ protocolHighest }: { protocolHighest: number }) => protocolHighest < STORE_SINCE
     return entriesIn(core.status.appliedList).some(({ process }) => process === undefined) || links.all.some(isOld)
   }

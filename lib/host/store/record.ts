@@ -29,7 +29,7 @@ export interface FleetRecord {
   readonly hasBackup?: boolean | undefined
   /** Directories from before this epoch may have writes that the fleet has lost. */
   readonly lossEpoch?: number | undefined
-  /** A member runs without the store, so the record may be stale. */
+  /** The record may be stale: a member has no store or another one, or one without a leader has repaired it. */
   readonly retired?: boolean | undefined
   /** When a restore has begun this ensemble, in ms since 1970. */
   readonly beganAt?: number | undefined

@@ -12,8 +12,10 @@ import type { OpeningContext, Stale } from '../join/context.js'
 import { entryOf } from '../join/entries.js'
 import type { MemberConfig, StoredJoinState } from '../join/messages.js'
 import { waitLog } from '../join/wait-log.js'
+import type { EntryCheck } from './entry-check.js'
 import { type FleetStore, waitingCause } from './fleet-store.js'
 import { type FleetRecord, processIn, type RecordContent, type Relation } from './record.js'
+import { keepingWaitedTime } from './waited-time.js'
 
 export interface RegistrationFacts {
   readonly record: FleetRecord | undefined
@@ -22,6 +24,8 @@ export interface RegistrationFacts {
   readonly memberConfig: MemberConfig
   readonly process: string
   readonly hasClientPort: boolean
+  /** Only the leader's write can show that this is its store. */
+  readonly needsLeaderWrite?: boolean
   /** False while a new member leaves the write to its leader. */
   readonly writes: boolean
 }
@@ -30,6 +34,8 @@ export interface RegistrationFacts {
 export type Registration = 'open' | 'again' | 'foreign' | Stale | RecordContent
 
 const LEADER_WRITES_MS = 1000
+/** A store that lacks a new member after this time is not its leader's. */
+const LEADER_WRITES_MS_MAX = 10_000
 const PAUSE_MS_MAX = 500
 
 /** Rejects with ENSEMBLE_MISMATCH, ABORTED, OPERATION_TIMEOUT, or an error of the store that no wait removes. */
@@ -38,20 +44,30 @@ export function register(
   store: FleetStore,
   member: Required<StoredJoinState>,
   isReturning: boolean,
+  check: Pick<EntryCheck, 'needsLeaderWrite' | 'missedLeaderWrite'>,
 ): Promise<Stale | undefined> {
   const { clock, random } = options
   const { timeoutMs, signal: outer } = options.join!
   const writesAt = clock.now() + (isReturning ? 0 : LEADER_WRITES_MS)
+  const needsLeaderWrite = !isReturning && check.needsLeaderWrite
   const hasClientPort = options.clientPort !== undefined
   const log = waitLog(clock, logger, 'waiting for the store')
   return within(clock, timeoutMs, outer, async signal => {
     for (let attempt = 0; !signal.aborted; attempt++) {
       try {
-        const outcome = await tryRegister(store, { ...member, hasClientPort, writes: clock.now() >= writesAt }, signal)
+        const outcome = await tryRegister(
+          store,
+          { ...member, hasClientPort, needsLeaderWrite, writes: clock.now() >= writesAt },
+          signal,
+        )
         // A new member has found a fleet that runs, whose leader reports the conflict.
         if (outcome === 'foreign' && isReturning) throw foreign()
         if (outcome === 'foreign' || outcome === 'open') return undefined
         if (outcome !== 'again') return outcome
+        if (needsLeaderWrite && clock.now() >= writesAt + LEADER_WRITES_MS_MAX) {
+          check.missedLeaderWrite(clock.now())
+          return 'displaced'
+        }
       } catch (error) {
         const cause = waitingCause(error)
         log(cause)
@@ -78,7 +94,8 @@ async function tryRegister(
   const relation = await store.relationTo(found, list, signal)
   const verdict = reviewRegistration({ ...member, record: found.record, relation, process: store.process! })
   if (typeof verdict === 'string') return verdict
-  return (await store.write(found, verdict, signal)) ? 'open' : 'again'
+  const write = () => store.write(found, verdict, signal)
+  return (await keepingWaitedTime(store, found.record!, member.incarnation, signal, write)) ? 'open' : 'again'
 }
 
 /** The last voter takes back its own end when it returns. */
@@ -90,6 +107,7 @@ export function reviewRegistration(facts: RegistrationFacts): Registration {
   const hasEnded = relation === 'own' && record.end !== undefined && record.end.by !== incarnation
   const isLeftOut = relation === 'successor' && (record.end ?? !entryOf(record.list, { id, incarnation }))
   if (hasEnded || isLeftOut) return list.version.epoch < (record.lossEpoch ?? 0) ? 'superseded' : 'displaced'
+  if (facts.needsLeaderWrite && processIn(record, incarnation) === undefined) return 'again'
   const addsClientPort = facts.hasClientPort && !record.hasClientPort
   if (!facts.writes && !addsClientPort) return processIn(record, incarnation) === process ? 'open' : 'again'
   const others = record.processes.filter(each => each.incarnation !== incarnation)

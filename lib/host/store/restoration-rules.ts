@@ -64,7 +64,11 @@ function whyNotRestored({ record, version }: Found, backup: StoredBackup | undef
     return damaged(`the record in the store is ${version === undefined ? 'missing' : 'damaged'}`, ifNoneRuns)
   if (record.retired) {
     const next = `Set VIVARIUM_JOIN to find it. ${offerOf(token, 'To go on from the backup, which may be old')}`
-    return blockingCause('store-conflict', 'the fleet has gone on with members that have no store', next)
+    return blockingCause(
+      'store-conflict',
+      'the fleet has gone on with members that have no store, or another one',
+      next,
+    )
   }
   if (backup === undefined)
     return record.hasBackup ? damaged('the backup is missing from the store', 'Put it back. To begin empty') : undefined

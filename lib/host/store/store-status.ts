@@ -1,8 +1,15 @@
-/** What autopilot and health know of a member's store. */
+/** What autopilot, joining and health know of a member's store. */
+import type { Channel } from '../../client/channel/channel.js'
 import type { HealthCause } from '../../model/health-causes.js'
 import type { Member } from '../../model/members/ensemble-config.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
+import type { PeerDescription, StoreAnswer, StoreQuery } from '../join/messages.js'
 
 export interface StoreStatus {
+  /** This peer's name in the record. */
+  readonly process?: string | undefined
+  /** For clients in other processes: the record has their sessions before they get a lease. */
+  guard(channel: Channel): Channel
   /** Whether the record has these members among its voters. If not, the leader writes them, and then publishes. */
   mayPromote(members: readonly Member[]): boolean
   /** False while the leader cannot write the record. */
@@ -10,4 +17,8 @@ export interface StoreStatus {
   /** Whether one of two voters can go on alone: every member has the store. */
   readonly breaksTies: boolean
   readonly causes: readonly HealthCause[]
+  /** The store's part of the answer to a query. Undefined without a probe. */
+  answer(query: StoreQuery, from: PeerDescription): Promise<StoreAnswer> | undefined
+  /** Whether the successor of `list`, which runs at this address, was restored from a copy of the store. */
+  isRestoredElsewhere(at: string, list: DynamicConfig): Promise<boolean>
 }

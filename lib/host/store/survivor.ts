@@ -85,11 +85,13 @@ export class Survivor extends StoreTask {
   }
 
   async #review(signal: AbortSignal): Promise<Outcome> {
-    const found = await this.context.store.read(signal)
+    const { store } = this.context
+    const found = await store.read(signal)
     const { record } = found
     const relation = record && relationOf(record.list, this.#recovery.succession.list)
     if (relation === 'successor') await this.follow(record!)
-    return relation === 'own' && !record!.retired ? this.#consider(found, record!, signal) : undefined
+    const decides = relation === 'own' && !record!.retired && !store.isInDoubt
+    return decides ? this.#consider(found, record!, signal) : undefined
   }
 
   async #consider(found: Found, record: FleetRecord, signal: AbortSignal): Promise<Outcome> {

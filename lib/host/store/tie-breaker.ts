@@ -7,11 +7,14 @@ import { quorumInEach } from '../../core/quorum/quorum.js'
 import type { TieBreakClaim } from '../../core/tie-break.js'
 import { STORE_RETRY_MS, TIE_BREAK_MS, TIE_CHECK_MS } from '../../model/timing.js'
 import { isAfter, isAtMost } from '../../model/zxid.js'
+import type { Found } from './fleet-store.js'
 import { type FleetRecord, relationOf } from './record.js'
 import { StoreTask } from './store-task.js'
 
 /** A voter that has lost asks again at this interval, because the winner may not have used its claim. */
 const LOST_MS = 1000
+/** Longer than a call that times out, and the leader's next round. */
+const STALE_RECORD_MS = 10_000
 
 /** Whether the record allows the claim. An earlier claim of another voter is closed by a later committed list. */
 export function mayClaim({ tieBreak, list, end }: FleetRecord, claimant: string, claim: TieBreakClaim): boolean {
@@ -19,8 +22,17 @@ export function mayClaim({ tieBreak, list, end }: FleetRecord, claimant: string,
   return isClosed && end === undefined && isAtMost(list.version, claim.logged)
 }
 
+/**
+ * A record that was repaired from memory may lack the claim of the other voter. So that one gets the time to write its
+ * own, or to lose its lease. A record that is retired for a member without a store lacks no claim.
+ */
+export function claimDelayMs({ retired, list }: FleetRecord, leaseMs = 0): number {
+  return retired && list.members.every(({ process }) => process !== undefined) ? Math.max(STALE_RECORD_MS, leaseMs) : 0
+}
+
 export class TieBreaker extends StoreTask {
   #stuckSince: number | undefined
+  #unchanged: { readonly version: string | undefined; readonly since: number } | undefined
 
   protected override get trigger(): string {
     const { core, links } = this.context.host
@@ -44,6 +56,7 @@ export class TieBreaker extends StoreTask {
     if (claim === undefined || !this.#isStuck()) return 0
     const isOwn = record !== undefined && relationOf(record.list, host.core.status.list) === 'own'
     if (!isOwn || !mayClaim(record, self.incarnation, claim)) return LOST_MS
+    if (store.isInDoubt || this.#unchangedMs(found) < claimDelayMs(record, store.leaseMs)) return LOST_MS
     const tieBreak = { winner: self.incarnation, logged: claim.logged }
     const voters = [...new Set([...record.voters, self.incarnation])]
     if ((await store.write(found, { ...record, tieBreak, voters }, signal)) === undefined) return STORE_RETRY_MS
@@ -51,6 +64,14 @@ export class TieBreaker extends StoreTask {
     host.push({ kind: 'tieBreakWon', logged: claim.logged })
     this.#stuckSince = undefined
     return TIE_CHECK_MS
+  }
+
+  /** The time counts only while the store answers, because the other voter cannot write during an outage. */
+  #unchangedMs({ version }: Found): number {
+    const { options, store } = this.context
+    const now = options.clock.now()
+    if (this.#unchanged === undefined || this.#unchanged.version !== version) this.#unchanged = { version, since: now }
+    return now - Math.max(this.#unchanged.since, store.failedAt ?? Number.NEGATIVE_INFINITY)
   }
 
   /** This voter may claim, and has no working quorum. Two voters that hear each other hold their election first. */

@@ -33,7 +33,9 @@ export class Succession {
 
   /** Acts on the members that a query has found: follows a successor, and tells the ensembles that are replaced. */
   async review(members: readonly Found<MemberState>[]): Promise<void> {
-    for (const { list } of members) if (succeeds(list, this.list)) await this.supersede(list)
+    const { store } = this.#context.host
+    for (const { at, list } of members)
+      if (succeeds(list, this.list) && !(await store?.isRestoredElsewhere(at, list))) await this.supersede(list)
     await Promise.all(members.filter(({ list }) => succeeds(this.list, list)).map(({ at }) => this.tell(at)))
   }
 

@@ -1,0 +1,361 @@
+/** A fleet has one store. Instances come with a copy or another store, and stores are swapped or emptied. */
+import { expect } from 'chai'
+import { StoreCheck } from '../../../../lib/host/store/store-check.js'
+import { hasCode } from '../../../../lib/model/errors.js'
+import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
+import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
+import { replaceMethod } from '../../mutants/mutant.js'
+import type { Instance } from './instance.js'
+import { type Story, storeRun } from './store-run.js'
+import type { StoredFleet } from './stored-fleet.js'
+import { isRecordWrite, RECORD, type StoreFault, storeFaults } from './virtual-store.js'
+
+const PREFIX = 'second/'
+const { TEST_SEED = 1 } = process.env
+
+/** A second store under the same URL. Like a copied directory, it says that the processes of the first have ended. */
+class SecondStore {
+  readonly users = new Set<VirtualPeer>()
+  readonly #fleet: StoredFleet
+
+  constructor(fleet: StoredFleet) {
+    this.#fleet = fleet
+    const adapter = fleet.store.adapter.bind(fleet.store)
+    const owners = new Map<string, VirtualPeer>()
+    fleet.store.adapter = (machine, ...rest) => {
+      const inner = adapter(machine, ...rest)
+      const at = (name: string) => (this.users.has(machine) ? PREFIX + name : name)
+      const isCopiedLock = (id: string) => this.users.has(machine) && !this.users.has(owners.get(id)!)
+      return {
+        ...inner,
+        read: (name, signal) => inner.read(at(name), signal),
+        write: (name, ...more) => inner.write(at(name), ...more),
+        delete: (name, signal) => inner.delete(at(name), signal),
+        processes: {
+          async register(signal) {
+            const id = await inner.processes!.register(signal)
+            owners.set(id, machine)
+            return id
+          },
+          stateOf: async (id, signal) => (isCopiedLock(id) ? 'ended' : inner.processes!.stateOf(id, signal)),
+        },
+      }
+    }
+  }
+
+  copy(): void {
+    const { objects } = this.#fleet.store
+    for (const [name, object] of [...objects]) if (!name.startsWith(PREFIX)) objects.set(PREFIX + name, object)
+  }
+
+  keepCopying(): void {
+    this.copy()
+    this.#fleet.time.after(300, () => this.keepCopying())
+  }
+
+  add(options: Instance['options'] = {}): Instance {
+    const [instance] = this.#fleet.add(1, options)
+    this.users.add(instance!.machine)
+    return instance!
+  }
+}
+
+function story(name: string, play: (fleet: StoredFleet, second: SecondStore) => Promise<void>, more?: Partial<Story>) {
+  it(name, async () => {
+    const whole = { ...more, name: `A1: ${name}`, play: (fleet: StoredFleet) => play(fleet, new SecondStore(fleet)) }
+    const { violation } = await storeRun(whole, Number(TEST_SEED))
+    expect(violation, violation?.message).to.equal(undefined)
+  })
+}
+
+const joinOf = (fleet: StoredFleet) => ({ join: () => fleet.wanted.map(({ machine }) => addressOf(machine.id)) })
+const says = (fleet: StoredFleet, instance: Instance, text: RegExp, withinMs: number) =>
+  fleet.until(
+    'A1',
+    () => !instance.causes.some(({ message }) => text.test(message)) && `${instance} does not say ${text}`,
+    withinMs,
+  )
+const hasNoConflict = (fleet: StoredFleet) =>
+  fleet.until('A1', () => fleet.wanted.some(each => each.reports('store-conflict')) && 'a conflict stays', 15_000)
+
+/** Members answer no probe, as in release 0.4. */
+const withoutProbes = { prepare: () => replaceMethod(StoreCheck.prototype, 'answer', () => () => undefined as never) }
+
+/** For a story that has two fleets on purpose, which the checkers of one fleet would report. */
+function allowTwoFleets(fleet: StoredFleet): void {
+  fleet.application.isIdle = true
+  fleet.writes.stepped = () => {}
+}
+
+/** A simulated store has no URL, so any that the directory remembers differs. */
+function startWithOtherUrl(instance: Instance): void {
+  const { notes } = instance.machine.disk
+  notes.set('join', JSON.stringify({ ...JSON.parse(notes.get('join')!), storeUrl: 'file:///mnt/former' }))
+  instance.start()
+}
+
+async function beginIdle(fleet: StoredFleet, count: number): Promise<Instance[]> {
+  const instances = fleet.add(count)
+  await fleet.until('A1', () => !instances.every(each => each.serves && each.votes) && 'the fleet does not begin')
+  await fleet.pass(6000)
+  return instances
+}
+
+describe('a fleet has one store', function () {
+  this.timeout(120_000)
+
+  describe('an instance on a copy', () => {
+    story(
+      'does not join, and its next process restores nothing when the fleet is out of reach',
+      async (fleet, second) => {
+        const [first] = await fleet.begin(1)
+        second.copy()
+        const stray = second.add()
+        await says(fleet, stray, /uses another store.*is a copy/, 3000)
+        expect(first!.machine.host!.core.status.list.members).to.have.length(1)
+        expect(first!.reports('store-conflict')).to.equal(false)
+        fleet.cutOff(stray)
+        stray.kill()
+        stray.start()
+        await fleet.wait('A1', [stray], 60_000)
+      },
+    )
+
+    story('neither joins nor restores if the copy is synchronised again and again', async (fleet, second) => {
+      await fleet.begin(1)
+      second.keepCopying()
+      const stray = second.add()
+      await fleet.wait('A1', [stray], 20_000)
+      await says(fleet, stray, /is a copy/, 6000)
+      fleet.cutOff(stray)
+      await fleet.wait('A1', [stray], 60_000)
+    })
+
+    story(
+      'does not open beside members that answer no probe, as one on their store does',
+      async (fleet, second) => {
+        await fleet.begin(2)
+        second.copy()
+        const stray = second.add()
+        await fleet.wait('A1', [stray], 20_000)
+        await says(fleet, stray, /is a copy/, 1000)
+      },
+      withoutProbes,
+    )
+
+    story(
+      'is refused when it returns with its disk, and returns with the right store',
+      async (fleet, second) => {
+        await fleet.begin(2)
+        const member = fleet.followers[0]!
+        second.copy()
+        await member.stop()
+        second.users.add(member.machine)
+        member.start()
+        await fleet.wait('A1', [member], 5000)
+        expect(member.errors[0]).to.include({ code: 'ENSEMBLE_MISMATCH' })
+        member.kill()
+        second.users.clear()
+        member.start()
+        await fleet.settle('A1')
+        await hasNoConflict(fleet)
+      },
+      { setting: { hasDisks: true } },
+    )
+
+    story(
+      'does not go on alone when it returns with its disk and another URL, and reaches no voter',
+      async (fleet, second) => {
+        await fleet.begin(2)
+        const member = fleet.followers[0]!
+        second.copy()
+        member.kill()
+        fleet.cutOff(member)
+        second.users.add(member.machine)
+        startWithOtherUrl(member)
+        await fleet.wait('A1', [member], 80_000)
+        await says(fleet, member, /not all voters have confirmed/, 1000)
+      },
+      { setting: { hasDisks: true } },
+    )
+
+    story('does not end the fleet, if it has restored the copy while that was out of reach', async (fleet, second) => {
+      allowTwoFleets(fleet)
+      const [first] = fleet.add(1)
+      await fleet.pass(6000)
+      second.copy()
+      const stray = second.add(joinOf(fleet))
+      fleet.cutOff(stray)
+      await fleet.until('A1', () => !stray.serves && 'the copy is not restored')
+      fleet.heal()
+      await fleet.never('A1', () => !first!.serves && 'the fleet has ended', 20_000)
+      fleet.hasWarned('A1', /a second fleet runs on a copy/)
+    })
+  })
+
+  story(
+    'another URL of the same store costs no tie-break',
+    async fleet => {
+      const instances = await fleet.begin(2)
+      for (const each of instances) each.kill()
+      for (const each of instances) startWithOtherUrl(each)
+      await fleet.settle('A1')
+      await hasNoConflict(fleet)
+      fleet.leader.kill()
+      await fleet.takeWrites('A1', fleet.wanted, 5000)
+    },
+    { setting: { hasDisks: true } },
+  )
+
+  story(
+    'an instance with the store of another fleet does not join, and leaves its record alone',
+    async (fleet, second) => {
+      allowTwoFleets(fleet)
+      await fleet.stop(await beginIdle(fleet, 1))
+      second.copy()
+      const { objects } = fleet.store
+      for (const name of [RECORD, 'backup']) objects.delete(name)
+      await beginIdle(fleet, 1)
+      const record = objects.get(PREFIX + RECORD)
+      await says(fleet, second.add(joinOf(fleet)), /uses another store.*belongs to another fleet/, 3000)
+      expect(objects.get(PREFIX + RECORD)).to.equal(record)
+    },
+  )
+
+  for (const role of ['leader', 'follower'])
+    story(
+      `only the leader goes on in a partition, after the store of the ${role} was swapped`,
+      async (fleet, second) => {
+        await fleet.begin(2)
+        const [leader, follower] = [fleet.leader, fleet.followers[0]!]
+        second.copy()
+        second.users.add((role === 'leader' ? leader : follower).machine)
+        for (const each of [follower, leader]) await says(fleet, each, /use another store/, 11_000)
+        fleet.cutOff(follower)
+        await fleet.takeWrites('A1', [leader], 30_000)
+        await fleet.pass(15_000)
+        await fleet.wait('A1', [follower], 15_000)
+      },
+    )
+
+  story('a store that is swapped back decides again', async (fleet, second) => {
+    await fleet.begin(2)
+    second.users.add(fleet.followers[0]!.machine)
+    await says(fleet, fleet.leader, /use another store/, 11_000)
+    second.users.clear()
+    await hasNoConflict(fleet)
+    await fleet.pass(3000)
+    fleet.leader.kill()
+    await fleet.takeWrites('A1', fleet.wanted, 5000)
+  })
+
+  story(
+    'a second instance with an empty store and join gets no vote, and does not go on alone',
+    async (fleet, second) => {
+      const [first] = await fleet.begin(1)
+      const stray = second.add(joinOf(fleet))
+      await fleet.never('A1', () => stray.votes && `${stray} votes`, 20_000)
+      for (const each of [first!, stray]) await says(fleet, each, /use another store/, 1000)
+      fleet.cutOff(stray)
+      await fleet.pass(15_000)
+      await fleet.wait('A1', [stray], 20_000)
+    },
+  )
+
+  for (const size of [1, 2, 3])
+    story(
+      `a rollout with join moves a fleet of ${size} to an empty store, and retires the old one`,
+      async (fleet, second) => {
+        for (const old of await fleet.begin(size)) {
+          await fleet.takeWrites('A3', [second.add(joinOf(fleet))], 10_000)
+          await old.stop()
+        }
+        await fleet.settle('A3')
+        await hasNoConflict(fleet)
+        fleet.hasHadEnsembles('A3', 1)
+        fleet.areUndisturbed('A3')
+        await fleet.stop(fleet.wanted)
+        await fleet.takeWrites('A3', [second.add()], 15_000)
+        await fleet.reports('A3', fleet.add(1)[0]!, 'store-conflict', 20_000)
+      },
+    )
+
+  describe('after the store is emptied', () => {
+    story('a voter without a leader writes the record again, and then wins the tie-break', async fleet => {
+      await fleet.begin(2)
+      fleet.leader.kill()
+      fleet.store.objects.clear()
+      await fleet.until('A9', () => !fleet.store.objects.has(RECORD) && 'the record stays missing', 1500)
+      fleet.add(1)
+      await fleet.takeWrites('A9', fleet.wanted, 20_000)
+      fleet.hasHadEnsembles('A9', 1)
+    })
+
+    story('a voter that has missed a tie-break does not win a second one', async fleet => {
+      await fleet.begin(2)
+      const [winner, loser] = [fleet.leader, fleet.followers[0]!]
+      fleet.failStore(storeFaults.refusing, loser)
+      fleet.cutOff(loser)
+      await fleet.pass(15_000)
+      fleet.store.faults.clear()
+      fleet.failStore(storeFaults.refusing, winner)
+      fleet.store.objects.clear()
+      await fleet.wait('A9', [loser], 6000)
+      fleet.store.faults.clear()
+      await fleet.wait('A9', [loser], 20_000)
+    })
+
+    async function loseTheRace(fleet: StoredFleet): Promise<[first: Instance, second: Instance]> {
+      allowTwoFleets(fleet)
+      const [first] = await beginIdle(fleet, 1)
+      await first!.zk!.create('/data')
+      fleet.failStore(storeFaults.refusing, first)
+      fleet.store.objects.clear()
+      const [second] = await beginIdle(fleet, 1)
+      fleet.heal()
+      await says(fleet, first!, /a second fleet has taken the store/, 3000)
+      await says(fleet, second!, /a first fleet runs at/, 1000)
+      return [first!, second!]
+    }
+
+    story('a second fleet is not healthy, and the first takes the store back once that is emptied', async fleet => {
+      const [first, second] = await loseTheRace(fleet)
+      await fleet.never('A9', () => second.machine.opened!.health().ok && 'the second fleet is healthy', 40_000)
+      await second.stop()
+      fleet.store.objects.clear()
+      await hasNoConflict(fleet)
+      await first.stop()
+      const [next] = await beginIdle(fleet, 1)
+      await next!.zk!.get('/data')
+    })
+
+    story('the last voter of the first fleet does not stop without an error', async fleet => {
+      const [first] = await loseTheRace(fleet)
+      await first.stop()
+      expect(first.errors.some(error => hasCode(error, 'STORAGE_FAILED'))).to.equal(true)
+    })
+  })
+
+  for (const storeLeaseMs of [undefined, 20_000])
+    story(
+      `a bucket that takes one write a second for each key serves a fleet ${storeLeaseMs ? 'with' : 'without'} a lease`,
+      async fleet => {
+        const writtenAt = new Map<string, number>()
+        const limited: StoreFault = (call, usual) => {
+          if (!isRecordWrite(call) && !(call.kind === 'write' && call.name.startsWith('probe'))) return undefined
+          if (fleet.time.now() < (writtenAt.get(call.name) ?? -1000) + 1000) return storeFaults.refusing(call, usual)
+          return void writtenAt.set(call.name, fleet.time.now())
+        }
+        fleet.failStore(limited)
+        await fleet.takeWrites('A7', fleet.add(6), 30_000)
+        await fleet.settle('A7')
+        for (const old of fleet.wanted.slice(0, 4)) await old.stop()
+        await fleet.settle('A7')
+        fleet.areUndisturbed('A7')
+        fleet.leader.kill()
+        await fleet.takeWrites('A7', fleet.wanted, 8000)
+        fleet.hasHadEnsembles('A7', 1)
+      },
+      { setting: { storeLeaseMs } },
+    )
+})
