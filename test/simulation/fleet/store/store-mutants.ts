@@ -43,7 +43,9 @@ function writeWithoutCondition(): Undo {
   return replaceMethod(FleetStore.prototype, 'write', write => {
     return async function (this: FleetStore, _, content, signal) {
       for (;;) {
-        const written = await write.call(this, await this.read(signal), content, signal)
+        // Such a write does not see the record that it replaces, so no assertion compares the two.
+        const { version } = await this.read(signal)
+        const written = await write.call(this, { version }, content, signal)
         if (written !== undefined) return written
       }
     }
