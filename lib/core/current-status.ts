@@ -59,7 +59,8 @@ export function leadershipOf({ roles: { leader }, service }: StatusParts): Leade
   return {
     followers,
     observers: active.length - followers,
-    learners: all.map(({ peer, acked }) => ({ peer, acked })),
+    learners: all.map(({ peer, acked, pong }) => ({ peer, acked, pong })),
+    ping: leader.lastPing,
     pendingSyncs,
     since: leader.establishedAt,
     deadlines,

@@ -68,7 +68,9 @@ export interface LeadershipStatus {
   readonly followers: number
   readonly observers: number
   /** Each peer that is linked to this leader as a learner, member or not, with the end of its durable log. */
-  readonly learners: readonly { readonly peer: PeerId; readonly acked: Zxid }[]
+  readonly learners: readonly { readonly peer: PeerId; readonly acked: Zxid; readonly pong: number }[]
+  /** The number of the last ping. A learner's `pong` is that of the last one which it has answered. */
+  readonly ping: number
   /** Syncs that wait for earlier proposals. */
   readonly pendingSyncs: number
   /** Monotonic time at which it was established. */

@@ -236,6 +236,10 @@ export class Leader implements Leadership {
     return this.log.committed
   }
 
+  get lastPing(): number {
+    return this.#heartbeat.number
+  }
+
   get confirmedPing(): number {
     return this.#heartbeat.confirmed
   }

@@ -4,6 +4,7 @@
  * - A voter that follows tracks the members' health too, so that no wait begins again when it leads.
  * - One change is in flight at a time. It is a compare-and-set, so it never undoes an operator's concurrent change.
  * - A change that this peer has not sent yet is abandoned when its leadership ends.
+ * - While a member departs, votes move only to a quorum that has answered since the decision (answers.ts).
  * - Each change is logged. Each reason to wait is logged when it first applies.
  */
 
@@ -11,6 +12,7 @@ import type { LeadershipStatus } from '../../core/peer-status.js'
 import { quorumOf } from '../../core/quorum/quorum.js'
 import { hasCode } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
+import { changedMembers } from '../../model/members/changed-members.js'
 import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import { RELINK_MS } from '../../model/timing.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
@@ -18,6 +20,7 @@ import { scheduleCheck } from '../../platform/waits.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { AutopilotReport } from '../status/status-report.js'
+import { Answers } from './answers.js'
 import { decide, type Step, stayCorrection } from './decide.js'
 import { Departures } from './departures.js'
 import { type ChangeOptions, type MemberHost, submitChange } from './member-changes.js'
@@ -41,6 +44,9 @@ interface LeaderState {
   /** Why the last change failed, and when the next may be tried. */
   refusal?: { readonly reason: string; readonly until: number } | undefined
 }
+
+/** The change was not sent, and the next decision need not wait. */
+class NoAnswer extends Error {}
 
 const CHECK_EVERY_MS_MAX = 250
 const FOLLOW_EVERY_MS_MAX = 500
@@ -204,8 +210,9 @@ class Autopilot {
     // Log the reason first, because a leader that removes itself may never get the response.
     if (!leaderState.refusal?.reason.endsWith(reason))
       this.#host.logger[step.isSilent ? 'debug' : 'info'](`autopilot ${reason}`)
+    const { signal } = leaderState.ended
     try {
-      await submitChange(this.#host, this.#peer, change, { signal: leaderState.ended.signal })
+      await submitChange(this.#host, this.#peer, change, { signal, confirm: this.#confirmation(step, signal) })
       leaderState.refusal = undefined
       const decisions = [...this.#report.decisions, { at: clock.wall(), reason }].slice(-DECISIONS_KEPT)
       if (!step.isSilent) this.#publish({ decisions })
@@ -213,6 +220,8 @@ class Autopilot {
       // CLOSED is tried again at once: a peer that stops closes all its sessions, also that of this change.
       if (hasCode(error, 'BAD_VERSION') || hasCode(error, 'RECONFIG_IN_PROGRESS')) {
         this.#host.logger.info('autopilot decides again: another change of the members came first')
+      } else if (error instanceof NoAnswer) {
+        this.#host.logger.info(`autopilot decides again: ${error.message}`)
       } else if (!hasCode(error, 'CLOSED')) {
         const failure = `a change failed (${(error as Error).message}); it ${reason}`
         leaderState.refusal = { reason: failure, until: clock.now() + protocol.tickMs }
@@ -220,6 +229,16 @@ class Autopilot {
     }
     this.#isChanging = false
     this.#check()
+  }
+
+  #confirmation({ change, movesVotes }: Step, signal: AbortSignal): (() => Promise<void>) | undefined {
+    if (!movesVotes || !this.#departures.isAnyDeparting) return undefined
+    const { core } = this.#host
+    const answers = new Answers(core, this.#peer.clock)
+    const next = { version: change.version, members: changedMembers(core.status.list.members, change) }
+    return async () => {
+      if (!(await answers.fromQuorum(next, signal))) throw new NoAnswer('too few of the next voters answer')
+    }
   }
 
   #publish(changes: Partial<AutopilotReport>): void {

@@ -140,6 +140,10 @@ export class Departures {
     return [this.#gathering.until, this.#quietAt, this.own?.leadsUntil ?? Number.POSITIVE_INFINITY]
   }
 
+  get isAnyDeparting(): boolean {
+    return this.#departing.size + this.#intents.size > 0
+  }
+
   /** More departures are expected, so the leader makes no change yet. */
   get isGathering(): boolean {
     return this.#dependencies.clock.now() < this.#gathering.until

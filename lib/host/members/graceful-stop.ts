@@ -155,10 +155,13 @@ export class GracefulStop {
     const list = committedList(this.#host)
     const voters = votersOf(list)
     const others = list.members.filter(({ id }) => id !== this.#options.id)
+    const { core, departure, store } = this.#host
+    // With a store, the last backup must not wait until the link of a frozen standby closes.
+    const liveness = store && core.liveness(this.#options.clock.now())
     // The loser of a tie-break stays in the list as a standby, also if it has crashed.
-    const isAbsent = (id: PeerId) => this.#mayBeSmall && this.#host.departure?.absent.has(id)
+    const isAbsent = (id: PeerId) => (this.#mayBeSmall && departure?.absent.has(id)) || liveness?.get(id)?.isSilent
     const maySucceed = ({ id, standby, leaving }: Member) =>
-      voters.has(id) || (standby && !isAbsent(id)) || leaving || this.#host.departure?.leaves(id)
+      voters.has(id) || (standby && !isAbsent(id)) || leaving || departure?.leaves(id)
     return list.former === undefined && (others.length === list.members.length || !others.some(maySucceed))
   }
 

@@ -37,6 +37,11 @@ export interface MemberHost {
 
 export type ChangeOptions = Pick<ResolvedPeerOptions, 'random' | 'transport'>
 
+interface ChangeCall extends CallOptions {
+  /** Runs when the session is open. If it rejects, the change is not sent. */
+  readonly confirm?: (() => Promise<void>) | undefined
+}
+
 /**
  * Resolves with the new list, or a later one, when the former voters are no longer needed.
  * Rejects as `peer.reconfigure` does, by default after 30 s. It never retries a request.
@@ -45,7 +50,7 @@ export function submitChange(
   host: Pick<MemberHost, 'channel'>,
   options: ChangeOptions,
   change: MemberChange,
-  call: CallOptions = {},
+  call: ChangeCall = {},
 ): Promise<DynamicConfig> {
   return submitOver(host.channel(), options, change, call)
 }
@@ -55,7 +60,7 @@ export async function submitOver(
   channel: Channel,
   { random, transport }: ChangeOptions,
   change: MemberChange,
-  { signal, timeout }: CallOptions,
+  { signal, timeout, confirm }: ChangeCall,
 ): Promise<DynamicConfig> {
   const foreign = foreignEntry(change, transport)
   if (foreign !== undefined) {
@@ -65,8 +70,9 @@ export async function submitOver(
   const session = new Session(channel, resolveClientOptions({ timeout: timeout && Math.ceil(timeout) }), random)
   const scope = session.scope(signal, timeout)
   await session.open(new Watches(session), scope)
+  const send = () => changeMembers(session, change, scope)
   // Closing needs a quorum, so the caller does not wait for it.
-  return changeMembers(session, change, scope).finally(() => void session.close())
+  return (confirm?.().then(send) ?? send()).finally(() => void session.close())
 }
 
 /** The newest list that this peer knows to be committed. A removed member may hear of it only from another's view. */
