@@ -14,7 +14,6 @@ import { hasCode } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import { changedMembers } from '../../model/members/changed-members.js'
 import { type Member, votersOf } from '../../model/members/ensemble-config.js'
-import { RELINK_MS } from '../../model/timing.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { scheduleCheck } from '../../platform/waits.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
@@ -23,7 +22,7 @@ import type { AutopilotReport } from '../status/status-report.js'
 import { Answers } from './answers.js'
 import { decide, type Step, stayCorrection } from './decide.js'
 import { Departures } from './departures.js'
-import { type ChangeOptions, type MemberHost, submitChange } from './member-changes.js'
+import { type ChangeOptions, type MemberHost, seemsEnded, submitChange } from './member-changes.js'
 import { MemberHealthTracker } from './member-health.js'
 import { idsOf, type Situation } from './voter-safety.js'
 
@@ -135,12 +134,10 @@ class Autopilot {
       this.#cancelCheck = scheduleCheck(clock, Math.min(protocol.tickMs / 2, FOLLOW_EVERY_MS_MAX), () => this.#check())
   }
 
-  /** The address of such a member refuses connections, or its link was closed. A partition is only silent. */
   #ended({ list, health }: Pick<Situation, 'list' | 'health'>): ReadonlySet<PeerId> {
     const hasEnded = ({ id, volatile }: Member) => {
       const { awayMs } = health.get(id)!
-      const errors = volatile && awayMs !== undefined ? this.#host.links.neighbours.errorsOf(id) : []
-      return errors.some(error => error.isVacant || (error.health === 'member-down' && awayMs! >= RELINK_MS))
+      return volatile && awayMs !== undefined && seemsEnded(this.#host, id, awayMs)
     }
     return new Set(idsOf(list.members.filter(hasEnded)))
   }

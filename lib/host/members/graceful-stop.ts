@@ -26,7 +26,14 @@ import {
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Departures } from './departures.js'
-import { type ChangeOptions, committedList, type MemberHost, nextChange, submitChange } from './member-changes.js'
+import {
+  type ChangeOptions,
+  committedList,
+  type MemberHost,
+  nextChange,
+  seemsEnded,
+  submitChange,
+} from './member-changes.js'
 import { idsOf, isStandby } from './voter-safety.js'
 
 const STATES = [
@@ -196,8 +203,7 @@ export class GracefulStop {
    */
   #waitMs(departures: Departures): number {
     const { id } = this.#options
-    const { core, links } = this.#host
-    const { list, serving, confirming, leader } = core.status
+    const { list, serving, confirming, leader } = this.#host.core.status
     const { notices, linked, answer } = departures
     const lists = [list, committedList(this.#host)]
     const isChanging = lists.some(({ former }) => former !== undefined)
@@ -212,8 +218,7 @@ export class GracefulStop {
     const hasLeader = leader !== undefined && (serving || confirming)
     if (this.#leaves) {
       // An election closes links, so only a refused connection shows that a voter has ended.
-      const mayRun = (peer: PeerId) =>
-        linked.has(peer) || !links.neighbours.errorsOf(peer).some(({ isVacant }) => isVacant)
+      const mayRun = (peer: PeerId) => linked.has(peer) || !seemsEnded(this.#host, peer)
       const mayCommit = hasLeader || memberSets.some(members => mayElect(members, mayRun))
       return mayCommit && !this.#hasLeft() ? Number.POSITIVE_INFINITY : 0
     }

@@ -8,14 +8,17 @@ import { Session } from '../../client/session/session.js'
 import { Watches } from '../../client/streams/watches.js'
 import { badArguments, type CallOptions, resolveClientOptions } from '../../client/values/client-options.js'
 import type { Input } from '../../core/input.js'
+import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig, MemberChange } from '../../model/members/member-list.js'
+import { RELINK_MS } from '../../model/timing.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 import { waitFor } from '../../platform/waits.js'
 import type { Lifecycle } from '../lifecycle.js'
 import type { Links } from '../links/links.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { judgeEnd } from '../process-end.js'
 import type { SteppedCore } from '../stepped-core.js'
 import type { StoreStatus } from '../store/store-status.js'
 import type { Departures } from './departures.js'
@@ -78,6 +81,17 @@ export async function submitOver(
 /** The newest list that this peer knows to be committed. A removed member may hear of it only from another's view. */
 export function committedList({ core, links }: Pick<MemberHost, 'core' | 'links'>): DynamicConfig {
   return links.known.committed ?? core.status.appliedList
+}
+
+/**
+ * Whether the links hint at the end of a member's process. That suffices for a change which a quorum commits, and to
+ * end a wait. A partition is only silent, and gives no hint.
+ * @param awayMs for how long it has been away. A process that runs has replaced a closed link after `RELINK_MS`.
+ */
+export function seemsEnded({ links, store }: Pick<MemberHost, 'links' | 'store'>, id: PeerId, awayMs = 0): boolean {
+  const errors = links.neighbours.errorsOf(id)
+  const isVacant = errors.some(error => error.isVacant || (error.health === 'member-down' && awayMs >= RELINK_MS))
+  return judgeEnd({ address: isVacant ? 'vacant' : 'silent', store: store && {} }) !== 'none'
 }
 
 /** Resolves after the next change of the status, or after `limitMs`. */
