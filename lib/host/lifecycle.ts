@@ -22,11 +22,16 @@ const allowed: Readonly<Record<LifecycleState, readonly LifecycleState[]>> = {
 }
 
 /** A key of the error. It is a string, because a symbol does not reach another thread. */
-const IS_LEFT_OUT = 'isLeftOut'
+const LEFT_OUT = 'leftOut'
 
 /** Whether a healthy member has failed only because it is out of its fleet. A new peer with its options can join. */
 export function isLeftOut(error: ZooKeeperError | undefined): boolean {
-  return error !== undefined && IS_LEFT_OUT in error
+  return error !== undefined && LEFT_OUT in error
+}
+
+/** The store's name for the peer that was left out. */
+export function leftOutProcess(error: ZooKeeperError): string | undefined {
+  return Reflect.get(error, LEFT_OUT)
 }
 
 export class Lifecycle {
@@ -57,10 +62,10 @@ export class Lifecycle {
     this.#error = new ZooKeeperError(code, message, cause === undefined ? {} : { cause })
   }
 
-  failAsLeftOut(code: ErrorCode, message: string): void {
+  failAsLeftOut(code: ErrorCode, message: string, process: string | undefined): void {
     if (this.ended) return
     this.fail(code, message)
-    Object.defineProperty(this.#error, IS_LEFT_OUT, { value: true })
+    Object.defineProperty(this.#error, LEFT_OUT, { value: process })
   }
 
   refusal(): ZooKeeperError | undefined {

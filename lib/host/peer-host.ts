@@ -99,7 +99,7 @@ export class PeerHost implements StatusSource {
         logger: this.logger,
         inspect: question => this.inspect(question),
         ownReport: () => reportForOthers(this),
-        heldUntil: session => core.heldUntil(session, clock.now()),
+        heldUntil: session => (this.hasStopped ? undefined : core.heldUntil(session, clock.now())),
         lookUp: (client, request) => {
           const now = clock.now()
           if (!this.#stepper.mayLookUp() || this.parts.stalls.isKnownPending) return undefined
@@ -166,7 +166,8 @@ export class PeerHost implements StatusSource {
   }
 
   channel(options?: ChannelOptions): Channel {
-    return this.parts.channels.channel(options)
+    const channel = this.parts.channels.channel(options)
+    return options?.embedded === false ? (this.store?.guard(channel) ?? channel) : channel
   }
 
   endSessions(limitMs: number): Promise<number> {
@@ -275,7 +276,7 @@ export class PeerHost implements StatusSource {
   failAsLeftOut(code: ErrorCode, message: string): void {
     if (this.#stepper.stopped) return
     const isStopping = this.#closing !== undefined || this.departure?.own !== undefined
-    if (!isStopping) this.#lifecycle.failAsLeftOut(code, message)
+    if (!isStopping) this.#lifecycle.failAsLeftOut(code, message, this.store?.process)
     this.publish()
     this.fail(code, message)
   }

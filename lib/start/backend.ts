@@ -15,6 +15,8 @@ import type { Environment, Variables } from './variables.js'
 export interface Backend {
   readonly client: Client<unknown>
   readonly peer?: OpenedPeer | undefined
+  /** Where the others reach this member. */
+  readonly address?: string | undefined
   readonly remote?: Remote
   /** The peer opens only when this process listens, because PM2 then stops the former one. */
   readonly isTakingOver?: boolean

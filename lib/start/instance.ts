@@ -129,7 +129,11 @@ class Instance {
       // A lone peer is its own quorum.
       const isAtOnce = this.#variables.mode === 'lone' && !backend.isTakingOver
       await this.#session(backend, wait || isAtOnce ? timeout : undefined, signal)
-      internalsOf(backend.client).started ??= { env: this.#env, beforeStop: stop => this.#shutdown.beforeStop(stop) }
+      internalsOf(backend.client).started ??= {
+        env: this.#env,
+        address: backend.address,
+        beforeStop: stop => this.#shutdown.beforeStop(stop),
+      }
       this.#client ??= this.#started(backend.client, backend)
       if (codec === undefined || codec === this.#codec) return this.#client
       return this.#started(backend.client.withCodec(codec), backend)

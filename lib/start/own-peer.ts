@@ -9,8 +9,9 @@ import cluster from 'node:cluster'
 import type { Socket } from 'node:net'
 import { type Client, openClient } from '../client/client.js'
 import { internalsOf } from '../client/session/client-internals.js'
-import { isLeftOut } from '../host/lifecycle.js'
+import { isLeftOut, leftOutProcess } from '../host/lifecycle.js'
 import { resolvePeerOptions } from '../host/options/peer-options.js'
+import type { StoreOptions } from '../host/options/store-options.js'
 import { clientAccess, type OpenedPeer } from '../host/peer.js'
 import { recentStatus } from '../host/status/peer-inspection.js'
 import { ZooKeeperError } from '../model/errors.js'
@@ -31,6 +32,8 @@ import { type Instances, keepQuorum, type Pm2, pm2Of, takeOver } from './pm2.js'
 
 /** The pause before a new peer doubles from the first to the last value, until a peer has lasted that long. */
 const [REOPEN_MS, REOPEN_MS_MAX] = [100, 30_000]
+/** The record has long dropped the earlier ones. */
+const FORMER_KEPT = 16
 
 /** What depends on the sockets, the DNS and the files of the machine. The simulation has its own. */
 export interface Machine {
@@ -44,13 +47,16 @@ function systemMachine(dependencies: BackendDependencies): Machine {
   return { sockets, options: () => ownOptions(dependencies, sockets, pm2Of(env) !== undefined) }
 }
 
+/** Gets each reason for which the peer has not opened yet. */
+type Waiting = (cause: HealthCause) => void
+
 interface OwnPeerDependencies extends BackendDependencies {
   readonly sockets: Machine['sockets']
   readonly pm2: Pm2 | undefined
   readonly instances: Instances | undefined
   readonly warning: HealthCause | undefined
-  /** @param waiting gets each reason for which the peer has not opened yet */
-  openNext(waiting: (cause: HealthCause) => void): Promise<OpenedPeer>
+  readonly address: string | undefined
+  openWith(more: StoreOptions, waiting: Waiting): Promise<OpenedPeer>
 }
 
 /** Resolves when the peer has opened, or has locked its directory, listens, and looks for the others. */
@@ -62,7 +68,7 @@ export async function openOwnPeer(
   const pm2 = pm2Of(env)
   const warning = aloneByMistake(variables, env, dependencies.whyAlone)
   const opener = threadChoice(dependencies)
-  const { make, instances } = await options()
+  const { make, instances, address } = await options()
   const running = await sockets.running()
   const inOwnPlace = running.filter(sockets.isInOwnPlace)
   // A second instance of the service is no script. `Peer.open` refuses it.
@@ -73,11 +79,8 @@ export async function openOwnPeer(
   const { warn } = guarded
   const channel = new OpeningChannel({ clock, dataBytesMax: protocol.dataBytesMax, warn }, historyKept !== undefined)
   const client = await openClient(channel, dependencies.client, random)
-  const store = dependencies.peer?.store
-  const shared = typeof store === 'object' && { store: sharedByPeers(store) }
-  const makeNext = () => ({ ...make(), ...shared })
-  const openNext: OwnPeerDependencies['openNext'] = waiting => opener(makeNext, clock, waiting)
-  const backend = new OwnPeer(client, channel, { ...dependencies, sockets, pm2, instances, warning, openNext })
+  const openWith = (more: StoreOptions, waiting: Waiting) => opener(() => ({ ...make(), ...more }), clock, waiting)
+  const backend = new OwnPeer(client, channel, { ...dependencies, sockets, pm2, instances, warning, address, openWith })
   if (warning !== undefined) warn(`${warning.message}. ${warning.next}`, { health: warning.code })
   const replacesTheOnly = cluster.isWorker && running.length > 0 && running.length === inOwnPlace.length
   await backend.open(replacesTheOnly)
@@ -86,6 +89,7 @@ export async function openOwnPeer(
 
 class OwnPeer implements Backend {
   readonly client: Client<unknown>
+  readonly address: string | undefined
   peer: OpenedPeer | undefined
   isTakingOver = false
   readonly #channel: OpeningChannel
@@ -98,10 +102,13 @@ class OwnPeer implements Backend {
   #keepingQuorum: Promise<void> | undefined
   /** The last session of the former peer. */
   #formerSession = 0n
+  /** The store's names for the former peers. The platform cannot prove their end while this process runs. */
+  #formerProcesses: readonly string[] = []
   #reopenings = 0
 
   constructor(client: Client<unknown>, channel: OpeningChannel, dependencies: OwnPeerDependencies) {
     this.client = client
+    this.address = dependencies.address
     this.#channel = channel
     this.#dependencies = dependencies
     onEnd(client, failure => {
@@ -118,12 +125,12 @@ class OwnPeer implements Backend {
    * then. It resolves earlier for the only instance, and after `RELOAD_WAIT_MS`. Then calls wait.
    */
   async open(replacesTheOnly: boolean): Promise<void> {
-    const { pm2, variables, signal, guarded, sockets, openNext } = this.#dependencies
+    const { pm2, variables, signal, guarded, sockets } = this.#dependencies
     const formerRuns = async () => (await sockets.running()).some(sockets.isInOwnPlace)
     let cancelLimit: (() => void) | undefined
     await new Promise<void>(resolve => {
       const open = () =>
-        openNext(cause => {
+        this.#openNext(cause => {
           this.#waitsFor = cause
           this.#listen()
           resolve()
@@ -185,6 +192,12 @@ class OwnPeer implements Backend {
     })
   }
 
+  #openNext(waiting: Waiting): Promise<OpenedPeer> {
+    const { peer: given, openWith } = this.#dependencies
+    const adapter = typeof given?.store === 'object' && { store: withoutClose(given.store) }
+    return openWith({ ...adapter, formerProcesses: this.#formerProcesses }, waiting)
+  }
+
   readonly #opened = (peer: OpenedPeer): void => {
     const { channel, leaseLost, onEnded, addWarning } = clientAccess.get(peer)!
     const { warning, pm2, instances, guarded, signal, ended } = this.#dependencies
@@ -203,6 +216,7 @@ class OwnPeer implements Backend {
       if (!isLeftOut(error) || signal.aborted)
         return ended(new ZooKeeperError(error.code, `the peer has failed: ${error.reason}`, { cause: error }))
       if (clock.now() - openedAt >= REOPEN_MS_MAX) this.#reopenings = 0
+      this.#formerProcesses = this.#formerProcesses.concat(leftOutProcess(error) ?? []).slice(-FORMER_KEPT)
       this.#opening = this.#replace(peer).then(this.#opened, this.#refused)
     })
   }
@@ -214,7 +228,7 @@ class OwnPeer implements Backend {
 
   /** Ends the session and its leases synchronously. Resolves with the next peer. */
   async #replace(former: OpenedPeer): Promise<OpenedPeer> {
-    const { pm2, guarded, signal, openNext } = this.#dependencies
+    const { pm2, guarded, signal } = this.#dependencies
     const afterMs = backOff(this.#reopenings++, REOPEN_MS, REOPEN_MS_MAX)
     guarded.warn('this instance needs no restart: its session has expired, and it joins with a new peer', { afterMs })
     this.peer = undefined
@@ -227,7 +241,7 @@ class OwnPeer implements Backend {
     await pause(this.#channel.clock, afterMs, signal)
     signal.throwIfAborted()
     const open = () =>
-      openNext(cause => {
+      this.#openNext(cause => {
         this.#waitsFor = cause
       })
     // `keepQuorum` of another instance may have taken the directory meanwhile.
@@ -235,16 +249,11 @@ class OwnPeer implements Backend {
   }
 }
 
-/** The application's adapter serves each peer in turn. So no peer closes it, and the process registers only once. */
-function sharedByPeers(store: Store): Store {
-  const { processes } = store
-  let id: string | undefined
+/** The application's adapter serves each peer in turn, so no peer may close it. */
+function withoutClose(store: Store): Store {
   return {
     maxBytes: store.maxBytes,
-    processes: processes && {
-      register: async signal => (id ??= await processes.register(signal)),
-      stateOf: (...given) => processes.stateOf(...given),
-    },
+    processes: store.processes,
     read: (...given) => store.read(...given),
     write: (...given) => store.write(...given),
     delete: (...given) => store.delete(...given),

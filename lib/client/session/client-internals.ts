@@ -56,6 +56,8 @@ export interface ClientInternals {
   /** Set by `start()`. */
   started?: {
     readonly env: Readonly<Record<string, string | undefined>>
+    /** Where the others reach this member. */
+    readonly address?: string | undefined
     /** Calls `stop` when stopping begins, and closes the client after it. Returns a function that cancels that. */
     beforeStop(stop: () => Promise<unknown>): () => void
   }
