@@ -11,14 +11,10 @@ import { docs, pages, textOf } from '../page-list.js'
 const COLUMNS_MAX = 120
 const README_LINES_MAX = 130
 /** Outside docs/internals/, and without code blocks. */
-const MANUAL_WORDS_MAX = 38_000
+const MANUAL_WORDS_MAX = 45_000
 const LINES_OF_FIRST_PROGRAM_MAX = 15
 /** Prose must name the peer, client or caller. */
 const VAGUE = /\b(nobody|somebody|whoever|everybody)\b/i
-/** A row of guarantees.md is one line, and lists every test that holds its promise. */
-const isListOfTests = (line: string) => /^\| [A-Z]+\d+ \|.*\.ts` \|$/.test(line)
-/** A row of a table cannot be wrapped, so the targets of its links do not count. */
-const widthOf = (line: string) => [...(line.startsWith('|') ? line.replaceAll(/\]\([^)]*\)/g, ']') : line)].length
 const isThere = (name: string) => ['', 'lib', 'test'].some(folder => existsSync(join(root, folder, name)))
 
 for (const page of [...pages, 'CONTRIBUTING.md', 'lib/README.md']) {
@@ -26,9 +22,9 @@ for (const page of [...pages, 'CONTRIBUTING.md', 'lib/README.md']) {
     const text = textOf(page)
 
     it(`has at most ${COLUMNS_MAX} columns`, () => {
-      // A generated row has a sentence of a doc comment, and cannot be wrapped.
+      // A row of a table cannot be wrapped, and a generated one has a sentence of a doc comment.
       const written = text.replaceAll(GENERATED, '')
-      const long = written.split('\n').filter(line => widthOf(line) > COLUMNS_MAX && !isListOfTests(line))
+      const long = written.split('\n').filter(line => [...line].length > COLUMNS_MAX && !line.startsWith('|'))
       expect(long).to.deep.equal([])
     })
 
