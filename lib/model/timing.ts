@@ -79,9 +79,9 @@ export const SURVIVOR_WAIT_MS = above(1000, Math.max(USUAL_ELECTION_MS, 2 * TIE_
 export const RECORD_READ_MS = 2000
 /** A leader has written a lost record again within this time, also if one call gets no answer for 5 s. */
 export const RECORD_REPAIR_MS = above(8000, 5000 + RECORD_READ_MS)
-/** A write to the store shows for this long that the fleet runs. A peer that dials silent voters sees the next by then. */
+/** A write to the store shows for this long that the fleet runs. It outlasts two attempts to join. */
 export const SIGN_OF_LIFE_MS = above(15_000, 2 * JOIN_REQUEST_MS + RECORD_READ_MS)
-/** A kubelet has usually reported the end of a container within this time, and the first voter of a fleet has opened. */
+/** Within this time, a kubelet has usually reported the end of a container, and a first voter has opened. */
 export const PLATFORM_LAG_MS = 5000
 /** The pause after a compare-and-set that another write has overtaken. */
 export const STORE_RETRY_MS = below(20, TIE_BREAK_MS)

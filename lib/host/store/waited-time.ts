@@ -58,7 +58,7 @@ export class WaitedTime {
     this.#logger = logger
   }
 
-  /** Resolves with the ms so far. They are saved until the subject changes, `discard` is called or the signal aborts. */
+  /** Resolves with the ms so far. They are saved until another subject, `discard` or the signal ends the count. */
   async count(subject: WaitSubject, signal: AbortSignal): Promise<number> {
     const state = { record: keyOf(subject.record), backup: subject.backup }
     const known = isAbout(this.#count, state) ? this.#count : undefined

@@ -22,7 +22,7 @@ export async function onKubernetes(trial: Trial, api: ControlPlane, namespace: s
   await cluster.open()
   await cluster.kubectl('apply -f', exampleFile('kubernetes.yaml'))
   await cluster.scale(0)
-  await cluster.kubectl('patch secret shop -p', JSON.stringify({ stringData: { secret: trial.secret } }))
+  await cluster.kubectl('create secret generic shop', `--from-literal=secret=${trial.secret}`)
   return new Pods(cluster, gateway, ownAccess(join(trial.directory, 'account'), api, namespace))
 }
 
