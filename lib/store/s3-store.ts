@@ -20,7 +20,15 @@ const REPEATED = [409, 429, 503]
 const TO_READ = 's3:GetObject and s3:ListBucket'
 const LARGE_BYTES = 32 * 1024
 
-type Condition = { readonly IfMatch: string } | { readonly IfNoneMatch: '*' }
+/** How a write states its condition: `If-None-Match`, or `If-Match` with or without the quotes of the ETag. */
+type Form = 'absent' | 'quoted' | 'bare'
+
+interface Write {
+  readonly name: string
+  readonly data: Uint8Array
+  readonly expected: string | undefined
+  readonly abortSignal: AbortSignal
+}
 
 export class S3Store implements Store {
   readonly maxBytes = 16 * 1024 * 1024
@@ -31,7 +39,9 @@ export class S3Store implements Store {
   readonly #isAmazon: boolean
   readonly #throttle: Throttle
   /** Some releases of Ceph, and Spaces, match an ETag only without its quotes. The first accepted write tells. */
-  #tagForm: 'quoted' | 'bare' | undefined
+  #tagForm: Form | undefined
+  /** The server has refused a write of these forms. Until then, the check of conditional writes must reach it. */
+  readonly #obeyed = new Set<Form>()
 
   constructor({ bucket, prefix }: { readonly bucket: string; readonly prefix: string }, clock = systemClock()) {
     this.#throttle = new Throttle(clock, systemRandom(), REPEATED)
@@ -62,23 +72,16 @@ export class S3Store implements Store {
     name: string,
     data: Uint8Array,
     expected: string | undefined,
-    signal: AbortSignal,
+    abortSignal: AbortSignal,
   ): Promise<string | undefined> {
-    if (expected === undefined) {
-      if (data.length > LARGE_BYTES && (await this.#head(name, signal)) !== undefined) return undefined
-      return this.#put(name, data, { IfNoneMatch: '*' }, signal)
-    }
-    if ((await this.#head(name, signal)) === undefined) return undefined
-    const replace = async (form: 'quoted' | 'bare') => {
-      const version = await this.#put(name, data, { IfMatch: form === 'bare' ? bare(expected) : expected }, signal)
-      if (version !== undefined) this.#tagForm = form
-      return version
-    }
-    if (this.#tagForm !== undefined) return replace(this.#tagForm)
-    const version = await replace('quoted')
+    const write = { name, data, expected, abortSignal }
+    if (expected === undefined) return this.#put(write, 'absent')
+    if (this.#tagForm !== undefined) return this.#put(write, this.#tagForm)
+    const version = await this.#put(write, 'quoted')
     if (version !== undefined) return version
     // Another server might ignore a bare ETag as malformed. So it goes only to one that has refused the current ETag.
-    return bare((await this.#head(name, signal))?.ETag ?? '') === bare(expected) ? replace('bare') : undefined
+    const current = await this.#send(TO_READ, abortSignal, () => this.#bareTag(write))
+    return current === bare(expected) ? this.#put(write, 'bare') : undefined
   }
 
   async delete(name: string, abortSignal: AbortSignal): Promise<void> {
@@ -91,21 +94,24 @@ export class S3Store implements Store {
     this.#client.destroy()
   }
 
-  async #put(
-    name: string,
-    data: Uint8Array,
-    condition: Condition,
-    abortSignal: AbortSignal,
-  ): Promise<string | undefined> {
+  async #put(write: Write, form: Form): Promise<string | undefined> {
+    const { name, data, expected, abortSignal } = write
+    const condition =
+      form === 'absent' ? { IfNoneMatch: '*' } : { IfMatch: form === 'bare' ? bare(expected!) : expected }
     const codesOf503: string[] = []
-    const version = await this.#send('s3:PutObject', abortSignal, async () => {
+    const version = await this.#send('s3:PutObject', abortSignal, async isRetry => {
+      if (await this.#isStale(write, form, isRetry)) return undefined
       const command = new this.#sdk.PutObjectCommand({ ...this.#locate(name), ...condition, Body: data })
       if (!this.#isAmazon) command.middlewareStack.add(closeAfterwards, { step: 'build' })
       try {
-        return versionIn((await this.#client.send(command, { abortSignal })).ETag)
+        const { ETag } = await this.#client.send(command, { abortSignal })
+        if (form !== 'absent') this.#tagForm = form
+        return versionIn(ETag)
       } catch (error) {
         if (statusOf(error) === 503) codesOf503.push((error as Error).name)
-        return statusOf(error) === 412 ? undefined : unlessMissing(error)
+        if (statusOf(error) !== 412) return unlessMissing(error)
+        this.#obeyed.add(form)
+        return undefined
       }
     })
     if (version !== undefined || codesOf503.length === 0) return version
@@ -117,20 +123,30 @@ export class S3Store implements Store {
     throw new Error(`the bucket ${this.#bucket} answers 503 and refuses the retry, so the outcome is unknown`)
   }
 
-  #head(name: string, abortSignal: AbortSignal): Promise<S3.HeadObjectCommandOutput | undefined> {
-    return this.#send(TO_READ, abortSignal, () =>
-      this.#client.send(new this.#sdk.HeadObjectCommand(this.#locate(name)), { abortSignal }).catch(error => {
-        if (statusOf(error) === 404) return undefined
-        throw error
-      }),
-    )
+  /** Whether a write need not be sent. Under a rate limit, it would delay the write that can succeed. */
+  async #isStale(write: Write, form: Form, isRetry: boolean): Promise<boolean> {
+    const { data, expected } = write
+    const isObeyed = this.#obeyed.has(form)
+    if (expected === undefined)
+      return (data.length > LARGE_BYTES || (isRetry && isObeyed)) && (await this.#bareTag(write)) !== undefined
+    const current = await this.#bareTag(write)
+    return current === undefined || (isObeyed && current !== bare(expected))
   }
 
-  #send<T>(permissions: string, signal: AbortSignal, request: () => Promise<T>): Promise<T> {
-    return this.#throttle.send(
-      () => request().catch(error => Promise.reject(this.#explain(error, permissions))),
-      signal,
-    )
+  /** Undefined if there is no such object. */
+  async #bareTag({ name, abortSignal }: Write): Promise<string | undefined> {
+    try {
+      const { ETag } = await this.#client.send(new this.#sdk.HeadObjectCommand(this.#locate(name)), { abortSignal })
+      return bare(versionIn(ETag))
+    } catch (error) {
+      if (statusOf(error) === 404) return undefined
+      throw this.#explain(error, TO_READ)
+    }
+  }
+
+  #send<T>(permissions: string, signal: AbortSignal, request: (isRetry: boolean) => Promise<T>): Promise<T> {
+    const explain = (error: unknown) => Promise.reject(this.#explain(error, permissions))
+    return this.#throttle.send(isRetry => request(isRetry).catch(explain), signal)
   }
 
   #locate(name: string) {

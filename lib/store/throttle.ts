@@ -48,7 +48,7 @@ export class Throttle {
   }
 
   /** @param request rejects with an `HttpError` if the server has answered */
-  async send<T>(request: () => Promise<T>, signal = new AbortController().signal): Promise<T> {
+  async send<T>(request: (isRetry: boolean) => Promise<T>, signal = new AbortController().signal): Promise<T> {
     const clock = this.#clock
     const deadline = clock.now() + WAIT_MS_MAX
     if (this.#heldMs > WAIT_MS_MAX) {
@@ -59,7 +59,7 @@ export class Throttle {
       while (this.#heldMs > 0 && !signal.aborted) await pause(clock, Math.ceil(this.#heldMs), signal)
       signal.throwIfAborted()
       try {
-        return await request()
+        return await request(attempt > 0)
       } catch (error) {
         if (!(error instanceof HttpError)) throw error
         const askedMs = Math.min(retryAfterMs(error.headers, clock.wall()), RETRY_AFTER_MS_MAX)

@@ -54,6 +54,18 @@ describe('the store at s3://', () => {
       expect((await refused(bucket.check(), 'BAD_OPTIONS')).message).to.include(why)
     })
 
+  it('spends none of the rate limit on a stale write, once the server has passed the check', async () => {
+    using bucket = await open({ limit: refusal(429, 'TooManyRequests') })
+    await bucket.check()
+    const first = await bucket.write('first')
+    const second = await bucket.write('second', first)
+    bucket.clock.advanceSync(1000)
+    const before = bucket.clock.now()
+    expect(await bucket.write('stale', first)).to.equal(undefined)
+    expect(await bucket.write('third', second)).to.be.a('string')
+    expect(bucket.clock.now()).to.equal(before)
+  })
+
   it('waits for Retry-After', async () => {
     using bucket = await open({ limit: refusal(503, 'SlowDown', { 'retry-after': '7' }) })
     expect(await bucket.write('second', await bucket.write('first'))).to.be.a('string')

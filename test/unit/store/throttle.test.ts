@@ -94,6 +94,17 @@ describe('a store with a rate limit', () => {
     await check(9)
   })
 
+  it('is checked on another object if other processes use up the limit of the first', async () => {
+    const shared = new MemoryStore()
+    const store = intercepted(shared.open(), (call, method, name) =>
+      method === 'write' && name === 'check' ? Promise.reject(new HttpError('too many', 429, {})) : call(),
+    )
+    const check = () => checkConditionalWrites(store, { clock: new VirtualClock(), signal })
+    await refused(check(), 'STORE_FAILED')
+    await check()
+    expect(shared.names().join()).to.match(/^check-\d+$/)
+  })
+
   it('takes a backup although the second write of the index waits for 10 s', async () => {
     const clock = new VirtualClock()
     let writes = 0
