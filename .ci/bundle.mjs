@@ -102,7 +102,7 @@ const REPLACED = {
     export function requirePackage(name) {
       try { return requires[name]() } catch { return requireInstalled(name) }
     }`,
-  'lib/storage/level/leveldb/native-level.js': code =>
+  'lib/storage/level/leveldb/load-level.js': code =>
     code.replace("requireInstalled('classic-level')", "requireInstalled('./dist/lib/chunks/classic-level.cjs')"),
 }
 
