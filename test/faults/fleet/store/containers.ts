@@ -13,6 +13,8 @@ import { MEMBER, type Platform, type Undo, type Variables } from './platform.js'
 const GRACE_MS = 35_000
 /** Root would ignore the mode of the store's directory. */
 const WITHOUT_OVERRIDE = ['setpriv', '--bounding-set=-dac_override,-dac_read_search', '--inh-caps=-all']
+/** Containers share no temporary folder, so none sees the locks of another there. */
+const OWN_TEMPORARY_FOLDER = ['sh', '-c', 'mount -t tmpfs none /dev/shm && TMPDIR=/dev/shm exec "$@"', 'container']
 
 export async function onFiles(trial: Trial): Promise<Platform> {
   const directory = join(trial.directory, 'store')
@@ -88,7 +90,8 @@ class Containers implements Platform {
   async #add(count: number): Promise<void> {
     const trial = this.#trial
     const machines = await Promise.all(Array.from({ length: count }, () => trial.site.machine()))
-    const launch = { command: [...WITHOUT_OVERRIDE, ...MEMBER], env: { ...this.#env, ...this.#variables }, ipc: true }
+    const command = [...OWN_TEMPORARY_FOLDER, ...WITHOUT_OVERRIDE, ...MEMBER]
+    const launch = { command, env: { ...this.#env, ...this.#variables }, ipc: true }
     await Promise.all(
       machines.map(machine => trial.admit(trial.start({ ...launch, name: `shop-${++this.#started}`, machine }))),
     )

@@ -240,7 +240,7 @@ async function upgrade(fleet: Fleet): Promise<void> {
   await stopAll(fleet, 1)
 }
 
-/** S3 cannot prove that a process has ended. */
+/** S3 cannot prove that a process in another container has ended. */
 async function noProof(fleet: Fleet): Promise<void> {
   const { trial, platform } = fleet
   await fleet.scale(1)
