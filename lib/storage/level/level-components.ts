@@ -16,6 +16,7 @@ import { type HistoryKept, historyLimits } from '../znode-history.js'
 import { beginSettingAside, endSettingAside, findDamagedData, setAside } from './directory/damaged-data.js'
 import { DataDirectory, takeLock } from './directory/data-directory.js'
 import { directoryIdOf, lockIdOf } from './directory/directory-owner.js'
+import { restoreOwner } from './directory/file-owner.js'
 import { readIdentity } from './directory/identity.js'
 import { ownDirectory } from './directory/own-directory.js'
 import { deleteZnodeHistory, LevelZnodeHistory } from './history/level-znode-history.js'
@@ -139,6 +140,7 @@ export class ComponentOpener {
       const { log, scanned } = await LogStore.open(directory.log, mark, tree.checkpoint, this.#options.now)
       const image = await tree.load()
       const znodeHistory = await this.#openHistory(location, identity, tree, warnings)
+      restoreOwner(location)
       mark.advance({ epochs })
       const { suffix, history, lost: lostHistory } = scanned
       const recovered = {

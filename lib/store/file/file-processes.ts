@@ -17,7 +17,6 @@ import {
   writeDurably,
 } from '../../storage/level/directory/durable-file.js'
 import type { FileLock } from '../../storage/level/directory/file-lock.js'
-import { inheritOwner } from '../../storage/level/directory/file-owner.js'
 import { isLockId, newLockId } from '../lock-id.js'
 import type { ProcessRegistry, ProcessState } from '../store.js'
 
@@ -107,7 +106,6 @@ export class FileProcesses implements ProcessRegistry {
     if (lock === undefined) throw new Error(`another process has locked ${folder}`)
     this.#own.set(id, lock)
     await writeDurably(join(folder, INODE), Buffer.from(`${await this.#inodeOf(id)} ${randomUUID()}`))
-    inheritOwner(join(folder, INODE))
     // The proof must also hold after a power cut.
     await Promise.all([join(folder, 'lock'), folder, this.#root, join(this.#root, '..')].map(syncDirectory))
   }
@@ -134,7 +132,6 @@ export class FileProcesses implements ProcessRegistry {
   async #markEnded(id: string, lock: FileLock | undefined): Promise<'ended'> {
     try {
       await writeDurably(join(this.#root, id + ENDED), Buffer.alloc(0))
-      inheritOwner(join(this.#root, id + ENDED))
       await syncDirectory(this.#root)
     } finally {
       await lock?.release()

@@ -48,7 +48,7 @@ export class FileStore implements Store {
   async read(name: string, signal: AbortSignal): Promise<StoredObject | undefined> {
     const folder = this.#folderOf(name)
     await this.processes.repair()
-    const current = await currentIn(folder, signal)
+    const current = await currentIn(folder, signal).catch(this.#explain)
     if (current === undefined) return undefined
     if (current.entries > 1) await this.#sync(folder)
     return { data: current.data, version: versionOf(current.data) }
@@ -61,12 +61,13 @@ export class FileStore implements Store {
     signal: AbortSignal,
   ): Promise<string | undefined> {
     const folder = this.#folderOf(name)
-    await this.#sweep()
+    await this.#sweep().catch(this.#explain)
     for (;;) {
       signal.throwIfAborted()
       const result = await (expected === undefined
         ? this.#create(folder, data, signal)
-        : this.#replace(folder, data, expected, signal))
+        : this.#replace(folder, data, expected, signal)
+      ).catch(this.#explain)
       if (result !== AGAIN) return result === 'written' ? versionOf(data) : undefined
     }
   }
@@ -90,7 +91,7 @@ export class FileStore implements Store {
     try {
       await mkdir(draft, { mode: 0o700 })
       inheritOwner(draft)
-      await writeOwned(join(draft, TEMPORARY), data)
+      await writeDurably(join(draft, TEMPORARY), data)
       await link(join(draft, TEMPORARY), join(draft, String(number)))
       await rename(draft, folder)
     } catch (error) {
@@ -109,7 +110,7 @@ export class FileStore implements Store {
   async #replace(folder: string, data: Uint8Array, expected: string, signal: AbortSignal): Promise<Attempt> {
     const temporary = join(folder, randomUUID() + TEMPORARY)
     try {
-      const isWritten = await writeOwned(temporary, data).then(() => true, unlessMissing)
+      const isWritten = await writeDurably(temporary, data).then(() => true, unlessMissing)
       const current = await currentIn(folder, signal)
       if (current === undefined || versionOf(current.data) !== expected) return 'refused'
       const number = current.number + 1
@@ -162,6 +163,13 @@ export class FileStore implements Store {
     return join(scratch, randomUUID())
   }
 
+  /** Root cannot know the user of the service if it comes first to a directory of its own. */
+  readonly #explain = (cause: NodeJS.ErrnoException): never => {
+    if (cause.code !== 'EACCES' || process.geteuid === undefined) throw cause
+    const next = `All instances must run as one user. If that is this one, run: chown -R ${process.geteuid()} ${this.#root}`
+    throw Object.assign(new Error(`${cause.message}. ${next}`, { cause }), { code: cause.code })
+  }
+
   #folderOf(name: string): string {
     return join(this.#root, `${checkName(name)}.object`)
   }
@@ -180,12 +188,6 @@ async function currentIn(folder: string, signal: AbortSignal) {
     }
   }
   return undefined
-}
-
-/** The file gets its owner before it gets its number, so a writer that is killed leaves none that is unreadable. */
-async function writeOwned(file: string, data: Uint8Array): Promise<void> {
-  await writeDurably(file, data)
-  inheritOwner(file)
 }
 
 async function list(folder: string): Promise<string[]> {

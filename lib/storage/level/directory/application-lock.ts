@@ -7,6 +7,7 @@ import path from 'node:path'
 import { asStorageError } from '../leveldb/fail-stop.js'
 import { hasEntry } from './durable-file.js'
 import { type FileLock, lockFile } from './file-lock.js'
+import { inheritOwner } from './file-owner.js'
 import { locateData } from './own-directory.js'
 
 const FILE = 'application'
@@ -17,7 +18,10 @@ const FILE = 'application'
  */
 export async function lockForApplication(dataDir: string): Promise<FileLock | undefined> {
   try {
-    return await lockFile(path.join(await locateData(dataDir), 'lock', FILE), true)
+    const file = path.join(await locateData(dataDir), 'lock', FILE)
+    const lock = await lockFile(file, true)
+    inheritOwner(file)
+    return lock
   } catch (error) {
     throw asStorageError(`cannot lock ${dataDir}`, error)
   }

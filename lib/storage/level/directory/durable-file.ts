@@ -3,6 +3,7 @@ import { fdatasync, fsync } from 'node:fs'
 import { type FileHandle, open, readdir, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { inheritOwner } from './file-owner.js'
 
 /** What Windows answers while another descriptor has the file open, or a file below the directory. */
 const IN_USE: ReadonlySet<string | undefined> = new Set(['EPERM', 'EBUSY', 'ENOTEMPTY'])
@@ -67,6 +68,7 @@ export async function writeAtomically(file: string, content: Uint8Array): Promis
 /** Does not sync the directory entry. */
 export function writeDurably(file: string, content: Uint8Array): Promise<void> {
   return withFile(file, 'w', async handle => {
+    inheritOwner(file)
     await handle.writeFile(content)
     await syncFile(handle)
   })

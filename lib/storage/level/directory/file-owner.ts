@@ -34,17 +34,20 @@ export async function makeFolder(location: string): Promise<string | undefined> 
   return made
 }
 
-/**
- * For a directory in which LevelDB makes files. Gives its contents to its owner when the returned function is called,
- * or when the process exits before that.
- */
+/** Gives the contents of a directory to its owner, after LevelDB has made files there. */
+export function restoreOwner(directory: string): void {
+  if (isOthers(directory)) giveEntries(directory)
+}
+
+/** Does that when the returned function is called, or when the process exits before. */
 export function restoreOwnerLater(directory: string): () => Promise<void> {
   if (!isOthers(directory)) return async () => {}
   const restore = (): void => {
     process.off('exit', restore)
     giveEntries(directory)
   }
-  process.on('exit', restore)
+  // Before the listener by which a peer's thread lets the process end.
+  process.prependListener('exit', restore)
   return async () => restore()
 }
 
@@ -52,7 +55,7 @@ function isOthers(folder: string): boolean {
   return process.geteuid?.() === 0 && (statSync(folder, { throwIfNoEntry: false })?.uid ?? 0) !== 0
 }
 
-/** @param names @default all */
+/** @param names without them, all entries */
 function giveEntries(folder: string, names?: readonly string[]): void {
   tolerantly(() => {
     const descriptor = openSync(folder, constants.O_RDONLY | constants.O_DIRECTORY)
