@@ -3,6 +3,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { isIP, isIPv6 } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { addressIn, isSubnet } from '../../../transports/tcp/own-networks.js'
 import { resolveHost } from '../../../transports/tcp/resolve-host.js'
 import { isLoopback, parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
 import type { Client } from '../../client/client.js'
@@ -22,14 +23,25 @@ interface Place {
 const LOOKUP_MS = 2000
 
 export async function placeOf(zk: Client<unknown>, options: BusPlace): Promise<Place> {
-  const env = internalsOf(zk).started?.env ?? process.env
+  const { started } = internalsOf(zk)
+  const env = started?.env ?? process.env
   // `docker run --env-file` keeps the quotes.
   const variable = (name: string) => env[name]?.trim().replace(/^(["'])(.*)\1$/, '$2') || undefined
-  const address = options.address ?? variable('VIVARIUM_ADDRESS') ?? (await addressTowardsEnsemble(zk))
+  const address = options.address ?? ownAddressIn(variable('VIVARIUM_ADDRESS')) ?? (await addressTowardsEnsemble(zk))
   // A name, or an address that is translated, says nothing about the interface.
   const isOwn = isLoopback(address) || ownAddresses().includes(address)
   const host = isOwn ? address : (variable('VIVARIUM_LISTEN') ?? '::')
   return { address, host, port: options.port ?? portIn(variable('VIVARIUM_BUS_PORT'), variable('NODE_APP_INSTANCE')) }
+}
+
+/** For a client that is no member of `start()`. The variable may name a subnet or an interface. */
+function ownAddressIn(named: string | undefined): string | undefined {
+  const address = named && (addressIn(named) ?? named)
+  if (address === undefined || !isSubnet(address)) return address
+  throw new ZooKeeperError(
+    'BAD_OPTIONS',
+    `VIVARIUM_ADDRESS names the subnet ${named}, where this machine has no address`,
+  )
 }
 
 /** The instances of PM2 share their variables, and each needs its own port. */
