@@ -18,6 +18,10 @@ export interface ProcessLocks extends OwnLock {
   stateOf(id: string): Promise<ProcessState>
 }
 
+const NO_LOCK =
+  'this process cannot lock a temporary file, so not even a restart on this host proves its end to the store. ' +
+  'Set TMPDIR to a folder that it can write, and install the package classic-level beside a bundle'
+
 /**
  * The store with the locks as its `processes`. Each read checks the own lock, and does not wait for that.
  * @param own holds the lock in place of `locks`
@@ -46,7 +50,11 @@ export function withLocks(store: Store, locks: ProcessLocks, own: OwnLock, logge
     write: (...given) => store.write(...given),
     delete: (...given) => store.delete(...given),
     processes: {
-      register: async () => (ownId = await own.hold()),
+      async register() {
+        ownId = await own.hold()
+        if (ownId === '') logger.warn(NO_LOCK)
+        return ownId
+      },
       stateOf: async id => (id === ownId ? 'running' : locks.stateOf(id)),
     },
     close: () => own.close().finally(() => store.close?.()),

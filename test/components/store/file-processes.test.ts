@@ -1,6 +1,6 @@
 /** The store at `file://` among real processes and threads. */
 import { once } from 'node:events'
-import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readdir, rm, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Worker } from 'node:worker_threads'
@@ -122,6 +122,21 @@ describe('the store at file://, among processes', function () {
     await program.kill()
     const states = await Promise.all([1, 2, 3, 4].map(() => open().processes.stateOf(id)))
     expect(states).to.include('ended').and.not.include('missing')
+  })
+
+  it('keeps the end that a crash loop still asks for', async () => {
+    const former = open()
+    const id = await former.processes.register()
+    await former.close()
+    const ends = [id, ...Array.from({ length: 300 }, (_, pid) => `${pid}-${'0'.repeat(16)}`)]
+    for (const [second, each] of ends.entries()) {
+      const file = join(folder, `vivarium.processes/${each}.ended`)
+      await writeFile(file, '')
+      await utimes(file, second, second)
+    }
+    await stateOf(id)
+    await store.processes.register()
+    expect(await stateOf(id)).to.equal('ended')
   })
 
   it('removes the folder of a killed process at a later start, and keeps a bounded number of ends', async () => {

@@ -101,6 +101,17 @@ describe('importing the package', function () {
     expect(partsOf(files)).to.have.members(['spawn', 'client', 'facade', 'start', 'sockets', 'directory', 'thread'])
   })
 
+  it("loads no core in the application's thread, which holds the lock of a store", async () => {
+    const env = {
+      VIVARIUM_STORE: pathToFileURL(dataDir).href,
+      VIVARIUM_ADDRESS: '127.0.0.1',
+      VIVARIUM_SECRET: 'sixteen bytes or more',
+      VIVARIUM_LOG_LEVEL: 'error',
+    }
+    const files = await filesLoadedBy(`await (await vivarium.start({ env: ${JSON.stringify(env)} })).close()`)
+    expect(partsOf(files)).to.include('directory').and.not.include('peer')
+  })
+
   it("gives observables of the application's RxJS, and keeps the names of classes and methods", async () => {
     const source = `
       const { Peer } = ${load('lib', 'index.js')}

@@ -1,0 +1,101 @@
+/** The locks and files of a real process that runs `start()` with a store. Needs a build. */
+import { once } from 'node:events'
+import { chown, link, lstat, readdir, symlink, writeFile } from 'node:fs/promises'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { expect } from 'chai'
+import { restoreOwnerLater } from '../../../lib/storage/level/directory/file-owner.js'
+import { FileStore } from '../../../lib/store/file/file-store.js'
+import { freePorts } from '../../support/free-ports.js'
+import { RunningProgram } from '../../support/running-program.js'
+import { testFolder } from '../../support/temporary-folders.js'
+import { until } from '../../support/until.js'
+
+const script = fileURLToPath(new URL('started-process.mjs', import.meta.url))
+
+function isRefused(port: number): Promise<boolean> {
+  const socket = connect(port, '127.0.0.1')
+  return once(socket, 'connect')
+    .then(
+      () => false,
+      () => true,
+    )
+    .finally(() => socket.destroy())
+}
+
+describe('a process with a store', function () {
+  this.timeout(60_000)
+  const programs: RunningProgram[] = []
+  let folder: string
+  let url: string
+  beforeEach(() => {
+    folder = testFolder()
+    url = pathToFileURL(join(folder, 'var/store')).href
+  })
+  afterEach(() => Promise.all(programs.splice(0).map(each => each.kill())))
+
+  async function holder(variables: NodeJS.ProcessEnv): Promise<RunningProgram> {
+    const env = { VIVARIUM_SECRET: 'sixteen bytes or more', VIVARIUM_ADDRESS: '127.0.0.0/8', ...variables }
+    const program = new RunningProgram(process.execPath, [script], { cwd: folder, env, input: true })
+    programs.push(program)
+    await program.line(/^holds/)
+    return program
+  }
+
+  it("has ended only when its application has learnt of the death of the peer's thread", async () => {
+    const [port] = await freePorts(1)
+    const program = await holder({ VIVARIUM_STORE: url, VIVARIUM_PEER_PORT: `${port}` })
+    const { processes } = new FileStore(fileURLToPath(url))
+    const [id] = await readdir(join(fileURLToPath(url), 'vivarium.processes'))
+    program.type('terminate the thread')
+    await program.line(/^computes with a lease: true/)
+    await until('the thread has ended', () => isRefused(port!))
+    expect(await processes.stateOf(id!)).to.equal('running')
+    await writeFile(join(folder, 'go-on'), '')
+    await until('the end is proven', async () => (await processes.stateOf(id!)) === 'ended')
+    expect(program.child.exitCode).to.equal(null)
+  })
+
+  it('needs no operator after a kill, although its adapter knows nothing of processes', async () => {
+    for (const port of await freePorts(2)) await (await holder({ ADAPTER: url, VIVARIUM_PEER_PORT: `${port}` })).kill()
+  })
+
+  describe("that runs as root in another user's folder", () => {
+    beforeEach(async function () {
+      if (process.getuid?.() === 0) return chown(folder, 1000, 1000)
+      console.log('skipped: it needs root')
+      this.skip()
+    })
+
+    async function entriesOfRoot(below = folder): Promise<string[]> {
+      const names = await readdir(below, { recursive: true })
+      const found = await Promise.all(names.map(name => lstat(join(below, name))))
+      // The owner of the folder can remove what a write in flight has left.
+      return names.filter((name, at) => found[at]!.uid === 0 && !name.includes('.tmp'))
+    }
+
+    it('leaves the store and the data directory to that user, also if it is killed', async () => {
+      await (await holder({ VIVARIUM_STORE: url, VIVARIUM_DATA_DIR: join(folder, 'lib/data') })).kill()
+      expect(await entriesOfRoot()).to.deep.equal([])
+    })
+
+    for (const step of ['close', 'exit'])
+      it(`gives that user the later files of LevelDB at ${step}()`, async () => {
+        const program = await holder({ VIVARIUM_STORE: url, VIVARIUM_DATA_DIR: join(folder, 'data') })
+        await writeFile(join(folder, 'data/tree/later'), '')
+        program.type(step)
+        await program.ended
+        expect(await entriesOfRoot()).to.deep.equal([])
+      })
+
+    it('gives away nothing that a link leads to', async () => {
+      const outside = testFolder()
+      for (const name of ['a', 'b']) await writeFile(join(outside, name), '')
+      await symlink(outside, join(folder, 'soft'))
+      await link(join(outside, 'a'), join(folder, 'hard'))
+      await restoreOwnerLater(folder)()
+      expect(await entriesOfRoot(outside)).to.have.members(['a', 'b'])
+    })
+  })
+})
