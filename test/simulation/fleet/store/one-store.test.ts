@@ -2,63 +2,14 @@
 import { expect } from 'chai'
 import { StoreCheck } from '../../../../lib/host/store/store-check.js'
 import { hasCode } from '../../../../lib/model/errors.js'
-import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
-import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
 import { replaceMethod } from '../../mutants/mutant.js'
 import type { Instance } from './instance.js'
+import { joinOf, PREFIX, SecondStore } from './second-store.js'
 import { type Story, storeRun } from './store-run.js'
 import type { StoredFleet } from './stored-fleet.js'
 import { isRecordWrite, RECORD, type StoreFault, storeFaults } from './virtual-store.js'
 
-const PREFIX = 'second/'
 const { TEST_SEED = 1 } = process.env
-
-/** A second store under the same URL. Like a copied directory, it says that the processes of the first have ended. */
-class SecondStore {
-  readonly users = new Set<VirtualPeer>()
-  readonly #fleet: StoredFleet
-
-  constructor(fleet: StoredFleet) {
-    this.#fleet = fleet
-    const adapter = fleet.store.adapter.bind(fleet.store)
-    const owners = new Map<string, VirtualPeer>()
-    fleet.store.adapter = (machine, ...rest) => {
-      const inner = adapter(machine, ...rest)
-      const at = (name: string) => (this.users.has(machine) ? PREFIX + name : name)
-      const isCopiedLock = (id: string) => this.users.has(machine) && !this.users.has(owners.get(id)!)
-      return {
-        ...inner,
-        read: (name, signal) => inner.read(at(name), signal),
-        write: (name, ...more) => inner.write(at(name), ...more),
-        delete: (name, signal) => inner.delete(at(name), signal),
-        processes: {
-          async register(signal) {
-            const id = await inner.processes!.register(signal)
-            owners.set(id, machine)
-            return id
-          },
-          stateOf: async (id, signal) => (isCopiedLock(id) ? 'ended' : inner.processes!.stateOf(id, signal)),
-        },
-      }
-    }
-  }
-
-  copy(): void {
-    const { objects } = this.#fleet.store
-    for (const [name, object] of [...objects]) if (!name.startsWith(PREFIX)) objects.set(PREFIX + name, object)
-  }
-
-  keepCopying(): void {
-    this.copy()
-    this.#fleet.time.after(300, () => this.keepCopying())
-  }
-
-  add(options: Instance['options'] = {}): Instance {
-    const [instance] = this.#fleet.add(1, options)
-    this.users.add(instance!.machine)
-    return instance!
-  }
-}
 
 function story(name: string, play: (fleet: StoredFleet, second: SecondStore) => Promise<void>, more?: Partial<Story>) {
   it(name, async () => {
@@ -68,7 +19,6 @@ function story(name: string, play: (fleet: StoredFleet, second: SecondStore) => 
   })
 }
 
-const joinOf = (fleet: StoredFleet) => ({ join: () => fleet.wanted.map(({ machine }) => addressOf(machine.id)) })
 const says = (fleet: StoredFleet, instance: Instance, text: RegExp, withinMs: number) =>
   fleet.until(
     'A1',

@@ -1,0 +1,12 @@
+import { pathToFileURL } from 'node:url'
+import { expectMove, expectSeed } from '../../support/moved-store.js'
+import { testFolder } from '../../support/temporary-folders.js'
+
+describe('the examples of docs/operating/moving-a-store.md', function () {
+  this.timeout(60_000)
+  const folder = testFolder()
+
+  it('move a running fleet', () => expectMove(`${pathToFileURL(folder)}/moved`))
+
+  it('seed a second fleet beside the first', () => expectSeed(`${pathToFileURL(folder)}/seeded`))
+})
