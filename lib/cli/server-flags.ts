@@ -81,12 +81,12 @@ export class FlagsAndVariables extends Variables {
   }
 
   override has(name: VariableName): boolean {
-    // The constructor of Variables calls this before the flags exist.
+    // The constructor of Variables calls this and `text` before the flags exist.
     return super.has(name) || (#flags in this && this.#flags.has(name))
   }
 
   override text(...[name, check]: Parameters<Variables['text']>): string | undefined {
-    return this.#flags.has(name) ? String(this.#flags.get(name)) : super.text(name, check)
+    return #flags in this && this.#flags.has(name) ? String(this.#flags.get(name)) : super.text(name, check)
   }
 
   /** Either flag of a secret replaces both of its variables. The lines of a value and of a file add up. */
