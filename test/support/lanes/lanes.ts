@@ -63,6 +63,7 @@ export const lanes = {
     'components/',
     'release/golden/',
     'release/stored/',
+    'release/crashed-store/',
     'release/rate-limits/',
     'release/delays/',
     'simulation/scripted/',
