@@ -1,7 +1,10 @@
 /** The result of any run, at every depth. */
 
-/** What runs beside the core: hosts, codec and clients, and with `recipes` also leases. Undefined: the core alone. */
-export type Depth = 'host' | 'recipes' | undefined
+/**
+ * What runs beside the core: hosts, codec and clients, and with `recipes` also leases. Undefined: the core alone.
+ * `fleet` is all of it, as users deploy it (fleet/store/).
+ */
+export type Depth = 'host' | 'recipes' | 'fleet' | undefined
 
 export interface Outcome<Fault extends string = string> {
   readonly violation: { readonly row: string; readonly message: string; readonly event: number } | undefined

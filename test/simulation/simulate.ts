@@ -18,6 +18,7 @@ import { commandOf, type Job, type JobResult, runJob } from './campaign/job.js'
 import { jobOf, readRegression, regressionFiles, saveRegression } from './campaign/regression.js'
 import { seek } from './campaign/seek.js'
 import { shrink } from './campaign/shrink.js'
+import { eventNames } from './fleet/store/random-story.js'
 import { channelKinds, clientFaultKinds, hostFaultKinds, hostModes } from './host/host-scenario.js'
 import { memberFaultKinds } from './members/member-faults.js'
 import { MEMBERS } from './members/member-scenario.js'
@@ -75,9 +76,10 @@ const campaign = new Campaign(coveredFaults)
 const deep = {
   host: new Campaign(hostFaultKinds, 'host'),
   recipes: new Campaign([...recipeFaultKinds, ...clientFaultKinds], 'recipes'),
+  fleet: new Campaign(eventNames, 'fleet'),
 }
 const changing = new Campaign([...memberFaultKinds, ...coveredFaults], MEMBERS)
-const campaigns = [campaign, changing, deep.host, deep.recipes]
+const campaigns = [campaign, changing, deep.host, deep.recipes, deep.fleet]
 let reported = 0
 const add = (result: JobResult) => {
   const { depth, mode } = result.job
@@ -92,7 +94,7 @@ const one =
   values.replay !== undefined
     ? jobOf(resolve(values.replay))
     : values.seed !== undefined
-      ? jobFor(Number(values.seed), depth === 'host' || depth === 'recipes' ? depth : undefined)
+      ? jobFor(Number(values.seed), depth === 'host' || depth === 'recipes' || depth === 'fleet' ? depth : undefined)
       : undefined
 if (one === undefined) {
   // The second time, other processes run the seeds.
@@ -165,6 +167,7 @@ function* jobs(): Generator<Job> {
   if (values.budget) console.log(`the campaign runs again with --budget --from ${first}`)
   const endsAt = values.minutes === undefined ? undefined : performance.now() + Number(values.minutes) * 60_000
   for (let seed = first; goesOn(seed - first, endsAt); seed++) {
+    if (depth === 'fleet') yield jobFor(seed, depth)
     const lacking = values.budget && shortOf(totals()).length === 0 ? campaign.emptyCells : []
     // Looks for the cells that are still empty, in turn.
     if (lacking.length > 0) yield { seed, sought: lacking[seed % lacking.length] }
@@ -185,6 +188,8 @@ function* jobs(): Generator<Job> {
 }
 
 async function reduce(job: Job): Promise<void> {
+  // A story of a fleet has only a few events.
+  if (job.depth === 'fleet') return
   const shrunk = await shrink(job, (jobs, done) => farm.run(jobs, done), SHRINK_MS)
   if (shrunk === undefined) return console.log(`\nnothing to shrink: ${commandOf(job)} violates nothing`)
   const { before, after } = shrunk

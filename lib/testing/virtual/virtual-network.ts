@@ -46,6 +46,7 @@ export class VirtualNetwork {
   readonly #wires = new Map<Wire, { readonly from: PeerId; readonly to: PeerId }>()
   readonly #authenticated = new WeakSet<Wire>()
   readonly #blocked = new Set<string>()
+  readonly #rejected = new Set<string>()
   readonly #throttles = new Map<string, Throttle>()
   readonly #wireNetwork: WireNetwork
 
@@ -108,7 +109,14 @@ export class VirtualNetwork {
     this.#blocked.add(key(from, to))
   }
 
+  /** Like `block`, but dials are refused, as by a firewall that rejects packets. */
+  reject(from: PeerId, to: PeerId): void {
+    this.block(from, to)
+    this.#rejected.add(key(from, to))
+  }
+
   unblock(from: PeerId, to: PeerId): void {
+    this.#rejected.delete(key(from, to))
     if (!this.#blocked.delete(key(from, to))) return
     for (const [wire, direction] of [...this.#wires]) {
       if (direction.from === from && direction.to === to) wire.unblocked()
@@ -197,11 +205,12 @@ export class VirtualNetwork {
     let cancelled = false
     const attempt = (): void => {
       if (cancelled || !process.alive) return
-      if (!this.joins(peer, to)) {
+      const isRejected = this.#rejected.has(key(peer, to))
+      if (!isRejected && !this.joins(peer, to)) {
         timeline.after(REDIAL_MS, attempt)
         return
       }
-      const listener = listening()
+      const listener = isRejected ? undefined : listening()
       if (listener === undefined || !listener.process.alive) {
         process.enter(() => cancelled || failed(noListener(addressOf(to))))
         return

@@ -1,5 +1,6 @@
 /** One run and its result as plain data, which can be sent to another process or kept in a file. */
 import { relative } from 'node:path'
+import { runSeed } from '../fleet/store/random/run-seed.js'
 import { hostRun } from '../host/host-run.js'
 import {
   type ChannelKind,
@@ -56,6 +57,7 @@ export interface JobResult extends Outcome {
 
 export async function runJob(job: Job, trace?: (line: string) => void): Promise<JobResult> {
   const { seed, eventsMax } = job
+  if (job.depth === 'fleet') return { job, ...(await runSeed(seed, trace)) }
   const given = { eventsMax, ...(trace === undefined ? {} : { trace }) }
   const { seed: _, ...result } =
     job.depth === 'host'

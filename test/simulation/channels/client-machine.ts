@@ -27,6 +27,8 @@ export interface MachineOptions {
   /** The probability that bytes sent together arrive in parts. */
   readonly splitProbability: number
   readonly isCut: (way: Way, peer: PeerId) => boolean
+  /** The peers that the name server knows. @default all */
+  readonly listed?: () => readonly PeerId[]
 }
 
 /** The address of every client, as the peers see it. */
@@ -61,8 +63,8 @@ export class ClientMachine {
   }
 
   #resolve(host: string): Promise<string[]> {
-    const { ensemble, process } = this.#options
-    const ids = [...ensemble.peers.keys()].filter(id => this.hasNameServer && (host === 'zk' || host === `zk${id}`))
+    const { ensemble, process, listed = () => [...ensemble.peers.keys()] } = this.#options
+    const ids = listed().filter(id => this.hasNameServer && (host === 'zk' || host === `zk${id}`))
     return new Promise((resolve, reject) => {
       const answer = () => (ids.length > 0 ? resolve(ids.map(id => SUBNET + id)) : reject(new Error('ENOTFOUND')))
       ensemble.timeline.after(this.#delayMs(), () => process.enter(answer))

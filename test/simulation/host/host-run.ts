@@ -473,18 +473,7 @@ class HostRun {
   }
 
   #behind(): string | undefined {
-    for (const actor of this.#workload.actors)
-      for (const stream of actor.streams)
-        if (stream.end === undefined && stream.behind !== undefined) return `${stream}: ${stream.behind}`
-    for (const { feed } of this.#workload.actors)
-      if (feed?.missing !== undefined) return `${feed}: it has not received ${feed.missing}`
-    for (const { mirrors } of this.#workload.actors)
-      for (const mirror of mirrors) if (mirror.behind !== undefined) return `${mirror}: ${mirror.behind}`
-    for (const { name, session } of this.#workload.actors)
-      if (session?.facts.readOnly) return `${name} is served as if there were no leader`
-    for (const { events } of this.#workload.actors)
-      for (const each of events) if (each.missing !== undefined) return `${each}: it has not received ${each.missing}`
-    return undefined
+    return this.#workload.actors.map(({ behind }) => behind).find(Boolean)
   }
 
   get #watchesWanted(): number {

@@ -13,7 +13,7 @@ import type { ZooKeeperError } from '../../../lib/model/errors.js'
 import { sessionIdFromBigint } from '../../../lib/model/ids.js'
 import { TRUSTED } from '../../../lib/model/tree/acl.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
+import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
 import { socketsLeftAt } from '../channels/channel-checks.js'
 import type { Chain } from './checkers/chain.js'
@@ -50,13 +50,15 @@ const plain = makeCodec(
 )
 
 export interface WorkloadDependencies {
-  readonly ensemble: VirtualEnsemble
+  readonly ensemble: { readonly timeline: Pick<Timeline, 'after'>; note(text: string): void }
   readonly chain: Chain
   readonly knowledge: Knowledge
   readonly verdict: Verdict
   /** Undefined unless the run is traced. */
   readonly spans: SpanHistory | undefined
   readonly now: () => number
+  /** Lengthens each pause. @default 0 */
+  readonly restMs?: () => number
   /** The client has reported that this session has expired. */
   readonly expired: (site: Site, session: SessionHistory) => void
 }
@@ -162,6 +164,17 @@ export class HostActor {
   get attached(): boolean {
     return this.#client !== undefined && !this.#closing && !this.#session!.isBetween
   }
+  /** What does not have the present state yet. */
+  get behind(): string | undefined {
+    const { feed } = this
+    for (const stream of this.streams)
+      if (stream.end === undefined && stream.behind !== undefined) return `${stream}: ${stream.behind}`
+    if (feed?.missing !== undefined) return `${feed}: it has not received ${feed.missing}`
+    for (const mirror of this.mirrors) if (mirror.behind !== undefined) return `${mirror}: ${mirror.behind}`
+    if (this.session?.facts.readOnly) return `${this.name} is served as if there were no leader`
+    for (const each of this.events) if (each.missing !== undefined) return `${each}: it has not received ${each.missing}`
+    return undefined
+  }
 
   stop(): void {
     this.#stopping = true
@@ -187,7 +200,7 @@ export class HostActor {
   }
 
   #turn(process: VirtualProcess): void {
-    process.after(this.#random.waiting(20), () => {
+    process.after(this.#random.waiting(20) + (this.#dependencies.restMs?.() ?? 0), () => {
       if (process !== this.#process || this.stopped) return
       this.#dependencies.verdict.guard(() => this.#work())
       this.#turn(process)

@@ -14,13 +14,16 @@ import type { Trial } from './trials/trial.js'
 export interface ApplicationDependencies {
   readonly name: string
   readonly site: Site
-  readonly timeline: Timeline
+  readonly timeline: Pick<Timeline, 'now' | 'after'>
   readonly random: SeededRandom
   readonly verdict: Verdict
   readonly trials: readonly Trial[]
   /** The number of callers of each recipe. */
   readonly callers: number
   readonly working: () => boolean
+  /** Those of the site's clients. @default drawn */
+  readonly options?: ClientOptions
+  readonly restMs?: () => number
   readonly note: (text: string) => void
 }
 
@@ -39,7 +42,7 @@ export class Application {
   constructor(dependencies: ApplicationDependencies) {
     this.#dependencies = dependencies
     const { random } = dependencies
-    this.#options = {
+    this.#options = dependencies.options ?? {
       sessionTimeoutMs: random.pick([400, 1000, 2000]),
       timeout: 1000,
       onExpiry: random.pick(['end', 'renew']),
@@ -65,6 +68,12 @@ export class Application {
   async close(): Promise<void> {
     this.#closed = true
     await this.life?.zk.close()
+  }
+
+  /** Ends its work, and leaves the client open. */
+  abandon(): void {
+    this.#closed = true
+    this.#life?.end()
   }
 
   /** Starts in each new process, as soon as it can open a client. */
@@ -96,6 +105,7 @@ export class Application {
         process,
         random,
         working,
+        restMs: this.#dependencies.restMs,
         renews: this.#options.onExpiry === 'renew',
         now: () => timeline.now(),
       })

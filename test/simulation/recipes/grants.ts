@@ -26,6 +26,9 @@ export interface GrantsDependencies {
   readonly note: (text: string) => void
 }
 
+/** How long a machine that slept may take to check its clock (LOOK_MS in lib/platform/suspend-aware-clock.ts). */
+export const WAKES_MS = 250
+
 export class Grants {
   readonly #dependencies: GrantsDependencies
   /** The leases whose znode exists, by its path. */
@@ -101,7 +104,7 @@ export class Grants {
     await life.call('delete', () => life.zk.delete(path, { ifExists: true }), ['CONNECTION_LOSS', 'SESSION_EXPIRED'])
   }
 
-  committed({ changes }: Committed): void {
+  committed({ changes }: Pick<Committed, 'changes'>): void {
     for (const { type, path } of changes) {
       const held = type === 'deleted' ? this.#held.get(path) : undefined
       if (held === undefined) continue

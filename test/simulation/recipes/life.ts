@@ -19,6 +19,8 @@ export interface LifeDependencies {
   readonly renews: boolean
   /** False when applications should not begin anything new. */
   readonly working: () => boolean
+  /** Lengthens each pause. @default 0 */
+  readonly restMs?: (() => number) | undefined
 }
 
 interface Giving {
@@ -42,9 +44,7 @@ export class Life {
     this.name = dependencies.name
     this.process = dependencies.process
     this.#dependencies = dependencies
-    const end = (): void => {
-      this.#ended = true
-    }
+    const end = () => this.end()
     zk.state$.subscribe({ next: state => state === 'expired' && end(), complete: end })
   }
 
@@ -57,8 +57,13 @@ export class Life {
     return !this.#ended && this.process.alive
   }
 
+  /** Its callers give up, as they do when the client has ended. */
+  end(): void {
+    this.#ended = true
+  }
+
   pause(ms: number): Promise<void> {
-    return new Promise(resolve => void this.process.after(ms, resolve))
+    return new Promise(resolve => void this.process.after(ms + (this.#dependencies.restMs?.() ?? 0), resolve))
   }
 
   /**

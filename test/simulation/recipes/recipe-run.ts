@@ -23,14 +23,13 @@ import type { Site } from '../host/site.js'
 import { watchForUncaught } from '../host/uncaught.js'
 import type { Outcome } from '../outcome.js'
 import { Application } from './application.js'
-import { Grants } from './grants.js'
+import { Grants, WAKES_MS } from './grants.js'
 import type { Life } from './life.js'
 import { LossySite } from './lossy-site.js'
 import { recipeEnsemble } from './recipe-ensemble.js'
 import { asBefore, type RecipeScenario, type RecipeScenarioChange, recipeScenarioOf } from './recipe-scenario.js'
-import { Store } from './store.js'
 import type { Trial } from './trials/trial.js'
-import { trials } from './trials/trials.js'
+import { makeTrials } from './trials/trials.js'
 
 export interface RecipeRunResult extends Outcome<HostFaultKind> {
   readonly seed: number
@@ -49,8 +48,6 @@ export interface RecipeRunOptions {
   readonly eventsMax?: number | undefined
 }
 
-/** How long a machine that slept may take to check its clock (LOOK_MS in lib/platform/suspend-aware-clock.ts). */
-const WAKES_MS = 250
 /** Enough for an election, and for every session of a former client to expire. */
 const WAIT_MAX_MS = 15_000
 
@@ -112,24 +109,11 @@ class RecipeRun {
     this.#schedule = new Schedule(ofFaults, kept, { after: (delayMs, run) => this.#time.after(delayMs, run), note })
     this.#grants = new Grants({ chain: this.#chain, wakes: life => this.#wakes(life), note })
     const { grants, time } = { grants: this.#grants, time: this.#time }
-    this.#trials = Object.entries(trials)
-      .filter(([name]) => recipes.includes(name))
-      .map(([name, make]) => {
-        const random = new SeededRandom(seed, `recipe ${name}`)
-        const overtaken = (): void => {
-          this.#overtaken += 1
-        }
-        const store = () => new Store({ timeline: time, random, verdict, grants, overtaken })
-        const noting = async (work: () => Promise<void>): Promise<void> => {
-          try {
-            await work()
-          } catch (error) {
-            verdict.fail(error)
-          }
-        }
-        const clocksAgree = () => !this.#faults.counts.has('wallClockStep')
-        return make({ chain: this.#chain, grants, random, store, noting, now: () => time.now(), clocksAgree })
-      })
+    this.#trials = makeTrials(recipes, {
+      ...{ seed, time, verdict, grants, chain: this.#chain },
+      overtaken: () => void this.#overtaken++,
+      clocksAgree: () => !this.#faults.counts.has('wallClockStep'),
+    })
     const seeds = new SeededRandom(seed, 'places')
     const randoms = Array.from({ length: clients }, (_, index) => new SeededRandom(seeds.uint32(), `a${index + 1}`))
     this.#sites =

@@ -3,6 +3,7 @@
  * can, and holds a third that is its own. A lock has one holder, and its fences grow (A8).
  */
 import type { Client } from '../../../../lib/client/client.js'
+import { internalsOf } from '../../../../lib/client/session/client-internals.js'
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
 import { type Lease, Lock } from '../../../../lib/recipes/index.js'
 import type { StartedClient } from '../../../../lib/start/started-client.js'
@@ -11,6 +12,7 @@ import type { VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.j
 import type { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
 import type { Platform } from '../platform.js'
 import type { KeptWrites } from './kept-writes.js'
+import type { OutsideClient } from './outside-client.js'
 import type { Setting } from './setting.js'
 import type { StartedProcess } from './started-process.js'
 
@@ -57,12 +59,7 @@ export class Application {
     const fleet = this.#fleet
     const process = running.mainThread
     const runs = () => process.alive && !zk.signal.aborted
-    const repeat = async (meanMs: number, action: () => Promise<unknown>) => {
-      while (runs()) {
-        if (!this.isIdle) await action().catch(error => this.#failed(error))
-        await new Promise<void>(resolve => process.after(this.#random.waiting(meanMs), resolve))
-      }
-    }
+    const repeat = (meanMs: number, action: () => Promise<unknown>) => this.#repeat(process, runs, meanMs, action)
     this.#clients.set(machine, zk)
     const hold = (path: string) => this.hold(zk, path, `machine ${machine.id}`, process)
     void repeat(WRITE_EVERY_MS, async () => {
@@ -82,6 +79,19 @@ export class Application {
       await new Promise<void>(resolve => process.after(50, resolve))
       await lease.release()
     })
+    if (fleet.setting.hasClientPorts) void repeat(TURN_EVERY_MS, async () => (await hold('/outside')).release())
+  }
+
+  /** A client from outside keeps a lock for as long as it can. The instances ask for it too. */
+  runOutside({ name, process, open }: OutsideClient): void {
+    let zk: Client | undefined
+    const keep = async (): Promise<void> => {
+      zk ??= await open<Uint8Array>({ sessionTimeoutMs: this.#random.pick([10_000, 40_000]), onExpiry: 'renew' })
+      const lease = await this.hold(zk, '/outside', name, process)
+      this.#fleet.count('leases from outside')
+      await lease.lost
+    }
+    void this.#repeat(process, () => true, 100, keep)
   }
 
   /** Resolves with whether the write is acknowledged. */
@@ -104,7 +114,12 @@ export class Application {
     const { time, verdict } = this.#fleet
     const lease = await new Lock(zk, path, { name: 'application' }).acquire({ timeout: 60_000 })
     const isAwake = () => process.alive && !process.paused && time.now() > process.resumedAt + RESUME_MS
-    const holds = () => isAwake() && !lease.signal.aborted
+    const { session } = internalsOf(zk)
+    let isLost = lease.signal.aborted
+    lease.signal.addEventListener('abort', () => (isLost = true))
+    // A holder that computes or is frozen may check its lease before any event. That check would run its listeners.
+    const wouldPass = () => process.alive && !isLost && session!.heldUntil > process.clock.now()
+    const holds = () => (isAwake() ? !lease.signal.aborted : wouldPass())
     const before = this.grants.get(path)
     if (!holds()) return lease
     if (before?.holds()) verdict.report('A8', `${before.holder} and ${holder} both hold ${path}`)
@@ -112,6 +127,13 @@ export class Application {
       verdict.report('A8', `${holder} has the fence ${lease.fence} of ${path}, after ${before.lease.fence}`)
     this.grants.set(path, { holder, lease, holds })
     return lease
+  }
+
+  async #repeat(process: VirtualProcess, goesOn: () => boolean, meanMs: number, action: () => Promise<unknown>): Promise<void> {
+    while (goesOn()) {
+      if (!this.isIdle) await action().catch(error => this.#failed(error))
+      await new Promise<void>(resolve => process.after(this.#random.waiting(meanMs), resolve))
+    }
   }
 
   #failed(error: unknown): void {

@@ -14,14 +14,17 @@ import type { Platform } from '../platform.js'
 import { Supervised } from '../supervised.js'
 import type { Application } from './application.js'
 import type { Setting } from './setting.js'
+import type { Spans } from './spans.js'
 import { StartedProcess } from './started-process.js'
 import type { VirtualStore } from './virtual-store.js'
+import type { Caller } from './workloads.js'
 
 /** What an instance needs of its fleet. */
 interface Fleet extends Platform {
   readonly setting: Setting
   readonly store: VirtualStore
   readonly application: Application
+  readonly spans: Spans | undefined
   trouble(text: string): void
 }
 
@@ -32,6 +35,8 @@ const STORE_URLS = { locks: 'file:///var/lib/shop', kubelet: 'kubernetes://shop'
 export class Instance extends Supervised {
   /** Options of its next starts, which override those of the variables. */
   options: Partial<PeerOptions>
+  /** The network of its next starts. */
+  network: VirtualNetwork
   /** Undefined while it is down. */
   running: StartedProcess | undefined
   /** What `start()` has returned in the running process. */
@@ -47,6 +52,7 @@ export class Instance extends Supervised {
     this.#fleet = fleet
     this.#random = new SeededRandom(fleet.setting.seed, `${this}`)
     this.options = options
+    this.network = fleet.ensemble.network
   }
 
   get serves(): boolean {
@@ -105,13 +111,19 @@ export class Instance extends Supervised {
     this.running?.process.pause()
   }
 
+  /** The main thread computes until `resume`. */
+  block(): void {
+    this.#fleet.trouble(`${this} blocks its event loop`)
+    this.running?.mainThread.pause()
+  }
+
   resume(): void {
     this.running?.process.resume()
     this.running?.mainThread.resume('block')
   }
 
-  protected run(network: VirtualNetwork = this.#fleet.ensemble.network): void {
-    const [fleet, { machine, options }] = [this.#fleet, this]
+  protected run(): void {
+    const [fleet, { machine, options, network }] = [this.#fleet, this]
     const { time, store, setting } = fleet
     const running = new StartedProcess({
       ...{ time, store, machine, network, random: this.#random, logger: fleet.loggerOf(machine.id) },
@@ -129,6 +141,7 @@ export class Instance extends Supervised {
         this.zk = zk
         if (!stopOnSignal) running.signals.on('SIGTERM', () => zk.close().then(exit, exit))
         fleet.application.run(machine, running, zk)
+        fleet.spans?.add(callerIn(machine, running, zk))
       },
       error => {
         if (!(error instanceof ZooKeeperError)) fleet.verdict.fail(error)
@@ -139,12 +152,13 @@ export class Instance extends Supervised {
   }
 
   get #variables(): Environment {
-    const { proof, hasDisks, storeLeaseMs, hasClientPorts } = this.#fleet.setting
+    const { proof, hasDisks, storeLeaseMs, sessionTimeoutMs, hasClientPorts } = this.#fleet.setting
     return {
       VIVARIUM_STORE: STORE_URLS[proof],
       VIVARIUM_SECRET: SECRET,
       VIVARIUM_ADDRESS: `10.0.0.${this.machine.addressNumber}`,
       VIVARIUM_STORE_LEASE_MS: storeLeaseMs?.toString(),
+      VIVARIUM_SESSION_TIMEOUT: sessionTimeoutMs?.toString(),
       ...(hasDisks && { VIVARIUM_DATA_DIR: '/virtual' }),
       ...(hasClientPorts && { VIVARIUM_SASL: `${sasl.username}:${sasl.password}` }),
     }
@@ -163,5 +177,14 @@ export class Instance extends Supervised {
       this.#fleet.verdict.report('R1', `${this} has failed: ${error.stack}`)
     this.#fleet.note(`${this} has failed: ${error.message}`)
     this.errors.push(error)
+  }
+}
+
+function callerIn(home: VirtualPeer, { mainThread }: StartedProcess, zk: StartedClient): Caller {
+  const closed = () => Promise.reject(new ZooKeeperError('CLOSED', 'the peer is not open'))
+  return {
+    ...{ name: `m${home.id}p${home.starts}`, home, process: mainThread, ready: true },
+    started: async () => (zk.signal.aborted ? closed() : zk),
+    open: options => (zk.peer?.status.state === 'running' ? zk.peer.client(options) : closed()),
   }
 }

@@ -10,6 +10,9 @@ import { type Ask, answersOf } from '../../../../lib/host/thread/synchronous-rea
 import { type ThreadEnd, ThreadedPeer } from '../../../../lib/host/thread/threaded-peer.js'
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { HealthCause } from '../../../../lib/model/health-causes.js'
+import type { OwnLock } from '../../../../lib/store/process-locks.js'
+import type { Store } from '../../../../lib/store/store.js'
+import { relayedLock, serveLock } from '../../../../lib/host/thread/relayed-lock.js'
 import type { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import type { Timeline } from '../../../../lib/testing/virtual/timeline.js'
 import type { VirtualNetwork } from '../../../../lib/testing/virtual/virtual-network.js'
@@ -25,6 +28,7 @@ export interface ThreadDependencies {
   readonly network: VirtualNetwork
   readonly process: VirtualProcess
   readonly mainThread: VirtualProcess
+  readonly lock: OwnLock | undefined
   /** The peer has failed, or has not opened or closed. */
   failed(error: Error): void
 }
@@ -37,15 +41,26 @@ export function openInThread(
 ): Promise<OpenedPeer> {
   const resolved = resolvePeerOptions(options)
   const thread = startThread(options, dependencies)
+  const { lock } = dependencies
+  const release = async () => lock?.close()
+  if (lock !== undefined) serveLock(thread.mailbox, lock)
   void thread.ended.then(serveJoin(thread.mailbox, options))
-  return new Promise((resolve, reject) => {
-    const own = { ...resolved, loggerFailure: () => undefined }
+  return new Promise<OpenedPeer>((resolve, reject) => {
+    const own = { ...resolved, release, loggerFailure: () => undefined }
     thread.mailbox.on({
       waiting: ({ cause }) => waiting(cause),
       opened: opened => resolve(new OpenedPeer(new ThreadedPeer(thread, opened, own), resolved)),
     })
     void thread.ended.then(({ error, death }) => reject(error ?? death))
+  }).catch(async error => {
+    await release()
+    throw error
   })
+}
+
+function withLock(options: PeerOptions, lock: OwnLock): PeerOptions {
+  const store = options.store as Store
+  return { ...options, store: { ...store, processes: { ...store.processes!, register: () => lock.hold() } } }
 }
 
 function startThread({ signal: _, ...options }: PeerOptions, dependencies: ThreadDependencies) {
@@ -78,7 +93,7 @@ function startThread({ signal: _, ...options }: PeerOptions, dependencies: Threa
     machine.crash(false)
   }
   machine
-    .start(options, embedding)
+    .start(dependencies.lock ? withLock(options, relayedLock(inWorker)) : options, embedding)
     .then(() => servePeer(inWorker, peer, machine.options!))
     .then(() => exit(), exit)
   const ask: Ask = (name, ...given) => {

@@ -1,12 +1,17 @@
 /** How a simulated service is deployed. */
 import type { PlatformSetting } from '../platform.js'
 import type { Proof } from './virtual-store.js'
+import type { MakeWorkload } from './workloads.js'
 
 export interface Setting extends PlatformSetting {
   readonly proof: Proof
   readonly hasDisks: boolean
+  /** The instances have `VIVARIUM_SASL`. With a workload, a client from outside takes part in it. */
   readonly hasClientPorts: boolean
   readonly storeLeaseMs: number | undefined
+  readonly sessionTimeoutMs?: number | undefined
+  /** What each process does beside application.ts. */
+  readonly workload?: MakeWorkload
   /** The mean time of a round trip to the store. */
   readonly storeMs: number
   /**

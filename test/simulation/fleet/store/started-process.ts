@@ -14,7 +14,7 @@ import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.
 import { openInThread, type ThreadDependencies } from './peer-thread.js'
 import type { VirtualStore } from './virtual-store.js'
 
-interface ProcessDependencies extends Omit<ThreadDependencies, 'process' | 'mainThread'> {
+interface ProcessDependencies extends Omit<ThreadDependencies, 'process' | 'mainThread' | 'lock'> {
   readonly store: VirtualStore
   readonly logger: Logger
   /** They override the options that the variables give. */
@@ -57,7 +57,9 @@ export class StartedProcess {
       // A story may kill a process before its first event. Its microtasks still run.
       if (!process.alive) return new Promise(() => undefined)
       thread?.byDefault?.started()
-      return openInThread(given, waiting, { ...this.#dependencies, process, mainThread })
+      const { store, machine } = this.#dependencies
+      const lock = 'store' in this.#dependencies.options ? undefined : store.lock(machine, process)
+      return openInThread(given, waiting, { ...this.#dependencies, process, mainThread, lock })
     }
     return takeInstance({ ...options, logger: this.#dependencies.logger }, openPeer, runtime)
   }

@@ -1,5 +1,6 @@
 /** Plays one story of a fleet with a store. The peers have their default timeouts. */
 import { watchForUncaught } from '../../host/uncaught.js'
+import type { Outcome } from '../../outcome.js'
 import type { FleetResult, FleetRunOptions } from '../fleet-run.js'
 import { type Setting, USUAL } from './setting.js'
 import { StoredFleet } from './stored-fleet.js'
@@ -13,6 +14,8 @@ export interface Story {
   play(fleet: StoredFleet): Promise<void>
 }
 
+export type StoreResult = FleetResult & Outcome
+
 /** No story takes this long, unless a call hangs. */
 const RUN_MAX_MS = 3_600_000
 
@@ -20,7 +23,7 @@ export async function storeRun(
   story: Story,
   seed: number,
   { apply, trace }: FleetRunOptions = {},
-): Promise<FleetResult> {
+): Promise<StoreResult> {
   const fleet = new StoredFleet({ ...USUAL, ...story.setting, seed }, trace)
   const { time, verdict, writes, ensemble, application } = fleet
   const undo = [apply?.(), story.prepare?.(), watchForUncaught(verdict, () => undefined)]
@@ -43,8 +46,15 @@ export async function storeRun(
     'lost writes': writes.lost,
     ensembles: writes.ensembles.length,
     'tie-breaks': fleet.warnings.filter(message => message.includes('won the tie-break')).length,
+    ...Object.fromEntries(fleet.counts),
     turns: application.turns,
     seconds: Math.round(time.now() / 1000),
   }
-  return { violation: verdict.violation, traceHash: ensemble.traceHash, counts }
+  return {
+    violation: verdict.violation && { ...verdict.violation, event: time.events },
+    ...{ traceHash: ensemble.traceHash, events: time.events, virtualMs: time.now(), counts },
+    ...{ commits: fleet.spans?.commits ?? 0, answered: fleet.spans?.answered ?? 0 },
+    faults: new Map(Object.entries(counts)),
+    caused: new Map(),
+  }
 }

@@ -6,8 +6,14 @@ import { Platform, type Problem, type Trace } from '../platform.js'
 import { Application } from './application.js'
 import { Instance } from './instance.js'
 import { KeptWrites } from './kept-writes.js'
+import { OutsideClient } from './outside-client.js'
 import type { Setting } from './setting.js'
+import { Spans } from './spans.js'
 import { type StoreFault, VirtualStore } from './virtual-store.js'
+
+/** `refusing`: a firewall resets connections and refuses dials, although their target lives. */
+export const cuts = ['both ways', 'inbound', 'outbound', 'refusing'] as const
+type Cut = (typeof cuts)[number]
 
 /** The defaults of `storeBackupMs` and `sessionTimeoutMaxMs`. */
 export const BACKUP_MS = 5000
@@ -21,6 +27,8 @@ export class StoredFleet extends Platform {
   readonly setting: Setting
   readonly store: VirtualStore
   readonly application: Application
+  readonly spans: Spans | undefined
+  readonly outside: OutsideClient | undefined
   readonly instances: Instance[] = []
   /** Since when the fleet has been settled and without a fault. */
   #calmSince: number | undefined
@@ -32,6 +40,11 @@ export class StoredFleet extends Platform {
     this.setting = setting
     this.store = new VirtualStore(this.time, new SeededRandom(setting.seed, 'store'), setting, text => this.note(text))
     this.application = new Application(this)
+    this.spans = setting.workload && new Spans(this, setting.workload)
+    if (this.spans === undefined || !setting.hasClientPorts) return
+    this.outside = new OutsideClient(this, setting.seed)
+    this.application.runOutside(this.outside)
+    this.spans.add(this.outside)
   }
 
   get wanted(): Instance[] {
@@ -51,11 +64,17 @@ export class StoredFleet extends Platform {
     return this.wanted.filter(({ votes }) => !votes)
   }
 
+  /** An instance on a new machine, which does not run yet. */
+  prepare(options: Partial<PeerOptions> = {}): Instance {
+    const instance = new Instance(this, this.newMachine(this.writes, this.spans ?? {}), options)
+    this.instances.push(instance)
+    return instance
+  }
+
   /** Starts more instances, each on a new machine. */
   add(count: number, options: Partial<PeerOptions> = {}): Instance[] {
     return Array.from({ length: count }, () => {
-      const instance = new Instance(this, this.newMachine(this.writes), options)
-      this.instances.push(instance)
+      const instance = this.prepare(options)
       instance.start()
       return instance
     })
@@ -75,13 +94,20 @@ export class StoredFleet extends Platform {
 
   /** No bytes pass between these instances and any other machine. The store stays in reach. */
   cutOff(...instances: readonly Instance[]): void {
+    this.cut('both ways', instances)
+  }
+
+  /** The cut is of their addresses, whichever process gets them. */
+  cut(how: Cut, instances: readonly Instance[]): void {
     const { network, peers } = this.ensemble
     const ids = instances.map(({ machine }) => machine.addressNumber)
-    this.trouble(`${instances.join(' and ')} is cut off`)
+    this.trouble(`${instances.join(' and ')} is cut off: ${how}`)
     for (const other of [...peers.keys()].filter(id => !ids.includes(id))) {
       for (const id of ids) {
-        network.block(id, other)
-        network.block(other, id)
+        const block = how === 'refusing' ? 'reject' : 'block'
+        if (how !== 'inbound') network[block](id, other)
+        if (how !== 'outbound') network[block](other, id)
+        if (how === 'refusing') network.reset(id, other, 0)
       }
     }
   }
@@ -97,6 +123,7 @@ export class StoredFleet extends Platform {
     this.note('all faults end')
     for (const each of this.instances) each.resume()
     this.ensemble.network.heal()
+    this.outside?.cut.clear()
     this.store.faults.clear()
   }
 
@@ -122,11 +149,16 @@ export class StoredFleet extends Platform {
     this.writes.mayLoseFrom = Number.POSITIVE_INFINITY
   }
 
+  /** Whether a write is acknowledged that it has sent since that time. */
+  hasWritten({ machine }: Instance, since: number): boolean {
+    return (this.application.lastWrite.get(machine) ?? -1) >= since
+  }
+
   /** Waits until each of them has an acknowledged write that it has sent since this call. */
   takeWrites(row: string, instances: readonly Instance[], withinMs = STUCK_MS): Promise<void> {
     const since = this.time.now()
     const problem = () => {
-      const idle = instances.find(({ machine }) => (this.application.lastWrite.get(machine) ?? -1) < since)
+      const idle = instances.find(each => !this.hasWritten(each, since))
       return idle && `${idle} takes no write within ${withinMs} ms`
     }
     return this.until(row, problem, withinMs)

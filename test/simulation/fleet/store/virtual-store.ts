@@ -2,6 +2,7 @@
  * A store on virtual time, with faults, and the platform's word on processes.
  * A call travels to the store, takes effect there, and its answer travels back. Either way may take any time.
  */
+import type { OwnLock } from '../../../../lib/store/process-locks.js'
 import type { ProcessState, Store, StoredObject } from '../../../../lib/store/store.js'
 import type { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import type { Timeline } from '../../../../lib/testing/virtual/timeline.js'
@@ -105,8 +106,7 @@ export class VirtualStore {
     const call = <T>(kind: Call['kind'], name: string, effect: () => T) => this.#call({ machine, kind, name }, effect)
     const processes = {
       register: () => {
-        // A file lock is of one peer, and a pod's name is of the whole process.
-        const holder = (this.#options.proof === 'kubelet' && process) || machine.process!
+        const holder = process ?? machine.process!
         const known = this.#processes.findIndex(each => each.process === holder)
         const id = known >= 0 ? known : this.#processes.push({ machine, process: holder }) - 1
         return call('register', '', () => String(id))
@@ -123,6 +123,17 @@ export class VirtualStore {
     }
   }
 
+  /** The file lock that proves the end of one peer and its clients. Undefined on other platforms. */
+  lock(machine: VirtualPeer, process: VirtualProcess): OwnLock | undefined {
+    if (this.#options.proof !== 'locks') return undefined
+    const registered: Registered = { machine, process }
+    const id = this.#processes.push(registered) - 1
+    const close = async (): Promise<void> => {
+      registered.endedAt ??= this.#time.now()
+    }
+    return { hold: async () => String(id), close }
+  }
+
   /** Tells the platform of the processes that have ended. */
   reap(): void {
     for (const each of this.#processes) if (!each.process.alive) each.endedAt ??= this.#time.now()
@@ -130,7 +141,7 @@ export class VirtualStore {
 
   /** The platform forgets the process of this machine, whether it runs or not. */
   deleteByForce(machine: VirtualPeer): void {
-    this.#processes.findLast(each => each.machine === machine)!.isDeleted = true
+    for (const each of this.#processes) if (each.machine === machine) each.isDeleted = true
   }
 
   /** Changes one bit of the object. */
@@ -149,7 +160,7 @@ export class VirtualStore {
 
   #stateOf({ process, endedAt, isDeleted }: Registered): ProcessState {
     if (isDeleted) return 'missing'
-    if (this.#options.proof === 'locks') return process.alive ? 'running' : 'ended'
+    if (this.#options.proof === 'locks') return process.alive && endedAt === undefined ? 'running' : 'ended'
     if (endedAt === undefined) return 'running'
     const ms = this.#time.now() - endedAt
     return ms < REPORTED_AFTER_MS ? 'running' : ms < MISSING_AFTER_MS ? 'ended' : 'missing'

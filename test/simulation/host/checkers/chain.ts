@@ -2,8 +2,8 @@
  * The one sequence of committed txns, as the cores of a world of real peers deliver it.
  * - A reference replica applies the sequence alone. The chain keeps the state of every path at each zxid.
  * - The other checkers look up in the chain what clients should have seen.
- * - It reads only the inputs and effects of the cores.
- * - It checks Z6, Z7, Z8, Z9, Z17 (against the disk) and C1 (a write takes effect once).
+ * - It reads only the inputs and effects of the cores (deliveries.ts).
+ * - It checks Z6, Z8 and C1 (a write takes effect once).
  */
 import { type Stat, toStat } from '../../../../lib/client/values/stat.js'
 import type { Effect } from '../../../../lib/core/effect.js'
@@ -17,13 +17,14 @@ import type { Proposal, Txn } from '../../../../lib/model/messages/txn.js'
 import type { TreeChange } from '../../../../lib/model/messages/watch-event.js'
 import type { Acl } from '../../../../lib/model/tree/acl.js'
 import { joinPath, parentOf } from '../../../../lib/model/tree/path.js'
+import type { ReplicaImage } from '../../../../lib/model/tree/replica-image.js'
 import { isSentinel, type LifetimeSentinel, sessionOf } from '../../../../lib/model/tree/znode.js'
 import { bytesOfData } from '../../../../lib/model/tree/znode-data.js'
-import { formatZxid, isAfter, isAtMost, sameZxid, ZERO, type Zxid, zxidToBigint } from '../../../../lib/model/zxid.js'
+import { formatZxid, sameZxid, ZERO, type Zxid, zxidToBigint } from '../../../../lib/model/zxid.js'
 import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.js'
 import { Violation } from '../../checkers/violation.js'
 import { ChainRules } from './chain-rules.js'
-import { RestartedSessions } from './restarted-sessions.js'
+import { Deliveries } from './deliveries.js'
 
 export interface Committed {
   readonly proposal: Proposal
@@ -56,35 +57,33 @@ export interface ChainDependencies {
   readonly now?: () => number
   /** Clients write equal values, so a value does not show whether a write takes effect twice. */
   readonly valuesRepeat?: boolean
-}
-
-interface PeerRecord {
-  /** Proposals that were given to the disk and are not applied yet. */
-  log: Proposal[]
-  applied: Zxid
-  installing: Proposal[] | undefined
+  /** The chroot of all clients. States and changes are those below it, with paths as the clients see them. */
+  readonly root?: string
 }
 
 const decoder = new TextDecoder()
 
 export class Chain implements PeerObserver {
   readonly entries: Committed[] = []
-  readonly ref = Replica.empty()
+  ref = Replica.empty()
   readonly rules = new ChainRules()
   /** The zxid at which each written value took effect. */
   readonly tokens = new Map<string, bigint>()
-  /** The last proposal of any peer, committed or not. */
-  proposed = 0n
   readonly closedSessions = new Map<bigint, bigint>()
   readonly #dependencies: ChainDependencies
-  readonly #restarted = new RestartedSessions()
+  readonly #deliveries: Deliveries
   readonly #index = new Map<bigint, number>()
-  readonly #records = new Map<PeerId, PeerRecord>()
   readonly #past = new Map<string, { readonly at: bigint; readonly state: ZnodeState | undefined }[]>()
 
   constructor(dependencies: ChainDependencies) {
     this.#dependencies = dependencies
+    this.#deliveries = new Deliveries(dependencies.durable, (peer, proposal) => this.commit(peer, proposal))
     for (const [path] of this.ref.tree.entries()) this.#remember(path, 0n)
+  }
+
+  /** The last proposal of any peer, committed or not. */
+  get proposed(): bigint {
+    return this.#deliveries.proposed
   }
 
   get last(): Zxid {
@@ -131,56 +130,44 @@ export class Chain implements PeerObserver {
     return this.#past.get(path)?.at(-1)?.state
   }
 
+  /** A path of a txn as the clients see it. Undefined if it is outside their root. */
+  relative(path: string): string | undefined {
+    const { root } = this.#dependencies
+    if (root === undefined) return path
+    return path === root ? '/' : path.startsWith(`${root}/`) ? path.slice(root.length) : undefined
+  }
+
+  /** A deletion for each present znode that this replica lacks. */
+  missingIn({ tree }: Pick<SteppedCore['replica'], 'tree'>): readonly TreeChange[] {
+    const missing = [...this.ref.tree.entries()].filter(([path]) => tree.get(path) === undefined)
+    return this.#visible(missing.map(([path]) => ({ type: 'deleted', path }) as TreeChange))
+  }
+
   started(peer: PeerId, initial: CoreInitial): void {
-    const { image, suffix } = initial.recovered
-    this.#restarted.started(peer, initial)
-    this.#records.set(peer, { log: [...suffix], applied: image.zxid, installing: undefined })
+    this.#deliveries.started(peer, initial)
   }
 
   stepped(peer: PeerId, core: SteppedCore, input: Input, _now: Now, effects: readonly Effect[]): void {
-    const record = this.#records.get(peer)!
-    if (input.kind === 'logged' && isAfter(input.zxid, this.#dependencies.durable(peer))) {
-      const where = `its disk ends at ${formatZxid(this.#dependencies.durable(peer))}`
-      throw new Violation('Z17', `peer ${peer} counts ${formatZxid(input.zxid)} as durable, ${where}`)
-    }
-    if (input.kind === 'snapshotInstalled') {
-      record.installing = undefined
-      record.applied = input.image.zxid
-    } else if (input.kind === 'snapshotAborted' && record.installing !== undefined) {
-      record.log = record.installing
-      record.installing = undefined
-    }
-    for (const effect of effects) {
-      if (effect.kind === 'append') {
-        record.log.push(...effect.proposals)
-        const last = zxidToBigint(effect.proposals.at(-1)!.zxid)
-        if (last > this.proposed) this.proposed = last
-      } else if (effect.kind === 'truncate') record.log = record.log.filter(each => isAtMost(each.zxid, effect.after))
-      else if (effect.kind === 'installSnapshot') {
-        record.installing = record.log
-        record.log = []
-      }
-    }
-    if (record.installing === undefined) this.#deliver(peer, record, core.replica.zxid)
-    this.#restarted.stepped(peer, core, input, effects)
+    this.#deliveries.stepped(peer, core, input, effects)
   }
 
-  #deliver(peer: PeerId, record: PeerRecord, applied: Zxid): void {
-    while (isAfter(applied, record.applied)) {
-      const proposal = record.log.shift()
-      if (proposal === undefined)
-        throw new Violation('Z7', `peer ${peer} has applied ${formatZxid(applied)}, which is not in its log`)
-      if (isAtMost(proposal.zxid, record.applied)) continue
-      if (!sameZxid(proposal.previous, record.applied)) {
-        const after = formatZxid(record.applied)
-        throw new Violation('Z9', `peer ${peer} delivers ${formatZxid(proposal.zxid)} after ${after}`)
-      }
-      record.applied = proposal.zxid
-      this.#commit(peer, proposal)
-    }
+  /** The sequence goes on in an ensemble that has this state after this proposal. Only sessions may be lost (A5). */
+  restored(proposal: Proposal, image: ReplicaImage): void {
+    const [zxid, before, next] = [zxidToBigint(proposal.zxid), this.ref, Replica.from(image)]
+    const changes = this.missingIn(next)
+    const lost = changes.find(({ path }) => this.now(path)!.owner === 0n)
+    if (lost !== undefined) throw new Violation('A5', `the restored tree lacks ${lost.path}`)
+    for (const { id } of before.sessions.all())
+      if (!next.sessions.has(id)) this.closedSessions.set(sessionIdToBigint(id), zxid)
+    this.ref = next
+    for (const [path] of before.tree.entries())
+      if (next.tree.get(path) === undefined) for (const each of [path, parentOf(path)]) this.#remember(each, zxid)
+    const entry = this.#add(proposal, changes)
+    this.#dependencies.committed?.(entry)
   }
 
-  #commit(peer: PeerId, proposal: Proposal): void {
+  /** A peer has applied this proposal. */
+  commit(peer: PeerId, proposal: Proposal): void {
     const zxid = zxidToBigint(proposal.zxid)
     const known = this.at(zxid)
     if (known !== undefined) {
@@ -193,7 +180,7 @@ export class Chain implements PeerObserver {
       const where = `the committed sequence ends at ${formatZxid(this.last)}`
       throw new Violation('Z8', `peer ${peer} delivers ${formatZxid(proposal.zxid)}, but ${where}`)
     }
-    for (const token of this.#dependencies.valuesRepeat ? [] : tokensOf(proposal.txn)) {
+    for (const token of this.#dependencies.valuesRepeat ? [] : tokensOf(proposal.txn, this)) {
       const before = this.tokens.get(token)
       if (before !== undefined)
         throw new Violation('C1', `the write of ${token} takes effect at ${before} and at ${zxid}`)
@@ -203,9 +190,7 @@ export class Chain implements PeerObserver {
     const { changes, closedSession } = applyTxn(this.ref, proposal)
     const session = sessionIdToBigint(proposal.session)
     if (closedSession !== undefined) this.closedSessions.set(sessionIdToBigint(closedSession), zxid)
-    this.#index.set(zxid, this.entries.length)
-    const entry = { proposal, zxid, session, changes, atMs: this.#dependencies.now?.() ?? 0 }
-    this.entries.push(entry)
+    const entry = this.#add(proposal, this.#visible(changes))
     const touched = new Set<string>()
     for (const { path, type } of changes) {
       touched.add(path)
@@ -219,7 +204,23 @@ export class Chain implements PeerObserver {
     this.#dependencies.committed?.(entry)
   }
 
+  #add(proposal: Proposal, changes: readonly TreeChange[]): Committed {
+    const [zxid, session] = [zxidToBigint(proposal.zxid), sessionIdToBigint(proposal.session)]
+    const entry = { proposal, zxid, session, changes, atMs: this.#dependencies.now?.() ?? 0 }
+    this.#index.set(zxid, this.entries.push(entry) - 1)
+    return entry
+  }
+
+  #visible(changes: readonly TreeChange[]): readonly TreeChange[] {
+    return changes.flatMap(change => {
+      const path = this.relative(change.path)
+      return path === undefined ? [] : { ...change, path }
+    })
+  }
+
   #remember(path: string, at: bigint): void {
+    const key = this.relative(path)
+    if (key === undefined) return
     const { tree } = this.ref
     const znode = tree.get(path)
     const state = znode && {
@@ -232,17 +233,17 @@ export class Chain implements PeerObserver {
       acl: znode.acl,
       mark: isSentinel(znode.owner) ? znode.owner : undefined,
     }
-    const past = this.#past.get(path)
-    if (past === undefined) this.#past.set(path, [{ at, state }])
+    const past = this.#past.get(key)
+    if (past === undefined) this.#past.set(key, [{ at, state }])
     else past.push({ at, state })
   }
 }
 
 /** The values that a txn writes. Each value is written once in a run. */
-function tokensOf(txn: Txn): string[] {
+function tokensOf(txn: Txn, chain: Chain): string[] {
   const steps = txn.kind === 'multi' ? txn.steps : [txn]
   return steps.flatMap(step =>
-    (step.kind === 'create' || step.kind === 'setData') && step.data !== null && step.data.length > 0
+    (step.kind === 'create' || step.kind === 'setData') && step.data?.length && chain.relative(step.path)
       ? [decoder.decode(step.data)]
       : [],
   )

@@ -121,9 +121,11 @@ export class FeedHistory {
     if (txn.kind === 'closeSession') for (const { path } of changes) add('deleted', path, '')
     else
       for (const step of txn.kind === 'multi' ? txn.steps : [txn]) {
-        if (step.kind === 'create') add('created', step.path, decoder.decode(step.data ?? new Uint8Array(0)))
-        else if (step.kind === 'setData') add('changed', step.path, decoder.decode(step.data ?? new Uint8Array(0)))
-        else if (step.kind === 'delete') add('deleted', step.path, '')
+        const path = 'path' in step ? this.#chain.relative(step.path) : undefined
+        if (path === undefined) continue
+        if (step.kind === 'create') add('created', path, decoder.decode(step.data ?? new Uint8Array(0)))
+        else if (step.kind === 'setData') add('changed', path, decoder.decode(step.data ?? new Uint8Array(0)))
+        else if (step.kind === 'delete') add('deleted', path, '')
       }
     return found
   }

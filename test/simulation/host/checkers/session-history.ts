@@ -297,9 +297,10 @@ export class SessionHistory {
   }
 
   /** C7: a call that failed as `not-applied` has had no effect. */
-  atEnd(): void {
+  atEnd(mustSettle = true): void {
     for (const call of this.calls) {
       const { outcome } = call
+      if (outcome === undefined && !mustSettle) continue
       if (outcome === undefined) throw new Violation('L2', `${this.#what(call)} never settles`)
       if ('ok' in outcome || outcome.outcome !== 'not-applied') continue
       for (const token of call.tokens) {

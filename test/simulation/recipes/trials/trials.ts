@@ -1,4 +1,7 @@
 /** The trial of each recipe, by the name that `--recipe` takes. */
+import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
+import type { Timeline } from '../../../../lib/testing/virtual/timeline.js'
+import { Store, type StoreDependencies } from '../store.js'
 import { barrierTrial } from './barrier-trial.js'
 import { busOwnersTrial } from './bus-owners-trial.js'
 import { busTrial } from './bus-trial.js'
@@ -17,7 +20,7 @@ import { readWriteLockTrial } from './read-write-lock-trial.js'
 import { scheduleTrial } from './schedule-trial.js'
 import { semaphoreTrial } from './semaphore-trial.js'
 import { topicTrial } from './topic-trial.js'
-import type { MakeTrial } from './trial.js'
+import type { MakeTrial, Trial, TrialWorld } from './trial.js'
 
 /** Each seed draws three of these. Another entry would change what every recorded seed stands for. */
 export const drawnTrials: Readonly<Record<string, MakeTrial>> = {
@@ -46,3 +49,25 @@ export const separateTrials: Readonly<Record<string, MakeTrial>> = {
 }
 
 export const trials = { ...drawnTrials, ...separateTrials }
+
+interface Run extends Pick<TrialWorld, 'chain' | 'grants' | 'clocksAgree'>, Pick<StoreDependencies, 'verdict' | 'overtaken'> {
+  readonly seed: number
+  readonly time: Timeline
+}
+
+export function makeTrials(names: readonly string[], { seed, time, verdict, overtaken, ...world }: Run): Trial[] {
+  const noting = async (work: () => Promise<void>): Promise<void> => {
+    try {
+      await work()
+    } catch (error) {
+      verdict.fail(error)
+    }
+  }
+  return Object.entries(trials)
+    .filter(([name]) => names.includes(name))
+    .map(([name, make]) => {
+      const random = new SeededRandom(seed, `recipe ${name}`)
+      const store = () => new Store({ timeline: time, random, verdict, grants: world.grants, overtaken })
+      return make({ ...world, random, store, noting, now: () => time.now() })
+    })
+}

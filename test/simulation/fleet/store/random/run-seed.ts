@@ -1,0 +1,10 @@
+/** The random story of a seed, as the campaign and the mutants run it. */
+import type { Trace } from '../../platform.js'
+import { type StoreResult, storeRun } from '../store-run.js'
+import { randomStory } from '../random-story.js'
+
+export function runSeed(seed: number, trace?: Trace): Promise<StoreResult> {
+  const story = randomStory(seed)
+  trace?.(`${story.name} ${JSON.stringify(story.setting)}`)
+  return storeRun(story, seed, { trace })
+}

@@ -1,0 +1,146 @@
+/**
+ * The committed sequence of a fleet, through all its ensembles, and the workload that is checked against it.
+ * - A new ensemble that has every commit continues the sequence, so all promises hold across it.
+ * - One that lacks a commit takes the tree back, and begins a new span with its own subtree and workload.
+ *   So ids, counters, jobs, queues and reads are checked only within a span.
+ * - application.ts checks locks and fences across spans, and kept-writes.ts checks what may be lost.
+ */
+import type { Effect } from '../../../../lib/core/effect.js'
+import type { Input, Now } from '../../../../lib/core/input.js'
+import type { CoreInitial } from '../../../../lib/host/open-peer.js'
+import type { SteppedCore } from '../../../../lib/host/stepped-core.js'
+import type { PeerId } from '../../../../lib/model/ids.js'
+import { bootstrapIdOf, recoveriesOf, zxidIn } from '../../../../lib/model/members/lineage.js'
+import type { Proposal } from '../../../../lib/model/messages/txn.js'
+import { isAtMost, sameZxid, ZERO, zxidToBigint } from '../../../../lib/model/zxid.js'
+import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.js'
+import { Chain } from '../../host/checkers/chain.js'
+import { Deliveries } from '../../host/checkers/deliveries.js'
+import { Verdict } from '../../host/checkers/verdict.js'
+import type { Site } from '../../host/site.js'
+import type { Platform } from '../platform.js'
+import type { Caller, MakeWorkload, Workload } from './workloads.js'
+
+interface Span {
+  readonly root: string
+  readonly chain: Chain
+  readonly workload: Workload
+}
+
+/** A story lasts minutes. So callers rest for this long between two steps, except around its events. */
+const REST_MS = 1500
+
+export class Spans implements PeerObserver {
+  readonly #platform: Platform
+  readonly #make: MakeWorkload
+  readonly #deliveries: Deliveries
+  readonly #spans: Span[] = []
+  readonly #callers: Caller[] = []
+  /** The bootstrap ids of the ensembles that have committed. */
+  readonly #ensembles = new Set<string | undefined>()
+  /** Where the last restored ensemble has begun. */
+  #restoredAt = ZERO
+  #busyUntil = 0
+
+  constructor(platform: Platform, make: MakeWorkload) {
+    this.#platform = platform
+    this.#make = make
+    this.#deliveries = new Deliveries(this.#durable, (...delivery) => this.#delivered(...delivery))
+    this.#begin()
+  }
+
+  get commits(): number {
+    return this.#spans.reduce((sum, { chain }) => sum + chain.entries.length, 0)
+  }
+
+  get answered(): number {
+    return this.#spans.reduce((sum, { workload }) => sum + workload.answered(), 0)
+  }
+
+  add(caller: Caller): void {
+    this.#callers.push(caller)
+    this.#current.workload.add(below(this.#current.root, caller))
+  }
+
+  /** The callers do not rest for this time. Resolves when they have woken. */
+  hurry(ms: number): Promise<void> {
+    const now = this.#platform.time.now()
+    const wakingMs = now < this.#busyUntil ? 0 : REST_MS
+    this.#busyUntil = now + wakingMs + ms
+    return this.#platform.pass(wakingMs)
+  }
+
+  /** Ends the workload of a fleet that has settled, with its checks of progress. */
+  async finish(): Promise<void> {
+    await this.hurry(Number.POSITIVE_INFINITY)
+    await this.#current.workload.finish()
+  }
+
+  started(machine: PeerId, initial: CoreInitial): void {
+    this.#deliveries.started(machine, initial)
+  }
+
+  stepped(machine: PeerId, core: SteppedCore, input: Input, _now: Now, effects: readonly Effect[]): void {
+    this.#platform.verdict.guard(() => this.#deliveries.stepped(machine, core, input, effects))
+  }
+
+  get #current(): Span {
+    return this.#spans.at(-1)!
+  }
+
+  readonly #durable = (machine: PeerId) => this.#platform.ensemble.peer(machine).disk.durable
+
+  #delivered(machine: PeerId, proposal: Proposal, { status, replica }: SteppedCore): void {
+    if (isAtMost(proposal.zxid, this.#restoredAt)) {
+      const zxid = zxidToBigint(proposal.zxid)
+      return this.#spans.find(({ chain }) => chain.at(zxid))?.chain.commit(machine, proposal)
+    }
+    const { chain, workload } = this.#current
+    const ensemble = bootstrapIdOf(status.appliedList)
+    const follows = chain.at(zxidToBigint(proposal.zxid)) !== undefined || sameZxid(proposal.previous, chain.last)
+    const isRestored = !follows && !this.#ensembles.has(ensemble)
+    if (isRestored && !sameZxid(proposal.zxid, replica.zxid)) return
+    if (sameZxid(proposal.zxid, replica.zxid)) this.#ensembles.add(ensemble)
+    if (!isRestored) return chain.commit(machine, proposal)
+
+    const isLossy = !sameZxid(zxidIn(recoveriesOf(status.appliedList)[0]!), chain.last)
+    this.#platform.count(isLossy ? 'lossy restores' : 'lossless restores')
+    this.#restoredAt = proposal.zxid
+    if (isLossy) {
+      workload.abandon(chain.missingIn(replica))
+      this.#begin()
+    }
+    this.#current.chain.restored(proposal, replica.image())
+  }
+
+  #begin(): void {
+    const platform = this.#platform
+    const root = `/span-${this.#spans.length + 1}`
+    platform.note(`the workload begins below ${root}`)
+    const verdict = new Verdict()
+    verdict.report = (row, message) => root === this.#current.root && platform.verdict.report(row, message)
+    const chain = new Chain({
+      ...{ root, durable: this.#durable, now: () => platform.time.now(), valuesRepeat: this.#make.valuesRepeat },
+      committed: entry => workload.committed(entry),
+    })
+    const restMs = () => (platform.time.now() < this.#busyUntil ? 0 : REST_MS)
+    const workload = this.#make.begin({ platform, chain, verdict, restMs, seed: platform.random.uint32() })
+    this.#spans.push({ root, chain, workload })
+    for (const caller of this.#callers) if (caller.process!.alive) workload.add(below(root, caller))
+  }
+}
+
+/** The same caller, whose clients see only this subtree. */
+function below(root: string, caller: Caller): Caller {
+  const rooted =
+    (open: Site['open'], isOwn: boolean): Site['open'] =>
+    async options => {
+      const zk = await open(options)
+      await zk.create(root, undefined, { ifMissing: true }).catch(async error => {
+        if (isOwn) await zk.close()
+        throw error
+      })
+      return zk.chroot(root)
+    }
+  return { ...caller, open: rooted(caller.open, true), ...(caller.started && { started: rooted(caller.started, false) }) }
+}
