@@ -5,12 +5,21 @@
  *   npm run simulate -- --seeds 500             seeds 1 to 500
  *   npm run simulate -- --seed 17 --trace       one seed, every input and effect on a line
  *   npm run simulate -- --replay FILE --trace   a saved run again
+ *   npm run simulate -- --depth fleet           fleets as users deploy them (fleet/store/)
  *   npm run simulate -- --budget                the whole campaign (budget.ts)
  */
 import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { BUDGET, CPU_MINUTES, CPU_MINUTES_MAX, freshSeed, shortOf, type Totals } from './campaign/budget.js'
+import {
+  BUDGET,
+  CPU_MINUTES,
+  CPU_MINUTES_MAX,
+  FLEET_SHARE,
+  freshSeed,
+  shortOf,
+  type Totals,
+} from './campaign/budget.js'
 import { Campaign } from './campaign/campaign.js'
 import { coveredFaults } from './campaign/coverage.js'
 import { Farm } from './campaign/farm.js'
@@ -114,7 +123,10 @@ const lacking = [
 ]
 for (const each of lacking) console.log(each)
 if (values.budget)
-  console.log(`${spentMinutes().toFixed(1)} minutes of processor time; ${CPU_MINUTES} are what it should take at most`)
+  console.log(
+    `${spentMinutes().toFixed(1)} minutes of processor time, ${fleetMinutes().toFixed(1)} of them for deployed fleets; ` +
+      `${CPU_MINUTES} are what it should take at most`,
+  )
 const broken = campaigns.flatMap(({ firstBroken }) => firstBroken?.job ?? [])
 for (const job of one === undefined ? broken : values.shrink ? [one] : []) await reduce(job)
 farm.close()
@@ -122,7 +134,7 @@ process.exitCode = campaigns.some(each => each.failed) || lacking.length > 0 ? 1
 
 /** Totals of all depths. A seed that ran at several counts once. */
 function totals(): Totals {
-  const all = campaigns.map(each => each.totals)
+  const all = campaigns.filter(each => each !== deep.fleet).map(each => each.totals)
   const sum = (what: 'events' | 'faults'): number => all.reduce((before, each) => before + each[what], 0)
   return {
     seeds: campaign.runs,
@@ -138,12 +150,18 @@ function spentMinutes(): number {
   return campaigns.reduce((sum, each) => sum + each.cpuMs, 0) / 60_000
 }
 
+function fleetMinutes(): number {
+  return deep.fleet.cpuMs / 60_000
+}
+
 /** Reports progress, because a campaign takes long. */
 function tellProgress(): void {
   reported = Math.floor(spentMinutes())
   const { seeds, events, faults } = totals()
   const empty = campaign.emptyCells.length
-  console.log(`${reported} min: ${seeds} seeds, ${events} events, ${faults} faults, ${empty} cells empty`)
+  console.log(
+    `${reported} min: ${seeds} seeds, ${deep.fleet.runs} fleets, ${events} events, ${faults} faults, ${empty} cells empty`,
+  )
 }
 
 /** Whether another seed is to be run. */
@@ -166,7 +184,9 @@ function* jobs(): Generator<Job> {
   const first = Number(values.from ?? (values.budget ? freshSeed() : 1))
   if (values.budget) console.log(`the campaign runs again with --budget --from ${first}`)
   const endsAt = values.minutes === undefined ? undefined : performance.now() + Number(values.minutes) * 60_000
+  let fleetSeed = first
   for (let seed = first; goesOn(seed - first, endsAt); seed++) {
+    while (values.budget && fleetMinutes() < FLEET_SHARE * spentMinutes()) yield jobFor(fleetSeed++, 'fleet')
     if (depth === 'fleet') yield jobFor(seed, depth)
     const lacking = values.budget && shortOf(totals()).length === 0 ? campaign.emptyCells : []
     // Looks for the cells that are still empty, in turn.

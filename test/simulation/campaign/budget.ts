@@ -8,24 +8,21 @@
 import { randomInt } from 'node:crypto'
 
 export const BUDGET = {
-  seeds: 4000,
-  'seeds with recipes': 1000,
-  'seeds with changing members': 2000,
-  events: 60_000_000,
-  faults: 300_000,
+  seeds: 1600,
+  'seeds with recipes': 400,
+  'seeds with changing members': 800,
+  events: 24_000_000,
+  faults: 120_000,
 } as const
-/** Fifteen minutes of two cores. This is processor time, because wall time depends on the load of a shared machine. */
-export const CPU_MINUTES = 30
-/** No run begins after this. A slow or shared machine needs up to twice the processor time. */
-export const CPU_MINUTES_MAX = 75
+/** Of the campaign's processor time. With the other stages of the search, that leaves deployed fleets half of it. */
+export const FLEET_SHARE = 0.6
+/** This is processor time, because wall time depends on the load of a shared machine. */
+export const CPU_MINUTES = 48
+/** No run begins after this. A slow or shared machine needs more processor time. */
+export const CPU_MINUTES_MAX = 85
 
-export interface Totals {
-  readonly seeds: number
-  readonly 'seeds with recipes': number
-  readonly 'seeds with changing members': number
-  readonly events: number
-  readonly faults: number
-}
+/** The events and faults are without those of deployed fleets. */
+export type Totals = Readonly<Record<keyof typeof BUDGET, number>>
 
 /** What is missing. Empty when the budget is met. */
 export function shortOf(totals: Totals): string[] {

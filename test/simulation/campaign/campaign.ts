@@ -2,7 +2,12 @@
 import { requiredCells } from './coverage.js'
 import { commandOf, type JobResult } from './job.js'
 
-const titles = { members: 'changing members: ', host: 'hosts and clients: ', recipes: 'leases and recipes: ', fleet: 'deployed fleets: ' } as const
+const titles = {
+  members: 'changing members: ',
+  host: 'hosts and clients: ',
+  recipes: 'leases and recipes: ',
+  fleet: 'deployed fleets: ',
+} as const
 
 /** A stranded run says nothing about progress, so there must be few. */
 const STRANDED_SHARE_MAX = 0.05

@@ -172,7 +172,8 @@ export class HostActor {
     if (feed?.missing !== undefined) return `${feed}: it has not received ${feed.missing}`
     for (const mirror of this.mirrors) if (mirror.behind !== undefined) return `${mirror}: ${mirror.behind}`
     if (this.session?.facts.readOnly) return `${this.name} is served as if there were no leader`
-    for (const each of this.events) if (each.missing !== undefined) return `${each}: it has not received ${each.missing}`
+    for (const each of this.events)
+      if (each.missing !== undefined) return `${each}: it has not received ${each.missing}`
     return undefined
   }
 

@@ -129,7 +129,12 @@ export class Application {
     return lease
   }
 
-  async #repeat(process: VirtualProcess, goesOn: () => boolean, meanMs: number, action: () => Promise<unknown>): Promise<void> {
+  async #repeat(
+    process: VirtualProcess,
+    goesOn: () => boolean,
+    meanMs: number,
+    action: () => Promise<unknown>,
+  ): Promise<void> {
     while (goesOn()) {
       if (!this.isIdle) await action().catch(error => this.#failed(error))
       await new Promise<void>(resolve => process.after(this.#random.waiting(meanMs), resolve))

@@ -38,6 +38,11 @@ for (let seed = first; seed < first + count; seed++) {
       totals.set(name, (totals.get(name) ?? 0) + times)
     if (violation === undefined) continue
     console.log(`seed ${seed} (${story.name}): ${violation.row} ${violation.message}`)
+    const again = [
+      values.story && `--story ${JSON.stringify(story.name)}`,
+      mutant && `--mutant ${JSON.stringify(mutant.name)}`,
+    ]
+    console.log(['  npm run suite -- store-fleets', `--seed ${seed}`, ...again, '--trace'].filter(Boolean).join(' '))
     process.exitCode = 1
   }
 }

@@ -1,14 +1,14 @@
 /** The platform, the program, the workload and the events that a seed stands for. */
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import { trials } from '../../recipes/trials/trials.js'
+import { events, shortly, strikeWriters } from './random/events.js'
+import { recover } from './random/operator.js'
 import type { Setting } from './setting.js'
 import type { Story } from './store-run.js'
 import type { StoredFleet } from './stored-fleet.js'
 import { harms } from './stories/failing-store.js'
 import { RECORD, storeFaults } from './virtual-store.js'
 import { calls, recipes } from './workloads.js'
-import { events, shortly, strikeWriters } from './random/events.js'
-import { recover } from './random/operator.js'
 
 const EVENTS = 6
 /** The workload runs at full speed for this long before an event, and then through it. */

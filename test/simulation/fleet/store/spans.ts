@@ -142,5 +142,9 @@ function below(root: string, caller: Caller): Caller {
       })
       return zk.chroot(root)
     }
-  return { ...caller, open: rooted(caller.open, true), ...(caller.started && { started: rooted(caller.started, false) }) }
+  return {
+    ...caller,
+    open: rooted(caller.open, true),
+    ...(caller.started && { started: rooted(caller.started, false) }),
+  }
 }

@@ -96,7 +96,8 @@ function beginRecipes(names: readonly string[], world: World): Workload {
       const busy = () => applications.find(({ idle }) => !idle)
       await until(world, 'K5', () => busy() && `callers of ${busy()!.name} wait for ever`)
       const unsettled = () => trials.map(trial => trial.unsettled?.()).find(Boolean)
-      if (!(await platform.ends(() => unsettled()?.what, FINISH_MS))) verdict.report(unsettled()!.row, unsettled()!.what)
+      if (!(await platform.ends(() => unsettled()?.what, FINISH_MS)))
+        verdict.report(unsettled()!.row, unsettled()!.what)
       await Promise.all(trials.map(trial => trial.end?.()))
     },
     answered: () => grants.count,

@@ -157,7 +157,7 @@ export class Chain implements PeerObserver {
     const changes = this.missingIn(next)
     const lost = changes.find(({ path }) => this.now(path)!.owner === 0n)
     if (lost !== undefined) throw new Violation('A5', `the restored tree lacks ${lost.path}`)
-    for (const { id } of before.sessions.all())
+    for (const { session: id } of before.sessions.all())
       if (!next.sessions.has(id)) this.closedSessions.set(sessionIdToBigint(id), zxid)
     this.ref = next
     for (const [path] of before.tree.entries())

@@ -81,5 +81,4 @@ export class Deliveries {
       this.#delivered(peer, proposal, core)
     }
   }
-
 }

@@ -50,7 +50,9 @@ export const separateTrials: Readonly<Record<string, MakeTrial>> = {
 
 export const trials = { ...drawnTrials, ...separateTrials }
 
-interface Run extends Pick<TrialWorld, 'chain' | 'grants' | 'clocksAgree'>, Pick<StoreDependencies, 'verdict' | 'overtaken'> {
+interface Run
+  extends Pick<TrialWorld, 'chain' | 'grants' | 'clocksAgree'>,
+    Pick<StoreDependencies, 'verdict' | 'overtaken'> {
   readonly seed: number
   readonly time: Timeline
 }

@@ -119,4 +119,3 @@ export const events = {
   linger: (fleet: StoredFleet) => fleet.pass(fleet.random.pick([15_000, 70_000])),
   heal: (fleet: StoredFleet) => fleet.heal(),
 }
-
