@@ -41,7 +41,7 @@ function recipesOf(random: SeededRandom): string[] {
   const [first, second] = [random.pick(others), random.pick(random.pick([onBus, others]))]
   if (random.withProbability(0.25)) return []
   // The trial of the limiter in memory closes its clients.
-  return second === 'memory-limiter' ? [second] : [first, second]
+  return second === 'memory-limiter' ? [second] : [...new Set([first, second])]
 }
 
 /** The record is lost while the fleet is at rest. The events go on once the leader has written it again. */
@@ -81,7 +81,7 @@ export function randomStory(seed: number): Story {
   const names = Array.from({ length: EVENTS }, () => random.pick(eventNames))
   const size = random.pick([1, 2, 2, 2, 3, 3, 4])
   return {
-    name: `A6: ${size} instances with ${used.join(' and ') || 'calls'}; the store is ${store}; ${names.join(', ')}`,
+    name: `A6: ${size} instances${isAhead ? ' ahead of the clock' : ''} with ${used.join(' and ') || 'calls'}; the store is ${store}; ${names.join(', ')}`,
     setting: { ...setting, workload: used.length > 0 ? recipes(used) : calls },
     async play(fleet) {
       if (isAhead) await beginAhead(fleet)

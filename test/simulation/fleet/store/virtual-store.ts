@@ -106,9 +106,7 @@ export class VirtualStore {
     const call = <T>(kind: Call['kind'], name: string, effect: () => T) => this.#call({ machine, kind, name }, effect)
     const processes = {
       register: () => {
-        const holder = process ?? machine.process!
-        const known = this.#processes.findIndex(each => each.process === holder)
-        const id = known >= 0 ? known : this.#processes.push({ machine, process: holder }) - 1
+        const id = this.#processes.push({ machine, process: process ?? machine.process! }) - 1
         return call('register', '', () => String(id))
       },
       stateOf: (id: string) => call('stateOf', id, () => this.#stateOf(this.#processes[Number(id)]!)),

@@ -89,7 +89,7 @@ export const lastingFaults = {
     await calm(fleet)
     const [victim, others] = oneOf(fleet)
     victim.freeze()
-    await fleet.pass(fleet.random.between(0, 1000))
+    await fleet.pass(fleet.random.pick([0, 1000]) * fleet.random.fraction())
     if (!others.every(({ isUp }) => isUp)) return
     await fleet.stop(others)
     await fleet.takeWrites('A5', fleet.add(1))
