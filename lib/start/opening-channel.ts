@@ -52,7 +52,7 @@ export class OpeningChannel implements Channel {
     for (const resume of [...this.#waiting]) resume()
   }
 
-  /** Leaves the peer, before that ends its clients. When it returns, the session has expired and the feeds are stale. */
+  /** Leaves the peer, before that ends its clients. The session expires and the feeds become stale at once. */
   reset(): void {
     this.#opened = undefined
     this.#isSettled = false

@@ -19,7 +19,6 @@ import { blockingCause, type Health, type HealthCause, healthOf, withCause } fro
 import { RELOAD_WAIT_MS, SESSION_CLOSE_MS } from '../model/timing.js'
 import { systemClock } from '../platform/clock.js'
 import { backOff, onAbort, pause } from '../platform/waits.js'
-import type { Store } from '../store/store.js'
 import type { ClientPort } from '../zookeeper/server/client-port.js'
 import { aloneByMistake } from './alone.js'
 import { type Backend, type BackendDependencies, onEnd } from './backend.js'
@@ -248,6 +247,8 @@ class OwnPeer implements Backend {
     return pm2 ? takeOver(open, pm2.takeoverMs, signal, { waiting() {}, formerRuns: async () => false }) : open()
   }
 }
+
+type Store = Extract<StoreOptions['store'], object>
 
 /** The application's adapter serves each peer in turn, so no peer may close it. */
 function withoutClose(store: Store): Store {
