@@ -27,7 +27,7 @@ export const claimRules = {
   'a claimant is in every quorum of its applied list': [
     {
       instances: 3,
-      mutant: [{ file: CORE, from: '[applied, ...log.lists]', to: '[...log.lists]' }],
+      mutant: [{ file: CORE, from: '[applied, ...log.lists]', to: 'votersOf(applied).has(self) && log.lists' }],
       async play(fleet, run) {
         const { leader, followers } = fleet
         for (const each of followers) each.freeze()

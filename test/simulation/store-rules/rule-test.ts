@@ -15,7 +15,7 @@ import type { SourceChange } from './source-mutant.js'
 export interface RuleTest {
   /** Tells the tests of one rule apart. */
   readonly when?: string
-  /** So many have settled when the story begins. */
+  /** So many serve when the story begins. Their applications are idle. */
   readonly instances: number
   readonly setting?: Partial<Setting>
   readonly mutant: readonly [SourceChange, ...SourceChange[]]
@@ -47,7 +47,7 @@ export class RuleRun {
     return decodeRecord(object.data)!
   }
 
-  /** Writes the record, as a member would that the story does not run. */
+  /** Writes the record, as a member would that the story leaves out. */
   write(fields: Partial<FleetRecord>): void {
     const record = { ...this.record, ...fields, generation: this.record.generation + 1 }
     const data = encrypt(RECORD, encodeRecord(record), KEYS)

@@ -7,6 +7,7 @@ import { dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { root } from '../../support/built.js'
+import { temporaryFolder } from '../../support/temporary-folders.js'
 
 export interface SourceChange {
   /** From the root of the repository. */
@@ -21,6 +22,12 @@ const OPTIONS = {
   ...{ platform: 'node', target: `node${process.versions.node}`, format: 'esm', packages: 'external' },
 } as const satisfies BuildOptions
 
+/** These files move their methods to a base class (lib/platform/known-class.ts), so a copy needs its own base. */
+const BASES = new Map([
+  ['lib/host/peer.ts', 'lib/host/peer-class.ts'],
+  ['lib/client/client.ts', 'lib/client/client-base.ts'],
+])
+
 const graphs = new Map<string, Metafile['inputs']>()
 
 /**
@@ -30,9 +37,9 @@ const graphs = new Map<string, Metafile['inputs']>()
  */
 export async function importMutant<Module>(entry: string, changes: readonly SourceChange[]): Promise<Module> {
   const sources = new Map((await affectedFiles(entry, changes)).map(file => [join(root, file), changed(file, changes)]))
-  const { outputFiles } = await build({ ...OPTIONS, entryPoints: [entry], plugins: [bundleOnly(sources)] })
-  const code = `${outputFiles[0]!.text}\n//# sourceURL=mutant:${entry}`
-  return import(`data:text/javascript;base64,${Buffer.from(code).toString('base64')}`)
+  const outfile = join(temporaryFolder(), 'mutant.mjs')
+  await build({ ...OPTIONS, entryPoints: [entry], plugins: [bundleOnly(sources)], outfile, write: true })
+  return import(pathToFileURL(outfile).href)
 }
 
 /** The changed files, and each file through which `entry` imports one. */
@@ -42,6 +49,7 @@ async function affectedFiles(entry: string, changes: readonly SourceChange[]): P
   const affected = new Set([entry, ...changes.map(({ file }) => file)])
   for (const file of affected) {
     if (graph[file] === undefined) throw new Error(`the mutant does not apply: ${entry} does not import ${file}`)
+    if (BASES.has(file)) affected.add(BASES.get(file)!)
     for (const [importer, { imports }] of Object.entries(graph))
       if (imports.some(({ path }) => path === file)) affected.add(importer)
   }
@@ -60,7 +68,7 @@ function changed(file: string, changes: readonly SourceChange[]): string {
   return source.replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path)))
 }
 
-/** Every other import gets an absolute URL, because a `data:` URL is no base for a relative one. */
+/** Every other import gets an absolute URL, because the bundle is outside the repository. */
 function bundleOnly(sources: ReadonlyMap<string, string>): Plugin {
   return {
     name: 'mutant',

@@ -4,8 +4,9 @@ import { type Story, storeRun } from '../fleet/store/store-run.js'
 import type { Rule } from '../store-model/rules.js'
 import { claimRules } from './claim-rules.js'
 import { leaderRules } from './leader-rules.js'
+import { oneStoreRules } from './one-store-rules.js'
 import { restartRules } from './restart-rules.js'
-import { RuleRun, type RuleTests, SET_UP } from './rule-test.js'
+import { RuleRun, type RuleTests } from './rule-test.js'
 import { survivorRules } from './survivor-rules.js'
 import { waitRules } from './wait-rules.js'
 
@@ -17,7 +18,7 @@ const ofTheModel: Record<Rule, RuleTests[string]> = {
   ...survivorRules,
 }
 
-export const ruleTests: RuleTests = { ...ofTheModel, ...waitRules }
+export const ruleTests: RuleTests = { ...ofTheModel, ...waitRules, ...oneStoreRules }
 
 export async function violationOf(rule: string, index: number, seed: number): Promise<FleetResult['violation']> {
   const { instances, setting = {}, play } = ruleTests[rule]![index]!
@@ -26,12 +27,14 @@ export async function violationOf(rule: string, index: number, seed: number): Pr
     name: `A1: ${rule}`,
     setting,
     async play(fleet) {
-      fleet.add(instances)
-      await fleet.settle(SET_UP)
+      const run = new RuleRun(fleet, undos)
       fleet.application.isIdle = true
-      // The record gets the last list, and the calls in flight end.
+      const all = fleet.add(instances)
+      await run.until('all serve', () => all.every(({ serves }) => serves))
+      await run.until('up to three vote', () => all.filter(({ votes }) => votes).length === Math.min(instances, 3))
+      // The record gets the last list.
       await fleet.pass(1000)
-      await play(fleet, new RuleRun(fleet, undos))
+      await play(fleet, run)
     },
   }
   const { violation } = await storeRun(story, seed)
