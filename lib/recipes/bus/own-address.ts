@@ -27,7 +27,11 @@ export async function placeOf(zk: Client<unknown>, options: BusPlace): Promise<P
   const env = started?.env ?? process.env
   // `docker run --env-file` keeps the quotes.
   const variable = (name: string) => env[name]?.trim().replace(/^(["'])(.*)\1$/, '$2') || undefined
-  const address = options.address ?? ownAddressIn(variable('VIVARIUM_ADDRESS')) ?? (await addressTowardsEnsemble(zk))
+  const address =
+    options.address ??
+    started?.address ??
+    ownAddressIn(variable('VIVARIUM_ADDRESS')) ??
+    (await addressTowardsEnsemble(zk))
   // A name, or an address that is translated, says nothing about the interface.
   const isOwn = isLoopback(address) || ownAddresses().includes(address)
   const host = isOwn ? address : (variable('VIVARIUM_LISTEN') ?? '::')

@@ -1,0 +1,34 @@
+import { expect } from 'chai'
+import { internalsOf } from '../../../lib/client/session/client-internals.js'
+import { Peer, start } from '../../../lib/index.js'
+import { placeOf } from '../../../lib/recipes/bus/own-address.js'
+import { MemoryStore } from '../../../lib/store/memory-store.js'
+import { freePorts } from '../../support/free-ports.js'
+import { Heard } from '../../support/refusal.js'
+
+describe('the address of a bus', function () {
+  this.timeout(30_000)
+
+  it('is the one that its member has found at the start', async () => {
+    const [port] = await freePorts(1)
+    const env = {
+      VIVARIUM_SECRET: 'sixteen bytes or more',
+      VIVARIUM_ADDRESS: '127.0.0.0/8',
+      VIVARIUM_PEER_PORT: `${port}`,
+    }
+    await using zk = await start({ env, logger: new Heard(), peer: { store: new MemoryStore().open(), thread: false } })
+    env.VIVARIUM_ADDRESS = '127.0.0.2'
+    expect(await placeOf(zk, {})).to.include({ address: '127.0.0.1', host: '127.0.0.1' })
+  })
+
+  it('is in the subnet of VIVARIUM_ADDRESS for any other client', async () => {
+    await using peer = await Peer.open({ id: 1, dataDir: ':memory:' })
+    await using zk = await peer.client()
+    const placeIn = (VIVARIUM_ADDRESS: string) => {
+      internalsOf(zk).started = { env: { VIVARIUM_ADDRESS }, beforeStop: () => () => {} }
+      return placeOf(zk, {}).catch(error => error)
+    }
+    expect(await placeIn('127.0.0.0/8')).to.include({ address: '127.0.0.1' })
+    expect(await placeIn('203.0.113.0/32')).to.include({ code: 'BAD_OPTIONS' })
+  })
+})
