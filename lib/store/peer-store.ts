@@ -21,8 +21,8 @@ export async function openPeerStore({ store, leaseMs, lock, logger }: PeerStoreO
   const stray = typeof store === 'string' ? strayCharacterIn(store) : undefined
   if (stray !== undefined)
     logger.warn(
-      `the URL of the store (VIVARIUM_STORE) has the character ${stray} as a part of its name. An instance without it ` +
-        'uses another store, and forms another fleet. If it is meant, write it percent-encoded',
+      `the URL of the store (VIVARIUM_STORE) has the character ${stray} as a part of its name. An instance ` +
+        'without it uses another store, and forms another fleet. If it is meant, write it percent-encoded',
       { store },
     )
   if (adapter.processes === undefined && leaseMs === undefined) {

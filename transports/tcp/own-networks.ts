@@ -20,8 +20,8 @@ export interface DefaultRoute {
 
 /** The bridges of a host to its own containers and virtual machines, and the dummies of Kubernetes. */
 const HOST_ONLY = /^(?:docker|br-[\da-f]{12}$|podman|cni|virbr|lx[cd]br|incusbr|vboxnet|vmnet|kube-|nodelocaldns)/
-/** VirtualBox and QEMU give this address to every guest, with the default route. */
-const OF_EVERY_GUEST = '10.0.2.15'
+/** VirtualBox and QEMU give this address to every virtual machine, with the default route. */
+const OF_EVERY_VM = '10.0.2.15'
 
 /** Without link-local addresses. */
 export function ownAddresses(): OwnAddress[] {
@@ -43,7 +43,7 @@ export function isSubnet(text: string): boolean {
   return isIP(address) !== 0 && Number(bits) <= (isIPv6(address) ? 128 : 32)
 }
 
-/** The first address in a subnet or on an interface, IPv4 before IPv6, and loopback last. Undefined if there is none. */
+/** The first address in a subnet or on an interface, if any: IPv4 before IPv6, and loopback last. */
 export function addressIn(network: string, own: readonly OwnAddress[] = ownAddresses()): string | undefined {
   const found = own.filter(({ name, address }) => name === network || contains(network, address))
   const rankOf = ({ isLoopback, address }: OwnAddress) => (isLoopback ? 2 : 0) + (isIPv6(address) ? 1 : 0)
@@ -63,7 +63,7 @@ export function likeliestAddress(
   const preferences: ((each: OwnAddress) => boolean)[] = [
     ({ address }) => others.includes(address),
     ({ cidr }) => others.some(other => contains(cidr, other)),
-    ({ name, address }) => !HOST_ONLY.test(name) && address !== OF_EVERY_GUEST,
+    ({ name, address }) => !HOST_ONLY.test(name) && address !== OF_EVERY_VM,
     ...routes.flatMap(route => [
       ({ name }: OwnAddress) => name === route.name,
       ({ cidr }: OwnAddress) => contains(cidr, route.gateway),

@@ -31,7 +31,7 @@ export interface BusOptions extends RecipeOptions, WaitOptions {
   readonly listen?: boolean | undefined
   /**
    * The IP address or name at which the other instances reach this one.
-   * @default that of a member of `start()`, `VIVARIUM_ADDRESS`, or the address by which this machine reaches the ensemble
+   * @default the member's address, `VIVARIUM_ADDRESS`, or the address by which this machine reaches the ensemble
    */
   readonly address?: string | undefined
   /** The port to listen at. The buses of a process share it. @default `VIVARIUM_BUS_PORT`, or else any free port */

@@ -166,7 +166,7 @@ export class FileStore implements Store {
   /** Root cannot know the user of the service if it comes first to a directory of its own. */
   readonly #explain = (cause: NodeJS.ErrnoException): never => {
     if (cause.code !== 'EACCES' || process.geteuid === undefined) throw cause
-    const next = `All instances must run as one user. If that is this one, run: chown -R ${process.geteuid()} ${this.#root}`
+    const next = `Run all instances as one user. For this user: chown -R ${process.geteuid()} ${this.#root}`
     throw Object.assign(new Error(`${cause.message}. ${next}`, { cause }), { code: cause.code })
   }
 
