@@ -6,7 +6,7 @@
  * - The member is the origin of its ensemble, so empty members sync from it (Z29). Its epochs follow the source's.
  */
 import { existsSync, readFileSync } from 'node:fs'
-import { lchown, mkdir, mkdtemp, readdir, realpath, rm, stat } from 'node:fs/promises'
+import { lchown, mkdtemp, readdir, realpath, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { installTree, prepareTree } from '../../host/backup/restored-tree.js'
 import { peerNumbers } from '../../host/options/peer-options.js'
@@ -18,6 +18,7 @@ import { later, zxid } from '../../model/zxid.js'
 import { HELD } from '../../storage/level/directory/directory-lock.js'
 import { renameEntry, syncDirectory, unlessMissing } from '../../storage/level/directory/durable-file.js'
 import { lockFile } from '../../storage/level/directory/file-lock.js'
+import { makeFolder } from '../../storage/level/directory/file-owner.js'
 import { FIRST_START, RECOVERING } from '../../storage/level/directory/own-directory.js'
 import { adoptRestored, RESTORED } from '../../storage/level/directory/restored-data.js'
 import { REJOINING, SUPERSEDED } from '../../storage/level/level-location.js'
@@ -67,7 +68,7 @@ async function requireUnused(dataDir: string): Promise<string | undefined> {
  */
 export async function writeNewDirectory(copy: TreeCopy, target: NewDirectory, signal?: AbortSignal): Promise<string[]> {
   const waiting = await requireUnused(target.dataDir)
-  await mkdir(target.dataDir, { recursive: true, mode: 0o700 })
+  await makeFolder(target.dataDir)
   const dataDir = await mkdtemp(path.join(waiting ?? target.dataDir, 'importing-'))
   try {
     const state = stateOf(copy)
