@@ -67,8 +67,8 @@ export class Admission {
 
   async #answer(request: JoinRequest): Promise<JoinResponse> {
     const { store } = this.#context.host
-    const probed = request.kind === 'query' ? store?.answer(request, request.from) : undefined
-    if (probed !== undefined) return { store: await probed, ...this.#state() }
+    const compared = request.kind === 'query' ? store?.answer(request, request.from) : undefined
+    if (compared !== undefined) return { store: await compared, ...this.#state() }
     const mayBeCopy = request.kind === 'supersede' && !request.ifUnused && store !== undefined
     if (mayBeCopy && (await store.isRestoredElsewhere(request.from.address, request.list)))
       return refused('it uses another store')

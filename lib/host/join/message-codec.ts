@@ -108,7 +108,7 @@ const loss = record({ token, address, missing: listOf(id, 0, MAX_PEER_ID), messa
 const sender = { ensemble: when(value => typeof value === 'string'), from: record(description) }
 
 const requests: Record<JoinRequest['kind'], Fields> = {
-  query: { ...sender, probe: optional(nonce), storeLostMs: optional(whole(0, Number.MAX_SAFE_INTEGER)) },
+  query: { ...sender, nonce: optional(nonce), storeLostMs: optional(whole(0, Number.MAX_SAFE_INTEGER)) },
   recover: { ...sender, token: optional(token) },
   supersede: { ...sender, list: memberConfig.list, ifUnused: optional(flag) },
   prepare: { ...sender, ballot },

@@ -62,13 +62,13 @@ export interface StoredJoinState {
 /** What a peer with a store may add to a query. Release 0.4 ignores it. */
 export interface StoreQuery {
   /** A nonce that the sender has just written to its store. */
-  readonly probe?: string
+  readonly nonce?: string
   /** The sender's store has the receiver's record, and had that of the sender's fleet this many ms ago. */
   readonly storeLostMs?: number
 }
 
 /**
- * Whether a member's store has the nonce of a probe.
+ * Whether a member's store has the nonce of a query.
  * `mixed`: it has, but other members may have another store. `unknown`: the store has not answered.
  */
 export type StoreAnswer = 'same' | 'mixed' | 'other' | 'unknown'
@@ -109,7 +109,7 @@ export interface MemberState extends MemberConfig {
   /** Absent from a member with a fixed list, or of an earlier release. */
   readonly copy?: Copy | undefined
   readonly loss?: Loss | undefined
-  /** The answer to a probe. Absent from a member without a store, or of an earlier release. */
+  /** The answer to a nonce. Absent from a member without a store, or of an earlier release. */
   readonly store?: StoreAnswer | undefined
   /** The initial voters. Set only while it waits for the others among them. */
   readonly initialVoters?: readonly InitialVoter[] | undefined

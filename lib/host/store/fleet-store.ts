@@ -15,7 +15,7 @@ import type { ProcessState, Store } from '../../store/store.js'
 import { type StoredBackup, StoredBackups } from '../../store/stored-backups.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { OpenStore } from '../options/store-options.js'
-import { Probes } from './probes.js'
+import { Nonces } from './nonces.js'
 import {
   decodeRecord,
   encodeRecord,
@@ -54,7 +54,7 @@ export class FleetStore {
   readonly #options: ResolvedPeerOptions
   readonly #openStore: OpenStore
   #adapter: Store | undefined
-  #opened: { readonly objects: EncryptedStore; readonly backups: StoredBackups; readonly probes: Probes } | undefined
+  #opened: { readonly objects: EncryptedStore; readonly backups: StoredBackups; readonly nonces: Nonces } | undefined
   /** The highest generations that this peer has seen, and has tried to write. It writes none twice. */
   #seenGeneration = 0
   #sentGeneration = 0
@@ -79,8 +79,8 @@ export class FleetStore {
   }
 
   /** Valid after the first read. */
-  get probes(): Probes {
-    return this.#opened!.probes
+  get nonces(): Nonces {
+    return this.#opened!.nonces
   }
 
   /** Such a store is a database for configuration, and no place for bulk data. */
@@ -169,7 +169,7 @@ export class FleetStore {
     const objects = new EncryptedStore(this.#adapter, { clock, secrets: () => keys ?? transport!.storeKeys!()! })
     await checkConditionalWrites(this.#adapter, { clock, signal })
     this.process ??= processName(await objects.processes?.register(signal), this.leaseMs)
-    return { objects, backups: new StoredBackups(objects, clock), probes: new Probes(this.#adapter, this.#options) }
+    return { objects, backups: new StoredBackups(objects, clock), nonces: new Nonces(this.#adapter, this.#options) }
   }
 
   #saw(found: Found): Found {

@@ -100,9 +100,9 @@ export class MemberStore implements JoinStore {
       process: this.process,
       guard: channel => recordingSessions(channel, context),
       mayPromote: members => record.mayPromote(members),
-      answer({ probe, storeLostMs }, from) {
+      answer({ nonce, storeLostMs }, from) {
         if (storeLostMs !== undefined) lost.told(from.address, storeLostMs)
-        return probe === undefined ? undefined : check.answer(probe, from)
+        return nonce === undefined ? undefined : check.answer(nonce, from)
       },
       isRestoredElsewhere: (at, list) => check.isRestoredElsewhere(at, list),
       get canPromote() {

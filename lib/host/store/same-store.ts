@@ -22,12 +22,12 @@ export async function compareStores(
   addresses: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly Comparison[]> {
-  const probe = addresses.length === 0 ? undefined : await store.probes.write(signal)
-  if (probe === undefined) return addresses.map(() => 'unknown')
-  const answers = await Promise.all(addresses.map(at => sendRequest(at, { kind: 'query', probe }, signal)))
+  const nonce = addresses.length === 0 ? undefined : await store.nonces.write(signal)
+  if (nonce === undefined) return addresses.map(() => 'unknown')
+  const answers = await Promise.all(addresses.map(at => sendRequest(at, { kind: 'query', nonce }, signal)))
   const results = answers.map(answer => (answer.kind === 'member' ? (answer.store ?? 'unsupported') : 'unknown'))
   // The store may have been emptied since the write.
-  const isVoid = results.includes('other') && !(await store.probes.has(probe, signal))
+  const isVoid = results.includes('other') && !(await store.nonces.has(nonce, signal))
   return isVoid ? results.map(() => 'unknown') : results
 }
 

@@ -1,6 +1,6 @@
 /**
  * A running member compares its store with those of the voters, because a mount or a name may come to lead elsewhere.
- * It also answers the probes of other peers. same-store.ts has the rules.
+ * It also looks up the nonces of other peers. same-store.ts has the rules.
  * A member with another store counts as one without a store: the record is retired while it is listed.
  */
 import { type HealthCause, warningCause } from '../../model/health-causes.js'
@@ -18,11 +18,11 @@ import { type Comparison, compareStores, isInDoubtAfter, isSame, votersWithStore
 import { StoreTask } from './store-task.js'
 
 /** A fleet of any size makes about one write in this time. */
-const PROBE_MS = 10_000
+const COMPARE_MS = 10_000
 /** The same while its members have different stores. */
-const MIXED_PROBE_MS = 2000
+const MIXED_COMPARE_MS = 2000
 /** A true successor must end this ensemble soon, also while the store is down. */
-const SUCCESSOR_PROBE_MS = 2000
+const SUCCESSOR_COMPARE_MS = 2000
 
 export class StoreCheck extends StoreTask {
   /** The incarnations that have another store, oldest first. */
@@ -47,9 +47,9 @@ export class StoreCheck extends StoreTask {
     return { ...warningCause('store-conflict', `${why}, so a crash may need an operator`), next: ONE_STORE }
   }
 
-  async answer(probe: string, { incarnation }: PeerDescription): Promise<StoreAnswer> {
+  async answer(nonce: string, { incarnation }: PeerDescription): Promise<StoreAnswer> {
     const { store, signal } = this.context
-    const isSeen = await store.probes.has(probe, signal).catch(ignoreOutage)
+    const isSeen = await store.nonces.has(nonce, signal).catch(ignoreOutage)
     if (isSeen === undefined) return 'unknown'
     this.#note(incarnation, isSeen ? 'same' : 'other')
     this.#publish()
@@ -63,7 +63,7 @@ export class StoreCheck extends StoreTask {
     if (this.#restoredElsewhere === bootstrapIdOf(list)) return true
     if (!host.core.status.serving || store.isInDoubt || this.isMixed) return false
     const compare = (limit: AbortSignal) => compareStores(this.context, [at], limit).catch(ignoreOutage)
-    if (!(await within(options.clock, SUCCESSOR_PROBE_MS, signal, compare))?.includes('other')) return false
+    if (!(await within(options.clock, SUCCESSOR_COMPARE_MS, signal, compare))?.includes('other')) return false
     this.#restoredElsewhere = bootstrapIdOf(list)
     host.logger.warn('a second fleet runs on a copy of the store; stop it, or give it its own secret', { at })
     return true
@@ -80,7 +80,7 @@ export class StoreCheck extends StoreTask {
   protected override async run(signal: AbortSignal): Promise<number> {
     const { host, options, store, self } = this.context
     const { serving, role, appliedList } = host.core.status
-    const pauseMs = () => (this.warning ? MIXED_PROBE_MS : PROBE_MS) * Math.max(1, appliedList.members.length - 1)
+    const pauseMs = () => (this.warning ? MIXED_COMPARE_MS : COMPARE_MS) * Math.max(1, appliedList.members.length - 1)
     if (!serving || this.context.signal.aborted) return pauseMs()
     // A standby has just compared its store when it opened.
     const isDue = role === 'following' || (role !== 'leading' && this.#hasServed)

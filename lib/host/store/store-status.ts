@@ -17,7 +17,7 @@ export interface StoreStatus {
   /** Whether one of two voters can go on alone: every member has the store. */
   readonly breaksTies: boolean
   readonly causes: readonly HealthCause[]
-  /** The store's part of the answer to a query. Undefined without a probe. */
+  /** The store's part of the answer to a query. Undefined without a nonce. */
   answer(query: StoreQuery, from: PeerDescription): Promise<StoreAnswer> | undefined
   /** Whether the successor of `list`, which runs at this address, was restored from a copy of the store. */
   isRestoredElsewhere(at: string, list: DynamicConfig): Promise<boolean>

@@ -1,6 +1,6 @@
 import { pathToFileURL } from 'node:url'
-import { expectMove, expectSeed } from '../../support/moved-store.js'
 import { testFolder } from '../../support/temporary-folders.js'
+import { expectMove, expectSeed } from './moved-store.js'
 
 describe('the examples of docs/operating/moving-a-store.md', function () {
   this.timeout(60_000)

@@ -1,4 +1,4 @@
-/** A fleet with a store between this release and the real code of 0.4, which answers no probe. */
+/** A fleet with a store between this release and the real code of 0.4, which compares no stores. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'

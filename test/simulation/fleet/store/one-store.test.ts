@@ -28,8 +28,8 @@ const says = (fleet: StoredFleet, instance: Instance, text: RegExp, withinMs: nu
 const hasNoConflict = (fleet: StoredFleet) =>
   fleet.until('A1', () => fleet.wanted.some(each => each.reports('store-conflict')) && 'a conflict stays', 15_000)
 
-/** Members answer no probe, as in release 0.4. */
-const withoutProbes = { prepare: () => replaceMethod(StoreCheck.prototype, 'answer', () => () => undefined as never) }
+/** Members compare no stores, as in release 0.4. */
+const withoutNonces = { prepare: () => replaceMethod(StoreCheck.prototype, 'answer', () => () => undefined as never) }
 
 /** For a story that has two fleets on purpose, which the checkers of one fleet would report. */
 function allowTwoFleets(fleet: StoredFleet): void {
@@ -82,7 +82,7 @@ describe('a fleet has one store', function () {
     })
 
     story(
-      'does not open beside members that answer no probe, as one on their store does',
+      'does not open beside members that compare no stores',
       async (fleet, second) => {
         await fleet.begin(2)
         second.copy()
@@ -90,7 +90,7 @@ describe('a fleet has one store', function () {
         await fleet.wait('A1', [stray], 20_000)
         await says(fleet, stray, /is a copy/, 1000)
       },
-      withoutProbes,
+      withoutNonces,
     )
 
     story(
@@ -292,7 +292,7 @@ describe('a fleet has one store', function () {
       async fleet => {
         const writtenAt = new Map<string, number>()
         const limited: StoreFault = (call, usual) => {
-          if (!isRecordWrite(call) && !(call.kind === 'write' && call.name.startsWith('probe'))) return undefined
+          if (!isRecordWrite(call) && !(call.kind === 'write' && call.name.startsWith('nonce'))) return undefined
           if (fleet.time.now() < (writtenAt.get(call.name) ?? -1000) + 1000) return storeFaults.refusing(call, usual)
           return void writtenAt.set(call.name, fleet.time.now())
         }

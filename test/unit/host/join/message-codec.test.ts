@@ -22,12 +22,12 @@ describe('the JSON of joining keeps the names of earlier releases', () => {
   const member = { kind: 'member', ...seat, serving: false }
   const copy = { ...self, role: 'looking', faulty: false, epoch: 1, zxid: seat.list.version, time: 0, unused: false }
   const loss = { token: '0x1-0123456789ab', address: 'a:1', missing: [2], message: 'lost', next: 'recover' }
-  const probe = { probe: '0123456789abcdef'.repeat(2), storeLostMs: 1500 }
+  const nonce = { nonce: '0123456789abcdef'.repeat(2), storeLostMs: 1500 }
   const report = { copy: { ...copy, logged: seat.list }, loss }
 
   for (const [decode, onWire, inCode] of [
     [decodeJoinRequest, { kind: 'survey', ...sender }, { kind: 'query', ...sender }],
-    [decodeJoinRequest, { kind: 'survey', ...sender, ...probe }, { kind: 'query', ...sender, ...probe }],
+    [decodeJoinRequest, { kind: 'survey', ...sender, ...nonce }, { kind: 'query', ...sender, ...nonce }],
     ...['same', 'mixed', 'other', 'unknown'].map(
       store => [decodeJoinResponse, { ...member, store }, { ...member, store }] as const,
     ),

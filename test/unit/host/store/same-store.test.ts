@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { Probes } from '../../../../lib/host/store/probes.js'
+import { Nonces } from '../../../../lib/host/store/nonces.js'
 import type { Relation } from '../../../../lib/host/store/record.js'
 import { type Comparison, type Entry, isInDoubtAfter, reviewEntry } from '../../../../lib/host/store/same-store.js'
 import { systemClock } from '../../../../lib/platform/clock.js'
@@ -38,16 +38,19 @@ describe('a peer that compares its store with those of the voters', () => {
   for (const [name, results, wasInDoubt, leads, isInDoubt] of doubts)
     it(name, () => expect(isInDoubtAfter(results, wasInDoubt, leads)).to.equal(isInDoubt))
 
-  it('keeps the format of a probe: 64 nonces, newest first, in the object that the first byte names', async () => {
+  it('keeps its format: 64 nonces, newest first, in the object that the first byte names', async () => {
     const [store, { signal }] = [new MemoryStore().open(), new AbortController()]
     let count = 0
     const random = { uint32: () => 0, bytes: (length: number) => new Uint8Array(length).fill(++count).with(0, 6) }
-    const probes = new Probes(store, { clock: systemClock(), random })
-    const nonces: string[] = []
-    while (nonces.length < 65) nonces.unshift((await probes.write(signal))!)
-    const { data } = (await store.read('probe-2', signal))!
-    expect(nonces[0]).to.equal('06414141414141414141414141414141')
-    expect(Buffer.from(data).toString('hex')).to.equal(nonces.slice(0, 64).join(''))
-    expect([await probes.has(nonces[63]!, signal), await probes.has(nonces[64]!, signal)]).to.deep.equal([true, false])
+    const nonces = new Nonces(store, { clock: systemClock(), random })
+    const written: string[] = []
+    while (written.length < 65) written.unshift((await nonces.write(signal))!)
+    const { data } = (await store.read('nonce-2', signal))!
+    expect(written[0]).to.equal('06414141414141414141414141414141')
+    expect(Buffer.from(data).toString('hex')).to.equal(written.slice(0, 64).join(''))
+    expect([await nonces.has(written[63]!, signal), await nonces.has(written[64]!, signal)]).to.deep.equal([
+      true,
+      false,
+    ])
   })
 })

@@ -1,12 +1,12 @@
 /** Follows docs/operating/moving-a-store.md with the built package, from a directory to any store. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
-import type * as Vivarium from '../../lib/index.js'
-import { builtFile, root } from './built.js'
-import { freePorts } from './free-ports.js'
-import { RunningProgram } from './running-program.js'
+import type * as Vivarium from '../../../lib/index.js'
+import { builtFile, root } from '../../support/built.js'
+import { freePorts } from '../../support/free-ports.js'
+import { RunningProgram } from '../../support/running-program.js'
 
 const page = readFileSync(join(root, 'docs/operating/moving-a-store.md'), 'utf8')
 const blockOf = (language: string) => page.split(`\`\`\`${language}\n`)[1]!.split('```')[0]!
@@ -58,7 +58,8 @@ export function expectSeed(target: string): Promise<void> {
 
 /** There, 'vivarium' resolves to the package by its own name, as in an application. */
 function inPackage(use: (folder: string) => Promise<void>): Promise<void> {
-  const folder = mkdtempSync(join(root, 'dist', 'moved-store-'))
+  const folder = join(root, 'dist', `moved-store-${process.pid}`)
+  mkdirSync(folder)
   return use(folder).finally(() => rmSync(folder, { recursive: true, force: true }))
 }
 

@@ -15,7 +15,7 @@ const NONCE_BYTES = 16
 const NONCES_KEPT = 64
 const ATTEMPTS = 4
 
-export class Probes {
+export class Nonces {
   readonly #store: Store
   readonly #clock: Clock
   readonly #random: Random
@@ -52,5 +52,5 @@ export class Probes {
 }
 
 function objectOf(nonce: Uint8Array): string {
-  return `probe-${nonce[0]! % OBJECTS}`
+  return `nonce-${nonce[0]! % OBJECTS}`
 }
