@@ -94,8 +94,9 @@ async function tryRecord({ host, store }: StoreContext, session: Session, signal
   const { record } = found
   const { appliedList, applied } = host.core.status
   const relation = await store.relationTo(found, appliedList, signal)
-  // Nothing restores this fleet from the store of another one.
-  if (relation === 'foreign' || covers(record, session)) return true
+  // Nothing restores this fleet from the store of another one, or from one to which it is still moving.
+  const isMoving = relation === 'none' && store.isInDoubt
+  if (isMoving || relation === 'foreign' || covers(record, session)) return true
   if (record === undefined || relation !== 'own' || record.end !== undefined) return false
   const entry = { id: String(session.session), timeoutMs: session.timeoutMs, zxid: applied }
   return (await store.write(found, { ...record, sessions: [...(record.sessions ?? []), entry] }, signal)) !== undefined

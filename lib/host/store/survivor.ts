@@ -165,5 +165,5 @@ export class Survivor extends StoreTask {
 const NOT_ASKED_YET = blockingCause('store-waits', 'this member asks the store whether the other voters run', 'Wait')
 const BACKUP_IS_NEWER = 'the ensemble has ended, and its backup is newer than this copy'
 const WITHOUT_COPY = 'Wait for them. If they are stopped for good, start a new instance: it names a token'
-const AGAIN = 'Start this instance again: it joins with a new id'
+const AGAIN = 'Open the peer again, which start() does by itself: it joins with a new id'
 const WENT_ON = `the store says that the fleet has gone on without this member. ${AGAIN}`

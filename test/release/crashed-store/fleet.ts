@@ -2,8 +2,7 @@
  * The fleet whose stores lie beside this file. It has crashed with a script and a client port, and an instance has
  * waited for 59 of the 60 s. `node --import tsx test/release/crashed-store/fleet.ts NAME` adds one.
  */
-import { cpSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -31,7 +30,7 @@ export function openMember(directory: string, options: Partial<PeerOptions>): Pr
 }
 
 async function make(golden: string): Promise<void> {
-  const [running, network] = [mkdtempSync(join(tmpdir(), 'golden-')), memoryNetwork()]
+  const [running, network] = [`${golden}-running`, memoryNetwork()]
   const first = await openMember(running, { transport: memory({ network, name: 'first' }) })
   const script = await openClient(
     clientAccess.get(first as never)!.channel(false),
