@@ -210,7 +210,8 @@ export class VirtualPeer {
     network.crashed(process, silently)
     this.disk.crash()
     this.#starting?.abort()
-    this.#host?.abandon()
+    // A thread that dies runs no code, so the leases in its shared memory stay valid.
+    if (this.#embedding === undefined) this.#host?.abandon()
     this.#host = undefined
     this.#opened = undefined
   }

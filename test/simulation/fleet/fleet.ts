@@ -3,23 +3,16 @@
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { hasCode } from '../../../lib/model/errors.js'
 import type { PeerId } from '../../../lib/model/ids.js'
-import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
-import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
+import type { Logger } from '../../../lib/platform/logger.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
-import { Verdict } from '../host/checkers/verdict.js'
 import { type FleetScenario, REPLACE_AFTER_MS, TICK_MS } from './fleet-scenario.js'
 import { ListHistory } from './list-history.js'
-import { machineLogger } from './machine-logger.js'
+import { Platform, type Trace } from './platform.js'
 
-const MACHINES = 60
-
-export class Fleet {
-  readonly time = new VirtualTime()
-  readonly verdict = new Verdict()
+export class Fleet extends Platform {
   readonly history = new ListHistory(this.verdict)
   readonly scenario: FleetScenario
-  readonly ensemble: VirtualEnsemble
   /** The machines that should run, whether they do or not. */
   readonly machines = new Set<VirtualPeer>()
   readonly leaving = new Set<VirtualPeer>()
@@ -27,18 +20,11 @@ export class Fleet {
   readonly notices = new Set<PeerId>()
   onOpened: (machine: VirtualPeer) => void = () => undefined
   readonly #downUntil = new Map<VirtualPeer, number>()
-  #lastMachine = 0
   #lastPlace = 100
 
-  constructor(scenario: FleetScenario, trace: ((line: string) => void) | undefined) {
-    const { seed, networkMs, diskMs, probeTimeoutMs, logEntriesKept } = scenario
-    this.scenario = scenario
-    this.ensemble = new VirtualEnsemble({
-      timeline: this.time,
-      seed,
-      voters: MACHINES,
-      networkMs,
-      diskMs,
+  constructor(scenario: FleetScenario, trace: Trace) {
+    const { probeTimeoutMs, logEntriesKept } = scenario
+    super({ ...scenario, addresses: 'own', freeAddressesAreSilent: false }, trace, {
       peer: {
         tickMs: TICK_MS,
         probeTimeoutMs,
@@ -50,13 +36,10 @@ export class Fleet {
         logBytesKept: logEntriesKept * 1024,
         join: () => [...this.machines].map(({ addressNumber }) => addressOf(addressNumber)),
       },
-      own: id => this.#optionsOf(id),
-      pace: (_, random) => ({ offsetMs: random.below(1_000_000), timerLateMs: () => random.between(0, 2) }),
-      observer: this.history,
-      logger: id =>
-        machineLogger(id, this.time, trace, line => this.ensemble.peer(id).process && this.verdict.report('R1', line)),
+      own: id => optionsOf(id, scenario),
       trace,
     })
+    this.scenario = scenario
     const first = Array.from({ length: scenario.size }, (_, index) => (index + 1) as PeerId)
     for (const _ of first) this.add(first)
   }
@@ -70,7 +53,7 @@ export class Fleet {
 
   /** @param listed the voters that its options name beside itself, in a fleet with lists. They never change. */
   add(listed: readonly PeerId[] = []): VirtualPeer {
-    const machine = this.ensemble.peer(++this.#lastMachine as PeerId)
+    const machine = this.newMachine(this.history)
     this.ensemble.relist(machine.id, [...listed, machine.id])
     this.machines.add(machine)
     return machine
@@ -95,14 +78,17 @@ export class Fleet {
     }
   }
 
-  #optionsOf(id: PeerId): Partial<PeerOptions> {
-    const { kind, voters, zones, single } = this.scenario
-    if (kind === 'listed') return { id }
-    return {
-      autopilot: { voters, replaceAfterMs: REPLACE_AFTER_MS, promoteAfterMs: 2 * TICK_MS },
-      ...(single ? id === 1 && { bootstrap: 'single' } : { bootstrap: { expect: 3 } }),
-      ...(zones > 0 && { zone: `zone-${id % zones}` }),
-      ...(kind === 'memory' && { dataDir: ':memory:' }),
-    }
+  override loggerOf(id: PeerId): Logger {
+    return super.loggerOf(id, line => this.ensemble.peer(id).process && this.verdict.report('R1', line))
+  }
+}
+
+function optionsOf(id: PeerId, { kind, voters, zones, single }: FleetScenario): Partial<PeerOptions> {
+  if (kind === 'listed') return { id }
+  return {
+    autopilot: { voters, replaceAfterMs: REPLACE_AFTER_MS, promoteAfterMs: 2 * TICK_MS },
+    ...(single ? id === 1 && { bootstrap: 'single' } : { bootstrap: { expect: 3 } }),
+    ...(zones > 0 && { zone: `zone-${id % zones}` }),
+    ...(kind === 'memory' && { dataDir: ':memory:' }),
   }
 }

@@ -1,10 +1,9 @@
 /** What every simulated fleet runs on: virtual time, machines, their addresses, and the verdict of the run. */
-import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Logger } from '../../../lib/platform/logger.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
-import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
+import { VirtualEnsemble, type VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { PeerObserver, VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { Verdict } from '../host/checkers/verdict.js'
 import { machineLogger } from './machine-logger.js'
@@ -53,14 +52,17 @@ export class Platform {
   readonly #trace: Trace
   readonly #observers = new Map<PeerId, readonly PeerObserver[]>()
 
-  /** @param peer options of every peer */
-  constructor(setting: PlatformSetting, trace: Trace, peer: Partial<PeerOptions> = {}) {
+  constructor(
+    setting: PlatformSetting,
+    trace: Trace,
+    options: Pick<VirtualEnsembleOptions, 'peer' | 'own' | 'trace'> = {},
+  ) {
     const { seed, networkMs, diskMs } = setting
     this.#setting = setting
     this.#trace = trace
     this.random = new SeededRandom(seed, 'cluster')
     this.ensemble = new VirtualEnsemble({
-      ...{ timeline: this.time, seed, voters: MACHINES, networkMs, diskMs, peer },
+      ...{ timeline: this.time, seed, voters: MACHINES, networkMs, diskMs, ...options },
       pace: (_, random) => ({ offsetMs: random.below(1_000_000), timerLateMs: () => random.between(0, 2) }),
       observer: {
         started: (id, initial) => {
@@ -83,8 +85,8 @@ export class Platform {
     return this.ensemble.peer(id)
   }
 
-  loggerOf(id: PeerId): Logger {
-    const logger = machineLogger(id, this.time, this.#trace)
+  loggerOf(id: PeerId, failed?: (line: string) => void): Logger {
+    const logger = machineLogger(id, this.time, this.#trace, failed)
     const warn: Logger['warn'] = (message, fields) => {
       this.warnings.push(message)
       logger.warn(message, fields)

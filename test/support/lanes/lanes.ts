@@ -14,6 +14,7 @@ export const lanes = {
     'simulation/outages/full-size',
     'simulation/partitions/full-size',
     'simulation/fleet/store/full-size',
+    'simulation/fleet/store/random/',
     'release/upgrade/fleet-upgrade',
     'release/upgrade/secrets',
     'integration/process/many-cycles',

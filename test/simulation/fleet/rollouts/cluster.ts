@@ -9,7 +9,7 @@ export class Cluster extends Platform {
   #cutOff: readonly Endpoint[] = []
 
   constructor(scenario: RolloutScenario, trace: Trace) {
-    super(scenario, trace, { bootstrap: { expect: 3 }, closeTimeoutMs: 10_000 })
+    super(scenario, trace, { peer: { bootstrap: { expect: 3 }, closeTimeoutMs: 10_000 } })
     this.scenario = scenario
   }
 

@@ -19,7 +19,7 @@ import type { VirtualNetwork } from '../../../../lib/testing/virtual/virtual-net
 import type { Embedding, VirtualPeer } from '../../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
 import { messagesTo } from '../../channels/application-thread.js'
-import { statedClientPort } from '../../channels/client-ports.js'
+import { clientPortOf, statedClientPort } from '../../channels/client-ports.js'
 
 export interface ThreadDependencies {
   readonly time: Timeline
@@ -68,7 +68,10 @@ function startThread({ signal: _, ...options }: PeerOptions, dependencies: Threa
   let end: ThreadEnd = { death: new ZooKeeperError('INTERNAL', "the peer's thread has died") }
   let peer: LocalPeer
   const toMain = messagesTo(mainThread, time, random)
-  const worker = process.thread({ offsetMs: random.below(1_000_000) }, () => toMain.postMessage([{ kind: 'ended' }]))
+  const worker = process.thread({ offsetMs: random.below(1_000_000) }, () => {
+    if (machine.host === peer?.host) void clientPortOf(machine)?.close()
+    toMain.postMessage([{ kind: 'ended' }])
+  })
   const toWorker = messagesTo(worker, time, random)
   const postMessage = (batch: unknown) => worker.alive && toMain.postMessage(batch)
   const inWorker = new PeerMailbox({ postMessage, on: toWorker.on }, worker.clock)
