@@ -1,6 +1,6 @@
 /**
  * Loads the client of a platform, which the application installs. Bundlers do not see the name as an import.
- * `.ci/traced-files.mjs` names each of these packages to file tracers.
+ * The build names each of these packages to file tracers.
  */
 import type * as S3 from '@aws-sdk/client-s3'
 import type * as Kubernetes from '@kubernetes/client-node'

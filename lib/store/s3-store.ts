@@ -115,7 +115,7 @@ export class S3Store implements Store {
       }
     })
     if (version !== undefined || codesOf503.length === 0) return version
-    // A write may take effect behind a 503. SlowDown is a rate limit, so it counts as a refusal unless a read disagrees.
+    // A write may take effect behind a 503. SlowDown counts as a refusal, unless a read finds the data.
     if (codesOf503.every(code => code === 'SlowDown')) {
       const found = await this.read(name, abortSignal)
       if (found === undefined || Buffer.compare(found.data, data) !== 0) return undefined

@@ -34,7 +34,7 @@ export function openKubernetesStore(storeName: string, env = process.env, accoun
     },
 
     async write(name, data, resourceVersion, signal) {
-      // PUT replaces the whole object, so it repeats what other tools have added. PATCH would need a further permission.
+      // PUT replaces the whole object, so it repeats what other tools have added. The Role does not allow PATCH.
       const old = resourceVersion === undefined ? undefined : await get(name, signal)
       const labels = { ...old?.metadata.labels, 'vivarium-store': storeName }
       const body = {

@@ -15,7 +15,7 @@ import { type ContainerStatus, finishedIn, runningSince, stateIn } from './conta
 const ID = /^([a-z\d][a-z\d.-]*)\/([\w-]+)\/([a-z\d,-]+)\/(\d+)\/([\da-f]+)$/
 const LONG_HEX = /^.{8}(.{8})(.{8})(.{8})$/
 const UNKNOWN_RUN = '00000000'
-/** The kubelet looks at its containers each second. During a postStart hook it reports nothing, so the wait is short. */
+/** The kubelet looks at its containers each second. It reports nothing during a postStart hook. */
 const STATUS_WAIT_MS = 2000
 const STATUS_POLL_MS = 400
 
