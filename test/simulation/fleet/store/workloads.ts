@@ -48,7 +48,7 @@ export interface MakeWorkload {
 const FINISH_MS = 150_000
 const LOOK_MS = 100
 
-async function until({ platform, verdict }: World, row: string, problem: Problem): Promise<void> {
+async function mustEnd({ platform, verdict }: World, row: string, problem: Problem): Promise<void> {
   if (!(await platform.ends(problem, FINISH_MS))) verdict.report(row, `${problem()}`)
 }
 
@@ -94,7 +94,7 @@ function beginRecipes(names: readonly string[], world: World): Workload {
     async finish() {
       isWorking = false
       const busy = () => applications.find(({ idle }) => !idle)
-      await until(world, 'K5', () => busy() && `callers of ${busy()!.name} wait for ever`)
+      await mustEnd(world, 'K5', () => busy() && `callers of ${busy()!.name} wait for ever`)
       const unsettled = () => trials.map(trial => trial.unsettled?.()).find(Boolean)
       if (!(await platform.ends(() => unsettled()?.what, FINISH_MS)))
         verdict.report(unsettled()!.row, unsettled()!.what)
@@ -136,7 +136,7 @@ function beginCalls(world: World): Workload {
     },
     async finish() {
       const each = (row: string, problem: (actor: HostActor) => ReturnType<Problem>) =>
-        until(world, row, () => living().map(problem).find(Boolean))
+        mustEnd(world, row, () => living().map(problem).find(Boolean))
       await each('L2', ({ name, attached }) => !attached && `${name} gets no session`)
       for (const actor of actors) actor.quiet = true
       await each('L2', ({ name, open }) => open[0] && `a ${open[0].kind} of ${name} hangs`)
