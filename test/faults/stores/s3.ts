@@ -9,6 +9,7 @@ import { systemClock } from '../../../lib/platform/clock.js'
 import { EncryptedStore } from '../../../lib/store/encrypted-store.js'
 import { openStore, type Store } from '../../../lib/store/index.js'
 import { storeChecks } from '../../../lib/testing/compliance/index.js'
+import { expectMove, expectSeed } from '../../components/store/moved-store.js'
 import { type Minio, startMinio } from '../../support/minio.js'
 import { refused, rejectionOf } from '../../support/refusal.js'
 import { runChecks } from '../../support/run-checks.js'
@@ -37,6 +38,10 @@ describe('the store at s3://', () => {
   runChecks('complies:', storeChecks({ create }))
 
   it("keeps a tree over a restart, from the peer's own thread", () => expectRestart(newUrl(), true))
+
+  it('takes over a running fleet from a directory', () => expectMove(newUrl()))
+
+  it('is seeded from the backup in a directory', () => expectSeed(newUrl()))
 
   it('has a server that ignores If-Match on a missing object, so that the checks above cover it', async () => {
     const command = new PutObjectCommand({ Bucket: minio.bucket, Key: randomUUID(), Body: DATA, IfMatch: '"0"' })
