@@ -1,5 +1,5 @@
 /**
- * When a new ensemble may replace that of the record. Each story removes its one obstacle at the end and sees the
+ * When a new ensemble may replace that of the record. Each story removes its blocking cause at the end and sees the
  * replacement, so nothing else has prevented it.
  */
 import type { MemberState } from '../../../lib/host/join/messages.js'
@@ -20,11 +20,11 @@ const WITHOUT_PROOFS = { file: 'lib/host/store/replacement.ts', from: 'unproven.
 /** Longer than the wait for the leases of a member that does not answer. */
 const LONG_MS = SESSION_MAX_MS + 20_000
 
-async function isReplacedOnlyAfter(run: RuleRun, removeObstacle: () => void, forMs = 10_000): Promise<void> {
+async function isReplacedOnlyAfter(run: RuleRun, unblock: () => void, forMs = 10_000): Promise<void> {
   const ensemble = bootstrapIdOf(run.record.list)
   const isReplaced = () => bootstrapIdOf(run.record.list) !== ensemble || run.record.end !== undefined
   await run.never('the ensemble is replaced', isReplaced, forMs)
-  removeObstacle()
+  unblock()
   await run.until('the ensemble is replaced', isReplaced)
 }
 
