@@ -39,6 +39,8 @@ export async function storeRun(
   } catch (error) {
     verdict.fail(error)
   } finally {
+    // RxJS reports errors of subscribers by a timer of the process. This timer runs after it.
+    await new Promise(resolve => setTimeout(resolve, 0))
     for (const each of undo) each?.()
   }
   const counts = {

@@ -1,9 +1,7 @@
 /** When a voter counts as ended, and how long its leases may outlive it. */
-import { LocalPeer } from '../../../../../lib/host/running-peer.js'
 import { VirtualProcess } from '../../../../../lib/testing/virtual/virtual-process.js'
 import { ClientMachine } from '../../../channels/client-machine.js'
 import { clientPort } from '../../../channels/client-ports.js'
-import { replaceMethod } from '../../../mutants/mutant.js'
 import type { Instance } from '../instance.js'
 import type { Story } from '../store-run.js'
 import { BACKUP_MS, SESSION_MAX_MS, type StoredFleet } from '../stored-fleet.js'
@@ -209,9 +207,6 @@ const outlivingLeases: Story[] = [
   },
   ...(['kill', 'stop'] as const).map<Story>(how => ({
     name: `A10: after a ${how} of the voter, a restored fleet grants no lease while a client of connect() may hold one`,
-    // A virtual peer listens at no port, so it would state none.
-    prepare: () =>
-      replaceMethod(LocalPeer.prototype, 'addresses', () => () => ({ clientPort: { host: 'zk', port: 2181 } })),
     async play(fleet) {
       const { ensemble, random, time, application } = fleet
       const [voter] = await fleet.begin(1, { clientPort })

@@ -1,0 +1,39 @@
+/** The checkers of the campaign find its mutants in a deployed fleet too, and still do after both kinds of restore. */
+import { expect } from 'chai'
+import { hostMutants } from '../../../host/mutants/host-mutants.js'
+import { recipeMutants } from '../../../recipes/recipe-mutants.js'
+import { type Story, storeRun } from '../store-run.js'
+import { calls, recipes } from '../workloads.js'
+
+const cases = [
+  ['a contender overlooks the first in line now and then', recipes(['lock'])],
+  ['blocks of ids overlap now and then', recipes(['counter'])],
+  ['a bus sends a message after the next one', recipes(['bus'])],
+  ['a list of children lacks one now and then', calls],
+  ['a recursive watch hears of every third event only', calls],
+] as const
+
+describe('the workloads of a deployed fleet', function () {
+  this.timeout(300_000)
+
+  for (const [name, workload] of cases) {
+    it(`fail after two restores if ${name}`, async () => {
+      const mutant = [...recipeMutants, ...hostMutants].find(each => each.name === name)!
+      let undo: (() => void) | undefined
+      const play: Story['play'] = async fleet => {
+        const [first] = await fleet.begin(1)
+        await fleet.application.write(first!.machine)
+        first!.kill()
+        await fleet.stop(await fleet.begin(1))
+        undo = mutant.apply()
+        await fleet.begin(3)
+        await fleet.spans!.hurry(20_000)
+        await fleet.pass(20_000)
+      }
+      const { violation, counts } = await storeRun({ name: 'A6', setting: { workload }, play }, 1)
+      undo?.()
+      expect(counts).to.include({ 'lossy restores': 1, 'lossless restores': 1 })
+      expect(violation?.row, violation?.message).to.be.oneOf([...mutant.rows])
+    })
+  }
+})
