@@ -1,5 +1,5 @@
 /**
- * npm run suite -- store [--on file,s3,kubernetes] [--rows NAME,…] [--most 30] [--no-timing] [--keep]
+ * npm run suite -- store [--on file,s3,kubernetes] [--rows NAME,…] [--except NAME,…] [--most 30] [--no-timing] [--keep]
  *
  * Takes fleets of real processes with a store through rows.ts, under load. Exits with 1 after a violation.
  * - The platforms run one after the other. With --no-timing they run side by side, except in the rows that need the
@@ -31,6 +31,7 @@ const { values } = parseArgs({
   options: {
     on: text(PLATFORMS.join()),
     rows: text(Object.keys(rows).join()),
+    except: text(''),
     most: text('30'),
     'no-timing': flag,
     keep: flag,
@@ -80,7 +81,9 @@ async function play(runner: TrialRunner, [name, platformFor]: Server, names: rea
 }
 
 async function main(): Promise<number> {
-  const [platforms, names] = [chosen(values.on, PLATFORMS), chosen(values.rows, Object.keys(rows))]
+  const platforms = chosen(values.on, PLATFORMS)
+  const except = values.except === '' ? [] : chosen(values.except, Object.keys(rows))
+  const names = chosen(values.rows, Object.keys(rows)).filter(name => !except.includes(name))
   builtFile('examples', 'deploy', 'service.js')
   if (!insideNamespaces()) {
     const missing = namespacesMissing()
