@@ -15,7 +15,7 @@ import type { ProcessState, Store } from '../../store/store.js'
 import { type StoredBackup, StoredBackups } from '../../store/stored-backups.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { OpenStore } from '../options/store-options.js'
-import { Nonces } from './nonces.js'
+import { Nonces } from './comparison/nonces.js'
 import {
   decodeRecord,
   encodeRecord,
@@ -37,6 +37,7 @@ export interface Found {
 }
 
 const RECORD = 'record'
+const MOVED = 'moved'
 
 /** Calls reject with STORE_FAILED, STORE_SECRET_WRONG, STORE_DAMAGED, DATA_TOO_NEW or ABORTED. */
 export class FleetStore {
@@ -47,7 +48,9 @@ export class FleetStore {
   last: FleetRecord | undefined
   /** When a read of the record, or the opening of the store, has last failed. */
   failedAt: number | undefined
-  /** A voter may have another store, so this one decides nothing for this peer (same-store.ts). */
+  /** Whether that was the last read. */
+  isFailing = false
+  /** A voter may have another store, so this one decides nothing for this peer (comparison/same-store.ts). */
   isInDoubt = false
   /** Called after each read and each answered write of the record. */
   onRecord: ((found: Found) => void) | undefined
@@ -104,6 +107,7 @@ export class FleetStore {
     } catch (error) {
       if (error instanceof DamagedObjectError) return this.#saw({ version: error.version })
       this.failedAt = this.#options.clock.now()
+      this.isFailing = true
       throw error
     }
   }
@@ -137,6 +141,15 @@ export class FleetStore {
       if (hasCode(error, 'STORE_DAMAGED')) return undefined
       throw error
     })
+  }
+
+  /** Notes that a fleet moves here. It writes its record only once its leader has this store. */
+  async markMove(signal: AbortSignal): Promise<void> {
+    if (!(await this.hasMove(signal))) await this.objects.write(MOVED, new Uint8Array(), undefined, signal)
+  }
+
+  hasMove(signal: AbortSignal): Promise<boolean> {
+    return this.objects.has(MOVED, signal)
   }
 
   /** Encrypts the backups again if the secrets have changed since the last call. */
@@ -173,6 +186,7 @@ export class FleetStore {
   }
 
   #saw(found: Found): Found {
+    this.isFailing = false
     const { record } = found
     this.last = record ?? this.last
     this.#seenGeneration = Math.max(this.#seenGeneration, record?.generation ?? 0)

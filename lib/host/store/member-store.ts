@@ -1,7 +1,8 @@
 /**
  * All that a peer does with the option `store`, from its start to its stop. docs/internals/store.md has the design.
- * - Before it opens: entry-check.ts, restoration.ts and registration.ts.
- * - While it runs: record-keeper.ts, backup-keeper.ts, tie-breaker.ts, survivor.ts, store-check.ts and lost-record.ts.
+ * - Before it opens: restoration.ts and registration.ts.
+ * - While it runs: record-keeper.ts, backup-keeper.ts, tie-breaker.ts, survivor.ts and lost-record.ts.
+ * - At both times, comparison/ makes sure that the other members use the same store.
  */
 import type { HealthCause } from '../../model/health-causes.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
@@ -13,15 +14,15 @@ import type { Recovery } from '../join/recovery/recovery.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { OpenStore } from '../options/store-options.js'
 import { BackupKeeper } from './backup-keeper.js'
-import { EntryCheck } from './entry-check.js'
+import { EntryCheck } from './comparison/entry-check.js'
+import { hasOtherUrl } from './comparison/remembered-store.js'
+import { StoreCheck } from './comparison/store-check.js'
 import { FleetStore, type Found, waitingCause } from './fleet-store.js'
 import { LostRecord } from './lost-record.js'
 import { recordingSessions } from './outside-sessions.js'
 import { RecordKeeper } from './record-keeper.js'
 import { register } from './registration.js'
-import { hasOtherUrl } from './remembered-store.js'
 import { Restoration } from './restoration.js'
-import { StoreCheck } from './store-check.js'
 import { Survivor } from './survivor.js'
 import { TieBreaker } from './tie-breaker.js'
 

@@ -12,6 +12,7 @@ import { RECORD_READ_MS, STORE_RETRY_MS } from '../../model/timing.js'
 import { isAfter, sameZxid, ZERO } from '../../model/zxid.js'
 import { entriesIn } from '../links/known-members.js'
 import { submitChange } from '../members/member-changes.js'
+import type { StoreCheck } from './comparison/store-check.js'
 import type { Found } from './fleet-store.js'
 import {
   type Damage,
@@ -23,7 +24,6 @@ import {
   reviewRecord,
 } from './leader-rules.js'
 import { type FleetRecord, partsOf, type RecordContent, relationOf } from './record.js'
-import type { StoreCheck } from './store-check.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 
 /** One leadership of this peer. */

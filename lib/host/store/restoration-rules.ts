@@ -16,6 +16,8 @@ import { type FleetRecord, relationOf } from './record.js'
 export interface RestorationFacts {
   readonly found: Found
   readonly backup: StoredBackup | undefined
+  /** A fleet has begun to move to this store. */
+  readonly hasMove: boolean
   /** The data directory has restored data. */
   readonly hasData: boolean
   /** The options let this peer begin a fleet by the store alone. */
@@ -36,8 +38,9 @@ export interface RestorationFacts {
 export type RestorationStep = 'bootstrap' | 'refuse' | 'begin' | 'replace' | HealthCause
 
 export function restorationStep(facts: RestorationFacts): RestorationStep {
-  const { found, backup, hasData, mayBegin, recover, emptyMs } = facts
+  const { found, backup, hasMove, hasData, mayBegin, recover, emptyMs } = facts
   if (found.version === undefined && backup === undefined) {
+    if (hasMove && !hasData) return blockingCause('store-conflict', HAS_NOT_MOVED, BACK_TO_OLD_STORE)
     if (emptyMs < RECORD_REPAIR_MS) return blockingCause('store-waits', MAY_BE_EMPTIED)
     return mayBegin && !hasData ? 'begin' : 'bootstrap'
   }
@@ -46,6 +49,11 @@ export function restorationStep(facts: RestorationFacts): RestorationStep {
   return recover === token ? 'begin' : (whyNotRestored(found, backup, token) ?? 'replace')
 }
 
+const HAS_NOT_MOVED =
+  'a fleet has begun to move to this store, and its data have not arrived. None of its members answers'
+const BACK_TO_OLD_STORE =
+  'If it runs, check VIVARIUM_JOIN. If it has crashed, start it with its old store, which has the data. ' +
+  'To begin empty, delete all objects of this store'
 const MAY_BE_EMPTIED =
   'the store is empty, and may just have lost its objects. ' +
   `A fleet that runs gets ${RECORD_REPAIR_MS / 1000} s to write its record again, before this instance begins empty`

@@ -34,6 +34,7 @@ export class Restoration {
   readonly #ended: EndedVoters
   /** Since when the store has lacked the record that this peer has seen. */
   #emptiedAt: number | undefined
+  #hasLoggedEmpty = false
 
   constructor(context: JoiningContext, store: FleetStore) {
     this.#context = context
@@ -57,8 +58,9 @@ export class Restoration {
     const backup = await this.#store.backups.latest(signal)
     const mayBegin = find === undefined && expect !== undefined && recover !== 'backup'
     const hasData = data !== undefined
-    const step = restorationStep({ found, backup, hasData, mayBegin, recover, emptyMs: this.#emptyMs(found) })
-    if (step === 'bootstrap') return undefined
+    const hasMove = found.version === undefined && (await this.#store.hasMove(signal))
+    const step = restorationStep({ found, backup, hasMove, hasData, mayBegin, recover, emptyMs: this.#emptyMs(found) })
+    if (step === 'bootstrap') return this.#leaveToBootstrap()
     if (step === 'refuse') throw new ZooKeeperError('ENSEMBLE_MISMATCH', HAS_FLEET)
     if (typeof step === 'object') return step
 
@@ -74,6 +76,14 @@ export class Restoration {
     this.#ended.reset(signal)
     this.#log(found, tree)
     return this.#install(written.list, tree)
+  }
+
+  #leaveToBootstrap(): undefined {
+    const { options, data, logger } = this.#context
+    const { expect, recover } = options.join!
+    if (this.#hasLoggedEmpty || data !== undefined || expect === undefined || recover === 'backup') return
+    this.#hasLoggedEmpty = true
+    logger.info(`the store is empty. Unless they find a member, the instances begin ${EMPTY_FLEET}`)
   }
 
   #emptyMs({ version }: Found): number {
@@ -163,9 +173,8 @@ interface Tree {
   readonly takenAt: number
 }
 
-const BEGINS_EMPTY =
-  'the store is empty, so this instance begins a new fleet with an empty tree. ' +
-  'If the fleet had data, stop it and check VIVARIUM_STORE'
+const EMPTY_FLEET = 'a new fleet with an empty tree. If the fleet had data, stop it and check VIVARIUM_STORE'
+const BEGINS_EMPTY = `the store is empty, so this instance begins ${EMPTY_FLEET}`
 const IF_STOPPED =
   'They may run, so check the network first. If they are stopped for good, and so are the holders of their leases'
 const HAS_FLEET =

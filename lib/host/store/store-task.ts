@@ -87,7 +87,8 @@ export abstract class StoreTask {
     this.#failure = failure
     if (failure?.code === before?.code) return
     if (failure !== undefined) return this.warn(failure)
-    this.context.host.logger.info('the store works again')
+    // A round may end without a call.
+    if (!this.context.store.isFailing) this.context.host.logger.info('the store works again')
     this.context.host.publish()
   }
 }

@@ -8,7 +8,7 @@ export const oneStoreRules = {
   'an instance on a copy of the store does not join': [
     {
       instances: 1,
-      mutant: [{ file: 'lib/host/store/same-store.ts', from: ": 'refuse'", to: ": 'join'" }],
+      mutant: [{ file: 'lib/host/store/comparison/same-store.ts', from: ": 'refuse'", to: ": 'join'" }],
       async play(fleet, run) {
         const [{ leader }, second] = [fleet, new SecondStore(fleet)]
         second.copy()

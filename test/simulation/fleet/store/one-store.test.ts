@@ -1,6 +1,6 @@
 /** A fleet has one store. Instances come with a copy or another store, and stores are swapped or emptied. */
 import { expect } from 'chai'
-import { StoreCheck } from '../../../../lib/host/store/store-check.js'
+import { StoreCheck } from '../../../../lib/host/store/comparison/store-check.js'
 import { hasCode } from '../../../../lib/model/errors.js'
 import { replaceMethod } from '../../mutants/mutant.js'
 import type { Instance } from './instance.js'
@@ -53,6 +53,16 @@ async function beginIdle(fleet: StoredFleet, count: number): Promise<Instance[]>
 
 describe('a fleet has one store', function () {
   this.timeout(120_000)
+
+  story('after a crash of all during a move, no instance begins empty on the new store', async (fleet, second) => {
+    const [old] = await fleet.begin(1)
+    const moved = second.add(joinOf(fleet))
+    await fleet.takeWrites('A3', [moved])
+    for (const each of [old!, moved]) each.kill()
+    const next = second.add()
+    await fleet.wait('A3', [next], 20_000)
+    await says(fleet, next, /has begun to move to this store/, 1000)
+  })
 
   describe('an instance on a copy', () => {
     story(

@@ -58,13 +58,22 @@ describe('the wait for a new ensemble', () => {
 describe('the step of a peer without data', () => {
   const found = { record, version: '7' }
   const backup = { zxid: zxid(5, 9), bootstrapId: 'shop', time: 0, bytes: 1 }
-  const usual = { found, backup, hasData: false, mayBegin: true, recover: undefined, emptyMs: Number.POSITIVE_INFINITY }
+  const usual = {
+    found,
+    backup,
+    hasMove: false,
+    hasData: false,
+    mayBegin: true,
+    recover: undefined,
+    emptyMs: Number.POSITIVE_INFINITY,
+  }
   const empty = { found: {}, backup: undefined }
   const table: [string, Partial<RestorationFacts>, string][] = [
     ['an empty store', empty, 'begin'],
     ['an empty store that has just failed', { ...empty, emptyMs: 7000 }, 'store-waits'],
     ['the same with seeds', { ...empty, emptyMs: 7000, mayBegin: false }, 'store-waits'],
     ['an empty store and seeds', { ...empty, mayBegin: false }, 'bootstrap'],
+    ['an empty store to which a fleet moves', { ...empty, hasMove: true }, 'store-conflict'],
     ['a fleet', {}, 'replace'],
     ['a fleet and its token', { recover: tokenOf(found, backup) }, 'begin'],
     ['the token of an earlier backup', { recover: tokenOf(found, { ...backup, zxid: zxid(5, 8) }) }, 'replace'],

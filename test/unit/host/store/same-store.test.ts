@@ -1,7 +1,12 @@
 import { expect } from 'chai'
-import { Nonces } from '../../../../lib/host/store/nonces.js'
+import { Nonces } from '../../../../lib/host/store/comparison/nonces.js'
+import {
+  type Comparison,
+  type Entry,
+  isInDoubtAfter,
+  reviewEntry,
+} from '../../../../lib/host/store/comparison/same-store.js'
 import type { Relation } from '../../../../lib/host/store/record.js'
-import { type Comparison, type Entry, isInDoubtAfter, reviewEntry } from '../../../../lib/host/store/same-store.js'
 import { systemClock } from '../../../../lib/platform/clock.js'
 import { MemoryStore } from '../../../../lib/testing/index.js'
 

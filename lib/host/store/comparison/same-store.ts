@@ -4,11 +4,11 @@
  * - A peer on an empty store joins, because that is how a fleet moves. It is in doubt until all voters have its store.
  * - A member in doubt claims no tie-break, recovers nothing, and repairs no record.
  */
-import { type Member, votersOf } from '../../model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import type { SendRequest, StoreAnswer } from '../join/messages.js'
-import type { FleetStore } from './fleet-store.js'
-import type { Relation } from './record.js'
+import { type Member, votersOf } from '../../../model/members/ensemble-config.js'
+import type { DynamicConfig } from '../../../model/members/member-list.js'
+import type { SendRequest, StoreAnswer } from '../../join/messages.js'
+import type { FleetStore } from '../fleet-store.js'
+import type { Relation } from '../record.js'
 
 /** `unsupported`: the member runs release 0.4, or has no store. */
 export type Comparison = StoreAnswer | 'unsupported'

@@ -4,10 +4,10 @@
  * - The peer that asks is the one that writes, so a copy that is synchronised from the original fails too.
  * - The objects hold nothing but nonces. They are not encrypted, so no change of the secret affects them.
  */
-import type { Random } from '../../model/random.js'
-import type { Clock } from '../../platform/clock.js'
-import type { Store } from '../../store/store.js'
-import { callStore } from '../../store/store-call.js'
+import type { Random } from '../../../model/random.js'
+import type { Clock } from '../../../platform/clock.js'
+import type { Store } from '../../../store/store.js'
+import { callStore } from '../../../store/store-call.js'
 
 /** Some buckets take one write a second for each object. */
 const OBJECTS = 4

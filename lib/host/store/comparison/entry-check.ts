@@ -2,12 +2,12 @@
  * Keeps a peer that opens out of a fleet that has another store. same-store.ts has the rules.
  * A copy that is found out gets a retired record, so no later process restores the fleet from it without a token.
  */
-import { blockingCause, type HealthCause } from '../../model/health-causes.js'
-import { votersOf } from '../../model/members/ensemble-config.js'
-import { bootstrapIdOf } from '../../model/members/lineage.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import type { Requester } from '../join/peer-query.js'
-import type { FleetStore } from './fleet-store.js'
+import { blockingCause, type HealthCause } from '../../../model/health-causes.js'
+import { votersOf } from '../../../model/members/ensemble-config.js'
+import { bootstrapIdOf } from '../../../model/members/lineage.js'
+import type { DynamicConfig } from '../../../model/members/member-list.js'
+import type { Requester } from '../../join/peer-query.js'
+import type { FleetStore } from '../fleet-store.js'
 import { compareStores, isSame, reviewEntry, votersWithStore } from './same-store.js'
 
 const ASK_AGAIN_MS = 5000
@@ -52,6 +52,7 @@ export class EntryCheck {
     // A leader without a store writes no record.
     this.needsLeaderWrite = entry === 'join if recorded' && votersWithStore(list).length === votersOf(list).size
     if (entry !== 'refuse' && !(this.needsLeaderWrite && now < this.#missedWriteAt + JOIN_AGAIN_MS)) {
+      if (entry === 'join in doubt' && relation === 'none') await store.markMove(signal)
       this.isOnCopy = false
       store.isInDoubt = entry === 'join in doubt' || (store.isInDoubt && !results.some(isSame))
       return undefined

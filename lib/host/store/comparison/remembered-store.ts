@@ -2,9 +2,9 @@
  * A data directory remembers the URL of its fleet's store, in the metadata file `join`. Another URL may name the same
  * store, so it refuses no start. It puts the member in doubt, which matters when no voter can be asked.
  */
-import { hasCode } from '../../model/errors.js'
-import type { StoredJoinState } from '../join/messages.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { hasCode } from '../../../model/errors.js'
+import type { StoredJoinState } from '../../join/messages.js'
+import type { ResolvedPeerOptions } from '../../options/peer-options.js'
 
 export function hasOtherUrl({ store }: ResolvedPeerOptions, state: StoredJoinState): boolean {
   return 'storeUrl' in state && state.storeUrl !== urlOf(store)

@@ -3,19 +3,19 @@
  * It also looks up the nonces of other peers. same-store.ts has the rules.
  * A member with another store counts as one without a store: the record is retired while it is listed.
  */
-import { type HealthCause, warningCause } from '../../model/health-causes.js'
-import { MAX_PEER_ID } from '../../model/ids.js'
-import type { Member } from '../../model/members/ensemble-config.js'
-import { bootstrapIdOf } from '../../model/members/lineage.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
-import { within } from '../../platform/waits.js'
-import { named } from '../join/initial-voters.js'
-import type { PeerDescription, StoreAnswer } from '../join/messages.js'
+import { type HealthCause, warningCause } from '../../../model/health-causes.js'
+import { MAX_PEER_ID } from '../../../model/ids.js'
+import type { Member } from '../../../model/members/ensemble-config.js'
+import { bootstrapIdOf } from '../../../model/members/lineage.js'
+import type { DynamicConfig } from '../../../model/members/member-list.js'
+import { within } from '../../../platform/waits.js'
+import { named } from '../../join/initial-voters.js'
+import type { PeerDescription, StoreAnswer } from '../../join/messages.js'
+import { waitingCause } from '../fleet-store.js'
+import { StoreTask } from '../store-task.js'
 import { ONE_STORE } from './entry-check.js'
-import { waitingCause } from './fleet-store.js'
 import { rememberStore } from './remembered-store.js'
 import { type Comparison, compareStores, isInDoubtAfter, isSame, votersWithStore } from './same-store.js'
-import { StoreTask } from './store-task.js'
 
 /** A fleet of any size makes about one write in this time. */
 const COMPARE_MS = 10_000
