@@ -94,7 +94,7 @@ export class Application {
     const { name, site, random, verdict, trials, callers, working, timeline, note } = this.#dependencies
     while (process.alive && working()) {
       const zk = await site.open(this.#options).catch(() => undefined)
-      if (!process.alive) return
+      if (!process.alive || this.#closed) return
       if (zk === undefined) {
         await new Promise<void>(resolve => void process.after(LOOK_MS, resolve))
         continue
