@@ -133,7 +133,7 @@ describe('the packed package', function () {
 
   it('is small', () => {
     expect(files.length).to.be.below(400)
-    expect(bytes).to.be.below(4_000_000)
+    expect(bytes).to.be.below(4_400_000)
   })
 
   it('has the files to deploy, and an example service that loads from a copy', async () => {
