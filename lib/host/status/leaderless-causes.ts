@@ -10,6 +10,7 @@ import type { StatusSource } from './status-report.js'
 const KEEP_ONE_ORIGIN =
   'Stop all members, move the data away on all but one (dataDir/vivarium after an import or a restore), ' +
   'and start them again'
+const IF_GONE = 'If they are gone for good, stop all peers and start them without data, to begin an empty ensemble'
 const WAIT = 'Wait. The peer serves when it has synchronized with a leader'
 
 /**
@@ -40,7 +41,11 @@ export function firstStartCause(self: PeerId, wait: FirstStartWait, shortfall: H
 function firstStartStep({ unheard, holding, origins }: FirstStartWait, shortfall: HealthCause | undefined): string {
   if (origins.length > 1) return KEEP_ONE_ORIGIN
   if (shortfall === undefined) return WAIT
-  if (holding.length === 0) return unheard.length === 0 ? WAIT : `Start or reconnect ${namedVoters(unheard)}`
+  if (holding.length === 0) {
+    if (unheard.length === 0) return WAIT
+    const start = `Start or reconnect ${namedVoters(unheard)}`
+    return shortfall.code === 'majority-lost' ? `${start}. ${IF_GONE}` : start
+  }
   if (origins.length === 0) return shortfall.next
   return `Stop ${namedVoters(holding)}, move the data away there, and start with an empty directory`
 }
