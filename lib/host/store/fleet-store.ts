@@ -52,6 +52,8 @@ export class FleetStore {
   isFailing = false
   /** A voter may have another store, so this one decides nothing for this peer (comparison/same-store.ts). */
   isInDoubt = false
+  /** The only cause of that doubt is that the voters could not read their store. */
+  isUnconfirmed = false
   /** Called after each read and each answered write of the record. */
   onRecord: ((found: Found) => void) | undefined
   readonly #options: ResolvedPeerOptions

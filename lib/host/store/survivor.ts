@@ -90,7 +90,8 @@ export class Survivor extends StoreTask {
     const { record } = found
     const relation = record && relationOf(record.list, this.#recovery.succession.list)
     if (relation === 'successor') await this.follow(record!)
-    const decides = relation === 'own' && !record!.retired && !store.isInDoubt
+    // An unconfirmed member needs the same proofs as it would for a restore, had it stayed out.
+    const decides = relation === 'own' && !record!.retired && (!store.isInDoubt || store.isUnconfirmed)
     return decides ? this.#consider(found, record!, signal) : undefined
   }
 

@@ -11,6 +11,8 @@ import type { FleetStore } from '../fleet-store.js'
 import { compareStores, isSame, reviewEntry, votersWithStore } from './same-store.js'
 
 const ASK_AGAIN_MS = 5000
+/** After this time, a peer joins although no voter has read its nonce. */
+const CONFIRMATION_MS = 5000
 /** With members of release 0.4, each attempt costs the fleet a change of its list. */
 const JOIN_AGAIN_MS = 60_000
 
@@ -25,6 +27,7 @@ export class EntryCheck {
   isOnCopy = false
   readonly #store: FleetStore
   #missedWriteAt = Number.NEGATIVE_INFINITY
+  #askedSince: number | undefined
   #refusal: { readonly by: string | undefined; readonly cause: HealthCause; readonly at: number } | undefined
 
   constructor(store: FleetStore) {
@@ -46,7 +49,8 @@ export class EntryCheck {
     if (last !== undefined && last.by === bootstrapIdOf(list) && now < last.at + ASK_AGAIN_MS) return last.cause
     const [results, found] = await Promise.all([this.#compare(requester, at, list, signal), store.read(signal)])
     const relation = await store.relationTo(found, list, signal)
-    const entry = reviewEntry(results, relation)
+    this.#askedSince ??= now
+    const entry = reviewEntry(results, relation, !this.isOnCopy && now >= this.#askedSince + CONFIRMATION_MS)
     if (entry === 'ask again')
       return blockingCause('store-unavailable', `the fleet at ${at} has not confirmed that it uses this store`)
     // A leader without a store writes no record.
@@ -54,7 +58,8 @@ export class EntryCheck {
     if (entry !== 'refuse' && !(this.needsLeaderWrite && now < this.#missedWriteAt + JOIN_AGAIN_MS)) {
       if (entry === 'join in doubt' && relation === 'none') await store.markMove(signal)
       this.isOnCopy = false
-      store.isInDoubt = entry === 'join in doubt' || (store.isInDoubt && !results.some(isSame))
+      store.isUnconfirmed = entry === 'join unconfirmed'
+      store.isInDoubt = entry === 'join in doubt' || store.isUnconfirmed || (store.isInDoubt && !results.some(isSame))
       return undefined
     }
     if (relation === 'own' || relation === 'predecessor') {

@@ -2,7 +2,8 @@
  * Compares a peer's store with those of members, and says what follows. Two stores would be two arbiters.
  * - A peer on a copy, or on the store of another fleet, does not join.
  * - A peer on an empty store joins, because that is how a fleet moves. It is in doubt until all voters have its store.
- * - A member in doubt claims no tie-break, recovers nothing, and repairs no record.
+ * - If no voter can read its store, a peer joins in doubt too: a rollout must be able to replace their credentials.
+ * - A member in doubt claims no tie-break and repairs no record. It recovers only if no comparison has had a result.
  */
 import { type Member, votersOf } from '../../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../../model/members/member-list.js'
@@ -14,7 +15,7 @@ import type { Relation } from '../record.js'
 export type Comparison = StoreAnswer | 'unsupported'
 
 /** `join if recorded`: the leader's write of the record has to serve as the evidence. */
-export type Entry = 'join' | 'join in doubt' | 'join if recorded' | 'ask again' | 'refuse'
+export type Entry = 'join' | 'join in doubt' | 'join unconfirmed' | 'join if recorded' | 'ask again' | 'refuse'
 
 /** Resolves with one result for each address. Rejects if this peer's store fails. */
 export async function compareStores(
@@ -39,12 +40,16 @@ export function isSame(result: Comparison): boolean {
  * Whether a peer may join a fleet.
  * @param results of the voters that have a store
  * @param relation of what the peer's own store holds to that fleet
+ * @param hasWaited the voters have given no result for a while
  */
-export function reviewEntry(results: readonly Comparison[], relation: Relation | 'none'): Entry {
+export function reviewEntry(results: readonly Comparison[], relation: Relation | 'none', hasWaited = false): Entry {
   if (results.length === 0) return 'join'
   if (results.some(isSame)) return results.includes('other') || results.includes('mixed') ? 'join in doubt' : 'join'
   if (results.includes('other')) return relation === 'none' ? 'join in doubt' : 'refuse'
-  if (!results.includes('unsupported')) return 'ask again'
+  if (!results.includes('unsupported')) {
+    if (!hasWaited || relation === 'foreign') return 'ask again'
+    return relation === 'none' ? 'join in doubt' : 'join unconfirmed'
+  }
   return relation === 'none' || relation === 'foreign' ? 'join in doubt' : 'join if recorded'
 }
 

@@ -117,6 +117,7 @@ export class StoreCheck extends StoreTask {
 
   #note(incarnation: string, result: Comparison): void {
     if (isSame(result) || result === 'other') this.#others.delete(incarnation)
+    if (result === 'other' || result === 'mixed') this.context.store.isUnconfirmed = false
     if (result === 'other') this.#others.add(incarnation)
     if (this.#others.size > MAX_PEER_ID) this.#others.delete([...this.#others][0]!)
   }
