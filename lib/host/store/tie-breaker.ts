@@ -26,7 +26,7 @@ export function mayClaim({ tieBreak, list, end }: FleetRecord, claimant: string,
  * A record that was repaired from memory may lack the claim of the other voter. So that one gets the time to write its
  * own, or to lose its lease. A record that is retired for a member without a store lacks no claim.
  */
-export function claimDelayMs({ retired, list }: FleetRecord, leaseMs = 0): number {
+function claimDelayMs({ retired, list }: FleetRecord, leaseMs = 0): number {
   return retired && list.members.every(({ process }) => process !== undefined) ? Math.max(STALE_RECORD_MS, leaseMs) : 0
 }
 
