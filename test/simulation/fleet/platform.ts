@@ -9,6 +9,8 @@ import { Verdict } from '../host/checkers/verdict.js'
 import { machineLogger } from './machine-logger.js'
 
 const MACHINES = 100
+/** The machine of a client from outside, which is always up. */
+export const OUTSIDE = MACHINES as PeerId
 
 export interface PlatformSetting {
   readonly seed: number
@@ -76,7 +78,7 @@ export class Platform {
     })
     const { network } = this.ensemble
     const joins = network.joins.bind(network)
-    network.joins = (from, to) => joins(from, to) && this.answers(from, to)
+    network.joins = (from, to) => joins(from, to) && (to === OUTSIDE || this.answers(from, to))
   }
 
   newMachine(...observers: readonly PeerObserver[]): VirtualPeer {

@@ -7,7 +7,7 @@ import { virtualBusNetwork } from '../../../../lib/testing/virtual/virtual-bus-n
 import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
 import { ClientMachine, type Way } from '../../channels/client-machine.js'
 import { sasl } from '../../channels/client-ports.js'
-import type { Platform } from '../platform.js'
+import { OUTSIDE, type Platform } from '../platform.js'
 import type { Caller } from './workloads.js'
 
 export class OutsideClient implements Caller {
@@ -21,7 +21,7 @@ export class OutsideClient implements Caller {
 
   constructor({ time, ensemble }: Platform, seed: number) {
     this.process = new VirtualProcess(time, { sleeps: true })
-    attachBusNetwork(this.process.clock, virtualBusNetwork(ensemble.network, ensemble.voters.at(-1)!, this.process))
+    attachBusNetwork(this.process.clock, virtualBusNetwork(ensemble.network, OUTSIDE, this.process))
     this.#machine = new ClientMachine({
       ...{ name: this.name, ensemble, process: this.process, wayMs: 2, splitProbability: 0.05 },
       random: new SeededRandom(seed, this.name),
