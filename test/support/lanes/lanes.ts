@@ -15,6 +15,7 @@ export const lanes = {
     'simulation/partitions/full-size',
     'simulation/fleet/store/full-size',
     'simulation/fleet/store/random/',
+    'simulation/fleet/store/one-store',
     'release/upgrade/fleet-upgrade',
     'release/upgrade/secrets',
     'integration/process/many-cycles',
