@@ -34,6 +34,7 @@ export class KeptWrites implements PeerObserver {
   /** The ensemble that has proposed each znode last. */
   readonly #proposedIn = new Map<string, string>()
   readonly #applied = new Map<string, Zxid>()
+  readonly #leading = new WeakSet<SteppedCore>()
   readonly #checked = new WeakMap<SteppedCore, Zxid>()
 
   constructor(time: Timeline, verdict: Verdict) {
@@ -52,7 +53,10 @@ export class KeptWrites implements PeerObserver {
     const { role, serving, epoch, applied, appliedList } = core.status
     const ensemble = bootstrapIdOf(appliedList)
     if (ensemble === undefined) return
-    for (const effect of role === 'leading' ? effects : []) {
+    // A leader may propose and step down in one step, when its lease has ended.
+    const hasLed = this.#leading.delete(core) || role === 'leading'
+    if (role === 'leading') this.#leading.add(core)
+    for (const effect of hasLed ? effects : []) {
       for (const { txn } of effect.kind === 'append' ? effect.proposals : [])
         if (txn.kind === 'create') this.#proposedIn.set(txn.path, ensemble)
     }
