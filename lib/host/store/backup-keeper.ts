@@ -28,6 +28,8 @@ const VERIFY_EVERY_MS = 300_000
 /** The etcd of Kubernetes keeps each write for minutes, and has a quota of 2 GiB. */
 const PACED_BYTES_PER_MS = 512
 const NO_BACKUP = 'the last voter has stopped without a backup of its data, because another fleet has the store'
+/** An upload that takes this much longer than twice the last one begins again. Its request may be lost. */
+const OVERDUE_MS = 5000
 
 export class BackupKeeper extends StoreTask {
   readonly #record: RecordKeeper
@@ -36,6 +38,8 @@ export class BackupKeeper extends StoreTask {
   #verifyAt = 0
   /** Of the last upload, compressed. */
   #bytes = 0
+  /** Unknown after an overdue upload, so that the next one gets all the time that a slow store needs. */
+  #uploadMs: number | undefined
   /** When the store last had the whole tree. */
   #currentAt: number | undefined
 
@@ -78,7 +82,7 @@ export class BackupKeeper extends StoreTask {
     if (isUploaded || began >= this.#verifyAt) this.#verifyAt = began + VERIFY_EVERY_MS
     if (isUploaded) {
       const snapshot = await host.snapshot()
-      await this.#upload(snapshot, signal).finally(() => snapshot.close())
+      await this.#uploadInTime(snapshot, signal).finally(() => snapshot.close())
     }
     this.#currentAt = began
     this.#record.backedUp()
@@ -87,6 +91,18 @@ export class BackupKeeper extends StoreTask {
     const pacedMs = isUploaded && store.hasSmallObjects ? this.#bytes / PACED_BYTES_PER_MS : 0
     // A large tree takes at most half of the leader's time.
     return Math.max(tookMs, pacedMs, PAUSE_SHARE * options.store!.backupMs - tookMs)
+  }
+
+  async #uploadInTime(state: State, signal: AbortSignal): Promise<void> {
+    const { clock } = this.context.options
+    const began = clock.now()
+    const limitMs = this.#uploadMs === undefined ? undefined : Math.ceil(2 * this.#uploadMs + OVERDUE_MS)
+    await within(clock, limitMs, signal, limit => this.#upload(state, limit)).catch(cause => {
+      if (signal.aborted || !hasCode(cause, 'ABORTED')) throw cause
+      this.#uploadMs = undefined
+      throw new ZooKeeperError('STORE_FAILED', `the store cannot take a backup within ${limitMs} ms`, { cause })
+    })
+    this.#uploadMs = clock.now() - began
   }
 
   async #isDamaged(signal: AbortSignal): Promise<boolean> {

@@ -125,6 +125,23 @@ describe('a store that comes back empty', function () {
     })
 })
 
+describe('an upload that gets no answer', function () {
+  this.timeout(120_000)
+
+  story('A6: delays the next backup by seconds', {}, async fleet => {
+    await fleet.begin(1)
+    let isLost = false
+    fleet.failStore(({ kind, name }) => {
+      if (isLost || kind !== 'write' || !name.startsWith('backup-')) return undefined
+      isLost = true
+      return storeFaults.down()
+    })
+    await fleet.until('A6', () => !isLost && 'no upload begins')
+    const index = fleet.store.objects.get('backup')
+    await fleet.until('A6', () => fleet.store.objects.get('backup') === index && 'no backup follows', 7000)
+  })
+})
+
 describe('a crash loop', function () {
   this.timeout(120_000)
 
