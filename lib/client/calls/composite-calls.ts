@@ -76,12 +76,11 @@ async function deleteSubtree(
     const { stat } = await requests.get(path, scope, same)
     if (stat.version !== version) throw new ZooKeeperError('BAD_VERSION', `delete ${path}`, { path })
   }
-  for (;;) {
-    const deleted = except(
-      'NOT_EMPTY',
-      requests.delete(path, version, scope).then(() => true),
-    )
-    if ((await deleted) === true) return
+  for (let hasExisted = false; ; hasExisted = true) {
+    const deleting = requests.delete(path, version, scope)
+    // The leader may remove a container as soon as this call has emptied it.
+    const gone = (hasExisted ? except('NO_NODE', deleting) : deleting).then(() => true)
+    if ((await except('NOT_EMPTY', gone)) === true) return
     const below: string[] = []
     for await (const found of walkPaths(requests, path, scope)) if (found !== path) below.push(found)
     below.reverse()

@@ -183,6 +183,12 @@ describe('client', () => {
       await refused(zk.delete('/a'), 'NO_NODE')
       await zk.delete('/a', { ifExists: true })
     })
+    it('succeeds if the znode goes while its children are deleted, as an emptied container does', async () => {
+      await zk.create('/emptied/child', undefined, { parents: true })
+      await Promise.all([1, 2].map(() => zk.delete('/emptied', { recursive: true })))
+      await refused(zk.delete('/emptied', { recursive: true }), 'NO_NODE')
+    })
+
     it('deletes a subtree, also when children appear meanwhile', async () => {
       for (const path of ['/a', '/a/b', '/a/b/c', '/a/d', '/ab']) w.ensemble.create(path)
       let once = true
