@@ -13,7 +13,7 @@ function story(name: string, setting: NonNullable<Story['setting']>, play: Story
   it(name, async () => expect((await storeRun({ name, setting, play }, 1)).violation?.message).to.equal(undefined))
 }
 
-/** Starts them again and again, as a supervisor does with programs that give up. Resolves with the ms until one serves. */
+/** Restarts them, as a supervisor does with programs that give up. Resolves with the ms until one serves. */
 async function restartUntilOneServes(fleet: StoredFleet, instances: readonly Instance[], lifeMs: number) {
   const began = fleet.time.now()
   for (let ms = 100; ms < 400_000 && !instances.some(({ serves }) => serves); ms += 100) {

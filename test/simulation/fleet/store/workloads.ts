@@ -1,4 +1,4 @@
-/** The workloads of the campaign with their checkers, for processes that come and go: ../../recipes/ and ../../host/. */
+/** The campaign's workloads and checkers, for processes that come and go: ../../recipes/ and ../../host/. */
 import type { TreeChange } from '../../../../lib/model/messages/watch-event.js'
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import type { Chain, Committed } from '../../host/checkers/chain.js'

@@ -85,7 +85,7 @@ export const events = {
   block(fleet: StoredFleet) {
     fleet.random.pick(fleet.wanted).block()
   },
-  /** The peers' threads die, as when they run out of memory. The applications compute meanwhile, and keep their leases. */
+  /** The peers' threads die, as when they run out of memory. The applications compute, and keep their leases. */
   async killThreads(fleet: StoredFleet) {
     const victims = fleet.random.withProbability(0.5) ? fleet.wanted : some(fleet)
     for (const each of victims) {

@@ -13,7 +13,7 @@ async function calm(fleet: StoredFleet): Promise<void> {
   await fleet.spans?.hurry(2000)
 }
 
-/** So many of them take writes again and again, and the lock goes round. An exit is a second fault, and ends the check. */
+/** So many of them keep taking writes, and the lock goes round. An exit is a second fault, and ends the check. */
 async function goOn(fleet: StoredFleet, row: string, instances: readonly Instance[], count = instances.length) {
   const processes = instances.map(({ running }) => running)
   const haveStayed = () => fleet.setting.program !== 'exits' || processes.every(each => each?.process.alive)
