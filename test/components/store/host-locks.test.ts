@@ -1,5 +1,6 @@
 /** The locks for a store that knows nothing of processes, and the warnings of a peer about its store. */
-import { chmod, cp, readdir, rename, rm } from 'node:fs/promises'
+import { createHash } from 'node:crypto'
+import { chmod, cp, readdir, readFile, rename, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
@@ -11,6 +12,8 @@ import { openPeerStore } from '../../../lib/store/peer-store.js'
 import type { Store } from '../../../lib/store/store.js'
 import { Heard } from '../../support/refusal.js'
 import { testFolder } from '../../support/temporary-folders.js'
+
+const OVERLAYFS = 0x794c7630
 
 describe('the locks of a host', function () {
   this.timeout(30_000)
@@ -37,6 +40,10 @@ describe('the locks of a host', function () {
       .and.match(new RegExp(`^0${process.pid}-`))
     const own = join(folder, `vivarium-locks-${process.getuid!()}`, 'cb03fa5fe79b43bf5bdecfe9eaf4582f', id)
     expect(await readdir(own, { recursive: true })).to.include.members(['inode', 'lock/held', 'lock/LOCK'])
+    const { dev, ino, birthtimeNs } = await stat(join(own, 'lock/held'), { bigint: true })
+    const device = birthtimeNs !== 0n && (await statfs(own)).type === OVERLAYFS ? 0 : dev
+    const digest = createHash('sha256').update(`one ${device} ${ino} ${birthtimeNs}`).digest('hex')
+    expect((await readFile(join(own, 'inode'), 'utf8')).split(' ')[0]).to.equal(digest.slice(0, 32))
   })
 
   it('prove an end by any folder that two processes share', async () => {

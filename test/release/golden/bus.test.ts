@@ -1,6 +1,7 @@
 /** The znodes and frames of a bus as release 0.4 writes them. An instance of that release runs beside later ones. */
 import { expect } from 'chai'
 import { text } from '../../../lib/index.js'
+import { PING } from '../../../lib/recipes/bus/frames.js'
 import { shareOf } from '../../../lib/recipes/bus/owners.js'
 import { Bus } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
@@ -116,5 +117,10 @@ describe('a bus of release 0.4', () => {
       '8a 000000000001 0000 done',
       '12 000000000000 0007 echo/51',
     ])
+  })
+
+  it('is extended by a ping of two frames', () => {
+    const frames = PING.map(frame => Buffer.from(frame).toString('hex'))
+    expect(frames).to.deep.equal(['0900000000000000012f', '0e000000000000000470696e67'])
   })
 })

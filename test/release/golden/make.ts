@@ -4,7 +4,7 @@
  * Run it once for each released format: golden.test.ts opens every such directory in all later releases.
  * The directory is that of the third of three real peers. This peer:
  * - loses its disk and rejoins after the others have purged their logs, so its tree is a snapshot (generation 2);
- * - writes its own checkpoints, starts twice, sees a change of leader, and keeps the znode history;
+ * - writes its own checkpoints, starts twice, sees a change of leader, and keeps the history of three subtrees;
  * - stops abruptly, with live ephemerals and log entries after its checkpoint;
  * - has containers, TTL znodes and quotas in the snapshot, in the later checkpoint and in the log;
  * - ends with a dynamic configuration, and two backups are taken of it.
@@ -43,7 +43,10 @@ async function open(id: number): Promise<void> {
   const transport = memory({ network, name: String(id) })
   transports.set(id, transport)
   const dataDir = join(parent, String(id))
-  const kept = { logBytesKept: id === GOLDEN_PEER ? 2 ** 20 : 1, historyKept: HISTORY_KEPT }
+  // The others keep little, because their history comes with the snapshot.
+  const bytes = id === GOLDEN_PEER ? HISTORY_KEPT.bytes : 8 * 1024
+  const historyKept = { bytes, paths: ['/config', '/deep', '/halls'] }
+  const kept = { logBytesKept: id === GOLDEN_PEER ? 2 ** 20 : 1, historyKept }
   const storage = new LevelStorage({ dataDir, ensemble: GOLDEN_ENSEMBLE, peer: id as PeerId, ...kept })
   const checkpointLogBytes = id === GOLDEN_PEER ? 8 * 1024 : 16 * 1024
   const options = { members, transport, storage, checkpointLogBytes, tickMs: 500, ensemble: GOLDEN_ENSEMBLE }
@@ -67,7 +70,7 @@ async function together(): Promise<void> {
 }
 
 function client(id: number): Promise<Client<string>> {
-  return peers.get(id)!.client({ codec: text, sessionTimeoutMs: 10_000 })
+  return peers.get(id)!.client({ codec: text, sessionTimeoutMs: 10_000, author: 'alice' })
 }
 
 /** The subtree must exist. */
@@ -161,7 +164,7 @@ try {
 
   // With more weight than the others, it is a quorum by itself and can be opened alone later.
   for (const id of [1, 2, GOLDEN_PEER]) await cut(id)
-  members = { ...members, [GOLDEN_PEER]: { address: 'memory://3', weight: 3 } }
+  members = { ...members, [GOLDEN_PEER]: { address: 'memory://3', weight: 3, service: 'orders' } }
   reconfigEnabled = true
   await Promise.all([open(1), open(2), open(GOLDEN_PEER)])
   await together()
@@ -171,7 +174,9 @@ try {
   await golden.confirmUpgrade()
   await golden.backup(createWriteStream(join(target, 'plain.backup')))
   await golden.backup(createWriteStream(join(target, 'encrypted.backup')), { key: KEY })
-  await golden.reconfigure({ join: { 1: { address: 'memory://1', role: 'observer', zone: 'east' } } })
+  await golden.reconfigure({
+    join: { 1: { address: 'memory://1', role: 'observer', zone: 'east', service: 'billing' } },
+  })
   await together()
 
   const served = servedBy(peers.get(leader)!)

@@ -60,4 +60,15 @@ describe('a limiter in memory of release 0.4', () => {
       '02 000000000000 0000',
     ])
   })
+
+  it('is extended by the call flush, for a key that is needed during a long handover', async () => {
+    ensemble = await openEnsemble(1, { seed: 1 })
+    const answer = (line: string) =>
+      line.startsWith('8e') && !line.includes('joined') ? `8f ${line.slice(3, 15)} 0000 true` : undefined
+    const { got, send } = await earlierInstance(ensemble, '/limits/bus', { answer })
+    const limiter = new RateLimiter(await ensemble.client(1), '/limits', { limit: 5, windowMs: 60_000, durable: false })
+    expect(await limiter.take('ada')).to.include({ allowed: true })
+    await send('8e 000000000001 0005 flush["/ben"]', '8f 000000000002 0000 true')
+    expect(got.slice(3)).to.deep.equal(['8e 000000000003 0005 flush["/ada"]', '8f 000000000001 0000 true'])
+  })
 })

@@ -37,6 +37,17 @@ describe('the golden store of a fleet of 0.5 that has lost writes', function () 
       expect(await firstValueFrom(seen)).to.deep.equal(expected)
     })
 
+  it('gives the same answer at the path durable/', async () => {
+    const { epoch, store, ...rest } = JSON.parse((await zk.get('/zookeeper/vivarium-peer/durable/0x1')).value!)
+    const losses = [
+      { kept: { epoch: 0, counter: 0 }, epoch: 220779431 },
+      { kept: { epoch: 220779432, counter: 9 }, epoch: 220779491, at: 1798616292916 },
+    ]
+    expect(rest).to.deep.equal({ keptIn: 'store', losses })
+    const numbers = [epoch, store.stored.epoch, store.stored.counter, store.listVersion]
+    for (const each of numbers) expect(each).to.be.a('number')
+  })
+
   it('skips the ids that the crashed fleet may have given', async () => {
     expect(await new IdAllocator(zk, '/ids').next()).to.equal(1_000_101)
   })

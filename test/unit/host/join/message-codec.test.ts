@@ -23,11 +23,16 @@ describe('the JSON of joining keeps the names of earlier releases', () => {
   const copy = { ...self, role: 'looking', faulty: false, epoch: 1, zxid: seat.list.version, time: 0, unused: false }
   const loss = { token: '0x1-0123456789ab', address: 'a:1', missing: [2], message: 'lost', next: 'recover' }
   const nonce = { nonce: '0123456789abcdef'.repeat(2), storeLostMs: 1500 }
+  const zxid = { epoch: 2, counter: 7 }
+  const named = { ...sender, from: { ...self, service: 'orders' } }
   const report = { copy: { ...copy, logged: seat.list }, loss }
 
   for (const [decode, onWire, inCode] of [
     [decodeJoinRequest, { kind: 'survey', ...sender }, { kind: 'query', ...sender }],
     [decodeJoinRequest, { kind: 'survey', ...sender, ...nonce }, { kind: 'query', ...sender, ...nonce }],
+    [decodeJoinRequest, { kind: 'survey', ...named }, { kind: 'query', ...named }],
+    [decodeJoinRequest, { kind: 'survey', ...sender, toStore: zxid }, { kind: 'query', ...sender, toStore: zxid }],
+    [decodeJoinResponse, { ...member, stored: zxid }, { ...member, stored: zxid }],
     ...['same', 'mixed', 'other', 'unknown'].map(
       store => [decodeJoinResponse, { ...member, store }, { ...member, store }] as const,
     ),

@@ -1,5 +1,14 @@
 import { expect } from 'chai'
-import { decodeRecord, encodeRecord, type FleetRecord, relationOf } from '../../../../lib/host/store/record.js'
+import {
+  decodeRecord,
+  encodeRecord,
+  type FleetRecord,
+  PLACEHOLDER_ADDRESS,
+  partsOf,
+  processName,
+  readsChanges,
+  relationOf,
+} from '../../../../lib/host/store/record.js'
 import { mayClaim } from '../../../../lib/host/store/tie-breaker.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 import { refused } from '../../../support/refusal.js'
@@ -30,6 +39,12 @@ describe('the record of a fleet', () => {
     const withSession = { ...record, sessions: [{ id: '9', timeoutMs: 4000, zxid: zxid(5, 2), by: 'one' }] }
     expect(Buffer.from(encodeRecord(withSession)).toString()).to.equal(golden)
     expect(decodeRecord(Buffer.from(golden))).to.deep.equal(withSession)
+  })
+
+  it('has fixed texts for a member that reads changes, and for the placeholder among the addresses', () => {
+    expect([processName('shop-0', 20_000), PLACEHOLDER_ADDRESS]).to.deep.equal(['+20000:shop-0', 'leases.invalid:1'])
+    expect(partsOf('+20000:shop-0')).to.deep.equal({ id: 'shop-0', leaseMs: 20_000 })
+    expect(['+0:', '0:'].map(process => readsChanges({ process }))).to.deep.equal([true, false])
   })
 
   it('is refused in a later format', async () => {
