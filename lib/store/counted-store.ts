@@ -42,6 +42,10 @@ export class CountedStore implements Store {
     return counted(this.counts.delete, () => this.#store.delete(name, signal))
   }
 
+  wasUnavailable(): boolean {
+    return this.#store.wasUnavailable?.() ?? false
+  }
+
   async close(): Promise<void> {
     await this.#store.close?.()
   }

@@ -42,6 +42,7 @@ export class S3Store implements Store {
   #tagForm: Form | undefined
   /** The server has refused a write of these forms. Until then, the check of conditional writes must reach it. */
   readonly #obeyed = new Set<Form>()
+  #wasUnavailable = false
 
   constructor({ bucket, prefix }: { readonly bucket: string; readonly prefix: string }, clock = systemClock()) {
     this.#throttle = new Throttle(clock, systemRandom(), REPEATED)
@@ -63,7 +64,10 @@ export class S3Store implements Store {
   read(name: string, abortSignal: AbortSignal): Promise<StoredObject | undefined> {
     return this.#send(TO_READ, abortSignal, async () => {
       const command = new this.#sdk.GetObjectCommand(this.#locate(name))
-      const found = await this.#client.send(command, { abortSignal }).catch(unlessMissing)
+      const found = await this.#client.send(command, { abortSignal }).catch(error => {
+        this.#wasUnavailable ||= statusOf(error) === 503
+        return unlessMissing(error)
+      })
       return found && { data: await found.Body!.transformToByteArray(), version: versionIn(found.ETag) }
     })
   }
@@ -88,6 +92,10 @@ export class S3Store implements Store {
     await this.#send('s3:DeleteObject', abortSignal, () =>
       this.#client.send(new this.#sdk.DeleteObjectCommand(this.#locate(name)), { abortSignal }).catch(unlessMissing),
     )
+  }
+
+  wasUnavailable(): boolean {
+    return this.#wasUnavailable
   }
 
   async close(): Promise<void> {

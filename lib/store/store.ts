@@ -38,6 +38,8 @@ export interface Store {
   delete(name: string, signal: AbortSignal): Promise<void>
   /** Absent if the platform cannot prove that a process has ended. */
   readonly processes?: ProcessRegistry | undefined
+  /** @internal Whether a read has met an outage, which the adapter's retry may have hidden from its caller. */
+  wasUnavailable?(): boolean
   close?(): Promise<void>
 }
 

@@ -206,6 +206,8 @@ export class FleetStore {
     const keys = secrets && storeKeysOf(secrets)
     const objects = new EncryptedStore(this.#adapter, { clock, secrets: () => keys ?? transport!.storeKeys!()! })
     await checkConditionalWrites(this.#adapter, { clock, signal })
+    // The store may have come back empty, and a fleet that runs then needs time to write its record again.
+    if (this.#adapter.wasUnavailable()) this.failedAt = clock.now()
     this.process ??= processName(await objects.processes?.register(signal), this.leaseMs)
     const backups = new StoredBackups(objects, clock, { makesCopies: keepsCopies })
     return { objects, backups, nonces: new Nonces(this.#adapter, this.#options) }

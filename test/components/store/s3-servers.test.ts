@@ -1,7 +1,8 @@
 import { expect } from 'chai'
 import { checkConditionalWrites } from '../../../lib/store/conditional-writes.js'
+import { openPeerStore } from '../../../lib/store/peer-store.js'
 import { S3Store } from '../../../lib/store/s3-store.js'
-import { refused, rejectionOf } from '../../support/refusal.js'
+import { Heard, refused, rejectionOf } from '../../support/refusal.js'
 import { type Behaviour, refusal, startBucket } from '../../support/stores/bucket.js'
 import { SkippingClock } from '../../support/stores/skipping-clock.js'
 import { VirtualClock } from '../../support/virtual-clock.js'
@@ -15,6 +16,7 @@ async function open(behaviour: Behaviour) {
   return {
     ...bucket,
     clock,
+    store,
     check: () => checkConditionalWrites(store, { clock: new VirtualClock(), signal }),
     read: async () => (await store.read('a', signal))!,
     write: (text: string, expected?: string) => store.write('a', Buffer.from(text), expected, signal),
@@ -65,6 +67,14 @@ describe('the store at s3://', () => {
     expect(await bucket.write('third', second)).to.be.a('string')
     expect(bucket.clock.now()).to.equal(before)
   })
+
+  for (const status of [503, 429])
+    it(`tells its peer of ${status === 503 ? 'an' : 'no'} outage when it has repeated a read after ${status}`, async () => {
+      using bucket = await open({ first: refusal(status, 'SlowDown') })
+      const ofPeer = await openPeerStore({ store: bucket.store, leaseMs: 20_000, logger: new Heard() })
+      await bucket.check()
+      expect(ofPeer.wasUnavailable?.()).to.equal(status === 503)
+    })
 
   it('waits for Retry-After', async () => {
     using bucket = await open({ limit: refusal(503, 'SlowDown', { 'retry-after': '7' }) })

@@ -16,6 +16,8 @@ export interface Behaviour {
   /** Whether a write with this `If-Match` replaces the object. By default it must be the ETag in quotes. */
   readonly matches?: (ifMatch: string, tag: string) => boolean
   readonly hasWeakTags?: boolean
+  /** The answer to the first request. */
+  readonly first?: Reply
   /** Answers each PUT. `write` performs it. */
   readonly onPut?: (write: () => Reply) => Reply
 }
@@ -30,8 +32,10 @@ export async function startBucket(behaviour: Behaviour, now = () => performance.
   const objects = new Map<string, { readonly body: Buffer; readonly tag: string }>()
   const writtenAt = new Map<string, number>()
   let tags = 0
+  let requests = 0
 
   function answer({ method, url, headers }: IncomingMessage, body: Buffer): Reply {
+    if (requests++ === 0 && behaviour.first !== undefined) return behaviour.first
     const key = url!.split('?')[0]!
     const object = objects.get(key)
     if (method === 'GET' || method === 'HEAD') {

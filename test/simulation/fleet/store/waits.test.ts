@@ -123,6 +123,19 @@ describe('a store that comes back empty', function () {
       await fleet.settle('A9')
       fleet.hasHadEnsembles('A9', 1)
     })
+
+  story('A9: lets a new instance join whose adapter has outlasted the outage by a retry', {}, async fleet => {
+    const [leader] = await fleet.begin(1)
+    const adapter = fleet.store.adapter.bind(fleet.store)
+    fleet.store.adapter = (...given) => ({ ...adapter(...given), wasUnavailable: () => true })
+    fleet.failStore(storeFaults.refusing, leader!)
+    fleet.store.objects.clear()
+    fleet.add(1)
+    await fleet.pass(3000)
+    fleet.heal()
+    await fleet.settle('A9')
+    fleet.hasHadEnsembles('A9', 1)
+  })
 })
 
 describe('an upload that gets no answer', function () {
