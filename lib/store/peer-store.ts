@@ -4,7 +4,7 @@ import { locksOf } from './file/store-locks.js'
 import { openStore } from './open-store.js'
 import { type OwnLock, withLocks } from './process-locks.js'
 import type { Store } from './store.js'
-import { strayCharacterIn } from './store-url.js'
+import { warnOfStrayCharacter } from './store-url.js'
 
 interface PeerStoreOptions {
   readonly store: string | Store
@@ -18,13 +18,7 @@ interface PeerStoreOptions {
 export async function openPeerStore({ store, leaseMs, lock, logger }: PeerStoreOptions): Promise<Store> {
   const adapter = typeof store === 'string' ? await openStore(store) : store
   const locks = locksOf(store)
-  const stray = typeof store === 'string' ? strayCharacterIn(store) : undefined
-  if (stray !== undefined)
-    logger.warn(
-      `the URL of the store (VIVARIUM_STORE) has the character ${stray} as a part of its name. An instance ` +
-        'without it uses another store, and forms another fleet. If it is meant, write it percent-encoded',
-      { store },
-    )
+  if (typeof store === 'string') warnOfStrayCharacter(store, 'VIVARIUM_STORE', logger)
   if (adapter.processes === undefined && leaseMs === undefined) {
     const exception =
       locks === undefined ? '' : ', except after a restart in the same host or container without a reboot'

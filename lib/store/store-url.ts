@@ -1,6 +1,7 @@
 /** Reads the URL of a store. */
 import { fileURLToPath } from 'node:url'
 import { reasonIn, ZooKeeperError } from '../model/errors.js'
+import type { Logger } from '../platform/logger.js'
 import { isName, NAME_FORM } from './object-name.js'
 
 const FORMS = 'kubernetes://NAME, s3://BUCKET/PREFIX or file:///DIRECTORY'
@@ -23,9 +24,15 @@ export function checkStoreUrl(text: string): StoreAddress {
   return { kind: 'kubernetes', name: url.host }
 }
 
-/** Undefined unless a valid URL has a character that is probably left from a shell, a list or a JSON file. */
-export function strayCharacterIn(url: string): string | undefined {
-  return /[;,"'`“”‘’]/.exec(url)?.[0]
+/** Warns if a valid URL has a character that is probably left from a shell, a list or a JSON file. */
+export function warnOfStrayCharacter(url: string, variable: string, logger: Pick<Logger, 'warn'>): void {
+  const stray = /[;,"'`“”‘’]/.exec(url)?.[0]
+  if (stray === undefined) return
+  logger.warn(
+    `the URL of the store (${variable}) has the character ${stray} as a part of its name. An instance ` +
+      'without it uses another store, and forms another fleet. If it is meant, write it percent-encoded',
+    { store: url },
+  )
 }
 
 function fileAddress(url: URL): StoreAddress {

@@ -5,7 +5,8 @@ import { MemoryStore, type Store } from '../../../lib/store/index.js'
 import { requireOptional } from '../../../lib/store/optional-package.js'
 import { checkStoreUrl } from '../../../lib/store/store-url.js'
 import { storeChecks } from '../../../lib/testing/compliance/index.js'
-import { refused } from '../../support/refusal.js'
+import { openFleet } from '../../../lib/zookeeper/client/fleet/open-fleet.js'
+import { Heard, refused } from '../../support/refusal.js'
 import { VirtualClock } from '../../support/virtual-clock.js'
 import { intercepted, signal } from './stores.js'
 
@@ -19,6 +20,13 @@ describe('the URL of a store', () => {
       { kind: 's3', bucket: 'backups', prefix: '' },
       { kind: 'kubernetes', name: 'shop-2' },
     ])
+  })
+
+  it('gives a client a warning if it has a stray character', async () => {
+    const logger = new Heard()
+    const fleet = await openFleet('file:///C:/var/shop;', { secret: 'only for this small test', logger })
+    await fleet.close()
+    expect(logger.lines.join()).to.include('has the character ;')
   })
 
   for (const [url, why] of [

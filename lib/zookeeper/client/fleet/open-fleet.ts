@@ -16,6 +16,7 @@ import type { Transport } from '../../../platform/transport/transport.js'
 import { EncryptedStore } from '../../../store/encrypted-store.js'
 import { openStore } from '../../../store/open-store.js'
 import type { Store } from '../../../store/store.js'
+import { warnOfStrayCharacter } from '../../../store/store-url.js'
 import { type ConnectOptions, resolveConnectOptions, type WireOptions } from '../connect-options.js'
 import { formatServer, type Server } from '../connect-string.js'
 import { openEnsembleClient } from '../ensemble-channel.js'
@@ -104,6 +105,7 @@ async function openAccess(
   const withSecret = secretTransport(wire)
   const { clock = systemClock(), random = systemRandom(), transport = tlsTransport(wire) ?? withSecret } = given
   const adapter = typeof store === 'string' ? await openStore(store.trim()) : store
+  if (typeof store === 'string') warnOfStrayCharacter(store, 'VIVARIUM_CONNECT', wire.logger)
   const objects = new EncryptedStore(adapter, { clock, secrets: () => withSecret.storeKeys()! })
   const closing = new AbortController()
   withSecret.logTo(wire.logger)
