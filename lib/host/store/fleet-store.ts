@@ -54,10 +54,12 @@ export class FleetStore {
   failedAt: number | undefined
   /** Whether that was the last read. */
   isFailing = false
-  /** A voter may have another store, so this one decides nothing for this peer (comparison/same-store.ts). */
-  isInDoubt = false
-  /** The only cause of that doubt is that the voters could not read their store. */
-  isUnconfirmed = false
+  /**
+   * Why a voter may have another store (comparison/same-store.ts).
+   * - `unconfirmed`: the voters could not read theirs.
+   * - `mismatch`: a comparison, the record or the remembered URL suggests it.
+   */
+  doubt: 'unconfirmed' | 'mismatch' | undefined
   /** Called after each read and each answered write of the record. */
   onRecord: ((found: Found) => void) | undefined
   readonly #options: ResolvedPeerOptions
@@ -93,6 +95,10 @@ export class FleetStore {
   /** Valid after the first read. */
   get nonces(): Nonces {
     return this.#opened!.nonces
+  }
+
+  get isInDoubt(): boolean {
+    return this.doubt !== undefined
   }
 
   get calls(): CallCounts | undefined {

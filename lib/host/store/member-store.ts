@@ -89,7 +89,7 @@ export class MemberStore implements JoinStore {
   }
 
   register(context: OpeningContext, member: Required<StoredJoinState>, returns: boolean): Promise<Stale | undefined> {
-    this.#store.isInDoubt ||= hasOtherUrl(context.options, member)
+    if (hasOtherUrl(context.options, member)) this.#store.doubt ??= 'mismatch'
     return register(context, this.#store, member, returns, this.#entry)
   }
 

@@ -100,8 +100,7 @@ export class Survivor extends StoreTask {
 
   /** An unconfirmed member needs the same proofs as it would for a restore, had it stayed out. */
   #decides({ retired }: FleetRecord): boolean {
-    const { store } = this.context
-    return !retired && (!store.isInDoubt || store.isUnconfirmed)
+    return !retired && this.context.store.doubt !== 'mismatch'
   }
 
   /** A token stands in for the proofs, so a newer backup wins here too (A20). The next round then gives way to it. */

@@ -58,8 +58,8 @@ export class EntryCheck {
     if (entry !== 'refuse' && !(this.needsLeaderWrite && now < this.#missedWriteAt + JOIN_AGAIN_MS)) {
       if (entry === 'join in doubt' && relation === 'none') await store.markMove(signal)
       this.isOnCopy = false
-      store.isUnconfirmed = entry === 'join unconfirmed'
-      store.isInDoubt = entry === 'join in doubt' || store.isUnconfirmed || (store.isInDoubt && !results.some(isSame))
+      const isMismatch = entry === 'join in doubt' || (store.isInDoubt && !results.some(isSame))
+      store.doubt = entry === 'join unconfirmed' ? 'unconfirmed' : isMismatch ? 'mismatch' : undefined
       return undefined
     }
     if (relation === 'own' || relation === 'predecessor') {

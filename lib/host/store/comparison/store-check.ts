@@ -107,7 +107,8 @@ export class StoreCheck extends StoreTask {
       signal,
     )
     for (const [index, { incarnation }] of asked.entries()) this.#note(incarnation!, results[index]!)
-    store.isInDoubt = isInDoubtAfter(results.slice(0, voters.length), store.isInDoubt, role === 'leading')
+    const isInDoubt = isInDoubtAfter(results.slice(0, voters.length), store.isInDoubt, role === 'leading')
+    store.doubt = isInDoubt ? (store.doubt ?? 'mismatch') : undefined
   }
 
   get #listedOthers(): readonly Member[] {
@@ -117,7 +118,7 @@ export class StoreCheck extends StoreTask {
 
   #note(incarnation: string, result: Comparison): void {
     if (isSame(result) || result === 'other') this.#others.delete(incarnation)
-    if (result === 'other' || result === 'mixed') this.context.store.isUnconfirmed = false
+    if (result === 'other' || result === 'mixed') this.context.store.doubt &&= 'mismatch'
     if (result === 'other') this.#others.add(incarnation)
     if (this.#others.size > MAX_PEER_ID) this.#others.delete([...this.#others][0]!)
   }
