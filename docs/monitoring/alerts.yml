@@ -36,7 +36,7 @@ groups:
         expr: |
           count by (job, namespace) (
             vivarium_quorum_at_risk == 1 or max_over_time(vivarium_quorum_at_risk[1m]) == 1
-            or (zk_synced_followers <= floor(zk_quorum_size / 2) and zk_quorum_size > 1)
+            or (zk_synced_followers <= floor(zk_quorum_size / 2) and zk_quorum_size > 1 unless vivarium_quorum_at_risk)
           )
         for: 5m
         labels: { severity: critical }

@@ -149,6 +149,8 @@ describe('promtool', function () {
       { up: '0x60', vivarium_healthy: '1x60', vivarium_elections_total: '1x60', vivarium_health_cause: '0x60' },
       { vivarium_elections_total: '1+1x60', 'zk_uptime{instance="b"}': '60000x60' },
       { vivarium_quorum_at_risk: '0x45 1x2 0x15' },
+      // With a store, two voters survive the crash of one.
+      { vivarium_quorum_at_risk: '0x60', zk_synced_followers: '1x60', zk_quorum_size: '2x60' },
       ...[
         [0, 1],
         [2, 3],
