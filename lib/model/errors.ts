@@ -137,7 +137,7 @@ export const ownCodes = [
   'STORE_DAMAGED',
   // An object in the store is encrypted with a secret that this process does not have.
   'STORE_SECRET_WRONG',
-  // unknown: `durable` has found that a restore after a crash may have lost writes of this client.
+  // `durable` has found that a restore after a crash may have lost this client's writes. The outcome is `unknown`.
   'WRITES_LOST',
   // not-applied: Too many calls, or bytes of calls, wait for an answer.
   'OVERLOADED',

@@ -63,7 +63,10 @@ export interface StartOptions<T = any> extends Pick<ClientOptions, 'sessionTimeo
    * affected. @default true
    */
   readonly bootstrap?: boolean | undefined
-  /** @default the console, from the level in `VIVARIUM_LOG_LEVEL`: `info` for a member, and otherwise `warn` */
+  /**
+   * Receives the log messages.
+   * @default the console, from the level in `VIVARIUM_LOG_LEVEL`: `info` for a member, and otherwise `warn`
+   */
   readonly logger?: Logger | undefined
   /** The environment variables. @default process.env */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined

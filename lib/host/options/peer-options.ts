@@ -76,7 +76,7 @@ export interface PeerOptions
     StoreOptions {
   /** This peer's number in the ensemble, 1 … 254 (ZooKeeper's myid), fixed for a data directory. Not with `join`. */
   readonly id?: number | undefined
-  /** This peer's own directory. With ':memory:', data survive only while a majority of the processes runs. */
+  /** This peer's own directory. With ':memory:' and no store, data survive only while most voters run. */
   readonly dataDir?: string | undefined
   /** A storage of your own, in place of `dataDir`. */
   readonly storage?: Storage | undefined
@@ -179,7 +179,7 @@ const hostNumbers = {
   checkpointLogBytes: { min: 1024, max: 1024 * MIB, byDefault: 16 * MIB },
   /** Unsent bytes to one peer. Above it, the link closes and that peer catches up later. @default 64 MiB */
   linkQueueBytesMax: { min: MIB, max: 1024 * MIB, byDefault: 64 * MIB },
-  /** How long a graceful close may take, in ms. @default 5000 */
+  /** How long a graceful close may take, in ms. A member of `start()` has 10,000. @default 5000 */
   closeTimeoutMs: { min: 1, max: 3_600_000, byDefault: 5000 },
   /** Above this many watches, `health()` reports `too-many-watches`. None is refused. 0: never. @default 1000000 */
   watchesWarnAbove: { min: 0, max: 1_000_000_000, byDefault: 1_000_000, cfg: 'vivarium.watchesWarnAbove' },

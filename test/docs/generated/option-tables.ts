@@ -31,8 +31,11 @@ function withoutKey(text: string): [meaning: string, key: string] {
   return key === undefined ? [text, ''] : [text.replace(` (${key})`, ''), `\`${key}\``]
 }
 
+/** The comment of an internal option has only its tag. */
+const isPublic = ({ text, byDefault }: Member) => text !== '' || byDefault !== undefined
+
 function options(members: readonly Member[], bounds: Bounds = {}): string {
-  const rows = members.map(member => {
+  const rows = members.filter(isPublic).map(member => {
     const [meaning, key] = withoutKey(member.text)
     const range = bounds[member.name]
     return [
@@ -70,7 +73,7 @@ export const optionTables = {
   connect: options(from('lib/zookeeper/client/connect-options.ts', 'ConnectOptions')),
   peer: options(commonOfPeer),
   'peer-join': options(ofHost('join', 'JoinOptions')),
-  'peer-store': options(ofHost('store', 'StoreOptions').filter(({ text }) => text !== '')),
+  'peer-store': options(ofHost('store', 'StoreOptions')),
   'peer-access': options(ofHost('auth', 'AuthOptions')),
   'peer-advanced': options(advancedOfPeer, peerNumbers),
   autopilot: options(ofHost('autopilot', 'AutopilotOptions', 'autopilotNumbers'), autopilotNumbers),
