@@ -6,7 +6,7 @@
 import { hasCode, reasonIn } from '../../model/errors.js'
 import { blockingCause, type HealthCause } from '../../model/health-causes.js'
 import { invariant } from '../../model/invariant.js'
-import { bootstrapIdField } from '../../model/members/lineage.js'
+import { bootstrapIdField, bootstrapIdOf } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { storeKeysOf } from '../../platform/auth/store-keys.js'
 import type { BetweenParts } from '../../store/backup-objects.js'
@@ -66,8 +66,9 @@ export class FleetStore {
   readonly #openStore: OpenStore
   #adapter: CountedStore | undefined
   #opened: { readonly objects: EncryptedStore; readonly backups: StoredBackups; readonly nonces: Nonces } | undefined
-  /** The highest generations that this peer has seen, and has tried to write. It writes none twice. */
-  #seenGeneration = 0
+  /** The record with the highest generation that this peer has seen. */
+  #newest: FleetRecord | undefined
+  /** The highest generation that it has tried to write. It writes none twice. */
   #sentGeneration = 0
   /** The secrets for which this peer has last encrypted the backups, and the record. */
   #backupsSecretsId: string | undefined
@@ -137,14 +138,20 @@ export class FleetStore {
     }
   }
 
+  /** The newest record seen, if it is of this ensemble. One that was rolled back may lack the last restores. */
+  newestOf(list: DynamicConfig): FleetRecord | undefined {
+    return bootstrapIdOf(this.#newest?.list) === bootstrapIdOf(list) ? this.#newest : undefined
+  }
+
   /** Replaces what was `found`. Resolves with undefined if another write came first. */
   async write(found: Found, content: RecordContent, signal: AbortSignal): Promise<FleetRecord | undefined> {
     // A record that was rolled back is replaced from memory.
-    const lost = found.record?.generation === this.#seenGeneration ? lostBy(content, found.record) : undefined
+    const seen = this.#newest?.generation ?? 0
+    const lost = found.record?.generation === seen ? lostBy(content, found.record) : undefined
     invariant(lost === undefined, `a write of the record would lose ${lost}`)
-    this.#sentGeneration = Math.max(this.#sentGeneration, this.#seenGeneration) + 1
-    const wall = this.#options.clock.wall()
-    const record = { ...withLosses(content, found.record, wall), generation: this.#sentGeneration }
+    this.#sentGeneration = Math.max(this.#sentGeneration, seen) + 1
+    const old = this.newestOf(content.list) ?? found.record
+    const record = { ...withLosses(content, old, this.#options.clock.wall()), generation: this.#sentGeneration }
     const { secretsId } = this.objects
     const version = await this.#timed(this.#opened!.objects.write(RECORD, encodeRecord(record), found.version, signal))
     if (version === undefined) return undefined
@@ -223,7 +230,7 @@ export class FleetStore {
     this.isFailing = false
     const { record } = found
     this.last = record ?? this.last
-    this.#seenGeneration = Math.max(this.#seenGeneration, record?.generation ?? 0)
+    if (record !== undefined && record.generation >= (this.#newest?.generation ?? 0)) this.#newest = record
     this.onRecord?.(found)
     return found
   }

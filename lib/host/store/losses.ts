@@ -23,9 +23,10 @@ export function lossesOf(list: DynamicConfig, record: RecordContent, wall: numbe
   return [{ ...merged.at(-1)!, kept: merged.map(({ kept }) => kept).reduce(earlier) }, ...all]
 }
 
-/** Carries the list over to the record of a new ensemble. */
+/** Carries the list over to the next record. Only a new ensemble adds to it. */
 export function withLosses(next: RecordContent, old: RecordContent | undefined, wall: number): RecordContent {
-  if (old === undefined || bootstrapIdOf(old.list) === bootstrapIdOf(next.list)) return next
+  if (old === undefined) return next
+  if (bootstrapIdOf(old.list) === bootstrapIdOf(next.list)) return { ...next, losses: old.losses ?? next.losses }
   const lossEpoch = next.lossEpoch && Math.min(next.lossEpoch, next.list.version.epoch)
   // A damaged backup loses writes also after a graceful stop.
   const replaced = lossEpoch === next.list.version.epoch ? { ...old, end: undefined } : old

@@ -31,7 +31,8 @@ export class StoredWrites extends StoreTask {
   get losses(): readonly LossyRestore[] {
     const { host, store, options } = this.context
     const isKnown = this.#relation === 'own' || this.#relation === 'predecessor'
-    return isKnown ? lossesOf(host.core.status.appliedList, store.last!, options.clock.wall()) : []
+    const { appliedList } = host.core.status
+    return isKnown ? lossesOf(appliedList, store.newestOf(appliedList) ?? store.last!, options.clock.wall()) : []
   }
 
   get warning(): HealthCause | undefined {

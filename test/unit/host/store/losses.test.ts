@@ -42,6 +42,11 @@ describe('the losses in a record', () => {
     expect([isLost(record, 11, 5), isLost(record, 11, 6), isLost(record, 21, 1)]).to.deep.equal([false, true, false])
   })
 
+  it('stay as they are if their ensemble writes over a record that was rolled back', () => {
+    const record = restore(restore())
+    expect(withLosses({ ...record, losses: undefined }, record, 2000)).to.deep.equal(record)
+  })
+
   it('are bounded, and still cover the oldest loss', () => {
     const record = Array.from({ length: 40 }).reduce<RecordContent>(old => restore(old), restore())
     expect([record.losses!.length, isLost(record, 11, 6)]).to.deep.equal([LOSSES_MAX, true])

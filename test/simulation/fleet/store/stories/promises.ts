@@ -1,4 +1,5 @@
 /** What `durable()`, the recipes and the tokens promise when a restore takes the tree back (A20, A21). */
+
 import assert from 'node:assert/strict'
 import type { Observable } from 'rxjs'
 import { durable } from '../../../../../lib/client/durable.js'
@@ -10,6 +11,7 @@ import { recover } from '../random/operator.js'
 import type { Story } from '../store-run.js'
 import type { StoredFleet } from '../stored-fleet.js'
 import { storeFaults } from '../virtual-store.js'
+import { harms } from './failing-store.js'
 
 /** A further instance, as soon as it serves. */
 async function next(fleet: StoredFleet): Promise<Instance> {
@@ -234,6 +236,27 @@ export const promises = {
       void (await Schedule.open(zk, '/bills', '* * * * * *', { attempts: 1 })).run(() => runs++)
       await fleet.until('A21', () => runs < 3 && 'the job does not run', 3500)
       fleet.hasWarned('A21', /going on without the store/)
+    },
+  },
+  rollback: {
+    name: 'A21: a record that is rolled back to before a restore makes no later message look lost',
+    async play(fleet) {
+      const topic = () => new Topic<string>(fleet.leader.zk!, '/news')
+      await next(fleet)
+      await topic().publish('one')
+      await durable(fleet.leader.zk!)
+      const rollBack = harms['rolled back']!(fleet)
+      await crash(fleet)
+      await next(fleet)
+      await topic().publish('two')
+      const [start] = await recordsOf(fleet, topic().messages$())
+      rollBack()
+      await fleet.reports('A9', fleet.leader, 'store-damaged', 3000)
+      await fleet.stop(fleet.wanted)
+      await next(fleet)
+      await topic().publish('three')
+      const resumed = await recordsOf(fleet, topic().messages$({ since: start!.token }))
+      assert.deepEqual(resumed.map(textOf), ['start', 'three'])
     },
   },
   topic: {
