@@ -15,9 +15,9 @@ export const BUDGET = {
   faults: 60_000,
 } as const
 /** Of the campaign's processor time. With the other stages of the search, that leaves deployed fleets half of it. */
-export const FLEET_SHARE = 0.65
+export const FLEET_SHARE = 0.7
 /** This is processor time, because wall time depends on the load of a shared machine. */
-export const CPU_MINUTES = 48
+export const CPU_MINUTES = 44
 /** A campaign that has not seen enough goes on until this, and then fails. */
 export const CPU_MINUTES_MAX = 75
 
