@@ -40,7 +40,7 @@ export interface TopicMessage<T> {
 /** Messages are missing here: they have left the backlog, or one does not decode. Reload what they would update. */
 export interface TopicGap {
   readonly type: 'gap'
-  /** How many. Undefined if the topic was deleted, a restore has lost messages, or `since` is of another topic. */
+  /** How many. Undefined if the topic was deleted, a restore may have lost some, or `since` is of another topic. */
   readonly missed: number | undefined
   /** Why the message does not decode. */
   readonly invalid?: ZooKeeperError

@@ -5,6 +5,7 @@
  * - The applications are quiet. Every observable must become current.
  * - Everything closes, and nothing may be left.
  */
+
 import { PeerCore } from '../../../lib/core/peer.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { sameDigest } from '../../../lib/model/tree/digest.js'
@@ -36,6 +37,7 @@ import {
 } from './host-scenario.js'
 import { hostSites } from './host-sites.js'
 import { CALL_MS, HostWorkload } from './host-workload.js'
+import { beginNewSlab } from './new-slab.js'
 import { SessionMoves } from './session-moves.js'
 import type { Site } from './site.js'
 import { StartingClients } from './starting-clients.js'
@@ -210,6 +212,7 @@ class HostRun {
       },
     })
     this.#chain.rules.mayNotExpire = session => this.#mayNotExpire(session)
+    beginNewSlab()
     const undo = watchForUncaught(verdict, () => {
       this.thrown += 1
     })

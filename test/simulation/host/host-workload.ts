@@ -243,7 +243,9 @@ export class HostActor {
       client => {
         if (process !== this.#process) return
         this.#opening = false
-        this.#begin(client, facts, onExpiry === 'renew')
+        // In a fleet, `open` also creates the root of the workload, and the session may end with that answer.
+        if (internalsOf(client).session === undefined) void client.close()
+        else this.#begin(client, facts, onExpiry === 'renew')
       },
       (error: { code: string; message: string }) => {
         if (process !== this.#process) return

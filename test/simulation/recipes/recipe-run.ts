@@ -4,6 +4,7 @@
  * - Everything is healed. Every call must end (K5), and each recipe must do what it promises for a healthy ensemble.
  * - Everything closes, and nothing may be left (K6, R3).
  */
+
 import type { PeerCore } from '../../../lib/core/peer.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
@@ -19,6 +20,7 @@ import { Chain } from '../host/checkers/chain.js'
 import { Verdict, Waits } from '../host/checkers/verdict.js'
 import { HostFaults } from '../host/host-faults.js'
 import type { HostFaultKind } from '../host/host-scenario.js'
+import { beginNewSlab } from '../host/new-slab.js'
 import type { Site } from '../host/site.js'
 import { watchForUncaught } from '../host/uncaught.js'
 import type { Outcome } from '../outcome.js'
@@ -94,6 +96,7 @@ class RecipeRun {
     this.#scenario = scenario
     const verdict = this.#verdict
     const { seed, voters, recipes, clients, pipelining, kept } = scenario
+    beginNewSlab()
     this.#forget = watchForUncaught(verdict, () => undefined)
     this.#chain = new Chain({
       durable: peer => this.#ensemble.peer(peer).disk.durable,

@@ -102,7 +102,10 @@ export class Spans implements PeerObserver {
     const follows = chain.at(zxidToBigint(proposal.zxid)) !== undefined || sameZxid(proposal.previous, chain.last)
     const isRestored = !follows && !this.#ensembles.has(ensemble)
     if (isRestored && !sameZxid(proposal.zxid, replica.zxid)) return
-    if (sameZxid(proposal.zxid, replica.zxid)) this.#ensembles.add(ensemble)
+    if (sameZxid(proposal.zxid, replica.zxid) && !this.#ensembles.has(ensemble)) {
+      this.#ensembles.add(ensemble)
+      workload.newEnsemble?.()
+    }
     if (!isRestored) return chain.commit(machine, proposal)
 
     const kept = zxidIn(recoveriesOf(status.appliedList)[0]!)

@@ -1,4 +1,5 @@
 /** Plays one story of a fleet with a store. The peers have their default timeouts. */
+import { beginNewSlab } from '../../host/new-slab.js'
 import { watchForUncaught } from '../../host/uncaught.js'
 import type { Outcome } from '../../outcome.js'
 import type { FleetResult, FleetRunOptions } from '../fleet-run.js'
@@ -24,6 +25,7 @@ export async function storeRun(
   seed: number,
   { apply, trace }: FleetRunOptions = {},
 ): Promise<StoreResult> {
+  beginNewSlab()
   const fleet = new StoredFleet({ ...USUAL, ...story.setting, seed }, trace)
   const { time, verdict, writes, ensemble, application } = fleet
   const undo = [apply?.(), story.prepare?.(), watchForUncaught(verdict, () => undefined)]

@@ -24,6 +24,7 @@ export interface Workload {
   committed(entry: Committed): void
   /** A restore has lost the commits after `kept`. @param entry deletes the znodes that it has taken away */
   wentBack(entry: Committed, kept: bigint): void
+  newEnsemble?(): void
   /** All faults are over. Every call must end, and what a healthy ensemble promises must come true. */
   finish(): Promise<void>
   answered(): number
@@ -104,6 +105,9 @@ function beginRecipes(names: readonly string[], world: World): Workload {
         if (trial.wentBack) trial.wentBack(kept)
         else trial.committed?.(entry)
       }
+    },
+    newEnsemble() {
+      for (const trial of trials) trial.newEnsemble?.()
     },
     async finish() {
       isWorking = false

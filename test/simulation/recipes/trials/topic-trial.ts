@@ -45,6 +45,8 @@ export const topicTrial: MakeTrial = ({ chain, random, noting }) => {
   const messages = new Map<string, Message>()
   /** The length of the log after each lossy restore. */
   const cuts: number[] = []
+  /** The length of the log at the end of each ensemble that had messages. */
+  const ends: number[] = []
   const lacksGap = ({ last, isWarned }: Progress, losses: number) =>
     last !== undefined && !isWarned && cuts.slice(last.losses, losses).some(cut => cut <= last.position)
   const refused = new Set<string>()
@@ -59,8 +61,10 @@ export const topicTrial: MakeTrial = ({ chain, random, noting }) => {
     progress.startMax ??= log.length
     const laterCuts = cuts.slice(progress.last?.losses)
     if (record.type === 'gap' && record.missed === undefined) {
-      if (laterCuts.length === 0) throw new Violation('K13', `${name} gets a gap of unknown size`)
       const oldest = log.length - (chain.now(MESSAGES)?.children.length ?? 0)
+      // Only a message from before a restore can show a subscriber that the restore has kept its position.
+      const cannotTell = ends.some(end => (progress.last?.position ?? -1) < end && end <= oldest)
+      if (laterCuts.length === 0 && !cannotTell) throw new Violation('K13', `${name} gets a gap of unknown size`)
       Object.assign(progress, { start: undefined, startMax: Math.max(oldest, ...laterCuts), passed: 0, isWarned: true })
     } else if (record.type === 'gap') {
       progress.passed += record.missed!
@@ -119,6 +123,9 @@ export const topicTrial: MakeTrial = ({ chain, random, noting }) => {
         numbers[publisher] = number - 1
       }
       cuts.push(log.length)
+    },
+    newEnsemble() {
+      if (log.length > 0) ends.push(log.length)
     },
     committed({ changes, zxid }) {
       for (const { type, path } of changes) {

@@ -39,6 +39,8 @@ export interface Trial {
   committed?(entry: Committed): void
   /** A restore has lost commits, and the chain has the restored tree. @default `committed`, with the deletions */
   wentBack?(kept: bigint): void
+  /** A new ensemble begins, with or without all commits. */
+  newEnsemble?(): void
   /**
    * All faults are over, the callers are idle, and the clients are open. Returns a condition that does not hold yet.
    */
