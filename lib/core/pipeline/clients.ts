@@ -44,7 +44,7 @@ export class AttachedClient {
   local = false
   /** It is served reads without a leader. */
   readOnly = false
-  /** The cxid of its last request. */
+  /** The highest cxid of its requests. A ping may have ZooKeeper's negative one. */
   taken = 0
   /** The client has left or was detached. Work that still runs for it stops. */
   gone = false

@@ -51,7 +51,7 @@ export class RequestPipeline {
   request(id: ClientId, cxid: number, request: Request, now: Now): void {
     const client = this.table.get(id)
     if (client === undefined) return
-    client.taken = cxid
+    client.taken = Math.max(client.taken, cxid)
     this.stages.admit(client, cxid, request, now)
   }
 

@@ -91,6 +91,15 @@ describe('the stations of a request', () => {
     expect(world.said()).to.deep.equal(['1: 5 done'])
   })
 
+  it("C8: a sync is answered although a ping with ZooKeeper's cxid has arrived while it waited", () => {
+    world.ask(1, 1, sync)
+    world.ask(1, 2, sync)
+    world.ask(1, -2, { kind: 'ping' })
+    for (const cxid of [1, 2])
+      world.pipeline.stages.synced({ kind: 'synced', session, cxid, zxid: world.replica.zxid }, world.now)
+    expect(world.said()).to.deep.equal(['1: 1 done', '1: 2 done', '1: -2 done'])
+  })
+
   it('C2: a sync behind a write does not share the round of one before it', () => {
     for (const [cxid, request] of [sync, sync, create('/a').request, sync].entries()) world.ask(1, cxid + 1, request)
     const synced = (cxid: number) =>
