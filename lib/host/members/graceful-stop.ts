@@ -100,6 +100,7 @@ export class GracefulStop {
     const limitMs = this.#limit(closeTimeoutMs)
     const drained = this.#drain(limitMs, limitMs * HANDOVER_SHARE)
     if (this.#state === 'draining') await drained
+    if (host.store !== undefined && sameZxid(host.core.status.appliedList.version, ZERO)) await this.#logList()
     this.#enter('stopping')
     await this.#release()
     this.#enter('closing')
@@ -109,6 +110,15 @@ export class GracefulStop {
     if (host.hasStopped || limitMs === 0) return
     const late = `the peer did not stop within ${closeTimeoutMs} ms (closeTimeoutMs); stopping now`
     host.logger.warn(`${late}. Followers may miss its last proposals`)
+  }
+
+  /** A backup needs the bootstrap id of a logged list. A restored directory gets one only after its start. */
+  async #logList(): Promise<void> {
+    const timeout = this.#leftMs(HANDOVER_SHARE)
+    if (!this.#host.core.status.serving || timeout === 0) return
+    await submitChange(this.#host, this.#options, { version: ZERO }, { timeout }).catch(error =>
+      this.#host.logger.debug('this member has not logged the member list', { error }),
+    )
   }
 
   /** Tells the linked members. No state is entered twice, although `close()` may overtake `leave()`. */

@@ -1,15 +1,19 @@
 /** The last upload of a process that stops or exits: what it saves, how long it may take, and when it writes the end. */
 import { expect } from 'chai'
 import { openClient } from '../../../../lib/client/client.js'
+import { PrepareStage } from '../../../../lib/core/pipeline/leader/prepare.js'
 import { LocalChannels } from '../../../../lib/host/clients/local-channel.js'
+import { Redial } from '../../../../lib/host/links/dialer.js'
 import { clientAccess } from '../../../../lib/host/peer.js'
 import { LastBackup } from '../../../../lib/host/store/last-backup.js'
 import { durable } from '../../../../lib/index.js'
+import { bootstrapIdOf } from '../../../../lib/model/members/lineage.js'
 import { storeKeysOf } from '../../../../lib/platform/auth/store-keys.js'
 import { untilShutdown } from '../../../../lib/recipes/index.js'
 import { decrypt } from '../../../../lib/store/object-cipher.js'
 import { replaceMethod } from '../../mutants/mutant.js'
 import { type Instance, SECRET } from './instance.js'
+import { joinOf } from './second-store.js'
 import { type Story, storeRun } from './store-run.js'
 import type { StoredFleet } from './stored-fleet.js'
 import { isRecordWrite, type StoreFault, storeFaults } from './virtual-store.js'
@@ -70,6 +74,28 @@ const stories: Story[] = [
   soleVoter,
   laterCode,
   script,
+  {
+    name: 'A5: a stop before the member list is logged saves the data',
+    // As with a restored directory, the leader does not log the list. The member asks for that after a pause.
+    prepare() {
+      const undo = [
+        replaceMethod(PrepareStage.prototype, 'logList', () => () => undefined),
+        replaceMethod(Redial.prototype, 'next', () => () => 2000),
+      ]
+      return () => void undo.map(each => each())
+    },
+    async play(fleet) {
+      fleet.application.isIdle = true
+      const [only] = fleet.add(1, { ...joinOf(fleet), bootstrap: 'single' })
+      await fleet.ends(() => !(only!.serves && only!.zk) && 'it does not serve', 30_000, 1)
+      await only!.zk!.create('/first')
+      expect(bootstrapIdOf(only!.machine.host!.core.status.list)).to.equal(undefined)
+      await only!.stop()
+      fleet.application.isIdle = false
+      await fleet.takeWrites('A5', fleet.add(1))
+      expect(await fleet.leader.zk!.exists('/first')).not.to.equal(undefined)
+    },
+  },
   {
     name: 'A11: a stop right after a new secret encrypts the copies for it',
     async play(fleet) {
