@@ -60,6 +60,8 @@ export class FleetStore {
    * - `mismatch`: a comparison, the record or the remembered URL suggests it.
    */
   doubt: 'unconfirmed' | 'mismatch' | undefined
+  /** The version of the object `waited` that this process wrote when it registered, and when (waited-time.ts). */
+  carriedWait: { readonly version: string; readonly at: number } | undefined
   /** Called after each read and each answered write of the record. */
   onRecord: ((found: Found) => void) | undefined
   readonly #options: ResolvedPeerOptions

@@ -7,6 +7,7 @@
 import { ZooKeeperError } from '../../model/errors.js'
 import { bootstrapIdOf } from '../../model/members/lineage.js'
 import { STORE_RETRY_MS } from '../../model/timing.js'
+import type { Clock } from '../../platform/clock.js'
 import { backOff, jitter, pause, within } from '../../platform/waits.js'
 import type { OpeningContext, Stale } from '../join/context.js'
 import { entryOf } from '../join/entries.js'
@@ -57,6 +58,7 @@ export function register(
       try {
         const outcome = await tryRegister(
           store,
+          clock,
           { ...member, hasClientPort, needsLeaderWrite, writes: clock.now() >= writesAt },
           signal,
         )
@@ -84,6 +86,7 @@ export function register(
 
 async function tryRegister(
   store: FleetStore,
+  clock: Clock,
   member: Omit<RegistrationFacts, 'record' | 'relation' | 'process'>,
   signal: AbortSignal,
 ): Promise<Exclude<Registration, RecordContent>> {
@@ -95,7 +98,7 @@ async function tryRegister(
   const verdict = reviewRegistration({ ...member, record: found.record, relation, process: store.process! })
   if (typeof verdict === 'string') return verdict
   const write = () => store.write(found, verdict, signal)
-  return (await keepingWaitedTime(store, found.record!, member.incarnation, signal, write)) ? 'open' : 'again'
+  return (await keepingWaitedTime(store, clock, found.record!, member.incarnation, signal, write)) ? 'open' : 'again'
 }
 
 /** The last voter takes back its own end when it returns. */

@@ -19,8 +19,9 @@ import type { FleetRecord } from './record.js'
 const WAITED = 'waited'
 /** Some buckets take one write a second for each key. */
 const SAVE_EVERY_MS = 1200
+const CARRY_ATTEMPTS = 3
 
-type Objects = Pick<FleetStore, 'objects'>
+type Store = Pick<FleetStore, 'objects' | 'read' | 'carriedWait'>
 
 interface Waited {
   readonly record: string
@@ -28,6 +29,11 @@ interface Waited {
   readonly survivors: readonly string[]
   /** Negative while a leader's lease may last. */
   readonly ms: number
+}
+
+interface StoredWait {
+  readonly waited?: Waited | undefined
+  readonly version?: string
 }
 
 export interface WaitSubject {
@@ -47,12 +53,12 @@ interface Count extends Pick<Waited, 'record' | 'backup'> {
 }
 
 export class WaitedTime {
-  readonly #store: Objects
+  readonly #store: Store
   readonly #clock: Clock
   readonly #logger: Logger
   #count: Count | undefined
 
-  constructor(store: Objects, clock: Clock, logger: Logger) {
+  constructor(store: Store, clock: Clock, logger: Logger) {
     this.#store = store
     this.#clock = clock
     this.#logger = logger
@@ -75,8 +81,8 @@ export class WaitedTime {
 
   /** Ends the wait, also for later processes. */
   discard(signal: AbortSignal): void {
-    if (this.#count !== undefined) this.#store.objects.delete(WAITED, signal).catch(this.#failed)
-    this.#count = undefined
+    if (this.#count ?? this.#store.carriedWait) this.#store.objects.delete(WAITED, signal).catch(this.#failed)
+    this.#count = this.#store.carriedWait = undefined
   }
 
   /** An attempt to join may take longer than the process lives, so the time is saved apart from the attempts. */
@@ -89,22 +95,34 @@ export class WaitedTime {
   }
 
   async #save(count: Count, signal: AbortSignal): Promise<void> {
-    const { storedMs, version } = await this.#adopt(count, signal)
+    const { waited, storedMs, version } = await this.#adopt(count, signal)
     const { leaderlessFrom, wasStored, ...subject } = count
-    // Another peer has discarded it.
-    if (this.#count === count && wasStored && version === undefined) this.#count = undefined
+    // Another peer has discarded it, or counts for a newer record.
+    const isOver = version === undefined ? wasStored : await this.#isOutdated(count, waited, signal)
+    if (this.#count === count && isOver) this.#count = undefined
+    // A peer without data counts only while no survivor answers, as during its restart.
+    if (count.survivors.length === 0 && isAbout(waited, count)) subject.survivors = waited!.survivors
     const ms = Math.floor(this.#clock.now() - leaderlessFrom)
     // Another peer may just have saved its time.
     if (this.#count === count && ms - storedMs >= SAVE_EVERY_MS)
       await write(this.#store, { ...subject, ms }, version, signal)
   }
 
-  async #adopt(count: Count, signal: AbortSignal): Promise<{ storedMs: number; version: string | undefined }> {
-    const { waited, version } = await read(this.#store, signal)
+  async #isOutdated(count: Count, waited: Waited | undefined, signal: AbortSignal): Promise<boolean> {
+    if (waited?.record === count.record) return false
+    const { record } = await this.#store.read(signal)
+    return record === undefined || keyOf(record) !== count.record
+  }
+
+  async #adopt(count: Count, signal: AbortSignal): Promise<StoredWait & { readonly storedMs: number }> {
+    const stored = await read(this.#store, signal)
+    const [{ waited, version }, { carriedWait }] = [stored, this.#store]
     const storedMs = isAbout(waited, count) ? waited!.ms : Number.NEGATIVE_INFINITY
-    count.leaderlessFrom = Math.min(count.leaderlessFrom, this.#clock.now() - storedMs)
+    // A member that has restarted needs some seconds to find that its quorum is still lost. They count too.
+    const knownAt = carriedWait !== undefined && carriedWait.version === version ? carriedWait.at : this.#clock.now()
+    count.leaderlessFrom = Math.min(count.leaderlessFrom, knownAt - storedMs)
     count.wasStored ||= isAbout(waited, count)
-    return { storedMs, version }
+    return { ...stored, storedMs }
   }
 
   readonly #failed = (error: unknown): void => this.#logger.debug('the store does not keep the time waited', { error })
@@ -116,7 +134,8 @@ export class WaitedTime {
  * @param register replaces `record`, or resolves with undefined
  */
 export async function keepingWaitedTime(
-  store: Objects,
+  store: Store,
+  clock: Clock,
   record: FleetRecord,
   incarnation: string,
   signal: AbortSignal,
@@ -124,8 +143,16 @@ export async function keepingWaitedTime(
 ): Promise<FleetRecord | undefined> {
   const { waited } = await read(store, signal)
   const written = await register()
-  if (written !== undefined && waited?.record === keyOf(record) && waited.survivors.includes(incarnation))
-    await write(store, { ...waited, record: keyOf(written) }, (await read(store, signal)).version, signal)
+  if (written === undefined || waited?.record !== keyOf(record) || !waited.survivors.includes(incarnation))
+    return written
+  const carried = { ...waited, record: keyOf(written) }
+  // Another peer may save its time at the same moment.
+  for (let attempt = 0; attempt < CARRY_ATTEMPTS; attempt++) {
+    const version = await write(store, carried, (await read(store, signal)).version, signal)
+    if (version === undefined) continue
+    store.carriedWait = { version, at: clock.now() }
+    break
+  }
   return written
 }
 
@@ -137,10 +164,7 @@ function isAbout(one: Waited | Count | undefined, { record, backup }: Pick<Waite
   return one?.record === record && one.backup === backup
 }
 
-async function read(
-  { objects }: Objects,
-  signal: AbortSignal,
-): Promise<{ waited?: Waited | undefined; version?: string }> {
+async function read({ objects }: Store, signal: AbortSignal): Promise<StoredWait> {
   try {
     const object = await objects.read(WAITED, signal)
     return object ? { waited: parseAs(isWaited, new TextDecoder().decode(object.data)), version: object.version } : {}
@@ -153,7 +177,7 @@ async function read(
   }
 }
 
-function write({ objects }: Objects, waited: Waited, version: string | undefined, signal: AbortSignal) {
+function write({ objects }: Store, waited: Waited, version: string | undefined, signal: AbortSignal) {
   return objects.write(WAITED, new TextEncoder().encode(JSON.stringify(waited)), version, signal)
 }
 

@@ -55,6 +55,34 @@ describe('the wait before a restore', function () {
     expect(await restartUntilOneServes(fleet, [survivor!], 30_000)).to.be.within(55_000, 120_000)
   })
 
+  story(
+    'A12: counts the seconds in which a survivor with a disk starts',
+    { ...withLease, hasDisks: true },
+    async fleet => {
+      const [survivor, ...lost] = await fleet.begin(3)
+      for (const each of lost) each.kill(true)
+      await fleet.pass(5000)
+      expect(await restartUntilOneServes(fleet, [survivor!], 20_000)).to.be.within(75_000, 115_000)
+    },
+  )
+
+  story(
+    'A12: ends for a survivor with a disk, although a new instance waits during its restarts',
+    { hasDisks: true, freeAddressesAreSilent: false },
+    async fleet => {
+      const [survivor, ...lost] = await fleet.begin(3)
+      for (const each of lost) each.kill()
+      fleet.add(1)
+      for (const _ of [1, 2]) {
+        await fleet.pass(20_000)
+        survivor!.kill()
+        await fleet.pass(5000)
+        survivor!.start()
+      }
+      await fleet.takeWrites('A12', [survivor!], 30_000)
+    },
+  )
+
   story('A12: ends although the time waited cannot be stored', withLease, async fleet => {
     for (const each of await fleet.begin(1)) each.kill(true)
     fleet.failStore((call, usual) => (call.name === 'waited' ? storeFaults.refusing(call, usual) : undefined))
