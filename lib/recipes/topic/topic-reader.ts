@@ -172,16 +172,19 @@ export class TopicReader<T> {
     return losses?.filter(({ at }) => at !== undefined) ?? []
   }
 
-  /** How many of these messages were published before the loss. */
+  /** How many of these messages are known to precede the loss. */
   async #countKept(numbers: readonly number[], { kept }: LossyRestore): Promise<number> {
-    let [low, high] = [0, numbers.length]
+    let [count, low, high] = [0, 0, numbers.length]
     while (low < high) {
       const middle = (low + high) >>> 1
       const stat = await this.#zk.exists(this.#layout.message(numbers[middle]!), { signal: this.#stop.signal })
-      if (stat !== undefined && stat.czxid <= zxidToBigint(kept)) low = middle + 1
+      const isKept = stat !== undefined && stat.czxid <= zxidToBigint(kept)
+      if (isKept) count = middle + 1
+      // The oldest messages may have left the backlog since the listing. Only later ones can still tell.
+      if (isKept || stat === undefined) low = middle + 1
       else high = middle
     }
-    return low
+    return count
   }
 
   #applyChange(): void {
