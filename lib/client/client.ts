@@ -498,6 +498,7 @@ export async function openResolved<T>(
     acl: resolved.acl,
     service: resolved.service,
     durability: new Durability(session),
+    connectedPeriod: () => session.connectedPeriod,
     consumers,
     withoutChroot: () => new Client(shared, resolved.codec, new Chroot('/')),
     waits: resolved.wait,

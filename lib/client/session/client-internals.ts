@@ -92,8 +92,10 @@ export interface ClientInternals {
   readonly hasZxidChecks?: boolean
   /** How many unanswered calls the client and its peer allow. */
   readonly callsMax?: number
-  /** Absent from a client of vivarium 0.4 or earlier, as is `withoutChroot`. */
+  /** Absent from a client of vivarium 0.4 or earlier, as are `connectedPeriod` and `withoutChroot`. */
   readonly durability?: ClientDurability
+  /** See `Session.connectedPeriod`. */
+  readonly connectedPeriod?: () => number | undefined
   /** Absent from a client of vivarium 0.4 or earlier. */
   readonly consumers?: ClientConsumers
   /** A `Client` of the same session that sees the whole tree. */

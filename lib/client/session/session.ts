@@ -36,7 +36,7 @@ export class Session {
   readonly #timers: SessionTimers
   readonly #reconnector: Reconnector
   readonly #calls: SessionCalls
-  /** The calls that were warned about an ignored option. */
+  #stateChanges = 0
   #listener: SessionListener | undefined
   #end: ZooKeeperError | undefined
   #closed: Promise<void> | undefined
@@ -138,6 +138,11 @@ export class Session {
   /** True if the attached replica is part of a working ensemble. */
   get current(): boolean {
     return this.#reconnector.attached && this.#reconnector.serving
+  }
+
+  /** The same number for as long as `current` stays true. Undefined while it is false. */
+  get connectedPeriod(): number | undefined {
+    return this.current ? this.#stateChanges : undefined
   }
 
   /** A new error that says why the session accepts no more requests. Undefined while it accepts them. */
@@ -281,6 +286,7 @@ export class Session {
   }
 
   #setState(state: ClientState): void {
+    this.#stateChanges += 1
     if (this.#state.value !== state) this.#state.next(state)
   }
 }

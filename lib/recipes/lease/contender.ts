@@ -12,6 +12,7 @@ import { joinPath, nameOf } from '../../model/tree/path.js'
 import { ConcurrencyLimit, callsAtOnce } from './concurrency-limit.js'
 import { type Parent, readParent } from './protection.js'
 import { answered, isUnknown, Retry, untilEnd } from './scope.js'
+import { staleFenceCheck } from './stale-fence.js'
 import { type AnyClient, missingChroot, ownPaths, uuid, withStats } from './znodes.js'
 
 export interface OwnContender {
@@ -98,15 +99,17 @@ class ContenderZnodes {
     this.#session = session
   }
 
-  /** Resolves with undefined if the znodes are gone already, as at the end of their session. */
+  /** Resolves with undefined if the znodes are gone already, as at the end of their session, or are stale. */
   async join(signal: AbortSignal): Promise<OwnContender[] | undefined> {
     const leave = (): Promise<void> => untilEnd(this.#session, over => this.#delete(over))
+    const isFenceStale = staleFenceCheck(this.#zk)
     try {
       const created = await answered(this.#internals, signal, () => this.#create(signal))
       this.#paths = created.map(({ path }) => path)
+      const isValid = created.length === this.#joining.parents.length && !(await isFenceStale(created[0]!.stat, signal))
       signal.throwIfAborted()
       const session = this.#owner()
-      if (created.length === this.#joining.parents.length && created[0]!.stat.ephemeralOwner === session.id)
+      if (isValid && created[0]!.stat.ephemeralOwner === session.id)
         return created.map(({ path, stat, isAlone = false }) => ({
           name: nameOf(path),
           path,

@@ -20,6 +20,7 @@ import type { Attempt, FastPath } from '../lease/fast-path.js'
 import { Lease } from '../lease/lease.js'
 import { aclFor, readParent } from '../lease/protection.js'
 import { answered, isUnknown, Retry, stateWhere, untilEnd } from '../lease/scope.js'
+import { staleFenceCheck } from '../lease/stale-fence.js'
 import { type LineMember, membersBelow } from '../lease/wait-queue-view.js'
 import { type AnyClient, inContainers, ownPaths, settledPaths, uuid, withStats } from '../lease/znodes.js'
 
@@ -215,6 +216,7 @@ export class Permits {
       await Promise.all(removals)
     }
     const leave = (): Promise<void> => untilEnd(session, remove)
+    const isFenceStale = staleFenceCheck(zk)
     try {
       const created = await answered(internals, signal, async () => {
         try {
@@ -225,9 +227,10 @@ export class Permits {
       })
       taken = created.map(({ path }) => path)
       const [first] = created
-      if (created.length === wanted && first?.stat.ephemeralOwner === session.id)
+      const isOwned = created.length === wanted && first?.stat.ephemeralOwner === session.id
+      if (isOwned && !(await isFenceStale(first.stat, signal)))
         return new Lease({ zk, ...first, others: taken.slice(1), session, leave })
-      // The session ended meanwhile. Release any permits that the next session took.
+      // If the session has ended meanwhile, the next one may have taken the permits.
       await remove(signal)
       return undefined
     } catch (error) {

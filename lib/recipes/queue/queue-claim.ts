@@ -7,10 +7,11 @@ import { op } from '../../client/calls/transaction.js'
 import { callbackLog } from '../../client/session/callback.js'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { raw, text } from '../../client/values/codec.js'
-import { hasCode } from '../../model/errors.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import { once } from '../lease/once.js'
 import { answered, unlessAborted, untilEnd } from '../lease/scope.js'
+import { type IsFenceStale, staleFenceCheck } from '../lease/stale-fence.js'
 import { uuid } from '../lease/znodes.js'
 import { giveBack, type QueueContext, QueueItem } from './queue-item.js'
 import { deliveriesOf } from './queue-layout.js'
@@ -39,9 +40,10 @@ export async function claim<T>(
     op.create(path, undefined, { ephemeral: true, acl }),
     op.create(layout.lock(id), name, { ephemeral: true, acl }),
   ]
+  const isFenceStale = staleFenceCheck(zk)
   try {
     await once(internals, signal, 'NODE_EXISTS', () => zk.withCodec(text).multi(steps, { signal }))
-    return await deliver<T>(context, id, path, signal)
+    return await deliver<T>(context, id, path, isFenceStale, signal)
   } catch (error) {
     if (hasCode(error, 'NODE_EXISTS')) return 'collision'
     const { session } = internals
@@ -57,6 +59,7 @@ async function deliver<T>(
   context: QueueContext,
   id: string,
   path: string,
+  isFenceStale: IsFenceStale,
   signal: AbortSignal,
 ): Promise<QueueItem<T> | undefined> {
   const { zk, layout, deliveriesMax } = context
@@ -70,6 +73,8 @@ async function deliver<T>(
       callbackLog(internals).failed({ what: 'the codec of a queue', path: layout.root }, error, { item: id })
     }),
   ])
+  if (stat !== undefined && (await isFenceStale(stat, signal)))
+    throw new ZooKeeperError('LEASE_LOST', `${path}: the claim is from before a recovery`)
   if (entry !== undefined) await storeDelivery(context, entry.stat, signal)
   const { session } = internals
   // If the taker's znodes are gone or belong to an earlier session, the item is delivered again.

@@ -2,9 +2,20 @@
 
 import assert from 'node:assert/strict'
 import type { Observable } from 'rxjs'
+import type { Client } from '../../../../../lib/client/client.js'
 import { durable } from '../../../../../lib/client/durable.js'
+import { internalsOf } from '../../../../../lib/client/session/client-internals.js'
 import { StoredWrites } from '../../../../../lib/host/store/stored-writes.js'
-import { IdAllocator, Queue, Schedule, Topic, type TopicRecord } from '../../../../../lib/recipes/index.js'
+import {
+  IdAllocator,
+  type Lease,
+  Lock,
+  Queue,
+  Schedule,
+  Semaphore,
+  Topic,
+  type TopicRecord,
+} from '../../../../../lib/recipes/index.js'
 import type { Instance } from '../instance.js'
 import { OutsideClient } from '../outside-client.js'
 import { recover } from '../random/operator.js'
@@ -58,7 +69,31 @@ async function attemptsOfFatalJob(fleet: StoredFleet, attempts: number | undefin
   return begun
 }
 
+/** A leader that is cut off logs its own create. Its successor grants the lease, and crashes with the third voter. */
+function fenceGrows(recipe: string, take: (zk: Client<unknown>) => Promise<Lease>): Story {
+  return {
+    name: `A8: the fence of ${recipe} grows, although a recovery commits a create that a later leader had dropped`,
+    async play(fleet) {
+      await fleet.begin(3)
+      const { leader, followers } = fleet
+      await new Queue(leader.zk!, '/items').put('item')
+      fleet.application.isIdle = true
+      await fleet.pass(3000)
+      for (const each of followers) fleet.failStore(storeFaults.refusing, each)
+      fleet.cutOff(leader)
+      const late = take(leader.zk!)
+      const { fence } = await take(followers[0]!.zk!)
+      for (const each of followers) each.kill()
+      fleet.heal()
+      assert.ok((await late).fence > fence, 'the fence is lower than that of the former holder')
+    },
+  }
+}
+
 export const promises = {
+  lockFence: fenceGrows('a lock', zk => new Lock(zk, '/lock').acquire()),
+  permitFence: fenceGrows('a permit', zk => new Semaphore(zk, '/permit', { permits: 1 }).acquire()),
+  itemFence: fenceGrows('a queue item', async zk => (await new Queue(zk, '/items').take()).lease),
   leader: {
     name: 'A20: the only instance confirms its writes, also those in flight, and health() shows the restore',
     async play(fleet) {
@@ -278,6 +313,26 @@ export const promises = {
       await topic().publish('three')
       const resumed = (await Promise.all(tokens.map(after))).map(records => records.map(textOf).join(' '))
       assert.deepEqual(resumed, ['start two three', 'start gap two three', 'start three', 'start gap three'])
+    },
+  },
+  trimmedTopic: {
+    name: 'A21: a subscriber keeps its position, although the backlog is trimmed while it looks for the restore',
+    async play(fleet) {
+      const before = new Topic<string>((await next(fleet)).zk!, '/news')
+      for (const value of ['one', 'two', 'three']) await before.publish(value)
+      const since = (await recordsOf(fleet, before.messages$()))[0]!.token
+      await durable(fleet.leader.zk!)
+      const zk = (await crash(fleet)).zk!
+      const oldest = (await zk.getChildren('/news/messages')).toSorted().slice(0, 2)
+      // The subscriber asks for the losses between its listing and its search.
+      const durability = internalsOf(zk).durability!
+      const lossesSince = durability.lossesSince.bind(durability)
+      durability.lossesSince = async (...given) => {
+        for (const name of oldest.splice(0)) await zk.delete(`/news/messages/${name}`)
+        return lossesSince(...given)
+      }
+      const records = await recordsOf(fleet, new Topic<string>(zk, '/news').messages$({ since }))
+      assert.deepEqual(records.map(textOf), ['start'])
     },
   },
   feed: {
