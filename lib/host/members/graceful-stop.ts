@@ -116,9 +116,11 @@ export class GracefulStop {
   async #logList(): Promise<void> {
     const timeout = this.#leftMs(HANDOVER_SHARE)
     if (!this.#host.core.status.serving || timeout === 0) return
-    await submitChange(this.#host, this.#options, { version: ZERO }, { timeout }).catch(error =>
-      this.#host.logger.debug('this member has not logged the member list', { error }),
-    )
+    await submitChange(this.#host, this.#options, { version: ZERO }, { timeout }).catch(error => {
+      // Another request may have logged it first.
+      if (sameZxid(this.#host.core.status.list.version, ZERO))
+        this.#host.logger.warn('the store may get no backup, so keep the data directory and start again', { error })
+    })
   }
 
   /** Tells the linked members. No state is entered twice, although `close()` may overtake `leave()`. */
