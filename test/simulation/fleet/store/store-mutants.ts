@@ -295,7 +295,7 @@ export const storeMutants: readonly StoreMutant[] = [
         writeWithoutCondition(),
         replaceMethod(WaitedTime.prototype, 'count', count => {
           return function (this: WaitedTime, subject, signal) {
-            return count.call(this, { ...subject, record: { ...subject.record, generation: 0 }, backup: '' }, signal)
+            return count.call(this, { ...subject, record: { ...subject.record, generation: 0 }, backup: '0x0' }, signal)
           }
         }),
       ),
