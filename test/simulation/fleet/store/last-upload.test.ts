@@ -1,6 +1,7 @@
 /** The last upload of a process that stops or exits: what it saves, how long it may take, and when it writes the end. */
 import { expect } from 'chai'
 import { openClient } from '../../../../lib/client/client.js'
+import { Session } from '../../../../lib/client/session/session.js'
 import { PrepareStage } from '../../../../lib/core/pipeline/leader/prepare.js'
 import { LocalChannels } from '../../../../lib/host/clients/local-channel.js'
 import { Redial } from '../../../../lib/host/links/dialer.js'
@@ -37,6 +38,24 @@ async function msOf({ time }: StoredFleet, end: Promise<void>): Promise<number> 
 const answersAfter =
   (ms: number): StoreFault =>
   () => ({ effectMs: ms / 2, answerMs: ms })
+
+/** As with a restored directory, the leader does not log the list. The member asks for that after a pause. */
+function delayMemberList(): () => void {
+  const undo = [
+    replaceMethod(PrepareStage.prototype, 'logList', () => () => undefined),
+    replaceMethod(Redial.prototype, 'next', () => () => 2000),
+  ]
+  return () => void undo.map(each => each())
+}
+
+async function beginWithoutList(fleet: StoredFleet): Promise<Instance> {
+  fleet.application.isIdle = true
+  const only = fleet.add(1, { ...joinOf(fleet), bootstrap: 'single' })[0]!
+  await fleet.ends(() => !(only.serves && only.zk) && 'it does not serve', 30_000, 1)
+  await only.zk!.create('/first')
+  expect(bootstrapIdOf(only.machine.host!.core.status.list)).to.equal(undefined)
+  return only
+}
 
 const soleVoter: Story = {
   name: 'A30: the only voter exits, and the next instance has its writes and locks at once',
@@ -76,24 +95,22 @@ const stories: Story[] = [
   script,
   {
     name: 'A5: a stop before the member list is logged saves the data',
-    // As with a restored directory, the leader does not log the list. The member asks for that after a pause.
-    prepare() {
-      const undo = [
-        replaceMethod(PrepareStage.prototype, 'logList', () => () => undefined),
-        replaceMethod(Redial.prototype, 'next', () => () => 2000),
-      ]
-      return () => void undo.map(each => each())
-    },
+    prepare: delayMemberList,
     async play(fleet) {
-      fleet.application.isIdle = true
-      const [only] = fleet.add(1, { ...joinOf(fleet), bootstrap: 'single' })
-      await fleet.ends(() => !(only!.serves && only!.zk) && 'it does not serve', 30_000, 1)
-      await only!.zk!.create('/first')
-      expect(bootstrapIdOf(only!.machine.host!.core.status.list)).to.equal(undefined)
-      await only!.stop()
+      await (await beginWithoutList(fleet)).stop()
       fleet.application.isIdle = false
       await fleet.takeWrites('A5', fleet.add(1))
       expect(await fleet.leader.zk!.exists('/first')).not.to.equal(undefined)
+    },
+  },
+  {
+    name: 'A5: a stop warns if the member list cannot be logged',
+    prepare: delayMemberList,
+    async play(fleet) {
+      const only = await beginWithoutList(fleet)
+      const undo = replaceMethod(Session.prototype, 'open', () => () => Promise.reject(new Error('no session')))
+      await only.stop().finally(undo)
+      fleet.hasWarned('A5', /the store may get no backup/)
     },
   },
   {
