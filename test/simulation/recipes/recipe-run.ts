@@ -171,9 +171,7 @@ class RecipeRun {
     await this.#waits.pass(this.#scenario.durationMs)
     this.#ensemble.note('heal')
     this.#faults.heal()
-    const serving = (): boolean => [...peers.values()].every(({ opened }) => opened?.status.serving === true)
-    await this.#waits.until(WAIT_MAX_MS, serving, 'L1', () => 'not all peers serve')
-    await this.#waits.pass(1000)
+    await this.#workWithoutFaults()
     this.#ensemble.note('quiet')
     this.#working = false
     await this.#waits.until(
@@ -204,6 +202,16 @@ class RecipeRun {
       () => `${this.#watches} watches are left`,
     )
     await this.#close()
+  }
+
+  /** A graceful close may outlast the faults. The restarted application then gets its second of work too. */
+  async #workWithoutFaults(): Promise<void> {
+    const opened = () => [...this.#ensemble.peers.values()].map(peer => peer.opened)
+    const serving = (): boolean => opened().every(peer => peer?.status.serving === true)
+    await this.#waits.until(WAIT_MAX_MS, serving, 'L1', () => 'not all peers serve')
+    const before = opened()
+    await this.#waits.pass(1000)
+    if (opened().some(peer => !before.includes(peer))) await this.#workWithoutFaults()
   }
 
   async #close(): Promise<void> {

@@ -39,5 +39,10 @@ describe('simulation of leases and recipes', function () {
     expect(runs[0]!.traceHash).to.equal(runs[1]!.traceHash)
   })
 
+  it('K6: sweeps the keys of a limiter whose only peer restarts after the faults', async () => {
+    const { violation } = await recipeRun(256505320, { scenario: { recipes: ['rate-limiter'] } })
+    expect(violation, violation?.message).to.equal(undefined)
+  })
+
   testKills(recipeMutants, recipeRun, OTHER_SEEDS_MAX)
 })
