@@ -68,6 +68,12 @@ export class Instance extends Supervised {
     return status !== undefined && !status.list.former && votersOf(status.appliedList).has(this.machine.opened!.id)
   }
 
+  /** How many voters its member list has. */
+  get listedVoters(): number {
+    const list = this.machine.host?.core.status.appliedList
+    return list === undefined ? 0 : votersOf(list).size
+  }
+
   reports(code: HealthCause['code']): boolean {
     return this.causes.some(cause => cause.code === code)
   }

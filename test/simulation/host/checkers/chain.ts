@@ -70,6 +70,8 @@ export class Chain implements PeerObserver {
   /** The zxid at which each written value took effect. */
   readonly tokens = new Map<string, bigint>()
   readonly closedSessions = new Map<bigint, bigint>()
+  /** The sessions that a restore without a loss has ended, and that had no ephemeral znode. */
+  readonly endedWithoutEphemerals = new Set<bigint>()
   /** The zxids with which the lossy restores have begun. */
   readonly #losses: bigint[] = []
   readonly #dependencies: ChainDependencies
@@ -159,8 +161,11 @@ export class Chain implements PeerObserver {
     const changes = this.missingIn(next)
     const lost = changes.find(({ path }) => this.now(path)!.owner === 0n)
     if (lost !== undefined) throw new Violation('A5', `the restored tree lacks ${lost.path}`)
-    for (const { session: id } of before.sessions.all())
-      if (!next.sessions.has(id)) this.closedSessions.set(sessionIdToBigint(id), zxid)
+    for (const { session: id } of before.sessions.all()) {
+      if (next.sessions.has(id)) continue
+      this.closedSessions.set(sessionIdToBigint(id), zxid)
+      if ([...before.tree.ephemerals.of(id)].length === 0) this.endedWithoutEphemerals.add(sessionIdToBigint(id))
+    }
     this.ref = next
     for (const [path] of before.tree.entries())
       if (next.tree.get(path) === undefined) for (const each of [path, parentOf(path)]) this.#remember(each, zxid)

@@ -24,6 +24,8 @@ export function mayBelieve(session: SessionHistory, sinceMs: number, chain: Chai
 
 /** `heldUntil` is in the future at `nowMs`, by the application's own clock. It takes no time to learn that. */
 export function mayHold(session: SessionHistory, nowMs: number, chain: Chain, drift: number): void {
+  // A restore waits only for leases, and each lease has an ephemeral znode.
+  if (chain.endedWithoutEphemerals.has(session.id)) return
   const until = givenUpAt(session, chain, drift)
   if (until !== undefined && nowMs > until)
     throw new Violation('S12', `${session.name} is held ${Math.ceil(nowMs - until)} ms after its end`)

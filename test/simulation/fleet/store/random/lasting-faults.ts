@@ -13,6 +13,16 @@ async function calm(fleet: StoredFleet): Promise<void> {
   await fleet.spans?.hurry(2000)
 }
 
+/** Without a proof, a dead voter stays listed for `replaceAfterMs`. Until then, another loss is a second fault. */
+async function readyForLoss(fleet: StoredFleet): Promise<void> {
+  if (fleet.wanted.length < 2) fleet.add(1)
+  await calm(fleet)
+  const listsDeadVoter = () => fleet.wanted.some(({ listedVoters }) => listedVoters > fleet.wanted.length)
+  if (!listsDeadVoter()) return
+  await fleet.until('A6', () => listsDeadVoter() && 'a dead voter stays in the list')
+  await calm(fleet)
+}
+
 /** So many of them keep taking writes, and the lock goes round. An exit is a second fault, and ends the check. */
 async function goOn(fleet: StoredFleet, row: string, instances: readonly Instance[], count = instances.length) {
   const processes = instances.map(({ running }) => running)
@@ -42,16 +52,14 @@ export const lastingFaults = {
   },
 
   async lastingLoss(fleet) {
-    if (fleet.wanted.length < 2) fleet.add(1)
-    await calm(fleet)
+    await readyForLoss(fleet)
     const [victim, others] = oneOf(fleet)
     victim[fleet.random.pick(['freeze', 'kill'] as const)]()
     await goOn(fleet, 'A4', others)
   },
 
   async lastingCut(fleet) {
-    if (fleet.wanted.length < 2) fleet.add(1)
-    await calm(fleet)
+    await readyForLoss(fleet)
     const [victim, others] = oneOf(fleet)
     fleet.cut(fleet.random.pick(cuts), [victim])
     // Either of two may win the tie-break.

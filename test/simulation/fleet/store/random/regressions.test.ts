@@ -13,6 +13,9 @@ describe('a deployed fleet', function () {
   for (const [seed, name] of [
     [33494786, 'K13: may give a gap of unknown size once the backlog has no message from before a crash'],
     [33494894, 'R1: may end a session before the workload has made its first call'],
+    [256505307, 'S12: may end a session without ephemeral znodes at once, in a restore after a graceful stop'],
+    [256505545, 'A4: goes on after a cut of two instances, once a dead third voter in memory is removed'],
+    [256505638, 'A4: goes on after a cut of two instances, once a dead third voter with a disk is removed'],
   ] as const)
     it(name, async () => {
       const { violation } = await runSeed(seed)
