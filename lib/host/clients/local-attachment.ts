@@ -126,7 +126,7 @@ export class LocalAttachment implements ChannelAttachment {
   get reporting(): ReportingClient {
     const { embedded, address } = this.#caller
     const client = { session: this.#session, embedded, address, identities: this.#identities }
-    return { ...client, resumedAt: this.#resumedAt, reports: this.#peerReads?.reports }
+    return { ...client, resumedAt: this.#resumedAt, reports: this.#peerReads?.reports, isRefused: this.#detaching }
   }
 
   send(cxid: number, request: ClientRequest): void {

@@ -39,6 +39,8 @@ export interface ReportingClient {
   /** When it has attached with a session that it had before. */
   readonly resumedAt: number | undefined
   readonly reports: ClientReports | undefined
+  /** It is detached for wrong or missing credentials. */
+  readonly isRefused: boolean
 }
 
 /** The last report of each consumer of one attachment. */
@@ -84,6 +86,8 @@ export class AttachedConsumers {
   readonly #dependencies: AttachedConsumersDependencies
   /** The last clients that have left. They give a name to a session that is attached nowhere. */
   readonly #detached = new Map<SessionId, Instance>()
+  /** New sessions whose client has failed to authenticate. They follow nothing, and live until their timeout. */
+  readonly #refused = new Set<SessionId>()
 
   constructor(dependencies: AttachedConsumersDependencies) {
     this.#dependencies = dependencies
@@ -100,10 +104,22 @@ export class AttachedConsumers {
   }
 
   detached(client: ReportingClient): void {
-    if (client.session === undefined || client.reports === undefined) return
+    if (client.session === undefined) return
+    if (client.reports === undefined) {
+      if (client.isRefused && client.resumedAt === undefined) this.#noteRefused(client.session)
+      return
+    }
     this.#detached.set(client.session, { ...this.#named(client), consumers: [], silence: 'it is disconnected' })
     const [oldest] = this.#detached.keys()
     if (this.#detached.size > DETACHED_MAX) this.#detached.delete(oldest!)
+  }
+
+  #noteRefused(session: SessionId): void {
+    for (const oldest of this.#refused) {
+      if (this.#dependencies.core.replica.sessions.has(oldest)) break
+      this.#refused.delete(oldest)
+    }
+    this.#refused.add(session)
   }
 
   list(query: ConsumerQuery): ConsumerList {
@@ -122,7 +138,8 @@ export class AttachedConsumers {
       ...this.#stillAlive(core.replica),
     ]
     const isInvolved = ({ consumers, silence }: Instance) => consumers.length > 0 || silence !== undefined
-    const uninvolved = all.filter(each => !isInvolved(each)).map(({ id }) => id)
+    const refused = [...this.#refused].filter(session => core.replica.sessions.has(session))
+    const uninvolved = [...all.filter(each => !isInvolved(each)).map(({ id }) => id), ...refused]
     return { instances: all.filter(isInvolved), uninvolved, watchers: this.#watchers(new Set(uninvolved), query.path) }
   }
 

@@ -60,6 +60,7 @@ export class Handshake {
   readonly #options: WireOptions
   readonly #deps: WireDependencies
   readonly #stepped: () => void
+  readonly #isNewSession: boolean
   #failure: ConnectError | undefined
   #reject!: (failure: ConnectError) => void
 
@@ -74,6 +75,7 @@ export class Handshake {
     this.#stepped = stepped
     this.#options = options
     this.#deps = deps
+    this.#isNewSession = requested.resume === undefined
     const connectRequest = {
       protocolVersion: 0,
       lastZxidSeen: requested.lastZxidSeen,
@@ -97,7 +99,7 @@ export class Handshake {
 
   async authenticate(capabilities: ServerCapabilities): Promise<void> {
     const { sasl, auth } = this.#options
-    if (sasl !== undefined) await this.#sasl(sasl)
+    if (sasl !== undefined) await this.#sasl(sasl, capabilities)
     for (const proof of auth) {
       const answer = await this.request(proof, capabilities)
       if ('code' in answer) throw new ConnectError(`an identity was refused with ${answer.code}`, 'AUTH_FAILED')
@@ -121,7 +123,7 @@ export class Handshake {
     return this.#answer(answered => withQuorumSync(this.connection, capabilities)(request, answered))
   }
 
-  async #sasl(credentials: SaslCredentials): Promise<void> {
+  async #sasl(credentials: SaslCredentials, capabilities: ServerCapabilities): Promise<void> {
     const nonce = Uint32Array.from({ length: 4 }, () => this.#deps.random.uint32())
     const client = new DigestMd5Client(credentials, new Uint8Array(nonce.buffer))
     const exchange = async (token: Uint8Array): Promise<Uint8Array | null> => {
@@ -134,6 +136,9 @@ export class Handshake {
       const isRefused = failure.code === 'AUTH_FAILED' || failure.code === 'SESSION_CLOSED_REQUIRE_SASL_AUTH'
       throw isRefused ? new ConnectError(NO_DIGEST_MD5, failure.code) : failure
     })
+    // The server has no users, so the next step fails. Without a close, the session would stay until its timeout.
+    if (challenge === null && this.#isNewSession)
+      await this.request({ kind: 'closeSession' }, capabilities).catch(() => undefined)
     const response = client.respond(challenge)
     const proof = await exchange(response).catch((failure: ConnectError) => {
       // ZooKeeper 3.4 closes the connection without a response.

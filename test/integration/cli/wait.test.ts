@@ -60,6 +60,20 @@ describe('W16: a change with --wait', function () {
     await ends(run('set', '/config', ''), 0, /defaults/)
   })
 
+  const clientPort = { port: 0, host: '127.0.0.1' }
+  const withLogin = { clientPort: { ...clientPort, sasl: { users: { ada: 'right' } } }, enforceAuthSchemes: ['sasl'] }
+  for (const [name, options, refused, accepted] of [
+    ['no login', withLogin, [], ['--sasl=ada:right']],
+    ['a wrong password', withLogin, ['--sasl=ada:wrong'], ['--sasl=ada:right']],
+    ['a login at a member without users', { clientPort }, ['--sasl=ada:right'], []],
+  ] as const)
+    it(`does not wait for a client that was refused for ${name}`, async () => {
+      peer = (await openPeers(1, { ...options, logger: loggerWith() }))[0]!
+      await settings(await peer.client({ codec: json }), '/config', { defaults: { retries: 2 } })
+      await ends(run('ls', '/', ...refused), 77, /AUTH/)
+      await ends(run('set', '/config', '{"retries":3}', '--upsert', '--wait', ...accepted), 0)
+    })
+
   it('fails if no instance follows the znode', async () => {
     const own = await settings(gateway, '/config/gateway', { defaults: { retries: 2 } })
     await ends(set('/config', { retries: 3 }), 1, /no instance follows \/config/)
