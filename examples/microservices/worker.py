@@ -1,6 +1,8 @@
 # The worker in Python. It takes from the same queue, and follows the same setting. Needs kazoo and pure-sasl.
 import json
 import os
+import signal
+import sys
 from pathlib import Path
 from threading import Event
 
@@ -21,6 +23,9 @@ def work(zk):
             print('shipped order', json.loads(item)['id'], 'by', config['carrier'], flush=True)
             shipments.consume()
 
+
+# SIGTERM then closes the session too, so that another worker gets an unfinished order at once.
+signal.signal(signal.SIGTERM, lambda *_: sys.exit())
 
 # After a lost connection, LockingQueue may hold an item without knowing it. The end of its session frees that item.
 while True:

@@ -39,7 +39,7 @@ describe('a gateway, an order service and a worker', function () {
     const ZOOKEEPER = ports.map(port => `127.0.0.1:${port}`).join()
     await Promise.all([processes.scale('worker', 0), processes.scale('orders', 1)])
     await processes.replaceOldest('orders', { VIVARIUM_SASL_FILE, VIVARIUM_CLIENT_PORT: `${ports[0]}` })
-    processes.run('python', [PYTHON, join(EXAMPLE, 'worker.py')], { VIVARIUM_SASL_FILE, ZOOKEEPER })
+    const python = processes.run('python', [PYTHON, join(EXAMPLE, 'worker.py')], { VIVARIUM_SASL_FILE, ZOOKEEPER })
     await shop.gracefully(async () => {
       expect(await shop.carrier()).to.equal('post')
       await processes.replaceOldest('orders', { VIVARIUM_SASL_FILE, VIVARIUM_CLIENT_PORT: `${ports[1]}` })
@@ -47,5 +47,7 @@ describe('a gateway, an order service and a worker', function () {
       await eventually(async () => expect(await shop.carrier()).to.equal('ship'))
     })
     await shop.allShipped()
+    python.signal('SIGTERM')
+    expect(await python.ended).to.deep.equal({ code: 0, signal: null })
   })
 })
