@@ -14,6 +14,7 @@ import { hasCode, Peer, type PeerId } from '../../../../lib/index.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
 import { groupKey, nodeKey, packsOf } from '../../../../lib/storage/level/leveldb/keys.js'
+import { recordsIn } from '../../../../lib/storage/level/leveldb/level-records.js'
 import { proposals } from '../../../../lib/testing/compliance/storage-values.js'
 import { vivarium } from '../../../support/command-line.js'
 import { type DataDir, flipped } from '../../../support/peers/data-dir.js'
@@ -237,8 +238,11 @@ describe('vivarium fsck', () => {
     // A new table exists before the MANIFEST names it.
     for (let counter = 16; (await readFile(data.file('log', manifest!))).length === before; counter++)
       await append(counter)
-    await cp(data.file('log', manifest!), join(log, manifest!))
     await storage.close()
+    // A slow disk may have led to more records. A power cut leaves only one ahead, because each syncs the directory.
+    const bytes = await readFile(data.file('log', manifest!))
+    const second = [...recordsIn(bytes)].find(({ at }) => at > before)
+    await writeFile(join(log, manifest!), bytes.subarray(0, second?.at))
     await rm(data.file('log'), { recursive: true })
     await rename(log, data.file('log'))
     await writeFile(data.file('mark'), mark)
