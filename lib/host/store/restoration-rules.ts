@@ -90,6 +90,9 @@ export function tokenOf({ record, version }: Found, backup: StoredBackup | undef
   return `${formatZxid(backup?.zxid ?? ZERO)}-${checksum.toString(16).padStart(12, '0')}`
 }
 
+export const IF_STOPPED =
+  'They may run, so check the network first. If they are stopped for good, and so are the holders of their leases'
+
 export function offerOf(token: string, risk: string): string {
   return `${risk}, start one instance with VIVARIUM_RECOVER=${token} (the option recover)`
 }

@@ -22,7 +22,7 @@ import { recoveredList } from '../join/recovery/recovered-list.js'
 import { EndedVoters } from './ended-voters.js'
 import type { FleetStore, Found } from './fleet-store.js'
 import { type FleetRecord, leasesOutlive, UNRECORDED_EPOCHS } from './record.js'
-import { hasSurvivor, offerOf, restorationStep, tokenOf } from './restoration-rules.js'
+import { hasSurvivor, IF_STOPPED, offerOf, restorationStep, tokenOf } from './restoration-rules.js'
 import { mergeLayers } from './uploads/backup-layers.js'
 import { StoredHistory } from './uploads/stored-history.js'
 
@@ -199,8 +199,6 @@ interface Tree {
 
 const EMPTY_FLEET = 'a new fleet with an empty tree. If the fleet had data, stop it and check VIVARIUM_STORE'
 const BEGINS_EMPTY = `the store is empty, so this instance begins ${EMPTY_FLEET}`
-const IF_STOPPED =
-  'They may run, so check the network first. If they are stopped for good, and so are the holders of their leases'
 const WITHOUT_INDEX =
   'Save the data with vivarium backup FILE --store URL --salvage LISTING, and import them into a fleet with an ' +
   'empty store. See docs/operating/store-backups.md#a-lost-index'

@@ -21,6 +21,7 @@ import { spacingMs } from '../links/dial-targets.js'
 import { EndedVoters, type Wait } from './ended-voters.js'
 import type { Found } from './fleet-store.js'
 import { type FleetRecord, relationOf } from './record.js'
+import { IF_STOPPED, offerOf, tokenOf } from './restoration-rules.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 import { endedRecord, hasNoCopy, recoveredRecord, type SurvivorStep, survivorStep } from './survivor-rules.js'
 
@@ -135,8 +136,8 @@ export class Survivor extends StoreTask {
     // The backup of an ensemble that has ended has all writes, so a member that stops has nothing to save.
     if (record.end !== undefined && host.departure?.own !== undefined) return undefined
     // Asking about every member would take the time of a large fleet that only holds an election.
-    // A member without a copy finds no loss, and a lease proves the end of a voter only by a wait.
-    const mayBeLost = host.loss !== undefined || (store.leaseMs !== undefined && hasNoCopy(this.#recovery.report))
+    // A member without a copy finds no loss, and the platform may be unable to tell that a voter has ended.
+    const mayBeLost = host.loss !== undefined || hasNoCopy(this.#recovery.report)
     if (!mayBeLost && !(await this.#ended.mayLackVoter(record, signal))) return undefined
     // The proofs come first. A survivor that had no leader before them could have elected one with a voter since.
     const proofs = await this.#ended.prove(record, signal)
@@ -145,7 +146,7 @@ export class Survivor extends StoreTask {
     const backup = await store.intactBackup(signal)
     const step = survivorStep({ record, backup: backup?.zxid, own, others, assessment })
     if ('survivors' in step) {
-      const offer = 'assessment' in step ? step.assessment.loss.next : WITHOUT_COPY
+      const offer = 'assessment' in step ? step.assessment.loss.next : offerToRestore(tokenOf(found, backup))
       const wait = await this.#ended.whyWait({ record, proofs, survivors: step.survivors, backup }, offer, signal)
       if (wait !== undefined) return wait
     }
@@ -192,14 +193,18 @@ export class Survivor extends StoreTask {
 
   #report(cause: HealthCause | undefined): void {
     if (cause !== undefined) this.#log(cause)
-    const hasChanged = cause?.message !== this.waits?.message
+    const hasChanged = cause?.message !== this.waits?.message || cause?.next !== this.waits?.next
     this.waits = cause
     if (hasChanged) this.context.host.publish()
   }
 }
 
+/** Only a peer that is no member yet restores the backup (restoration.ts). */
+function offerToRestore(token: string): string {
+  return `${offerOf(token, IF_STOPPED)}. If that instance has a data directory, give it a new, empty one`
+}
+
 const NOT_ASKED_YET = blockingCause('store-waits', 'this member asks the store whether the other voters run', 'Wait')
 const BACKUP_IS_NEWER = 'the ensemble has ended, and its backup is newer than this copy'
-const WITHOUT_COPY = 'Wait for them. If they are stopped for good, start a new instance: it names a token'
 const AGAIN = 'Open the peer again, which start() does by itself: it joins with a new id'
 const WENT_ON = `the store says that the fleet has gone on without this member. ${AGAIN}`

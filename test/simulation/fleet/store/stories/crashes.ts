@@ -1,10 +1,20 @@
 /** All voters crash, or most do. kept-writes.ts checks that no more is lost than the backup's delay allows. */
 import type { Story } from '../store-run.js'
-import { BACKUP_MS } from '../stored-fleet.js'
+import { BACKUP_MS, type StoredFleet } from '../stored-fleet.js'
 import { nextRecordWrite, storeFaults } from '../virtual-store.js'
 
 /** One attempt to join waits 7 s for the silent addresses of the dead voters. */
 const RESTORED_MS = 10_000
+
+/** The only voter admits a member, and crashes before it has sent the data. */
+async function memberWithoutCopy(fleet: StoredFleet) {
+  const [voter] = await fleet.begin(1)
+  const [member] = fleet.add(1)
+  while (member!.machine.host === undefined) await fleet.pass(0.2)
+  voter!.kill()
+  fleet.check('A6', member!.machine.host.core.status.epoch > 0 && 'the member has got the data')
+  return member!
+}
 
 export const crashes: Story[] = [
   ...[1, 2, 3].map<Story>(size => ({
@@ -90,14 +100,22 @@ export const crashes: Story[] = [
     name: `A6: a new member ${how} restores the backup, if the only voter crashes before it has sent the data`,
     setting: { ...setting },
     async play(fleet) {
-      const [voter] = await fleet.begin(1)
-      const [member] = fleet.add(1)
-      while (member!.machine.host === undefined) await fleet.pass(0.2)
-      voter!.kill()
-      fleet.check('A6', member!.machine.host.core.status.epoch > 0 && 'the member has got the data')
+      await memberWithoutCopy(fleet)
       await fleet.settle('A6')
       fleet.hasHadEnsembles('A6', 2)
       fleet.hasWarned('A6', /later write is lost/)
+    },
+  })),
+  ...[false, true].map<Story>(hasDisks => ({
+    name: `A6: without proof or lease, a member ${hasDisks ? 'with a disk' : 'in memory'} that has no copy names a token`,
+    setting: { proof: 'none', hasDisks },
+    async play(fleet) {
+      const member = await memberWithoutCopy(fleet)
+      await fleet.until('A6', () => member.token === undefined && 'the member names no token')
+      fleet.hasHadEnsembles('A6', 1)
+      fleet.add(1, { recover: member.token })
+      await fleet.settle('A6')
+      fleet.hasHadEnsembles('A6', 2)
     },
   })),
   {
