@@ -5,6 +5,8 @@
  * - Then they go to the zones with the fewest votes. Members without a zone count as one zone.
  * - Where zones do not decide, permanent members come first and temporary ones last.
  * - Then come members that have run for long, the services with the fewest votes, and the longest run.
+ * - A voter that restarts hands over to the newest member that has run for long. A rolling restart has most likely
+ *   passed that one, whereas the oldest is still to restart, and would hand the vote on again.
  * - Where another voter will do, the leader keeps its vote, which saves an election.
  */
 import type { Member } from '../../model/members/ensemble-config.js'
@@ -31,6 +33,7 @@ export function withMore(
     isShort ? stayCost(standby) : 0,
     votesInZone(voters, standby),
     ...costsAfterZone(ensemble, voters, standby),
+    -ensemble.seen(standby).forMs,
   ])
   if (count === 0 || next === undefined) return voters
   return withMore(ensemble, [...voters, asVoter(next)], standbys, count - 1)
@@ -61,6 +64,7 @@ export function withSuccessors(
       // A group usually represents a location, so prefer a successor in the same zone.
       !ensemble.isPlain && standby.zone === former.zone ? -1 : votesInZone(staying, standby),
       ...costsAfterZone(ensemble, staying, standby),
+      ensemble.seen(standby).forMs * (ensemble.isStopping(former) && ensemble.hasRunLong(standby) ? 1 : -1),
     ])
     if (next !== undefined) voters = withVote(next)
   }
@@ -114,7 +118,7 @@ function asVoter({ standby: _, ...member }: Member, { weight, group }: Partial<M
 
 function costsAfterZone(ensemble: EnsembleHealth, voters: readonly Member[], standby: Member): number[] {
   const isRecent = !ensemble.hasRunLong(standby)
-  return [stayCost(standby), Number(isRecent), votesInService(voters, standby), -ensemble.seen(standby).forMs]
+  return [stayCost(standby), Number(isRecent), votesInService(voters, standby)]
 }
 
 /** A member that states no stay is between the two. */

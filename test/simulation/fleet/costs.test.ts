@@ -44,6 +44,29 @@ describe('a fleet of twelve', () => {
   })
 })
 
+describe('a rolling restart', function () {
+  this.timeout(60_000)
+
+  it('moves each vote at most twice, also if it takes the members from the oldest to the newest', async () => {
+    const fleet = new VirtualFleet({ machines: SIZE, inMemory: false })
+    async function restartAll(): Promise<number> {
+      let stoppedVoters = 0
+      await fleet.pass(30_000)
+      for (const machine of numbered(SIZE)) {
+        if (fleet.machine(machine).opened!.status.role !== 'observing') stoppedVoters++
+        await fleet.stop([machine])
+        await fleet.start([machine])
+        await fleet.pass(5000)
+      }
+      return stoppedVoters
+    }
+    await fleet.start(numbered(SIZE))
+    // The first restart makes the order of the machines that of their ages.
+    await restartAll()
+    expect(await restartAll()).to.be.at.most(2 * VOTERS)
+  })
+})
+
 describe('a large fleet without a leader', () => {
   const LARGE = 24
   let fleet: VirtualFleet
