@@ -204,7 +204,7 @@ export const storeMutants: readonly StoreMutant[] = [
   },
   {
     name: 'no survivor recovers',
-    fails: /crash of most voters|before it has sent the data/,
+    fails: /crash of most voters|before it has sent the data|no copy names a token/,
     apply: () => changeRounds(Survivor),
   },
   {
