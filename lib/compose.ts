@@ -1,6 +1,7 @@
 /** The composition root: chooses the storage (LevelDB or memory) and the core. Loads only what the options need. */
 import { hostname } from 'node:os'
 import { PeerCore } from './core/peer.js'
+import type { MemberStore } from './fleet/store/member-store.js'
 import { Tunnels, tunnelPortOptions } from './host/clients/tunnels.js'
 import { healthSignals } from './host/links/health-signals.js'
 import { followListedPorts } from './host/members/listed-client-ports.js'
@@ -11,7 +12,6 @@ import type { PeerHost } from './host/peer-host.js'
 import { LocalPeer } from './host/running-peer.js'
 import { healthLog } from './host/status/health-log.js'
 import { serverFacts, serverLists, serverMode } from './host/status/server-facts.js'
-import type { MemberStore } from './host/store/member-store.js'
 import type { HealthCause } from './model/health-causes.js'
 import { guardLogger } from './platform/logger.js'
 import type { DataLocation, Storage } from './storage/storage.js'
@@ -42,7 +42,7 @@ export async function openLocalPeer(
   // The host reports a logger that throws.
   resolved.transport?.logTo?.(guardLogger(resolved.logger, {}, () => undefined))
   if (!resolved.protocol.reconfigEnabled) return openMember(resolved, opener)
-  const { openJoining } = await import('./host/join/open-joining.js')
+  const { openJoining } = await import('./fleet/open-joining.js')
   return openJoining(resolved, {
     location: () => locationOf(resolved, opener),
     lookUp: async (name, signal) => (await import('../transports/tcp/resolve-seeds.js')).resolveSeeds(name, signal),
@@ -54,7 +54,7 @@ export async function openLocalPeer(
 
 async function memberStoreOf(resolved: ResolvedPeerOptions, lock: OwnLock | undefined): Promise<MemberStore> {
   const [{ MemberStore }, { openPeerStore }] = await Promise.all([
-    import('./host/store/member-store.js'),
+    import('./fleet/store/member-store.js'),
     import('./store/peer-store.js'),
   ])
   const options = resolved.store!

@@ -64,7 +64,7 @@ async function spawnFor(options: StartOptions | null): Promise<(() => void) | un
   const asked = options?.peer?.thread ?? (VIVARIUM_THREAD ? /1|true/.test(VIVARIUM_THREAD) : undefined)
   if (!(asked ?? (VIVARIUM_JOIN || VIVARIUM_STORE || typeof options?.peer?.store === 'string'))) return undefined
   // In a runtime without workers, opening the peer reports that.
-  const spawning = await import('./host/thread/node/spawn-worker.js').catch(() => undefined)
+  const spawning = await import('./thread/node/spawn-worker.js').catch(() => undefined)
   return spawning?.spawnAhead(asked === undefined)
 }
 
@@ -126,7 +126,7 @@ async function openPeer(
   thread?: ThreadOfStart,
 ): Promise<OpenedPeer> {
   if (options?.thread === true) {
-    const { openPeerInThread } = await import('./host/thread/node/open-thread.js')
+    const { openPeerInThread } = await import('./thread/node/open-thread.js')
     return openPeerInThread(options, opener, waiting, thread).catch(rethrowWithCallers)
   }
   const composed = await import('./compose.js')

@@ -15,7 +15,8 @@ import { guardLogger, type Logger } from '../platform/logger.js'
 import { queueMicrotask } from '../platform/timers.js'
 import type { SnapshotHeader, SnapshotReader, Storage, StorageSizes } from '../storage/storage.js'
 import type { ChannelOptions } from './clients/local-channel.js'
-import type { Loss } from './join/recovery/loss.js'
+import type { Loss } from './contracts/loss.js'
+import type { StoreStatus } from './contracts/store-status.js'
 import { isLeftOut, Lifecycle } from './lifecycle.js'
 import type { RecoveredPeer } from './log/recovery.js'
 import { WholeState } from './log/whole-state.js'
@@ -29,7 +30,6 @@ import { NO_SIGNS_OF_LOSS } from './status/quorum-causes.js'
 import type { AutopilotReport, StatusSource } from './status/status-report.js'
 import type { SteppedCore } from './stepped-core.js'
 import { Stepper } from './stepper.js'
-import type { StoreStatus } from './store/store-status.js'
 
 /** A part that stops when the peer starts to close, such as the client port. */
 export interface Endpoint {

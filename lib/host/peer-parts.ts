@@ -23,6 +23,7 @@ import { ReplicaReads } from './clients/replica-reads.js'
 import { RootAccess } from './clients/root-access.js'
 import { AttachedConsumers } from './consumers/attached-consumers.js'
 import { FleetConsumers } from './consumers/fleet-consumers.js'
+import type { StoreStatus } from './contracts/store-status.js'
 import { SubtreeFeeds } from './feeds/subtree-feeds.js'
 import { ZnodeHistoryService } from './feeds/znode-history.js'
 import { Links } from './links/links.js'
@@ -50,7 +51,6 @@ import { RoleHistory } from './status/role-history.js'
 import { StallWatch } from './status/stall-watch.js'
 import { reportUpgrade } from './status/status-report.js'
 import type { SteppedCore } from './stepped-core.js'
-import type { StoreStatus } from './store/store-status.js'
 
 interface PartsDependencies extends Pick<LocalChannelDependencies, 'push' | 'offer' | 'heldUntil' | 'lookUp'> {
   readonly options: ResolvedPeerOptions

@@ -6,7 +6,7 @@
  * - A hint may shorten a wait, or begin a change that a quorum commits. It never replaces an ensemble.
  */
 import type { ProcessState } from '../store/store.js'
-import type { JoinResponse } from './join/messages.js'
+import type { JoinResponse } from './contracts/join-messages.js'
 
 /** `vacant`: the address refuses connections, or another peer without data answers there. */
 export type AddressState = 'answers' | 'vacant' | 'silent'

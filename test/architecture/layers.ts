@@ -28,6 +28,8 @@ export const folders: readonly string[] = [
   'client',
   'recipes',
   'host',
+  'fleet',
+  'thread',
   'zookeeper',
   'start',
   'monitoring',
@@ -251,14 +253,19 @@ export const layers: readonly Layer[] = [
     mayAsType: ['platform/system', 'core/contracts', 'client', 'host'],
     reason: 'meters observe the host and decide nothing',
   },
+
+  { name: 'fleet/join', may: [...BELOW_HOST, 'host', 'host/backup'] },
+  { name: 'fleet/store', may: [...BELOW_HOST, 'host', 'host/backup', 'fleet/join'] },
+  { name: 'fleet', may: [...BELOW_HOST, 'host', 'fleet/*'] },
+
   {
-    name: 'host/thread',
+    name: 'thread',
     may: ['platform', 'platform/*', 'client', 'host', 'host/metrics', 'transports'],
     mayAsType: [...CONTRACTS, 'store'],
     reason: 'both ends work over any message port, so the simulation runs them',
   },
   {
-    name: 'host/thread/node',
+    name: 'thread/node',
     may: [
       'platform',
       'platform/*',
@@ -267,6 +274,7 @@ export const layers: readonly Layer[] = [
       'client',
       'host',
       'host/*',
+      'thread',
       'transports',
       'node:*',
     ],
@@ -298,8 +306,17 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'zookeeper/client/fleet',
-    may: ['platform', 'platform/*', 'client', 'store', 'store/adapters', 'host', 'zookeeper/client', 'transports/tcp'],
-    reason: 'host: the format of the record, which names the members',
+    may: [
+      'platform',
+      'platform/*',
+      'client',
+      'store',
+      'store/adapters',
+      'fleet/store',
+      'zookeeper/client',
+      'transports/tcp',
+    ],
+    reason: 'fleet/store: the format of the record, which names the members',
   },
 
   {
@@ -350,7 +367,7 @@ export const layers: readonly Layer[] = [
     mayAsType: ['host'],
   },
 
-  { name: 'testing', may: [...BELOW_HOST, 'storage/memory', 'host', 'transports/memory'] },
+  { name: 'testing', may: [...BELOW_HOST, 'storage/memory', 'host', 'fleet', 'fleet/store', 'transports/memory'] },
   {
     name: 'testing/compliance',
     may: [
@@ -439,7 +456,7 @@ export const layers: readonly Layer[] = [
 export const importedOnlyBy: ReadonlyMap<string, readonly string[]> = new Map([
   ['entry', ['cli', 'integrations/*']],
   // The parts of the core do not import the files that put them together.
-  ['core', ['host', 'testing', 'entry', 'cli']],
+  ['core', ['host', 'fleet/store', 'testing', 'entry', 'cli']],
   // An application that imports no recipes loads none. The commands lock and elect need them.
   ['recipes', ['cli', 'monitoring', 'integrations/*']],
   // Nothing else may load its optional package.

@@ -1,6 +1,6 @@
 /** The implementation of `vivarium store`. */
-import { decodeRecord, type FleetRecord } from '../../host/store/record.js'
-import { compact } from '../../host/store/uploads/backup-layers.js'
+import { decodeRecord, type FleetRecord } from '../../fleet/store/record.js'
+import { compact } from '../../fleet/store/uploads/backup-layers.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { formatZxid, zxidToBigint } from '../../model/zxid.js'
 import { type Call, refuse } from '../command.js'

@@ -1,7 +1,8 @@
 /** `vivarium backup --salvage` finds a backup without the index. A `Store` cannot list, so the operator does. */
+
+import { mergeLayers } from '../../fleet/store/uploads/backup-layers.js'
 import { beginsAsBackup } from '../../host/backup/backup-header.js'
 import { readBackup } from '../../host/backup/read-backup.js'
-import { mergeLayers } from '../../host/store/uploads/backup-layers.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { partName } from '../../store/backup-objects.js'
 import { beforeAppendix, concatenated, fromParts } from '../../store/backup-parts.js'

@@ -1,9 +1,9 @@
 /** `vivarium backup --store`. It only reads the store, so the fleet may be running. */
 import { SecretFile } from '../../../transports/tcp/secret-file.js'
 import { SECRET_BYTES_MIN, SECRETS_MAX } from '../../../transports/tcp/shared-secret.js'
+import { mergeLayers } from '../../fleet/store/uploads/backup-layers.js'
 import type { BackupSummary } from '../../host/backup/backup-check.js'
 import { copyBackup } from '../../host/backup/read-backup.js'
-import { mergeLayers } from '../../host/store/uploads/backup-layers.js'
 import { storeKeysOf } from '../../platform/auth/store-keys.js'
 import { systemClock } from '../../platform/clock.js'
 import { EncryptedStore } from '../../store/encrypted-store.js'

@@ -15,12 +15,12 @@ import { RELINK_MS } from '../../model/timing.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 import { waitFor } from '../../platform/waits.js'
+import type { StoreStatus } from '../contracts/store-status.js'
 import type { Lifecycle } from '../lifecycle.js'
 import type { Links } from '../links/links.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { judgeEnd } from '../process-end.js'
 import type { SteppedCore } from '../stepped-core.js'
-import type { StoreStatus } from '../store/store-status.js'
 import type { Departures } from './departures.js'
 
 /** What the code that changes the member list needs of the running peer. */

@@ -9,8 +9,8 @@ import { namedIds, type PeerId } from '../../model/ids.js'
 import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import type { Intent } from '../../platform/transport/autopilot-notice.js'
+import type { StoreStatus } from '../contracts/store-status.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
-import type { StoreStatus } from '../store/store-status.js'
 import { EXPECTED_MS, type MemberHealth } from './member-health.js'
 
 /** Most jobs, and most processes that fail at their start, end sooner. */

@@ -140,7 +140,7 @@ export interface PeerOptions
 }
 
 export interface ResolvedPeerOptions extends ResolvedRetention, HostNumbers, ResolvedAuthOptions {
-  /** A joining peer gets `id` and `config` from host/join/. */
+  /** A joining peer gets `id` and `config` from fleet/join/. */
   readonly id: PeerId
   readonly join?: ResolvedJoin | undefined
   readonly store?: ResolvedStore | undefined

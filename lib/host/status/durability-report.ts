@@ -4,9 +4,9 @@ import { recoveriesOf, zxidIn } from '../../model/members/lineage.js'
 import { MEMBERS_PATH } from '../../model/members/member-list.js'
 import type { DurabilityReport } from '../../model/messages/durability.js'
 import type { Zxid } from '../../model/zxid.js'
+import type { StoreStatus } from '../contracts/store-status.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { SteppedCore } from '../stepped-core.js'
-import type { StoreStatus } from '../store/store-status.js'
 
 interface Reporter {
   readonly options: ResolvedPeerOptions

@@ -59,7 +59,7 @@ const RESERVED: readonly (readonly [word: RegExp, meaning: string, files: RegExp
 /** Names on disk, on the wire or in the public API, with the files that declare or map them. Tests may use them. */
 const FROZEN = new Map([
   ['VivariumTroubled', /^$/],
-  ...['founders', 'pledges', 'seat'].map(name => [name, /^lib\/host\/join\/message-codec/] as const),
+  ...['founders', 'pledges', 'seat'].map(name => [name, /^lib\/fleet\/join\/message-codec/] as const),
   ['probeTimeoutMs', /^lib\//],
   ['electorates', /^lib\/(model\/messages\/log-summary|testing\/compliance\/)/],
   ['founding', /^lib\/model\/members\/(member-list|lineage)/],

@@ -1,9 +1,9 @@
 /** The decoders of join requests and their responses. */
-import { chooseInitialVoters, initialMemberConfig } from '../../../lib/host/join/initial-voters.js'
-import { decodeJoinRequest, decodeJoinResponse, encodeJoinMessage } from '../../../lib/host/join/message-codec.js'
-import type { JoinRequestBody, JoinResponse } from '../../../lib/host/join/messages.js'
+import { chooseInitialVoters, initialMemberConfig } from '../../../lib/fleet/join/initial-voters.js'
+import { decodeJoinRequest, decodeJoinResponse, encodeJoinMessage } from '../../../lib/fleet/join/message-codec.js'
+import type { JoinRequestBody, JoinResponse } from '../../../lib/host/contracts/join-messages.js'
 import { hasCode } from '../../../lib/model/errors.js'
-import { joiningPeer } from '../../unit/host/join/joining-peers.js'
+import { joiningPeer } from '../../unit/fleet/join/joining-peers.js'
 import type { Decoder } from './decoder.js'
 
 const joining = joiningPeer(1, { zone: 'zöne', clientAddress: '[::1]:2181' })

@@ -1,6 +1,6 @@
 /** The bytes of a znode history in a snapshot and in a store, and how the layers of a backup add up. */
 import { expect } from 'chai'
-import { appendixOf, StoredHistory } from '../../../lib/host/store/uploads/stored-history.js'
+import { appendixOf, StoredHistory } from '../../../lib/fleet/store/uploads/stored-history.js'
 import { decodeAuthor, encodeAuthor } from '../../../lib/model/author.js'
 import { decodeHistory, encodeHistory } from '../../../lib/model/codec/history-image.js'
 import { piecesOf, statesIn } from '../../../lib/model/codec/history-piece.js'

@@ -7,15 +7,15 @@
 import { type Client, openClient } from '../../../lib/client/client.js'
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import type { PeerHost } from '../../../lib/host/peer-host.js'
-import { backlogLimits } from '../../../lib/host/thread/backlog.js'
-import { ChannelServer } from '../../../lib/host/thread/channel-server.js'
-import { ApplicationMailbox, PeerMailbox, type ThreadPort } from '../../../lib/host/thread/mailbox.js'
-import { ThreadChannels } from '../../../lib/host/thread/thread-channels.js'
 import { attachBusNetwork, busNetworkOf } from '../../../lib/platform/transport/bus-network.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
+import { backlogLimits } from '../../../lib/thread/backlog.js'
+import { ChannelServer } from '../../../lib/thread/channel-server.js'
+import { ApplicationMailbox, PeerMailbox, type ThreadPort } from '../../../lib/thread/mailbox.js'
+import { ThreadChannels } from '../../../lib/thread/thread-channels.js'
 
 /** Mean time of a message between two threads. */
 const CROSSING_MS = 0.2

@@ -1,10 +1,10 @@
 /** Mutants of the network client and the thread channel. */
 import { EmbeddedSessions } from '../../../lib/core/pipeline/embedded-sessions.js'
 import { SyncBarrier } from '../../../lib/core/pipeline/leader/sync-barrier.js'
-import { PeerMailbox } from '../../../lib/host/thread/mailbox.js'
-import { ServedFeed } from '../../../lib/host/thread/served-feed.js'
-import { SharedDeadline } from '../../../lib/host/thread/shared-deadline.js'
 import { DONE } from '../../../lib/model/messages/response.js'
+import { PeerMailbox } from '../../../lib/thread/mailbox.js'
+import { ServedFeed } from '../../../lib/thread/served-feed.js'
+import { SharedDeadline } from '../../../lib/thread/shared-deadline.js'
 import type { WireCall } from '../../../lib/zookeeper/client/calls/wire-call.js'
 import { Handshake } from '../../../lib/zookeeper/client/handshake.js'
 import { Heartbeat } from '../../../lib/zookeeper/client/heartbeat.js'

@@ -1,7 +1,7 @@
 /** Mutants of a fleet, each with the row that it breaks and a seed that kills it. */
 import { Client } from '../../../lib/client/client.js'
+import { MemberConfigSearch } from '../../../lib/fleet/join/member-config-search.js'
 import { Alarm } from '../../../lib/host/alarm.js'
-import { MemberConfigSearch } from '../../../lib/host/join/member-config-search.js'
 import { type HealthSample, type MemberHealth, MemberHealthTracker } from '../../../lib/host/members/member-health.js'
 import { EnsembleHealth } from '../../../lib/host/members/voter-safety.js'
 import { LocalPeer } from '../../../lib/host/running-peer.js'

@@ -1,7 +1,7 @@
 /** Mutants of joining and bootstrap, most with a seed of first-start.ts that kills them. */
-import { BootstrapBallot } from '../../../lib/host/join/initial-voters.js'
-import { JoinState } from '../../../lib/host/join/join-state.js'
-import { PeerQuery, type QueryResult } from '../../../lib/host/join/peer-query.js'
+import { BootstrapBallot } from '../../../lib/fleet/join/initial-voters.js'
+import { JoinState } from '../../../lib/fleet/join/join-state.js'
+import { PeerQuery, type QueryResult } from '../../../lib/fleet/join/peer-query.js'
 import { VirtualStorage } from '../../../lib/testing/virtual/virtual-storage.js'
 import { type Mutant, replaceMethod } from '../mutants/mutant.js'
 

@@ -1,6 +1,6 @@
 /** The recovery from a lost majority with `join`, case by case, on virtual time. */
 import { expect } from 'chai'
-import { Succession } from '../../../lib/host/join/recovery/succession.js'
+import { Succession } from '../../../lib/fleet/join/recovery/succession.js'
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { fenceOf } from '../../../lib/model/fence.js'
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'

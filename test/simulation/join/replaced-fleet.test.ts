@@ -1,7 +1,7 @@
 /** A fleet in memory whose processes are all replaced, on virtual time (J4). Machines 1 to 3 are the old ones. */
 import { expect } from 'chai'
-import { FormerMembers } from '../../../lib/host/join/former-members.js'
-import type { JoinResponse } from '../../../lib/host/join/messages.js'
+import { FormerMembers } from '../../../lib/fleet/join/former-members.js'
+import type { JoinResponse } from '../../../lib/host/contracts/join-messages.js'
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { replaceMethod } from '../mutants/mutant.js'

@@ -5,8 +5,8 @@
 import { MemberLists } from '../../../lib/core/quorum/member-lists.js'
 import { tieBreakClaim } from '../../../lib/core/tie-break.js'
 import type { ZabLog } from '../../../lib/core/zab/zab-log.js'
-import { assess, type Survivor } from '../../../lib/host/join/recovery/assessment.js'
-import { leaderContent, namedDuring, reviewRecord } from '../../../lib/host/store/leader-rules.js'
+import { assess, type Survivor } from '../../../lib/fleet/join/recovery/assessment.js'
+import { leaderContent, namedDuring, reviewRecord } from '../../../lib/fleet/store/leader-rules.js'
 import {
   type FleetRecord,
   lostBy,
@@ -15,11 +15,11 @@ import {
   processName,
   type RecordContent,
   relationOf,
-} from '../../../lib/host/store/record.js'
-import { reviewRegistration } from '../../../lib/host/store/registration.js'
-import { replacementOf } from '../../../lib/host/store/replacement.js'
-import { survivorStep } from '../../../lib/host/store/survivor-rules.js'
-import { mayClaim } from '../../../lib/host/store/tie-breaker.js'
+} from '../../../lib/fleet/store/record.js'
+import { reviewRegistration } from '../../../lib/fleet/store/registration.js'
+import { replacementOf } from '../../../lib/fleet/store/replacement.js'
+import { survivorStep } from '../../../lib/fleet/store/survivor-rules.js'
+import { mayClaim } from '../../../lib/fleet/store/tie-breaker.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Member } from '../../../lib/model/members/ensemble-config.js'
 import { bootstrapIdField, successorOf } from '../../../lib/model/members/lineage.js'

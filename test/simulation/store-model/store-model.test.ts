@@ -20,7 +20,7 @@ describe('the model of the store', function () {
     it(`fails without the rule: ${rule}`, () => expect(search(scope, rule as Rule).violation).to.be.a('string'))
 
   it('fails with a mutant of the real code', async () => {
-    const mutant = { file: 'lib/host/store/tie-breaker.ts', from: 'return isClosed &&', to: 'return' }
+    const mutant = { file: 'lib/fleet/store/tie-breaker.ts', from: 'return isClosed &&', to: 'return' }
     const mutated = await importMutant<{ search: typeof search }>('test/simulation/store-model/search.ts', [mutant])
     expect(mutated.search(refutedIn['an open claim bars the other voter']).violation).to.equal('a write loses a claim')
   })

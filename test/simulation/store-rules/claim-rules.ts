@@ -1,5 +1,5 @@
 /** Which voter may claim a tie-break, and use it. */
-import type { FleetRecord } from '../../../lib/host/store/record.js'
+import type { FleetRecord } from '../../../lib/fleet/store/record.js'
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'
 import { isAfter, zxid } from '../../../lib/model/zxid.js'
 import type { Instance } from '../fleet/store/instance.js'
@@ -7,7 +7,7 @@ import { nextRecordWrite, storeFaults } from '../fleet/store/virtual-store.js'
 import { entryOf, type RuleRun, type RuleTest, type RuleTests, statusOf } from './rule-test.js'
 
 const CORE = 'lib/core/tie-break.ts'
-const HOST = 'lib/host/store/tie-breaker.ts'
+const HOST = 'lib/fleet/store/tie-breaker.ts'
 
 function neverClaims(run: RuleRun, voter: Instance): Promise<void> {
   const { incarnation } = entryOf(voter)

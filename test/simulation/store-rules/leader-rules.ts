@@ -1,6 +1,7 @@
 /** What a leader writes into the record, and how long its lease lasts. */
+
+import { processIn } from '../../../lib/fleet/store/record.js'
 import { submitChange } from '../../../lib/host/members/member-changes.js'
-import { processIn } from '../../../lib/host/store/record.js'
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'
 import { bootstrapIdField, bootstrapIdOf, successorOf } from '../../../lib/model/members/lineage.js'
 import { isAfter } from '../../../lib/model/zxid.js'
@@ -8,8 +9,8 @@ import type { StoredFleet } from '../fleet/store/stored-fleet.js'
 import { isRecordWrite, nextRecordWrite, storeFaults } from '../fleet/store/virtual-store.js'
 import { entryOf, ofAnotherFleet, RULE, type RuleRun, type RuleTests, statusOf } from './rule-test.js'
 
-const KEEPER = 'lib/host/store/record-keeper.ts'
-const RULES = 'lib/host/store/leader-rules.ts'
+const KEEPER = 'lib/fleet/store/record-keeper.ts'
+const RULES = 'lib/fleet/store/leader-rules.ts'
 const LEADER = 'lib/core/zab/leader.ts'
 const LEASE_MS = 10_000
 /** A leader with a lease writes the record in each round. */
@@ -31,7 +32,7 @@ export const leaderRules = {
       instances: 1,
       setting: withLease,
       mutant: [
-        { file: 'lib/host/store/fleet-store.ts', from: 'generation: this.#sentGeneration', to: 'generation: 1' },
+        { file: 'lib/fleet/store/fleet-store.ts', from: 'generation: this.#sentGeneration', to: 'generation: 1' },
       ],
       async play(fleet, run) {
         const writes = () => fleet.store.written.filter(isRecordWrite).length
@@ -115,7 +116,7 @@ export const leaderRules = {
       when: 'that has replaced its own',
       instances: 1,
       mutant: [
-        { file: 'lib/host/store/record.ts', from: "own)) return 'successor'", to: "own)) return 'predecessor'" },
+        { file: 'lib/fleet/store/record.ts', from: "own)) return 'successor'", to: "own)) return 'predecessor'" },
       ],
       async play(_, run) {
         const { list } = run.record

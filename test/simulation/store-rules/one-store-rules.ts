@@ -8,7 +8,7 @@ export const oneStoreRules = {
   'an instance on a copy of the store does not join': [
     {
       instances: 1,
-      mutant: [{ file: 'lib/host/store/comparison/same-store.ts', from: ": 'refuse'", to: ": 'join'" }],
+      mutant: [{ file: 'lib/fleet/store/comparison/same-store.ts', from: ": 'refuse'", to: ": 'join'" }],
       async play(fleet, run) {
         const [{ leader }, second] = [fleet, new SecondStore(fleet)]
         second.copy()
@@ -22,7 +22,7 @@ export const oneStoreRules = {
   'a member with another store does not become one of two voters': [
     {
       instances: 1,
-      mutant: [{ file: 'lib/host/store/record-keeper.ts', from: 'if (this.#check.isMixed)', to: 'if (false)' }],
+      mutant: [{ file: 'lib/fleet/store/record-keeper.ts', from: 'if (this.#check.isMixed)', to: 'if (false)' }],
       async play(fleet, run) {
         const stray = new SecondStore(fleet).add(joinOf(fleet))
         await run.until('it joins', () => stray.serves)
@@ -34,7 +34,7 @@ export const oneStoreRules = {
   'a voter claims no tie-break in a store that its leader does not use': [
     {
       instances: 1,
-      mutant: [{ file: 'lib/host/store/tie-breaker.ts', from: 'store.isInDoubt ||', to: '' }],
+      mutant: [{ file: 'lib/fleet/store/tie-breaker.ts', from: 'store.isInDoubt ||', to: '' }],
       async play(fleet, run) {
         const [{ leader }, second] = [fleet, new SecondStore(fleet)]
         const follower = fleet.add(1)[0]!
@@ -52,7 +52,7 @@ export const oneStoreRules = {
   'after an outage, a leader gets the time to repair an empty store': [
     {
       instances: 1,
-      mutant: [{ file: 'lib/host/store/restoration-rules.ts', from: 'emptyMs < RECORD_REPAIR_MS', to: 'false' }],
+      mutant: [{ file: 'lib/fleet/store/restoration-rules.ts', from: 'emptyMs < RECORD_REPAIR_MS', to: 'false' }],
       async play(fleet, run) {
         fleet.failStore(storeFaults.refusing)
         const [next] = fleet.add(1)

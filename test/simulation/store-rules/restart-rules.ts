@@ -1,8 +1,8 @@
 /** What a member writes when it stops, and when it returns with its disk. */
-import { processIn } from '../../../lib/host/store/record.js'
+import { processIn } from '../../../lib/fleet/store/record.js'
 import { entryOf, RULE, type RuleTests, SET_UP } from './rule-test.js'
 
-const REGISTRATION = 'lib/host/store/registration.ts'
+const REGISTRATION = 'lib/fleet/store/registration.ts'
 
 export const restartRules = {
   'a restarted member writes its process before it opens': [
@@ -42,7 +42,7 @@ export const restartRules = {
   'only the last voter writes the end': [
     {
       instances: 3,
-      mutant: [{ file: 'lib/host/store/last-backup.ts', from: 'isOnlyVoter &&', to: '' }],
+      mutant: [{ file: 'lib/fleet/store/last-backup.ts', from: 'isOnlyVoter &&', to: '' }],
       async play(fleet, run) {
         await fleet.followers[0]!.stop()
         fleet.check(RULE, run.record.end !== undefined && 'one of three voters has written the end')

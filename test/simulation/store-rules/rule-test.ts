@@ -1,6 +1,6 @@
 /** The test of one rule: a short story of real peers, and the mutant that it must catch. */
 import type { PeerStatus } from '../../../lib/core/peer-status.js'
-import { decodeRecord, encodeRecord, type FleetRecord } from '../../../lib/host/store/record.js'
+import { decodeRecord, encodeRecord, type FleetRecord } from '../../../lib/fleet/store/record.js'
 import type { Member } from '../../../lib/model/members/ensemble-config.js'
 import { bootstrapIdField } from '../../../lib/model/members/lineage.js'
 import type { DynamicConfig } from '../../../lib/model/members/member-list.js'

@@ -5,7 +5,7 @@ import * as real from './store-rules.js'
 
 const ENTRY = 'test/simulation/store-rules/store-rules.ts'
 /** The assertion would stop some mutants before their test sees them. */
-const WITHOUT_ASSERTION = { file: 'lib/host/store/fleet-store.ts', from: 'lost === undefined', to: 'true' }
+const WITHOUT_ASSERTION = { file: 'lib/fleet/store/fleet-store.ts', from: 'lost === undefined', to: 'true' }
 const { TEST_SEED = '1' } = process.env
 
 describe('the rules of the store, in the real code', function () {
@@ -29,8 +29,8 @@ describe('the rules of the store, in the real code', function () {
   }
 
   for (const [what, file, from] of [
-    ['text is gone', 'lib/host/store/record.ts', 'no such text'],
-    ['text occurs twice', 'lib/host/store/record.ts', 'export'],
+    ['text is gone', 'lib/fleet/store/record.ts', 'no such text'],
+    ['text occurs twice', 'lib/fleet/store/record.ts', 'export'],
     ['file is not imported', 'lib/cli/main.ts', ''],
   ] as const) {
     it(`refuses a mutant whose ${what}`, async () => {

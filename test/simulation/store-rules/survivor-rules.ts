@@ -2,9 +2,10 @@
  * When a new ensemble may replace that of the record. Each story removes its blocking cause at the end and sees the
  * replacement, so nothing else has prevented it.
  */
-import type { MemberState } from '../../../lib/host/join/messages.js'
-import type { Copy } from '../../../lib/host/join/recovery/loss.js'
-import { Recovery } from '../../../lib/host/join/recovery/recovery.js'
+
+import { Recovery } from '../../../lib/fleet/join/recovery/recovery.js'
+import type { MemberState } from '../../../lib/host/contracts/join-messages.js'
+import type { Copy } from '../../../lib/host/contracts/loss.js'
 import { withOnlyVoter } from '../../../lib/model/members/changed-members.js'
 import { bootstrapIdOf } from '../../../lib/model/members/lineage.js'
 import { ZERO } from '../../../lib/model/zxid.js'
@@ -14,9 +15,9 @@ import { storeFaults } from '../fleet/store/virtual-store.js'
 import { replaceGetter } from '../mutants/mutant.js'
 import { entryOf, ofAnotherFleet, type RuleRun, type RuleTests } from './rule-test.js'
 
-const RULES = 'lib/host/store/survivor-rules.ts'
-const SURVIVOR = 'lib/host/store/survivor.ts'
-const WITHOUT_PROOFS = { file: 'lib/host/store/replacement.ts', from: 'unproven.length > 0', to: 'false' }
+const RULES = 'lib/fleet/store/survivor-rules.ts'
+const SURVIVOR = 'lib/fleet/store/survivor.ts'
+const WITHOUT_PROOFS = { file: 'lib/fleet/store/replacement.ts', from: 'unproven.length > 0', to: 'false' }
 /** Longer than the wait for the leases of a member that does not answer. */
 const LONG_MS = SESSION_MAX_MS + 20_000
 
@@ -106,7 +107,7 @@ export const survivorRules = {
   'a survivor has no leader': [
     {
       instances: 4,
-      mutant: [{ file: 'lib/host/join/recovery/assessment.ts', from: 'led !== undefined', to: 'false' }],
+      mutant: [{ file: 'lib/fleet/join/recovery/assessment.ts', from: 'led !== undefined', to: 'false' }],
       async play(fleet, run) {
         const undo = changeAnswers(run, fleet.standbys[0]!, hasLeader)
         loseFollowers(fleet)
@@ -121,7 +122,7 @@ export const survivorRules = {
       instances: 4,
       mutant: [
         {
-          file: 'lib/host/join/recovery/recovery.ts',
+          file: 'lib/fleet/join/recovery/recovery.ts',
           from: 'bootstrapIdOf(each.list) === bootstrapIdOf(list)',
           to: 'true',
         },

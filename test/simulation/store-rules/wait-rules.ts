@@ -5,9 +5,9 @@ import { SESSION_MAX_MS, type StoredFleet } from '../fleet/store/stored-fleet.js
 import { RULE, type RuleRun, type RuleTests } from './rule-test.js'
 
 const JUDGE = 'lib/host/process-end.ts'
-const ENDED_VOTERS = 'lib/host/store/ended-voters.ts'
-const REPLACEMENT = 'lib/host/store/replacement.ts'
-const WAITED = 'lib/host/store/waited-time.ts'
+const ENDED_VOTERS = 'lib/fleet/store/ended-voters.ts'
+const REPLACEMENT = 'lib/fleet/store/replacement.ts'
+const WAITED = 'lib/fleet/store/waited-time.ts'
 const LEASE_MS = 20_000
 const WAIT_MS = LEASE_MS + SESSION_MAX_MS
 const withLease = { proof: 'none', storeLeaseMs: LEASE_MS } as const

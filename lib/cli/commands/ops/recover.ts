@@ -1,5 +1,5 @@
 /** `vivarium recover --peer`, for a running ensemble. data-directory.ts has the form for a stopped peer. */
-import type { JoinResponse, SendRequest } from '../../../host/join/messages.js'
+import type { JoinResponse, SendRequest } from '../../../host/contracts/join-messages.js'
 import { isRecoveryId } from '../../../model/members/lineage.js'
 import { formatServer } from '../../../zookeeper/client/connect-string.js'
 import { type Call, command, refuse } from '../../command.js'
@@ -33,8 +33,8 @@ It uses the port of the peers. If that has TLS, give the token to the option rec
     const transport = await transportFor(peers[0]!, variables)
     try {
       const { systemClock } = await import('../../../platform/clock.js')
-      const { requester } = await import('../../../host/join/exchange.js')
-      const { requestRecovery } = await import('../../../host/join/recovery/requests.js')
+      const { requester } = await import('../../../fleet/join/exchange.js')
+      const { requestRecovery } = await import('../../../fleet/join/recovery/requests.js')
       // A joining peer remembers the sender's address, so the command gives one that exists.
       const senderAt = (address: string) =>
         requester({ ensemble, clock: systemClock(), transport }, () => ({ incarnation: '0'.repeat(32), address }))

@@ -1,8 +1,8 @@
 /** Mutants of the rules that rollouts rely on. Each has the row that it breaks, and the rollouts that show it. */
 import { EpochKeeper } from '../../../../lib/core/zab/epochs.js'
-import { PeerQuery, type QueryResult } from '../../../../lib/host/join/peer-query.js'
-import { Recovery } from '../../../../lib/host/join/recovery/recovery.js'
-import { Succession } from '../../../../lib/host/join/recovery/succession.js'
+import { PeerQuery, type QueryResult } from '../../../../lib/fleet/join/peer-query.js'
+import { Recovery } from '../../../../lib/fleet/join/recovery/recovery.js'
+import { Succession } from '../../../../lib/fleet/join/recovery/succession.js'
 import { Departures } from '../../../../lib/host/members/departures.js'
 import { rules } from '../../../../lib/host/members/rules.js'
 import { EnsembleHealth, isStandby } from '../../../../lib/host/members/voter-safety.js'

@@ -1,6 +1,6 @@
 /** A fleet has one store. Instances come with a copy or another store, and stores are swapped or emptied. */
 import { expect } from 'chai'
-import { StoreCheck } from '../../../../lib/host/store/comparison/store-check.js'
+import { StoreCheck } from '../../../../lib/fleet/store/comparison/store-check.js'
 import { hasCode } from '../../../../lib/model/errors.js'
 import { replaceMethod } from '../../mutants/mutant.js'
 import type { Instance } from './instance.js'

@@ -9,7 +9,7 @@ import * as entry from './lossy-restores.js'
 type Mutant = readonly [name: string, foundBy: keyof typeof promises | string[], file: string, from: string, to: string]
 
 const ENTRY = 'test/simulation/fleet/store/random/lossy-restores.ts'
-const STORED = 'host/store/stored-writes'
+const STORED = 'fleet/store/stored-writes'
 const IDS = 'recipes/counters/id-reserve'
 const JOBS = 'recipes/schedule/schedule-leader'
 const TOPIC = 'recipes/topic/topic-reader'
@@ -17,7 +17,7 @@ const TOPIC = 'recipes/topic/topic-reader'
 const mutants: readonly Mutant[] = [
   ['the leader confirms before its upload', 'leader', STORED, 'host.store!.whenStored(applied, limit)', 'true'],
   ['a follower takes any backup for its own', 'oldLeader', STORED, '? backup.zxid :', '? this.#wanted :'],
-  ['a token ignores a newer backup', 'token', 'host/store/survivor', "step.kind !== 'end'", 'true'],
+  ['a token ignores a newer backup', 'token', 'fleet/store/survivor', "step.kind !== 'end'", 'true'],
   ['a client forgets its writes', 'lost', 'client/session/own-writes', '!isWrite(request)', 'true'],
   [
     'each wait for the store begins anew',

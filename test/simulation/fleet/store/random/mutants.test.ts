@@ -17,7 +17,7 @@ interface Mutant {
 const ENTRY = 'test/simulation/fleet/store/random/run-seed.ts'
 /** The wait for the leases of a worker would hide a restore that comes too early. */
 const ONE_SERVICE = { isOneService: true }
-const JUDGE = { file: 'lib/host/store/ended-voters.ts', from: 'judgeEnd({' }
+const JUDGE = { file: 'lib/fleet/store/ended-voters.ts', from: 'judgeEnd({' }
 const TWO_FLEETS = /^A(1|6|8|10) .*(serves|both hold|replaced ensemble|leads without)|^K2 /
 
 const mutants: readonly Mutant[] = [
@@ -51,7 +51,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: 'the wait before a restore begins again with each process',
-    changes: [{ file: 'lib/host/store/waited-time.ts', from: 'void this.#keepSaving(count, signal)', to: '' }],
+    changes: [{ file: 'lib/fleet/store/waited-time.ts', from: 'void this.#keepSaving(count, signal)', to: '' }],
     seeds: [1674, 28, 99, 245, 658],
     finding: /^A6 .*takes no write/,
   },
@@ -69,7 +69,7 @@ const mutants: readonly Mutant[] = [
   },
   {
     name: 'each restore far ahead of the clock skips thousands of epochs',
-    changes: [{ file: 'lib/host/store/restoration.ts', from: 'isRecorded:', to: 'ignored:' }],
+    changes: [{ file: 'lib/fleet/store/restoration.ts', from: 'isRecorded:', to: 'ignored:' }],
     seeds: [828, 112, 469],
     finding: /^J6 /,
   },

@@ -7,7 +7,7 @@ import { isRecordWrite, nextRecordWrite, storeFaults } from '../virtual-store.js
 import { beginIdle, type ServiceStory } from './service-story.js'
 import { StoreClient } from './store-client.js'
 
-const SESSIONS = 'lib/host/store/sessions/outside-sessions.ts'
+const SESSIONS = 'lib/fleet/store/sessions/outside-sessions.ts'
 const SESSION_MS = 20_000
 /** By then a member has removed the entry of a session without ephemeral znodes. */
 const CLEARED_MS = 37_000
@@ -63,7 +63,7 @@ export const leaseStories: readonly ServiceStory[] = [
   },
   {
     name: 'A31: a lease outlasts a rollout, and the record has it all the time',
-    mutants: [{ file: 'lib/host/store/sessions/kept-sessions.ts', from: 'holders.has(entry.id) ||', to: '' }],
+    mutants: [{ file: 'lib/fleet/store/sessions/kept-sessions.ts', from: 'holders.has(entry.id) ||', to: '' }],
     async play(fleet) {
       const old = await beginIdle(fleet, 2)
       const { worker, lock } = await connectWorker(fleet)
@@ -94,7 +94,7 @@ export const leaseStories: readonly ServiceStory[] = [
     mutants: [
       { file: SESSIONS, from: 'this.#recorded.has(session) && this.#isListed', to: 'false' },
       { file: SESSIONS, from: 'IDLE_MS = 30_000', to: 'IDLE_MS = Infinity' },
-      { file: 'lib/host/store/leader-rules.ts', from: 'each.incarnation === by', to: 'false' },
+      { file: 'lib/fleet/store/leader-rules.ts', from: 'each.incarnation === by', to: 'false' },
     ],
     async play(fleet) {
       await beginIdle(fleet, 1)
@@ -110,7 +110,7 @@ export const leaseStories: readonly ServiceStory[] = [
   },
   {
     name: 'A31: the leader removes the entry of a former member after the last lease',
-    mutants: [{ file: 'lib/host/store/leader-rules.ts', from: 'each.incarnation === by', to: 'true' }],
+    mutants: [{ file: 'lib/fleet/store/leader-rules.ts', from: 'each.incarnation === by', to: 'true' }],
     async play(fleet) {
       const [old] = await beginIdle(fleet, 1)
       const lease = await (await connectWorker(fleet)).lock()

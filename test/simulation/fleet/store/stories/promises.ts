@@ -5,7 +5,7 @@ import type { Observable } from 'rxjs'
 import type { Client } from '../../../../../lib/client/client.js'
 import { durable } from '../../../../../lib/client/durable.js'
 import { internalsOf } from '../../../../../lib/client/session/client-internals.js'
-import { StoredWrites } from '../../../../../lib/host/store/stored-writes.js'
+import { StoredWrites } from '../../../../../lib/fleet/store/stored-writes.js'
 import {
   IdAllocator,
   type Lease,

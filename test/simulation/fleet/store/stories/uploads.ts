@@ -1,8 +1,8 @@
 /** What uploads cost, and how soon they come. */
 
 import type { Client } from '../../../../../lib/client/client.js'
+import { mergeLayers } from '../../../../../lib/fleet/store/uploads/backup-layers.js'
 import { readBackup } from '../../../../../lib/host/backup/read-backup.js'
-import { mergeLayers } from '../../../../../lib/host/store/uploads/backup-layers.js'
 import type { Znode } from '../../../../../lib/model/tree/znode.js'
 import { storeKeysOf } from '../../../../../lib/platform/auth/store-keys.js'
 import { EncryptedStore } from '../../../../../lib/store/encrypted-store.js'

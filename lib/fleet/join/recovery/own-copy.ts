@@ -1,0 +1,34 @@
+/** What a running member reports about its own data. */
+import type { Replica } from '../../../core/replica.js'
+import { SYSTEM_PATHS, systemZnode } from '../../../core/tree/stored-znode.js'
+import type { PeerDescription } from '../../../host/contracts/join-messages.js'
+import type { Copy } from '../../../host/contracts/loss.js'
+import type { PeerHost } from '../../../host/peer-host.js'
+import { succeeds } from '../../../model/members/lineage.js'
+import { compareLists, type DynamicConfig } from '../../../model/members/member-list.js'
+
+/** @param committed the newest committed list that the member knows */
+export function copyOf(core: PeerHost['core'], self: PeerDescription, committed: DynamicConfig): Copy {
+  const { role, epoch, logged, list, repairing, diverged } = core.status
+  return {
+    incarnation: self.incarnation,
+    address: self.address,
+    role: role === 'looking' || role === 'leading' ? role : 'following',
+    faulty: repairing || diverged,
+    epoch,
+    zxid: logged,
+    time: Math.floor(core.replica.time),
+    unused: isUnused(core.replica),
+    logged: compareLists(list, committed) === 0 || succeeds(committed, list) ? undefined : list,
+  }
+}
+
+/** A deleted znode counts as a write too: it has raised the `cversion` of its parent. */
+export function isUnused({ tree }: Replica): boolean {
+  return SYSTEM_PATHS.every(path => {
+    const [{ version, cversion, aversion }, initial] = [tree.get(path)!, systemZnode(path)]
+    // The ensemble itself creates the znode of its members, and rewrites `/zookeeper/config`.
+    const created = path === '/zookeeper' ? 1 : 0
+    return version <= 0 && cversion <= initial.cversion + created && aversion === initial.aversion
+  })
+}

@@ -1,0 +1,98 @@
+/**
+ * Opens a peer that has `join` or `bootstrap`: finds its id and member list, and opens an ordinary peer with them.
+ * If that fails, directory and transport are released.
+ */
+
+import type { PeerDescription } from '../host/contracts/join-messages.js'
+import type { ResolvedPeerOptions } from '../host/options/peer-options.js'
+import type { LocalPeer } from '../host/running-peer.js'
+import { sameZxid, ZERO } from '../model/zxid.js'
+import { guardLogger } from '../platform/logger.js'
+import { takeTransport } from '../platform/transport/transport.js'
+import type { DataLocation } from '../storage/storage.js'
+import { Admission } from './join/admission.js'
+import type { MemberContext, OpeningContext } from './join/context.js'
+import { discoverer, type LookUp } from './join/discovery.js'
+import { describePeer } from './join/entries.js'
+import { EntryKeeper } from './join/entry-keeper.js'
+import { JoinListener, requester } from './join/exchange.js'
+import { MemberConfigSearch } from './join/member-config-search.js'
+import { OtherEnsembles } from './join/other-ensembles.js'
+import { Recovery } from './join/recovery/recovery.js'
+import type { MemberStore } from './store/member-store.js'
+
+interface JoinDependencies {
+  readonly location: () => Promise<DataLocation>
+  readonly lookUp: LookUp
+  /** Called for a peer with `store`. On virtual time it must load no module, because that takes real time. */
+  readonly memberStore?: () => Promise<MemberStore>
+  /** Opens a peer whose options have an id and a list. */
+  readonly open: (options: ResolvedPeerOptions) => Promise<LocalPeer>
+  readonly waiting?: OpeningContext['waiting']
+}
+
+/** Also opens a peer with `members` and `reconfigEnabled`, because that peer admits joining peers. */
+export async function openJoining(given: ResolvedPeerOptions, dependencies: JoinDependencies): Promise<LocalPeer> {
+  const store = given.store && (await dependencies.memberStore!())
+  const bySeeds = discoverer(given, dependencies.lookUp)
+  const discover = store?.discoverer(bySeeds) ?? bySeeds
+  const ending = new AbortController()
+  const { signal } = ending
+  const seeds = given.join && (async () => (await discover(signal)).addresses)
+  const open = async (options: ResolvedPeerOptions): Promise<LocalPeer> => {
+    const peer = await dependencies.open({ ...options, seeds }).catch(error => {
+      ending.abort()
+      throw error
+    })
+    const abortIfEnded = () => peer.host.lifecycle.state !== 'running' && ending.abort()
+    peer.host.onChange(abortIfEnded)
+    abortIfEnded()
+    return peer
+  }
+  const contextOf = ({ host }: LocalPeer, options: ResolvedPeerOptions, self: PeerDescription): MemberContext => {
+    return { host, options, discover, self, sendRequest: requester(options, () => self), signal }
+  }
+  if (given.join === undefined || given.join.isListed) {
+    const peer = await open(given)
+    new Admission({ host: peer.host, options: given, signal }).open()
+    if (given.join !== undefined) {
+      // The peers that it asks read only its address.
+      const self = describePeer(given, { id: given.id, incarnation: '0'.repeat(32) })
+      new OtherEnsembles(contextOf(peer, given, self)).start()
+    }
+    return peer
+  }
+
+  takeTransport(given.transport)
+  const listener = new JoinListener(given)
+  let loggerFailure: unknown
+  const logger = guardLogger(given.logger, {}, error => {
+    loggerFailure = error
+  })
+  try {
+    const location = await dependencies.location()
+    const { waiting } = dependencies
+    const search = new MemberConfigSearch({ options: given, location, listener, discover, store, logger, waiting })
+    const { incarnation, acceptor, memberConfig } = await search.run()
+    const { id, list } = memberConfig
+    const storage = location.storage(id, incarnation)
+    const options = { ...given, id, config: list, storage, transport: listener }
+    const peer = await open(options)
+    peer.host.loggerFailure ??= loggerFailure
+    const initialVoters = sameZxid(list.version, ZERO) ? acceptor.chosen : undefined
+    const own = { id, incarnation, volatile: location.volatile, process: store?.process }
+    const self = describePeer(options, own, peer.addresses())
+    const context = contextOf(peer, options, self)
+    const recovery = new Recovery(context)
+    const admission = new Admission({ ...context, initialVoters, recovery })
+    recovery.start()
+    admission.open()
+    new OtherEnsembles(context, recovery).start()
+    new EntryKeeper(context, admission).start()
+    await store?.start(context, recovery)
+    return peer
+  } catch (error) {
+    await Promise.all([listener.close(), store?.release()])
+    throw error
+  }
+}

@@ -1,0 +1,260 @@
+/**
+ * The leader uploads each change of its tree within `storeBackupMs`, and at once after a quiet time or for a caller
+ * that waits. uploads/ has what it sends. Beside a member of release 0.4, each upload is a base.
+ */
+
+import type { BackupReadings } from '../../host/contracts/store-status.js'
+import { hasCode, reasonIn } from '../../model/errors.js'
+import { type HealthCause, warningCause } from '../../model/health-causes.js'
+import type { Member } from '../../model/members/ensemble-config.js'
+import type { Zxid } from '../../model/zxid.js'
+import { waitFor } from '../../platform/waits.js'
+import type { BetweenParts } from '../../store/backup-objects.js'
+import { isUnreadable } from '../../store/stored-backups.js'
+import { readsChanges } from './record.js'
+import type { RecordKeeper } from './record-keeper.js'
+import { type StoreContext, StoreTask } from './store-task.js'
+import { compact } from './uploads/backup-layers.js'
+import { hasOldMember, Uploader } from './uploads/uploader.js'
+
+/** Of `storeBackupMs`, this share passes between two backups. The rest is for the upload. */
+const PAUSE_SHARE = 0.6
+/** The latest backup is read back at this interval. */
+const VERIFY_EVERY_MS = 300_000
+/** The etcd of Kubernetes keeps each write for minutes, and has a quota of 2 GiB. */
+const PACED_BYTES_PER_MS = 512
+/** A base of this size takes no longer than changes. */
+const SMALL_BYTES = 64 * 1024
+
+export class BackupKeeper extends StoreTask {
+  readonly #record: RecordKeeper
+  readonly #waiting = new Set<() => void>()
+  /** Undefined unless this peer leads and owns the store. */
+  #uploader: Uploader | undefined
+  /** When the store last had the whole tree. */
+  #currentAt = 0
+  #verifyAt = 0
+  /** The earliest times for the next changes and the next base. */
+  #changesAt = 0
+  #baseAt = 0
+  /** The last round had nothing to upload. */
+  #isQuiet = false
+  /** A round runs, or has failed. A caller that waits must not shorten the back-off. */
+  #isBusy = false
+  #reportedSecretsId: string | undefined
+
+  constructor(context: StoreContext, record: RecordKeeper) {
+    super(context)
+    this.#record = record
+  }
+
+  /** The backup is late, or will not fit for long. */
+  get warning(): HealthCause | undefined {
+    const { options, store } = this.context
+    if (this.#uploader === undefined) return undefined
+    const [limitMs, { maxBytes }] = [2 * options.store!.backupMs, store.backups]
+    const late = `the last backup is more than ${limitMs} ms behind; a crash of all voters would lose the writes since`
+    const large = `the backup takes more than half of the ${maxBytes} bytes that the store allows`
+    if (this.#lagMs > limitMs) return warningCause('backup-late', late)
+    const baseBytes = this.#uploader.latest?.uploads[0]?.bytes ?? 0
+    return baseBytes > maxBytes / 2 ? warningCause('backup-late', large) : undefined
+  }
+
+  get readings(): BackupReadings | undefined {
+    return this.#uploader && { ageMs: this.#lagMs, bytes: this.#uploader.latest?.bytes ?? 0 }
+  }
+
+  /** A leader of release 0.4 could not replace a backup with changes, so such a member votes only after a base. */
+  mayPromote(members: readonly Member[]): boolean {
+    if (this.#record.hasConflict || members.every(each => each.process === undefined || readsChanges(each))) return true
+    return this.#uploader?.mayHaveChanges === false
+  }
+
+  /** See `StoreStatus.whenStored`. */
+  whenStored(zxid: Zxid, signal?: AbortSignal): Promise<boolean> {
+    const { host, options } = this.context
+    const begin = (resolve: (isStored: boolean) => void) => {
+      const check = (): void => {
+        const { role, serving } = host.core.status
+        if (role !== 'leading' || !serving || host.hasStopped) resolve(false)
+        else if (this.#uploader?.has(zxid)) resolve(true)
+      }
+      const unlisten = host.onChange(check)
+      this.#waiting.add(check)
+      check()
+      if (!this.#isBusy && this.#uploader?.has(zxid) === false) this.wake()
+      return () => {
+        unlisten()
+        this.#waiting.delete(check)
+      }
+    }
+    return waitFor<boolean>(options.clock, { signal }, () => false, begin)
+  }
+
+  /** Uploads what the store lacks, as fast as it can. Call it when the core and the rounds have stopped. */
+  async uploadChanges(signal: AbortSignal): Promise<void> {
+    const uploader = this.#ownUploader()
+    await uploader.readIndex(signal)
+    if (uploader.isBehind && (await uploader.uploadChanges(false, signal)) === undefined)
+      await uploader.uploadBase(signal)
+  }
+
+  /** As `uploadChanges`, and leaves one base, from which release 0.4 can start. */
+  async uploadRest(signal: AbortSignal): Promise<void> {
+    const uploader = this.#ownUploader()
+    await uploader.readIndex(signal)
+    // The process may be killed before a large base is complete.
+    if (uploader.isBehind && (uploader.latest?.bytes ?? 0) > SMALL_BYTES) await uploader.uploadChanges(true, signal)
+    if (uploader.isBehind || uploader.mayHaveChanges) await uploader.uploadBase(signal)
+  }
+
+  /** Encrypts the backups again after a change of the secrets, and logs when the whole store has them. */
+  async encrypt(signal: AbortSignal, betweenParts?: BetweenParts): Promise<void> {
+    const { host, store } = this.context
+    for (const error of await store.encryptBackups(signal, betweenParts)) {
+      const action = hasCode(error, 'STORE_DAMAGED') ? 'deletes' : 'keeps'
+      this.warn(warningCause('store-damaged', `${reasonIn(error)}; the leader ${action} that older backup`))
+    }
+    const { secretsId, secretCount: secrets } = store.objects
+    if (secretsId === this.#reportedSecretsId || !store.hasCurrentSecrets) return
+    const isChange = secrets > 1 || this.#reportedSecretsId !== undefined
+    if (isChange) host.logger.info('the store is encrypted for the current secrets', { secrets })
+    this.#reportedSecretsId = secretsId
+  }
+
+  protected override get trigger(): string {
+    const { ownsStore } = this.#record
+    return ownsStore ? `${this.context.host.core.status.epoch} ${hasOldMember(this.context)}` : `${this.#mustCompact}`
+  }
+
+  protected override async run(signal: AbortSignal): Promise<number> {
+    const { clock } = this.context.options
+    if (!this.#record.ownsStore) return this.#follow(signal)
+    const [began, uploader] = [clock.now(), this.#ownUploader()]
+    if (began < this.#changesAt) return this.#whilePaced(uploader, signal)
+    this.#isBusy = true
+    this.#isQuiet = false
+    // Each round reads the index, so a backup that is deleted or damaged is made again.
+    await uploader.readIndex(signal)
+    const isDue = uploader.isBehind || this.#blocksOldMember(uploader)
+    if (isDue && !(await this.#upload(uploader, signal))) return Math.max(0, this.#baseAt - clock.now())
+    this.#stored(began)
+    this.#record.backedUp()
+    // Its promotion may wait for this round.
+    if (hasOldMember(this.context)) this.context.host.publish()
+    await this.#maintain(uploader, signal)
+    this.#isBusy = false
+    if (uploader.isBehind && (!isDue || uploader.isDamaged || this.#waiting.size > 0)) return 0
+    this.#isQuiet = !isDue
+    return Math.max(0, this.#currentAt + this.#pauseMs - clock.now())
+  }
+
+  get #pauseMs(): number {
+    return PAUSE_SHARE * this.context.options.store!.backupMs
+  }
+
+  get #lagMs(): number {
+    return this.#uploader?.isBehind ? this.context.options.clock.now() - this.#currentAt : 0
+  }
+
+  /** A voter that returns with release 0.4 may lead before there is a base. One of the other members then makes it. */
+  get #mustCompact(): boolean {
+    const { host, options, store } = this.context
+    const { serving, leader, appliedList } = host.core.status
+    const leading = appliedList.members.find(({ id }) => id === leader)
+    if (!serving || store.isInDoubt || leading?.process === undefined || readsChanges(leading)) return false
+    return appliedList.members.find(readsChanges)?.id === options.id
+  }
+
+  #blocksOldMember(uploader: Uploader): boolean {
+    return uploader.mayHaveChanges && hasOldMember(this.context)
+  }
+
+  async #follow(signal: AbortSignal): Promise<number> {
+    const { host, store } = this.context
+    // A leader that closes needs its changed paths for the last upload.
+    if (host.lifecycle.state !== 'running') return Number.POSITIVE_INFINITY
+    this.#uploader?.close()
+    this.#uploader = undefined
+    if (this.#mustCompact && (await store.relationTo({}, host.core.status.appliedList, signal)) === 'own')
+      await compact(store.backups, signal)
+    return Number.POSITIVE_INFINITY
+  }
+
+  #ownUploader(): Uploader {
+    const { host, options } = this.context
+    if (this.#uploader?.epoch === host.core.status.epoch) return this.#uploader
+    this.#uploader?.close()
+    this.#currentAt = this.#verifyAt = this.#baseAt = options.clock.now()
+    this.#uploader = new Uploader(this.context, () => {
+      if (!this.#isQuiet) return
+      this.#isQuiet = false
+      this.#currentAt = options.clock.now()
+      this.wake()
+    })
+    return this.#uploader
+  }
+
+  /** False if it takes a base, and the last one is too recent. */
+  async #upload(uploader: Uploader, signal: AbortSignal): Promise<boolean> {
+    const { options, store } = this.context
+    const { clock } = options
+    const pacedMs = (bytes: number) => (store.hasSmallObjects ? bytes / PACED_BYTES_PER_MS : 0)
+    const began = clock.now()
+    const allowsBase = began >= this.#baseAt || this.#blocksOldMember(uploader)
+    const changedBytes = await uploader.uploadChanges(allowsBase, signal)
+    if (changedBytes !== undefined) {
+      this.#changesAt = began + pacedMs(changedBytes)
+      this.#stored(began)
+      if (!allowsBase || !uploader.isBaseDue) return true
+    } else if (!allowsBase) return false
+    const bytes = await uploader.uploadBase(signal, this.#keepingUp(uploader, signal))
+    // A large tree takes at most half of the leader's time.
+    this.#baseAt = clock.now() + Math.max(clock.now() - began, pacedMs(bytes))
+    this.#verifyAt = began + VERIFY_EVERY_MS
+    return true
+  }
+
+  /** After large changes, small ones still go out in time. Resolves with the ms until the next round. */
+  async #whilePaced(uploader: Uploader, signal: AbortSignal): Promise<number> {
+    const { clock } = this.context.options
+    const began = clock.now()
+    if (began >= this.#currentAt + this.#pauseMs) {
+      if (uploader.isBehind && !(await uploader.uploadInline(signal))) return Math.max(0, this.#changesAt - clock.now())
+      this.#stored(began)
+    }
+    return Math.max(0, Math.min(this.#changesAt, this.#currentAt + this.#pauseMs) - clock.now())
+  }
+
+  /** Lets small changes go out in time while a long job runs. */
+  #keepingUp(uploader: Uploader, signal: AbortSignal): BetweenParts {
+    let fits = true
+    return async () => {
+      const now = this.context.options.clock.now()
+      if (!fits || !uploader.isBehind || (this.#waiting.size === 0 && now < this.#currentAt + this.#pauseMs)) return
+      fits = await uploader.uploadInline(signal)
+      if (fits) this.#stored(now)
+    }
+  }
+
+  #stored(at: number): void {
+    this.#currentAt = Math.max(this.#currentAt, at)
+    for (const check of this.#waiting) check()
+  }
+
+  async #maintain(uploader: Uploader, signal: AbortSignal): Promise<void> {
+    const { options, store } = this.context
+    const keepUp = this.#keepingUp(uploader, signal)
+    try {
+      await this.encrypt(signal, keepUp)
+      await store.backups.maintain(signal)
+      if (options.clock.now() < this.#verifyAt) return
+      for (const layer of await store.backups.download('latest', signal)) for await (const _ of layer) await keepUp()
+      this.#verifyAt = options.clock.now() + VERIFY_EVERY_MS
+    } catch (error) {
+      if (!isUnreadable(error)) throw error
+      this.warn(warningCause('store-damaged', `${reasonIn(error)}; the leader uploads it again`))
+      uploader.isDamaged = true
+    }
+  }
+}

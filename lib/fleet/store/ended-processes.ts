@@ -1,0 +1,90 @@
+/**
+ * The leader asks the platform about each process that it does not hear, and acts on a proof of its end (S16).
+ * - It closes the sessions that name that process. Those of release 0.4 and of other processes name none.
+ * - Autopilot removes its member, if that was in memory.
+ * - Only a proof that needs no wait counts, and none while the members may have different stores.
+ */
+import { processOf } from '../../core/session/session-password.js'
+import { judgeEnd } from '../../host/process-end.js'
+import { END_CHECK_MS, STORE_RETRY_MS } from '../../model/timing.js'
+import { backOff } from '../../platform/waits.js'
+import { partsOf } from './record.js'
+import { type StoreContext, StoreTask } from './store-task.js'
+
+/** A process without sessions delays no lock, and its member may stay away for hours. */
+const WITHOUT_SESSIONS_MS = 10_000
+/** With many absent processes, the platform gets about 50 questions a second. */
+const QUESTION_MS = 20
+
+interface Absence {
+  questions: number
+  dueAt: number
+  hasEnded: boolean
+}
+
+export class EndedProcesses extends StoreTask {
+  readonly #hasOneStore: () => boolean
+  /** By the name of the process. */
+  #absent = new Map<string, Absence>()
+
+  constructor(context: StoreContext, hasOneStore: () => boolean) {
+    super(context)
+    this.#hasOneStore = hasOneStore
+  }
+
+  hasEnded(process: string): boolean {
+    return this.#absent.get(process)?.hasEnded === true
+  }
+
+  protected override get trigger(): string {
+    const { core, links } = this.context.host
+    const { role, serving, epoch, list } = core.status
+    return role === 'leading' ? JSON.stringify([serving, epoch, list.version, links.all.length]) : ''
+  }
+
+  protected override async run(signal: AbortSignal): Promise<number> {
+    const { host, options } = this.context
+    const { role, serving, list } = host.core.status
+    if (role !== 'leading' || !serving) {
+      this.#absent.clear()
+      return Number.POSITIVE_INFINITY
+    }
+    const owners = new Set([...host.core.replica.sessions.all()].flatMap(({ password }) => processOf(password) ?? []))
+    const inMemory = list.members.flatMap(({ volatile, process }) => (volatile && process) || [])
+    this.#noteAbsent([...owners, ...inMemory])
+    const due = [...this.#absent].filter(([, { dueAt }]) => dueAt <= options.clock.now())
+    await Promise.all(due.map(([process, absence]) => this.#check(process, absence, owners.has(process), signal)))
+    const waits = Array.from(this.#absent.values(), ({ dueAt }) => Math.max(1, dueAt - options.clock.now()))
+    // A link that falls silent causes no event.
+    return Math.min(...waits, list.members.length > 1 ? END_CHECK_MS : Number.POSITIVE_INFINITY)
+  }
+
+  #noteAbsent(processes: readonly string[]): void {
+    const { host, options, store } = this.context
+    const now = options.clock.now()
+    const liveness = host.core.liveness(now)
+    const linked = new Set(host.links.all.map(({ peer }) => peer))
+    const heard = host.core.status.list.members.filter(({ id }) => linked.has(id) && !liveness.get(id)?.isSilent)
+    const present = new Set([store.process, ...heard.map(({ process }) => process)])
+    const absenceOf = (process: string) => this.#absent.get(process) ?? { questions: 0, dueAt: now, hasEnded: false }
+    this.#absent = new Map(processes.filter(each => !present.has(each)).map(each => [each, absenceOf(each)]))
+  }
+
+  async #check(process: string, absence: Absence, hasSessions: boolean, signal: AbortSignal): Promise<void> {
+    const { host, options } = this.context
+    if (!absence.hasEnded && (await this.#isProven(process, signal))) {
+      absence.hasEnded = true
+      if (hasSessions) host.logger.info('a process has ended, so its sessions end', { process: partsOf(process).id })
+      host.publish()
+    }
+    if (absence.hasEnded && hasSessions) host.push({ kind: 'processEnded', processName: process })
+    // The first pauses are short, because a kernel may close the sockets of a process before it frees its locks.
+    const ms = backOff(absence.questions++, STORE_RETRY_MS, hasSessions ? END_CHECK_MS : WITHOUT_SESSIONS_MS)
+    absence.dueAt = options.clock.now() + Math.max(ms, QUESTION_MS * this.#absent.size)
+  }
+
+  async #isProven(process: string, signal: AbortSignal): Promise<boolean> {
+    const platform = await this.context.store.stateOf(partsOf(process).id, signal)
+    return judgeEnd({ address: 'silent', store: { platform } }) === 'proof' && this.#hasOneStore()
+  }
+}

@@ -1,0 +1,259 @@
+/**
+ * One peer's access to the store: the record, the backups, and the platform's word on processes.
+ * The first `read` opens the adapter, checks its conditional writes, and registers this process.
+ */
+
+import type { ResolvedPeerOptions } from '../../host/options/peer-options.js'
+import type { OpenStore } from '../../host/options/store-options.js'
+import { hasCode, reasonIn } from '../../model/errors.js'
+import { blockingCause, type HealthCause } from '../../model/health-causes.js'
+import { invariant } from '../../model/invariant.js'
+import { bootstrapIdField, bootstrapIdOf } from '../../model/members/lineage.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
+import { storeKeysOf } from '../../platform/auth/store-keys.js'
+import type { BetweenParts } from '../../store/backup-objects.js'
+import { checkConditionalWrites } from '../../store/conditional-writes.js'
+import { type CallCounts, CountedStore } from '../../store/counted-store.js'
+import { DamagedObjectError, EncryptedStore } from '../../store/encrypted-store.js'
+import { knowsAbsence } from '../../store/lock-id.js'
+import type { ProcessState } from '../../store/store.js'
+import { type LayeredBackup, StoredBackups } from '../../store/stored-backups.js'
+import { Nonces } from './comparison/nonces.js'
+import { withLosses } from './losses.js'
+import {
+  decodeRecord,
+  encodeRecord,
+  type FleetRecord,
+  lostBy,
+  partsOf,
+  processName,
+  type RecordContent,
+  type Relation,
+  relationOf,
+} from './record.js'
+
+/** The result of a read. A damaged record has a version and no content. */
+export interface Found {
+  readonly record?: FleetRecord | undefined
+  readonly version?: string | undefined
+  /** It is encrypted with other secrets than the current ones. */
+  readonly hasOtherSecrets?: boolean
+}
+
+const RECORD = 'record'
+const MOVED = 'moved'
+
+/** Calls reject with STORE_FAILED, STORE_SECRET_WRONG, STORE_DAMAGED, DATA_TOO_NEW or ABORTED. */
+export class FleetStore {
+  readonly leaseMs: number | undefined
+  /** Known after the first read. */
+  process: string | undefined
+  /** The last record that was read or written. */
+  last: FleetRecord | undefined
+  /** When a read of the record, or the opening of the store, has last failed. */
+  failedAt: number | undefined
+  /** Whether that was the last read. */
+  isFailing = false
+  /**
+   * Why a voter may have another store (comparison/same-store.ts).
+   * - `unconfirmed`: the voters could not read theirs.
+   * - `mismatch`: a comparison, the record or the remembered URL suggests it.
+   */
+  doubt: 'unconfirmed' | 'mismatch' | undefined
+  /** The version of the object `waited` that this process wrote when it registered, and when (waited-time.ts). */
+  carriedWait: { readonly version: string; readonly at: number } | undefined
+  /** Called after each read and each answered write of the record. */
+  onRecord: ((found: Found) => void) | undefined
+  readonly #options: ResolvedPeerOptions
+  readonly #openStore: OpenStore
+  #adapter: CountedStore | undefined
+  #opened: { readonly objects: EncryptedStore; readonly backups: StoredBackups; readonly nonces: Nonces } | undefined
+  /** The record with the highest generation that this peer has seen. */
+  #newest: FleetRecord | undefined
+  /** The highest generation that it has tried to write. It writes none twice. */
+  #sentGeneration = 0
+  /** The secrets for which this peer has last encrypted the backups, and the record. */
+  #backupsSecretsId: string | undefined
+  #recordSecretsId: string | undefined
+  #hasLockedBackup = false
+  /** The calls on the record that are in flight. */
+  readonly #calls = new Set<{ readonly since: number }>()
+
+  constructor(options: ResolvedPeerOptions, openStore: OpenStore) {
+    this.#openStore = openStore
+    this.#options = options
+    this.leaseMs = options.store!.leaseMs
+  }
+
+  /** Valid after the first read. */
+  get objects(): EncryptedStore {
+    return this.#opened!.objects
+  }
+
+  /** Valid after the first read. */
+  get backups(): StoredBackups {
+    return this.#opened!.backups
+  }
+
+  /** Valid after the first read. */
+  get nonces(): Nonces {
+    return this.#opened!.nonces
+  }
+
+  get isInDoubt(): boolean {
+    return this.doubt !== undefined
+  }
+
+  get calls(): CallCounts | undefined {
+    return this.#adapter?.counts
+  }
+
+  /** Such a store is a database for configuration, and no place for bulk data. */
+  get hasSmallObjects(): boolean {
+    return this.#opened!.objects.maxBytes <= 1024 * 1024
+  }
+
+  /** Whether this peer has encrypted the record, the backups and the copies for exactly the current secrets. */
+  get hasCurrentSecrets(): boolean {
+    const { secretsId } = this.objects
+    return secretsId === this.#recordSecretsId && secretsId === this.#backupsSecretsId && !this.#hasLockedBackup
+  }
+
+  /** For how long the oldest call on the record has had no answer, in ms. */
+  get waitedMs(): number {
+    const [oldest] = this.#calls
+    return oldest === undefined ? 0 : this.#options.clock.now() - oldest.since
+  }
+
+  /** Also rejects with BAD_OPTIONS, if the store is unfit or its client is missing. */
+  async read(signal: AbortSignal): Promise<Found> {
+    try {
+      this.#opened ??= await this.#open(signal)
+      const object = await this.#timed(this.#opened.objects.read(RECORD, signal))
+      const record = object && decodeRecord(object.data)
+      return this.#saw(object ? { record, version: object.version, hasOtherSecrets: object.hasOtherSecrets } : {})
+    } catch (error) {
+      if (error instanceof DamagedObjectError) return this.#saw({ version: error.version })
+      this.failedAt = this.#options.clock.now()
+      this.isFailing = true
+      throw error
+    }
+  }
+
+  /** The newest record seen, if it is of this ensemble. One that was rolled back may lack the last restores. */
+  newestOf(list: DynamicConfig): FleetRecord | undefined {
+    return bootstrapIdOf(this.#newest?.list) === bootstrapIdOf(list) ? this.#newest : undefined
+  }
+
+  /** Replaces what was `found`. Resolves with undefined if another write came first. */
+  async write(found: Found, content: RecordContent, signal: AbortSignal): Promise<FleetRecord | undefined> {
+    // A record that was rolled back is replaced from memory.
+    const seen = this.#newest?.generation ?? 0
+    const lost = found.record?.generation === seen ? lostBy(content, found.record) : undefined
+    invariant(lost === undefined, `a write of the record would lose ${lost}`)
+    this.#sentGeneration = Math.max(this.#sentGeneration, seen) + 1
+    const old = this.newestOf(content.list) ?? found.record
+    const record = { ...withLosses(content, old, this.#options.clock.wall()), generation: this.#sentGeneration }
+    const { secretsId } = this.objects
+    const version = await this.#timed(this.#opened!.objects.write(RECORD, encodeRecord(record), found.version, signal))
+    if (version === undefined) return undefined
+    this.#recordSecretsId = secretsId
+    this.#saw({ record, version })
+    return record
+  }
+
+  /**
+   * Whose store it is, as seen from the ensemble of `own`. Without a record, the backup tells.
+   * A damaged backup tells nothing, and the leader replaces it.
+   */
+  async relationTo({ record }: Found, own: DynamicConfig, signal: AbortSignal): Promise<Relation | 'none'> {
+    if (record !== undefined) return relationOf(record.list, own)
+    const backup = await this.intactBackup(signal)
+    return backup ? relationOf({ version: backup.zxid, ...bootstrapIdField(backup.bootstrapId) }, own) : 'none'
+  }
+
+  /** The latest backup. Undefined also if its index is damaged. */
+  intactBackup(signal: AbortSignal): Promise<LayeredBackup | undefined> {
+    return this.backups.latest(signal).catch(error => {
+      if (hasCode(error, 'STORE_DAMAGED')) return undefined
+      throw error
+    })
+  }
+
+  /** Notes that a fleet moves here. It writes its record only once its leader has this store. */
+  async markMove(signal: AbortSignal): Promise<void> {
+    if (!(await this.hasMove(signal))) await this.objects.write(MOVED, new Uint8Array(), undefined, signal)
+  }
+
+  hasMove(signal: AbortSignal): Promise<boolean> {
+    return this.objects.has(MOVED, signal)
+  }
+
+  /** As `StoredBackups.encryptAgain`, if the secrets have changed since the last call. */
+  async encryptBackups(signal: AbortSignal, betweenParts?: BetweenParts): Promise<unknown[]> {
+    const { secretsId } = this.#opened!.objects
+    if (secretsId === this.#backupsSecretsId) return []
+    const errors = await this.backups.encryptAgain(signal, betweenParts)
+    this.#backupsSecretsId = secretsId
+    this.#hasLockedBackup = errors.some(error => hasCode(error, 'STORE_SECRET_WRONG'))
+    return errors
+  }
+
+  /** Undefined if the platform cannot tell. */
+  async stateOf(id: string, signal: AbortSignal): Promise<ProcessState | undefined> {
+    if (id === '') return undefined
+    // An earlier peer of this process has closed, although the platform says that its container runs.
+    const isFormer = (name: string) => name !== this.process && partsOf(name).id === id
+    if (this.#options.store!.formerProcesses?.some(isFormer)) return 'ended'
+    const state = await this.objects.processes?.stateOf(id, signal)
+    // A lock that is not found may be held elsewhere, and locks know nothing of other platforms' processes.
+    return state === 'missing' && !knowsAbsence(partsOf(this.process!).id, id) ? undefined : state
+  }
+
+  async close(): Promise<void> {
+    await this.#adapter?.close?.()
+  }
+
+  async #open(signal: AbortSignal) {
+    const { clock, transport } = this.#options
+    const { store, secrets, keepsCopies } = this.#options.store!
+    this.#adapter ??= new CountedStore(typeof store === 'string' ? await this.#openStore(store) : store)
+    const keys = secrets && storeKeysOf(secrets)
+    const objects = new EncryptedStore(this.#adapter, { clock, secrets: () => keys ?? transport!.storeKeys!()! })
+    await checkConditionalWrites(this.#adapter, { clock, signal })
+    // The store may have come back empty, and a fleet that runs then needs time to write its record again.
+    if (this.#adapter.wasUnavailable()) this.failedAt = clock.now()
+    this.process ??= processName(await objects.processes?.register(signal), this.leaseMs)
+    const backups = new StoredBackups(objects, clock, { makesCopies: keepsCopies })
+    return { objects, backups, nonces: new Nonces(this.#adapter, this.#options) }
+  }
+
+  #saw(found: Found): Found {
+    this.isFailing = false
+    const { record } = found
+    this.last = record ?? this.last
+    if (record !== undefined && record.generation >= (this.#newest?.generation ?? 0)) this.#newest = record
+    this.onRecord?.(found)
+    return found
+  }
+
+  #timed<T>(answer: Promise<T>): Promise<T> {
+    const call = { since: this.#options.clock.now() }
+    this.#calls.add(call)
+    return answer.finally(() => this.#calls.delete(call))
+  }
+}
+
+/** How `health()` names a failed call. */
+export function causeOfFailure(error: unknown): HealthCause {
+  if (hasCode(error, 'DATA_TOO_LARGE')) return blockingCause('backup-late', reasonIn(error))
+  if (hasCode(error, 'STORE_DAMAGED')) return blockingCause('store-damaged', reasonIn(error))
+  const isOthers = hasCode(error, 'STORE_SECRET_WRONG') || hasCode(error, 'DATA_TOO_NEW')
+  return blockingCause(isOthers ? 'store-conflict' : 'store-unavailable', reasonIn(error))
+}
+
+/** For a peer that opens. It waits for a store that fails, and throws any error that no wait removes. */
+export function waitingCause(error: unknown): HealthCause {
+  if (hasCode(error, 'STORE_FAILED') || hasCode(error, 'ABORTED')) return causeOfFailure(error)
+  throw error
+}

@@ -1,0 +1,159 @@
+/**
+ * All that a peer does with the option `store`, from its start to its stop. docs/internals/store.md has the design.
+ * - Before it opens: restoration.ts and registration.ts.
+ * - While it runs: record-keeper.ts, backup-keeper.ts, tie-breaker.ts, survivor.ts, lost-record.ts, ended-processes.ts.
+ * - For its clients: stored-writes.ts and sessions/.
+ * - At both times, comparison/ makes sure that the other members use the same store.
+ */
+
+import type { MemberState, StoredJoinState } from '../../host/contracts/join-messages.js'
+import type { ResolvedPeerOptions } from '../../host/options/peer-options.js'
+import type { OpenStore } from '../../host/options/store-options.js'
+import type { HealthCause } from '../../model/health-causes.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
+import type { JoiningContext, JoinStore, MemberContext, OpeningContext, Outcome, Stale } from '../join/context.js'
+import type { Discover } from '../join/discovery.js'
+import { addressesIn, type Requester } from '../join/peer-query.js'
+import type { Recovery } from '../join/recovery/recovery.js'
+import { BackupKeeper } from './backup-keeper.js'
+import { EntryCheck } from './comparison/entry-check.js'
+import { hasOtherUrl } from './comparison/remembered-store.js'
+import { StoreCheck } from './comparison/store-check.js'
+import { EndedProcesses } from './ended-processes.js'
+import { FleetStore, type Found, waitingCause } from './fleet-store.js'
+import { LastBackup } from './last-backup.js'
+import { LostRecord } from './lost-record.js'
+import { RecordKeeper } from './record-keeper.js'
+import { register } from './registration.js'
+import { Restoration } from './restoration.js'
+import { guardedChannel } from './sessions/guarded-channel.js'
+import { OutsideSessions } from './sessions/outside-sessions.js'
+import { StoredWrites } from './stored-writes.js'
+import { Survivor } from './survivor.js'
+import { TieBreaker } from './tie-breaker.js'
+
+export class MemberStore implements JoinStore {
+  readonly #store: FleetStore
+  readonly #entry: EntryCheck
+  readonly #restorations = new WeakMap<JoiningContext, Restoration>()
+  #found: Found = {}
+
+  constructor(options: ResolvedPeerOptions, openStore: OpenStore) {
+    this.#store = new FleetStore(options, openStore)
+    this.#entry = new EntryCheck(this.#store)
+  }
+
+  get process(): string | undefined {
+    return this.#store.process
+  }
+
+  get hasRecord(): boolean {
+    return this.#found.record !== undefined
+  }
+
+  /** Adds the addresses of the last record that was read. An ensemble that has ended has none. */
+  discoverer(bySeeds: Discover): Discover {
+    return async signal => {
+      const { addresses, failure } = await bySeeds(signal)
+      const record = this.#store.last
+      const recorded = record === undefined || record.end !== undefined ? [] : addressesIn(record.list)
+      return { addresses: [...new Set([...addresses, ...recorded])], failure }
+    }
+  }
+
+  async read(signal: AbortSignal): Promise<HealthCause | undefined> {
+    try {
+      this.#found = await this.#store.read(signal)
+      return undefined
+    } catch (error) {
+      return waitingCause(error)
+    }
+  }
+
+  begin(context: JoiningContext, members: readonly MemberState[], signal: AbortSignal): Promise<Outcome | undefined> {
+    if (!this.#restorations.has(context)) this.#restorations.set(context, new Restoration(context, this.#store))
+    const { record } = this.#found
+    // A copy that is synchronised again has lost its mark.
+    const found =
+      record && this.#entry.isOnCopy ? { ...this.#found, record: { ...record, retired: true } } : this.#found
+    return this.#restorations.get(context)!.attempt(found, members, signal).catch(waitingCause)
+  }
+
+  refusal(
+    requester: Requester,
+    at: string,
+    list: DynamicConfig,
+    signal: AbortSignal,
+  ): Promise<HealthCause | undefined> {
+    return this.#entry.refusal(requester, at, list, signal).catch(waitingCause)
+  }
+
+  register(context: OpeningContext, member: Required<StoredJoinState>, returns: boolean): Promise<Stale | undefined> {
+    if (hasOtherUrl(context.options, member)) this.#store.doubt ??= 'mismatch'
+    return register(context, this.#store, member, returns, this.#entry)
+  }
+
+  /** The tasks run until the core has stopped, because a member that stops may need a tie-break or a successor. */
+  start(member: MemberContext, recovery: Recovery): Promise<void> {
+    const { host } = member
+    const context = { ...member, store: this.#store }
+    const survivor = new Survivor(context, recovery)
+    const check = new StoreCheck(context)
+    const lost = new LostRecord(context)
+    const record = new RecordKeeper(context, check, replacing => void survivor.follow(replacing))
+    const backups = new BackupKeeper(context, record)
+    const last = new LastBackup(context, record, backups, lost)
+    const ended = new EndedProcesses(context, () => !check.isMixed && !record.hasConflict && !this.#store.isInDoubt)
+    const writes = new StoredWrites(context)
+    const sessions = new OutsideSessions(context)
+    const tasks = [record, backups, writes, new TieBreaker(context), survivor, check, lost, ended, sessions]
+    host.store = {
+      process: this.process,
+      writes,
+      guard: channel => guardedChannel(channel, sessions, host.logger),
+      atExit: exit => last.atExit(exit),
+      mayPromote: members => record.mayPromote(members) && backups.mayPromote(members),
+      readings: () => ({ backup: backups.readings, calls: this.#store.calls }),
+      whenStored: (zxid, signal) => backups.whenStored(zxid, signal),
+      hasEnded: process => ended.hasEnded(process),
+      answer({ nonce, storeLostMs }, from) {
+        if (storeLostMs !== undefined) lost.told(from.address, storeLostMs)
+        return nonce === undefined ? undefined : check.answer(nonce, from)
+      },
+      isRestoredElsewhere: (at, list) => check.isRestoredElsewhere(at, list),
+      get canPromote() {
+        return record.failure === undefined
+      },
+      get breaksTies() {
+        return !record.hasOutsiders && !record.hasConflict && !context.store.isInDoubt
+      },
+      get causes() {
+        const failure = tasks.map(task => task.failure).find(Boolean)
+        const waits = survivor.waits && { ...survivor.waits, blocking: false }
+        return [failure, lost.cause, check.warning, ...record.causes, backups.warning, waits, writes.warning].filter(
+          cause => cause !== undefined,
+        )
+      },
+    }
+    const stopping = new AbortController()
+    let running: Promise<unknown> | undefined
+    let closing: Promise<void> | undefined
+    const close = async (): Promise<void> => {
+      stopping.abort()
+      await running
+      await last.finish().finally(() => this.release())
+    }
+    return host.openEndpoint({
+      closesLast: true,
+      async open() {
+        running = Promise.all(tasks.map(task => task.repeat(stopping.signal)))
+      },
+      close: () => (closing ??= close()),
+    })
+  }
+
+  /** From then on, the platform may say that this process has ended. */
+  release(): Promise<void> {
+    return this.#store.close()
+  }
+}

@@ -1,0 +1,264 @@
+/**
+ * The leader's work on the record: it reads it again and again, and writes it when it differs.
+ * - It never writes over a later epoch, an ensemble that has replaced its own, or the record of another fleet.
+ * - A member may get a vote only after an answered write of this leadership has named it.
+ * - With `storeLeaseMs`, each answered write extends the core's lease from the time at which it began.
+ */
+
+import { entriesIn } from '../../host/links/known-members.js'
+import { submitChange } from '../../host/members/member-changes.js'
+import { type HealthCause, warningCause } from '../../model/health-causes.js'
+import { type Member, votersOf } from '../../model/members/ensemble-config.js'
+import { bootstrapIdOf } from '../../model/members/lineage.js'
+import { STORE_SINCE } from '../../model/messages/peer-protocol.js'
+import { RECORD_READ_MS, STORE_RETRY_MS } from '../../model/timing.js'
+import { isAfter, sameZxid, ZERO } from '../../model/zxid.js'
+import type { StoreCheck } from './comparison/store-check.js'
+import type { Found } from './fleet-store.js'
+import {
+  type Damage,
+  leaderContent,
+  leaseEnd,
+  namedDuring,
+  type Promotion,
+  reviewPromotion,
+  reviewRecord,
+} from './leader-rules.js'
+import { type FleetRecord, leasesOutlive, partsOf, type RecordContent, relationOf } from './record.js'
+import { sessionFacts } from './sessions/kept-sessions.js'
+import { type StoreContext, StoreTask } from './store-task.js'
+
+/** One leadership of this peer. */
+interface Leadership {
+  readonly epoch: number
+  /** The voters that every write since the last answered one has named. */
+  named: ReadonlySet<string>
+  promoted?: Promotion
+  hasWritten: boolean
+}
+
+const FOLLOWER_READ_MS = 5000
+/** A repaired record stays in `health()` this long. */
+const DAMAGE_SHOWN_MS = 60_000
+
+export class RecordKeeper extends StoreTask {
+  /** The record is this leader's, so the backups are too. */
+  ownsStore = false
+  readonly #superseded: (record: FleetRecord) => void
+  readonly #check: Pick<StoreCheck, 'isMixed'>
+  #leadership: Leadership | undefined
+  /** The last record of this ensemble. It stands in for one that is lost. */
+  #known: FleetRecord | undefined
+  #conflict: HealthCause | undefined
+  #damage: { readonly cause: HealthCause; readonly at: number } | undefined
+  #ended = new Set<string>()
+  /** Since when the platform has not reported a former member's process as running. */
+  #absentSince = new Map<string, number>()
+  #hasBackup = false
+  #hasRetired = false
+
+  constructor(context: StoreContext, check: Pick<StoreCheck, 'isMixed'>, superseded: (record: FleetRecord) => void) {
+    super(context)
+    this.#check = check
+    this.#superseded = superseded
+    this.#known = context.store.last
+  }
+
+  get causes(): readonly HealthCause[] {
+    const isRecent = this.#damage !== undefined && this.context.options.clock.now() < this.#damage.at + DAMAGE_SHOWN_MS
+    return [this.#conflict, isRecent ? this.#damage!.cause : undefined].filter(cause => cause !== undefined)
+  }
+
+  get hasConflict(): boolean {
+    return this.#conflict !== undefined
+  }
+
+  /** A member without this store may go on after the last member with it has ended. */
+  get hasOutsiders(): boolean {
+    const { core, links } = this.context.host
+    if (this.#check.isMixed) return true
+    const isOld = ({ protocolHighest }: { protocolHighest: number }) => protocolHighest < STORE_SINCE
+    return entriesIn(core.status.appliedList).some(({ process }) => process === undefined) || links.all.some(isOld)
+  }
+
+  /** In another fleet's store, no record limits the votes. */
+  mayPromote(members: readonly Member[]): boolean {
+    const leadership = this.#current()
+    const incarnations = members.flatMap(({ incarnation }) => incarnation ?? [])
+    if (leadership === undefined || this.#conflict !== undefined) return this.#conflict !== undefined
+    const { list } = this.context.host.core.status
+    const verdict = reviewPromotion(leadership.named, leadership.promoted, { incarnations, list })
+    leadership.promoted = verdict.promoted
+    if (verdict.mustWrite) this.wake()
+    return verdict.isAllowed
+  }
+
+  backedUp(): void {
+    if (!this.#hasBackup) this.wake()
+    this.#hasBackup = true
+  }
+
+  /** The record that this leader would write over `record`. */
+  contentAfter(record: FleetRecord | undefined): RecordContent {
+    return this.#content(record ?? this.#known, { epoch: this.context.host.core.status.epoch })
+  }
+
+  protected override get trigger(): string {
+    const { role, epoch, serving, list, appliedList } = this.context.host.core.status
+    if (role !== 'leading') return `${serving && this.#isVoter} ${serving && this.hasOutsiders}`
+    return JSON.stringify([epoch, serving, list.version, !list.former, appliedList.version, !appliedList.former])
+  }
+
+  protected override async run(signal: AbortSignal): Promise<number> {
+    const { host, store } = this.context
+    const leadership = this.#current()
+    if (leadership === undefined) return this.#follow(signal)
+    if (!host.core.status.serving && store.leaseMs === undefined) return Number.POSITIVE_INFINITY
+    const found = await store.read(signal)
+    const isWritten = await this.#review(found, leadership, signal)
+    if (!isWritten) return STORE_RETRY_MS
+    await this.#closeClaim(found.record, leadership)
+    await this.#checkFormerProcesses(signal)
+    return Math.min(RECORD_READ_MS, (store.leaseMs ?? Number.POSITIVE_INFINITY) / 4)
+  }
+
+  #current(): Leadership | undefined {
+    const { role, epoch } = this.context.host.core.status
+    if (role !== 'leading' || this.#leadership?.epoch !== epoch) {
+      this.#leadership = role === 'leading' ? { epoch, named: new Set(), hasWritten: false } : undefined
+      this.#absentSince.clear()
+      this.#ended.clear()
+      this.ownsStore = false
+      this.#conflict = undefined
+    }
+    return this.#leadership
+  }
+
+  /** Resolves with false if another write came first. */
+  async #review(found: Found, leadership: Leadership, signal: AbortSignal): Promise<boolean> {
+    const { host, store } = this.context
+    const list = host.links.known.committed ?? host.core.status.appliedList
+    // The first leader of a fleet that began by `join` has no bootstrap id yet, and no record that could end it.
+    if (bootstrapIdOf(list) === undefined) return this.#renewLease(this.context.options.clock.now())
+    const relation = await store.relationTo(found, list, signal)
+    if (this.#current() !== leadership) return false
+    const verdict = reviewRecord({ found, relation, known: this.#known, epoch: leadership.epoch })
+    if (verdict.kind === 'conflict') return this.#reportConflict()
+    this.#conflict = undefined
+    if (verdict.kind === 'superseded') this.#superseded(verdict.by)
+    if (verdict.kind !== 'write') return true
+    if (verdict.damage !== undefined) this.#reportDamage(verdict.damage)
+    this.#known = verdict.base
+    return this.#write(found, verdict.base, leadership, signal)
+  }
+
+  async #write(found: Found, base: FleetRecord | undefined, leadership: Leadership, signal: AbortSignal) {
+    const { host, store, options } = this.context
+    const { serving } = host.core.status
+    // A leader that is not established may lack a list of its predecessor. It only renews its lease.
+    const content = serving || base === undefined ? this.#content(base, leadership) : base
+    const isSame = base === found.record && JSON.stringify(content) === JSON.stringify(base)
+    if (isSame && leadership.hasWritten && !found.hasOtherSecrets && store.leaseMs === undefined) return true
+    const began = options.clock.now()
+    leadership.named = namedDuring(leadership.named, content)
+    leadership.hasWritten = false
+    const written = await store.write(found, content, signal)
+    if (written === undefined) return false
+    this.#known = written
+    if (serving && this.#current() === leadership) {
+      Object.assign(leadership, { named: new Set(written.voters), hasWritten: true })
+      this.ownsStore = true
+      host.publish()
+    }
+    return this.#renewLease(began)
+  }
+
+  #content(base: FleetRecord | undefined, { epoch, promoted }: Pick<Leadership, 'epoch' | 'promoted'>): RecordContent {
+    const { host, options } = this.context
+    const { list, appliedList } = host.core.status
+    return leaderContent(base, {
+      epoch,
+      list,
+      appliedList,
+      promoted,
+      ended: this.#ended,
+      sessionMs: options.protocol.sessionTimeoutMaxMs,
+      hasBackup: this.#hasBackup,
+      hasOutsiders: this.hasOutsiders,
+      hasClientPort: leasesOutlive(options),
+      ...sessionFacts(base, host.core.replica),
+    })
+  }
+
+  /** A member that was removed while it ran may return, and get a lease before the record has it again. */
+  async #checkFormerProcesses(signal: AbortSignal): Promise<void> {
+    const listed = new Set(entriesIn(this.context.host.core.status.list).map(({ incarnation }) => incarnation))
+    const former = (this.#known?.processes ?? []).filter(({ incarnation }) => !listed.has(incarnation))
+    const states = await Promise.all(former.map(each => this.context.store.stateOf(partsOf(each.process).id, signal)))
+    const [now, before] = [this.context.options.clock.now(), this.#absentSince]
+    this.#absentSince = new Map()
+    this.#ended = new Set()
+    for (const [index, { process }] of former.entries()) {
+      if (states[index] === 'running') continue
+      const since = before.get(process) ?? now
+      this.#absentSince.set(process, since)
+      // Without a proof of its end, it may hold a lease for one more session timeout.
+      if (states[index] === 'ended' || now - since >= this.#known!.sessionMs) this.#ended.add(process)
+    }
+  }
+
+  /** A claim that was not used would keep the other voter from winning the next tie-break. Any later list closes it. */
+  async #closeClaim(record: FleetRecord | undefined, leadership: Leadership): Promise<void> {
+    const { host, options } = this.context
+    const { list, appliedList, serving } = host.core.status
+    const isOpen = !isAfter(list.version, record?.tieBreak?.logged ?? ZERO)
+    if (!isOpen || !serving || !leadership.hasWritten || host.core.suspects) return
+    if (!sameZxid(list.version, appliedList.version)) return
+    const change = submitChange(host, options, { version: list.version }, { timeout: RECORD_READ_MS })
+    change.catch(error => host.logger.debug('a claim for a tie-break stays open', { error }))
+  }
+
+  get #isVoter(): boolean {
+    const { host, options } = this.context
+    return votersOf(host.core.status.list).has(options.id)
+  }
+
+  /**
+   * A voter reads the record too, so that it knows of the store's trouble before it leads. And the leader may be a
+   * member without the store, so any other member says once that the record may become stale.
+   */
+  async #follow(signal: AbortSignal): Promise<number> {
+    const { host, store } = this.context
+    const { serving, appliedList } = host.core.status
+    const mustRetire = this.hasOutsiders && !this.#hasRetired
+    this.#hasRetired &&= this.hasOutsiders
+    if (!serving || !(mustRetire || this.#isVoter)) return Number.POSITIVE_INFINITY
+    const found = await store.read(signal)
+    const record = found.record && relationOf(found.record.list, appliedList) === 'own' ? found.record : undefined
+    if (record !== undefined && record.generation > (this.#known?.generation ?? 0)) this.#known = record
+    if (mustRetire && record?.retired !== true && record !== undefined)
+      if ((await store.write(found, { ...record, retired: true }, signal)) === undefined) return STORE_RETRY_MS
+    this.#hasRetired ||= mustRetire
+    return FOLLOWER_READ_MS
+  }
+
+  #renewLease(began: number): true {
+    const { host, store } = this.context
+    if (store.leaseMs !== undefined) host.push({ kind: 'leaseRenewed', until: leaseEnd(began, store.leaseMs) })
+    return true
+  }
+
+  #reportConflict(): true {
+    const cause = warningCause('store-conflict', 'the store belongs to another fleet, so this one has no backups there')
+    if (this.#conflict === undefined) this.warn(cause)
+    this.#conflict = cause
+    this.ownsStore = false
+    return true
+  }
+
+  #reportDamage(what: Damage): void {
+    const cause = warningCause('store-damaged', `the record in the store was ${what}; the leader writes it again`)
+    this.#damage = { cause, at: this.context.options.clock.now() }
+    this.warn(cause)
+  }
+}

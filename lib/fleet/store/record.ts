@@ -1,0 +1,184 @@
+/**
+ * The record of a fleet in its store, and what it means for a member. docs/internals/store.md has the rules, and
+ * docs/internals/format.md the format. Fields of later releases are kept.
+ */
+
+import type { ResolvedPeerOptions } from '../../host/options/peer-options.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import { type Member, votersOf } from '../../model/members/ensemble-config.js'
+import { bootstrapIdOf, originOf, succeeds } from '../../model/members/lineage.js'
+import { type DynamicConfig, hasShape, isDynamicConfig, isText, parseAs } from '../../model/members/member-list.js'
+import type { LossyRestore } from '../../model/messages/durability.js'
+import { isAfter, isZxid, ZERO, type Zxid } from '../../model/zxid.js'
+
+export interface FleetRecord {
+  /** Grows with each write. A store's own version may repeat with the content. */
+  readonly generation: number
+  /** A committed list. */
+  readonly list: DynamicConfig
+  /** Of the last leader that has written. */
+  readonly epoch: number
+  /** The incarnations that have a vote, or may get one. */
+  readonly voters: readonly string[]
+  /** Of the members, and of former members that may still run. */
+  readonly processes: readonly MemberProcess[]
+  /** The longest session timeout that any member grants. */
+  readonly sessionMs: number
+  /** `logged` is the version of the last list in the winner's log. */
+  readonly tieBreak?: { readonly winner: string; readonly logged: Zxid } | undefined
+  /** The ensemble has ended. Leases may last for `sessionMs`. Only the member `by` may continue from its disk. */
+  readonly end?: { readonly by?: string; readonly sessionMs: number } | undefined
+  /** A backup was made, so a store without one has lost it. */
+  readonly hasBackup?: boolean | undefined
+  /** Directories from before this epoch may have writes that the fleet has lost. */
+  readonly lossEpoch?: number | undefined
+  /** See losses.ts. */
+  readonly losses?: readonly LossyRestore[] | undefined
+  /** The record may be stale: a member has no store or another one, or one without a leader has repaired it. */
+  readonly retired?: boolean | undefined
+  /** When a restore has begun this ensemble, in ms since 1970. */
+  readonly beganAt?: number | undefined
+  /** A member of this ensemble has or has had a client port, or `keepSessionTimeout`. */
+  readonly hasClientPort?: boolean | undefined
+  /** The sessions of other processes that may hold leases. */
+  readonly sessions?: readonly RecordedSession[] | undefined
+}
+
+export interface RecordedSession {
+  readonly id: string
+  readonly timeoutMs: number
+  /** A replica that has applied this zxid, and lacks the session, has seen it end. */
+  readonly zxid: Zxid
+  /** The incarnation of the member that has written the entry. */
+  readonly by?: string | undefined
+}
+
+export interface MemberProcess {
+  readonly incarnation: string
+  readonly process: string
+}
+
+export type RecordContent = Omit<FleetRecord, 'generation'>
+
+/** Another ensemble, as seen from one's own. A `successor` has replaced it. */
+export type Relation = 'own' | 'successor' | 'predecessor' | 'foreign'
+
+/** The last leader may have been elected just before it could write the record. */
+export const UNRECORDED_EPOCHS = 2
+
+/** A client address that stands for no port (sessions/placeholder-port.ts). */
+export const PLACEHOLDER_ADDRESS = 'leases.invalid:1'
+/**
+ * Release 0.4 ignores `sessions` and `hasClientPort`, but waits for a process whose end it cannot prove.
+ * Only the encoded record has this one.
+ */
+const PLACEHOLDER_PROCESS: MemberProcess = { incarnation: 'clients', process: '0:' }
+
+const FORMAT = 1
+
+export function encodeRecord(record: FleetRecord): Uint8Array {
+  const mayHaveLeases = record.end === undefined && (record.hasClientPort || record.sessions !== undefined)
+  const processes = mayHaveLeases ? [...record.processes, PLACEHOLDER_PROCESS] : record.processes
+  return new TextEncoder().encode(JSON.stringify({ format: FORMAT, ...record, processes }))
+}
+
+/** Undefined for bytes that are no record. Throws DATA_TOO_NEW. */
+export function decodeRecord(bytes: Uint8Array): FleetRecord | undefined {
+  const hasFormat = (value: unknown): value is { format: number } => hasShape(value, { format: isCount }, {})
+  const { format, ...record } = parseAs(hasFormat, new TextDecoder().decode(bytes)) ?? { format: FORMAT }
+  if (format > FORMAT)
+    throw new ZooKeeperError('DATA_TOO_NEW', `the record in the store has format ${format}. Use a later release`)
+  if (!isRecord(record)) return undefined
+  return { ...record, processes: record.processes.filter(each => each.incarnation !== PLACEHOLDER_PROCESS.incarnation) }
+}
+
+const isCount = (value: unknown) => Number.isSafeInteger(value) && (value as number) >= 0
+const all = (fits: (value: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(fits)
+
+function isRecord(value: unknown): value is FleetRecord {
+  const required = {
+    generation: isCount,
+    list: isDynamicConfig,
+    epoch: isCount,
+    voters: all(isText),
+    processes: all(each => hasShape(each, { incarnation: isText, process: isText }, {})),
+    sessionMs: isCount,
+  }
+  return hasShape(value, required, {
+    tieBreak: each => hasShape(each, { winner: isText, logged: isZxid }, {}),
+    end: each => hasShape(each, { sessionMs: isCount }, { by: isText }),
+    lossEpoch: isCount,
+    losses: all(each => hasShape(each, { kept: isZxid, epoch: isCount }, { at: Number.isFinite })),
+    beganAt: Number.isFinite,
+    sessions: all(each => hasShape(each, { id: isText, timeoutMs: isCount, zxid: isZxid }, { by: isText })),
+  })
+}
+
+/** Of two recoveries from one ensemble, the later one counts as the successor. */
+export function relationOf(other: Pick<DynamicConfig, 'version' | 'founding'>, own: DynamicConfig): Relation {
+  if (bootstrapIdOf(other) === bootstrapIdOf(own)) return 'own'
+  if (succeeds(other, own)) return 'successor'
+  if (succeeds(own, other)) return 'predecessor'
+  if (originOf(other) !== originOf(own)) return 'foreign'
+  return isAfter(other.version, own.version) ? 'successor' : 'predecessor'
+}
+
+/** What `next` loses of the record that it replaces, although every writer must keep it. Undefined if nothing. */
+export function lostBy(next: RecordContent, old: FleetRecord): string | undefined {
+  const relation = relationOf(old.list, next.list)
+  if (relation === 'predecessor') return undefined
+  if (relation !== 'own') return relation === 'foreign' ? 'another fleet' : 'a later ensemble'
+  if (next.epoch < old.epoch) return 'a later epoch'
+  if (next.sessionMs < old.sessionMs) return 'the longest session timeout'
+  if (old.hasBackup && !next.hasBackup) return 'the mark of a backup'
+  if (old.hasClientPort && !next.hasClientPort && next.end === undefined) return 'the mark of a client port'
+  if (old.lossEpoch !== undefined && next.lossEpoch === undefined) return 'the epoch of a loss'
+  const [claim, nextClaim] = [old.tieBreak, next.tieBreak]
+  if (claim && nextClaim?.winner !== claim.winner && !isAfter(nextClaim?.logged ?? ZERO, claim.logged)) return 'a claim'
+  if (votingIncarnations(next.list).some(each => old.voters.includes(each) && !next.voters.includes(each)))
+    return 'a voter'
+  const losesProcess = ({ incarnation = '', process }: Member) =>
+    process !== undefined && processIn(old, incarnation) !== undefined && processIn(next, incarnation) === undefined
+  return next.end === undefined && next.list.members.some(losesProcess) ? 'the process of a member' : undefined
+}
+
+/** For a joint configuration, those of both sets. */
+export function votingIncarnations({ members, former = [] }: DynamicConfig): readonly string[] {
+  return [members, former].flatMap(set => {
+    const voters = votersOf({ members: set })
+    return set.filter(({ id }) => voters.has(id)).flatMap(({ incarnation }) => incarnation ?? [])
+  })
+}
+
+/** For `hasClientPort`: whether other processes may work under leases of this member after its end. */
+export function leasesOutlive({ clientPort, protocol }: Pick<ResolvedPeerOptions, 'clientPort' | 'protocol'>): boolean {
+  return clientPort !== undefined || protocol.keepSessionTimeout
+}
+
+export function listsClientPort({ clientAddress, secureClientAddress }: Member): boolean {
+  const address = clientAddress ?? secureClientAddress
+  return address !== undefined && address !== PLACEHOLDER_ADDRESS
+}
+
+export function processIn({ processes }: Pick<FleetRecord, 'processes'>, incarnation: string): string | undefined {
+  return processes.find(each => each.incarnation === incarnation)?.process
+}
+
+/**
+ * The name of a process in the member list and in the record.
+ * @param id from the platform, if that proves the end of a process
+ * @example processName('shop-0', 20_000) // '+20000:shop-0'
+ */
+export function processName(id = '', leaseMs = 0): string {
+  return `+${leaseMs}:${id}`
+}
+
+/** Whether a member can read a backup with changes. Release 0.4 writes no `+`, and reads it as the lease's sign. */
+export function readsChanges({ process }: Pick<Member, 'process'>): boolean {
+  return process?.startsWith('+') === true
+}
+
+export function partsOf(process: string): { readonly id: string; readonly leaseMs: number } {
+  const colon = process.indexOf(':')
+  return { id: process.slice(colon + 1), leaseMs: Number(process.slice(0, colon)) || 0 }
+}

@@ -1,0 +1,128 @@
+/**
+ * Makes sure that the record has a member's process before that member opens.
+ * - A directory's former process has provably ended. So a member that returns writes its new one, or another instance
+ *   could restore the fleet beside it.
+ * - A new member waits briefly for its leader to write it. Many that start together then cause few writes.
+ */
+
+import type { MemberConfig, StoredJoinState } from '../../host/contracts/join-messages.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import { bootstrapIdOf } from '../../model/members/lineage.js'
+import { STORE_RETRY_MS } from '../../model/timing.js'
+import type { Clock } from '../../platform/clock.js'
+import { backOff, jitter, pause, within } from '../../platform/waits.js'
+import type { OpeningContext, Stale } from '../join/context.js'
+import { entryOf } from '../join/entries.js'
+import { waitLog } from '../join/wait-log.js'
+import type { EntryCheck } from './comparison/entry-check.js'
+import { type FleetStore, waitingCause } from './fleet-store.js'
+import { type FleetRecord, leasesOutlive, processIn, type RecordContent, type Relation } from './record.js'
+import { keepingWaitedTime } from './waited-time.js'
+
+export interface RegistrationFacts {
+  readonly record: FleetRecord | undefined
+  readonly relation: Relation | 'none'
+  readonly incarnation: string
+  readonly memberConfig: MemberConfig
+  readonly process: string
+  readonly hasClientPort: boolean
+  /** Only the leader's write can show that this is its store. */
+  readonly needsLeaderWrite?: boolean
+  /** False while a new member leaves the write to its leader. */
+  readonly writes: boolean
+}
+
+/** With a record, the member opens once it has written that. */
+export type Registration = 'open' | 'again' | 'foreign' | Stale | RecordContent
+
+const LEADER_WRITES_MS = 1000
+/** A store that lacks a new member after this time is not its leader's. */
+const LEADER_WRITES_MS_MAX = 10_000
+const PAUSE_MS_MAX = 500
+
+/** Rejects with ENSEMBLE_MISMATCH, ABORTED, OPERATION_TIMEOUT, or an error of the store that no wait removes. */
+export function register(
+  { options, logger, waiting }: OpeningContext,
+  store: FleetStore,
+  member: Required<StoredJoinState>,
+  isReturning: boolean,
+  check: Pick<EntryCheck, 'needsLeaderWrite' | 'missedLeaderWrite'>,
+): Promise<Stale | undefined> {
+  const { clock, random } = options
+  const { timeoutMs, signal: outer } = options.join!
+  const writesAt = clock.now() + (isReturning ? 0 : LEADER_WRITES_MS)
+  const needsLeaderWrite = !isReturning && check.needsLeaderWrite
+  const hasClientPort = leasesOutlive(options)
+  const log = waitLog(clock, logger, 'waiting for the store')
+  return within(clock, timeoutMs, outer, async signal => {
+    for (let attempt = 0; !signal.aborted; attempt++) {
+      try {
+        const outcome = await tryRegister(
+          store,
+          clock,
+          { ...member, hasClientPort, needsLeaderWrite, writes: clock.now() >= writesAt },
+          signal,
+        )
+        // A new member has found a fleet that runs, whose leader reports the conflict.
+        if (outcome === 'foreign' && isReturning) throw foreign()
+        if (outcome === 'foreign' || outcome === 'open') return undefined
+        if (outcome !== 'again') return outcome
+        if (needsLeaderWrite && clock.now() >= writesAt + LEADER_WRITES_MS_MAX) {
+          check.missedLeaderWrite(clock.now())
+          return 'displaced'
+        }
+      } catch (error) {
+        const cause = waitingCause(error)
+        log(cause)
+        waiting?.(cause)
+      }
+      const ms = backOff(attempt, STORE_RETRY_MS, PAUSE_MS_MAX)
+      await pause(clock, Math.ceil(ms / 2 + jitter(ms / 2, random)), signal)
+    }
+    if (outer?.aborted)
+      throw new ZooKeeperError('ABORTED', 'aborted while waiting for the store', { cause: outer.reason })
+    throw new ZooKeeperError('OPERATION_TIMEOUT', `the store has not answered within ${timeoutMs} ms`)
+  })
+}
+
+async function tryRegister(
+  store: FleetStore,
+  clock: Clock,
+  member: Omit<RegistrationFacts, 'record' | 'relation' | 'process'>,
+  signal: AbortSignal,
+): Promise<Exclude<Registration, RecordContent>> {
+  const found = await store.read(signal)
+  const { list } = member.memberConfig
+  // An initial voter that has never served belongs to no ensemble yet.
+  if (bootstrapIdOf(list) === undefined) return 'open'
+  const relation = await store.relationTo(found, list, signal)
+  const verdict = reviewRegistration({ ...member, record: found.record, relation, process: store.process! })
+  if (typeof verdict === 'string') return verdict
+  const write = () => store.write(found, verdict, signal)
+  return (await keepingWaitedTime(store, clock, found.record!, member.incarnation, signal, write)) ? 'open' : 'again'
+}
+
+/** The last voter takes back its own end when it returns. */
+export function reviewRegistration(facts: RegistrationFacts): Registration {
+  const { record, relation, incarnation, process } = facts
+  const { id, list } = facts.memberConfig
+  if (relation === 'foreign') return relation
+  if (record === undefined) return relation === 'successor' ? 'superseded' : 'open'
+  const hasEnded = relation === 'own' && record.end !== undefined && record.end.by !== incarnation
+  const isLeftOut = relation === 'successor' && (record.end ?? !entryOf(record.list, { id, incarnation }))
+  if (hasEnded || isLeftOut) return list.version.epoch < (record.lossEpoch ?? 0) ? 'superseded' : 'displaced'
+  if (facts.needsLeaderWrite && processIn(record, incarnation) === undefined) return 'again'
+  const addsClientPort = facts.hasClientPort && !record.hasClientPort
+  if (!facts.writes && !addsClientPort) return processIn(record, incarnation) === process ? 'open' : 'again'
+  const others = record.processes.filter(each => each.incarnation !== incarnation)
+  const processes = [...others, { incarnation, process }]
+  return { ...record, processes, end: undefined, ...(addsClientPort && { hasClientPort: true }) }
+}
+
+function foreign(): ZooKeeperError {
+  return new ZooKeeperError(
+    'ENSEMBLE_MISMATCH',
+    'the data directory and the store belong to different fleets. Name the store of this directory, or start with an ' +
+      'empty directory to join the fleet of the store',
+  )
+}

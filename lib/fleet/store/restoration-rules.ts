@@ -1,0 +1,99 @@
+/**
+ * What a peer without data may do with the store when no member serves, as pure functions. restoration.ts performs it.
+ * - It begins empty only if the store says that there never was a backup.
+ * - An operator's token stands in for a proof, a lost record or a damaged backup. It names one state of the store.
+ */
+
+import type { MemberState } from '../../host/contracts/join-messages.js'
+import { CRC_START, crcText, crcValue } from '../../model/crc32.js'
+import { blockingCause, type HealthCause } from '../../model/health-causes.js'
+import { bootstrapIdField, bootstrapIdOf, originOf } from '../../model/members/lineage.js'
+import { RECORD_REPAIR_MS } from '../../model/timing.js'
+import { formatZxid, ZERO } from '../../model/zxid.js'
+import type { StoredBackup } from '../../store/stored-backups.js'
+import type { Found } from './fleet-store.js'
+import { type FleetRecord, relationOf } from './record.js'
+
+export interface RestorationFacts {
+  readonly found: Found
+  readonly backup: StoredBackup | undefined
+  /** A fleet has begun to move to this store. */
+  readonly hasMove: boolean
+  /** The data directory has restored data. */
+  readonly hasData: boolean
+  /** The options let this peer begin a fleet by the store alone. */
+  readonly mayBegin: boolean
+  /** The option `recover`. */
+  readonly recover: string | undefined
+  /** The ms since this peer last saw the store fail, or have a record. Infinite if it never has. */
+  readonly emptyMs: number
+}
+
+/**
+ * - `bootstrap`: the rules of a fleet without a store apply.
+ * - `refuse`: the directory and the store both have data.
+ * - `begin`: write the record now.
+ * - `replace`: write it once the voters have ended (replacement.ts).
+ * - A cause: wait.
+ */
+export type RestorationStep = 'bootstrap' | 'refuse' | 'begin' | 'replace' | HealthCause
+
+export function restorationStep(facts: RestorationFacts): RestorationStep {
+  const { found, backup, hasMove, hasData, mayBegin, recover, emptyMs } = facts
+  if (found.version === undefined && backup === undefined) {
+    if (hasMove && !hasData) return blockingCause('store-conflict', HAS_NOT_MOVED, BACK_TO_OLD_STORE)
+    if (emptyMs < RECORD_REPAIR_MS) return blockingCause('store-waits', MAY_BE_EMPTIED)
+    return mayBegin && !hasData ? 'begin' : 'bootstrap'
+  }
+  if (hasData) return 'refuse'
+  const token = tokenOf(found, backup)
+  return recover === token ? 'begin' : (whyNotRestored(found, backup, token) ?? 'replace')
+}
+
+const HAS_NOT_MOVED =
+  'a fleet has begun to move to this store, and its data have not arrived. None of its members answers'
+const BACK_TO_OLD_STORE =
+  'If it runs, check VIVARIUM_JOIN. If it has crashed, start it with its old store, which has the data. ' +
+  'To begin empty, delete all objects of this store'
+const MAY_BE_EMPTIED =
+  'the store is empty, and may just have lost its objects. ' +
+  `A fleet that runs gets ${RECORD_REPAIR_MS / 1000} s to write its record again, before this instance begins empty`
+
+/** Whether a member that answers has a copy of the present ensemble. The fleet then goes on from that. */
+export function hasSurvivor(record: FleetRecord | undefined, members: readonly MemberState[]): boolean {
+  const isReplaced = ({ list }: MemberState) => record !== undefined && relationOf(record.list, list) === 'successor'
+  return members.some(each => !isReplaced(each) && !each.copy?.faulty && each.copy?.epoch !== 0)
+}
+
+/** A reason that no proof and no wait can remove. */
+function whyNotRestored({ record, version }: Found, backup: StoredBackup | undefined, token: string) {
+  const damaged = (why: string, risk: string) => blockingCause('store-damaged', why, offerOf(token, risk))
+  const ifNoneRuns = 'A leader that runs writes it again. If no instance of the fleet runs'
+  if (record === undefined)
+    return damaged(`the record in the store is ${version === undefined ? 'missing' : 'damaged'}`, ifNoneRuns)
+  if (record.retired) {
+    const next = `Set VIVARIUM_JOIN to find it. ${offerOf(token, 'To go on from the backup, which may be old')}`
+    return blockingCause(
+      'store-conflict',
+      'the fleet has gone on with members that have no store, or another one',
+      next,
+    )
+  }
+  if (backup === undefined)
+    return record.hasBackup ? damaged('the backup is missing from the store', 'Put it back. To begin empty') : undefined
+  const isForeign = originOf(bootstrapIdField(backup.bootstrapId)) !== originOf(record.list)
+  return isForeign ? damaged('the backup in the store is of another fleet', 'To go on from it') : undefined
+}
+
+export function tokenOf({ record, version }: Found, backup: StoredBackup | undefined): string {
+  const state = `${bootstrapIdOf(record?.list) ?? version} ${record?.generation} ${backup?.bootstrapId}`
+  const checksum = crcValue(crcText(CRC_START, state)) >>> 0
+  return `${formatZxid(backup?.zxid ?? ZERO)}-${checksum.toString(16).padStart(12, '0')}`
+}
+
+export const IF_STOPPED =
+  'They may run, so check the network first. If they are stopped for good, and so are the holders of their leases'
+
+export function offerOf(token: string, risk: string): string {
+  return `${risk}, start one instance with VIVARIUM_RECOVER=${token} (the option recover)`
+}

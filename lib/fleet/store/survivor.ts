@@ -1,0 +1,210 @@
+/**
+ * What a member without a leader does with the store. It follows the record to a new ensemble. If it has the best copy
+ * and the other voters have ended, it recovers, as it would with an operator's token. If no member has a copy, it ends
+ * the ensemble, so that its next process restores the backup.
+ */
+
+import { type JoinResponse, type MemberState, reasonOf, refused } from '../../host/contracts/join-messages.js'
+import { spacingMs } from '../../host/links/dial-targets.js'
+import { reasonIn } from '../../model/errors.js'
+import { blockingCause, type HealthCause } from '../../model/health-causes.js'
+import { recoveriesOf, succeeds, zxidIn } from '../../model/members/lineage.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
+import { RECOVERY_QUERY_MS, STORE_RETRY_MS, SURVIVOR_WAIT_MS } from '../../model/timing.js'
+import { formatZxid, sameZxid } from '../../model/zxid.js'
+import { defined } from '../../platform/option-checks.js'
+import { within } from '../../platform/waits.js'
+import { entryOf } from '../join/entries.js'
+import type { Assessment } from '../join/recovery/assessment.js'
+import type { Recovery } from '../join/recovery/recovery.js'
+import { waitLog } from '../join/wait-log.js'
+import { EndedVoters, type Wait } from './ended-voters.js'
+import type { Found } from './fleet-store.js'
+import { type FleetRecord, relationOf } from './record.js'
+import { IF_STOPPED, offerOf, tokenOf } from './restoration-rules.js'
+import { type StoreContext, StoreTask } from './store-task.js'
+import { endedRecord, hasNoCopy, recoveredRecord, type SurvivorStep, survivorStep } from './survivor-rules.js'
+
+/** `overtaken`: another write of the record came first. */
+type Outcome = Wait | 'overtaken' | undefined
+
+export class Survivor extends StoreTask {
+  /** Why the survivors do not recover yet. */
+  waits: HealthCause | undefined
+  readonly #recovery: Recovery
+  readonly #ended: EndedVoters
+  readonly #log: (cause: HealthCause) => void
+  #leaderlessSince: number | undefined
+
+  constructor(context: StoreContext, recovery: Recovery) {
+    super(context)
+    this.#recovery = recovery
+    this.#ended = new EndedVoters({ ...context, logger: context.host.logger })
+    recovery.inPlaceOfOffer = NOT_ASKED_YET
+    recovery.preferBackup = (others, token) => this.#preferBackup(others, token)
+    this.#log = waitLog(context.options.clock, context.host.logger, 'waiting to recover')
+  }
+
+  /** Acts on a record that has replaced or ended this member's ensemble. */
+  follow({ list }: FleetRecord): Promise<unknown> | undefined {
+    const { host, self } = this.context
+    const { succession } = this.#recovery
+    if (!succeeds(list, succession.list)) return void host.failAsLeftOut('ENSEMBLE_MISMATCH', WENT_ON)
+    const isFirstVoter = entryOf(list, self)?.role === 'participant' && this.#hasKept(list)
+    return isFirstVoter ? this.#recovery.found(list) : succession.supersede(list)
+  }
+
+  #hasKept(list: DynamicConfig): boolean {
+    return sameZxid(zxidIn(recoveriesOf(list)[0]!), this.context.host.core.status.logged)
+  }
+
+  protected override get trigger(): string {
+    const { role, serving } = this.context.host.core.status
+    return `${role === 'looking'} ${serving}`
+  }
+
+  protected override async run(signal: AbortSignal): Promise<number> {
+    const { host, options } = this.context
+    const now = options.clock.now()
+    if (host.core.status.role !== 'looking' || this.context.signal.aborted) {
+      this.#leaderlessSince = undefined
+      this.#report(undefined)
+      if (host.core.status.serving) this.#ended.reset(signal)
+      this.#recovery.inPlaceOfOffer = NOT_ASKED_YET
+      return Number.POSITIVE_INFINITY
+    }
+    const pauseMs = SURVIVOR_WAIT_MS + spacingMs(this.#recovery.succession.list.members.length)
+    this.#leaderlessSince ??= now
+    if (now < this.#leaderlessSince + pauseMs) return this.#leaderlessSince + pauseMs - now
+    // A loss that is found during this round gets its answer in the next.
+    const isLossKnown = host.loss !== undefined
+    let outcome: Outcome
+    try {
+      outcome = await this.#review(signal)
+    } finally {
+      const wait = outcome === 'overtaken' ? undefined : outcome
+      if (isLossKnown) this.#recovery.inPlaceOfOffer = wait?.life && wait.cause
+    }
+    if (outcome === 'overtaken') return STORE_RETRY_MS
+    this.#report(outcome?.cause)
+    return pauseMs
+  }
+
+  async #review(signal: AbortSignal): Promise<Outcome> {
+    const { store } = this.context
+    const found = await store.read(signal)
+    const { record } = found
+    const relation = record && relationOf(record.list, this.#recovery.succession.list)
+    if (relation === 'successor') await this.follow(record!)
+    return relation === 'own' && this.#decides(record!) ? this.#consider(found, record!, signal) : undefined
+  }
+
+  /** An unconfirmed member needs the same proofs as it would for a restore, had it stayed out. */
+  #decides({ retired }: FleetRecord): boolean {
+    return !retired && this.context.store.doubt !== 'mismatch'
+  }
+
+  /** A token stands in for the proofs, so a newer backup wins here too (A20). The next round then gives way to it. */
+  async #preferBackup(others: readonly MemberState[], token: string): Promise<JoinResponse | undefined> {
+    const { host, options, store, signal } = this.context
+    if (this.#namedBy(token, others) === undefined) return undefined
+    const [found, backup] = await within(options.clock, RECOVERY_QUERY_MS, signal, limit =>
+      Promise.all([store.read(limit), store.intactBackup(limit)]),
+    ).catch(error => {
+      // A token is also the way out when the store is lost with the voters.
+      host.logger.warn('the store does not answer, so the recovery ignores its backup, which may be newer', { error })
+      return []
+    })
+    const [record, assessment] = [found?.record, this.#namedBy(token, others)]
+    if (record === undefined || assessment === undefined || !this.#decides(record)) return undefined
+    if (relationOf(record.list, this.#recovery.succession.list) !== 'own') return undefined
+    const step = survivorStep({ record, backup: backup?.zxid, own: this.#recovery.report, others, assessment })
+    if (step.kind !== 'end') return step.kind === 'give-way' ? { kind: 'recovered' } : undefined
+    const ended = endedRecord(record, step.survivors, this.#recovery.listOf(assessment, record.epoch).version.epoch)
+    const why = await store.write(found!, ended, signal).then(done => (done ? undefined : 'it has changed'), reasonIn)
+    if (why === undefined) return { kind: 'recovered' }
+    return refused(reasonOf(`the backup is newer than this copy, and the record was not written: ${why}. Try again`))
+  }
+
+  #namedBy(token: string, others: readonly MemberState[]): Assessment | undefined {
+    const assessment = this.#recovery.assess(others)
+    return typeof assessment !== 'string' && assessment.loss.token === token ? assessment : undefined
+  }
+
+  async #consider(found: Found, record: FleetRecord, signal: AbortSignal): Promise<Outcome> {
+    const { host, store } = this.context
+    // The backup of an ensemble that has ended has all writes, so a member that stops has nothing to save.
+    if (record.end !== undefined && host.departure?.own !== undefined) return undefined
+    // Asking about every member would take the time of a large fleet that only holds an election.
+    // A member without a copy finds no loss, and the platform may be unable to tell that a voter has ended.
+    const mayBeLost = host.loss !== undefined || hasNoCopy(this.#recovery.report)
+    if (!mayBeLost && !(await this.#ended.mayLackVoter(record, signal))) return undefined
+    // The proofs come first. A survivor that had no leader before them could have elected one with a voter since.
+    const proofs = await this.#ended.prove(record, signal)
+    const others = await this.#recovery.query([])
+    const [own, assessment] = [this.#recovery.report, this.#recovery.assess(others)]
+    const backup = await store.intactBackup(signal)
+    const step = survivorStep({ record, backup: backup?.zxid, own, others, assessment })
+    if ('survivors' in step) {
+      const offer = 'assessment' in step ? step.assessment.loss.next : offerToRestore(tokenOf(found, backup))
+      const wait = await this.#ended.whyWait({ record, proofs, survivors: step.survivors, backup }, offer, signal)
+      if (wait !== undefined) return wait
+    }
+    return (await this.#perform(step, found, record, signal)) ? undefined : 'overtaken'
+  }
+
+  /** Resolves with false if another write came first. */
+  async #perform(step: SurvivorStep, found: Found, record: FleetRecord, signal: AbortSignal): Promise<boolean> {
+    const { host, store, self } = this.context
+    if (step.kind === 'none' || step.kind === 'defer') return true
+    if (step.kind === 'give-way') return this.#giveWay(BACKUP_IS_NEWER)
+    if (step.kind === 'end-without-copy') {
+      const hasEnded = record.end ?? (await store.write(found, endedRecord(record, new Set()), signal))
+      return hasEnded !== undefined && this.#giveWay('the voters have ended before this member got the data')
+    }
+    const { assessment, survivors } = step
+    const list = this.#withProcesses(this.#recovery.listOf(assessment, record.epoch), record)
+    if (step.kind === 'end') {
+      const ended = await store.write(found, endedRecord(record, survivors, list.version.epoch), signal)
+      return ended !== undefined && this.#giveWay(BACKUP_IS_NEWER)
+    }
+    const written = await store.write(found, recoveredRecord(record, list, self.incarnation), signal)
+    if (written === undefined) return false
+    const fields = { kept: formatZxid(assessment.survivors[0]!.copy.zxid), without: assessment.loss.missing.join() }
+    host.logger.warn('the other voters have ended; recovering from this copy. Any later write is lost', fields)
+    await this.follow(written)
+    return true
+  }
+
+  /** A survivor that the best copy does not list would otherwise pass for a member without the store. */
+  #withProcesses(list: DynamicConfig, record: FleetRecord): DynamicConfig {
+    const known = [this.context.self, ...record.list.members]
+    const members = list.members.map(entry => {
+      const { process, volatile } = known.find(({ incarnation }) => incarnation === entry.incarnation) ?? {}
+      return entry.process === undefined ? { ...entry, ...defined({ process, volatile }) } : entry
+    })
+    return { ...list, members }
+  }
+
+  #giveWay(why: string): true {
+    this.context.host.failAsLeftOut('ENSEMBLE_MISMATCH', `${why}. ${AGAIN}`)
+    return true
+  }
+
+  #report(cause: HealthCause | undefined): void {
+    if (cause !== undefined) this.#log(cause)
+    const hasChanged = cause?.message !== this.waits?.message || cause?.next !== this.waits?.next
+    this.waits = cause
+    if (hasChanged) this.context.host.publish()
+  }
+}
+
+/** Only a peer that is no member yet restores the backup (restoration.ts). */
+function offerToRestore(token: string): string {
+  return `${offerOf(token, IF_STOPPED)}. If that instance has a data directory, give it a new, empty one`
+}
+
+const NOT_ASKED_YET = blockingCause('store-waits', 'this member asks the store whether the other voters run', 'Wait')
+const BACKUP_IS_NEWER = 'the ensemble has ended, and its backup is newer than this copy'
+const AGAIN = 'Open the peer again, which start() does by itself: it joins with a new id'
+const WENT_ON = `the store says that the fleet has gone on without this member. ${AGAIN}`

@@ -1,0 +1,120 @@
+/**
+ * The bytes of a base and of changes, and how they add up to an ordinary backup. docs/internals/format.md "Changes".
+ * Changes end with the digest of the whole tree, so a reader of the sum notices any znode that is missing or stale.
+ */
+
+import { damaged } from '../../../host/backup/backup-frames.js'
+import { newHeader } from '../../../host/backup/backup-header.js'
+import {
+  type BackupHead,
+  type BackupRecord,
+  decodeBackupRecord,
+  encodeBackupRecord,
+} from '../../../host/backup/backup-records.js'
+import { checkpointRecords } from '../../../host/backup/backup-service.js'
+import { copyBackup, readBackup } from '../../../host/backup/read-backup.js'
+import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'
+import { decodeZnode, encodeZnode, SharedParts } from '../../../model/codec/tree-codec.js'
+import { ZooKeeperError } from '../../../model/errors.js'
+import type { StateDigest } from '../../../model/tree/digest.js'
+import type { Znode } from '../../../model/tree/znode.js'
+import { zxidFromBigint } from '../../../model/zxid.js'
+import { chunksOf } from '../../../storage/snapshot-chunks.js'
+import type { SnapshotReader } from '../../../storage/storage.js'
+import { beforeAppendix, concatenated } from '../../../store/backup-parts.js'
+import type { LayeredBackup, StoredBackups } from '../../../store/stored-backups.js'
+import type { TreeChanges } from './changed-paths.js'
+import { StoredHistory } from './stored-history.js'
+
+const LENGTH_BYTES = 4
+const DELETED = new Uint8Array()
+
+/** The bytes of an ordinary backup. The store encrypts them. */
+export async function* baseBytes(
+  head: BackupHead,
+  state: Pick<SnapshotReader, 'digest' | 'chunks'>,
+): AsyncGenerator<Uint8Array> {
+  const { header, frames } = await newHeader(undefined)
+  yield header
+  yield frames.seal(encodeBackupRecord(head))
+  for await (const record of checkpointRecords(state)) yield frames.seal(encodeBackupRecord(record))
+}
+
+export function* changesBytes(head: BackupHead, { znodes, digest }: TreeChanges): Generator<Uint8Array> {
+  const writer = new SnapshotChunkWriter()
+  yield framed(head)
+  for (const [path, znode] of znodes) {
+    const full = writer.add('node', path, znode === undefined ? DELETED : encodeZnode(znode))
+    if (full !== undefined) yield framed({ kind: 'znodes', chunk: full })
+  }
+  const chunk = writer.end()
+  if (chunk !== undefined) yield framed({ kind: 'znodes', chunk })
+  yield framed({ kind: 'end', digest })
+}
+
+/**
+ * A base and its changes as one ordinary backup, which the caller must verify. Throws as `readBackup` rejects.
+ * @param history has their znode history once all bytes are read
+ */
+export async function* mergeLayers(
+  [base, ...changes]: readonly AsyncIterable<Uint8Array>[],
+  history?: StoredHistory,
+): AsyncGenerator<Uint8Array> {
+  const ofBase: Uint8Array[] = []
+  if (changes.length === 0) {
+    yield* beforeAppendix(base!, ofBase)
+    return history?.add(ofBase)
+  }
+  // A fleet that runs replaces its last changes soonest.
+  const layers: { bytes: Buffer; appendix: Uint8Array[] }[] = []
+  for (const layer of changes.toReversed()) {
+    const appendix: Uint8Array[] = []
+    layers.unshift({ bytes: await concatenated(beforeAppendix(layer, appendix)), appendix })
+  }
+  const znodes = new Map<string, Znode>()
+  const { zxid } = await readBackup(beforeAppendix(base!, ofBase), undefined, znodes)
+  const applied = layers.map(({ bytes }) => applyChanges(bytes, znodes))
+  history?.add(ofBase)
+  for (const [at, { appendix }] of layers.entries())
+    history?.add(appendix, applied[at - 1]?.head.zxid ?? zxidFromBigint(zxid))
+  const { head, digest } = applied.at(-1)!
+  yield* baseBytes(head, { digest, chunks: chunksOf([...znodes], []) })
+}
+
+/**
+ * Replaces the latest backup by one base with the same tree, which release 0.4 can read. Resolves with that backup.
+ * Rejects with STORE_FAILED if a leader adds changes meanwhile.
+ */
+export async function compact(backups: StoredBackups, signal: AbortSignal): Promise<LayeredBackup | undefined> {
+  const latest = await backups.latest(signal)
+  if (!latest?.hasChanges) return latest
+  const history = new StoredHistory()
+  const verified = copyBackup(mergeLayers(await backups.download('latest', signal), history), undefined)
+  const base = await backups.upload(latest, verified, signal, { time: latest.time, appendix: history.appendix() })
+  if (base !== undefined) return base
+  throw new ZooKeeperError('STORE_FAILED', 'the backup has changed while it was compacted, so a leader runs')
+}
+
+function framed(record: BackupRecord): Buffer {
+  const bytes = Buffer.concat([Buffer.alloc(LENGTH_BYTES), encodeBackupRecord(record)])
+  bytes.writeUInt32BE(bytes.length - LENGTH_BYTES)
+  return bytes
+}
+
+function applyChanges(layer: Buffer, znodes: Map<string, Znode>): { head: BackupHead; digest: StateDigest } {
+  const shared = new SharedParts()
+  let head: BackupHead | undefined
+  for (let at = 0; at + LENGTH_BYTES <= layer.length; ) {
+    const start = at + LENGTH_BYTES
+    at = start + layer.readUInt32BE(at)
+    const record = decodeBackupRecord(layer.subarray(start, at))
+    if (record.kind === 'head') head = record
+    if (record.kind === 'end' && head !== undefined) return { head, digest: record.digest }
+    if (record.kind !== 'znodes') continue
+    for (const entry = new SnapshotChunkReader(record.chunk); entry.next(); ) {
+      if (entry.value().length === 0) znodes.delete(entry.key())
+      else znodes.set(entry.key(), decodeZnode(entry.value(), shared))
+    }
+  }
+  throw damaged('its changes have no end')
+}

@@ -1,0 +1,185 @@
+/** Brings the leader's tree into the store, as changes or as a base. backup-keeper.ts decides when. */
+
+import type { BackupHead } from '../../../host/backup/backup-records.js'
+import { entriesIn } from '../../../host/links/known-members.js'
+import { hasCode } from '../../../model/errors.js'
+import { bootstrapIdOf } from '../../../model/members/lineage.js'
+import { STORED_HISTORY_BYTES } from '../../../model/tree/history-piece.js'
+import { isAfter, ZERO, type Zxid } from '../../../model/zxid.js'
+import { chunksOf } from '../../../storage/snapshot-chunks.js'
+import type { SnapshotReader } from '../../../storage/storage.js'
+import type { BetweenParts } from '../../../store/backup-objects.js'
+import { type Chunks, compress, concatenated } from '../../../store/backup-parts.js'
+import type { Changes, LayeredBackup } from '../../../store/stored-backups.js'
+import { readsChanges } from '../record.js'
+import type { StoreContext } from '../store-task.js'
+import { baseBytes, changesBytes } from './backup-layers.js'
+import { ChangedPaths } from './changed-paths.js'
+import { appendixOf } from './stored-history.js'
+import { isBaseDue, planUpload } from './upload-plan.js'
+
+/** It serves one epoch, because a snapshot may replace the tree in the next. */
+export class Uploader {
+  readonly epoch: number
+  /** As it was last read or written. */
+  latest: LayeredBackup | undefined
+  /** A part of `latest` may be unreadable, so the next upload is a base. */
+  isDamaged = false
+  readonly #context: StoreContext
+  readonly #paths: ChangedPaths
+  /** A write of changes is in flight, or has failed and may still take effect. */
+  #hasOpenWrite = false
+  #hasRead = false
+  /** The tree is near the limit of the store, and comes first. */
+  #omitsHistory = false
+
+  /** @param changed is called inside a step of the core */
+  constructor(context: StoreContext, changed: () => void) {
+    const { replica, status } = context.host.core
+    this.#context = context
+    this.epoch = status.epoch
+    this.#paths = new ChangedPaths(replica, changed)
+  }
+
+  get isBehind(): boolean {
+    return this.isDamaged || isAfter(this.#context.host.core.replica.zxid, this.latest?.zxid ?? ZERO)
+  }
+
+  get mayHaveChanges(): boolean {
+    return !this.#hasRead || this.#hasOpenWrite || this.latest?.hasChanges === true
+  }
+
+  /** Valid after an upload. */
+  get isBaseDue(): boolean {
+    const [{ options, store }, { uploads }] = [this.#context, this.latest!]
+    return isBaseDue(uploads, options.clock.wall() - uploads[0]!.time, store.backups.maxBytes)
+  }
+
+  /** Whether a restore would find this zxid. */
+  has(zxid: Zxid): boolean {
+    const { latest } = this
+    return (
+      latest !== undefined && !this.isDamaged && latest.bootstrapId === this.#bootstrapId && !isAfter(zxid, latest.zxid)
+    )
+  }
+
+  async readIndex(signal: AbortSignal): Promise<void> {
+    const latest = await this.#context.store.intactBackup(signal)
+    // An index that was rolled back may name deleted parts.
+    if (latest && this.latest && isAfter(this.latest.zxid, latest.zxid)) this.isDamaged = true
+    this.latest = latest
+    this.#hasRead = true
+  }
+
+  /** Resolves with their bytes, or with undefined if it takes a base. */
+  async uploadChanges(allowsBase: boolean, signal: AbortSignal): Promise<number | undefined> {
+    const { store } = this.#context
+    const last = await this.#changesAfter(-1)
+    if (last === undefined) return undefined
+    const { uploads } = this.latest!
+    const plan = planUpload({ uploads, bytes: last.compressed.length, allowsBase, limits: store.backups })
+    if (plan === 'base') return undefined
+    const changes = plan === 'inline' || plan.keeps === uploads.length ? last : await this.#changesAfter(plan.keeps - 1)
+    const isAdded = changes && (await this.#add(plan === 'inline' ? 'addInline' : 'addChanges', changes, signal))
+    return isAdded ? changes.compressed.length : undefined
+  }
+
+  /** It may run between the parts of a base. False if the changes do not fit into the index. */
+  async uploadInline(signal: AbortSignal): Promise<boolean> {
+    const changes = await this.#changesAfter(-1)
+    const fits = changes !== undefined && changes.compressed.length <= this.#context.store.backups.inlineBytesMax
+    return fits && this.#add('addInline', changes, signal)
+  }
+
+  /** Resolves with its bytes. */
+  async uploadBase(signal: AbortSignal, betweenParts?: BetweenParts): Promise<number> {
+    const { backups } = this.#context.store
+    const state = await this.#paths.captureBase(() => this.#wholeState())
+    const origin = { zxid: state.zxid, bootstrapId: this.#bootstrapId }
+    const bytes = this.#yielding(baseBytes(this.#head(state.zxid), state))
+    let latest: LayeredBackup | undefined
+    let appendix: Chunks | undefined
+    try {
+      appendix = await this.#history(state.zxid)
+      latest = await backups.upload(origin, bytes, signal, { isRepair: this.isDamaged, betweenParts, appendix })
+    } catch (error) {
+      if (appendix && !this.#omitsHistory && hasCode(error, 'DATA_TOO_LARGE')) {
+        this.#omitsHistory = true
+        this.#context.host.logger.warn('the backup is too large for the store, so it leaves out the history of znodes')
+      }
+      throw error
+    } finally {
+      await state.close()
+    }
+    if (latest === undefined) return 0
+    this.latest = latest
+    this.isDamaged = this.#hasOpenWrite = false
+    this.#paths.forgetUntil(state.zxid)
+    return latest.bytes
+  }
+
+  close(): void {
+    this.#paths.close()
+  }
+
+  get #bootstrapId(): string {
+    return bootstrapIdOf(this.#context.host.core.status.appliedList)!
+  }
+
+  async #wholeState(): Promise<Omit<SnapshotReader, 'time'>> {
+    const { host } = this.#context
+    if (!host.hasStopped) return host.snapshot()
+    const { zxid, digest, tree, sessions } = host.core.replica
+    return { zxid, digest, chunks: chunksOf([...tree.entries()], [...sessions.all()]), close: async () => {} }
+  }
+
+  /** @param position of an upload in the latest backup */
+  async #changesAfter(position: number): Promise<Changes | undefined> {
+    const after = this.latest?.uploads.at(position)?.zxid
+    const isKnown = after !== undefined && this.has(after) && this.#paths.beginsAt(this.latest!.uploads[0]!.zxid)
+    if (!isKnown || this.epoch !== this.#context.host.core.status.epoch || hasOldMember(this.#context)) return undefined
+    const changes = this.#paths.capture(after)
+    const bytes = this.#yielding(changesBytes(this.#head(changes.zxid), changes))
+    const compressed = await concatenated(compress(bytes, await this.#history(changes.zxid, after)))
+    return { zxid: changes.zxid, bootstrapId: this.#bootstrapId, after, compressed }
+  }
+
+  /** The appendix of a base, or of the changes after a zxid. */
+  async #history(until: Zxid, after?: Zxid): Promise<Chunks | undefined> {
+    const { host, store } = this.#context
+    const bytesMax = this.#omitsHistory ? 0 : Math.min(STORED_HISTORY_BYTES, store.backups.maxBytes / 8)
+    const image = await host.parts.znodeHistory?.image(until, bytesMax, after)
+    if (image === undefined || (after && image.pieces.length === 0 && !isAfter(image.since, after))) return undefined
+    return this.#yielding(appendixOf(image))
+  }
+
+  async #add(method: 'addInline' | 'addChanges', changes: Changes, signal: AbortSignal): Promise<boolean> {
+    // One may have joined, and got a vote, while the changes were compressed.
+    if (hasOldMember(this.#context)) return false
+    this.#hasOpenWrite = true
+    const latest = await this.#context.store.backups[method](changes, signal)
+    if (latest === undefined) return false
+    this.latest = latest
+    this.#hasOpenWrite = false
+    return true
+  }
+
+  #head(zxid: Zxid): BackupHead {
+    const { ensemble, clock } = this.#context.options
+    return { kind: 'head', ensemble, zxid, takenAt: Math.max(0, Math.floor(clock.wall())) }
+  }
+
+  /** Lets the event loop run after each chunk. */
+  async *#yielding(chunks: Chunks): AsyncGenerator<Uint8Array> {
+    for await (const chunk of chunks) {
+      yield chunk
+      await new Promise<void>(resolve => this.#context.options.clock.afterLoop(resolve))
+    }
+  }
+}
+
+/** Whether a member may be of release 0.4, which can neither restore nor replace a backup with changes. */
+export function hasOldMember({ host }: StoreContext): boolean {
+  const { list, appliedList } = host.core.status
+  return !entriesIn(list, appliedList).every(readsChanges)
+}

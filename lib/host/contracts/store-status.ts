@@ -1,0 +1,58 @@
+/** What autopilot, joining and health know of a member's store. */
+
+import type { Channel } from '../../client/channel/channel.js'
+import type { HealthCause } from '../../model/health-causes.js'
+import type { Member } from '../../model/members/ensemble-config.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
+import type { LossyRestore } from '../../model/messages/durability.js'
+import type { Zxid } from '../../model/zxid.js'
+import type { CallCounts } from '../../store/counted-store.js'
+import type { PeerDescription, StoreAnswer, StoreQuery } from './join-messages.js'
+
+export interface BackupReadings {
+  /** Since the store last had the whole tree. */
+  readonly ageMs: number
+  readonly bytes: number
+}
+
+/** A process that exits without `close()`. */
+export interface ProcessExit {
+  /** Code of the application may still run, and act on its leases. */
+  readonly mayRun: boolean
+  readonly limitMs: number
+}
+
+export interface StoreStatus {
+  /** This peer's name in the record. */
+  readonly process?: string | undefined
+  /** For clients in other processes: the record has their sessions before they get a lease. */
+  guard(channel: Channel): Channel
+  /** Uploads what the store lacks. The peer's thread must end afterwards. Resolves with a warning if it fails. */
+  atExit(exit: ProcessExit): Promise<string | undefined>
+  /** Whether the record has these members among its voters. If not, the leader writes them, and then publishes. */
+  mayPromote(members: readonly Member[]): boolean
+  /**
+   * Resolves with true once a restore would find this committed zxid. An upload begins at once, and callers share it.
+   * It waits while the store fails. Resolves with false if the signal aborts, or this peer is no serving leader.
+   */
+  whenStored(zxid: Zxid, signal?: AbortSignal): Promise<boolean>
+  /** Whether this leader has the platform's proof that the process has ended. */
+  hasEnded(process: string): boolean
+  /** See stored-writes.ts. */
+  readonly writes: {
+    readonly losses: readonly LossyRestore[]
+    ask(wanted: Zxid): Zxid
+    answer(wanted: Zxid): Promise<Zxid>
+  }
+  /** For the metrics. Only the leader knows of the backup. */
+  readings(): { readonly backup: BackupReadings | undefined; readonly calls: CallCounts | undefined }
+  /** False while the leader cannot write the record. */
+  readonly canPromote: boolean
+  /** Whether one of two voters can go on alone: every member has the store. */
+  readonly breaksTies: boolean
+  readonly causes: readonly HealthCause[]
+  /** The store's part of the answer to a query. Undefined without a nonce. */
+  answer(query: StoreQuery, from: PeerDescription): Promise<StoreAnswer> | undefined
+  /** Whether the successor of `list`, which runs at this address, was restored from a copy of the store. */
+  isRestoredElsewhere(at: string, list: DynamicConfig): Promise<boolean>
+}

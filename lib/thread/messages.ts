@@ -1,0 +1,97 @@
+/**
+ * The messages between the application's thread and the peer's. Each survives a structured clone.
+ * The application's side assigns the `id` of each attachment, feed and call.
+ */
+import type { AttachOptions, ChannelReceiver } from '../client/channel/channel.js'
+import type { CommittedTransaction, FollowedZnode, FollowOptions } from '../client/channel/subtree-feed.js'
+import type { AuditEvent } from '../host/clients/audit.js'
+import type { Addresses } from '../host/running-peer.js'
+import type { Question } from '../host/status/peer-inspection.js'
+import type { ErrorCode, Outcome } from '../model/errors.js'
+import type { Health, HealthCause } from '../model/health-causes.js'
+import type { ClientRequest, LookUpRequest } from '../model/messages/request.js'
+import type { WatchEvent } from '../model/messages/watch-event.js'
+import type { Identities } from '../model/tree/acl.js'
+import type { Zxid } from '../model/zxid.js'
+import type { Certificates } from '../platform/auth/client-tls.js'
+import type { LogLevel } from '../platform/logger.js'
+import type { RelayedSpan } from '../platform/tracing/leader-spans.js'
+import type { Packed, PackedStatus } from './packed.js'
+import type { PackedResponse } from './packed-response.js'
+import type { CrossingOptions } from './thread-options.js'
+import type { LastReplica } from './view/last-replica.js'
+
+type Message<Kind extends string, Fields = unknown> = { readonly kind: Kind } & Readonly<Fields>
+type About<Kind extends string, Fields = unknown> = Message<Kind, { id: number } & Fields>
+
+/** Undefined grants all rights. */
+export type Rights = Identities | undefined
+
+/** `embedded` is false for a client in another process. */
+export type Caller = { identities: Rights; embedded?: boolean }
+
+export type Report = { status: PackedStatus; health: Health }
+
+export type Call =
+  | Message<'history', { identities: Rights; method: 'at' | 'changes' | 'differences'; given: readonly unknown[] }>
+  | Message<'readReplica', { identities: Rights; request: LookUpRequest }>
+  | Message<'readings'>
+  | Message<'report'>
+  | Message<'inspect', { question: Question }>
+  | Message<'leave', { timeoutMs: number }>
+  | Message<'certificates', { changes: Certificates }>
+
+export type ToPeer =
+  /** The first message. `opener` is the application's call site. */
+  | Message<'open', { options: CrossingOptions; opener: string }>
+  | About<'attach', Caller & { options: AttachOptions; heldUntil: SharedArrayBuffer; heartbeat: SharedArrayBuffer }>
+  | About<'request', { cxid: number; request: ClientRequest }>
+  | About<'detach'>
+  | About<'follow', { identities: Rights; path: string; options: FollowOptions }>
+  | About<'unfollow'>
+  | (Call & { readonly id: number })
+  | About<'seeds', { seeds: readonly string[] }>
+  | About<'noSeeds', { error: Packed }>
+  | Message<'lockHeld', { process: string }>
+  | Message<'lockFailed', { why: string }>
+  | Message<'abortJoining'>
+  | Message<'close'>
+
+export type ToApplication =
+  // The calls of a `ChannelReceiver`.
+  | About<'attached', { session: Parameters<ChannelReceiver['attached']>[0] }>
+  | About<'reply', { cxid: number; zxid: Zxid; response: PackedResponse }>
+  | About<'failed', { cxid: number; code: ErrorCode; outcome: Outcome }>
+  | About<'event', { event: WatchEvent }>
+  | About<'serving', { serving: boolean; confirming: boolean | undefined }>
+  | About<'closing'>
+  | About<'detached', { code: ErrorCode; taken: number | undefined }>
+  // The calls of a `SubtreeFeedReceiver`. A snapshot's znodes precede it, in chunks.
+  | About<'znodes', { znodes: readonly (readonly [string, FollowedZnode])[] }>
+  | About<'snapshot', { zxid: Zxid; why: 'begin' | 'resynchronised'; time: number | undefined }>
+  | About<'transactions', { list: readonly CommittedTransaction[] }>
+  | About<'stale', { stale: boolean }>
+  | About<'feedEnded', { error: Packed }>
+  // The results of a `Call`.
+  | About<'resolved', { value: unknown }>
+  | About<'rejected', { error: Packed }>
+  // A call of the function `join`, numbered by the peer's side.
+  | About<'findSeeds'>
+  | About<'endFinding'>
+  // The peer itself.
+  | Message<'holdLock'>
+  | Message<'log', { level: LogLevel; message: string; fields: readonly (readonly [string, Packed])[] }>
+  | Message<'span', { span: RelayedSpan }>
+  | Message<'audit', { event: AuditEvent }>
+  /** The thread has loaded its code, and accepts its options. */
+  | Message<'started'>
+  /** Why the peer has not opened yet. */
+  | Message<'waiting', { cause: HealthCause }>
+  /** `address` is that of the transport. */
+  | Message<'opened', Report & { addresses: Addresses; address: string | undefined }>
+  | Message<'status', Report>
+  | Message<'replica', LastReplica>
+  /** The last message. `error` is what `Peer.open` or `close()` rejects with. */
+  | Message<'ended', { error: Packed }>
+
+export type Of<Kind extends string> = Extract<ToPeer | ToApplication, { readonly kind: Kind }>

@@ -1,0 +1,50 @@
+/** Serves a peer to the application's thread until the peer ends: channels, status changes and `close`. */
+
+import { RuntimeMeter } from '../host/metrics/runtime-meter.js'
+import type { ResolvedPeerOptions } from '../host/options/peer-options.js'
+import type { LocalPeer } from '../host/running-peer.js'
+import { Backlog, backlogLimits } from './backlog.js'
+import { ChannelServer } from './channel-server.js'
+import type { PeerMailbox } from './mailbox.js'
+import { packStatus } from './packed.js'
+import { answerCall } from './promised-calls.js'
+
+/** Settles like `close()`, when the peer has closed or failed and has released its resources. */
+export async function servePeer(
+  mailbox: PeerMailbox,
+  peer: LocalPeer,
+  options: Pick<ResolvedPeerOptions, 'clock' | 'protocol' | 'transport'>,
+): Promise<void> {
+  new ChannelServer(mailbox, peer.host, options)
+  mailbox.on({ certificates: ({ id, changes }) => answerCall(mailbox, id, () => peer.replaceCertificates(changes)) })
+  mailbox.on({ leave: ({ id, timeoutMs }) => answerCall(mailbox, id, () => peer.leaveGracefully(timeoutMs)) })
+  const runtime = new RuntimeMeter(options.clock, 'peer')
+  const readings = async () => [...(await peer.readings()), ...runtime.read()]
+  mailbox.on({ readings: ({ id }) => answerCall(mailbox, id, readings) })
+  mailbox.on({ inspect: ({ id, question }) => answerCall(mailbox, id, () => peer.inspect(question)) })
+  const report = () => ({ status: packStatus(peer.status()), health: peer.health() })
+  mailbox.on({ report: ({ id }) => answerCall(mailbox, id, async () => report()) })
+  const backlog = new Backlog(mailbox, backlogLimits.statuses)
+  let isPending = false
+  const sendStatus = (): void => {
+    isPending = false
+    mailbox.send({ kind: 'status', ...report() })
+    backlog.add(1)
+  }
+  mailbox.send({ kind: 'opened', ...report(), addresses: peer.addresses(), address: options.transport?.address })
+  await new Promise<void>(end => {
+    const changed = (): void => {
+      if (peer.lifecycle.ended) end()
+      if (peer.lifecycle.ended || !backlog.full) sendStatus()
+      else if (!isPending) {
+        isPending = true
+        mailbox.whenRead(sendStatus)
+      }
+    }
+    mailbox.on({ close: () => end() })
+    peer.host.onChange(changed)
+    if (peer.lifecycle.ended) changed()
+  })
+  runtime.stop()
+  await peer.close()
+}

@@ -1,0 +1,121 @@
+/**
+ * The attachments of the application's clients to a peer in another thread.
+ *
+ * - While there is an attachment, heartbeats signal that the application's thread is running. Only they keep its
+ *   sessions alive, so a stalled application loses its locks.
+ * - A receiver that throws loses its attachment, and does not affect the others.
+ */
+import type { AttachOptions, ChannelAttachment, ChannelReceiver } from '../client/channel/channel.js'
+import type { ResolvedPeerOptions } from '../host/options/peer-options.js'
+import type { ErrorCode } from '../model/errors.js'
+import type { ClientRequest, MultiStep } from '../model/messages/request.js'
+import type { ClientClock } from '../platform/clock.js'
+import type { ApplicationMailbox } from './mailbox.js'
+import type { Caller } from './messages.js'
+import { unpackResponse } from './packed-response.js'
+import { SharedDeadline } from './shared-deadline.js'
+import { BEATS_PER_TICK, SharedHeartbeat, scheduleBeat } from './shared-heartbeat.js'
+
+export interface ThreadChannelOptions extends Pick<ResolvedPeerOptions, 'protocol' | 'historyKept' | 'logger'> {
+  /** The clock of the application's thread. Its origin may differ from that of the peer's clock. */
+  readonly clock: ClientClock
+}
+
+export class ThreadAttachments {
+  readonly #mailbox: ApplicationMailbox
+  readonly #options: ThreadChannelOptions
+  readonly #heartbeat = new SharedHeartbeat()
+  readonly #receivers = new Map<number, ChannelReceiver>()
+  #cancelHeartbeat: (() => void) | undefined
+  #lastId = 0
+  #ended = false
+
+  constructor(mailbox: ApplicationMailbox, options: ThreadChannelOptions) {
+    this.#mailbox = mailbox
+    this.#options = options
+    mailbox.on({
+      attached: ({ id, session }) => this.#dispatch(id, to => to.attached(session)),
+      reply: ({ id, cxid, zxid, response }) => this.#dispatch(id, to => to.reply(cxid, zxid, unpackResponse(response))),
+      failed: ({ id, cxid, code, outcome }) => this.#dispatch(id, to => to.failed(cxid, code, outcome)),
+      event: ({ id, event }) => this.#dispatch(id, to => to.event(event)),
+      serving: ({ id, serving, confirming }) => this.#dispatch(id, to => to.serving(serving, confirming)),
+      closing: ({ id }) => this.#dispatch(id, to => to.closing?.()),
+      detached: ({ id, code, taken }) => this.#detached(id, code, taken),
+    })
+  }
+
+  attach(caller: Caller, options: AttachOptions, receiver: ChannelReceiver): ChannelAttachment {
+    const id = ++this.#lastId
+    const deadline = new SharedDeadline()
+    this.#receivers.set(id, receiver)
+    if (this.#ended) this.#mailbox.afterArrived(() => this.#detached(id, 'CLOSED'))
+    else {
+      // The peer needs a reading of this thread's clock before it can share a deadline.
+      this.#beat()
+      const shared = { heldUntil: deadline.memory, heartbeat: this.#heartbeat.memory }
+      this.#mailbox.send({ kind: 'attach', id, ...caller, options, ...shared })
+    }
+    return {
+      send: (cxid, request) => this.#send(id, cxid, request),
+      // Also for a client that is between two attachments: the locks of this process are released next.
+      heldUntil: () => (this.#ended ? Number.NEGATIVE_INFINITY : deadline.read()),
+      detach: () => this.#detach(id),
+    }
+  }
+
+  /** Called when the peer's thread has ended. Requests in flight have an unknown outcome. */
+  end(): void {
+    this.#ended = true
+    for (const id of [...this.#receivers.keys()]) this.#detached(id, 'CLOSED')
+  }
+
+  #beat(): void {
+    this.#cancelHeartbeat?.()
+    this.#cancelHeartbeat = scheduleBeat(this.#options, BEATS_PER_TICK, () => this.#beat())
+    this.#heartbeat.beat(this.#options.clock.now())
+  }
+
+  #send(id: number, cxid: number, request: ClientRequest): void {
+    if (!this.#receivers.has(id)) return
+    this.#mailbox.send({ kind: 'request', id, cxid, request: withOwnBytes(request) })
+    if (request.kind !== 'auth') return
+    // The verifier zeroes only its own copy of the secret.
+    this.#mailbox.flush()
+    request.auth.fill(0)
+  }
+
+  #detach(id: number): void {
+    if (this.#forget(id)) this.#mailbox.send({ kind: 'detach', id })
+  }
+
+  #detached(id: number, code: ErrorCode, taken?: number): void {
+    this.#dispatch(id, receiver => {
+      this.#forget(id)
+      receiver.detached(code, taken)
+    })
+  }
+
+  #forget(id: number): boolean {
+    const wasKnown = this.#receivers.delete(id)
+    if (this.#receivers.size === 0) this.#cancelHeartbeat?.()
+    return wasKnown
+  }
+
+  #dispatch(id: number, call: (receiver: ChannelReceiver) => void): void {
+    const receiver = this.#receivers.get(id)
+    try {
+      if (receiver !== undefined) call(receiver)
+    } catch (error) {
+      this.#options.logger.error('a client callback threw while handling an event; its attachment is closed', { error })
+      this.#detach(id)
+    }
+  }
+}
+
+/** Cloning a view copies its whole buffer, which the tree would then retain. A codec may return a view of a pool. */
+function withOwnBytes<R extends ClientRequest | MultiStep>(request: R): R {
+  if (request.kind === 'multi') return { ...request, steps: request.steps.map(withOwnBytes) }
+  const data = 'data' in request ? request.data : undefined
+  const isView = data instanceof Uint8Array && data.byteLength < data.buffer.byteLength
+  return isView ? { ...request, data: new Uint8Array(data) } : request
+}

@@ -1,9 +1,0 @@
-/** States of joining peers for tests. */
-import type { JoiningPeerState, PeerDescription } from '../../../../lib/host/join/messages.js'
-import type { Found } from '../../../../lib/host/join/peer-query.js'
-
-export function joiningPeer(number: number, own: Partial<PeerDescription> = {}): Found<JoiningPeerState> {
-  const at = `memory://${number}`
-  const self = { incarnation: String(number).padStart(32, '0'), address: at, ...own }
-  return { kind: 'joining', at, self, volatile: false, expect: 3, knows: [], acceptor: {} }
-}
