@@ -13,6 +13,7 @@ import type { BetweenParts } from '../../store/backup-objects.js'
 import { isUnreadable } from '../../store/stored-backups.js'
 import { readsChanges } from './record.js'
 import type { RecordKeeper } from './record-keeper.js'
+import { mayCompactBackup } from './store-permissions.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 import { compact } from './uploads/backup-layers.js'
 import { hasOldMember, Uploader } from './uploads/uploader.js'
@@ -162,7 +163,8 @@ export class BackupKeeper extends StoreTask {
     const { host, options, store } = this.context
     const { serving, leader, appliedList } = host.core.status
     const leading = appliedList.members.find(({ id }) => id === leader)
-    if (!serving || store.isInDoubt || leading?.process === undefined || readsChanges(leading)) return false
+    if (!serving || !mayCompactBackup(store.doubt) || leading?.process === undefined || readsChanges(leading))
+      return false
     return appliedList.members.find(readsChanges)?.id === options.id
   }
 

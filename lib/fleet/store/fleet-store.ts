@@ -31,6 +31,7 @@ import {
   type Relation,
   relationOf,
 } from './record.js'
+import type { Doubt } from './store-permissions.js'
 
 /** The result of a read. A damaged record has a version and no content. */
 export interface Found {
@@ -54,12 +55,8 @@ export class FleetStore {
   failedAt: number | undefined
   /** Whether that was the last read. */
   isFailing = false
-  /**
-   * Why a voter may have another store (comparison/same-store.ts).
-   * - `unconfirmed`: the voters could not read theirs.
-   * - `mismatch`: a comparison, the record or the remembered URL suggests it.
-   */
-  doubt: 'unconfirmed' | 'mismatch' | undefined
+  /** Set by comparison/. store-permissions.ts says what follows from it. */
+  doubt: Doubt
   /** The version of the object `waited` that this process wrote when it registered, and when (waited-time.ts). */
   carriedWait: { readonly version: string; readonly at: number } | undefined
   /** Called after each read and each answered write of the record. */

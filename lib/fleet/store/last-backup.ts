@@ -15,6 +15,7 @@ import type { BackupKeeper } from './backup-keeper.js'
 import { causeOfFailure, type Found } from './fleet-store.js'
 import type { LostRecord } from './lost-record.js'
 import type { RecordKeeper } from './record-keeper.js'
+import { mayUploadAtStop } from './store-permissions.js'
 import type { StoreContext } from './store-task.js'
 
 const NO_BACKUP = 'the last voter has stopped without a backup of its data, because another fleet has the store'
@@ -72,7 +73,7 @@ export class LastBackup {
     this.#unlisten?.()
     if (host.lifecycle.state !== 'closing' && exit === undefined) return
     const isLast = this.#isLastVoter
-    if (!isLast && (exit === undefined || store.isInDoubt)) return
+    if (!mayUploadAtStop(store.doubt, { isLast, isExit: exit !== undefined })) return
     const [retryMs, totalMs] = exit === undefined ? this.#limitsMs() : [exit.limitMs, exit.limitMs]
     const endsAt = options.clock.now() + totalMs
     this.#why = 'it does not answer'

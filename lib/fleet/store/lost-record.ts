@@ -9,6 +9,7 @@ import { blockingCause, type HealthCause, warningCause } from '../../model/healt
 import { addressesIn } from '../join/peer-query.js'
 import type { Found } from './fleet-store.js'
 import { type FleetRecord, type Relation, relationOf } from './record.js'
+import { mayRewriteLostRecord } from './store-permissions.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 
 /** Longer than several rounds of the other fleet. */
@@ -79,7 +80,7 @@ export class LostRecord extends StoreTask {
   async #repair(found: Found, known: FleetRecord, signal: AbortSignal): Promise<void> {
     const { store } = this.context
     const ofBackup = await store.relationTo(found, known.list, signal)
-    if (store.isInDoubt || ofBackup === 'foreign' || ofBackup === 'successor') return
+    if (!mayRewriteLostRecord(store.doubt, ofBackup)) return
     if (await store.write(found, { ...known, retired: true }, signal))
       this.warn(warningCause('store-damaged', 'the record in the store was lost; this member has written it again'))
   }

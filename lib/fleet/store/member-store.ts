@@ -28,6 +28,7 @@ import { register } from './registration.js'
 import { Restoration } from './restoration.js'
 import { guardedChannel } from './sessions/guarded-channel.js'
 import { OutsideSessions } from './sessions/outside-sessions.js'
+import { mayEndSessionsEarly, mayRelyOnTieBreak } from './store-permissions.js'
 import { StoredWrites } from './stored-writes.js'
 import { Survivor } from './survivor.js'
 import { TieBreaker } from './tie-breaker.js'
@@ -103,7 +104,9 @@ export class MemberStore implements JoinStore {
     const record = new RecordKeeper(context, check, replacing => void survivor.follow(replacing))
     const backups = new BackupKeeper(context, record)
     const last = new LastBackup(context, record, backups, lost)
-    const ended = new EndedProcesses(context, () => !check.isMixed && !record.hasConflict && !this.#store.isInDoubt)
+    const ended = new EndedProcesses(context, () =>
+      mayEndSessionsEarly(this.#store.doubt, { isMixed: check.isMixed, hasConflict: record.hasConflict }),
+    )
     const writes = new StoredWrites(context)
     const sessions = new OutsideSessions(context)
     const tasks = [record, backups, writes, new TieBreaker(context), survivor, check, lost, ended, sessions]
@@ -125,7 +128,7 @@ export class MemberStore implements JoinStore {
         return record.failure === undefined
       },
       get breaksTies() {
-        return !record.hasOutsiders && !record.hasConflict && !context.store.isInDoubt
+        return mayRelyOnTieBreak(context.store.doubt, record)
       },
       get causes() {
         const failure = tasks.map(task => task.failure).find(Boolean)

@@ -22,6 +22,7 @@ import { EndedVoters, type Wait } from './ended-voters.js'
 import type { Found } from './fleet-store.js'
 import { type FleetRecord, relationOf } from './record.js'
 import { IF_STOPPED, offerOf, tokenOf } from './restoration-rules.js'
+import { mayRecover } from './store-permissions.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 import { endedRecord, hasNoCopy, recoveredRecord, type SurvivorStep, survivorStep } from './survivor-rules.js'
 
@@ -96,12 +97,9 @@ export class Survivor extends StoreTask {
     const { record } = found
     const relation = record && relationOf(record.list, this.#recovery.succession.list)
     if (relation === 'successor') await this.follow(record!)
-    return relation === 'own' && this.#decides(record!) ? this.#consider(found, record!, signal) : undefined
-  }
-
-  /** An unconfirmed member needs the same proofs as it would for a restore, had it stayed out. */
-  #decides({ retired }: FleetRecord): boolean {
-    return !retired && this.context.store.doubt !== 'mismatch'
+    return relation === 'own' && mayRecover(this.context.store.doubt, record!)
+      ? this.#consider(found, record!, signal)
+      : undefined
   }
 
   /** A token stands in for the proofs, so a newer backup wins here too (A20). The next round then gives way to it. */
@@ -116,7 +114,8 @@ export class Survivor extends StoreTask {
       return []
     })
     const [record, assessment] = [found?.record, this.#namedBy(token, others)]
-    if (record === undefined || assessment === undefined || !this.#decides(record)) return undefined
+    if (record === undefined || assessment === undefined || !mayRecover(this.context.store.doubt, record))
+      return undefined
     if (relationOf(record.list, this.#recovery.succession.list) !== 'own') return undefined
     const step = survivorStep({ record, backup: backup?.zxid, own: this.#recovery.report, others, assessment })
     if (step.kind !== 'end') return step.kind === 'give-way' ? { kind: 'recovered' } : undefined

@@ -9,6 +9,7 @@ import { STORE_RETRY_MS, TIE_BREAK_MS, TIE_CHECK_MS } from '../../model/timing.j
 import { isAfter, isAtMost } from '../../model/zxid.js'
 import type { Found } from './fleet-store.js'
 import { type FleetRecord, relationOf } from './record.js'
+import { mayClaimTieBreak } from './store-permissions.js'
 import { StoreTask } from './store-task.js'
 
 /** A voter that has lost asks again at this interval, because the winner may not have used its claim. */
@@ -56,7 +57,7 @@ export class TieBreaker extends StoreTask {
     if (claim === undefined || !this.#isStuck()) return 0
     const isOwn = record !== undefined && relationOf(record.list, host.core.status.list) === 'own'
     if (!isOwn || !mayClaim(record, self.incarnation, claim)) return LOST_MS
-    if (store.isInDoubt || this.#unchangedMs(found) < claimDelayMs(record, store.leaseMs)) return LOST_MS
+    if (!mayClaimTieBreak(store.doubt) || this.#unchangedMs(found) < claimDelayMs(record, store.leaseMs)) return LOST_MS
     const tieBreak = { winner: self.incarnation, logged: claim.logged }
     const voters = [...new Set([...record.voters, self.incarnation])]
     if ((await store.write(found, { ...record, tieBreak, voters }, signal)) === undefined) return STORE_RETRY_MS

@@ -34,7 +34,7 @@ export const oneStoreRules = {
   'a voter claims no tie-break in a store that its leader does not use': [
     {
       instances: 1,
-      mutant: [{ file: 'lib/fleet/store/tie-breaker.ts', from: 'store.isInDoubt ||', to: '' }],
+      mutant: [{ file: 'lib/fleet/store/tie-breaker.ts', from: '!mayClaimTieBreak(store.doubt) ||', to: '' }],
       async play(fleet, run) {
         const [{ leader }, second] = [fleet, new SecondStore(fleet)]
         const follower = fleet.add(1)[0]!

@@ -11,6 +11,7 @@ import { isAfter, type Zxid } from '../../../model/zxid.js'
 import { entryOf } from '../../join/entries.js'
 import type { Found } from '../fleet-store.js'
 import type { FleetRecord, RecordedSession } from '../record.js'
+import { mustRecordSessions } from '../store-permissions.js'
 import { StoreTask } from '../store-task.js'
 import { keptSessions, sessionFacts } from './kept-sessions.js'
 import { lacksPlaceholder, listPlaceholder, needsPlaceholder } from './placeholder-port.js'
@@ -88,8 +89,7 @@ export class OutsideSessions extends StoreTask {
     const relation = await store.relationTo(found, host.core.status.appliedList, signal)
     const [{ serving, appliedList }, { zxid }] = [host.core.status, host.core.replica]
     const [waiting, recorded, sessions] = [[...this.#waiting], this.#recorded, this.#unrecordedIn(record)]
-    // Nothing restores this fleet from the store of another one, or from one to which it is still moving.
-    if (relation !== 'foreign' && !(relation === 'none' && store.isInDoubt)) {
+    if (mustRecordSessions(store.doubt, relation)) {
       if (!serving || record === undefined || relation !== 'own' || record.end !== undefined) return AGAIN_MS
       if (!this.#isWriteDue(record)) return undefined
       if (waiting.length > 0 && lacksPlaceholder(record, appliedList, self)) return AGAIN_MS
