@@ -3,6 +3,7 @@
  * If that fails, directory and transport are released.
  */
 
+import { FleetStatus } from '../host/contracts/fleet-host.js'
 import type { PeerDescription } from '../host/contracts/join-messages.js'
 import type { ResolvedPeerOptions } from '../host/options/peer-options.js'
 import type { LocalPeer } from '../host/running-peer.js'
@@ -50,7 +51,9 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
     return peer
   }
   const contextOf = ({ host }: LocalPeer, options: ResolvedPeerOptions, self: PeerDescription): MemberContext => {
-    return { host, options, discover, self, sendRequest: requester(options, () => self), signal }
+    const fleetStatus = new FleetStatus()
+    host.attachFleet(fleetStatus)
+    return { host, fleetStatus, options, discover, self, sendRequest: requester(options, () => self), signal }
   }
   if (given.join === undefined || given.join.isListed) {
     const peer = await open(given)

@@ -10,11 +10,13 @@ import type { Input } from '../core/input.js'
 import { serviceAuthor } from '../model/author.js'
 import type { ErrorCode } from '../model/errors.js'
 import { causeFields, failure } from '../model/health-causes.js'
+import type { SessionId } from '../model/ids.js'
 import { sameZxid, ZERO } from '../model/zxid.js'
 import { guardLogger, type Logger } from '../platform/logger.js'
 import { queueMicrotask } from '../platform/timers.js'
 import type { SnapshotHeader, SnapshotReader, Storage, StorageSizes } from '../storage/storage.js'
 import type { ChannelOptions } from './clients/local-channel.js'
+import type { Endpoint, FleetHost, FleetStatus } from './contracts/fleet-host.js'
 import type { Loss } from './contracts/loss.js'
 import type { StoreStatus } from './contracts/store-status.js'
 import { isLeftOut, Lifecycle } from './lifecycle.js'
@@ -26,23 +28,12 @@ import type { ResolvedPeerOptions } from './options/peer-options.js'
 import { PeerParts } from './peer-parts.js'
 import { inspect, reportForOthers } from './status/inspector.js'
 import type { Inspected, Question } from './status/peer-inspection.js'
-import { NO_SIGNS_OF_LOSS } from './status/quorum-causes.js'
+import { NO_SIGNS_OF_LOSS, type SignsOfLoss } from './status/quorum-causes.js'
 import type { AutopilotReport, StatusSource } from './status/status-report.js'
 import type { SteppedCore } from './stepped-core.js'
 import { Stepper } from './stepper.js'
 
-/** A part that stops when the peer starts to close, such as the client port. */
-export interface Endpoint {
-  /** It stays open while the peer closes, as autopilot must. */
-  readonly closesLast?: boolean
-  open(): Promise<void>
-  /** Lets its clients move to other peers, within `limitMs`. Undefined if it has none. */
-  drain?(limitMs: number): Promise<void> | undefined
-  /** Resolves when its resources are released. */
-  close(): Promise<void>
-}
-
-export class PeerHost implements StatusSource {
+export class PeerHost implements StatusSource, FleetHost {
   readonly options: ResolvedPeerOptions
   readonly core: SteppedCore
   readonly parts: PeerParts
@@ -56,13 +47,7 @@ export class PeerHost implements StatusSource {
   autopilot: AutopilotReport | undefined
   /** Set by autopilot. */
   departure: Departures | undefined
-  /** Set with the option `store`. */
-  store: StoreStatus | undefined
   hostname: string | undefined
-  /** Set by join/recovery/ while the members that answer can form no quorum. It then calls `publish`. */
-  loss: Loss | undefined
-  /** Set by a peer with `join` that has no leader. */
-  signsOfLoss = NO_SIGNS_OF_LOSS
   firstServedAt: number | undefined
   readonly #storage: Storage
   readonly #lifecycle = new Lifecycle()
@@ -70,6 +55,7 @@ export class PeerHost implements StatusSource {
   readonly #endpoints: Endpoint[] = []
   readonly #stepper: Stepper
   #batchEnded: (() => void) | undefined
+  #fleet: Readonly<FleetStatus> | undefined
   #changed = false
   #teardown: Promise<void> = Promise.resolve()
   #closing: Promise<void> | undefined
@@ -127,6 +113,30 @@ export class PeerHost implements StatusSource {
     )
     this.links = this.parts.links
     this.monitors = this.parts
+  }
+
+  attachFleet(status: FleetStatus): void {
+    this.#fleet = status
+  }
+
+  get store(): StoreStatus | undefined {
+    return this.#fleet?.store
+  }
+
+  get loss(): Loss | undefined {
+    return this.#fleet?.loss
+  }
+
+  get signsOfLoss(): SignsOfLoss {
+    return this.#fleet?.signsOfLoss ?? NO_SIGNS_OF_LOSS
+  }
+
+  get znodeHistory(): FleetHost['znodeHistory'] {
+    return this.parts.znodeHistory
+  }
+
+  embeddedSessions(): ReadonlySet<SessionId> {
+    return this.parts.channels.embeddedSessions()
   }
 
   get clientCount(): number {
@@ -272,7 +282,7 @@ export class PeerHost implements StatusSource {
     this.#changed = false
     if (this.core.status.serving) {
       this.firstServedAt ??= this.options.clock.now()
-      this.signsOfLoss = NO_SIGNS_OF_LOSS
+      this.#fleet?.served()
     }
     for (const listener of this.#changeListeners) queueMicrotask(listener)
   }

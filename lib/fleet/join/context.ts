@@ -1,8 +1,8 @@
 /** What the parts of joining share, at each stage of a peer. */
 
+import type { FleetHost, FleetStatus } from '../../host/contracts/fleet-host.js'
 import type { MemberState, PeerDescription, SendRequest, StoredJoinState } from '../../host/contracts/join-messages.js'
 import type { ResolvedPeerOptions } from '../../host/options/peer-options.js'
-import type { PeerHost } from '../../host/peer-host.js'
 import type { HealthCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
@@ -75,7 +75,8 @@ export interface EarlierData {
 /** A peer that runs. */
 export interface MemberContext {
   readonly options: ResolvedPeerOptions
-  readonly host: PeerHost
+  readonly host: FleetHost
+  readonly fleetStatus: FleetStatus
   readonly discover: Discover
   readonly self: PeerDescription
   readonly sendRequest: SendRequest

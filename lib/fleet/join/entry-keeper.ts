@@ -124,9 +124,10 @@ export class EntryKeeper {
     const members = view.members.filter(isOwn)
     const member = members.find(({ serving }) => serving)
     const hasQuorum = member !== undefined || members.length === 0 || host.core.status.serving
-    const before = JSON.stringify(host.signsOfLoss)
-    host.signsOfLoss = hasQuorum ? NO_SIGNS_OF_LOSS : signsOfLoss({ ...view, members }, addresses)
-    if (JSON.stringify(host.signsOfLoss) !== before) host.publish()
+    const { fleetStatus } = this.#context
+    const before = JSON.stringify(fleetStatus.signsOfLoss)
+    fleetStatus.signsOfLoss = hasQuorum ? NO_SIGNS_OF_LOSS : signsOfLoss({ ...view, members }, addresses)
+    if (JSON.stringify(fleetStatus.signsOfLoss) !== before) host.publish()
     if (member === undefined) this.#failIfStranded({ ...view, members })
     if (member === undefined || !this.#mustJoin) return refused('no reachable member has a quorum')
     return this.#context.sendRequest(member.at, { kind: 'admit', bootstrapId: bootstrapIdOf(member.list) }, signal)

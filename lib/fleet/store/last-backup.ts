@@ -57,7 +57,7 @@ export class LastBackup {
     const { role, serving, appliedList } = host.core.status
     if ((serving && role !== 'leading') || !votersOf(appliedList).has(options.id)) return undefined
     if (!host.hasStopped) this.#exit = exit
-    if (!options.protocol.keepSessionTimeout) this.#exitedSessions = host.parts.channels.embeddedSessions()
+    if (!options.protocol.keepSessionTimeout) this.#exitedSessions = host.embeddedSessions()
     host.abandon()
     await Promise.allSettled([awaitUntilLimit(options.clock, 'exiting', { timeout: exit.limitMs }, host.close())])
     return this.#why && `${MAY_BE_MISSING}: ${this.#why}`

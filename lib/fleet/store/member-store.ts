@@ -110,7 +110,7 @@ export class MemberStore implements JoinStore {
     const writes = new StoredWrites(context)
     const sessions = new OutsideSessions(context)
     const tasks = [record, backups, writes, new TieBreaker(context), survivor, check, lost, ended, sessions]
-    host.store = {
+    member.fleetStatus.store = {
       process: this.process,
       writes,
       guard: channel => guardedChannel(channel, sessions, host.logger),

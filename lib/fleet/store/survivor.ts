@@ -78,7 +78,7 @@ export class Survivor extends StoreTask {
     this.#leaderlessSince ??= now
     if (now < this.#leaderlessSince + pauseMs) return this.#leaderlessSince + pauseMs - now
     // A loss that is found during this round gets its answer in the next.
-    const isLossKnown = host.loss !== undefined
+    const isLossKnown = this.context.fleetStatus.loss !== undefined
     let outcome: Outcome
     try {
       outcome = await this.#review(signal)
@@ -136,7 +136,7 @@ export class Survivor extends StoreTask {
     if (record.end !== undefined && host.departure?.own !== undefined) return undefined
     // Asking about every member would take the time of a large fleet that only holds an election.
     // A member without a copy finds no loss, and the platform may be unable to tell that a voter has ended.
-    const mayBeLost = host.loss !== undefined || hasNoCopy(this.#recovery.report)
+    const mayBeLost = this.context.fleetStatus.loss !== undefined || hasNoCopy(this.#recovery.report)
     if (!mayBeLost && !(await this.#ended.mayLackVoter(record, signal))) return undefined
     // The proofs come first. A survivor that had no leader before them could have elected one with a voter since.
     const proofs = await this.#ended.prove(record, signal)

@@ -10,8 +10,9 @@ import { encodeRefusal, type Refusal } from '../../platform/transport/handshake.
 import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.js'
 import { encodeTunnelHello, isTunnelHello } from '../../platform/transport/tunnel.js'
 import { waitFor } from '../../platform/waits.js'
+import type { Endpoint } from '../contracts/fleet-host.js'
 import { type ResolvedClientPort, resolveClientPort } from '../options/client-port-options.js'
-import type { Endpoint, PeerHost } from '../peer-host.js'
+import type { PeerHost } from '../peer-host.js'
 
 export interface TunnelServer {
   accept(connection: Connection): ConnectionHandlers

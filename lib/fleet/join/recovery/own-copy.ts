@@ -1,14 +1,14 @@
 /** What a running member reports about its own data. */
 import type { Replica } from '../../../core/replica.js'
 import { SYSTEM_PATHS, systemZnode } from '../../../core/tree/stored-znode.js'
+import type { FleetHost } from '../../../host/contracts/fleet-host.js'
 import type { PeerDescription } from '../../../host/contracts/join-messages.js'
 import type { Copy } from '../../../host/contracts/loss.js'
-import type { PeerHost } from '../../../host/peer-host.js'
 import { succeeds } from '../../../model/members/lineage.js'
 import { compareLists, type DynamicConfig } from '../../../model/members/member-list.js'
 
 /** @param committed the newest committed list that the member knows */
-export function copyOf(core: PeerHost['core'], self: PeerDescription, committed: DynamicConfig): Copy {
+export function copyOf(core: FleetHost['core'], self: PeerDescription, committed: DynamicConfig): Copy {
   const { role, epoch, logged, list, repairing, diverged } = core.status
   return {
     incarnation: self.incarnation,

@@ -64,7 +64,7 @@ export class Recovery {
   /** This member's part of the answer to a query. */
   get report(): Pick<MemberState, 'loss'> & Pick<Survivor, 'copy'> {
     const { host, self } = this.#context
-    return { copy: copyOf(host.core, self, this.succession.list), loss: host.loss }
+    return { copy: copyOf(host.core, self, this.succession.list), loss: this.#context.fleetStatus.loss }
   }
 
   /** Undefined for a request that is not about a recovery. */
@@ -232,9 +232,9 @@ export class Recovery {
 
   /** Warns only of a loss that lasts, because voters that restart cause one for a short time. */
   #report(loss: Loss | undefined): void {
-    const { host, options } = this.#context
-    const [before, now] = [host.loss, options.clock.now()]
-    host.loss = loss
+    const { host, options, fleetStatus } = this.#context
+    const [before, now] = [fleetStatus.loss, options.clock.now()]
+    fleetStatus.loss = loss
     if (loss?.message !== before?.message || loss?.token !== before?.token) host.publish()
     if (before === undefined) this.#warnedAt = now
     if (loss === undefined || now - this.#warnedAt < WARN_EVERY_MS) return

@@ -42,7 +42,8 @@ export class Succession {
   async tell(at: string): Promise<void> {
     const { host, sendRequest, signal } = this.#context
     const answer = await sendRequest(at, { kind: 'supersede', list: this.list }, signal)
-    if (answer.kind === 'recovered' || signal.aborted || this.#warnings.admit(host.options.clock.now()) === 0) return
+    if (answer.kind === 'recovered' || signal.aborted || this.#warnings.admit(this.#context.options.clock.now()) === 0)
+      return
     host.logger.warn('a member from before the recovery runs. Stop it, unless it stops by itself', { at })
   }
 

@@ -148,7 +148,7 @@ export class Uploader {
   async #history(until: Zxid, after?: Zxid): Promise<Chunks | undefined> {
     const { host, store } = this.#context
     const bytesMax = this.#omitsHistory ? 0 : Math.min(STORED_HISTORY_BYTES, store.backups.maxBytes / 8)
-    const image = await host.parts.znodeHistory?.image(until, bytesMax, after)
+    const image = await host.znodeHistory?.image(until, bytesMax, after)
     if (image === undefined || (after && image.pieces.length === 0 && !isAfter(image.since, after))) return undefined
     return this.#yielding(appendixOf(image))
   }

@@ -1,0 +1,59 @@
+/** The boundary between a host and fleet/: what the fleet may use of the host, and what the host reads of the fleet. */
+import type { Input } from '../../core/input.js'
+import type { ErrorCode } from '../../model/errors.js'
+import type { SessionId } from '../../model/ids.js'
+import type { SnapshotReader } from '../../storage/storage.js'
+import type { ZnodeHistoryService } from '../feeds/znode-history.js'
+import type { Lifecycle } from '../lifecycle.js'
+import type { GracefulStop } from '../members/graceful-stop.js'
+import type { MemberHost } from '../members/member-changes.js'
+import { NO_SIGNS_OF_LOSS } from '../status/quorum-causes.js'
+import type { RecentEvents } from '../status/recent-events.js'
+import type { SteppedCore } from '../stepped-core.js'
+import type { Loss } from './loss.js'
+import type { StoreStatus } from './store-status.js'
+
+/** A part that stops when the peer starts to close, such as the client port. */
+export interface Endpoint {
+  /** It stays open while the peer closes, as autopilot must. */
+  readonly closesLast?: boolean
+  open(): Promise<void>
+  /** Lets its clients move to other peers, within `limitMs`. Undefined if it has none. */
+  drain?(limitMs: number): Promise<void> | undefined
+  /** Resolves when its resources are released. */
+  close(): Promise<void>
+}
+
+/** `PeerHost` implements it, and describes each member. */
+export interface FleetHost extends MemberHost {
+  readonly core: Omit<SteppedCore, 'step'>
+  readonly lifecycle: Pick<Lifecycle, 'state' | 'ended' | 'refusal'>
+  readonly gracefulStop: Pick<GracefulStop, 'span'>
+  readonly monitors: { readonly recentEvents: Pick<RecentEvents, 'otherEnsemble'> }
+  readonly znodeHistory: Pick<ZnodeHistoryService, 'image'> | undefined
+  readonly hasStopped: boolean
+  embeddedSessions(): ReadonlySet<SessionId>
+  snapshot(): Promise<SnapshotReader>
+  push(input: Input): void
+  publish(): void
+  openEndpoint(endpoint: Endpoint): Promise<void>
+  close(): Promise<void>
+  abandon(): void
+  fail(code: ErrorCode, message: string): void
+  failAsLeftOut(code: ErrorCode, message: string): void
+}
+
+/** The parts of fleet/ write these fields, and then call `publish`. The host reads them. */
+export class FleetStatus {
+  /** Set with the option `store`. */
+  store: StoreStatus | undefined
+  /** Set while the members that answer can form no quorum. */
+  loss: Loss | undefined
+  /** Set by a peer with `join` that has no leader. */
+  signsOfLoss = NO_SIGNS_OF_LOSS
+
+  /** The peer serves, so its quorum is not lost. */
+  served(): void {
+    this.signsOfLoss = NO_SIGNS_OF_LOSS
+  }
+}
