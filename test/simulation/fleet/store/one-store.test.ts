@@ -4,29 +4,10 @@ import { StoreCheck } from '../../../../lib/fleet/store/comparison/store-check.j
 import { hasCode } from '../../../../lib/model/errors.js'
 import { replaceMethod } from '../../mutants/mutant.js'
 import type { Instance } from './instance.js'
-import { joinOf, PREFIX, SecondStore } from './second-store.js'
-import { type Story, storeRun } from './store-run.js'
+import { joinOf, PREFIX } from './second-store.js'
 import type { StoredFleet } from './stored-fleet.js'
+import { hasNoConflict, says, story } from './two-stores/story.js'
 import { isRecordWrite, RECORD, type StoreFault, storeFaults } from './virtual-store.js'
-
-const { TEST_SEED = 1 } = process.env
-
-function story(name: string, play: (fleet: StoredFleet, second: SecondStore) => Promise<void>, more?: Partial<Story>) {
-  it(name, async () => {
-    const whole = { ...more, name: `A1: ${name}`, play: (fleet: StoredFleet) => play(fleet, new SecondStore(fleet)) }
-    const { violation } = await storeRun(whole, Number(TEST_SEED))
-    expect(violation, violation?.message).to.equal(undefined)
-  })
-}
-
-const says = (fleet: StoredFleet, instance: Instance, text: RegExp, withinMs: number) =>
-  fleet.until(
-    'A1',
-    () => !instance.causes.some(({ message }) => text.test(message)) && `${instance} does not say ${text}`,
-    withinMs,
-  )
-const hasNoConflict = (fleet: StoredFleet) =>
-  fleet.until('A1', () => fleet.wanted.some(each => each.reports('store-conflict')) && 'a conflict stays', 15_000)
 
 /** Members compare no stores, as in release 0.4. */
 const withoutNonces = { prepare: () => replaceMethod(StoreCheck.prototype, 'answer', () => () => undefined as never) }
@@ -213,22 +194,6 @@ describe('a fleet has one store', function () {
     },
   )
 
-  for (const role of ['leader', 'follower'])
-    story(
-      `only the leader goes on in a partition, after the store of the ${role} was swapped`,
-      async (fleet, second) => {
-        await fleet.begin(2)
-        const [leader, follower] = [fleet.leader, fleet.followers[0]!]
-        second.copy()
-        second.users.add((role === 'leader' ? leader : follower).machine)
-        for (const each of [follower, leader]) await says(fleet, each, /use another store/, 11_000)
-        fleet.cutOff(follower)
-        await fleet.takeWrites('A1', [leader], 30_000)
-        await fleet.pass(15_000)
-        await fleet.wait('A1', [follower], 15_000)
-      },
-    )
-
   story('a store that is swapped back decides again', async (fleet, second) => {
     await fleet.begin(2)
     second.users.add(fleet.followers[0]!.machine)
@@ -253,24 +218,6 @@ describe('a fleet has one store', function () {
     },
   )
 
-  for (const size of [1, 2, 3])
-    story(
-      `a rollout with join moves a fleet of ${size} to an empty store, and retires the old one`,
-      async (fleet, second) => {
-        for (const old of await fleet.begin(size)) {
-          await fleet.takeWrites('A3', [second.add(joinOf(fleet))], 10_000)
-          await old.stop()
-        }
-        await fleet.settle('A3')
-        await hasNoConflict(fleet)
-        fleet.hasHadEnsembles('A3', 1)
-        fleet.areUndisturbed('A3')
-        await fleet.stop(fleet.wanted)
-        await fleet.takeWrites('A3', [second.add()], 15_000)
-        await fleet.reports('A3', fleet.add(1)[0]!, 'store-conflict', 20_000)
-      },
-    )
-
   story('the winner of a tie-break names itself as the winner', async fleet => {
     await fleet.begin(2)
     const winner = fleet.leader
@@ -289,20 +236,6 @@ describe('a fleet has one store', function () {
       fleet.add(1)
       await fleet.takeWrites('A9', fleet.wanted, 20_000)
       fleet.hasHadEnsembles('A9', 1)
-    })
-
-    story('a voter that has missed a tie-break does not win a second one', async fleet => {
-      await fleet.begin(2)
-      const [winner, loser] = [fleet.leader, fleet.followers[0]!]
-      fleet.failStore(storeFaults.refusing, loser)
-      fleet.cutOff(loser)
-      await fleet.pass(15_000)
-      fleet.store.faults.clear()
-      fleet.failStore(storeFaults.refusing, winner)
-      fleet.store.objects.clear()
-      await fleet.wait('A9', [loser], 6000)
-      fleet.store.faults.clear()
-      await fleet.wait('A9', [loser], 20_000)
     })
 
     async function loseTheRace(fleet: StoredFleet): Promise<[first: Instance, second: Instance]> {

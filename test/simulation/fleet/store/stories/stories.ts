@@ -27,7 +27,7 @@ const LONG = [
   /10 GB a month|slow upload of a base/,
   /and 1 instances with disks|a rollout of 3|moves to a store|stop of all 5/,
   /of two voters with disks|voters of 5 instances|disks that do not return|after a crash of all 2/,
-  /the store is (slow|refusing)|was damaged is no first start|a damaged part of the backup/,
+  /the store is (slow|refusing)|was damaged is no first start/,
   /the proof "(kubelet|none)"|during a short partition|reaches only the store|for its former process/,
   /a holder that is cut off/,
 ]

@@ -1,0 +1,28 @@
+import { expect } from 'chai'
+import { Replica } from '../../../../lib/core/replica.js'
+import type { StoreContext } from '../../../../lib/fleet/store/store-task.js'
+import { Uploader } from '../../../../lib/fleet/store/uploads/uploader.js'
+import { bootstrapIdField } from '../../../../lib/model/members/lineage.js'
+import { zxid } from '../../../../lib/model/zxid.js'
+import { signal } from '../../store/stores.js'
+
+/** An uploader that has read indexes with these zxid counters, in this order. */
+async function afterReading(...counters: number[]): Promise<Uploader> {
+  const core = { replica: Replica.empty(), status: { epoch: 1, appliedList: bootstrapIdField('abc') } }
+  const store = { intactBackup: async () => ({ zxid: zxid(1, counters.shift()!), bootstrapId: 'abc' }) }
+  const uploader = new Uploader({ host: { core }, store } as unknown as StoreContext, () => {})
+  while (counters.length > 0) await uploader.readIndex(signal)
+  return uploader
+}
+
+describe('an uploader that reads the index again', () => {
+  it('trusts one that is the same or newer', async () => {
+    expect((await afterReading(5, 5, 9)).has(zxid(1, 9))).to.equal(true)
+  })
+
+  it('confirms no write by one that was rolled back, because its parts may be deleted', async () => {
+    const uploader = await afterReading(9, 5)
+    expect(uploader.has(zxid(1, 5))).to.equal(false)
+    expect(uploader.isBehind).to.equal(true)
+  })
+})

@@ -1,0 +1,30 @@
+import { expect } from 'chai'
+import type { FleetRecord } from '../../../../lib/fleet/store/record.js'
+import { keepingWaitedTime, WaitedTime } from '../../../../lib/fleet/store/waited-time.js'
+import { bootstrapIdField } from '../../../../lib/model/members/lineage.js'
+import { MemoryStore } from '../../../../lib/store/index.js'
+import { VirtualClock } from '../../../support/virtual-clock.js'
+import { encrypted, signal } from '../../store/stores.js'
+
+const recordOf = (generation: number) => ({ generation, list: bootstrapIdField('abc') }) as FleetRecord
+
+/** A survivor has waited for 25 s. Resolves with the ms that count after this member has registered a new process. */
+async function waitedAfterRestartOf(incarnation: string): Promise<number> {
+  const clock = new VirtualClock()
+  const store = { objects: encrypted(new MemoryStore().open()), read: async () => ({}), carriedWait: undefined }
+  const waited = { record: '1 abc', backup: '7', survivors: ['survivor'], ms: 25_000 }
+  await store.objects.write('waited', Buffer.from(JSON.stringify(waited)), undefined, signal)
+  await keepingWaitedTime(store, clock, recordOf(1), incarnation, signal, async () => recordOf(2))
+  const subject = { record: recordOf(2), backup: '7', survivors: new Set([incarnation]), leaseMs: 0 }
+  return new WaitedTime(store, clock, console).count(subject, new AbortController().signal)
+}
+
+describe('the time waited for a restore', () => {
+  it('carries over the restart of a survivor', async () => {
+    expect(await waitedAfterRestartOf('survivor')).to.equal(25_000)
+  })
+
+  it('begins again at the restart of another member, which may have served until then', async () => {
+    expect(await waitedAfterRestartOf('absent')).to.equal(0)
+  })
+})
