@@ -22,6 +22,7 @@ export const lanes = {
     'simulation/fleet/store/random/',
     'simulation/fleet/store/one-store',
     'simulation/fleet/store/services/mutants',
+    'simulation/fleet/store/progress/mutants',
     'release/upgrade/store-leases',
     'release/upgrade/fleet-upgrade',
     'release/upgrade/secrets',

@@ -4,6 +4,7 @@
  * - --story plays the scripted stories whose name has this text, each on the same seeds.
  */
 import { parseArgs } from 'node:util'
+import { progressStories } from './progress/stories.js'
 import { randomStory } from './random-story.js'
 import { serviceStories } from './services/stories.js'
 import { storeMutants } from './store-mutants.js'
@@ -26,7 +27,7 @@ if (![first, count].every(number => Number.isInteger(number) && number > 0))
   throw new Error('--seed and --seeds must be whole numbers above 0')
 const mutant = storeMutants.find(({ name }) => values.mutant !== undefined && name.includes(values.mutant))
 if (values.mutant !== undefined && mutant === undefined) throw new Error(`no mutant is named "${values.mutant}"`)
-const scripted = [...stories, ...serviceStories, toThirty].filter(
+const scripted = [...stories, ...serviceStories, ...progressStories, toThirty].filter(
   ({ name }) => values.story !== undefined && name.includes(values.story),
 )
 if (values.story !== undefined && scripted.length === 0) throw new Error(`no story is named "${values.story}"`)

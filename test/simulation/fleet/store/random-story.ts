@@ -3,6 +3,7 @@ import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import { trials } from '../../recipes/trials/trials.js'
 import { events, shortly, strikeWriters } from './random/events.js'
 import { recover } from './random/operator.js'
+import { partialFaultOf, playPartialFault } from './random/partial-faults.js'
 import type { Setting } from './setting.js'
 import type { Story } from './store-run.js'
 import type { StoredFleet } from './stored-fleet.js'
@@ -87,8 +88,9 @@ export function randomStory(seed: number, { isOneService = false } = {}): Story 
   const [losesRecord, isAhead] = [random.withProbability(0.1), setting.proof !== 'none' && random.withProbability(0.2)]
   const names = Array.from({ length: EVENTS }, () => random.pick(eventNames))
   const size = random.pick([1, 2, 2, 2, 3, 3, 4])
+  const partialFault = isOneService ? undefined : partialFaultOf(seed)
   return {
-    name: `A6: ${size} instances${isAhead ? ' ahead of the clock' : ''} with ${used.join(' and ') || 'calls'}; the store is ${store}; ${names.join(', ')}`,
+    name: `A6: ${size} instances${isAhead ? ' ahead of the clock' : ''} with ${used.join(' and ') || 'calls'}; the store is ${store}; ${[...names, partialFault ?? []].flat().join(', ')}`,
     setting: { ...setting, ...(!isOneService && servicesOf(seed)), workload: used.length > 0 ? recipes(used) : calls },
     async play(fleet) {
       if (isAhead) await beginAhead(fleet)
@@ -106,6 +108,7 @@ export function randomStory(seed: number, { isOneService = false } = {}): Story 
         await shortly(fleet)
         if (random.withProbability(0.4)) await recover(fleet)
       }
+      if (partialFault !== undefined) await playPartialFault(fleet, partialFault)
       await recover(fleet)
       checkEpochs()
       await fleet.spans!.finish()

@@ -28,6 +28,8 @@ export interface Fate {
   readonly answerMs: number
   /** The answer is an error, whether the call takes effect or not. */
   readonly fails?: boolean
+  /** That error, if its kind matters. */
+  readonly error?: Error
 }
 
 /** Changes the fate of a call, or leaves it alone. */
@@ -179,9 +181,9 @@ export class VirtualStore {
     for (const fault of this.faults) fate ??= fault(call, usual, this.#random)
     return new Promise((resolve, reject) => {
       if (process === undefined) return
-      const { effectMs, answerMs, fails } = fate ?? usual
+      const { effectMs, answerMs, fails, error } = fate ?? usual
       let result: T
-      const answer = () => (fails ? reject(new Error('the store refuses')) : resolve(result))
+      const answer = () => (fails ? reject(error ?? new Error('the store refuses')) : resolve(result))
       if (effectMs !== NEVER) this.#time.after(effectMs, () => (result = effect()))
       if (answerMs !== NEVER) this.#time.after(answerMs, () => process.enter(answer))
     })

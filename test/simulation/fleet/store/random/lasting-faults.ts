@@ -14,7 +14,7 @@ async function calm(fleet: StoredFleet): Promise<void> {
 }
 
 /** Without a proof, a dead voter stays listed for `replaceAfterMs`. Until then, another loss is a second fault. */
-async function readyForLoss(fleet: StoredFleet): Promise<void> {
+export async function readyForLoss(fleet: StoredFleet): Promise<void> {
   if (fleet.wanted.length < 2) fleet.add(1)
   await calm(fleet)
   const listsDeadVoter = () => fleet.wanted.some(({ listedVoters }) => listedVoters > fleet.wanted.length)

@@ -1,0 +1,10 @@
+import type { SourceChange } from '../../../store-rules/source-mutant.js'
+import type { Story } from '../store-run.js'
+
+/** A story in which one fault lasts, and those who do not have it make progress (checkers/progress.ts). */
+export interface ProgressStory extends Story {
+  /** Each of these changes alone must fail it. */
+  readonly mutants: readonly SourceChange[]
+  /** A variant of another story. It runs with the mutants, in the lane `long`. */
+  readonly isLong?: boolean
+}

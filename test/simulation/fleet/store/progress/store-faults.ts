@@ -1,0 +1,35 @@
+/** A store that fails for one object or one kind of request. `StoredFleet.failStore` limits a fault to one member. */
+import { type Call, NEVER, type StoreFault, type VirtualStore } from '../virtual-store.js'
+
+/** The names of the objects in a store. */
+export const objects = {
+  record: /^record$/,
+  index: /^backup$/,
+  parts: /^backup-/,
+  nonces: /^nonce-/,
+} satisfies Record<string, RegExp>
+
+export interface Scope {
+  readonly kind?: Call['kind'] | undefined
+  readonly object?: RegExp | undefined
+}
+
+/** @example fleet.failStore(limited(storeFaults.refusing, { kind: 'write', object: objects.index }), fleet.leader) */
+export function limited(fault: StoreFault, { kind, object }: Scope): StoreFault {
+  const isHit = (call: Call) => (kind ?? call.kind) === call.kind && (object?.test(call.name) ?? true)
+  const inScope: StoreFault = (call, ...rest) => (isHit(call) ? fault(call, ...rest) : undefined)
+  const value = `${fault.name} for each ${kind ?? 'request'} of ${object ?? 'any object'}`
+  return Object.defineProperty(inScope, 'name', { value })
+}
+
+/** Refuses a new object while the store has `objectsMax`, as a ResourceQuota of Kubernetes does. */
+export function quota(store: VirtualStore, objectsMax: number, error = noSpace()): StoreFault {
+  return function full({ kind, name }, { answerMs }) {
+    const isRefused = kind === 'write' && !store.objects.has(name) && store.objects.size >= objectsMax
+    return isRefused ? { effectMs: NEVER, answerMs, fails: true, error } : undefined
+  }
+}
+
+function noSpace(): Error {
+  return Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' })
+}
