@@ -24,7 +24,8 @@ import {
   reviewPromotion,
   reviewRecord,
 } from './leader-rules.js'
-import { type FleetRecord, leasesOutlive, partsOf, type RecordContent, relationOf } from './record.js'
+import { FormerProcesses } from './processes/former-processes.js'
+import { type FleetRecord, leasesOutlive, type RecordContent, relationOf } from './record.js'
 import { sessionFacts } from './sessions/kept-sessions.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 
@@ -46,14 +47,12 @@ export class RecordKeeper extends StoreTask {
   ownsStore = false
   readonly #superseded: (record: FleetRecord) => void
   readonly #check: Pick<StoreCheck, 'isMixed'>
+  readonly #former = new FormerProcesses(this.context)
   #leadership: Leadership | undefined
   /** The last record of this ensemble. It stands in for one that is lost. */
   #known: FleetRecord | undefined
   #conflict: HealthCause | undefined
   #damage: { readonly cause: HealthCause; readonly at: number } | undefined
-  #ended = new Set<string>()
-  /** Since when the platform has not reported a former member's process as running. */
-  #absentSince = new Map<string, number>()
   #hasBackup = false
   #hasRetired = false
 
@@ -118,7 +117,7 @@ export class RecordKeeper extends StoreTask {
     const isWritten = await this.#review(found, leadership, signal)
     if (!isWritten) return STORE_RETRY_MS
     await this.#closeClaim(found.record, leadership)
-    await this.#checkFormerProcesses(signal)
+    await this.#former.askPlatform(this.#known, signal)
     return Math.min(RECORD_READ_MS, (store.leaseMs ?? Number.POSITIVE_INFINITY) / 4)
   }
 
@@ -126,8 +125,7 @@ export class RecordKeeper extends StoreTask {
     const { role, epoch } = this.context.host.core.status
     if (role !== 'leading' || this.#leadership?.epoch !== epoch) {
       this.#leadership = role === 'leading' ? { epoch, named: new Set(), hasWritten: false } : undefined
-      this.#absentSince.clear()
-      this.#ended.clear()
+      this.#former.reset()
       this.ownsStore = false
       this.#conflict = undefined
     }
@@ -181,30 +179,13 @@ export class RecordKeeper extends StoreTask {
       list,
       appliedList,
       promoted,
-      ended: this.#ended,
+      ended: this.#former.withoutLeases,
       sessionMs: options.protocol.sessionTimeoutMaxMs,
       hasBackup: this.#hasBackup,
       hasOutsiders: this.hasOutsiders,
       hasClientPort: leasesOutlive(options),
       ...sessionFacts(base, host.core.replica),
     })
-  }
-
-  /** A member that was removed while it ran may return, and get a lease before the record has it again. */
-  async #checkFormerProcesses(signal: AbortSignal): Promise<void> {
-    const listed = new Set(entriesIn(this.context.host.core.status.list).map(({ incarnation }) => incarnation))
-    const former = (this.#known?.processes ?? []).filter(({ incarnation }) => !listed.has(incarnation))
-    const states = await Promise.all(former.map(each => this.context.store.stateOf(partsOf(each.process).id, signal)))
-    const [now, before] = [this.context.options.clock.now(), this.#absentSince]
-    this.#absentSince = new Map()
-    this.#ended = new Set()
-    for (const [index, { process }] of former.entries()) {
-      if (states[index] === 'running') continue
-      const since = before.get(process) ?? now
-      this.#absentSince.set(process, since)
-      // Without a proof of its end, it may hold a lease for one more session timeout.
-      if (states[index] === 'ended' || now - since >= this.#known!.sessionMs) this.#ended.add(process)
-    }
   }
 
   /** A claim that was not used would keep the other voter from winning the next tie-break. Any later list closes it. */

@@ -30,12 +30,16 @@ export interface ChannelOptions {
   readonly address?: string | undefined
   readonly proved?: ConnectionInfo['proved']
   readonly embedded?: boolean
+  /** The client is a part of the peer, and takes no leases. */
+  readonly isInternal?: boolean
   readonly atPeerPort?: Caller['atPeerPort']
 }
 
 export class LocalChannels {
   readonly #dependencies: AttachmentDependencies
   readonly #attachments = new Map<ClientId, LocalAttachment>()
+  /** The attached clients that may take leases in this process. */
+  readonly #ofApplication = new Set<ClientId>()
   readonly #updateLocks = new UpdateLocks()
   readonly #mirrors = new SharedMirrors()
   readonly #departing: DepartingClients
@@ -43,6 +47,7 @@ export class LocalChannels {
   #lastClient = 0
   #serving: Serving = { kind: 'serving', serving: false, confirming: false }
   #closed = false
+  #refusesApplication = false
 
   constructor(dependencies: LocalChannelDependencies) {
     this.#departing = new DepartingClients(dependencies.clock)
@@ -58,7 +63,7 @@ export class LocalChannels {
    * @param author of a session that states none
    */
   channel(
-    { identities, address, proved, atPeerPort, embedded = true }: ChannelOptions = {},
+    { identities, address, proved, atPeerPort, embedded = true, isInternal = false }: ChannelOptions = {},
     processName?: string,
     author?: string,
   ): Channel {
@@ -78,7 +83,8 @@ export class LocalChannels {
       warn: (message, fields) => this.#dependencies.logger.warn(message, fields),
       updateLocks: this.#updateLocks,
       mirrors: this.#mirrors,
-      attach: (options, receiver) => this.#attach({ author, ...options }, receiver, caller(), processName),
+      attach: (options, receiver) =>
+        this.#attach({ author, ...options }, receiver, caller(), embedded && !isInternal, processName),
       onStopped: this.#stopListeners.add,
       expiresWithLease: true,
       followSubtree: (path, options, receiver) =>
@@ -119,7 +125,14 @@ export class LocalChannels {
     return this.#departing.wait(ids, limitMs)
   }
 
+  /** Refuses further clients of the application, unless one is still attached. Returns whether it does. */
+  closeToApplication(): boolean {
+    this.#refusesApplication = this.#ofApplication.size === 0
+    return this.#refusesApplication
+  }
+
   #remove(client: ClientId): boolean {
+    this.#ofApplication.delete(client)
     const attachment = this.#attachments.get(client)
     if (attachment !== undefined) this.#dependencies.detached?.(attachment.reporting)
     this.#departing.left(client)
@@ -134,18 +147,25 @@ export class LocalChannels {
     this.#stopListeners.notify()
   }
 
-  #attach(options: AttachOptions, receiver: ChannelReceiver, caller: Caller, processName?: string): ChannelAttachment {
+  #attach(
+    options: AttachOptions,
+    receiver: ChannelReceiver,
+    caller: Caller,
+    isOfApplication: boolean,
+    processName?: string,
+  ): ChannelAttachment {
     if (!isValid(options)) throw new ZooKeeperError('BAD_ARGUMENTS', 'invalid session options')
     this.#lastClient++
     const client = this.#lastClient as ClientId
     const attachment = new LocalAttachment(client, receiver, this.#dependencies, caller, () => {
       if (this.#remove(client)) this.#dependencies.push({ kind: 'clientDetached', client })
     })
-    if (this.#closed) {
+    if (this.#closed || (isOfApplication && this.#refusesApplication)) {
       attachment.deliver({ kind: 'detachClient', client, code: 'CLOSED' })
       return attachment
     }
     this.#attachments.set(client, attachment)
+    if (isOfApplication) this.#ofApplication.add(client)
     attachment.isResumed = options.resume !== undefined
     attachment.deliver(this.#serving)
     const { timeoutMs, resume, lastZxidSeen, readOnly, author } = options

@@ -6,7 +6,7 @@
  * - At the leader, an intent outlasts its link, until the member links again or is removed.
  * - A departing leader goes last, because its successor may be about to depart too.
  */
-import type { PeerId } from '../../model/ids.js'
+import { MAX_PEER_ID, type PeerId } from '../../model/ids.js'
 import type { Member, Stay } from '../../model/members/ensemble-config.js'
 import { LEADER_ANSWERED_SINCE } from '../../model/messages/peer-protocol.js'
 import { GATHER_MS, GATHER_MS_MAX, LEADER_QUIET_MS, LEADER_WAIT_MS, RELINK_MS } from '../../model/timing.js'
@@ -35,7 +35,7 @@ interface Dependencies {
   announced(): void
 }
 
-interface OwnDeparture {
+interface OwnDeparture extends Pick<AutopilotNotice, 'released'> {
   readonly intent: Intent
   readonly isDraining: boolean
   readonly isClosing: boolean
@@ -53,6 +53,8 @@ export class Departures {
   linked: ReadonlySet<PeerId> = new Set()
   /** The members that would have linked again by now if they ran. Empty unless this peer leads. */
   absent: ReadonlySet<PeerId> = new Set()
+  /** The processes that have reported the end of their leases, oldest first. This peer may be the next to lead. */
+  readonly released = new Set<string>()
   readonly #dependencies: Dependencies
   readonly #sent = new WeakMap<Link, string>()
   #departing = new Set<PeerId>()
@@ -102,6 +104,11 @@ export class Departures {
     const notices = new Map<PeerId, AutopilotNotice>([[self, { kind: 'notice', stay, intent: this.own?.intent }]])
     for (const { peer, notice } of links.all) if (notice !== undefined) notices.set(peer, notice)
     this.notices = notices
+    for (const { released } of notices.values()) if (released !== undefined) this.released.add(released)
+    for (const oldest of this.released) {
+      if (this.released.size <= MAX_PEER_ID) break
+      this.released.delete(oldest)
+    }
     this.linked = new Set([self, ...links.all.map(({ peer }) => peer)])
     const departing = core.status.list.members.filter(({ id, leaving }) => leaving || this.departs(id))
     const now = clock.now()
@@ -116,13 +123,13 @@ export class Departures {
   /** Sends this peer's notice on each link that has not had it. */
   send(durationsFor: (peer: PeerId) => AutopilotNotice['durations']): void {
     const { stay, links } = this.#dependencies
-    const intent = this.own?.intent
+    const { intent, released } = this.own ?? {}
     for (const link of links.all) {
       const answer = this.#answerTo(link)
-      const key = `${intent} ${answer}`
+      const key = `${intent} ${answer} ${released}`
       if (link.protocolHighest < NOTICES_SINCE || this.#sent.get(link) === key) continue
       this.#sent.set(link, key)
-      link.sendFrame(encodeNotice({ stay, intent, answer, durations: durationsFor(link.peer) }))
+      link.sendFrame(encodeNotice({ stay, intent, answer, released, durations: durationsFor(link.peer) }))
     }
   }
 

@@ -9,8 +9,9 @@
  */
 import type { Input } from '../../core/input.js'
 import { quorumAmong } from '../../core/quorum/quorum.js'
+import { processOf } from '../../core/session/session-password.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import type { PeerId } from '../../model/ids.js'
+import type { PeerId, SessionId } from '../../model/ids.js'
 import { type Member, voterSetOf, votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import {
@@ -24,7 +25,9 @@ import {
   SUSPICION_SHARE,
 } from '../../model/timing.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
+import type { LocalChannels } from '../clients/local-channel.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { SteppedCore } from '../stepped-core.js'
 import type { Departures } from './departures.js'
 import {
   type ChangeOptions,
@@ -48,9 +51,11 @@ const STATES = [
   'closing',
 ] as const
 
-type Options = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'autopilot' | 'closeTimeoutMs'>
+type Options = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'autopilot' | 'closeTimeoutMs' | 'protocol'>
 
 interface StoppingHost extends MemberHost {
+  readonly core: MemberHost['core'] & Pick<SteppedCore, 'replica'>
+  readonly parts: { readonly channels: Pick<LocalChannels, 'closeToApplication'> }
   /** The core has stopped, also by a failure. */
   readonly hasStopped: boolean
   endSessions(limitMs: number): Promise<unknown>
@@ -128,7 +133,18 @@ export class GracefulStop {
     if (STATES.indexOf(state) > STATES.indexOf(this.#state)) this.#state = state
     const [isDraining, isClosing] = [this.#state === 'draining', this.#state === 'closing']
     const intent = this.#leaves ? (isDraining ? 'draining' : 'leaving') : isClosing ? 'closing' : 'stopping'
-    this.#host.departure?.announce({ intent, isDraining, isClosing, leadsUntil: this.#leadsUntil })
+    const released = isDraining ? undefined : this.#releasedProcess()
+    this.#host.departure?.announce({ intent, isDraining, isClosing, released, leadsUntil: this.#leadsUntil })
+  }
+
+  /** The store's name of this process, if its leases have ended. From then on, its application gets no session. */
+  #releasedProcess(): string | undefined {
+    const { store, core, parts } = this.#host
+    if (store === undefined || this.#options.protocol.keepSessionTimeout) return undefined
+    const { sessions, tree } = core.replica
+    const own = [...sessions.all()].filter(({ password }) => processOf(password) === store.process)
+    const hasLease = ({ session }: { session: SessionId }) => [...tree.ephemerals.of(session)].length > 0
+    return !own.some(hasLease) && parts.channels.closeToApplication() ? store.process : undefined
   }
 
   /** Whether the fleet is meant to run with a single voter too. */

@@ -32,7 +32,7 @@ export interface MemberHost {
   /** Undefined without the option `autopilot`. */
   readonly departure?: Departures | undefined
   readonly store?: StoreStatus | undefined
-  channel(): Channel
+  channel(options?: { readonly isInternal: boolean }): Channel
   isServing(): boolean
   /** Calls `listener` after each change of the status. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void
@@ -55,7 +55,7 @@ export function submitChange(
   change: MemberChange,
   call: ChangeCall = {},
 ): Promise<DynamicConfig> {
-  return submitOver(host.channel(), options, change, call)
+  return submitOver(host.channel({ isInternal: true }), options, change, call)
 }
 
 /** The same over a channel, which may lead to another thread. */

@@ -7,7 +7,7 @@
  */
 import { isPeerId, type PeerId } from '../../model/ids.js'
 import { STAYS, type Stay } from '../../model/members/ensemble-config.js'
-import { hasShape, listOf, oneOf, parseAs } from '../../model/members/member-list.js'
+import { hasShape, isText, listOf, oneOf, parseAs } from '../../model/members/member-list.js'
 import { jsonFrames } from './json-frame.js'
 import { transportError } from './transport-errors.js'
 
@@ -31,6 +31,8 @@ export interface AutopilotNotice {
   readonly kind: 'notice'
   readonly stay: Stay
   readonly intent?: Intent | undefined
+  /** The departing sender's process, as its store names it. That process holds no lease, and will get none. */
+  readonly released?: string | undefined
   /** From a leader to a member that is `stopping`. Also `wait` from a member that stays, to a departing leader. */
   readonly answer?: 'wait' | 'go' | undefined
   /** From a voter to a voter, which may have restarted. They are not kept current. */
@@ -43,21 +45,21 @@ export const NOTICES_SINCE = 6
 const frames = jsonFrames('notice')
 export const isNotice = frames.is
 
-export function encodeNotice({ stay, intent, answer, durations }: Omit<AutopilotNotice, 'kind'>): Uint8Array {
-  return frames.encode(JSON.stringify({ stay, intent, answer, durations }))
+export function encodeNotice({ stay, intent, answer, durations, released }: Omit<AutopilotNotice, 'kind'>): Uint8Array {
+  return frames.encode(JSON.stringify({ stay, intent, answer, durations, released }))
 }
 
 /** Throws PROTOCOL_ERROR. */
 export function decodeNotice(frame: Uint8Array): AutopilotNotice {
   const notice = parseAs(hasNoticeShape, frames.jsonIn(frame))
   if (notice === undefined) throw transportError('PROTOCOL_ERROR', 'malformed notice of autopilot')
-  const { stay, intent, answer, durations } = notice
-  return { kind: 'notice', stay, intent, answer, ...(durations && { durations }) }
+  const { stay, intent, answer, durations, released } = notice
+  return { kind: 'notice', stay, intent, answer, ...(durations && { durations }), ...(released && { released }) }
 }
 
 function hasNoticeShape(value: unknown): value is Omit<AutopilotNotice, 'kind'> {
   const isMs = (ms: unknown) => Number.isFinite(ms) && (ms as number) >= 0
   const durations = listOf(each => hasShape(each, { id: isPeerId }, { upMs: isMs, downMs: isMs, awayMs: isMs }))
-  const optional = { intent: oneOf(...INTENTS), answer: oneOf('wait', 'go'), durations }
+  const optional = { intent: oneOf(...INTENTS), answer: oneOf('wait', 'go'), durations, released: isText }
   return hasShape(value, { stay: oneOf(...STAYS) }, optional)
 }

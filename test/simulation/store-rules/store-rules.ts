@@ -3,6 +3,7 @@ import type { FleetResult } from '../fleet/fleet-run.js'
 import { type Story, storeRun } from '../fleet/store/store-run.js'
 import type { Rule } from '../store-model/rules.js'
 import { claimRules } from './claim-rules.js'
+import { departureRules } from './departure-rules.js'
 import { leaderRules } from './leader-rules.js'
 import { oneStoreRules } from './one-store-rules.js'
 import { restartRules } from './restart-rules.js'
@@ -18,7 +19,7 @@ const ofTheModel: Record<Rule, RuleTests[string]> = {
   ...survivorRules,
 }
 
-export const ruleTests: RuleTests = { ...ofTheModel, ...waitRules, ...oneStoreRules }
+export const ruleTests: RuleTests = { ...ofTheModel, ...waitRules, ...oneStoreRules, ...departureRules }
 
 export async function violationOf(rule: string, index: number, seed: number): Promise<FleetResult['violation']> {
   const { instances, setting = {}, play } = ruleTests[rule]![index]!
