@@ -25,6 +25,9 @@ export function postgresStore(pool: Pool, fleet: string): Store {
         : pool.query(update, [...row, expected]))
       return rowCount === 1 ? version : undefined
     },
+    async hasObject(name) {
+      return (await pool.query('select 1 from vivarium where fleet = $1 and name = $2', [fleet, name])).rowCount === 1
+    },
     async delete(name) {
       await pool.query('delete from vivarium where fleet = $1 and name = $2', [fleet, name])
     },

@@ -262,6 +262,7 @@ function withoutClose(store: Store): Store {
     read: (...given) => store.read(...given),
     write: (...given) => store.write(...given),
     delete: (...given) => store.delete(...given),
+    hasObject: store.hasObject?.bind(store),
     wasUnavailable: () => store.wasUnavailable?.() ?? false,
   }
 }

@@ -14,12 +14,14 @@ export class CountedStore implements Store {
   readonly counts: CallCounts = { read: noCalls(), write: noCalls(), delete: noCalls() }
   readonly maxBytes: number
   readonly processes: Store['processes']
+  readonly hasObject: Store['hasObject']
   readonly #store: Store
 
   constructor(store: Store) {
     this.#store = store
     this.maxBytes = store.maxBytes
     this.processes = store.processes
+    this.hasObject = store.hasObject && ((...given) => counted(this.counts.read, () => store.hasObject!(...given)))
   }
 
   async read(name: string, signal: AbortSignal): Promise<StoredObject | undefined> {

@@ -38,6 +38,7 @@ export class EncryptedStore {
   /** The most bytes of one object, before it is encrypted. */
   readonly maxBytes: number
   readonly processes: ProcessRegistry | undefined
+  readonly hasObject: Store['hasObject']
   readonly #store: Store
   readonly #options: EncryptedStoreOptions
   /** The current secrets, and then the withdrawn ones. */
@@ -47,6 +48,9 @@ export class EncryptedStore {
     this.#store = store
     this.#options = options
     this.maxBytes = store.maxBytes - OVERHEAD_BYTES
+    this.hasObject =
+      store.hasObject &&
+      ((name, signal) => this.#call(`look for "${name}"`, signal, inner => store.hasObject!(name, inner)))
     const { processes } = store
     this.processes = processes && {
       register: signal => this.#call('register this process', signal, inner => processes.register(inner)),

@@ -51,6 +51,10 @@ export class MemoryStore {
         check(name, signal)
         this.#objects.delete(name)
       },
+      hasObject: async (name, signal) => {
+        check(name, signal)
+        return this.#objects.has(name)
+      },
       processes: {
         register: async () => {
           const id = `process-${this.#processes.size + 1}`

@@ -49,6 +49,7 @@ export function withLocks(store: Store, locks: ProcessLocks, own: OwnLock, logge
     },
     write: (...given) => store.write(...given),
     delete: (...given) => store.delete(...given),
+    hasObject: store.hasObject?.bind(store),
     wasUnavailable: () => store.wasUnavailable?.() ?? false,
     processes: {
       async register() {

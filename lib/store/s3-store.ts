@@ -1,7 +1,7 @@
 /**
  * A store in a bucket of S3 or of a compatible server. The version of an object is its ETag.
  * - The SDK repeats no request. After a lost answer, the repeat of a write would fail on the write's own effect.
- *   The adapter repeats a request only after an answer that asks for it.
+ *   The adapter repeats a write only after an answer that asks for it.
  * - MinIO ignores `If-Match` on a missing object, so a write first asks whether the object exists. A delete between the
  *   two requests goes unnoticed there. Members write no object that they delete, except a part for a new secret.
  * - MinIO closes a connection unannounced when it refuses a write, possibly before the body is sent. So no connection
@@ -42,7 +42,6 @@ export class S3Store implements Store {
   #tagForm: Form | undefined
   /** The server has refused a write of these forms. Until then, the check of conditional writes must reach it. */
   readonly #obeyed = new Set<Form>()
-  #wasUnavailable = false
 
   constructor({ bucket, prefix }: { readonly bucket: string; readonly prefix: string }, clock = systemClock()) {
     this.#throttle = new Throttle(clock, systemRandom(), REPEATED)
@@ -64,10 +63,7 @@ export class S3Store implements Store {
   read(name: string, abortSignal: AbortSignal): Promise<StoredObject | undefined> {
     return this.#send(TO_READ, abortSignal, async () => {
       const command = new this.#sdk.GetObjectCommand(this.#locate(name))
-      const found = await this.#client.send(command, { abortSignal }).catch(error => {
-        this.#wasUnavailable ||= statusOf(error) === 503
-        return unlessMissing(error)
-      })
+      const found = await this.#client.send(command, { abortSignal }).catch(unlessMissing)
       return found && { data: await found.Body!.transformToByteArray(), version: versionIn(found.ETag) }
     })
   }
@@ -94,8 +90,12 @@ export class S3Store implements Store {
     )
   }
 
+  async hasObject(name: string, abortSignal: AbortSignal): Promise<boolean> {
+    return (await this.#send(TO_READ, abortSignal, () => this.#bareTag({ name, abortSignal }))) !== undefined
+  }
+
   wasUnavailable(): boolean {
-    return this.#wasUnavailable
+    return this.#throttle.wasUnavailable
   }
 
   async close(): Promise<void> {
@@ -142,7 +142,7 @@ export class S3Store implements Store {
   }
 
   /** Undefined if there is no such object. */
-  async #bareTag({ name, abortSignal }: Write): Promise<string | undefined> {
+  async #bareTag({ name, abortSignal }: Pick<Write, 'name' | 'abortSignal'>): Promise<string | undefined> {
     try {
       const { ETag } = await this.#client.send(new this.#sdk.HeadObjectCommand(this.#locate(name)), { abortSignal })
       return bare(versionIn(ETag))
@@ -167,7 +167,7 @@ export class S3Store implements Store {
     const { name, message, $response } = cause as S3.S3ServiceException
     const hint = status === 403 ? `. The request needs valid credentials with ${permissions}` : ''
     const text = `the bucket ${this.#bucket} answers ${status} ${name} (${message})${hint}`
-    return new HttpError(text, status, $response?.headers ?? {}, { cause })
+    return new HttpError(text, status, $response?.headers ?? {}, { cause, isOfRead: permissions === TO_READ })
   }
 }
 

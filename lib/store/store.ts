@@ -31,11 +31,19 @@ export interface Store {
   read(name: string, signal: AbortSignal): Promise<StoredObject | undefined>
   /**
    * Resolves with the new version, or with undefined if the object has another version than `expected`.
+   * In a full store it rejects with an error whose `code` is `ENOSPC`. Members then give up older backups.
    * @param expected undefined if the object must not exist
    */
   write(name: string, data: Uint8Array, expected: string | undefined, signal: AbortSignal): Promise<string | undefined>
   /** An object that does not exist is no error. */
   delete(name: string, signal: AbortSignal): Promise<void>
+  /**
+   * Whether the object exists, without a download. The answer may come from a cache that lags by a second or two.
+   * The leader uses it to notice a deleted part of the backup. Without it, the leader reads the parts, less often.
+   *
+   * @example hasObject: async name => (await redis.exists(`shop:${name}`)) === 1
+   */
+  readonly hasObject?: ((name: string, signal: AbortSignal) => Promise<boolean>) | undefined
   /** Absent if the platform cannot prove that a process has ended. */
   readonly processes?: ProcessRegistry | undefined
   /** @internal Whether a read has met an outage, which the adapter's retry may have hidden from its caller. */

@@ -2,6 +2,7 @@
  * Slows an adapter down when its server asks for it.
  * - After `Retry-After`, the adapter sends no request until that time, also in later calls.
  * - A request that the server was too busy for is repeated after a back-off, at least once.
+ * - A read is also repeated after a server error. A write is not, because it may have taken effect.
  */
 import { reasonIn } from '../model/errors.js'
 import type { Random } from '../model/random.js'
@@ -15,6 +16,9 @@ const BACK_OFF_MS_MAX = 1000
 const WAIT_MS_MAX = 4000
 /** One wrong header must not keep a fleet from its store for hours. */
 const RETRY_AFTER_MS_MAX = 60_000
+const SERVER_ERRORS = [500, 502, 503, 504]
+const READ_REPEATS = 3
+const READ_BACK_OFF_MS = 50
 
 type Headers = { readonly 'retry-after'?: string | undefined; readonly date?: string | undefined }
 
@@ -22,15 +26,19 @@ type Headers = { readonly 'retry-after'?: string | undefined; readonly date?: st
 export class HttpError extends Error {
   readonly status: number
   readonly headers: Headers
+  readonly isOfRead: boolean
 
-  constructor(message: string, status: number, headers: Headers, options?: ErrorOptions) {
+  constructor(message: string, status: number, headers: Headers, options?: ErrorOptions & { isOfRead?: boolean }) {
     super(message, options)
     this.status = status
     this.headers = headers
+    this.isOfRead = options?.isOfRead ?? false
   }
 }
 
 export class Throttle {
+  /** A read has met a server error, which a repeat may have hidden from its caller. */
+  wasUnavailable = false
   readonly #clock: Pick<Clock, 'now' | 'wall' | 'schedule'>
   readonly #random: Pick<Random, 'uint32'>
   readonly #repeated: readonly number[]
@@ -64,9 +72,13 @@ export class Throttle {
         if (!(error instanceof HttpError)) throw error
         const askedMs = Math.min(retryAfterMs(error.headers, clock.wall()), RETRY_AFTER_MS_MAX)
         if (askedMs > this.#heldMs) this.#hold = { until: clock.now() + askedMs, cause: error }
-        const backOffMs = backOff(attempt, BACK_OFF_MS, BACK_OFF_MS_MAX)
+        const isBusy = this.#repeated.includes(error.status)
+        const isFailedRead = error.isOfRead && SERVER_ERRORS.includes(error.status)
+        this.wasUnavailable ||= isFailedRead
+        const repeats = isBusy || (isFailedRead && attempt < READ_REPEATS)
+        const backOffMs = backOff(attempt, isBusy ? BACK_OFF_MS : READ_BACK_OFF_MS, BACK_OFF_MS_MAX)
         const ms = Math.ceil(Math.max(this.#heldMs, backOffMs) + jitter(backOffMs / 4, this.#random))
-        if (!this.#repeated.includes(error.status) || (attempt > 0 && clock.now() + ms > deadline)) throw error
+        if (!repeats || (attempt > 0 && clock.now() + ms > deadline)) throw error
         await pause(clock, ms, signal)
       }
     }

@@ -78,6 +78,11 @@ export class FileStore implements Store {
     await syncDirectory(this.#root).catch(unlessMissing)
   }
 
+  async hasObject(name: string, signal: AbortSignal): Promise<boolean> {
+    signal.throwIfAborted()
+    return numbersIn(await list(this.#folderOf(name)).catch(this.#explain)).length > 0
+  }
+
   close(): Promise<void> {
     return this.processes.close()
   }

@@ -31,6 +31,8 @@ export type Answer<T> = { readonly object: T; readonly refusal?: undefined } | {
 
 interface Call {
   readonly body?: object
+  /** @default 'application/json' */
+  readonly accept?: string
   readonly expected: readonly string[]
   readonly signal: AbortSignal
 }
@@ -104,11 +106,15 @@ export class ApiServer {
     return this.#throttle.send(() => this.#sendOnce<T>(method, path, call), call.signal)
   }
 
-  async #sendOnce<T>(method: string, path: string, { body, expected, signal }: Call): Promise<Answer<T>> {
+  async #sendOnce<T>(
+    method: string,
+    path: string,
+    { body, accept = 'application/json', expected, signal }: Call,
+  ): Promise<Answer<T>> {
     const { server, namespace } = this.#access
     const { headers, ...credentials } = await this.#access.credentials()
     const options = { agent: this.#agent, ...credentials, method, signal }
-    const json = { accept: 'application/json', 'content-type': 'application/json', 'user-agent': 'vivarium' }
+    const json = { accept, 'content-type': 'application/json', 'user-agent': 'vivarium' }
     const url = `${server}/api/v1/namespaces/${namespace}/${path}`
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const send = url.startsWith('http:') ? plainRequest : request
@@ -122,7 +128,13 @@ export class ApiServer {
     const { reason = '', message = content.slice(0, 200), details } = statusIn(content)
     // A proxy, or a missing namespace, also gives 404.
     if (expected.includes(reason) && details?.kind === path.split('/')[0]) return { refusal: reason }
-    throw new HttpError(`the API server answers ${status}: ${message}`, status, response.headers)
+    throw new HttpError(`the API server answers ${status}: ${message}`, status, response.headers, {
+      isOfRead: method === 'GET',
+    })
+  }
+
+  get wasUnavailable(): boolean {
+    return this.#throttle.wasUnavailable
   }
 
   close(): void {

@@ -12,6 +12,8 @@ interface ConfigMap {
   readonly binaryData?: { readonly data?: string }
 }
 
+const METADATA_ONLY = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json'
+
 /** Throws BAD_OPTIONS if it finds no cluster. */
 export function openKubernetesStore(storeName: string, env = process.env, accountFolder = ACCOUNT_FOLDER): Store {
   const access = findAccess(env, accountFolder)
@@ -52,6 +54,15 @@ export function openKubernetesStore(storeName: string, env = process.env, accoun
       await api.send('DELETE', pathOf(name), { expected: ['NotFound'], signal })
     },
 
+    async hasObject(name, signal) {
+      // With version 0 the API server answers from its cache. Otherwise it would fetch the data from etcd.
+      const path = `${pathOf(name)}?resourceVersion=0`
+      return (
+        (await api.send('GET', path, { accept: METADATA_ONLY, expected: ['NotFound'], signal })).refusal === undefined
+      )
+    },
+
+    wasUnavailable: () => api.wasUnavailable,
     close: async () => api.close(),
   }
 }

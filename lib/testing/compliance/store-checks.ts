@@ -97,6 +97,18 @@ export const reading: CheckGroup<StoreBench> = {
     for (const name of names) assert.equal(await bench.text(store, name), name === 'a-1' ? undefined : name)
   },
 
+  async 'agrees with hasObject, if the store has that method'(bench) {
+    const [writer, reader] = await Promise.all([bench.open(), bench.open()])
+    if (reader.hasObject === undefined) return
+    const has = (name: string) => reader.hasObject!(name, bench.signal)
+    assert.equal(await has('a-1'), false, 'hasObject does not give false in an empty store')
+    await bench.put(writer, 'a-1', 'first')
+    await until('hasObject gives true for a new object', async () => (await has('a-1')) === true)
+    for (const name of ['a', 'a-10']) assert.equal(await has(name), false, `hasObject takes a-1 for ${name}`)
+    await writer.delete('a-1', bench.signal)
+    await until('hasObject gives false for a deleted object', async () => (await has('a-1')) === false)
+  },
+
   async 'finds an object of maxBytes whole'(bench) {
     const store = await bench.open()
     assert.ok(store.maxBytes >= BYTES_MIN, `maxBytes is below ${BYTES_MIN}`)

@@ -24,6 +24,7 @@ export class SecondStore {
         read: (name, signal) => inner.read(at(name), signal),
         write: (name, ...more) => inner.write(at(name), ...more),
         delete: (name, signal) => inner.delete(at(name), signal),
+        hasObject: (name, signal) => inner.hasObject!(at(name), signal),
         processes: {
           async register(signal) {
             const id = await inner.processes!.register(signal)

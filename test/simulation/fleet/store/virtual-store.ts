@@ -119,6 +119,7 @@ export class VirtualStore {
       write: (name, data, expected) =>
         call('write', name, () => this.#write({ machine, kind: 'write', name }, new Uint8Array(data), expected)),
       delete: name => call('delete', name, () => void this.objects.delete(name)),
+      hasObject: name => call('read', name, () => this.objects.has(name)),
       processes: this.#options.proof === 'none' ? undefined : processes,
     }
   }
