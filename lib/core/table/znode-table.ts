@@ -5,7 +5,7 @@
  * - The cache is write-back: a change replaces the object, and the record is stale until the object is evicted.
  * - So two look-ups of an unchanged znode return equal objects, but not always the same one.
  */
-import type { StoredZnode } from '../../model/tree/znode.js'
+import { CONTAINER_SENTINEL, type StoredZnode } from '../../model/tree/znode.js'
 import type { ZnodeSource } from '../../model/tree/znode-data.js'
 import { NO_ROW, type Row } from './column.js'
 import { type Beside, besideOf, pack, packData, packedSize, unpack, unpackPath } from './packed-znode.js'
@@ -27,6 +27,8 @@ export class ZnodeTable {
   /** By row. Undefined for a free one. */
   readonly #besides: (Beside | undefined)[] = []
   #lastBeside: Beside | undefined
+  /** The parents of locks alternate with their contenders, and would otherwise share nothing. */
+  #lastOfContainer: Beside | undefined
   readonly #freeRows: Row[] = []
   #recent = new Map<string, Recent>()
 
@@ -39,7 +41,12 @@ export class ZnodeTable {
   }
 
   has(path: string): boolean {
-    return this.#recent.has(path) || this.#index.find(path) !== NO_ROW
+    return this.rowOf(path) !== NO_ROW
+  }
+
+  /** NO_ROW if the path is unknown. */
+  rowOf(path: string): Row {
+    return this.#recent.get(path)?.row ?? this.#index.find(path)
   }
 
   pathAt(row: Row): string {
@@ -124,7 +131,10 @@ export class ZnodeTable {
 
   #pack(row: Row, path: string, pathBytes: number, znode: StoredZnode): void {
     pack(this.#slabs.slabOf(row), this.#slabs.startOf(row), path, pathBytes, znode)
-    this.#lastBeside = besideOf(znode, this.#lastBeside)
-    this.#besides[row] = this.#lastBeside
+    const isContainer = znode.owner === CONTAINER_SENTINEL
+    const beside = besideOf(znode, isContainer ? this.#lastOfContainer : this.#lastBeside)
+    if (isContainer) this.#lastOfContainer = beside
+    else this.#lastBeside = beside
+    this.#besides[row] = beside
   }
 }

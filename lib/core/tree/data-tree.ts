@@ -15,6 +15,7 @@ import type { ImageNodes } from '../../model/tree/replica-image.js'
 import { type Owner, type Stat, type StoredZnode, statFrom, type Znode } from '../../model/tree/znode.js'
 import { dataOfText, keepData } from '../../model/tree/znode-data.js'
 import { isAfter, later, type Zxid } from '../../model/zxid.js'
+import type { ReadonlyPathSet } from '../table/path-set.js'
 import type { ZnodeTable } from '../table/znode-table.js'
 import { CONFIG_PATH, contentState, isCounted } from './digest.js'
 import { Quotas } from './quotas.js'
@@ -197,7 +198,7 @@ export class DataTree {
   }
 
   /** A live view of the paths of containers and TTL znodes. */
-  get reapable(): ReadonlySet<string> {
+  get reapable(): ReadonlyPathSet {
     return this.#contents.reapable
   }
 

@@ -3,51 +3,71 @@
  * tracks it, and the leader's reaper reads it.
  * - The times in a Stat are not used: they come from wall clocks, and setting a clock must not end a lifetime.
  * - A lifetime is never cut short. It starts again if the leader's process is younger than the data.
- * - There is at most one entry per path of `tree.reapable`.
+ * - The times are kept by row, outside the heap: each lock of a new name leaves a container for a minute.
  */
 import type { TreeChange } from '../../model/messages/watch-event.js'
 import type { Znode } from '../../model/tree/znode.js'
-import { sameZxid, type Zxid } from '../../model/zxid.js'
+import type { Row } from '../table/column.js'
 import type { DataTree } from './data-tree.js'
 
-interface Known {
-  readonly mzxid: Zxid
-  readonly since: number
-}
-
 export class LifetimeAges {
-  #known = new Map<string, Known>()
+  #tree: DataTree
+  #seen = new FirstSeen()
 
   constructor(tree: DataTree, now: number) {
+    this.#tree = tree
     this.replaced(tree, now)
   }
 
   /** A snapshot has replaced the tree. Data that were known before keep their age. */
   replaced(tree: DataTree, now: number): void {
-    const before = this.#known
-    this.#known = new Map()
+    const seen = new FirstSeen()
     for (const path of tree.reapable) {
-      const { mzxid } = tree.get(path)!
-      const known = before.get(path)
-      this.#known.set(path, known !== undefined && sameZxid(known.mzxid, mzxid) ? known : { mzxid, since: now })
+      const znode = tree.get(path)!
+      seen.set(tree.reapable.rowOf(path)!, znode, this.#since(path, znode) ?? now)
     }
+    this.#tree = tree
+    this.#seen = seen
   }
 
   applied(changes: readonly TreeChange[], tree: DataTree, now: number): void {
-    if (tree.reapable.size === 0 && this.#known.size === 0) return
-    for (const { path } of changes) {
-      if (tree.reapable.has(path)) this.#known.set(path, { mzxid: tree.get(path)!.mzxid, since: now })
-      else this.#known.delete(path)
+    if (tree.reapable.size === 0) return
+    for (const { type, path } of changes) {
+      const row = type === 'deleted' ? undefined : tree.reapable.rowOf(path)
+      if (row !== undefined) this.#seen.set(row, tree.get(path)!, now)
     }
   }
 
   /** Milliseconds. */
-  ageOf(path: string, { mzxid }: Znode, now: number): number {
-    const known = this.#known.get(path)
-    return known !== undefined && sameZxid(known.mzxid, mzxid) ? now - known.since : 0
+  ageOf(path: string, znode: Znode, now: number): number {
+    return now - (this.#since(path, znode) ?? now)
   }
 
-  get size(): number {
-    return this.#known.size
+  #since(path: string, znode: Znode): number | undefined {
+    const row = this.#tree.reapable.rowOf(path)
+    return row === undefined ? undefined : this.#seen.get(row, znode)
+  }
+}
+
+const ROWS_PER_PAGE = 128
+/** The epoch and the counter of the mzxid, and the time. */
+const FIELDS = 3
+
+/** When each row's data were first seen. Only the pages with such a row exist, so a large tree pays little. */
+class FirstSeen {
+  readonly #pages = new Map<number, Float64Array>()
+
+  set(row: Row, { mzxid }: Znode, time: number): void {
+    const number = Math.floor(row / ROWS_PER_PAGE)
+    const page = this.#pages.get(number) ?? new Float64Array(ROWS_PER_PAGE * FIELDS).fill(Number.NaN)
+    this.#pages.set(number, page)
+    page.set([mzxid.epoch, mzxid.counter, time], (row % ROWS_PER_PAGE) * FIELDS)
+  }
+
+  /** Undefined if the row had other data. */
+  get(row: Row, { mzxid }: Znode): number | undefined {
+    const page = this.#pages.get(Math.floor(row / ROWS_PER_PAGE))
+    const at = (row % ROWS_PER_PAGE) * FIELDS
+    return page?.[at] === mzxid.epoch && page[at + 1] === mzxid.counter ? page[at + 2] : undefined
   }
 }

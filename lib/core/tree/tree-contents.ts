@@ -12,6 +12,7 @@ import { isSentinel, type StoredZnode, type Znode } from '../../model/tree/znode
 import type { ZnodeSource } from '../../model/tree/znode-data.js'
 import { Children } from '../table/children.js'
 import { NO_ROW } from '../table/column.js'
+import { PathSet } from '../table/path-set.js'
 import { ZnodeTable } from '../table/znode-table.js'
 import { contentState, TreeDigest } from './digest.js'
 import { sizeOf, sizeOfData, stored } from './stored-znode.js'
@@ -23,7 +24,7 @@ export class TreeContents {
   readonly digest = new TreeDigest()
   readonly ephemerals = new Ephemerals()
   /** Containers and TTL znodes. */
-  readonly reapable = new Set<string>()
+  readonly reapable = new PathSet(this.znodes)
   /** The size of all paths and data. */
   bytes = 0
 
@@ -36,7 +37,7 @@ export class TreeContents {
     if (path !== '/') this.children.add(path, row)
     this.digest.add(path, znode)
     this.bytes += sizeOf(path, znode) + (source?.dataBytes ?? 0)
-    if (isSentinel(znode.owner)) this.reapable.add(path)
+    if (isSentinel(znode.owner)) this.reapable.add(row)
     else if (znode.owner !== undefined) this.ephemerals.add(znode.owner, path)
     return true
   }
@@ -50,10 +51,11 @@ export class TreeContents {
   }
 
   remove(path: string, znode: StoredZnode): void {
-    this.children.remove(path, this.znodes.remove(path))
+    const row = this.znodes.remove(path)
+    this.children.remove(path, row)
     this.digest.subtract(path, znode)
     this.bytes -= sizeOf(path, znode)
-    if (isSentinel(znode.owner)) this.reapable.delete(path)
+    if (isSentinel(znode.owner)) this.reapable.delete(row)
     else if (znode.owner !== undefined) this.ephemerals.remove(znode.owner, path)
   }
 }

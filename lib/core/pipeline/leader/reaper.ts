@@ -69,8 +69,7 @@ export class Reaper {
     this.#nextAt = monotonic
     if (reapable.size <= SLICE) return
     // Leaders that each last less than a scan must not all examine the same paths.
-    this.#ahead = reapable.values()
-    for (let skip = (Math.floor(wall / PAUSE_MS) * SLICE) % reapable.size; skip > 0; skip--) this.#ahead.next()
+    this.#ahead = reapable.values((Math.floor(wall / PAUSE_MS) * SLICE) % reapable.size)
   }
 
   /** Returns each path once per scan. The caller proposes the deletions. */

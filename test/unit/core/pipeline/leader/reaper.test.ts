@@ -107,7 +107,7 @@ describe('reaper', () => {
     expect(world.until(4000), 'a child renews nothing').to.deep.equal(['/full'])
     expect(world.until(6000)).to.deep.equal(['/set'])
     expect(world.until(61_000)).to.deep.equal(['/long'])
-    expect(world.ages.size).to.equal(0)
+    expect(world.tree.reapable.size).to.equal(0)
   })
 
   it('a new leader counts from when it first saw the data, or from its own start', () => {
@@ -131,6 +131,18 @@ describe('reaper', () => {
     world.ages.replaced(snapshot, 1000)
     const age = (path: string) => world.ages.ageOf(path, snapshot.get(path)!, 1500)
     expect([age('/same'), age('/set')]).to.deep.equal([1500, 500])
+  })
+
+  it('does not pass the age or the lifetime of a deleted znode to the next one in its row', () => {
+    const world = new World()
+    world.lead()
+    world.create('/first', ttlSentinel(2500))
+    expect(world.until(3000)).to.deep.equal(['/first'])
+    world.create('/second', ttlSentinel(2500))
+    expect(world.until(5000)).to.deep.equal([])
+    expect(world.until(6000)).to.deep.equal(['/second'])
+    world.create('/plain')
+    expect([...world.tree.reapable]).to.deep.equal([])
   })
 
   it('limits its rate, and scans many znodes in slices', () => {
@@ -190,7 +202,7 @@ describe('reaper', () => {
     world.lead()
     for (let n = 0; n < 10; n++) world.create(`/${n}`)
     expect(world.reaper!.nextAt).to.equal(Number.POSITIVE_INFINITY)
-    expect(world.ages.size).to.equal(0)
+    expect(world.tree.reapable.size).to.equal(0)
     world.now = 99_999
     world.create('/ttl', ttlSentinel(1))
     expect(world.until(99_999)).to.deep.equal([])
