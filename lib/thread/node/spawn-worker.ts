@@ -24,6 +24,12 @@ interface Spawned extends WorkerPorts {
   readonly portsClosed: Promise<unknown>
 }
 
+/**
+ * By default V8 grows a worker's young generation to 48 MiB or more under any steady load, whatever the container's
+ * limit. The flag `--max-semi-space-size` overrides this size.
+ */
+const YOUNG_GENERATION_MIB = 6
+
 /** By the argument of `spawnAhead`. */
 const spares = new Map<boolean, Spawned>()
 
@@ -58,6 +64,7 @@ function spawn(byDefault: boolean): Spawned {
   const worker = newWorker(workerScript(), {
     ...(byDefault && withoutPreloads()),
     workerData,
+    resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MIB },
     transferList: [messages.port2, calls.port2],
   })
   notePeerThread(worker)
