@@ -2,14 +2,13 @@
  * Bundles the compiler's output in `dist/modules/` into the files that the package ships, so that a start reads few.
  *
  * - Each module is in one chunk, so all entry points share each class.
- * - Classes and public methods keep their names, for stack traces. In the ES modules all functions do.
+ * - Nothing is minified, so that users can debug, audit and patch what they install.
  * - `dist/commonjs/` is the library once more, for tools that cannot `require` an ES module, such as Jest. Node.js
  *   never loads it: by the condition `module-sync` in package.json it takes the ES modules for `require`, too.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { build } from 'rolldown'
-import { minify, parseSync } from 'rolldown/utils'
 import { dts } from 'rolldown-plugin-dts'
 import { assignChunks, CHUNK_NAMES } from './chunks.mjs'
 
@@ -33,52 +32,12 @@ const common = {
   checks: { pluginTimings: false, emptyImportMeta: false, ineffectiveDynamicImport: false },
 }
 
-const PRIVATE = '$private$'
-
-/** Minifies a chunk. Classes and public methods keep their names, and with `keepsAll` the other functions too. */
-async function shorten(file, code, keepsAll) {
-  // The minifier renames private methods, which stack traces show. So it sees them as public ones.
-  const methods = new Set(keepsAll ? code.match(/#\w+(?=\()/g) : [])
-  const hidden = code.replaceAll(/#\w+/g, name => (methods.has(name) ? name.replace('#', PRIVATE) : name))
-  const keepNames = { function: keepsAll, class: true }
-  const options = { compress: { target: 'node20', keepNames }, mangle: { keepNames, toplevel: true } }
-  const { code: short, errors } = await minify(file, hidden, options)
-  if (errors.length > 0) throw new Error(`${file}: ${errors[0].message}`)
-  return wrap(file, asAscii(short.replaceAll(PRIVATE, '#')))
+/** V8 keeps the source of each loaded file, and an ASCII one takes half the memory. */
+const ascii = {
+  name: 'ascii',
+  renderChunk: code => code.replaceAll(/[\u0080-\uffff]/g, unit => `\\u${hexOf(unit.charCodeAt(0))}`),
 }
-
-/** V8 keeps an ASCII source in half the memory. */
-const asAscii = code => code.replaceAll(/[\u0080-\uffff]/g, unit => `\\u${hexOf(unit.charCodeAt(0))}`)
 const hexOf = number => number.toString(16).padStart(4, '0')
-
-const LINE_LENGTH = 120
-/** A line break before an item of these lists changes no meaning. */
-const LISTS = new Set(['body', 'cases', 'properties', 'elements', 'specifiers'])
-
-/** Node.js prints the line of an uncaught error, so lines stay short. */
-function wrap(file, code) {
-  const starts = []
-  const visit = node => {
-    for (const [key, child] of Object.entries(node)) {
-      if (LISTS.has(key) && Array.isArray(child)) for (const item of child) if (item !== null) starts.push(item.start)
-      if (typeof child === 'object' && child !== null) visit(child)
-    }
-  }
-  visit(parseSync(file, code).program)
-  const breaks = [0]
-  for (const at of starts.sort((a, b) => a - b)) if (at - breaks.at(-1) >= LINE_LENGTH) breaks.push(at)
-  return breaks.map((at, index) => code.slice(at, breaks[index + 1])).join('\n')
-}
-
-/** No export is ever reassigned, and chunks import in no circle. So those of CommonJS need no getters. */
-const GETTER =
-  /^Object\.defineProperty\(exports, .([\w$]+)., \{\s+enumerable: true,\s+get: [^;]+ ([\w$]+);\s+\}\s+\}\)/gm
-
-const shortening = {
-  name: 'shortening',
-  renderChunk: (code, { fileName, isEntry }, { dir }) =>
-    shorten(fileName, isEntry ? code : code.replaceAll(GETTER, 'exports.$1 = $2'), dir !== COMMONJS),
-}
 
 /** Bundlers and Jest follow `require` in a CommonJS file, but not `createRequire` in an ES module. */
 const REQUIRES = `exports.rxjs = () => require('rxjs')
@@ -124,7 +83,7 @@ async function bundleScripts(entries, output) {
     ...common,
     input: inputs(entries, '.js'),
     external: isPackage,
-    plugins: [plugin, shortening],
+    plugins: [plugin, ascii],
     preserveEntrySignatures: 'strict',
     // As the sources do, a module runs whenever it is imported.
     treeshake: { moduleSideEffects: (_, isExternal) => !isExternal },
@@ -133,7 +92,7 @@ async function bundleScripts(entries, output) {
       chunkFileNames: ({ name }) => `lib/${name === 'installed-package' ? 'platform' : 'chunks'}/[name].js`,
       paths: { '#requires': './requires.cjs' },
       codeSplitting: { groups },
-      minifyInternalExports: true,
+      minifyInternalExports: false,
       comments: false,
       keepNames: true,
       minify: false,
@@ -154,7 +113,7 @@ function bundleLevel() {
   return build({
     ...common,
     input: 'classic-level',
-    plugins: [{ name: 'binding', resolveId: { filter: { id: /^\.\/binding$/ }, handler: () => binding } }, shortening],
+    plugins: [{ name: 'binding', resolveId: { filter: { id: /^\.\/binding$/ }, handler: () => binding } }],
     output: {
       file: 'dist/lib/chunks/classic-level.cjs',
       format: 'cjs',
@@ -170,7 +129,6 @@ const bundlePage = (page = 'lib/monitoring/admin/page/main.js') =>
   build({
     tsconfig: false,
     input: `${MODULES}/${page}`,
-    plugins: [shortening],
     output: { file: `dist/${page}`, comments: false, minify: false },
   })
 

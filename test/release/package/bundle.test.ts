@@ -85,6 +85,15 @@ describe('a bundle of the package', function () {
   })
 })
 
+describe('the shipped code', () => {
+  for (const build of ['lib', 'commonjs/lib'])
+    it(`in dist/${build} has the names of the sources, one statement a line, and the path of each module`, () => {
+      const code = readFileSync(builtFile(build, 'chunks', 'store.js'), 'utf8')
+      expect(code).to.match(/^\s+const overdueMs = .*OVERDUE_MS.*;$/m)
+      expect(code).to.match(/^\/\/.*lib\/store\/hedged-store\.js$/m)
+    })
+})
+
 describe('the manifest of the package', () => {
   it('has CommonJS entry points that name their ES modules for tracers', () => {
     for (const entry of Object.values<{ require?: string; default: string }>(manifest.exports)) {
