@@ -62,7 +62,7 @@ const REPLACED = {
       try { return requires[name]() } catch { return requireInstalled(name) }
     }`,
   'lib/storage/level/leveldb/load-level.js': code =>
-    code.replace("requireInstalled('classic-level')", "requireInstalled('./dist/lib/chunks/classic-level.cjs')"),
+    code.replace("requireInstalled('level')", "requireInstalled('./dist/lib/chunks/classic-level.cjs')"),
 }
 
 async function bundleScripts(entries, output) {
@@ -102,7 +102,10 @@ async function bundleScripts(entries, output) {
   writeFileSync(join(output.dir, 'lib/chunks/requires.cjs'), REQUIRES)
 }
 
-/** The scripts of classic-level and of its dependencies, in one file with their licences. The binary stays apart. */
+/**
+ * The scripts of level and of its dependencies, in one file with their licences. They must match the binary, so that
+ * comes from this package's own exact version of classic-level, whichever one an installed level would take.
+ */
 function bundleLevel() {
   const licenceOf = folder => {
     const file = readdirSync(folder).find(name => /^licen[cs]e/i.test(name))
@@ -112,7 +115,7 @@ function bundleLevel() {
   const binding = { id: 'classic-level/binding.js', external: true }
   return build({
     ...common,
-    input: 'classic-level',
+    input: 'level',
     plugins: [{ name: 'binding', resolveId: { filter: { id: /^\.\/binding$/ }, handler: () => binding } }],
     output: {
       file: 'dist/lib/chunks/classic-level.cjs',

@@ -14,7 +14,7 @@ import { build } from 'esbuild'
 import { root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
 import type { Failures, Feature } from './application.js'
-import { lowestRxjs, run, write } from './project.js'
+import { lowestRxjs, npmInstall, run, write } from './project.js'
 import { cache, tools } from './tools.js'
 
 export interface Places {
@@ -54,7 +54,24 @@ export const trials: Readonly<Record<string, Trial>> = {
   ),
   'esbuild-cjs': bundle('out/app.cjs', project => esbuild(project, 'cjs', 'out/app.cjs')),
   'esbuild-esm': bundle('out/app.mjs', project => esbuild(project, 'esm', 'out/app.mjs'), [...FROM_PACKAGE, 'yaml']),
+  'other-level': beside(
+    { level: '8.0.1' },
+    bundle('out/app.cjs', project => esbuild(project, 'cjs', 'out/app.cjs')),
+  ),
+  'other-classic-level': beside({ 'classic-level': '1.4.1' }, places => traced(places, 'app.mjs')),
+  'other-levels': beside(
+    { level: '9.0.0', 'classic-level': '2.0.0' },
+    bundle('out/main.js', project => webpack(project, { mode: 'none' })),
+  ),
   types,
+}
+
+/** The application has these packages itself, so npm nests other versions of them below the package. */
+function beside(own: Readonly<Record<string, string>>, trial: Trial): Trial {
+  return async places => {
+    await npmInstall(places.project, { ...own, vivarium: `file:${places.tarball}`, rxjs: lowestRxjs })
+    await trial(places)
+  }
 }
 
 function expectWorking(failures: Failures): void {

@@ -1,5 +1,6 @@
 /** What bundlers and file tracers rely on, without the tools of `npm run suite -- bundlers`. Needs a build. */
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join, posix } from 'node:path'
 import { expect } from 'chai'
 import { type BuildOptions, build } from 'esbuild'
@@ -104,10 +105,15 @@ describe('the manifest of the package', () => {
     }
   })
 
+  it('pins the classic-level whose scripts the build takes through level', () => {
+    const requireOfLevel = createRequire(import.meta.resolve('level'))
+    expect(requireOfLevel('classic-level/package.json').version).to.equal(manifest.dependencies['classic-level'])
+  })
+
   it('takes rxjs by a range, and pins every other dependency', () => {
     const { rxjs, ...others } = manifest.dependencies
     expect(rxjs).to.match(/^\^7\./)
-    expect(others).to.have.property('classic-level')
+    expect(others).to.include.keys('level', 'classic-level')
     for (const version of Object.values(others)) expect(version).to.match(/^\d+\.\d+\.\d+$/)
   })
 })

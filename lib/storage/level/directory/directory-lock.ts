@@ -54,7 +54,7 @@ async function openLock(location: string): Promise<Level> {
 }
 
 async function openEmpty(location: string): Promise<Level> {
-  const database = new (loadLevel().ClassicLevel)(location)
+  const database = new (loadLevel().Level)(location)
   await database.open({ createIfMissing: true, writeBufferSize: 64 * 1024, cacheSize: 0 })
   return database
 }

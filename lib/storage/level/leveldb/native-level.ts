@@ -2,5 +2,5 @@
 import type * as LevelPackage from 'classic-level'
 import { loadLevel } from './load-level.js'
 
-export const { ClassicLevel: Level } = loadLevel()
+export const { Level } = loadLevel()
 export type Level<K = string, V = string> = LevelPackage.ClassicLevel<K, V>
