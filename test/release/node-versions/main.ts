@@ -58,7 +58,7 @@ for (const [index, node] of installed.entries()) {
 console.log(`\n${summary.join('\n')}`)
 
 function argumentsOf({ files, leftOut }: Part): string[] {
-  const options = ['--no-color', '--require', './test/support/lanes/setup.ts', '--grep', leftOut.source, '--invert']
+  const options = ['--no-color', '--grep', leftOut.source, '--invert']
   return [MOCHA, ...files.map(file => `test/${file}`), ...options]
 }
 

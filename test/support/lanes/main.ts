@@ -31,9 +31,12 @@ if (files.length === 0) {
 
 // Tests on real time mostly wait, so four workers fit on two cores.
 const jobs = names === 'unit' || names === 'prose' ? 2 : 4
-const args = [MOCHA, ...files.map(file => join('test', file)), '--require', './test/support/lanes/setup.ts']
+const args = [MOCHA, ...files.map(file => join('test', file))]
 // Only new workers load changed ES modules, so --watch needs them for a single file too.
-if (files.length > 1 || options.includes('--watch')) args.push('--parallel', '--jobs', `${jobs}`)
+const wantsWorkers = files.length > 1 || options.includes('--watch')
+// With --parallel and one job, mocha cannot load ES modules. A debugger sees no worker.
+const isSerial = /(^| )((--jobs|-j)[ =]?[01]|--inspect\S*)( |$)/.test(options.join(' '))
+if (wantsWorkers && !isSerial) args.push('--parallel', '--jobs', `${jobs}`)
 const mocha = spawn(process.execPath, [...args, ...options], { cwd: root, stdio: 'inherit' })
 // Mocha passes only SIGINT on to the process that runs the tests.
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => mocha.kill('SIGINT'))

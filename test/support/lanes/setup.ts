@@ -1,8 +1,10 @@
 /** Mocha loads this file in each worker, before the tests. */
+import inspector from 'node:inspector'
 import fc from 'fast-check'
 import { removeTestFolders } from '../temporary-folders.js'
 
-const TIMEOUT_FACTOR = 4
+/** Under a debugger, a test has no timeout. */
+const TIMEOUT_FACTOR = inspector.url() === undefined ? 4 : 0
 
 // `.ci/run --search` sets a fresh seed. With the fixed one, only a change of behaviour fails a property test.
 const { TEST_SEED = '1' } = process.env
