@@ -1,7 +1,7 @@
 /** The former release, and those of its tests that do not run on the present package. Renew both at each release. */
 
-/** Release 0.4. */
-export const FORMER_RELEASE = 'eaa06d90'
+/** Release 0.5. */
+export const FORMER_RELEASE = '30cae504'
 
 /** The suites of the client and the recipes run over the channel of `start()`. Each further one costs as much. */
 export const CHANNELS = 'thread'
@@ -57,28 +57,12 @@ export const exceptions: readonly Exception[] = [
     files: ['docs/monitoring'],
   },
   {
-    reason: "It expects the bus's znode to go at io.close(). That stays for 10 s, so that running requests can emit.",
-    titles: ['collects the acknowledgements of clients and of servers, and does not wait for a closed server'],
-  },
-  {
-    reason: 'It expects a replay of 2,000 writes. A new member now gets the same tree by a snapshot.',
-    titles: ['gets the whole log while the others have it'],
-  },
-  {
-    reason: 'It expects a snapshot to end the history of znodes, which now travels with it.',
-    titles: ['restarts on a member that gets a snapshot'],
-  },
-  {
-    reason: 'Its program prints the version of the peer protocol, which was 7.',
-    titles: ['operating/upgrades.md prints what it shows'],
-  },
-  {
     reason: 'It refuses every new method. release/programs/ checks that none is gone.',
     titles: ['are all in the inventory'],
   },
   {
     reason:
-      "It injects its fault into the installed LevelDB's class. The package has its own copy, as that of 0.4 had.",
+      "It injects its fault into the installed LevelDB's class. The package has its own copy, as that of 0.5 had.",
     titles: ['is found when it is read for a lagging member'],
   },
   {

@@ -1,6 +1,6 @@
 /**
- * Takes the steps of docs/operating/upgrades.md from 0.4 and back. Each instance is a process that calls `start()` with
- * a thread, memory and a store, and writes until it stops.
+ * Takes the steps of docs/operating/upgrades.md from 0.4 or 0.5, and back. Each instance is a process that calls
+ * `start()` with a thread, memory and a store, and writes until it stops.
  */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -11,7 +11,7 @@ import { builtFile, root } from '../../support/built.js'
 import { vivarium } from '../../support/command-line.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
-import { buildPackage, hasCommit, RELEASE_0_4 } from './releases.js'
+import { buildPackage, hasCommit, RELEASE_0_4, RELEASE_0_5 } from './releases.js'
 
 /** It imports the package in whose folder it runs. */
 const SERVICE = `
@@ -36,106 +36,116 @@ await untilShutdown(zk, async signal => {
 })`
 const WROTE = /^wrote (\S+) (\d+) (\d+) (\d+)$/
 
-describe(`processes with a store, from ${RELEASE_0_4} and back`, function () {
-  this.timeout(300_000)
-  const old = join(testFolder(), RELEASE_0_4)
-  const started: RunningProgram[] = []
-  const env = {
-    VIVARIUM_STORE: '',
-    VIVARIUM_SECRET: 'the secret of both releases',
-    VIVARIUM_ADDRESS: '127.0.0.1',
-    VIVARIUM_THREAD: '1',
-    VIVARIUM_HISTORY_PATHS: '/config', // 0.4 only warns of it
-  }
-
-  before(async function () {
-    if (!hasCommit(RELEASE_0_4)) {
-      console.log(`      skipped: this copy of the repository does not have the commit ${RELEASE_0_4}`)
-      this.skip()
+for (const commit of [RELEASE_0_5, RELEASE_0_4])
+  describe(`processes with a store, from ${commit} and back`, function () {
+    this.timeout(300_000)
+    const old = join(testFolder(), commit)
+    const started: RunningProgram[] = []
+    const env = {
+      VIVARIUM_STORE: '',
+      VIVARIUM_SECRET: 'the secret of both releases',
+      VIVARIUM_ADDRESS: '127.0.0.1',
+      VIVARIUM_THREAD: '1',
+      VIVARIUM_HISTORY_PATHS: '/config', // 0.4 only warns of it
     }
-    builtFile('lib', 'index.js')
-    await buildPackage(RELEASE_0_4, old)
-  })
-  beforeEach(() => {
-    env.VIVARIUM_STORE = pathToFileURL(join(testFolder(), 'store')).href
-  })
-  afterEach(() => Promise.all(started.splice(0).map(instance => instance.kill())))
 
-  const acknowledged = () =>
-    started
-      .flatMap(({ lines }) => lines.map(line => WROTE.exec(line)).filter(found => found !== null))
-      .map(([, name, fence, began, ended]) => ({ name, fence: +fence!, began: BigInt(began!), ended: BigInt(ended!) }))
-
-  function spawn(cwd: string): RunningProgram {
-    const options = { cwd, env, lineWaitMs: 60_000 }
-    started.push(new RunningProgram(process.execPath, ['--input-type=module', '-e', SERVICE], options))
-    return started.at(-1)!
-  }
-
-  /** Resolves when the instance has found the expected writes, and has made one. */
-  async function start(release: string, expected = acknowledged()): Promise<RunningProgram> {
-    const instance = spawn(release)
-    const found = new Set<string | undefined>((await instance.line(/^found (.*)/))[1]!.split(','))
-    expect(expected.filter(({ name }) => !found.has(name))).to.eql([])
-    await instance.line(WROTE)
-    return instance
-  }
-
-  /** A failed write would have ended the instance with another code. */
-  async function stop(instance: RunningProgram): Promise<void> {
-    await instance.line(WROTE, instance.lines.length)
-    instance.signal('SIGTERM')
-    expect(await instance.ended, instance.lines.join('\n')).to.eql({ code: 0, signal: null })
-  }
-
-  /** Uses what 0.4 lacks: a client by the store, and an upload on request. */
-  async function writeDurably({ ephemeral = false } = {}): Promise<void> {
-    await using zk = await connect(env.VIVARIUM_STORE, { secret: env.VIVARIUM_SECRET })
-    await zk.create('/config/client-', undefined, { parents: true, sequential: true, ephemeral })
-    await durable(zk)
-  }
-
-  function expectOneHolderAtATime(): void {
-    const holds = acknowledged().sort((one, other) => Number(one.began - other.began))
-    const wrong = holds.slice(1).filter(({ began, fence }, at) => began < holds[at]!.ended || fence <= holds[at]!.fence)
-    expect(wrong).to.eql([])
-  }
-
-  for (const size of [1, 2, 3])
-    it(`fail no write and lose none in a rollout of ${size}, nor on the way back`, async () => {
-      const fleet: RunningProgram[] = []
-      async function rollOut(release: string): Promise<void> {
-        for (let count = 0; count < size; count++) {
-          fleet.push(await start(release))
-          if (fleet.length > size) await stop(fleet.shift()!)
-        }
+    before(async function () {
+      if (!hasCommit(commit)) {
+        console.log(`      skipped: this copy of the repository does not have the commit ${commit}`)
+        this.skip()
       }
-      await rollOut(old)
-      await rollOut(root)
-      await writeDurably({ ephemeral: true })
-      await rollOut(old)
-      for (const instance of fleet) await stop(instance)
-      await stop(await start(old))
+      builtFile('lib', 'index.js')
+      await buildPackage(commit, old)
+    })
+    beforeEach(() => {
+      env.VIVARIUM_STORE = pathToFileURL(join(testFolder(), 'store')).href
+    })
+    afterEach(() => Promise.all(started.splice(0).map(instance => instance.kill())))
+
+    const acknowledged = () =>
+      started
+        .flatMap(({ lines }) => lines.map(line => WROTE.exec(line)).filter(found => found !== null))
+        .map(([, name, fence, began, ended]) => ({
+          name,
+          fence: +fence!,
+          began: BigInt(began!),
+          ended: BigInt(ended!),
+        }))
+
+    function spawn(cwd: string): RunningProgram {
+      const options = { cwd, env, lineWaitMs: 60_000 }
+      started.push(new RunningProgram(process.execPath, ['--input-type=module', '-e', SERVICE], options))
+      return started.at(-1)!
+    }
+
+    /** Resolves when the instance has found the expected writes, and has made one. */
+    async function start(release: string, expected = acknowledged()): Promise<RunningProgram> {
+      const instance = spawn(release)
+      const found = new Set<string | undefined>((await instance.line(/^found (.*)/))[1]!.split(','))
+      expect(expected.filter(({ name }) => !found.has(name))).to.eql([])
+      await instance.line(WROTE)
+      return instance
+    }
+
+    /** A failed write would have ended the instance with another code. */
+    async function stop(instance: RunningProgram): Promise<void> {
+      await instance.line(WROTE, instance.lines.length)
+      instance.signal('SIGTERM')
+      expect(await instance.ended, instance.lines.join('\n')).to.eql({ code: 0, signal: null })
+    }
+
+    /** Uses what 0.4 lacks: a client by the store, and an upload on request. */
+    async function writeDurably({ ephemeral = false } = {}): Promise<void> {
+      await using zk = await connect(env.VIVARIUM_STORE, { secret: env.VIVARIUM_SECRET })
+      await zk.create('/config/client-', undefined, { parents: true, sequential: true, ephemeral })
+      await durable(zk)
+    }
+
+    function expectOneHolderAtATime(): void {
+      const holds = acknowledged().sort((one, other) => Number(one.began - other.began))
+      const wrong = holds
+        .slice(1)
+        .filter(({ began, fence }, at) => began < holds[at]!.ended || fence <= holds[at]!.fence)
+      expect(wrong).to.eql([])
+    }
+
+    for (const size of [1, 2, 3])
+      it(`fail no write and lose none in a rollout of ${size}, nor on the way back`, async () => {
+        const fleet: RunningProgram[] = []
+        async function rollOut(release: string): Promise<void> {
+          for (let count = 0; count < size; count++) {
+            fleet.push(await start(release))
+            if (fleet.length > size) await stop(fleet.shift()!)
+          }
+        }
+        await rollOut(old)
+        await rollOut(root)
+        await writeDurably({ ephemeral: true })
+        await rollOut(old)
+        for (const instance of fleet) await stop(instance)
+        await stop(await start(old))
+        expectOneHolderAtATime()
+      })
+
+    it('lose no write if all stop between the releases', async () => {
+      for (const release of [old, root, old]) await Promise.all([await start(release), await start(release)].map(stop))
       expectOneHolderAtATime()
     })
 
-  it('lose no write if all stop between the releases', async () => {
-    for (const release of [old, root, old]) await Promise.all([await start(release), await start(release)].map(stop))
-    expectOneHolderAtATime()
-  })
+    it('go back after a crash by the steps of the manual', async () => {
+      await stop(await start(old))
+      const instance = await start(root)
+      await writeDurably()
+      const saved = acknowledged()
+      await writeDurably()
+      await instance.kill()
 
-  it('go back after a crash with the command of the manual', async () => {
-    await stop(await start(old))
-    const instance = await start(root)
-    await writeDurably()
-    const saved = acknowledged()
-    await writeDurably()
-    await instance.kill()
-
-    await spawn(old).line(/DATA_TOO_NEW/)
-    expect(textOf('docs/operating/upgrades.md')).to.include('npx vivarium store "$VIVARIUM_STORE" --compact')
-    expect(await vivarium(['store', env.VIVARIUM_STORE, '--compact'], { env })).to.include({ code: 0 })
-    await stop(await start(old, saved))
-    expectOneHolderAtATime()
+      if (commit === RELEASE_0_4) {
+        await spawn(old).line(/DATA_TOO_NEW/)
+        expect(textOf('docs/operating/upgrades.md')).to.include('npx vivarium store "$VIVARIUM_STORE" --compact')
+        expect(await vivarium(['store', env.VIVARIUM_STORE, '--compact'], { env })).to.include({ code: 0 })
+      }
+      await stop(await start(old, saved))
+      expectOneHolderAtATime()
+    })
   })
-})
