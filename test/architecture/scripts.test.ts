@@ -14,7 +14,7 @@ describe('npm scripts and suites', () => {
     expect(scripts).to.have.length.at.most(25)
   })
 
-  for (const file of ['.ci/run', 'CONTRIBUTING.md'])
+  for (const file of ['.ci/run', 'CONTRIBUTING.md', 'test/README.md'])
     it(`exist where ${file} names them`, () => {
       expect(scripts).to.include.members(namesIn(read(file), /npm run ([a-z][\w:-]*)/g))
       expect(suites).to.include.members(namesIn(read(file), /npm run suite -- ([a-z][\w-]*)/g))

@@ -15,6 +15,7 @@ export const contributorPages = [
   'lib/README.md',
   'benchmarks/README.md',
   'benchmarks/spikes/README.md',
+  'test/README.md',
   'test/release/golden/README.md',
   'test/simulation/README.md',
   'test/simulation/transcripts/README.md',

@@ -15,7 +15,7 @@ const LINES_OF_FIRST_PROGRAM_MAX = 15
 const VAGUE = /\b(nobody|somebody|whoever|everybody)\b/i
 const isThere = (name: string) => ['', 'lib', 'test'].some(folder => existsSync(join(root, folder, name)))
 
-for (const page of [...pages, 'CONTRIBUTING.md', 'lib/README.md']) {
+for (const page of [...pages, 'CONTRIBUTING.md', 'lib/README.md', 'test/README.md']) {
   describe(page, () => {
     const text = textOf(page)
 

@@ -1,4 +1,4 @@
-/** Divides the test files into lanes. Each command of CONTRIBUTING.md runs some of the lanes. */
+/** Divides the test files into lanes. Each command of test/README.md runs some of the lanes. */
 import { readdirSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { root } from '../built.js'
@@ -52,6 +52,7 @@ export const lanes = {
     'integration/bus/',
     'components/host/backup/',
     'components/store/',
+    'components/plain-mocha',
     'integration/cli/',
     'components/cli/offline/',
     'components/cli/command-table',
@@ -80,6 +81,7 @@ export const lanes = {
     'release/crashed-store/',
     'release/rate-limits/',
     'release/delays/',
+    'simulation/fleet/store/two-stores/',
     'simulation/scripted/',
     'simulation/transcripts/',
   ],
