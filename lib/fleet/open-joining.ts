@@ -83,7 +83,7 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
     const peer = await open(options)
     peer.host.loggerFailure ??= loggerFailure
     const initialVoters = sameZxid(list.version, ZERO) ? acceptor.chosen : undefined
-    const own = { id, incarnation, volatile: location.volatile, process: store?.process }
+    const own = { id, incarnation, volatile: location.volatile, process: store?.process, node: store?.node }
     const self = describePeer(options, own, peer.addresses())
     const context = contextOf(peer, options, self)
     const recovery = new Recovery(context)

@@ -96,7 +96,7 @@ export function memberOptions(
       ...(hasSeeds && { join: seeds.map(({ seed }) => seed) }),
       ...(mayBootstrap && { bootstrap: voters === 1 || !hasSeeds ? 'single' : { expect: voters } }),
       autopilot: {
-        voters,
+        ...(variables.has('VIVARIUM_VOTERS') && { voters }),
         // A signal does not say whether the process comes back. The first voters with a disk do, unless a store
         // keeps the data.
         stay: dataDir === MEMORY || !hasSeeds || index >= voters ? 'temporary' : 'permanent',

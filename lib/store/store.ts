@@ -57,4 +57,10 @@ export interface ProcessRegistry {
   register(signal: AbortSignal): Promise<string>
   /** `ended` is a proof: that process will never run again. */
   stateOf(id: string, signal: AbortSignal): Promise<ProcessState>
+  /**
+   * Resolves with the name of the machine on which that process runs, in 1 to 255 characters. Autopilot spreads the
+   * votes over these nodes. With undefined, any other value or a rejection, the node is unknown.
+   * @example async nodeOf(id, signal) { return (await scheduler.task(id, { signal }))?.host }
+   */
+  nodeOf?(id: string, signal: AbortSignal): Promise<string | undefined>
 }

@@ -16,6 +16,7 @@ import type { Joined, JoinState } from './join-state.js'
 export interface JoinStore {
   /** Names this process. It is known after the first `read`. */
   readonly process: string | undefined
+  readonly node?: string | undefined
   readonly hasRecord: boolean
   /** Reads the record, whose addresses discovery then has. Resolves with the reason if it cannot. */
   read(signal: AbortSignal): Promise<HealthCause | undefined>

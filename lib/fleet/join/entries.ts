@@ -19,7 +19,13 @@ const STATED = ['incarnation', 'zone', 'clientAddress', 'secureClientAddress', '
 /** Describes this peer: its data directory, zone, service and addresses. Client ports are known once they listen. */
 export function describePeer(
   { transport, join, autopilot, service }: Pick<ResolvedPeerOptions, 'transport' | 'join' | 'autopilot' | 'service'>,
-  { id, incarnation, volatile, process }: Pick<PeerDescription, 'id' | 'incarnation' | 'volatile' | 'process'>,
+  {
+    id,
+    incarnation,
+    volatile,
+    process,
+    node,
+  }: Pick<PeerDescription, 'id' | 'incarnation' | 'volatile' | 'process' | 'node'>,
   { clientPort, secureClientPort }: Addresses = {},
 ): PeerDescription {
   const { address } = transport!
@@ -35,6 +41,7 @@ export function describePeer(
     ...(autopilot && { stay: autopilot.stay }),
     ...(volatile && { volatile }),
     ...(process !== undefined && { process }),
+    ...(node !== undefined && { node }),
     ...(join?.zone !== undefined && { zone: join.zone }),
     ...(service !== undefined && { service }),
     ...(clientPort && { clientAddress: dialled(clientPort) }),
@@ -53,7 +60,7 @@ export function entryOf(
 
 export function isCurrent(entry: Member | undefined, peer: PeerDescription): boolean {
   if (entry === undefined || entry.leaving) return false
-  if (entry.process !== peer.process || entry.service !== peer.service) return false
+  if (entry.process !== peer.process || entry.service !== peer.service || entry.node !== peer.node) return false
   return STATED.every(name => peer[name] === undefined || peer[name] === entry[name])
 }
 
@@ -61,7 +68,7 @@ export function isCurrent(entry: Member | undefined, peer: PeerDescription): boo
 export function entryFor(list: DynamicConfig, peer: PeerDescription): Member | 'displaced' | 'full' {
   const present = entryOf(list, peer)
   if (present !== undefined) {
-    const { leaving: _, process: __, service: ___, ...kept } = present
+    const { leaving: _, process: __, service: ___, node: ____, ...kept } = present
     return { ...kept, ...peer, id: present.id, address: present.address }
   }
   if (list.members.some(each => each.id === peer.id)) return 'displaced'

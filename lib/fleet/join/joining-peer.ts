@@ -63,7 +63,7 @@ export class JoiningPeer {
   constructor(opening: OpeningContext, stored: StoredJoinState, data: EarlierData | undefined) {
     const { options, location, store } = opening
     const own = { id: data?.id, incarnation: stored.incarnation, volatile: location.volatile }
-    const self = () => describePeer(options, { ...own, process: store?.process })
+    const self = () => describePeer(options, { ...own, process: store?.process, node: store?.node })
     const remote = requester(options, self)
     // Behind NAT a peer may not reach its own address.
     const sendRequest: SendRequest = (at, body, signal) =>

@@ -82,6 +82,7 @@ const description = {
   volatile: optional(flag),
   stay: optional(when(oneOf('permanent', 'temporary'))),
   process: optional(text(600)),
+  node: optional(text(255)),
 }
 const voters = listOf(record({ ...description, id, volatile: flag }), 1, 7)
 const ballot = record({ round: count, by: incarnation })

@@ -15,6 +15,7 @@ import { within } from '../../platform/waits.js'
 import type { StoredBackup } from '../../store/stored-backups.js'
 import type { Requester } from '../join/peer-query.js'
 import type { FleetStore } from './fleet-store.js'
+import { nodeOf } from './process-node.js'
 import { type FleetRecord, partsOf } from './record.js'
 import {
   type ProcessReport,
@@ -126,7 +127,11 @@ export class EndedVoters {
     // Only for a missing pod can an answer change the result.
     const address = platform === 'missing' && entry !== undefined ? await this.#ask(entry, signal) : 'silent'
     const end = judgeEnd({ address, isInMemory: entry?.volatile, store: { platform, hasLease: leaseMs > 0 } })
-    return { end, runs: platform === 'running' }
+    if (platform !== 'running') return { end, runs: false }
+    // The entry of an earlier release has no node, and a member with a disk may have returned on another.
+    const listed = entry?.process === process ? entry.node : undefined
+    const { store, logger } = this.#context
+    return { end, runs: true, node: listed ?? (await nodeOf(store.objects, process, logger, signal)) }
   }
 
   async #ask({ address, incarnation }: Member, signal: AbortSignal): Promise<AddressState> {

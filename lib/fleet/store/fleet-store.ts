@@ -20,6 +20,7 @@ import type { ProcessState } from '../../store/store.js'
 import { type LayeredBackup, StoredBackups } from '../../store/stored-backups.js'
 import { Nonces } from './comparison/nonces.js'
 import { withLosses } from './losses.js'
+import { nodeOf } from './process-node.js'
 import {
   decodeRecord,
   encodeRecord,
@@ -49,6 +50,8 @@ export class FleetStore {
   readonly leaseMs: number | undefined
   /** Known after the first read. */
   process: string | undefined
+  /** Known after the first read, if the platform names it. */
+  node: string | undefined
   /** The last record that was read or written. */
   last: FleetRecord | undefined
   /** When a read of the record, or the opening of the store, has last failed. */
@@ -221,6 +224,7 @@ export class FleetStore {
     // The store may have come back empty, and a fleet that runs then needs time to write its record again.
     if (this.#adapter.wasUnavailable()) this.failedAt = clock.now()
     this.process ??= processName(await objects.processes?.register(signal), this.leaseMs)
+    this.node ??= await nodeOf(objects, this.process, this.#options.logger, signal)
     const backups = new StoredBackups(objects, clock, { makesCopies: keepsCopies })
     return { objects, backups, nonces: new Nonces(this.#adapter, this.#options) }
   }

@@ -48,6 +48,10 @@ export class MemberStore implements JoinStore {
     return this.#store.process
   }
 
+  get node(): string | undefined {
+    return this.#store.node
+  }
+
   get hasRecord(): boolean {
     return this.#found.record !== undefined
   }
@@ -112,6 +116,8 @@ export class MemberStore implements JoinStore {
     const tasks = [record, backups, writes, new TieBreaker(context), survivor, check, lost, ended, sessions]
     member.fleetStatus.store = {
       process: this.process,
+      node: this.node,
+      isRecorded: member => record.isRecorded(member),
       writes,
       guard: channel => guardedChannel(channel, sessions, host.logger),
       atExit: exit => last.atExit(exit),

@@ -92,6 +92,10 @@ export class RecordKeeper extends StoreTask {
     return verdict.isAllowed
   }
 
+  isRecorded({ incarnation = '' }: Member): boolean {
+    return this.#current()?.named.has(incarnation) === true
+  }
+
   backedUp(): void {
     if (!this.#hasBackup) this.wake()
     this.#hasBackup = true

@@ -13,6 +13,8 @@ export interface ProcessReport {
   readonly end: EndEvidence
   /** The platform says that the process runs. */
   readonly runs: boolean
+  /** The node that has last reported so. A lost node reports nothing more. */
+  readonly node?: string | undefined
 }
 
 /** By incarnation. They hold for the record that was read before them. */
@@ -27,7 +29,12 @@ export interface ReplacementFacts {
 
 export type Replacement =
   /** These voters may still act, however long the record stays unchanged. */
-  | { readonly kind: 'unproven'; readonly addresses: readonly string[]; readonly runs: boolean }
+  | {
+      readonly kind: 'unproven'
+      readonly addresses: readonly string[]
+      readonly runs: boolean
+      readonly nodes?: readonly string[]
+    }
   | {
       readonly kind: 'after-wait'
       /** The voters whose end only the wait proves. */
@@ -53,8 +60,11 @@ export function replacementOf(facts: ReplacementFacts, replaceAfterMs: number): 
   const absent = record.end === undefined ? record.voters.filter(voter => !survivors.has(voter)) : []
   const mayAct = absent.filter(voter => proofs.get(voter)?.end !== 'proof')
   const unproven = mayAct.filter(voter => proofs.get(voter)?.end !== 'proof-after-wait')
-  if (unproven.length > 0)
-    return { kind: 'unproven', addresses: unproven.map(addressOf), runs: unproven.some(each => proofs.get(each)?.runs) }
+  if (unproven.length > 0) {
+    const runs = unproven.some(each => proofs.get(each)?.runs)
+    const nodes = [...new Set(unproven.flatMap(each => proofs.get(each)?.node ?? []))].sort()
+    return { kind: 'unproven', addresses: unproven.map(addressOf), runs, ...(nodes.length > 0 && { nodes }) }
+  }
   const leaseMs = Math.max(0, ...mayAct.map(voter => partsOf(processIn(record, voter)!).leaseMs))
   const [ms, why] = waitsOf(facts, replaceAfterMs).reduce((one, other) => (other[0] > one[0] ? other : one))
   return { kind: 'after-wait', addresses: mayAct.map(addressOf), leaseMs, ms, why }
@@ -83,6 +93,10 @@ function waitsOf({ record, proofs, survivors }: ReplacementFacts, replaceAfterMs
   ]
 }
 
+const IF_NODE_IS_LOST =
+  'If such a node is down, start it again. If it is off for good, delete it (kubectl delete node). ' +
+  'Otherwise check the network and VIVARIUM_ADDRESS, and end a process that hangs'
+
 const IF_IT_HANGS =
   'Check the network, the firewall, and VIVARIUM_ADDRESS on each instance. If that process hangs, end it. ' +
   'If its node is lost for good, delete the node, or the pod by force'
@@ -95,6 +109,14 @@ export function waitingFor(replacement: Replacement, life: SignOfLife | undefine
   const unreached = `this instance does not reach the voters at ${named(replacement.addresses)}`
   if (life === 'writes')
     return blockingCause('fleet-unreachable', `the store shows that the fleet runs, but ${unreached}`)
+  if (replacement.kind === 'unproven' && replacement.nodes !== undefined) {
+    const { nodes } = replacement
+    const subject = nodes.length === 1 ? `node ${nodes[0]} has` : `nodes ${nodes.join(', ')} have`
+    const message = `${unreached}, and their ${subject} not reported their end`
+    return life === 'runs'
+      ? blockingCause('fleet-unreachable', message, IF_NODE_IS_LOST)
+      : blockingCause('store-waits', message, 'Wait for them, and check the node and the network')
+  }
   if (life === 'runs')
     return blockingCause('fleet-unreachable', `${unreached}, although the platform says that one runs`, IF_IT_HANGS)
   if (replacement.kind === 'unproven') {

@@ -17,6 +17,7 @@ export interface PeerDescription
   readonly id?: PeerId | undefined
   /** True if its data are in memory only. */
   readonly volatile?: boolean
+  readonly node?: Member['node']
 }
 
 export interface InitialVoter extends PeerDescription {

@@ -25,12 +25,16 @@ export interface ProcessExit {
 export interface StoreStatus {
   /** This peer's name in the record. */
   readonly process?: string | undefined
+  /** The machine of this peer, if the platform names it. */
+  readonly node?: string | undefined
   /** For clients in other processes: the record has their sessions before they get a lease. */
   guard(channel: Channel): Channel
   /** Uploads what the store lacks. The peer's thread must end afterwards. Resolves with a warning if it fails. */
   atExit(exit: ProcessExit): Promise<string | undefined>
   /** Whether the record has these members among its voters. If not, the leader writes them, and then publishes. */
   mayPromote(members: readonly Member[]): boolean
+  /** Whether this leader has written the member among the record's voters. It starts no write. */
+  isRecorded(member: Member): boolean
   /**
    * Resolves with true once a restore would find this committed zxid. An upload begins at once, and callers share it.
    * It waits while the store fails. Resolves with false if the signal aborts, or this peer is no serving leader.

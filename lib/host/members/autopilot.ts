@@ -5,6 +5,7 @@
  * - One change is in flight at a time. It is a compare-and-set, so it never undoes an operator's concurrent change.
  * - A change that this peer has not sent yet is abandoned when its leadership ends.
  * - While a member departs, votes move only to a quorum that has answered since the decision (answers.ts).
+ *   So do votes on known nodes, because the loss of a node takes several members at once, and closes no link.
  * - Each change is logged. Each reason to wait is logged when it first applies.
  */
 
@@ -25,7 +26,9 @@ import { decide, type Step, stayCorrection } from './decide.js'
 import { Departures } from './departures.js'
 import { type ChangeOptions, type MemberHost, seemsEnded, submitChange } from './member-changes.js'
 import { MemberHealthTracker } from './member-health.js'
-import { idsOf, type Situation } from './voter-safety.js'
+import { thirdVoter } from './node-rules.js'
+import { TwoNodes } from './two-nodes.js'
+import { EnsembleHealth, idsOf, type Situation } from './voter-safety.js'
 
 type PeerOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'protocol' | 'autopilot'>
 
@@ -66,6 +69,7 @@ class Autopilot {
   readonly #departures: Departures
   readonly #health: MemberHealthTracker
   readonly #crashLoops = new CrashLoops()
+  readonly #twoNodes = new TwoNodes()
   /** The durations of a notice are current only when it arrives. */
   readonly #inherited = new WeakSet<object>()
   #report: AutopilotReport
@@ -114,15 +118,29 @@ class Autopilot {
       this.#inherited.add(durations)
       this.#health.inherit(durations, status.list.members, clock.now())
     }
+    const wantsThird = this.#wantsThird
+    const isThirdWanted =
+      wantsThird || [...this.#departures.notices.values()].some(each => each.wantsThird && !each.intent)
+    const twoVoters = this.#twoNodes.observe(status.list.members, isThirdWanted, clock.now())
     if (leads) {
       this.#leaderState ??= { epoch: status.epoch, ended: new AbortController() }
       const waits = this.#departures.waitsEndAt.map(at => Math.ceil(at - clock.now())).filter(ms => ms > 0)
       const nextMs = Math.min(protocol.tickMs / 2, CHECK_EVERY_MS_MAX, ...waits)
       this.#cancelCheck = clock.schedule(nextMs, () => this.#check())
-      this.#lead(this.#leaderState, leadership)
+      this.#lead(this.#leaderState, leadership, twoVoters)
     } else this.#follow(voters.has(this.#peer.id))
-    this.#departures.send(peer => (voters.has(peer) ? this.#health.durations : undefined))
+    this.#departures.send(peer => (voters.has(peer) ? this.#health.durations : undefined), wantsThird || undefined)
     if (this.#departures.own?.isClosing) void this.close()
+  }
+
+  get #wantsThird(): boolean {
+    return this.#host.store?.node !== undefined && (this.#options.hasOwnVoters === true || this.#lacksStore)
+  }
+
+  get #lacksStore(): boolean {
+    const { store } = this.#host
+    if (store?.node === undefined) return false
+    return !store.breaksTies || !store.canPromote || store.causes.some(({ code }) => code === 'store-unavailable')
   }
 
   #follow(isVoter: boolean): void {
@@ -132,7 +150,8 @@ class Autopilot {
     if (!isVoter) this.#health.clear()
     else if (!serving) this.#health.pause()
     else this.#health.follow({ now, epoch, members: list.members, liveness: core.liveness(now) })
-    if (isVoter && serving)
+    // No change of the status tells a standby that a slow store has answered.
+    if (serving && (isVoter || this.#lacksStore))
       this.#cancelCheck = scheduleCheck(clock, Math.min(protocol.tickMs / 2, FOLLOW_EVERY_MS_MAX), () => this.#check())
   }
 
@@ -161,14 +180,17 @@ class Autopilot {
       idsOf(members.filter(({ volatile, process }) => volatile && process && store?.hasEnded(process))),
     )
     const situation = { list: { ...list, members }, leader, ledMs, health, intents, ended, gone, options, store }
-    return { ...situation, crashLooping: this.#crashLoops.observe(situation, now) }
+    const recorded = new Set(idsOf(members.filter(member => store?.isRecorded(member))))
+    return { ...situation, recorded, crashLooping: this.#crashLoops.observe(situation, now) }
   }
 
-  #lead(leaderState: LeaderState, leadership: LeadershipStatus): void {
+  #lead(leaderState: LeaderState, leadership: LeadershipStatus, twoVoters: Situation['twoVoters']): void {
     const { id, clock } = this.#peer
     const [departures, now] = [this.#departures, clock.now()]
     const { list, appliedList, serving } = this.#host.core.status
-    const situation = departures.withLeaderLast(this.#observe(leadership, now))
+    const situation = departures.withLeaderLast({ ...this.#observe(leadership, now), twoVoters })
+    const third = twoVoters && thirdVoter(new EnsembleHealth(situation), member => situation.recorded!.has(member.id))
+    if (third !== undefined) this.#host.store?.mayPromote([third])
     // A leader without a vote is about to hand over.
     const mayDecide =
       serving && votersOf(list).has(id) && !this.#isChanging && sameZxid(list.version, appliedList.version)
@@ -235,7 +257,8 @@ class Autopilot {
   }
 
   #confirmation({ change, movesVotes }: Step, signal: AbortSignal): (() => Promise<void>) | undefined {
-    if (!movesVotes || !this.#departures.isAnyDeparting) return undefined
+    const knowsNodes = this.#host.store?.node !== undefined
+    if (!movesVotes || !(this.#departures.isAnyDeparting || knowsNodes)) return undefined
     const { core } = this.#host
     const answers = new Answers(core, this.#peer.clock)
     const next = { version: change.version, members: changedMembers(core.status.list.members, change) }

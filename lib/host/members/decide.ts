@@ -38,7 +38,7 @@ export function decide(situation: Situation): Decision {
   const failuresSurvived = Math.max(0, survived)
   if (former !== undefined) return { failuresSurvived, waiting: ['a change of the voters is in progress'] }
   if (!ensemble.hasQuorum(ensemble.voters)) return { failuresSurvived, waiting: ['no quorum keeps up with the leader'] }
-  const mustWait = !ensemble.canPromote && ensemble.nonVoters.some(isStandby)
+  const mustWait = !ensemble.canPromote && ensemble.standbys.length === 0 && ensemble.nonVoters.some(isStandby)
   const waiting = mustWait ? ['no standby can get a vote while the store fails'] : []
   for (const rule of rules) {
     const plan = rule(ensemble)

@@ -121,15 +121,15 @@ export class Departures {
   }
 
   /** Sends this peer's notice on each link that has not had it. */
-  send(durationsFor: (peer: PeerId) => AutopilotNotice['durations']): void {
+  send(durationsFor: (peer: PeerId) => AutopilotNotice['durations'], wantsThird?: true): void {
     const { stay, links } = this.#dependencies
     const { intent, released } = this.own ?? {}
     for (const link of links.all) {
       const answer = this.#answerTo(link)
-      const key = `${intent} ${answer} ${released}`
+      const key = `${intent} ${answer} ${wantsThird} ${released}`
       if (link.protocolHighest < NOTICES_SINCE || this.#sent.get(link) === key) continue
       this.#sent.set(link, key)
-      link.sendFrame(encodeNotice({ stay, intent, answer, released, durations: durationsFor(link.peer) }))
+      link.sendFrame(encodeNotice({ stay, intent, answer, wantsThird, released, durations: durationsFor(link.peer) }))
     }
   }
 

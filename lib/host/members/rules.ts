@@ -7,8 +7,11 @@
  */
 import type { Member } from '../../model/members/ensemble-config.js'
 import { EXPECTED_MS } from './member-health.js'
+import { shrinkToTwo, spreadNodes } from './node-rules.js'
 import { type EnsembleHealth, isStandby, named, without } from './voter-safety.js'
 import {
+  keepsNodes,
+  keepsZones,
   madeOdd,
   mostDispensable,
   onlyVoter,
@@ -46,6 +49,8 @@ export const rules: readonly Rule[] = [
   grow,
   makeOdd,
   spread,
+  spreadNodes,
+  shrinkToTwo,
   spreadServices,
   clearStandbys,
   reportCrashLoops,
@@ -189,14 +194,17 @@ function succeedAtAddress(ensemble: EnsembleHealth): ReturnType<Rule> {
   return { voters, why: `another member runs at the address of ${named('voter', replaced)}` }
 }
 
-/** While the permanent voters are no quorum, this waits for nothing and ignores zones. */
+/** While the permanent voters are no quorum, this waits for nothing and ignores zones and nodes. */
 function preferPermanent(ensemble: EnsembleHealth): ReturnType<Rule> {
   if (!ensemble.isPlain) return undefined
   const permanent = ensemble.standbys.filter(standby => ensemble.isUp(standby) && ensemble.isPermanent(standby))
   let { voters } = ensemble
   for (const former of temporaryAmong(ensemble, voters)) {
     const others = without(voters, [former])
-    const keepsSpread = (standby: Member) => votesInZone(others, standby) <= votesInZone(others, former)
+    const keepsSpread = (standby: Member) => {
+      const moreInZone = votesInZone(others, standby) - votesInZone(others, former)
+      return moreInZone < 0 || (moreInZone === 0 && keepsNodes(voters, standby, former))
+    }
     const free = without(permanent, voters)
     const able = ensemble.hasPermanentQuorum(voters) ? free.filter(ensemble.isSteady).filter(keepsSpread) : free
     if (able.length > 0) voters = withMore(ensemble, others, able, 1)
@@ -230,7 +238,8 @@ function grow(ensemble: EnsembleHealth): ReturnType<Rule> {
   const ready = ensemble.ready.filter(ensemble.isReliable)
   if (!ensemble.isPlain || voters.length === wanted) return undefined
   const why = `${wantedVoters(ensemble)}, and the list has ${voters.length}`
-  if (voters.length > wanted) return `${why}, but fewer would survive fewer failures`
+  if (voters.length > wanted)
+    return ensemble.keepsTwoVoters ? undefined : `${why}, but fewer would survive fewer failures`
   const choices = [7, 5, 3]
     .filter(count => count > voters.length && count <= Math.min(wanted, voters.length + ready.length))
     .map(count => withMore(ensemble, voters, ready, count - voters.length))
@@ -274,7 +283,7 @@ function spread(ensemble: EnsembleHealth): ReturnType<Rule> {
   return { voters: next, why: `${votes} of ${voters.length} voters ${where}` }
 }
 
-/** A move is never worse for the zones or the permanent members, so no other rule takes it back. */
+/** A move is never worse for the zones, the nodes or the permanent members, so no other rule takes it back. */
 function spreadServices(ensemble: EnsembleHealth): ReturnType<Rule> {
   const { voters, leader, seen } = ensemble
   if (!ensemble.isPlain || !voters.every(ensemble.isUp)) return undefined
@@ -283,9 +292,8 @@ function spreadServices(ensemble: EnsembleHealth): ReturnType<Rule> {
   )
   const votes = (member: Member) => votesInService(voters, member)
   const fits = (standby: Member, former: Member) => {
-    const isInEmptierZone = standby.zone !== undefined && votesInZone(voters, standby) < votesInZone(voters, former)
-    const keepsZones = standby.zone === former.zone || isInEmptierZone
-    return votes(standby) < votes(former) - 1 && keepsZones && stayCost(standby) <= stayCost(former)
+    const keepsSpread = keepsZones(voters, standby, former) && keepsNodes(voters, standby, former)
+    return votes(standby) < votes(former) - 1 && keepsSpread && stayCost(standby) <= stayCost(former)
   }
   const [crowded] = voters
     .filter(voter => voter.id !== leader && able.some(standby => fits(standby, voter)))

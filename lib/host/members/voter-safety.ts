@@ -16,6 +16,14 @@ import { EXPECTED_MS, type MemberHealth } from './member-health.js'
 /** Most jobs, and most processes that fail at their start, end sooner. */
 const LONG_RUN_MS = 30_000
 
+/** Nothing but the number of its nodes keeps a fleet from having two voters (two-nodes.ts). */
+export interface TwoVoters {
+  /** Whether three voters may become two. Otherwise only two may stay two. */
+  readonly mayShrink: boolean
+  /** A rollout may be about to bring the fleet back to two nodes. */
+  readonly wasOnTwoNodes: boolean
+}
+
 export interface Situation {
   readonly list: DynamicConfig
   readonly leader: PeerId
@@ -33,6 +41,9 @@ export interface Situation {
   readonly intents?: ReadonlyMap<PeerId, Intent>
   readonly options: Omit<ResolvedAutopilot, 'leaveOnClose' | 'stay'>
   readonly store?: Pick<StoreStatus, 'canPromote' | 'breaksTies'> | undefined
+  /** The members that the record in the store allows a vote. They can get it while the store fails. */
+  readonly recorded?: ReadonlySet<PeerId>
+  readonly twoVoters?: TwoVoters | undefined
 }
 
 export class EnsembleHealth {
@@ -42,7 +53,7 @@ export class EnsembleHealth {
   readonly isNewLeader: boolean
   readonly voters: readonly Member[]
   readonly nonVoters: readonly Member[]
-  /** Without those that leave or stop. Empty unless `canPromote`. */
+  /** Without those that leave or stop. Unless `canPromote`, only those that the record allows a vote. */
   readonly standbys: readonly Member[]
   /** True without weights and groups. With them, the operator chooses the number of voters and their zones. */
   readonly isPlain: boolean
@@ -50,6 +61,8 @@ export class EnsembleHealth {
   readonly canPromote: boolean
   /** Whether the store lets one of two voters go on alone. */
   readonly breaksTies: boolean
+  /** Whether only two of three or more members should vote, because of their nodes. */
+  readonly keepsTwoVoters: boolean
   /** How many members should vote. With `voters: 1` or a store, it depends on how many there are. */
   readonly wanted: number
   /** How many more permanent members the list has than a majority of the wanted voters. Negative if it has fewer. */
@@ -60,7 +73,8 @@ export class EnsembleHealth {
   readonly #health: Situation['health']
   readonly #intents: Situation['intents']
 
-  constructor({ list, leader, ledMs, ended, gone, crashLooping, health, intents, options, store }: Situation) {
+  constructor(situation: Situation) {
+    const { list, leader, ledMs, ended, gone, crashLooping, health, intents, options, store, recorded } = situation
     const voting = votersOf(list)
     this.#ended = ended
     this.#gone = gone
@@ -74,15 +88,26 @@ export class EnsembleHealth {
     this.nonVoters = list.members.filter(({ id }) => !voting.has(id))
     const standbys = list.members.filter(member => isStandby(member) && this.intentOf(member) === undefined)
     this.canPromote = store?.canPromote ?? true
-    this.standbys = this.canPromote ? standbys : []
+    this.standbys = this.canPromote ? standbys : standbys.filter(({ id }) => recorded?.has(id))
     this.isPlain = this.voters.every(({ weight = 1, group }) => weight === 1 && group === undefined)
     this.breaksTies = this.isPlain && store?.breaksTies === true
     const lasting = this.voters.filter(voter => !this.isLeaving(voter) && !this.isLost(voter) && !this.hasEnded(voter))
-    const available = lasting.length + standbys.filter(this.isReliable).length
-    if (available >= 3) this.wanted = Math.max(3, options.voters)
+    const reliable = standbys.filter(this.isReliable)
+    const available = lasting.length + reliable.length
+    this.keepsTwoVoters = available >= 3 && this.#keepsTwoVoters(situation.twoVoters, lasting, reliable)
+    if (this.keepsTwoVoters) this.wanted = 2
+    else if (available >= 3) this.wanted = Math.max(3, options.voters)
     else this.wanted = this.breaksTies && options.voters > 1 ? Math.max(1, available) : options.voters
     const able = [...this.voters, ...list.members.filter(isStandby)]
     this.sparePermanent = able.filter(this.isPermanent).length - Math.floor(this.wanted / 2) - 1
+  }
+
+  #keepsTwoVoters(allowed: TwoVoters | undefined, voters: readonly Member[], standbys: readonly Member[]): boolean {
+    if (allowed === undefined || !this.breaksTies || this.options.hasOwnVoters) return false
+    const nodes = nodesOf([...voters, ...standbys]).size
+    if (this.voters.length > 2) return this.voters.length === 3 && nodes === 2 && allowed.mayShrink && this.canPromote
+    // The third vote waits for a ready standby on a third node.
+    return allowed.wasOnTwoNodes || (nodes > 1 && nodesOf([...voters, ...standbys.filter(this.isSteady)]).size < 3)
   }
 
   readonly seen = ({ id }: Pick<Member, 'id'>): MemberHealth => this.#health.get(id)!
@@ -164,6 +189,11 @@ export function isStandby({ role, standby }: Member): boolean {
 
 export function isTemporary({ stay }: Member): boolean {
   return stay === 'temporary'
+}
+
+/** The known ones. */
+export function nodesOf(members: readonly Member[]): ReadonlySet<string> {
+  return new Set(members.flatMap(({ node }) => node ?? []))
 }
 
 export function idsOf(members: readonly Member[]): PeerId[] {

@@ -3,17 +3,34 @@
  *
  * - Votes go to permanent members until those are a quorum.
  * - Then they go to the zones with the fewest votes. Members without a zone count as one zone.
- * - Where zones do not decide, permanent members come first and temporary ones last.
+ * - Then they go to the nodes with the fewest votes. A member whose node is unknown shares it with no other.
+ * - Where neither decides, permanent members come first and temporary ones last.
  * - Then come members that have run for long, the services with the fewest votes, and the longest run.
  * - A voter that restarts hands over to the newest member that has run for long. A rolling restart has most likely
  *   passed that one, whereas the oldest is still to restart, and would hand the vote on again.
  * - Where another voter will do, the leader keeps its vote, which saves an election.
  */
 import type { Member } from '../../model/members/ensemble-config.js'
-import { type EnsembleHealth, isTemporary, without } from './voter-safety.js'
+import { type EnsembleHealth, isTemporary, nodesOf, without } from './voter-safety.js'
 
 export function votesInZone(voters: readonly Member[], { zone }: Member): number {
   return voters.filter(voter => voter.zone === zone).length
+}
+
+export function votesOnNode(voters: readonly Member[], { node }: Member): number {
+  return node === undefined ? 0 : voters.filter(voter => voter.node === node).length
+}
+
+/** Whether the zones are no worse off if `standby` takes the vote of `former`. */
+export function keepsZones(voters: readonly Member[], standby: Member, former: Member): boolean {
+  const isInEmptierZone = standby.zone !== undefined && votesInZone(voters, standby) < votesInZone(voters, former)
+  return standby.zone === former.zone || isInEmptierZone
+}
+
+/** The same for the nodes. */
+export function keepsNodes(voters: readonly Member[], standby: Member, former: Member): boolean {
+  const others = without(voters, [former])
+  return votesOnNode(others, standby) <= votesOnNode(others, former)
 }
 
 /** Members without a service count as one service. */
@@ -52,6 +69,8 @@ export function withSuccessors(
   let voters = ensemble.voters
   for (const former of departing) {
     const [others, staying] = [without(voters, [former]), without(voters, departing)]
+    // A successor would give its node the majority, and then lose the vote again.
+    if (ensemble.keepsTwoVoters && nodesOf(staying.filter(ensemble.isUp)).size === 2) break
     const withVote = (standby: Member) => [...others, asVoter(standby, former)]
     const isShort = !ensemble.hasPermanentQuorum(voters, departing)
     const able = without(standbys, voters).filter(
@@ -79,6 +98,7 @@ export function mostDispensable(ensemble: EnsembleHealth, voters: readonly Membe
     least(down, voter => [Number(ensemble.seen(voter).caughtUp), -ensemble.seen(voter).forMs]) ??
     least(others, voter => [
       -votesInZone(voters, voter),
+      -votesOnNode(without(voters, [voter]), voter),
       -stayCost(voter),
       -votesInService(voters, voter),
       ensemble.seen(voter).forMs,
@@ -118,7 +138,7 @@ function asVoter({ standby: _, ...member }: Member, { weight, group }: Partial<M
 
 function costsAfterZone(ensemble: EnsembleHealth, voters: readonly Member[], standby: Member): number[] {
   const isRecent = !ensemble.hasRunLong(standby)
-  return [stayCost(standby), Number(isRecent), votesInService(voters, standby)]
+  return [votesOnNode(voters, standby), stayCost(standby), Number(isRecent), votesInService(voters, standby)]
 }
 
 /** A member that states no stay is between the two. */

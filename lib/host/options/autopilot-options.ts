@@ -27,9 +27,11 @@ export const autopilotNumbers = {
  * - A standby that is away for `replaceAfterMs` is removed from the list.
  * - Votes go to the zones with the fewest, and members without a zone count as one zone. An ensemble that survives the
  *   loss of any zone does not grow into one that does not.
+ * - Within the zones, votes go to the nodes with the fewest, if the store knows them, as `kubernetes://` does. On exactly
+ *   two nodes, two members vote while all are in memory and can use the store.
  * - Votes move to permanent members as soon as those have caught up, until they are a quorum. That takes two for 3
  *   `voters`, three for 5 and four for 7, and that many stay listed while they are away. The other votes follow after
- *   `promoteAfterMs`, unless a temporary voter is better for the zones.
+ *   `promoteAfterMs`, unless a temporary voter is better for the zones or the nodes.
  * - With weights or groups, autopilot only replaces and removes, and a successor inherits both. At `close()`, only a
  *   standby in the same zone takes the vote.
  * - A swap costs an election only if the leader gives up its vote. The leader notices a silent death after a tick, and
@@ -41,7 +43,8 @@ export const autopilotNumbers = {
  */
 export interface AutopilotOptions extends NumberOptions<typeof autopilotNumbers> {
   /**
-   * The target number of voters. With 1, one member votes until there are three, and then three do.
+   * The target number of voters. With 1, one member votes until there are three, and then three do. A given
+   * number also holds on two Kubernetes nodes, where two members vote by default.
    * @default 3, or the initial number in `members` or `bootstrap` if that is larger
    */
   readonly voters?: 1 | 3 | 5 | 7 | undefined
@@ -58,7 +61,10 @@ export interface AutopilotOptions extends NumberOptions<typeof autopilotNumbers>
   readonly leaveOnClose?: boolean | undefined
 }
 
-export type ResolvedAutopilot = WithDefaults<AutopilotOptions>
+export type ResolvedAutopilot = WithDefaults<AutopilotOptions> & {
+  /** The application has chosen the number of voters, so the nodes do not change it. */
+  readonly hasOwnVoters?: true
+}
 
 const VOTERS = [3, 5, 7] as const
 
@@ -80,6 +86,7 @@ export function resolveAutopilot(
   return {
     ...chosen(autopilotNumbers, options),
     voters: options.voters ?? VOTERS.findLast(count => count <= peer.firstVoters) ?? 3,
+    ...((options.voters !== undefined || peer.firstVoters >= 5) && { hasOwnVoters: true }),
     stay: options.stay ?? (leaveOnClose || peer.inMemory ? 'temporary' : 'permanent'),
     leaveOnClose,
   }

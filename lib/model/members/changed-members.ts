@@ -11,8 +11,8 @@ import { isMember, type MemberChange } from './member-list.js'
 import { hostAndPortOf, isWildcard } from './server-lines.js'
 
 const keptFields: Readonly<Record<NonNullable<MemberChange['source']>, readonly string[]>> = {
-  options: ['incarnation', 'volatile', 'leaving', 'stay', 'process', 'service'],
-  text: ['incarnation', 'volatile', 'leaving', 'stay', 'process', 'service', 'zone', 'standby'],
+  options: ['incarnation', 'volatile', 'leaving', 'stay', 'process', 'node', 'service'],
+  text: ['incarnation', 'volatile', 'leaving', 'stay', 'process', 'node', 'service', 'zone', 'standby'],
 }
 
 /** In ascending order of id. */

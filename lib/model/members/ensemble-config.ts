@@ -57,6 +57,8 @@ export interface Member extends MemberOptions {
   readonly volatile?: boolean
   /** Names the member's process for its store. Absent without the option `store`. */
   readonly process?: string | undefined
+  /** The machine of that process, such as a Kubernetes node. Absent unless the store's platform names it. */
+  readonly node?: string | undefined
   /** The member leaves gracefully, and its leader could not be told by a notice. */
   readonly leaving?: boolean
 }
@@ -107,7 +109,7 @@ type Rule = readonly [field: keyof Member, fits: (value: unknown) => boolean, mu
 const isWhole = (value: unknown, min: number, max: number): boolean =>
   typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max
 /** It fits into one line of `/zookeeper/config` or of a log. */
-const isLine = (value: unknown, lengthMax: number): boolean =>
+export const isLine = (value: unknown, lengthMax: number): boolean =>
   typeof value === 'string' && value.length <= lengthMax && /^[^\p{Cc}\p{Cs}]+$/u.test(value)
 const isShare = (value: unknown): boolean => isWhole(value, 0, SHARE_MAX)
 export const isSwitch = (value: unknown): boolean => typeof value === 'boolean'

@@ -139,6 +139,7 @@ const optionalOfMember = {
   leaving: isSwitch,
   stay: isText,
   process: isText,
+  node: isText,
 }
 const isMembers = listOf(isMember)
 

@@ -35,6 +35,8 @@ export interface AutopilotNotice {
   readonly released?: string | undefined
   /** From a leader to a member that is `stopping`. Also `wait` from a member that stays, to a departing leader. */
   readonly answer?: 'wait' | 'go' | undefined
+  /** The sender has the option `voters` or cannot rely on its store, so three should vote on two nodes too. */
+  readonly wantsThird?: true | undefined
   /** From a voter to a voter, which may have restarted. They are not kept current. */
   readonly durations?: readonly MemberDurations[] | undefined
 }
@@ -45,21 +47,36 @@ export const NOTICES_SINCE = 6
 const frames = jsonFrames('notice')
 export const isNotice = frames.is
 
-export function encodeNotice({ stay, intent, answer, durations, released }: Omit<AutopilotNotice, 'kind'>): Uint8Array {
-  return frames.encode(JSON.stringify({ stay, intent, answer, durations, released }))
+export function encodeNotice(notice: Omit<AutopilotNotice, 'kind'>): Uint8Array {
+  const { stay, intent, answer, wantsThird, durations, released } = notice
+  return frames.encode(JSON.stringify({ stay, intent, answer, wantsThird, durations, released }))
 }
 
 /** Throws PROTOCOL_ERROR. */
 export function decodeNotice(frame: Uint8Array): AutopilotNotice {
   const notice = parseAs(hasNoticeShape, frames.jsonIn(frame))
   if (notice === undefined) throw transportError('PROTOCOL_ERROR', 'malformed notice of autopilot')
-  const { stay, intent, answer, durations, released } = notice
-  return { kind: 'notice', stay, intent, answer, ...(durations && { durations }), ...(released && { released }) }
+  const { stay, intent, answer, wantsThird, durations, released } = notice
+  return {
+    kind: 'notice',
+    stay,
+    intent,
+    answer,
+    ...(wantsThird && { wantsThird }),
+    ...(durations && { durations }),
+    ...(released && { released }),
+  }
 }
 
 function hasNoticeShape(value: unknown): value is Omit<AutopilotNotice, 'kind'> {
   const isMs = (ms: unknown) => Number.isFinite(ms) && (ms as number) >= 0
   const durations = listOf(each => hasShape(each, { id: isPeerId }, { upMs: isMs, downMs: isMs, awayMs: isMs }))
-  const optional = { intent: oneOf(...INTENTS), answer: oneOf('wait', 'go'), durations, released: isText }
+  const optional = {
+    intent: oneOf(...INTENTS),
+    answer: oneOf('wait', 'go'),
+    wantsThird: oneOf(true),
+    durations,
+    released: isText,
+  }
   return hasShape(value, { stay: oneOf(...STAYS) }, optional)
 }

@@ -24,7 +24,9 @@ type Containers = readonly { readonly name: string; readonly restartPolicy?: str
 
 interface Pod {
   readonly metadata: { readonly uid: string }
-  readonly spec: Partial<Record<'containers' | 'initContainers' | 'ephemeralContainers', Containers>>
+  readonly spec: Partial<Record<'containers' | 'initContainers' | 'ephemeralContainers', Containers>> & {
+    readonly nodeName?: string
+  }
   readonly status?: { readonly phase?: string } & Partial<Record<StatusList, (ContainerStatus & { name: string })[]>>
 }
 
@@ -49,6 +51,8 @@ export class PodProcesses implements ProcessRegistry {
   readonly #own: OwnContainer
   readonly #clock: Clock
   readonly #uptimeSeconds: () => number
+  /** A pod never moves to another node. */
+  #ownPod: { readonly uid: string; readonly node: string | undefined } | undefined
 
   constructor(api: ApiServer, own: OwnContainer, clock = systemClock(), uptimeSeconds = () => process.uptime()) {
     this.#api = api
@@ -60,6 +64,7 @@ export class PodProcesses implements ProcessRegistry {
   async register(signal: AbortSignal): Promise<string> {
     const clock = this.#clock
     const pod = await this.#readOwn(signal)
+    this.#ownPod = { uid: pod.metadata.uid, node: pod.spec.nodeName }
     const containers = candidatesIn(pod, this.#own.name)
     const statuses = containers.map(container => statusOf(pod, container))
     const began = Math.floor(clock.wall() / 1000 - this.#uptimeSeconds())
@@ -83,6 +88,12 @@ export class PodProcesses implements ProcessRegistry {
     const times = { second: Number(second), ...(seen && { began: Number(`0x${began}`), seen: Number(`0x${seen}`) }) }
     const states = containers.split(',').map(each => stateIn(statusOf(pod, each), pod.status?.phase, times))
     return (['running', 'missing'] as const).find(state => states.includes(state)) ?? 'ended'
+  }
+
+  async nodeOf(id: string, signal: AbortSignal): Promise<string | undefined> {
+    const [, name, uid] = ID.exec(id) ?? []
+    if (name === undefined) return undefined
+    return uid === this.#ownPod?.uid ? this.#ownPod?.node : (await this.#read(name, uid, signal))?.spec.nodeName
   }
 
   /** Waits briefly for a status that shows this container as running. */

@@ -165,7 +165,7 @@ describe('the variables of start', () => {
         dataDir: '/data',
         join: ['dns://peers:7000'],
         bootstrap: { expect: 3 },
-        autopilot: { voters: 3, stay: 'permanent' },
+        autopilot: { stay: 'permanent' },
         recover: undefined,
         closeTimeoutMs: 10_000,
       },
@@ -222,7 +222,7 @@ describe('the variables of start', () => {
     expect(peer).to.deep.include({
       dataDir: join('/data', '3'),
       clientPort: { host: '127.0.0.1', port: 4003 },
-      autopilot: { voters: 3, stay: 'temporary' },
+      autopilot: { stay: 'temporary' },
     })
   })
 

@@ -2,6 +2,7 @@
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import { trials } from '../../recipes/trials/trials.js'
 import { events, shortly, strikeWriters } from './random/events.js'
+import { loseAnyNode, nodesOf } from './random/lost-node.js'
 import { recover } from './random/operator.js'
 import { partialFaultOf, playPartialFault } from './random/partial-faults.js'
 import type { Setting } from './setting.js'
@@ -91,7 +92,12 @@ export function randomStory(seed: number, { isOneService = false } = {}): Story 
   const partialFault = isOneService ? undefined : partialFaultOf(seed)
   return {
     name: `A6: ${size} instances${isAhead ? ' ahead of the clock' : ''} with ${used.join(' and ') || 'calls'}; the store is ${store}; ${[...names, partialFault ?? []].flat().join(', ')}`,
-    setting: { ...setting, ...(!isOneService && servicesOf(seed)), workload: used.length > 0 ? recipes(used) : calls },
+    setting: {
+      ...setting,
+      ...(!isOneService && servicesOf(seed)),
+      ...(!isOneService && setting.proof === 'kubelet' && nodesOf(seed)),
+      workload: used.length > 0 ? recipes(used) : calls,
+    },
     async play(fleet) {
       if (isAhead) await beginAhead(fleet)
       await fleet.begin(size)
@@ -109,6 +115,7 @@ export function randomStory(seed: number, { isOneService = false } = {}): Story 
         if (random.withProbability(0.4)) await recover(fleet)
       }
       if (partialFault !== undefined) await playPartialFault(fleet, partialFault)
+      await loseAnyNode(fleet)
       await recover(fleet)
       checkEpochs()
       await fleet.spans!.finish()

@@ -15,6 +15,8 @@ export interface Setting extends PlatformSetting {
   readonly storeClients?: number
   /** The machines get these as `VIVARIUM_SERVICE`, in turn. */
   readonly services?: readonly string[]
+  /** The machines run on these nodes, in turn. Only a kubelet tells the peers. */
+  readonly nodes?: readonly string[]
   readonly storeLeaseMs: number | undefined
   readonly sessionTimeoutMs?: number | undefined
   /** What each process does beside application.ts. */

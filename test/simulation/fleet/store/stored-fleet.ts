@@ -74,11 +74,29 @@ export class StoredFleet extends Platform {
   }
 
   /** An instance on a new machine, which does not run yet. */
-  prepare(options: Partial<PeerOptions> = {}): Instance {
+  prepare(options: Partial<PeerOptions> = {}, node = this.#nextNode): Instance {
     const expiries = new EarlyExpiries(this.instances, this.verdict)
     const instance = new Instance(this, this.newMachine(this.writes, expiries, this.spans ?? {}), options)
     this.instances.push(instance)
+    if (node !== undefined) this.store.nodes.set(instance.machine, node)
     return instance
+  }
+
+  get #nextNode(): string | undefined {
+    const nodes = this.setting.nodes?.filter(node => !this.store.lostNodes.has(node))
+    return nodes?.[this.instances.length % nodes.length]
+  }
+
+  nodeOf({ machine }: Instance): string | undefined {
+    return this.store.nodes.get(machine)
+  }
+
+  /** The node loses its power until `heal`. Returns the instances that it had. */
+  loseNode(node: string): Instance[] {
+    const lost = this.wanted.filter(each => this.nodeOf(each) === node)
+    this.store.lostNodes.add(node)
+    for (const each of lost) each.kill(true)
+    return lost
   }
 
   /** Starts more instances, each on a new machine. */
@@ -135,6 +153,9 @@ export class StoredFleet extends Platform {
     this.ensemble.network.heal()
     this.outside?.cut.clear()
     this.store.faults.clear()
+    if (this.store.lostNodes.size === 0) return
+    this.store.lostNodes.clear()
+    this.store.reap()
   }
 
   /** From a fault until the fleet has settled, a new ensemble may lack the writes that no backup had to have. */
@@ -151,7 +172,9 @@ export class StoredFleet extends Platform {
     await this.takeWrites(row, this.wanted)
     const tooFewVote = () => {
       const { wanted } = this
-      const [voters, target] = [wanted.filter(({ votes }) => votes).length, Math.min(wanted.length, 3)]
+      const isOnTwoNodes = !this.setting.hasDisks && new Set(wanted.map(each => this.nodeOf(each))).size === 2
+      const voters = wanted.filter(({ votes }) => votes).length
+      const target = Math.min(wanted.length, isOnTwoNodes ? 2 : 3)
       return (voters < target || !wanted.some(({ leads }) => leads)) && `${voters} of ${wanted.length} instances vote`
     }
     await this.until(row, tooFewVote, STUCK_MS + (this.setting.services ? CRASH_LOOP_MS : 0))

@@ -85,6 +85,9 @@ export class VirtualStore {
   readonly faults = new Set<StoreFault>()
   /** The writes that have taken effect. */
   readonly written: Call[] = []
+  readonly nodes = new Map<VirtualPeer, string>()
+  /** Their kubelets report no end. */
+  readonly lostNodes = new Set<string | undefined>()
   readonly #time: Timeline
   readonly #random: SeededRandom
   readonly #options: { readonly proof: Proof; readonly storeMs: number }
@@ -112,6 +115,7 @@ export class VirtualStore {
         return call('register', '', () => String(id))
       },
       stateOf: (id: string) => call('stateOf', id, () => this.#stateOf(this.#processes[Number(id)]!)),
+      nodeOf: async (id: string) => this.nodes.get(this.#processes[Number(id)]!.machine),
     }
     return {
       maxBytes: this.maxBytes,
@@ -143,7 +147,8 @@ export class VirtualStore {
 
   /** Tells the platform of the processes that have ended. */
   reap(): void {
-    for (const each of this.#processes) if (!each.process.alive) each.endedAt ??= this.#time.now()
+    for (const each of this.#processes)
+      if (!each.process.alive && !this.lostNodes.has(this.nodes.get(each.machine))) each.endedAt ??= this.#time.now()
   }
 
   /** The platform forgets the process of this machine, whether it runs or not. */

@@ -1,8 +1,9 @@
 /** All stories of one fault that lasts. A mutant runs in a copy of this module. */
 import { type StoreResult, storeRun } from '../store-run.js'
+import { nodeStories } from './nodes.js'
 import { oneMemberStories } from './one-member.js'
 
-export const progressStories = [...oneMemberStories]
+export const progressStories = [...oneMemberStories, ...nodeStories]
 
 export async function violationOf(index: number): Promise<StoreResult['violation']> {
   return (await storeRun(progressStories[index]!, 1)).violation

@@ -1,0 +1,169 @@
+/** Instances share nodes, and one node is lost. Its kubelet reports nothing more, so no end is ever proven. */
+import type { PeerOptions } from '../../../../../lib/host/options/peer-options.js'
+import { makesProgress } from '../checkers/progress.js'
+import type { Instance } from '../instance.js'
+import type { StoredFleet } from '../stored-fleet.js'
+import { storeFaults } from '../virtual-store.js'
+import type { ProgressStory } from './progress-story.js'
+import { limited } from './store-faults.js'
+
+const ROW = 'P17'
+const RULES = 'lib/host/members/rules.ts'
+const AUTOPILOT = 'lib/host/members/autopilot.ts'
+const WITHOUT_NODES = { file: 'lib/fleet/join/entries.ts', from: 'node !== undefined && { node }', to: 'false' }
+const setting = { proof: 'kubelet' } as const
+
+/** Starts an idle instance on the node of each letter, one after the other. */
+async function startOn(fleet: StoredFleet, nodes: string, options?: Partial<PeerOptions>): Promise<Instance[]> {
+  fleet.application.isIdle = true
+  for (const node of nodes) {
+    const instance = fleet.prepare(options, node)
+    instance.start()
+    await fleet.until(ROW, () => !instance.serves && `${instance} does not serve`)
+    await fleet.pass(3000)
+  }
+  return fleet.instances.slice(-nodes.length)
+}
+
+function votesOn(fleet: StoredFleet, expected: string): () => string | false {
+  return () => {
+    const nodes = fleet.wanted.filter(({ votes }) => votes).map(each => fleet.nodeOf(each))
+    return nodes.sort().join('') !== expected && `the voters are on the nodes ${nodes}, not ${expected}`
+  }
+}
+
+async function survives(fleet: StoredFleet, node: string): Promise<void> {
+  fleet.loseNode(node)
+  await makesProgress(fleet, ROW, { instances: fleet.wanted, isDurable: true, starts: true })
+  fleet.hasHadEnsembles(ROW, 1)
+}
+
+/** Replaces the instances, oldest first, by ones on these nodes. Returns the numbers of voters that the list has had. */
+async function rollOut(fleet: StoredFleet, nodes: string): Promise<string> {
+  const counts: number[] = []
+  let isOver = false
+  const sample = () => {
+    const count = fleet.instances.find(({ leads }) => leads)?.listedVoters
+    if (count !== undefined && count !== counts.at(-1)) counts.push(count)
+    return !isOver && 'the rollout hangs'
+  }
+  const sampling = fleet.until(ROW, sample)
+  for (const [index, old] of fleet.wanted.entries()) {
+    await startOn(fleet, nodes[index]!)
+    await old.stop()
+    await fleet.pass(3000)
+  }
+  isOver = true
+  await sampling
+  return counts.join()
+}
+
+const losses = [
+  { nodes: 'aba', lost: 'a', mutants: [WITHOUT_NODES] },
+  { nodes: 'aaab', lost: 'a', mutants: [{ file: RULES, from: 'spreadNodes, shrinkToTwo,', to: 'spreadNodes,' }], isLong: true },
+  { nodes: 'abb', lost: 'b', mutants: [WITHOUT_NODES], isLong: true },
+  { nodes: 'abb', lost: 'a', mutants: [], isLong: true },
+  { nodes: 'aab', lost: 'b', mutants: [], isLong: true },
+]
+
+export const nodeStories: readonly ProgressStory[] = [
+  ...losses.map(({ nodes, lost, ...rest }) => ({
+    name: `P17: instances on the nodes ${[...nodes].join(', ')} go on without node ${lost}`,
+    setting,
+    ...rest,
+    async play(fleet: StoredFleet) {
+      await startOn(fleet, nodes)
+      await survives(fleet, lost)
+    },
+  })),
+  {
+    name: 'P17: with disks on three nodes, the node of the first three instances keeps one vote',
+    setting: { ...setting, hasDisks: true },
+    mutants: [{ file: RULES, from: '  spreadNodes,', to: '' }],
+    isLong: true,
+    async play(fleet) {
+      await startOn(fleet, 'aaab')
+      await startOn(fleet, 'c')
+      await survives(fleet, 'a')
+    },
+  },
+  {
+    name: 'P17: on two nodes a third instance votes while the store is down, so a crash then stops no write',
+    setting,
+    mutants: [{ file: AUTOPILOT, from: 'this.#host.store?.mayPromote([third])', to: '{}' }],
+    async play(fleet) {
+      await startOn(fleet, 'aba')
+      fleet.failStore(storeFaults.down)
+      await fleet.until(ROW, votesOn(fleet, 'aab'), 8000)
+      fleet.leader.kill()
+      await makesProgress(fleet, ROW, { instances: fleet.wanted, isDurable: false })
+    },
+  },
+  ...(['leader', 'follower', 'standby'] as const).map(role => ({
+    name: `P17: on two nodes three instances vote for as long as the ${role} cannot write to the store`,
+    setting,
+    mutants: [{ file: AUTOPILOT, from: 'wantsThird || undefined', to: 'undefined' }].filter(() => role !== 'leader'),
+    isLong: role !== 'follower',
+    async play(fleet: StoredFleet) {
+      const [leader, follower, standby] = await startOn(fleet, 'aba')
+      fleet.failStore(limited(storeFaults.refusing, { kind: 'write' }), { leader, follower, standby }[role])
+      await leader!.zk!.create('/uploaded')
+      await fleet.until(ROW, votesOn(fleet, 'aab'), 30_000)
+      await fleet.never(ROW, votesOn(fleet, 'aab'), 25_000)
+      fleet.heal()
+      await fleet.until(ROW, votesOn(fleet, 'ab'), 20_000)
+    },
+  })),
+  {
+    name: 'P17: the option voters of any instance wins, and a fleet that then waits for a node names it',
+    setting,
+    mutants: [{ file: 'lib/fleet/store/replacement.ts', from: 'nodes.length > 0', to: 'false' }],
+    async play(fleet) {
+      await startOn(fleet, 'aa')
+      const [survivor] = await startOn(fleet, 'b', { autopilot: { voters: 3 } })
+      await fleet.until(ROW, votesOn(fleet, 'aab'), 3000)
+      const lost = fleet.loseNode('a')
+      await fleet.reports(ROW, survivor!, 'fleet-unreachable', 60_000)
+      const text = survivor!.causes.map(({ message }) => message).join('; ')
+      fleet.check(ROW, (!text.includes('node a has not') || /\bruns\b/.test(text)) && 'the wait has the wrong words')
+      await fleet.wait(ROW, [survivor!], 60_000)
+      for (const { machine } of lost) fleet.store.deleteByForce(machine)
+      await fleet.until(ROW, () => !survivor!.serves && 'the deletion of the node does not end the wait', 60_000)
+    },
+  },
+  {
+    name: 'P17: a leader keeps three voters if the other node has just been lost',
+    setting,
+    mutants: [{ file: AUTOPILOT, from: ' || knowsNodes', to: '' }],
+    async play(fleet) {
+      await startOn(fleet, 'aba')
+      fleet.failStore(storeFaults.refusing)
+      await fleet.until(ROW, votesOn(fleet, 'aab'), 8000)
+      fleet.heal()
+      await fleet.until(ROW, () => fleet.wanted.some(each => each.reports('store-unavailable')) && 'the store fails')
+      // The leader returns to two voters 10 s later, before it can notice the silence.
+      await fleet.pass(9700)
+      fleet.check(ROW, votesOn(fleet, 'aab')())
+      await survives(fleet, 'b')
+    },
+  },
+  ...[
+    { from: 'baa', to: 'aba', counts: '2' },
+    { from: 'aab', to: 'cbc', counts: '2', isLong: true },
+    { from: 'abc', to: 'abc', counts: '3', isLong: true },
+  ].map(({ from, to, counts, ...rest }) => ({
+    name: `P17: a rollout from the nodes ${from} to ${to} keeps ${counts} voters`,
+    setting,
+    mutants: [{ file: 'lib/host/members/two-nodes.ts', from: 'now < this.#keptUntil', to: 'false' }].filter(
+      () => counts === '2',
+    ),
+    ...rest,
+    async play(fleet: StoredFleet) {
+      await startOn(fleet, from)
+      await fleet.pass(10_000)
+      const seen = await rollOut(fleet, to)
+      fleet.check(ROW, seen !== counts && `the list has had ${seen} voters`)
+      await survives(fleet, to[0]!)
+    },
+  })),
+]
