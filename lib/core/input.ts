@@ -64,6 +64,8 @@ export type Input =
   | { readonly kind: 'tieBreakWon'; readonly logged: Zxid }
   /** This peer may lead until this monotonic time. Sent only to a peer with `needsLease`. */
   | { readonly kind: 'leaseRenewed'; readonly until: number }
+  /** Another voter has the store, and this peer has not. It is ineligible for this time, and a leader hands over. */
+  | { readonly kind: 'storeLost'; readonly forMs: number }
   /** The platform has proven the end of this process. A leader closes its embedded sessions (S16). */
   | { readonly kind: 'processEnded'; readonly processName: string }
   /** The link is closed and delivers no more messages. Also completes `disconnect`. */

@@ -276,6 +276,9 @@ export class PeerCore {
       case 'leaseRenewed':
         this.#roles.leadsUntil = input.until
         return
+      case 'storeLost':
+        this.#roles.handoverPause.avoidLeading(now.monotonic + input.forMs)
+        return this.#roles.leader?.storeLost(now.monotonic)
       case 'processEnded':
         return this.#service.leaderRequests?.processEnded(input.processName, this.replica.sessions, now)
       case 'unlinked': {

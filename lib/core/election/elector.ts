@@ -177,7 +177,7 @@ export class Elector {
   #elect(now: number): void {
     const { self, links, outbox, options, members, epochs, handoverPause } = this.#deps
     const { candidacy } = this
-    const isIneligible = handoverPause.isIneligible(now)
+    const isIneligible = handoverPause.avoidsLeading(now)
     // The best other candidate may have a configuration whose voters are gone, so the wait for it is limited.
     if (!members.isFixed && isIneligible) this.#ineligibleUntil = now + options.tickMs
     this.#search ??= new LeaderSearch(options, now)

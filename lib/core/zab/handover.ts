@@ -4,6 +4,7 @@
  * - A quorum of the others must be much better off, so a leader never hands over when all have the same trouble.
  * - It steps down when a quorum of the others has its whole log, or after one tick.
  * - A leader that a reconfig has removed from the voters also hands over, once the others have that change (Z28).
+ * - So does one that has lost its fleet's store. The host has then found a voter that has it.
  * - Safety does not depend on any of this: an election is safe with any set of candidates.
  */
 import type { ProbeAck } from '../../model/messages/messages.js'
@@ -31,7 +32,7 @@ export class Handover {
   #beganAt: number | undefined
   #considerAt = 0
   #retireBy: number | undefined
-  #inProgress: { readonly reason: string; readonly giveUpAt: number } | undefined
+  #inProgress: { readonly reason: string; readonly giveUpAt: number; readonly needsAll?: true } | undefined
 
   constructor(leadership: Leadership, pause: HandoverPause, health: LocalHealth, options: HandoverOptions) {
     this.#leadership = leadership
@@ -55,8 +56,18 @@ export class Handover {
     this.#beganAt ??= now
     if (this.#options.slowLeaderMs > 0) this.#race.tick(now)
     if (this.#inProgress === undefined && now >= this.#considerAt) this.#consider(now)
-    if (this.#inProgress !== undefined && (this.#race.othersHaveAll || now >= this.#inProgress.giveUpAt))
-      this.#leadership.stepDown(this.#inProgress.reason)
+    if (this.#inProgress === undefined) return
+    const { reason, giveUpAt, needsAll } = this.#inProgress
+    if ((needsAll ? this.isFullyReplicated : this.#race.othersHaveAll) || now >= giveUpAt)
+      this.#leadership.stepDown(reason)
+  }
+
+  /** Every voter needs the whole log, because only one of them may have the store. */
+  storeLost(now: number): void {
+    if (this.#inProgress !== undefined) return
+    const reason = 'it hands over: it cannot use the store, and another voter can'
+    this.#inProgress = { reason, giveUpAt: now + this.#options.tickMs, needsAll: true }
+    this.#leadership.events.handsOver()
   }
 
   /** A removed leader first applies its removal. Otherwise it would be a candidate again. */
@@ -143,6 +154,7 @@ export class HandoverPause {
   readonly #longestMs: number
   #nextMs: number
   #endsAt = Number.NEGATIVE_INFINITY
+  #avoidsUntil = Number.NEGATIVE_INFINITY
   #needed = false
 
   constructor(tickMs: number) {
@@ -163,6 +175,16 @@ export class HandoverPause {
 
   isIneligible(now: number): boolean {
     return this.lasts(now) && !this.#needed
+  }
+
+  /** Makes the peer ineligible without a pause, so it can lead again as soon as it has its store back. */
+  avoidLeading(until: number): void {
+    this.#avoidsUntil = until
+    this.#needed = false
+  }
+
+  avoidsLeading(now: number): boolean {
+    return this.isIneligible(now) || (now < this.#avoidsUntil && !this.#needed)
   }
 
   /** The last role ended before a leader was established. */

@@ -249,6 +249,10 @@ export class Leader implements Leadership {
     return this.#handover.isFullyReplicated
   }
 
+  storeLost(now: number): void {
+    if (this.established) this.#handover.storeLost(now)
+  }
+
   tick(now: number): void {
     const { tickMs, syncLimitTicks, initLimitTicks } = this.#deps.options
     this.timeouts.step(now)

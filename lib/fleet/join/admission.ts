@@ -77,6 +77,9 @@ export class Admission {
     if (compared !== undefined) return { store: await compared, ...this.#state() }
     if (request.kind === 'query' && request.toStore !== undefined && store !== undefined)
       return { stored: await store.writes.answer(request.toStore), ...this.#state() }
+    if (request.kind === 'query' && request.probeStore && store !== undefined)
+      return { hasStore: await store.outage.answer(), ...this.#state() }
+    if (request.kind === 'query' && request.avoidLeading) store?.outage.avoidLeading()
     const mayBeCopy = request.kind === 'supersede' && !request.ifUnused && store !== undefined
     if (mayBeCopy && (await store.isRestoredElsewhere(request.from.address, request.list)))
       return refused('it uses another store')

@@ -20,6 +20,7 @@ import type { ProcessState } from '../../store/store.js'
 import { type LayeredBackup, StoredBackups } from '../../store/stored-backups.js'
 import { Nonces } from './comparison/nonces.js'
 import { withLosses } from './losses.js'
+import { probeStore } from './outages/store-probe.js'
 import { nodeOf } from './process-node.js'
 import {
   decodeRecord,
@@ -178,6 +179,11 @@ export class FleetStore {
       if (hasCode(error, 'STORE_DAMAGED')) return undefined
       throw error
     })
+  }
+
+  /** See outages/store-probe.ts. Valid after the first read. */
+  probe(signal: AbortSignal): Promise<void> {
+    return probeStore(this.#adapter!, this.#options.clock, signal)
   }
 
   /** Notes that a fleet moves here. It writes its record only once its leader has this store. */

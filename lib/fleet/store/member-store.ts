@@ -2,6 +2,7 @@
  * All that a peer does with the option `store`, from its start to its stop. docs/internals/store.md has the design.
  * - Before it opens: restoration.ts and registration.ts.
  * - While it runs: record-keeper.ts, backup-keeper.ts, tie-breaker.ts, survivor.ts, lost-record.ts, ended-processes.ts.
+ * - When the store fails for this member alone: outages/.
  * - For its clients: stored-writes.ts and sessions/.
  * - At both times, comparison/ makes sure that the other members use the same store.
  */
@@ -23,6 +24,7 @@ import { EndedProcesses } from './ended-processes.js'
 import { FleetStore, type Found, waitingCause } from './fleet-store.js'
 import { LastBackup } from './last-backup.js'
 import { LostRecord } from './lost-record.js'
+import { OutageCheck } from './outages/outage-check.js'
 import { RecordKeeper } from './record-keeper.js'
 import { register } from './registration.js'
 import { Restoration } from './restoration.js'
@@ -113,13 +115,16 @@ export class MemberStore implements JoinStore {
     )
     const writes = new StoredWrites(context)
     const sessions = new OutsideSessions(context)
-    const tasks = [record, backups, writes, new TieBreaker(context), survivor, check, lost, ended, sessions]
+    const outage = new OutageCheck(context, { record, backups, sessions })
+    const guard = { sessions, isBetterElsewhere: () => outage.isBetterElsewhere(), logger: host.logger }
+    const tasks = [record, backups, writes, new TieBreaker(context), survivor, check, lost, ended, sessions, outage]
     member.fleetStatus.store = {
       process: this.process,
       node: this.node,
       isRecorded: member => record.isRecorded(member),
       writes,
-      guard: channel => guardedChannel(channel, sessions, host.logger),
+      guard: channel => guardedChannel(channel, guard),
+      outage,
       atExit: exit => last.atExit(exit),
       mayPromote: members => record.mayPromote(members) && backups.mayPromote(members),
       readings: () => ({ backup: backups.readings, calls: this.#store.calls }),

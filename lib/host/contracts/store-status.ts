@@ -48,6 +48,8 @@ export interface StoreStatus {
     ask(wanted: Zxid): Zxid
     answer(wanted: Zxid): Promise<Zxid>
   }
+  /** See outages/outage-check.ts. */
+  readonly outage: { answer(): Promise<boolean>; avoidLeading(): void }
   /** For the metrics. Only the leader knows of the backup. */
   readings(): { readonly backup: BackupReadings | undefined; readonly calls: CallCounts | undefined }
   /** False while the leader cannot write the record. */

@@ -22,6 +22,8 @@ export class WriterQueue {
   #first: { readonly ticket: string; readonly since: number } | undefined
   /** The ensemble refuses tickets, as by an ACL or a quota. */
   #isRefused = false
+  /** The last ticket was throttled, as it is while the fleet's store is down. The next write does without one. */
+  #isThrottled = false
 
   constructor(store: TokenStore, keyPath: string) {
     this.#store = store
@@ -34,6 +36,7 @@ export class WriterQueue {
 
   won(): void {
     this.#losses = 0
+    this.#isThrottled = false
     this.ticket = undefined
   }
 
@@ -41,7 +44,8 @@ export class WriterQueue {
   isFirst(names: readonly string[]): boolean {
     const tickets = this.#pathsOf(names)
     if (this.ticket !== undefined && !tickets.includes(this.ticket)) this.ticket = undefined
-    return this.#isRefused || (tickets.length === 0 ? this.#losses < LOSSES_MAX : tickets[0] === this.ticket)
+    if (this.#isRefused || this.#isThrottled) return true
+    return tickets.length === 0 ? this.#losses < LOSSES_MAX : tickets[0] === this.ticket
   }
 
   /** Call it if this process is not first. Resolves with the time until the next read, in ms. */
@@ -58,6 +62,7 @@ export class WriterQueue {
         return Math.ceil((times.writeMs * tickets.indexOf(this.ticket)) / 16)
       await zk.delete(tickets[0]!)
     } catch (error) {
+      this.#isThrottled = this.ticket === undefined && hasCode(error, 'THROTTLED_OP')
       if (!(error instanceof ZooKeeperError) || isTransient(error.code) || hasCode(error, 'SESSION_EXPIRED'))
         throw error
       this.#isRefused = error.code !== 'NO_NODE'

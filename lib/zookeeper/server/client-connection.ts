@@ -290,6 +290,11 @@ export class ClientConnection implements ChannelReceiver, FrameConsumer, Request
     else this.end()
   }
 
+  /** Only a tunnel can ask its client to move (tunnel-port.ts). ZooKeeper's protocol has no such message. */
+  draining(): void {
+    if (!this.isEnding) this.#socket.emit('askToMove')
+  }
+
   detached(code: ErrorCode): void {
     if (this.#stage === 'attaching' && code === 'SESSION_EXPIRED')
       this.#write(writer => writeConnectResponse(writer, undefined, this.#readOnlyField))

@@ -36,6 +36,7 @@ class TunnelSocket extends EventEmitter implements ConnectionHandlers {
     const remote = hostAndPortOf(connection.remote)
     this.remoteAddress = remote?.host.replace(/^\[|\]$/g, '') ?? connection.remote
     this.remotePort = remote?.port
+    this.once('askToMove', () => connection.send([new Uint8Array()]))
   }
 
   frame(bytes: Uint8Array): void {

@@ -1,10 +1,13 @@
 /**
  * Keeps the sessions of other processes in the record while they may hold leases, which outlive every member (A31).
  * - A client learns of an ephemeral znode only when an entry of the record covers it.
+ * - The entry is written before the create, so a store that fails leaves no znode that blocks other clients.
  * - An entry stays until its session has no ephemeral znode, so it also covers those that overlap with a covered one.
  * - While a member is listed, only it removes its entries of open sessions. So it relies on them without a read.
- * - A client without ephemeral znodes never waits for the store, and no restore waits for it.
+ * - A client that asks for no ephemeral znode never waits for the store, and no restore waits for it.
  */
+import type { AttachOptions } from '../../../client/channel/channel.js'
+import { samePassword } from '../../../core/session/session-table.js'
 import type { SessionId } from '../../../model/ids.js'
 import { STORE_RETRY_MS } from '../../../model/timing.js'
 import { isAfter, type Zxid } from '../../../model/zxid.js'
@@ -21,6 +24,8 @@ const IDLE_MS = 30_000
 const CHECK_MS = 5000
 /** While the leader has yet to write the record or the list. */
 const AGAIN_MS = 200
+/** Longer than the back-off of a recipe. */
+const JUST_WRITTEN_MS = 2000
 
 /** One attachment of a client. */
 export interface OutsideClient {
@@ -28,13 +33,21 @@ export interface OutsideClient {
   readonly timeoutMs: number
   /** The record covers the ephemeral znodes that the session has created up to this zxid. */
   covered: Zxid
-  /** Called when `mayAnswer` may have become true. */
+  /** Called when `mayAnswer` or `mayCreate` may have become true. */
   resume(): void
 }
 
+interface Holder {
+  readonly timeoutMs: number
+  /** When the session last had an ephemeral znode, or asked for one. */
+  heldAt: number
+  /** When this member wrote an entry that the leader may remove, such as that of a local session. */
+  writtenAt?: number
+}
+
 export class OutsideSessions extends StoreTask {
-  /** The sessions that this member has served, and when each last had an ephemeral znode. */
-  readonly #holders = new Map<SessionId, { readonly timeoutMs: number; heldAt: number }>()
+  /** The sessions that this member has served. */
+  readonly #holders = new Map<SessionId, Holder>()
   readonly #waiting = new Set<OutsideClient>()
   /** The sessions whose entry this member has written, and no other member can have removed. */
   #recorded = new Set<SessionId>()
@@ -43,16 +56,36 @@ export class OutsideSessions extends StoreTask {
   mayAnswer(client: OutsideClient): boolean {
     const oldest = this.#oldestEphemeral(client.session)
     if (oldest === undefined || this.#coversAll) return true
-    const { session, timeoutMs } = client
-    if (!this.#holders.has(session)) this.wake()
-    this.#holders.set(session, { timeoutMs, heldAt: this.context.options.clock.now() })
-    if (!isAfter(oldest, client.covered) || (this.#recorded.has(session) && this.#isListed)) {
+    this.#noteHolder(client)
+    if (!isAfter(oldest, client.covered) || this.#isRecorded(client)) {
       client.covered = this.context.host.core.replica.zxid
       return true
     }
     if (!this.#waiting.has(client)) this.wake()
     this.#waiting.add(client)
     return false
+  }
+
+  /**
+   * Whether `mayAnswer` is expected to hold after an ephemeral create. If not, the member writes the record and then
+   * calls `client.resume`. That write goes on after a refusal, so a retry succeeds on a slow store.
+   */
+  mayCreate(client: OutsideClient, isDeleting: (path: string) => boolean): boolean {
+    if (this.#coversAll) return true
+    const holder = this.#noteHolder(client)
+    if (this.#isRecorded(client) || isJustWritten(holder, holder.heldAt)) return true
+    for (const path of this.context.host.core.replica.tree.ephemerals.of(client.session))
+      if (!isDeleting(path)) return this.mayAnswer(client)
+    this.#waiting.add(client)
+    // The store may be back, and the create does not wait as long as the back-off.
+    this.wake()
+    return false
+  }
+
+  /** The timeout of an open session. Undefined for a wrong password. */
+  timeoutOf({ session, password }: NonNullable<AttachOptions['resume']>): number | undefined {
+    const open = this.context.host.core.replica.sessions.get(session)
+    return open !== undefined && samePassword(open.password, password) ? open.timeoutMs : undefined
   }
 
   detached(client: OutsideClient): void {
@@ -76,7 +109,7 @@ export class OutsideSessions extends StoreTask {
     const { host, store } = this.context
     if (!host.core.status.serving) return Number.POSITIVE_INFINITY
     this.#forgetIdle()
-    if (!(await listPlaceholder(this.context, this.#holders.size > 0, signal))) return AGAIN_MS
+    if (!(await listPlaceholder(this.context, this.#holders.size + this.#waiting.size > 0, signal))) return AGAIN_MS
     const retryMs = this.#isWriteDue(store.last) ? await this.#update(await store.read(signal), signal) : undefined
     const hasWork = this.#holders.size > 0 || store.last?.sessions?.some(this.#isOwn)
     return retryMs ?? (hasWork ? CHECK_MS : Number.POSITIVE_INFINITY)
@@ -84,11 +117,13 @@ export class OutsideSessions extends StoreTask {
 
   /** Resolves with the ms until the next attempt, if one is needed. */
   async #update(found: Found, signal: AbortSignal): Promise<number | undefined> {
-    const { host, store, self } = this.context
+    const { host, store, self, options } = this.context
     const { record } = found
     const relation = await store.relationTo(found, host.core.status.appliedList, signal)
     const [{ serving, appliedList }, { zxid }] = [host.core.status, host.core.replica]
     const [waiting, recorded, sessions] = [[...this.#waiting], this.#recorded, this.#unrecordedIn(record)]
+    // A local session becomes global with its first ephemeral znode. Until then, the leader takes it for closed.
+    const open = new Set([...sessions.keys()].filter(session => host.core.replica.sessions.has(session)))
     if (mustRecordSessions(store.doubt, relation)) {
       if (!serving || record === undefined || relation !== 'own' || record.end !== undefined) return AGAIN_MS
       if (!this.#isWriteDue(record)) return undefined
@@ -99,9 +134,10 @@ export class OutsideSessions extends StoreTask {
       const written = await store.write(found, { ...record, sessions: next.length > 0 ? next : undefined }, signal)
       if (written === undefined) return STORE_RETRY_MS
     }
-    for (const session of sessions.keys()) if (this.#holders.has(session)) recorded.add(session)
+    for (const session of open) if (this.#holders.has(session)) recorded.add(session)
     for (const client of waiting) {
       client.covered = zxid
+      if (!this.#isRecorded(client)) this.#noteHolder(client).writtenAt = options.clock.now()
       if (this.#waiting.delete(client)) client.resume()
     }
     return undefined
@@ -132,11 +168,25 @@ export class OutsideSessions extends StoreTask {
     return keptSessions(record, facts, each => !this.#isOwn(each) || recent.has(each.id))
   }
 
+  #noteHolder({ session, timeoutMs }: OutsideClient): Holder {
+    const known = this.#holders.get(session)
+    const holder = { ...known, timeoutMs, heldAt: this.context.options.clock.now() }
+    if (known === undefined) this.wake()
+    this.#holders.set(session, holder)
+    return holder
+  }
+
+  #isRecorded({ session }: OutsideClient): boolean {
+    return this.#recorded.has(session) && this.#isListed
+  }
+
   #forgetIdle(): void {
     const { host, options } = this.context
     for (const [session, holder] of this.#holders) {
       if (this.#oldestEphemeral(session) !== undefined) holder.heldAt = options.clock.now()
-      if (host.core.replica.sessions.has(session) && options.clock.now() < holder.heldAt + IDLE_MS) continue
+      const now = options.clock.now()
+      const mayBeOpen = host.core.replica.sessions.has(session) || isJustWritten(holder, now)
+      if (mayBeOpen && now < holder.heldAt + IDLE_MS) continue
       this.#holders.delete(session)
       this.#recorded.delete(session)
     }
@@ -162,4 +212,9 @@ export class OutsideSessions extends StoreTask {
     const { host, store } = this.context
     return store.last?.hasClientPort === true && !needsPlaceholder(host.core.status.appliedList)
   }
+}
+
+/** The store has just worked, so the create may go ahead. Its answer waits for another write. */
+function isJustWritten({ writtenAt }: Holder, now: number): boolean {
+  return writtenAt !== undefined && now < writtenAt + JUST_WRITTEN_MS
 }

@@ -1,17 +1,113 @@
-/** One member has lost the store, and the others have it. */
+/** One member has lost the store, and the others have it. An outage for all must not pass for that. */
 import { makesProgress } from '../checkers/progress.js'
 import { beginIdle } from '../services/service-story.js'
-import { storeFaults } from '../virtual-store.js'
+import type { StoredFleet } from '../stored-fleet.js'
+import { type StoreFault, storeFaults } from '../virtual-store.js'
 import type { ProgressStory } from './progress-story.js'
+import { limited, objects } from './store-faults.js'
+
+const CHECK = 'lib/fleet/store/outages/outage-check.ts'
+const PROBE = 'lib/fleet/store/outages/store-probe.ts'
+const KEEPS_LEADING = { file: CHECK, from: 'this.avoidLeading()', to: '' }
+const { refusing, down } = storeFaults
+
+/** Returns a check that so many elections have taken place since. */
+function countElections(fleet: StoredFleet): (count: number) => void {
+  const epoch = () => Math.max(...fleet.wanted.map(({ machine }) => machine.host?.core.status.epoch ?? 0))
+  const first = epoch()
+  return count => fleet.check('A32', epoch() - first !== count && `${epoch() - first} elections, not ${count}`)
+}
+
+function handover(size: number, fault: StoreFault, rest: Pick<ProgressStory, 'mutants' | 'isLong'>): ProgressStory {
+  return {
+    ...rest,
+    name: `A32: the leader of ${size} hands over if only its store is ${fault.name}`,
+    async play(fleet) {
+      const instances = await beginIdle(fleet, size)
+      const hasHadElections = countElections(fleet)
+      fleet.failStore(fault, fleet.leader)
+      await makesProgress(fleet, 'A32', { instances, isDurable: true, starts: size > 2 })
+      hasHadElections(1)
+    },
+  }
+}
+
+function outageForAll(fault: StoreFault, rest: Pick<ProgressStory, 'mutants' | 'isLong'>): ProgressStory {
+  return {
+    ...rest,
+    name: `A32: no leader hands over while the store of all is ${fault.name}`,
+    async play(fleet) {
+      const instances = await beginIdle(fleet, 3)
+      const hasHadElections = countElections(fleet)
+      fleet.failStore(fault)
+      await makesProgress(fleet, 'A32', { instances, isDurable: false })
+      await fleet.pass(30_000)
+      fleet.heal()
+      await makesProgress(fleet, 'A32', { instances, isDurable: true })
+      hasHadElections(0)
+    },
+  }
+}
 
 export const oneMemberStories: readonly ProgressStory[] = [
   {
-    name: 'A7: a follower without the store stops no write, lock, backup or start',
+    name: 'A32: a follower without the store stops no write, lock, backup or start',
     mutants: [{ file: 'lib/fleet/store/stored-writes.ts', from: 'answer.stored && ', to: 'false && ' }],
     async play(fleet) {
       const instances = await beginIdle(fleet, 3)
-      fleet.failStore(storeFaults.refusing, fleet.followers[0])
-      await makesProgress(fleet, 'A7', { instances, isDurable: true, starts: true })
+      fleet.failStore(refusing, fleet.followers[0])
+      await makesProgress(fleet, 'A32', { instances, isDurable: true, starts: true })
+    },
+  },
+  handover(3, refusing, { mutants: [KEEPS_LEADING] }),
+  handover(2, down, { mutants: [KEEPS_LEADING] }),
+  handover(3, limited(refusing, { kind: 'write' }), {
+    isLong: true,
+    mutants: [{ file: CHECK, from: 'await store.probe(signal)', to: '' }],
+  }),
+  handover(2, limited(down, { kind: 'write', object: objects.index }), {
+    isLong: true,
+    mutants: [{ file: PROBE, from: 'object !== undefined', to: 'false' }],
+  }),
+  outageForAll(limited(refusing, { kind: 'write', object: objects.index }), {
+    mutants: [{ file: CHECK, from: 'answer.hasStore && ', to: '' }],
+  }),
+  ...[refusing, down, storeFaults.erratic].map(fault => outageForAll(fault, { isLong: true, mutants: [] })),
+  {
+    name: 'A32: the only voter with the store is elected, and can hand back soon afterwards',
+    mutants: [
+      { file: CHECK, from: 'avoidLeading: true', to: '' },
+      { file: 'lib/core/zab/handover.ts', from: 'this.#avoidsUntil = until', to: 'this.#avoidsUntil = Infinity' },
+    ],
+    async play(fleet) {
+      const instances = await beginIdle(fleet, 3)
+      const hasHadElections = countElections(fleet)
+      // Among equal logs, the largest id wins.
+      const [last] = fleet.followers.toSorted((a, b) => a.machine.opened!.id - b.machine.opened!.id)
+      for (const able of [last, fleet.leader]) {
+        fleet.heal()
+        for (const each of instances) if (each !== able) fleet.failStore(refusing, each)
+        await makesProgress(fleet, 'A32', { instances, isDurable: true })
+      }
+      hasHadElections(2)
+    },
+  },
+  {
+    name: 'A32: an outage that ends a little later for the leader causes no election',
+    mutants: [{ file: CHECK, from: 'ROUNDS_MIN = 2', to: 'ROUNDS_MIN = 1' }],
+    async play(fleet) {
+      await beginIdle(fleet, 2)
+      const hasHadElections = countElections(fleet)
+      fleet.failStore(refusing)
+      await fleet.pass(8000)
+      fleet.heal()
+      fleet.failStore(refusing, fleet.leader)
+      await fleet.until('A32', () => !fleet.store.written.some(({ name }) => name === 'backup-probe') && 'no probe')
+      await fleet.pass(4000)
+      fleet.heal()
+      await fleet.pass(6000)
+      hasHadElections(0)
+      fleet.check('A32', fleet.store.objects.has('backup-probe') && 'the probe has left an object')
     },
   },
 ]

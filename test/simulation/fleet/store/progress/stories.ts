@@ -2,8 +2,9 @@
 import { type StoreResult, storeRun } from '../store-run.js'
 import { nodeStories } from './nodes.js'
 import { oneMemberStories } from './one-member.js'
+import { workerStories } from './workers.js'
 
-export const progressStories = [...oneMemberStories, ...nodeStories]
+export const progressStories = [...oneMemberStories, ...workerStories, ...nodeStories]
 
 export async function violationOf(index: number): Promise<StoreResult['violation']> {
   return (await storeRun(progressStories[index]!, 1)).violation

@@ -8,7 +8,7 @@ import { beginIdle, type ServiceStory } from './service-story.js'
 import { StoreClient } from './store-client.js'
 
 const SESSIONS = 'lib/fleet/store/sessions/outside-sessions.ts'
-const SESSION_MS = 20_000
+export const SESSION_MS = 20_000
 /** By then a member has removed the entry of a session without ephemeral znodes. */
 const CLEARED_MS = 37_000
 
@@ -16,7 +16,7 @@ const entriesOf = (fleet: StoredFleet) => new RuleRun(fleet, []).record.sessions
 const writesOf = (fleet: StoredFleet) => fleet.store.written.filter(isRecordWrite).length
 
 /** @param at the member that serves it first */
-async function connectWorker(fleet: StoredFleet, at = fleet.leader) {
+export async function connectWorker(fleet: StoredFleet, at = fleet.leader) {
   const worker = new StoreClient(fleet, 'the worker')
   worker.cutFrom(fleet.wanted.filter(each => each !== at).map(({ machine }) => machine.addressNumber))
   const zk = await worker.open<Uint8Array>({ sessionTimeoutMs: SESSION_MS })
@@ -29,7 +29,7 @@ function keeps(fleet: StoredFleet, lease: Lease, forMs: number): Promise<void> {
 }
 
 /** All members crash, and the worker hears nothing of it. The checker of A8 sees a second holder. */
-async function crashAndLock(fleet: StoredFleet, worker: StoreClient): Promise<void> {
+export async function crashAndLock(fleet: StoredFleet, worker: StoreClient): Promise<void> {
   worker.cutFrom()
   for (const each of fleet.wanted) each.kill()
   const next = fleet.add(1)[0]!
@@ -51,7 +51,7 @@ async function replace(fleet: StoredFleet, old: Instance): Promise<void> {
 export const leaseStories: readonly ServiceStory[] = [
   {
     name: 'A31: a restore waits for a lease that a follower has just granted',
-    mutants: [{ file: SESSIONS, from: '!isAfter(oldest, client.covered)', to: 'true' }],
+    mutants: [{ file: SESSIONS, from: 'store.last?.hasClientPort === true', to: 'true' }],
     async play(fleet) {
       await beginIdle(fleet, 2)
       const { worker, lock } = await connectWorker(fleet, fleet.followers[0])

@@ -1,0 +1,183 @@
+/**
+ * Finds out whether a member has lost the store while a voter has it. A leader then hands over, and a client that needs
+ * the store moves to another member.
+ * - Both sides run the same probe, so an outage for all causes no election, whichever requests it affects.
+ * - The member's own probe must fail before and after each success of a voter. The end of an outage does not fit that.
+ * - No probe runs while the member's work with the store succeeds.
+ */
+import { ZooKeeperError } from '../../../model/errors.js'
+import type { Member } from '../../../model/members/ensemble-config.js'
+import { bootstrapIdOf } from '../../../model/members/lineage.js'
+import { backOff, within } from '../../../platform/waits.js'
+import type { BackupKeeper } from '../backup-keeper.js'
+import { votersWithStore } from '../comparison/same-store.js'
+import { relationOf } from '../record.js'
+import { type StoreContext, StoreTask } from '../store-task.js'
+
+/** A call that hangs causes no event, so the leader looks at this interval. */
+const CHECK_MS = 1000
+const PROBE_EVERY_MS = 2500
+/** The pause after a probe that leads to nothing more. */
+const REST_MS = 10_000
+/** A voter has this long for its whole probe. One call of the member's own probe fails only after a longer time. */
+const ANSWER_MS = 4000
+/** In so many rounds in a row, a voter must have had the store. */
+const ROUNDS_MIN = 2
+const TELL_MS = 500
+/** The time between two handovers of one member doubles up to this. */
+const HANDOVER_EVERY_MS_MAX = 600_000
+
+/** `other`: the store answers, and has no record of this ensemble. */
+type ProbeResult = 'works' | 'fails' | 'other'
+
+/** The tasks for which others depend on this member. */
+interface Work {
+  readonly record: Pick<StoreTask, 'failure'>
+  readonly backups: Pick<BackupKeeper, 'failure' | 'readings'>
+  readonly sessions: Pick<StoreTask, 'failure'>
+}
+
+export class OutageCheck extends StoreTask {
+  readonly #work: Work
+  /** The voters that have had the store in each of the last `#rounds` rounds. */
+  #able: readonly Member[] = []
+  #rounds = 0
+  #isAlone = false
+  #probeAt = 0
+  #probing: Promise<ProbeResult> | undefined
+  #handovers = 0
+  #handOverAt = 0
+
+  constructor(context: StoreContext, work: Work) {
+    super(context)
+    this.#work = work
+  }
+
+  /** Whether a client that this member has just refused would get its entry at another one. */
+  isBetterElsewhere(): boolean {
+    this.wake()
+    return this.#isAlone
+  }
+
+  /** The answer to a member that has lost the store: whether this one could do its work. */
+  async answer(): Promise<boolean> {
+    const { host, store } = this.context
+    if (!host.core.status.serving || store.isInDoubt || host.departure?.own !== undefined) return false
+    return (await this.#probe()) === 'works'
+  }
+
+  /** Keeps this member from winning the election that follows. A leader begins it. */
+  avoidLeading(): void {
+    const { host, options } = this.context
+    host.push({ kind: 'storeLost', forMs: TELL_MS + 2 * options.protocol.tickMs })
+  }
+
+  protected override get trigger(): string {
+    const { role, serving } = this.context.host.core.status
+    return `${role} ${serving} ${this.#voters.length > 0}`
+  }
+
+  protected override async run(signal: AbortSignal): Promise<number> {
+    const { host, options } = this.context
+    const began = options.clock.now()
+    const canAsk = host.core.status.serving && this.#voters.length > 0
+    if (!canAsk || !this.#isFailing) {
+      this.#forget()
+      // Most failures end with their first retry.
+      this.#probeAt = began + 2 * CHECK_MS
+      return canAsk && this.#leads ? CHECK_MS : Number.POSITIVE_INFINITY
+    }
+    if (began >= this.#probeAt) this.#probeAt = began + (await this.#compare(signal))
+    return Math.max(0, Math.min(CHECK_MS, this.#probeAt - options.clock.now()))
+  }
+
+  /** One round. Resolves with the ms from its start to the next one. */
+  async #compare(signal: AbortSignal): Promise<number> {
+    if ((await this.#probe()) !== 'fails' || this.context.signal.aborted) {
+      this.#forget()
+      return REST_MS
+    }
+    this.#isAlone = this.#rounds > 0
+    if (this.#rounds >= ROUNDS_MIN && (await this.#handOver(signal))) {
+      this.#forget()
+      return PROBE_EVERY_MS
+    }
+    this.#able = await this.#thoseWithStore(this.#rounds > 0 ? this.#able : this.#voters, signal)
+    if (this.#able.length > 0) this.#rounds += 1
+    else this.#forget()
+    return this.#rounds > ROUNDS_MIN ? REST_MS : PROBE_EVERY_MS
+  }
+
+  async #thoseWithStore(voters: readonly Member[], signal: AbortSignal): Promise<Member[]> {
+    const { host, options, sendRequest } = this.context
+    const answers = await within(options.clock, ANSWER_MS, signal, limit =>
+      Promise.all(voters.map(({ address }) => sendRequest(address, { kind: 'query', probeStore: true }, limit))),
+    )
+    const own = bootstrapIdOf(host.core.status.appliedList)
+    return voters.filter(({ id }, index) => {
+      const answer = answers[index]!
+      return answer.kind === 'member' && answer.hasStore && answer.id === id && bootstrapIdOf(answer.list) === own
+    })
+  }
+
+  /** Resolves with whether a handover has begun. */
+  async #handOver(signal: AbortSignal): Promise<boolean> {
+    const { host, options, sendRequest } = this.context
+    const now = options.clock.now()
+    const able = this.#able.map(({ id }) => id)
+    const unable = this.#voters.filter(({ id }) => !able.includes(id))
+    if (!this.#leads || now < this.#handOverAt || unable.length === this.#voters.length) return false
+    if (now > this.#handOverAt + HANDOVER_EVERY_MS_MAX) this.#handovers = 0
+    this.#handOverAt = now + backOff(this.#handovers++, REST_MS, HANDOVER_EVERY_MS_MAX)
+    await within(options.clock, TELL_MS, signal, limit =>
+      Promise.all(unable.map(({ address }) => sendRequest(address, { kind: 'query', avoidLeading: true }, limit))),
+    )
+    host.logger.warn('this leader cannot use the store, so it hands over to a voter that can', { voters: able })
+    this.avoidLeading()
+    return true
+  }
+
+  /** Members that ask at the same time share one probe. */
+  #probe(): Promise<ProbeResult> {
+    this.#probing ??= this.#tryStore().finally(() => {
+      this.#probing = undefined
+    })
+    return this.#probing
+  }
+
+  async #tryStore(): Promise<ProbeResult> {
+    const { host, store, signal } = this.context
+    try {
+      const { record } = await store.read(signal)
+      if (record === undefined || relationOf(record.list, host.core.status.appliedList) !== 'own') return 'other'
+      await store.probe(signal)
+      return 'works'
+    } catch (error) {
+      if (!(error instanceof ZooKeeperError)) throw error
+      host.logger.debug('a probe of the store has failed', { error })
+      return 'fails'
+    }
+  }
+
+  #forget(): void {
+    this.#rounds = 0
+    this.#isAlone = false
+  }
+
+  get #isFailing(): boolean {
+    const { record, backups, sessions } = this.#work
+    if (sessions.failure !== undefined) return true
+    // An upload that hangs fails only after a long time.
+    const lagMsMax = backups.failure === undefined ? this.context.options.store!.backupMs : 0
+    return this.#leads && (record.failure !== undefined || (backups.readings?.ageMs ?? 0) > lagMsMax)
+  }
+
+  get #leads(): boolean {
+    return this.context.host.core.status.role === 'leading'
+  }
+
+  get #voters(): readonly Member[] {
+    const { host, self } = this.context
+    return votersWithStore(host.core.status.appliedList).filter(({ id }) => id !== self.id)
+  }
+}
