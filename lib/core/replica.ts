@@ -10,17 +10,19 @@
 
 import { invariant } from '../model/invariant.js'
 import { addDigests, type StateDigest, sameDigest } from '../model/tree/digest.js'
-import type { ReplicaChanges, ReplicaImage } from '../model/tree/replica-image.js'
+import type { ReplicaImage } from '../model/tree/replica-image.js'
 import type { Znode } from '../model/tree/znode.js'
 import { isAtMost, sameZxid, ZERO, type Zxid } from '../model/zxid.js'
 import { SessionTable } from './session/session-table.js'
 import { DataTree } from './tree/data-tree.js'
+import { type SharedChanges, SharedZnodes } from './tree/shared-znodes.js'
 
 export class Replica {
   readonly tree: DataTree
   readonly sessions: SessionTable
   #zxid: Zxid
   #time: number
+  #sharesZnodes = false
 
   constructor(tree: DataTree, sessions: SessionTable, zxid: Zxid, time: number) {
     this.tree = tree
@@ -39,7 +41,9 @@ export class Replica {
    * result with `hasDigest`.
    */
   static from(image: ReplicaImage): Replica {
-    return new Replica(new DataTree(image.nodes), new SessionTable(image.sessions), image.zxid, image.time)
+    const replica = new Replica(new DataTree(image.nodes), new SessionTable(image.sessions), image.zxid, image.time)
+    replica.#sharesZnodes = image.nodes instanceof SharedZnodes
+    return replica
   }
 
   /** The last txn applied. */
@@ -75,13 +79,14 @@ export class Replica {
   }
 
   /** What changed since the last call, for the next checkpoint. */
-  captureChanges(): ReplicaChanges {
+  captureChanges(): SharedChanges {
     return {
       zxid: this.#zxid,
       time: this.#time,
       digest: this.digest,
       nodes: this.tree.captureDirty(),
       sessions: this.sessions.captureDirty(),
+      ...(this.#sharesZnodes && { frozen: this.tree.freeze() }),
     }
   }
 

@@ -30,6 +30,7 @@ import { Links } from './links/links.js'
 import { Checkpointer } from './log/checkpointer.js'
 import { CommitPoint } from './log/commit-point.js'
 import { DiskSpace } from './log/disk-space.js'
+import { LogBudget } from './log/log-budget.js'
 import { LogSender } from './log/log-sender.js'
 import { LogWriter } from './log/log-writer.js'
 import type { RecoveredPeer } from './log/recovery.js'
@@ -106,6 +107,7 @@ export class PeerParts implements EffectTargets {
     const { clock } = options
     const replica = () => core.replica
     const afterLoop = (callback: () => void) => clock.afterLoop(callback)
+    const budget = new LogBudget({ options, clock, tree: () => core.replica.tree })
     const failures = new FailureLog(clock, (message, fields) => logger.warn(message, fields))
     const [access, authenticator] = [accessOf(options), new Authenticator(schemesOf(options), failures)]
     this.logger = logger
@@ -168,7 +170,10 @@ export class PeerParts implements EffectTargets {
         afterLoop,
         durability: wanted => reportDurability(host, wanted),
       },
-      followSubtree: (...feed) => this.feeds.follow(...feed),
+      followSubtree: (path, follow, ...rest) => {
+        budget.hasServedChanges ||= !follow.presentOnly
+        return this.feeds.follow(path, follow, ...rest)
+      },
       readReplica: (...read) => this.#replicaReads.read(...read),
       znodeHistory: this.znodeHistory,
       offer: input => host.offer(screened(input, options)),
@@ -191,7 +196,7 @@ export class PeerParts implements EffectTargets {
         if (input.kind === 'checkpointed') meters?.log.checkpointed()
         push(input)
       },
-      logBytes: options.checkpointLogBytes,
+      budget,
       znodeHistory: this.znodeHistory,
     })
     this.reports = new MemberReports({
@@ -232,6 +237,7 @@ export class PeerParts implements EffectTargets {
       resume: link => this.links.resume(link),
     })
     this.logSender = new LogSender({
+      budget,
       znodeHistory: this.znodeHistory,
       storage,
       send: (link, message) => this.links.send(link, message),

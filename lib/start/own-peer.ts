@@ -79,7 +79,8 @@ export async function openOwnPeer(
   const { warn } = guarded
   const channel = new OpeningChannel({ clock, dataBytesMax: protocol.dataBytesMax, warn }, historyKept !== undefined)
   const client = await openClient(channel, dependencies.client, random)
-  const openWith = (more: StoreOptions, waiting: Waiting) => opener(() => ({ ...make(), ...more }), clock, waiting)
+  const openWith = (more: StoreOptions, waiting: Waiting) =>
+    opener(() => ({ ...make(), ...more, logFollowsTree: true }), clock, waiting)
   const backend = new OwnPeer(client, channel, { ...dependencies, sockets, pm2, instances, warning, address, openWith })
   if (warning !== undefined) warn(`${warning.message}. ${warning.next}`, { health: warning.code })
   const replacesTheOnly = cluster.isWorker && running.length > 0 && running.length === inOwnPlace.length

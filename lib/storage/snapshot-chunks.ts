@@ -13,12 +13,20 @@ import type { Znode } from '../model/tree/znode.js'
  * The chunks of a snapshot, each of at most 256 KiB unless one entry is larger.
  * @example const chunks = { [Symbol.asyncIterator]: () => chunksOf([...nodes], [...sessions.values()]) }
  */
-export async function* chunksOf(
+export function chunksOf(
   nodes: readonly (readonly [path: string, znode: Znode])[],
   sessions: readonly SessionRecord[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
+  return chunksOfSorted(inPathOrder(nodes), sessions)
+}
+
+/** As `chunksOf`, for znodes that come in the order of their paths. It holds one chunk at a time. */
+export async function* chunksOfSorted(
+  nodes: Iterable<readonly [path: string, znode: Znode]>,
+  sessions: readonly SessionRecord[],
+): AsyncGenerator<Uint8Array, void, undefined> {
   const writer = new SnapshotChunkWriter()
-  for (const [path, node] of inPathOrder(nodes)) {
+  for (const [path, node] of nodes) {
     const full = writer.add('node', path, encodeZnode(node))
     if (full !== undefined) yield full
   }

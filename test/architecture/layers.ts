@@ -131,8 +131,8 @@ export const layers: readonly Layer[] = [
   { name: 'storage/index', files: ['lib/storage/index.ts'], may: ['model/codec', 'storage', 'storage/memory'] },
   {
     name: 'storage/memory',
-    may: ['model/codec', 'storage', 'node:crypto'],
-    reason: 'node:crypto: the incarnation of a new store must not repeat',
+    may: ['model/codec', 'model/crc32', 'core/table', 'core/tree', 'storage', 'node:crypto'],
+    reason: 'node:crypto: the incarnation of a new store must not repeat. core: the replica has the only tree',
   },
   {
     name: 'storage/level',

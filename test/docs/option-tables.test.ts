@@ -35,7 +35,10 @@ describe('docs/reference/variables.md', () => {
 describe('docs/reference/peer-options.md', () => {
   it('has every option that Peer.open accepts', () => {
     const rows = rowsUnder('docs/reference/peer-options.md', '# Options of `Peer.open`').map(([name]) => name)
-    const internal = membersOf('lib/host/options/store-options.ts', 'StoreOptions').filter(({ text }) => text === '')
+    const internal = [
+      ...membersOf('lib/host/options/store-options.ts', 'StoreOptions'),
+      ...membersOf('lib/host/options/peer-options.ts', 'PeerOptions'),
+    ].filter(({ text }) => text === '')
     expect(peerOptionNames.filter(name => !rows.includes(`\`${name}\``))).to.have.members(
       internal.map(({ name }) => name),
     )

@@ -19,7 +19,7 @@ const VERSION = 48
 const CVERSION = 52
 const AVERSION = 56
 /** The data follow the path, up to the end of the record. */
-const PATH = 60
+export const PATH = 60
 
 /** A loop writes a shorter path faster than a native call does. */
 const LOOP_MAX = 48
@@ -88,6 +88,10 @@ export function unpack({ bytes, view }: Slab, at: number, size: number, beside: 
   }
 }
 
-export function unpackPath({ bytes, view }: Slab, at: number): string {
-  return bytes.toString('utf8', at + PATH, at + PATH + view.getUint32(at + PATH_BYTES))
+export function unpackPath(slab: Slab, at: number): string {
+  return slab.bytes.toString('utf8', at + PATH, pathEnd(slab, at))
+}
+
+export function pathEnd({ view }: Slab, at: number): number {
+  return at + PATH + view.getUint32(at + PATH_BYTES)
 }

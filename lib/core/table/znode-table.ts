@@ -8,6 +8,7 @@
 import { CONTAINER_SENTINEL, type StoredZnode } from '../../model/tree/znode.js'
 import type { ZnodeSource } from '../../model/tree/znode-data.js'
 import { NO_ROW, type Row } from './column.js'
+import { FrozenZnodes } from './frozen-znodes.js'
 import { type Beside, besideOf, pack, packData, packedSize, unpack, unpackPath } from './packed-znode.js'
 import { PathIndex } from './path-index.js'
 import { Slabs } from './slabs.js'
@@ -22,10 +23,10 @@ interface Recent {
 }
 
 export class ZnodeTable {
-  readonly #slabs = new Slabs()
+  readonly #slabs = new Slabs<Beside>()
   readonly #index = new PathIndex(this)
-  /** By row. Undefined for a free one. */
-  readonly #besides: (Beside | undefined)[] = []
+  /** Those in use and the free ones. */
+  #rows = 0
   #lastBeside: Beside | undefined
   /** The parents of locks alternate with their contenders, and would otherwise share nothing. */
   #lastOfContainer: Beside | undefined
@@ -55,9 +56,9 @@ export class ZnodeTable {
 
   /** Returns the new row. Returns NO_ROW, and adds nothing, if the path has one. */
   add(path: string, znode: StoredZnode, source?: ZnodeSource): Row {
-    const row = this.#freeRows.at(-1) ?? this.#besides.length
+    const row = this.#freeRows.at(-1) ?? this.#rows
     if (!this.#index.add(path, row, source?.pathState)) return NO_ROW
-    this.#freeRows.pop()
+    if (this.#freeRows.pop() === undefined) this.#rows++
     const pathBytes = source?.pathBytes ?? Buffer.byteLength(path)
     this.#slabs.reserve(row, packedSize(pathBytes, znode) + (source?.dataBytes ?? 0))
     this.#pack(row, path, pathBytes, znode)
@@ -81,15 +82,14 @@ export class ZnodeTable {
     this.#recent.delete(path)
     this.#index.remove(path, row)
     this.#slabs.release(row)
-    this.#besides[row] = undefined
     this.#freeRows.push(row)
     return row
   }
 
   /** In no promised order; not to be held across changes. */
   *entries(): Generator<readonly [path: string, znode: StoredZnode], void, undefined> {
-    for (let row = 0; row < this.#besides.length; row++) {
-      if (this.#besides[row] === undefined) continue
+    for (let row = 0; row < this.#rows; row++) {
+      if (!this.#slabs.has(row)) continue
       const path = this.pathAt(row)
       yield [path, this.#recent.get(path)?.znode ?? this.#unpack(row)]
     }
@@ -99,6 +99,11 @@ export class ZnodeTable {
   packAll(): void {
     for (const [path, { row, znode, isPacked }] of this.#recent) if (!isPacked) this.#packAgain(row, path, znode)
     this.#recent = new Map()
+  }
+
+  freeze(): FrozenZnodes {
+    this.packAll()
+    return new FrozenZnodes(this.#slabs.freeze())
   }
 
   #use(path: string): Recent | undefined {
@@ -116,13 +121,13 @@ export class ZnodeTable {
 
   #unpack(row: Row): StoredZnode {
     const slabs = this.#slabs
-    return unpack(slabs.slabOf(row), slabs.startOf(row), slabs.sizeOf(row), this.#besides[row]!)
+    return unpack(slabs.slabOf(row), slabs.startOf(row), slabs.sizeOf(row), slabs.valueAt(row))
   }
 
   #packAgain(row: Row, path: string, znode: StoredZnode): void {
     const pathBytes = Buffer.byteLength(path)
     const size = packedSize(pathBytes, znode)
-    if (size !== this.#slabs.sizeOf(row)) {
+    if (size !== this.#slabs.sizeOf(row) || this.#slabs.isFrozen(row)) {
       this.#slabs.release(row)
       this.#slabs.reserve(row, size)
     }
@@ -135,6 +140,6 @@ export class ZnodeTable {
     const beside = besideOf(znode, isContainer ? this.#lastOfContainer : this.#lastBeside)
     if (isContainer) this.#lastOfContainer = beside
     else this.#lastBeside = beside
-    this.#besides[row] = beside
+    this.#slabs.setValue(row, beside)
   }
 }

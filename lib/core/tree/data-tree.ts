@@ -15,6 +15,7 @@ import type { ImageNodes } from '../../model/tree/replica-image.js'
 import { type Owner, type Stat, type StoredZnode, statFrom, type Znode } from '../../model/tree/znode.js'
 import { dataOfText, keepData } from '../../model/tree/znode-data.js'
 import { isAfter, later, type Zxid } from '../../model/zxid.js'
+import type { FrozenZnodes } from '../table/frozen-znodes.js'
 import type { ReadonlyPathSet } from '../table/path-set.js'
 import type { ZnodeTable } from '../table/znode-table.js'
 import { CONFIG_PATH, contentState, isCounted } from './digest.js'
@@ -191,6 +192,11 @@ export class DataTree {
   /** In no promised order; not to be held across changes. */
   entries(): Iterable<readonly [path: string, znode: Znode]> {
     return this.#nodes.entries()
+  }
+
+  /** The znodes as they are at this moment, without a copy. */
+  freeze(): FrozenZnodes {
+    return this.#nodes.freeze()
   }
 
   get size(): number {

@@ -75,6 +75,10 @@ export class IndexedZnodes implements ImageNodes {
     return contents
   }
 
+  get isAdopted(): boolean {
+    return this.#contents === undefined
+  }
+
   protected get contents(): TreeContents {
     invariant(this.#contents !== undefined, 'the nodes of an image are given away once, to one tree')
     return this.#contents

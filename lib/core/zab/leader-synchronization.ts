@@ -15,6 +15,9 @@ import type { Leadership } from './leadership.js'
 import type { LearnerProgress } from './learner-progress.js'
 import { entriesUpTo, planSync, type SyncPlan } from './sync-plan.js'
 
+/** A learner holds a whole DIFF as objects, and a few multis can have a whole tree. */
+const EMPTY_DIFF_STEPS_MAX = 10_000
+
 type DiffLimits = Pick<ProtocolOptions, 'emptyDiffMax' | 'emptyDiffMembersMax'>
 
 export class LeaderSynchronization {
@@ -107,6 +110,7 @@ export class LeaderSynchronization {
     const { emptyDiffMax, emptyDiffMembersMax } = this.#limits
     const isEmpty = sameZxid(sent, ZERO)
     if (isEmpty && log.appliedMembers > emptyDiffMembersMax) return true
+    if (isEmpty && plan.kind === 'diff' && log.appliedSteps > EMPTY_DIFF_STEPS_MAX) return true
     return plan.kind === 'diff' && (setAside || (isEmpty && entriesUpTo(log.summary, log.applied) > emptyDiffMax))
   }
 

@@ -28,9 +28,12 @@ import {
  * proposals to the old generation, where they cost more to collect.
  */
 const TAIL_USUAL = 64
+const TAIL_BYTES_USUAL = 1024 * 1024
 /** Limits of the tail while a learner catches up, or this peer's disk is behind. */
 const TAIL_MAX = 1024
 const TAIL_BYTES_MAX = 16 * 1024 * 1024
+/** What the objects of one step of a multi take on the heap, at most. */
+const STEP_BYTES = 512
 
 interface LogState extends HistorySummary {
   readonly last: Zxid
@@ -63,6 +66,7 @@ export class ZabLog {
   #next: number
   #lists: DynamicConfig[]
   #appliedMembers = 0
+  #appliedSteps = 0
 
   /** @param committed the commit point that the store has kept. */
   constructor(summary: HistorySummary, applied: Zxid, suffix: readonly Proposal[], committed = applied) {
@@ -145,6 +149,11 @@ export class ZabLog {
     return isFull && !this.#mayEvict ? undefined : proposal
   }
 
+  /** The steps of all multis that this process has applied. */
+  get appliedSteps(): number {
+    return this.#appliedSteps
+  }
+
   /** The oldest entry is evicted only once it is durable, because a learner may need to read it from the disk. */
   get #mayEvict(): boolean {
     return isAtMost(this.#tail[this.#head]!.zxid, this.#durable)
@@ -155,14 +164,16 @@ export class ZabLog {
     this.#applied = proposal.zxid
     this.#next += 1
     if (proposal.txn.kind === 'reconfig') this.#appliedMembers += this.#lists.shift()!.members.length
+    if (proposal.txn.kind === 'multi') this.#appliedSteps += proposal.txn.steps.length
     this.#tailBytes += bytesOf(proposal.txn)
+    const keptBytes = this.keepsLongTail ? TAIL_BYTES_MAX : TAIL_BYTES_USUAL
     const kept = this.keepsLongTail ? TAIL_MAX : TAIL_USUAL
-    while ((this.#next - this.#head > kept || this.#tailBytes > TAIL_BYTES_MAX) && this.#mayEvict) {
+    while ((this.#next - this.#head > kept || this.#tailBytes > keptBytes) && this.#mayEvict) {
       const bytes = bytesOf(this.#tail[this.#head]!.txn)
       this.#tailBytes -= bytes
       this.#droppedBytes += bytes
       this.#head += 1
-      if (2 * this.#head >= this.#tail.length || this.#droppedBytes > TAIL_BYTES_MAX) {
+      if (2 * this.#head >= this.#tail.length || this.#droppedBytes > keptBytes) {
         this.#tail = this.#tail.slice(this.#head)
         this.#next -= this.#head
         this.#head = 0
@@ -292,8 +303,8 @@ function trimmed(summary: HistorySummary, base: Zxid): HistorySummary {
   return { base, ranges }
 }
 
-/** The size of a txn, by its data alone. */
+/** The size of a txn, by its data and its steps. */
 function bytesOf(txn: Txn): number {
-  if (txn.kind === 'multi') return txn.steps.reduce((sum, step) => sum + bytesOf(step), 0)
+  if (txn.kind === 'multi') return txn.steps.reduce((sum, step) => sum + STEP_BYTES + bytesOf(step), 0)
   return 'data' in txn && txn.data !== null ? txn.data.byteLength : 0
 }

@@ -5,7 +5,7 @@
  */
 
 import { readBackup } from '../../host/backup/read-backup.js'
-import { installTree, prepareTree, withoutEphemerals } from '../../host/backup/restored-tree.js'
+import { installTree, RestoredZnodes } from '../../host/backup/restored-tree.js'
 import type { MemberState } from '../../host/contracts/join-messages.js'
 import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { epochAfter } from '../../model/fence.js'
@@ -13,9 +13,7 @@ import { blockingCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { bootstrapIdField, bootstrapIdOf } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
-import type { Znode } from '../../model/tree/znode.js'
 import { formatZxid, isAfter, later, ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.js'
-import { chunksOf } from '../../storage/snapshot-chunks.js'
 import type { StoredBackup } from '../../store/stored-backups.js'
 import type { JoiningContext, Outcome } from '../join/context.js'
 import { recoveredList } from '../join/recovery/recovered-list.js'
@@ -113,7 +111,7 @@ export class Restoration {
       })
       for (; layers.length > 0; layers.pop()) {
         try {
-          const znodes = new Map<string, Znode>()
+          const znodes = new RestoredZnodes()
           const history = new StoredHistory()
           const { takenAt, zxid: last } = await readBackup(mergeLayers(layers, history), undefined, znodes)
           const backup = new Date(takenAt).toISOString()
@@ -177,13 +175,12 @@ export class Restoration {
     const { location, self } = this.#context
     if (tree === undefined) return { id: FIRST_ID, list }
     const at = zxid(list.version.epoch - 1, 1)
-    const znodes = withoutEphemerals(tree.znodes, at)
-    const header = prepareTree(znodes, at)
-    const history = tree.history.restored(tree.znodes, at, tree.takenAt)
+    const { header, chunks } = tree.znodes.snapshotAt(at)
+    const history = tree.history.restored(tree.znodes.ephemerals, at, tree.takenAt)
     await location.release()
     const storage = location.storage(FIRST_ID, self().incarnation)
     await storage.open()
-    await installTree(storage, header, chunksOf([...znodes], []), history).finally(() => storage.close())
+    await installTree(storage, header, chunks, history).finally(() => storage.close())
     await location.take()
     return { id: FIRST_ID, list }
   }
@@ -192,7 +189,7 @@ export class Restoration {
 interface Tree {
   readonly history: StoredHistory
   readonly zxid: Zxid
-  readonly znodes: ReadonlyMap<string, Znode>
+  readonly znodes: RestoredZnodes
   /** Milliseconds since 1970. */
   readonly takenAt: number
 }

@@ -12,7 +12,7 @@ import { pathState } from '../../model/crc32.js'
 import { hasCode } from '../../model/errors.js'
 import { addDigests, type StateDigest, sameDigest } from '../../model/tree/digest.js'
 import { parentOf, validatePath } from '../../model/tree/path.js'
-import type { StoredZnode, Znode } from '../../model/tree/znode.js'
+import type { StoredZnode } from '../../model/tree/znode.js'
 import { sessionOf } from '../../model/tree/znode.js'
 import { sameZxid, ZERO, zxidToBigint } from '../../model/zxid.js'
 import { damaged } from './backup-frames.js'
@@ -33,13 +33,18 @@ export interface BackupSummary {
   readonly encrypted: boolean
 }
 
+/** Gets each znode of a backup once. A Map is enough. */
+export interface ZnodeCollector {
+  set(path: string, znode: StoredZnode): unknown
+}
+
 const FROM_THE_START: ReadonlySet<string> = new Set(SYSTEM_PATHS)
 const TIME_MAX = 8.64e15
 
 export class BackupCheck {
   /** Set when the end has been checked. */
   contents: Omit<BackupSummary, 'bytes' | 'encrypted'> | undefined
-  readonly #collected: Map<string, Znode> | undefined
+  readonly #collected: ZnodeCollector | undefined
   readonly #shared = new SharedParts()
   readonly #digest = new TreeDigest()
   /** The earlier paths that are prefixes of the last one. `/a-b` sorts between `/a` and `/a/b`, so `/a` must stay. */
@@ -48,7 +53,7 @@ export class BackupCheck {
   #head: BackupHead | undefined
   #znodes = 0
 
-  constructor(collected?: Map<string, Znode>) {
+  constructor(collected?: ZnodeCollector) {
     this.#collected = collected
     // A checkpoint leaves out the system znodes that never changed.
     for (const path of SYSTEM_PATHS.filter(isCounted)) this.#digest.add(path, systemZnode(path))

@@ -1,6 +1,5 @@
 /** Reads a backup file to its last byte, and verifies all of it. It holds one frame at a time. */
-import type { Znode } from '../../model/tree/znode.js'
-import { BackupCheck, type BackupSummary } from './backup-check.js'
+import { BackupCheck, type BackupSummary, type ZnodeCollector } from './backup-check.js'
 import { damaged, PREFIX_BYTES, truncated } from './backup-frames.js'
 import { HEADER_BYTES, newHeader, openHeader } from './backup-header.js'
 import { decodeBackupRecord } from './backup-records.js'
@@ -12,7 +11,7 @@ import { decodeBackupRecord } from './backup-records.js'
 export async function readBackup(
   source: AsyncIterable<Uint8Array>,
   secret: Uint8Array | undefined,
-  collected?: Map<string, Znode>,
+  collected?: ZnodeCollector,
 ): Promise<BackupSummary> {
   const records = recordsIn(source, secret, collected)
   for (;;) {
@@ -37,10 +36,10 @@ export async function* copyBackup(
 }
 
 /** Yields each record after its check. */
-async function* recordsIn(
+export async function* recordsIn(
   source: AsyncIterable<Uint8Array>,
   secret: Uint8Array | undefined,
-  collected: Map<string, Znode> | undefined,
+  collected: ZnodeCollector | undefined,
 ): AsyncGenerator<Uint8Array, BackupSummary> {
   const pieces = source[Symbol.asyncIterator]()
   try {

@@ -3,14 +3,40 @@
 import { Replica } from '../../core/replica.js'
 import { DataTree } from '../../core/tree/data-tree.js'
 import { CONFIG_PATH } from '../../core/tree/digest.js'
+import { SharedZnodes } from '../../core/tree/shared-znodes.js'
 import { systemZnode } from '../../core/tree/stored-znode.js'
 import { MEMBERS_PATH } from '../../model/members/member-list.js'
 import { EMPTY_DIGEST } from '../../model/tree/digest.js'
 import type { HistoryImage } from '../../model/tree/history-piece.js'
 import { nameOf } from '../../model/tree/path.js'
-import type { Znode } from '../../model/tree/znode.js'
+import type { ImageNodes } from '../../model/tree/replica-image.js'
+import { type StoredZnode, sessionOf, type Znode } from '../../model/tree/znode.js'
 import type { Zxid } from '../../model/zxid.js'
+import { chunksOfSorted } from '../../storage/snapshot-chunks.js'
 import type { SnapshotHeader, Storage } from '../../storage/storage.js'
+
+/** Collects the znodes of a backup outside the heap, so that a member can restore any tree that it can hold. */
+export class RestoredZnodes {
+  readonly ephemerals = new Map<string, Znode>()
+  readonly #znodes = new SharedZnodes()
+  readonly #quotaUsages: string[] = []
+
+  set(path: string, znode: StoredZnode): void {
+    if (path === MEMBERS_PATH) return
+    if (sessionOf(znode.owner) !== undefined) this.ephemerals.set(path, znode)
+    else if (isQuotaUsage(path)) this.#quotaUsages.push(path)
+    this.#znodes.add(path, path === CONFIG_PATH ? emptyConfig(znode) : znode)
+  }
+
+  /** The snapshot that `withoutEphemerals` and `prepareTree` give for a Map. Call it once. */
+  snapshotAt(at: Zxid): { readonly header: SnapshotHeader; readonly chunks: AsyncIterable<Uint8Array> } {
+    const replica = replicaAt(at, this.#znodes)
+    const { tree, zxid, time } = replica
+    for (const path of this.ephemerals.keys()) tree.delete(path, at)
+    for (const usage of this.#quotaUsages) tree.quotas.created(usage, 0)
+    return { header: { zxid, time, digest: replica.digest }, chunks: chunksOfSorted(tree.freeze(), []) }
+  }
+}
 
 /** Deletes the ephemeral znodes, as if their sessions had ended at that zxid. */
 export function withoutEphemerals(znodes: ReadonlyMap<string, Znode>, at: Zxid): Map<string, Znode> {
@@ -23,15 +49,18 @@ export function withoutEphemerals(znodes: ReadonlyMap<string, Znode>, at: Zxid):
 /** Removes the member list from `znodes` and recounts their quotas. Returns the header of their snapshot. */
 export function prepareTree(znodes: Map<string, Znode>, at: Zxid): SnapshotHeader {
   forgetMembers(znodes)
-  // The time stays 0, so a wrong clock at the source cannot affect later txns.
-  const position = { zxid: at, time: 0 }
-  const replica = Replica.from({ ...position, digest: EMPTY_DIGEST, nodes: znodes, sessions: [] })
+  const replica = replicaAt(at, znodes)
   // The source's quota usage is fuzzy and includes ephemerals. Reporting the znode as created forces a recount.
   for (const usage of [...znodes.keys()].filter(isQuotaUsage)) {
     replica.tree.quotas.created(usage, 0)
     znodes.set(usage, replica.tree.get(usage)!)
   }
-  return { ...position, digest: replica.digest }
+  return { zxid: at, time: replica.time, digest: replica.digest }
+}
+
+/** The time stays 0, so a wrong clock at the source cannot affect later txns. */
+function replicaAt(zxid: Zxid, nodes: ImageNodes): Replica {
+  return Replica.from({ zxid, time: 0, digest: EMPTY_DIGEST, nodes, sessions: [] })
 }
 
 /** Installs a tree like a snapshot from a leader: it is read back and verified before it takes effect. */
@@ -49,9 +78,12 @@ export async function installTree(
 /** Removes the old member list. The ACL of `/zookeeper/config` stays, since it controls reconfiguration. */
 export function forgetMembers(znodes: Map<string, Znode>): void {
   const config = znodes.get(CONFIG_PATH)
-  if (config !== undefined)
-    znodes.set(CONFIG_PATH, { ...systemZnode(CONFIG_PATH), acl: config.acl, aversion: config.aversion })
+  if (config !== undefined) znodes.set(CONFIG_PATH, emptyConfig(config))
   znodes.delete(MEMBERS_PATH)
+}
+
+function emptyConfig({ acl, aversion }: Znode): StoredZnode {
+  return { ...systemZnode(CONFIG_PATH), acl, aversion }
 }
 
 /** The servers maintain the data of such a znode. */

@@ -14,14 +14,15 @@ import type { HistoryPiece } from '../../model/tree/history-piece.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Storage } from '../../storage/storage.js'
 import type { ZnodeHistoryService } from '../feeds/znode-history.js'
+import type { LogBudget } from './log-budget.js'
 import { storageFailed } from './storage-failure.js'
 
 type CheckpointEffect = Extract<Effect, { readonly kind: 'checkpoint' }>
 
-/** A peer is quiet if its log grows by less than this share of `logBytes` in QUIET_MS. */
+/** A peer is quiet if its log grows by less than this share of `checkpointBytes` in QUIET_MS. */
 const QUIET_GROWTH = 1 / 256
 const QUIET_MS = 1000
-/** The share of `logBytes` after which a quiet peer takes a checkpoint. */
+/** The share of `checkpointBytes` after which a quiet peer takes a checkpoint. */
 const QUIET_DUE = 1 / 16
 /** A start replays less log than this in tens of milliseconds, so a closing peer takes no checkpoint for it. */
 const CLOSING_BYTES_MIN = 1024 * 1024
@@ -32,8 +33,7 @@ interface CheckpointerDependencies {
   readonly clock: Pick<Clock, 'schedule'>
   readonly storage: Pick<Storage, 'checkpoint' | 'logBytesSinceCheckpoint'>
   readonly input: (input: Input) => void
-  /** Bytes of log after which a checkpoint is due. */
-  readonly logBytes: number
+  readonly budget: Pick<LogBudget, 'checkpointBytes' | 'keptBytes'>
   /** Undefined without `historyKept`. */
   readonly znodeHistory?: Pick<ZnodeHistoryService, 'take' | 'written'> | undefined
 }
@@ -87,7 +87,8 @@ export class Checkpointer {
 
   /** Requests a last checkpoint, if the log is long and `limitMs` is enough to write it. `stop` waits for it. */
   closing(limitMs: number): void {
-    const { storage, logBytes } = this.#dependencies
+    const { storage, budget } = this.#dependencies
+    const logBytes = budget.checkpointBytes
     const bytes = storage.logBytesSinceCheckpoint()
     if (bytes < Math.max(CLOSING_BYTES_MIN, logBytes * QUIET_DUE) || bytes > limitMs * BYTES_PER_MS) return
     this.#finishesQueue = true
@@ -117,7 +118,8 @@ export class Checkpointer {
   /** @param bytesBefore the log bytes QUIET_MS ago */
   #review(bytesBefore: number): void {
     if (this.#stopped || this.#inFlight !== undefined) return
-    const { storage, logBytes } = this.#dependencies
+    const { storage, budget } = this.#dependencies
+    const logBytes = budget.checkpointBytes
     const bytes = storage.logBytesSinceCheckpoint()
     const grown = bytes - (this.#requestedAt ?? 0)
     if (grown < logBytes * QUIET_DUE) return
@@ -139,7 +141,10 @@ export class Checkpointer {
     try {
       for (let next = this.#queue[0]; next !== undefined; next = this.#queue[0]) {
         const { op, changes } = next.effect
-        const { base } = await this.#dependencies.storage.checkpoint({ ...changes, replaced: next.replaced })
+        const { storage, budget } = this.#dependencies
+        const logBytesKept = budget.keptBytes
+        const limit = logBytesKept !== undefined && { logBytesKept }
+        const { base } = await storage.checkpoint({ ...changes, replaced: next.replaced, ...limit })
         this.#dependencies.znodeHistory?.written()
         this.#requestedAt = undefined
         this.#queue.shift()

@@ -15,6 +15,7 @@ import type { PeerMessage } from '../../model/messages/messages.js'
 import { isAfter, isAtMost, type Zxid } from '../../model/zxid.js'
 import type { Storage } from '../../storage/storage.js'
 import type { ZnodeHistoryService } from '../feeds/znode-history.js'
+import type { LogBudget } from './log-budget.js'
 import { storageFailed } from './storage-failure.js'
 
 type HistoryEffect = Extract<Effect, { readonly kind: 'sendHistory' }>
@@ -32,6 +33,7 @@ interface LogSenderDependencies {
   /** Resolves after the next group commit (the log may have grown), or when the log has stopped. */
   readonly logGrown: () => Promise<void>
   readonly disconnect: (link: LinkId, reason: string) => void
+  readonly budget?: Pick<LogBudget, 'streaming'>
   readonly input: (input: Input) => void
 }
 
@@ -70,6 +72,7 @@ export class LogSender {
   }
 
   async #run(link: LinkId, stream: () => Promise<Zxid | undefined>): Promise<void> {
+    const ended = this.#dependencies.budget?.streaming()
     try {
       const zxid = await stream()
       if (zxid !== undefined && this.#streaming.delete(link))
@@ -82,6 +85,8 @@ export class LogSender {
         return
       }
       this.#dependencies.input(storageFailed(error))
+    } finally {
+      ended?.()
     }
   }
 

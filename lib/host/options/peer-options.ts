@@ -137,6 +137,8 @@ export interface PeerOptions
   readonly clock?: Clock | undefined
   /** For tests: another source of random numbers. */
   readonly random?: Random | undefined
+  /** @internal From `start()`: without a disk, the defaults of the log follow the size of the tree. */
+  readonly logFollowsTree?: boolean | undefined
 }
 
 export interface ResolvedPeerOptions extends ResolvedRetention, HostNumbers, ResolvedAuthOptions {
@@ -151,6 +153,8 @@ export interface ResolvedPeerOptions extends ResolvedRetention, HostNumbers, Res
   readonly transport: Transport | undefined
   readonly config: EnsembleConfig
   readonly inMemory: boolean
+  /** The limits that log-budget.ts lowers for a small tree. */
+  readonly followsTree?: { readonly keptLog: boolean; readonly checkpoints: boolean } | undefined
   readonly protocol: ProtocolOptions
   /** The option `reconfigEnabled`. In `protocol` it is off for a standalone peer. */
   readonly reconfigRequested: boolean
@@ -217,6 +221,7 @@ const checks: Checks = {
   service: shortLine,
   clientPort: anyValue,
   thread: trueOrFalse,
+  logFollowsTree: trueOrFalse,
   epochFromClock: trueOrFalse,
   metrics: trueOrFalse,
   autopilot: must(
@@ -317,6 +322,7 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
     diskFreeBytesMin: options.diskFreeBytesMin,
     historyKept: options.historyKept,
     inMemory: options.dataDir === ':memory:',
+    followsTree: resolveFollowsTree(options),
     autopilot: resolveAutopilot(options.autopilot ?? store !== undefined, {
       firstVoters: join?.expect ?? votersOf({ members }).size,
       inMemory: options.dataDir === ':memory:',
@@ -326,6 +332,15 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
     clock,
     random: options.random ?? systemRandom(),
     warnings,
+  }
+}
+
+/** A program that limits the log by entries or by age counts on the default of the bytes. */
+function resolveFollowsTree(options: PeerOptions): ResolvedPeerOptions['followsTree'] {
+  if (!options.logFollowsTree || options.dataDir !== ':memory:') return undefined
+  return {
+    keptLog: (options.logBytesKept ?? options.logEntriesKept ?? options.logAgeMsKept) === undefined,
+    checkpoints: options.checkpointLogBytes === undefined,
   }
 }
 

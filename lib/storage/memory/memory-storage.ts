@@ -2,12 +2,16 @@
  * A store without a disk, for `:memory:` and tests. The contract is the same, but the data last as long as the object.
  * - After close(), the same object can be opened again and has everything that was written.
  * - The log's base ≤ checkpoint ≤ last entry. An installed snapshot is the base of an empty log.
- * - Znodes and session records are immutable, so freezing a snapshot copies only references.
+ * - The znodes of the checkpoint share their memory with the replica (memory-znodes.ts).
  */
 
 import { randomBytes } from 'node:crypto'
+import type { SharedChanges } from '../../core/tree/shared-znodes.js'
 import { piecesFor, statesIn } from '../../model/codec/history-piece.js'
 import { decodeRecord } from '../../model/codec/record.js'
+import { SnapshotChunkReader } from '../../model/codec/snapshot-chunk.js'
+import { decodeSession, decodeStoredZnode, SharedParts } from '../../model/codec/tree-codec.js'
+import { pathState } from '../../model/crc32.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId, SessionId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
@@ -16,9 +20,8 @@ import type { Proposal } from '../../model/messages/txn.js'
 import { EMPTY_DIGEST } from '../../model/tree/digest.js'
 import { coverageAfter, type KeptSubtree } from '../../model/tree/history-coverage.js'
 import type { HistoryImage, HistoryPiece, ReplacedZnode } from '../../model/tree/history-piece.js'
-import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
+import type { ReplicaImage } from '../../model/tree/replica-image.js'
 import type { SessionRecord } from '../../model/tree/session-record.js'
-import type { Znode } from '../../model/tree/znode.js'
 import { formatZxid, isAfter, isAtMost, ZERO, type Zxid } from '../../model/zxid.js'
 import {
   HistoryPins,
@@ -29,7 +32,7 @@ import {
   resolveRetention,
 } from '../log-retention.js'
 import { HistoryRanges } from '../log-validator.js'
-import { chunksOf, SnapshotReceiver } from '../snapshot-chunks.js'
+import { chunksOfSorted } from '../snapshot-chunks.js'
 import {
   type NoteName,
   type Recovered,
@@ -52,6 +55,7 @@ import {
   type ZnodeHistory,
 } from '../znode-history.js'
 import { MemoryLog } from './memory-log.js'
+import { LoadedZnodes, MemoryZnodes } from './memory-znodes.js'
 
 const BATCH_BYTES = 256 * 1024
 const BATCH_ENTRIES = 1000
@@ -66,7 +70,7 @@ export interface MemoryStorageOptions extends LogRetention {
 }
 
 interface Tree extends SnapshotHeader {
-  readonly nodes: Map<string, Znode>
+  readonly nodes: MemoryZnodes
   readonly sessions: Map<SessionId, SessionRecord>
 }
 
@@ -79,7 +83,9 @@ export class MemoryStorage implements Storage {
   readonly znodeHistory: MemoryZnodeHistory | undefined
   #open = false
   #epochs: Epochs = { accepted: 0, current: 0 }
-  #tree: Tree = { zxid: ZERO, time: 0, digest: EMPTY_DIGEST, nodes: new Map(), sessions: new Map() }
+  #tree: Tree = { zxid: ZERO, time: 0, digest: EMPTY_DIGEST, nodes: new MemoryZnodes(), sessions: new Map() }
+  /** The znodes of an installed snapshot, until the next checkpoint. After a restore, `open` need not copy them. */
+  #installed: LoadedZnodes | undefined
   #log = new MemoryLog(ZERO)
   #committed: Zxid | undefined
   #bytesSinceCheckpoint = 0
@@ -97,10 +103,13 @@ export class MemoryStorage implements Storage {
     this.#installing = false
     const ranges = new HistoryRanges(this.#log.base)
     for (const { zxid } of this.#log.after(this.#log.base)) ranges.add(zxid)
+    const nodes = this.#installed?.isAdopted === false ? this.#installed : this.#tree.nodes.copy()
+    this.#installed = undefined
+    this.#tree = { ...this.#tree, nodes: nodes.checkpoint() }
     return {
       identity: this.#identity,
       epochs: this.#epochs,
-      image: imageOf(this.#tree),
+      image: imageOf(this.#tree, nodes),
       suffix: Array.from(this.#log.after(this.#tree.zxid), ({ record }) => decodeRecord(record)),
       committed: this.#committed,
       history: ranges.summary(),
@@ -138,7 +147,8 @@ export class MemoryStorage implements Storage {
     this.#notes.set(name, text)
   }
 
-  async checkpoint(changes: ReplicaChanges): Promise<{ readonly base: Zxid }> {
+  /** `logBytesKept` lowers the option of that name for this checkpoint. */
+  async checkpoint(changes: SharedChanges & Pick<LogRetention, 'logBytesKept'>): Promise<{ readonly base: Zxid }> {
     this.#requireOpen()
     // These changes belong to the tree before an installed snapshot.
     if (isAfter(this.#tree.zxid, changes.zxid)) return { base: this.#log.base }
@@ -149,11 +159,11 @@ export class MemoryStorage implements Storage {
     const { zxid, time, digest, replaced = [] } = changes
     this.znodeHistory?.add(replaced, time)
     const { nodes, sessions } = this.#tree
-    applyChanges(nodes, changes.nodes)
     applyChanges(sessions, changes.sessions)
-    this.#tree = { zxid, time, digest, nodes, sessions }
+    this.#tree = { zxid, time, digest, nodes: nodes.after(changes), sessions }
+    this.#installed = undefined
     this.#bytesSinceCheckpoint = 0
-    this.#purge()
+    this.#purge(changes.logBytesKept)
     return { base: this.#log.base }
   }
 
@@ -188,8 +198,8 @@ export class MemoryStorage implements Storage {
   async readSnapshot(): Promise<SnapshotReader> {
     this.#requireOpen()
     const { zxid, time, digest, nodes, sessions } = this.#tree
-    const [frozenNodes, frozenSessions] = [[...nodes], [...sessions.values()]]
-    const chunks = { [Symbol.asyncIterator]: () => chunksOf(frozenNodes, frozenSessions) }
+    const frozenSessions = [...sessions.values()]
+    const chunks = { [Symbol.asyncIterator]: () => chunksOfSorted(nodes, frozenSessions) }
     return { zxid, time, digest, chunks, close: async () => {} }
   }
 
@@ -197,20 +207,27 @@ export class MemoryStorage implements Storage {
     this.#requireOpen()
     invariant(!this.#installing, 'a snapshot is being installed already')
     this.#installing = true
-    const received = new SnapshotReceiver()
+    const nodes = new LoadedZnodes()
+    const sessions = new Map<SessionId, SessionRecord>()
+    const shared = new SharedParts()
     return {
       write: async chunk => {
         this.#requireOpen()
-        received.write(chunk)
+        for (const entry = new SnapshotChunkReader(chunk); entry.next(); ) {
+          const key = entry.key()
+          if (entry.kind === 'session') sessions.set(key as SessionId, decodeSession(entry.value()))
+          else nodes.add(key, decodeStoredZnode(entry.frame, entry.valueStart, entry.valueEnd, pathState(key), shared))
+        }
       },
       finish: async history => {
         this.#requireOpen()
         this.#installing = false
-        this.#tree = { zxid, time, digest, nodes: received.nodes, sessions: received.sessions }
+        this.#tree = { zxid, time, digest, nodes: nodes.checkpoint(), sessions }
+        this.#installed = nodes
         this.#log = new MemoryLog(zxid)
         this.#bytesSinceCheckpoint = 0
         this.znodeHistory?.restart(this.#tree, history)
-        return imageOf(this.#tree)
+        return imageOf(this.#tree, nodes)
       },
       abort: async () => {
         this.#installing = false
@@ -226,7 +243,8 @@ export class MemoryStorage implements Storage {
     this.#open = false
   }
 
-  #purge(): void {
+  #purge(bytesMax = Number.POSITIVE_INFINITY): void {
+    const retention = { ...this.#retention, logBytesKept: Math.min(bytesMax, this.#retention.logBytesKept) }
     const { zxid: checkpoint, time: now } = this.#tree
     const kept = this.#log.size
     const leaveOut = (record: Uint8Array): void => {
@@ -235,7 +253,7 @@ export class MemoryStorage implements Storage {
     }
     for (const { record } of this.#log.after(checkpoint)) leaveOut(record)
     this.#log.purge(({ zxid: last, time, record }) => {
-      if (isAfter(last, checkpoint) || !mayPurge({ last, time }, kept, now, this.#retention, this.#pins)) return false
+      if (isAfter(last, checkpoint) || !mayPurge({ last, time }, kept, now, retention, this.#pins)) return false
       leaveOut(record)
       return true
     })
@@ -285,8 +303,8 @@ export class MemoryZnodeHistory implements ZnodeHistory {
   }
 }
 
-function imageOf({ zxid, time, digest, nodes, sessions }: Tree): ReplicaImage {
-  return { zxid, time, digest, nodes: [...nodes], sessions: [...sessions.values()] }
+function imageOf({ zxid, time, digest, sessions }: Tree, nodes: LoadedZnodes): ReplicaImage {
+  return { zxid, time, digest, nodes, sessions: [...sessions.values()] }
 }
 
 function applyChanges<K, V>(to: Map<K, V>, changes: ReadonlyMap<K, V | undefined>): void {

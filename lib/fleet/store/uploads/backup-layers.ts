@@ -12,18 +12,17 @@ import {
   encodeBackupRecord,
 } from '../../../host/backup/backup-records.js'
 import { checkpointRecords } from '../../../host/backup/backup-service.js'
-import { copyBackup, readBackup } from '../../../host/backup/read-backup.js'
-import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'
-import { decodeZnode, encodeZnode, SharedParts } from '../../../model/codec/tree-codec.js'
+import { copyBackup, recordsIn } from '../../../host/backup/read-backup.js'
+import { SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'
+import { encodeZnode } from '../../../model/codec/tree-codec.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { StateDigest } from '../../../model/tree/digest.js'
-import type { Znode } from '../../../model/tree/znode.js'
-import { zxidFromBigint } from '../../../model/zxid.js'
-import { chunksOf } from '../../../storage/snapshot-chunks.js'
+import type { Zxid } from '../../../model/zxid.js'
 import type { SnapshotReader } from '../../../storage/storage.js'
 import { beforeAppendix, concatenated } from '../../../store/backup-parts.js'
 import type { LayeredBackup, StoredBackups } from '../../../store/stored-backups.js'
 import type { TreeChanges } from './changed-paths.js'
+import { LayerChanges } from './layer-changes.js'
 import { StoredHistory } from './stored-history.js'
 
 const LENGTH_BYTES = 4
@@ -71,14 +70,20 @@ export async function* mergeLayers(
     const appendix: Uint8Array[] = []
     layers.unshift({ bytes: await concatenated(beforeAppendix(layer, appendix)), appendix })
   }
-  const znodes = new Map<string, Znode>()
-  const { zxid } = await readBackup(beforeAppendix(base!, ofBase), undefined, znodes)
-  const applied = layers.map(({ bytes }) => applyChanges(bytes, znodes))
+  const changed = new LayerChanges()
+  const added = layers.map(({ bytes }) => addLayer(bytes, changed))
+  let baseZxid: Zxid | undefined
+  async function* baseChunks(): AsyncGenerator<Uint8Array> {
+    for await (const bytes of recordsIn(beforeAppendix(base!, ofBase), undefined, undefined)) {
+      const record = decodeBackupRecord(bytes)
+      if (record.kind === 'head') baseZxid = record.zxid
+      if (record.kind === 'znodes') yield record.chunk
+    }
+  }
+  const { head, digest } = added.at(-1)!
+  yield* baseBytes(head, { digest, chunks: changed.appliedTo(baseChunks()) })
   history?.add(ofBase)
-  for (const [at, { appendix }] of layers.entries())
-    history?.add(appendix, applied[at - 1]?.head.zxid ?? zxidFromBigint(zxid))
-  const { head, digest } = applied.at(-1)!
-  yield* baseBytes(head, { digest, chunks: chunksOf([...znodes], []) })
+  for (const [at, { appendix }] of layers.entries()) history?.add(appendix, added[at - 1]?.head.zxid ?? baseZxid)
 }
 
 /**
@@ -101,8 +106,7 @@ function framed(record: BackupRecord): Buffer {
   return bytes
 }
 
-function applyChanges(layer: Buffer, znodes: Map<string, Znode>): { head: BackupHead; digest: StateDigest } {
-  const shared = new SharedParts()
+function addLayer(layer: Buffer, changes: LayerChanges): { head: BackupHead; digest: StateDigest } {
   let head: BackupHead | undefined
   for (let at = 0; at + LENGTH_BYTES <= layer.length; ) {
     const start = at + LENGTH_BYTES
@@ -110,11 +114,7 @@ function applyChanges(layer: Buffer, znodes: Map<string, Znode>): { head: Backup
     const record = decodeBackupRecord(layer.subarray(start, at))
     if (record.kind === 'head') head = record
     if (record.kind === 'end' && head !== undefined) return { head, digest: record.digest }
-    if (record.kind !== 'znodes') continue
-    for (const entry = new SnapshotChunkReader(record.chunk); entry.next(); ) {
-      if (entry.value().length === 0) znodes.delete(entry.key())
-      else znodes.set(entry.key(), decodeZnode(entry.value(), shared))
-    }
+    if (record.kind === 'znodes') changes.add(record.chunk)
   }
   throw damaged('its changes have no end')
 }

@@ -1,26 +1,32 @@
 /**
  * The paths that have changed in the leader's tree, so that an upload need not walk it.
  * The changes that it gives also apply to each later state that was captured before them.
+ * Paths and captured znodes lie outside the heap, because all znodes of a tree may change between two uploads.
  */
 import type { Replica } from '../../../core/replica.js'
+import { PathRecords } from '../../../core/table/path-records.js'
+import { ZnodeTable } from '../../../core/table/znode-table.js'
+import { stored, systemZnode } from '../../../core/tree/stored-znode.js'
 import { addDigests, type StateDigest } from '../../../model/tree/digest.js'
 import type { Znode } from '../../../model/tree/znode.js'
-import { isAfter, later, sameZxid, type Zxid } from '../../../model/zxid.js'
+import { getZxid, isAfter, later, sameZxid, setZxid, type Zxid } from '../../../model/zxid.js'
 
 export interface TreeChanges {
   readonly zxid: Zxid
   /** Of the whole tree, without sessions. */
   readonly digest: StateDigest
   /** Undefined stands for a deleted znode. */
-  readonly znodes: readonly (readonly [path: string, znode: Znode | undefined])[]
+  readonly znodes: Iterable<readonly [path: string, znode: Znode | undefined]>
 }
 
-/** Both zxids are those of the state before the txn. */
-interface Change {
-  lastAfter: Zxid
-  /** Undefined if the znode existed before its first change. */
-  readonly createdAfter: Zxid | undefined
-}
+// The record of a path: the zxids of the states before its last and its first change, and whether the first created it.
+const LAST_AFTER = 0
+const FIRST_AFTER = 8
+const IS_CREATED = 16
+const RECORD_BYTES = 17
+
+/** Stands for a deleted znode in a table, which keeps the identity of its ACL. */
+const DELETED = { ...systemZnode('/'), acl: [] }
 
 /** With this many more paths than the tree has, it forgets all. The next upload is then a base. */
 const SURPLUS_MAX = 100_000
@@ -28,7 +34,7 @@ const SURPLUS_MAX = 100_000
 export class ChangedPaths {
   readonly close: () => void
   readonly #replica: Replica
-  readonly #paths = new Map<string, Change>()
+  #paths = new PathRecords(RECORD_BYTES)
   /** It knows all changes after this state. Undefined until the next base, if it has forgotten some. */
   #since: Zxid | undefined
   #captured: Zxid
@@ -51,14 +57,16 @@ export class ChangedPaths {
   /** @param after the state at which it begins, or a later one that was captured */
   capture(after: Zxid): TreeChanges {
     const { tree, zxid } = this.#replica
-    const znodes: [string, Znode | undefined][] = []
-    for (const [path, { lastAfter, createdAfter }] of this.#paths) {
-      if (isAfter(after, lastAfter)) continue
+    const paths = this.#paths
+    const table = new ZnodeTable()
+    for (const row of paths.rows()) {
+      if (isAfter(after, this.#zxidAt(row, LAST_AFTER))) continue
+      const path = paths.pathAt(row)
       const znode = tree.get(path)
-      // No upload has a znode that came and went since the last one, as those of locks do.
-      if (znode === undefined && createdAfter && !isAfter(this.#captured, createdAfter)) this.#paths.delete(path)
-      else znodes.push([path, znode])
+      if (znode === undefined && this.#isInNoUpload(row)) paths.delete(path, row)
+      else table.add(path, znode === undefined ? DELETED : stored(znode, znode.acl, 0))
     }
+    const znodes = { [Symbol.iterator]: () => changesIn(table) }
     this.#captured = zxid
     return { zxid, digest: { ...addDigests(tree.statDigest, tree.aclDigest), system: tree.systemDigest }, znodes }
   }
@@ -74,16 +82,41 @@ export class ChangedPaths {
   /** The store has a base of this zxid. */
   forgetUntil(zxid: Zxid): void {
     this.#since &&= later(this.#since, zxid)
-    for (const [path, { lastAfter }] of this.#paths) if (isAfter(zxid, lastAfter)) this.#paths.delete(path)
+    const paths = this.#paths
+    for (const row of paths.rows())
+      if (isAfter(zxid, this.#zxidAt(row, LAST_AFTER))) paths.delete(paths.pathAt(row), row)
+    // An empty map would keep the memory of its index.
+    if (paths.size === 0) this.#paths = new PathRecords(RECORD_BYTES)
   }
 
   #note(path: string, isCreated: boolean): void {
     const { tree, zxid } = this.#replica
-    const known = this.#paths.get(path)
-    if (known !== undefined) known.lastAfter = zxid
-    else this.#paths.set(path, { lastAfter: zxid, createdAfter: isCreated ? zxid : undefined })
-    if (this.#paths.size <= tree.size + SURPLUS_MAX) return
-    this.#paths.clear()
+    const paths = this.#paths
+    const known = paths.find(path)
+    const row = known ?? paths.add(path)
+    const view = paths.viewOf(row)
+    const start = paths.startOf(row)
+    setZxid(view, start + LAST_AFTER, zxid)
+    if (known === undefined) {
+      setZxid(view, start + FIRST_AFTER, zxid)
+      view.setUint8(start + IS_CREATED, Number(isCreated))
+    }
+    if (paths.size <= tree.size + SURPLUS_MAX) return
+    this.#paths = new PathRecords(RECORD_BYTES)
     this.#since = undefined
   }
+
+  /** Whether the znode was created after the last capture, as those of locks are. */
+  #isInNoUpload(row: number): boolean {
+    const isCreated = this.#paths.viewOf(row).getUint8(this.#paths.startOf(row) + IS_CREATED) === 1
+    return isCreated && !isAfter(this.#captured, this.#zxidAt(row, FIRST_AFTER))
+  }
+
+  #zxidAt(row: number, field: number): Zxid {
+    return getZxid(this.#paths.viewOf(row), this.#paths.startOf(row) + field)
+  }
+}
+
+function* changesIn(table: ZnodeTable): Generator<readonly [string, Znode | undefined]> {
+  for (const [path, znode] of table.entries()) yield [path, znode.acl === DELETED.acl ? undefined : znode]
 }

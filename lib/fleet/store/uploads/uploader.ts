@@ -6,7 +6,7 @@ import { hasCode } from '../../../model/errors.js'
 import { bootstrapIdOf } from '../../../model/members/lineage.js'
 import { STORED_HISTORY_BYTES } from '../../../model/tree/history-piece.js'
 import { isAfter, ZERO, type Zxid } from '../../../model/zxid.js'
-import { chunksOf } from '../../../storage/snapshot-chunks.js'
+import { chunksOfSorted } from '../../../storage/snapshot-chunks.js'
 import type { SnapshotReader } from '../../../storage/storage.js'
 import type { BetweenParts } from '../../../store/backup-objects.js'
 import { type Chunks, compress, concatenated } from '../../../store/backup-parts.js'
@@ -130,7 +130,7 @@ export class Uploader {
     const { host } = this.#context
     if (!host.hasStopped) return host.snapshot()
     const { zxid, digest, tree, sessions } = host.core.replica
-    return { zxid, digest, chunks: chunksOf([...tree.entries()], [...sessions.all()]), close: async () => {} }
+    return { zxid, digest, chunks: chunksOfSorted(tree.freeze(), [...sessions.all()]), close: async () => {} }
   }
 
   /** @param position of an upload in the latest backup */

@@ -103,7 +103,7 @@ describe('a base and its changes', () => {
 
   it('leave out a znode that came and went, and so follow no base of another member', () => {
     for (const path of ['/lock', '/lock']) write(path)
-    expect(paths.capture(zxid(1, 1)).znodes.map(([path]) => path)).to.eql(['/'])
+    expect([...paths.capture(zxid(1, 1)).znodes].map(([path]) => path)).to.eql(['/'])
     expect([paths.beginsAt(zxid(1, 1)), paths.beginsAt(zxid(1, 2))]).to.eql([true, false])
   })
 

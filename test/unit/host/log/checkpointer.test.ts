@@ -33,7 +33,7 @@ describe('checkpointer', () => {
           new Promise((resolve, reject) => running.push({ resolve: () => resolve({ base: zxid(1, 0) }), reject })),
       },
       input: input => inputs.push(input),
-      logBytes: 100,
+      budget: { checkpointBytes: 100, keptBytes: undefined },
     })
   })
 

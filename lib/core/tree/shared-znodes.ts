@@ -1,0 +1,22 @@
+/** How a tree and a storage in memory share one copy of the znodes. */
+import type { ReplicaChanges } from '../../model/tree/replica-image.js'
+import type { StoredZnode } from '../../model/tree/znode.js'
+import type { FrozenZnodes } from '../table/frozen-znodes.js'
+import { IndexedZnodes } from './tree-contents.js'
+
+/** The znodes of an image. The replica that adopts them adds `frozen` to each of its checkpoints. */
+export class SharedZnodes extends IndexedZnodes {
+  /** Returns false, and adds nothing, if the path is there already. */
+  add(path: string, znode: StoredZnode): boolean {
+    return this.contents.add(path, znode)
+  }
+
+  freeze(): FrozenZnodes {
+    return this.contents.znodes.freeze()
+  }
+}
+
+export interface SharedChanges extends ReplicaChanges {
+  /** All znodes after these changes. */
+  readonly frozen?: FrozenZnodes | undefined
+}
