@@ -11,7 +11,6 @@ const store: Store = {
   read: async () => undefined,
   write: async (_name, _data, expected) => expected,
   delete: async () => undefined,
-  wasUnavailable: () => false,
   close: async () => undefined,
 }
 
