@@ -72,6 +72,7 @@ async function openMember(resolved: ResolvedPeerOptions, opener: string): Promis
   const host = await openHost(resolved, storage, (initial, now) => new PeerCore(initial, now))
   host.hostname = hostname()
   if (resolved.store !== undefined) await host.openEndpoint(peerPortClients(host, resolved))
+  await host.openEndpoint(host.memberOptions)
   await host.openEndpoint(healthLog(host))
   await host.openEndpoint(healthSignals(host))
   await host.parts.commitPoint.replayed

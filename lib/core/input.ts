@@ -11,6 +11,7 @@ import type { Request } from '../model/messages/request.js'
 import type { Identities } from '../model/tree/acl.js'
 import type { ReplicaImage } from '../model/tree/replica-image.js'
 import type { Zxid } from '../model/zxid.js'
+import type { MemberLimits } from './protocol-options.js'
 
 /** Milliseconds. Leases and expiry use `monotonic`; Stat times use `wall`. */
 export interface Now {
@@ -66,6 +67,8 @@ export type Input =
   | { readonly kind: 'leaseRenewed'; readonly until: number }
   /** Another voter has the store, and this peer has not. It is ineligible for this time, and a leader hands over. */
   | { readonly kind: 'storeLost'; readonly forMs: number }
+  /** Another member has other options than this one, or no longer has. */
+  | { readonly kind: 'memberLimits'; readonly limits: MemberLimits }
   /** The platform has proven the end of this process. A leader closes its embedded sessions (S16). */
   | { readonly kind: 'processEnded'; readonly processName: string }
   /** The link is closed and delivers no more messages. Also completes `disconnect`. */

@@ -104,7 +104,8 @@ export class PeerCore {
 
   /** Keeps no reference to `initial`, which would hold the recovered tree and log in memory. */
   constructor(initial: PeerInitial, now: Now) {
-    const { peer, config, options, random, access, recovered } = initial
+    const { peer, config, random, access, recovered } = initial
+    const options: ProtocolOptions = { ...initial.options, ofMembers: undefined }
     this.#self = peer
     this.#options = options
     this.#now = now
@@ -279,6 +280,9 @@ export class PeerCore {
       case 'storeLost':
         this.#roles.handoverPause.avoidLeading(now.monotonic + input.forMs)
         return this.#roles.leader?.storeLost(now.monotonic)
+      case 'memberLimits':
+        this.#options.ofMembers = input.limits
+        return
       case 'processEnded':
         return this.#service.leaderRequests?.processEnded(input.processName, this.replica.sessions, now)
       case 'unlinked': {

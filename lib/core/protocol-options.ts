@@ -105,7 +105,15 @@ type Switches = { readonly [Name in keyof typeof protocolSwitches]: boolean }
 /** The options that an application can set. */
 export interface ProtocolChoices extends Numbers, Switches {}
 
+/** The safe values of options in which the members differ. */
+export interface MemberLimits extends Pick<Numbers, 'sessionTimeoutMinMs' | 'containerNeverUsedMs'> {
+  readonly shortestTickMs: number
+  readonly longestTickMs: number
+}
+
 export interface ProtocolOptions extends ProtocolChoices {
+  /** The core sets it in its own copy of the options, at the input `memberLimits`. */
+  ofMembers?: MemberLimits | undefined
   /** Bytes of client requests that this peer may have in flight to the leader. Further requests wait. */
   readonly inFlightBytesMax: number
   /** Replicas compare their digests at this interval of zxids (Z31). It must be the same on all peers. */

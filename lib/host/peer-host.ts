@@ -24,6 +24,7 @@ import type { RecoveredPeer } from './log/recovery.js'
 import { WholeState } from './log/whole-state.js'
 import type { Departures } from './members/departures.js'
 import { GracefulStop } from './members/graceful-stop.js'
+import { MemberOptions } from './members/member-options.js'
 import type { ResolvedPeerOptions } from './options/peer-options.js'
 import { PeerParts } from './peer-parts.js'
 import { inspect, reportForOthers } from './status/inspector.js'
@@ -41,6 +42,7 @@ export class PeerHost implements StatusSource, FleetHost {
   readonly monitors: StatusSource['monitors']
   readonly logger: Logger
   readonly gracefulStop: GracefulStop
+  readonly memberOptions: MemberOptions
   readonly damage: string | undefined
   loggerFailure: unknown
   /** Set by autopilot, which then calls `publish`. */
@@ -67,6 +69,7 @@ export class PeerHost implements StatusSource, FleetHost {
     this.damage = recovered.damage?.reason
     this.#storage = storage
     this.gracefulStop = new GracefulStop(this, options)
+    this.memberOptions = new MemberOptions(this, options)
     this.logger = guardLogger(options.logger, { peer: options.id }, error => {
       this.loggerFailure = error
     })
@@ -91,6 +94,7 @@ export class PeerHost implements StatusSource, FleetHost {
         store: () => this.store,
         hostname: () => this.hostname,
         ownReport: () => reportForOthers(this),
+        optionsReceived: (link, values) => this.memberOptions.received(link, values),
         heldUntil: session => (this.hasStopped ? undefined : core.heldUntil(session, clock.now())),
         lookUp: (client, request) => {
           const now = clock.now()

@@ -37,6 +37,7 @@ import type { RecoveredPeer } from './log/recovery.js'
 import { SnapshotReceiver } from './log/snapshot-receiver.js'
 import { watchHistory } from './log/storage-failure.js'
 import { screened } from './members/member-changes.js'
+import type { MemberOptions } from './members/member-options.js'
 import { Meters } from './metrics/meters.js'
 import { accessOf, schemesOf } from './options/auth-options.js'
 import type { ResolvedPeerOptions } from './options/peer-options.js'
@@ -63,6 +64,7 @@ interface PartsDependencies extends Pick<LocalChannelDependencies, 'push' | 'off
   readonly store: () => StoreStatus | undefined
   /** This peer's report for the admin page of another member. */
   readonly ownReport: () => InspectedMember
+  readonly optionsReceived: MemberOptions['received']
   /** Publishes a change of the links or of the disk space at once. */
   readonly changed: () => void
   /** The status of the core has changed. The host publishes it after the batch. */
@@ -204,6 +206,7 @@ export class PeerParts implements EffectTargets {
       clock,
       links: () => this.links.all,
       own: host.ownReport,
+      options: host.optionsReceived,
       consumers: (sender, frame) => consumers.received(sender, frame),
     })
     this.links = new Links({

@@ -200,7 +200,7 @@ export class AttachmentLifecycle implements AttachmentHooks {
       this.#clients.bind(client)
       client.after = proposed
       // The requested timeout, capped at the one that the leader uses: the lease must end before its deadline (C16).
-      const { sessionTimeoutMinMs } = this.#deps.options
+      const { sessionTimeoutMinMs } = this.#deps.options.ofMembers ?? this.#deps.options
       const counted = this.#deps.replica().sessions.get(session)?.timeoutMs ?? sessionTimeoutMinMs
       client.timeoutMs = Math.min(client.timeoutMs, counted)
       this.attached(client, now.monotonic)

@@ -34,7 +34,7 @@ export class Heartbeat {
   readonly #soonMs: number
   /** A tick after the election. */
   readonly #lastsFrom: number
-  readonly #pongDelayMsMax: number
+  readonly #options: ProtocolOptions
   #number = 0
   #nextAt: number
   #confirmed = 0
@@ -62,10 +62,15 @@ export class Heartbeat {
     this.#leadership = leadership
     this.#intervalMs = tickMs / 2
     this.#soonMs = probeTimeoutMs === 0 ? this.#intervalMs : Math.ceil(probeTimeoutMs / 4)
-    this.#pongDelayMsMax = pongDelayMsMax(tickMs)
+    this.#options = options
     this.#lastsFrom = now + tickMs
     this.#nextAt = now
     this.#quorumAt = now
+  }
+
+  /** The next leader may have a shorter tick, and may not know this one. */
+  get #pongDelayMsMax(): number {
+    return pongDelayMsMax(this.#options.ofMembers?.shortestTickMs ?? this.#options.tickMs)
   }
 
   get nextAt(): number {

@@ -16,7 +16,7 @@ import type { StoredBackup } from '../../store/stored-backups.js'
 import type { Requester } from '../join/peer-query.js'
 import type { FleetStore } from './fleet-store.js'
 import { nodeOf } from './process-node.js'
-import { type FleetRecord, partsOf } from './record.js'
+import { type FleetRecord, hasUnsharedLocks, partsOf } from './record.js'
 import {
   type ProcessReport,
   type Proofs,
@@ -30,6 +30,7 @@ import { WaitedTime } from './waited-time.js'
 
 /** Longer than a round trip. Silence alone proves nothing, so a late answer only costs time. */
 const ASK_MS = 1000
+const UNSHARED = 'The instances do not share their file locks, so a free lock proves nothing'
 
 type Context = Requester & { readonly store: FleetStore; readonly logger: Logger }
 
@@ -80,10 +81,12 @@ export class EndedVoters {
    */
   async whyWait(facts: WaitFacts, offer: string, signal: AbortSignal): Promise<Wait | undefined> {
     const { record, backup, survivors } = facts
-    const replacement = replacementOf(facts, this.#context.options.autopilot?.replaceAfterMs ?? 0)
+    const replaceAfterMs = Math.max(this.#context.options.autopilot?.replaceAfterMs ?? 0, record.replaceAfterMs ?? 0)
+    const replacement = replacementOf(facts, replaceAfterMs)
     const life = this.#signOfLife(replacement, this.#observe(facts))
     const wait = { cause: waitingFor(replacement, life, offer), life }
     if (replacement.kind === 'unproven') {
+      if (hasUnsharedLocks(record)) wait.cause = { ...wait.cause, message: `${wait.cause.message}. ${UNSHARED}` }
       this.#waited.discard(signal)
       return wait
     }

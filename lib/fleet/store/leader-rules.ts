@@ -40,7 +40,7 @@ export interface Promotion {
   readonly list: DynamicConfig
 }
 
-export interface LeaderFacts extends SessionFacts {
+export interface LeaderFacts extends SessionFacts, Pick<FleetRecord, 'keepsCopies' | 'replaceAfterMs'> {
   readonly epoch: number
   /** The last list in its log. */
   readonly list: DynamicConfig
@@ -87,6 +87,8 @@ export function leaderContent(base: FleetRecord | undefined, facts: LeaderFacts)
     voters: [...new Set([...voters, ...candidates])].sort(),
     processes: processesAfter(base, entries, facts.ended),
     sessionMs: Math.max(facts.sessionMs, isOwn ? base.sessionMs : 0),
+    keepsCopies: facts.keepsCopies,
+    replaceAfterMs: facts.replaceAfterMs,
     hasBackup: facts.hasBackup || base?.hasBackup,
     hasClientPort: facts.hasClientPort || entries.some(listsClientPort) || base?.hasClientPort,
     sessions: sessions.length > 0 ? sessions : undefined,

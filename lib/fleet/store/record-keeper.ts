@@ -25,7 +25,8 @@ import {
   reviewRecord,
 } from './leader-rules.js'
 import { FormerProcesses } from './processes/former-processes.js'
-import { type FleetRecord, leasesOutlive, type RecordContent, relationOf } from './record.js'
+import { recordedOptions } from './processes/recorded-options.js'
+import { type FleetRecord, type RecordContent, relationOf } from './record.js'
 import { sessionFacts } from './sessions/kept-sessions.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 
@@ -53,6 +54,7 @@ export class RecordKeeper extends StoreTask {
   #known: FleetRecord | undefined
   #conflict: HealthCause | undefined
   #damage: { readonly cause: HealthCause; readonly at: number } | undefined
+  #ledSince = Number.POSITIVE_INFINITY
   #hasBackup = false
   #hasRetired = false
 
@@ -109,7 +111,8 @@ export class RecordKeeper extends StoreTask {
   protected override get trigger(): string {
     const { role, epoch, serving, list, appliedList } = this.context.host.core.status
     if (role !== 'leading') return `${serving && this.#isVoter} ${serving && this.hasOutsiders}`
-    return JSON.stringify([epoch, serving, list.version, !list.former, appliedList.version, !appliedList.former])
+    const { safe } = this.context.host.memberOptions
+    return JSON.stringify([safe, epoch, serving, list.version, !list.former, appliedList.version, !appliedList.former])
   }
 
   protected override async run(signal: AbortSignal): Promise<number> {
@@ -130,6 +133,7 @@ export class RecordKeeper extends StoreTask {
     if (role !== 'leading' || this.#leadership?.epoch !== epoch) {
       this.#leadership = role === 'leading' ? { epoch, named: new Set(), hasWritten: false } : undefined
       this.#former.reset()
+      this.#ledSince = this.context.options.clock.now()
       this.ownsStore = false
       this.#conflict = undefined
     }
@@ -184,10 +188,9 @@ export class RecordKeeper extends StoreTask {
       appliedList,
       promoted,
       ended: this.#former.withoutLeases,
-      sessionMs: options.protocol.sessionTimeoutMaxMs,
       hasBackup: this.#hasBackup,
       hasOutsiders: this.hasOutsiders,
-      hasClientPort: leasesOutlive(options),
+      ...recordedOptions(this.context, base, options.clock.now() - this.#ledSince),
       ...sessionFacts(base, host.core.replica),
     })
   }

@@ -24,6 +24,10 @@ export interface FleetRecord {
   readonly processes: readonly MemberProcess[]
   /** The longest session timeout that any member grants. */
   readonly sessionMs: number
+  /** The longest time that any member gives a voter with a disk to return. Absent if no member has a disk. */
+  readonly replaceAfterMs?: number | undefined
+  /** The members differ in `storeCopies`, so a leader without it keeps the copies too. */
+  readonly keepsCopies?: boolean | undefined
   /** `logged` is the version of the last list in the winner's log. */
   readonly tieBreak?: { readonly winner: string; readonly logged: Zxid } | undefined
   /** The ensemble has ended. Leases may last for `sessionMs`. Only the member `by` may continue from its disk. */
@@ -40,6 +44,8 @@ export interface FleetRecord {
   readonly beganAt?: number | undefined
   /** A member of this ensemble has or has had a client port, or `keepSessionTimeout`. */
   readonly hasClientPort?: boolean | undefined
+  /** The processes between which a test of the file locks has failed (processes/lock-test.ts). */
+  readonly unsharedLocks?: readonly string[] | undefined
   /** The sessions of other processes that may hold leases. */
   readonly sessions?: readonly RecordedSession[] | undefined
 }
@@ -107,9 +113,11 @@ function isRecord(value: unknown): value is FleetRecord {
   return hasShape(value, required, {
     tieBreak: each => hasShape(each, { winner: isText, logged: isZxid }, {}),
     end: each => hasShape(each, { sessionMs: isCount }, { by: isText }),
+    replaceAfterMs: isCount,
     lossEpoch: isCount,
     losses: all(each => hasShape(each, { kept: isZxid, epoch: isCount }, { at: Number.isFinite })),
     beganAt: Number.isFinite,
+    unsharedLocks: all(isText),
     sessions: all(each => hasShape(each, { id: isText, timeoutMs: isCount, zxid: isZxid }, { by: isText })),
   })
 }
@@ -158,6 +166,11 @@ export function leasesOutlive({ clientPort, protocol }: Pick<ResolvedPeerOptions
 export function listsClientPort({ clientAddress, secureClientAddress }: Member): boolean {
   const address = clientAddress ?? secureClientAddress
   return address !== undefined && address !== PLACEHOLDER_ADDRESS
+}
+
+/** Whether a free file lock proves nothing, because a process that has failed the test may still run. */
+export function hasUnsharedLocks(record: FleetRecord | undefined): boolean {
+  return record?.unsharedLocks?.some(name => record.processes.some(({ process }) => process === name)) === true
 }
 
 export function processIn({ processes }: Pick<FleetRecord, 'processes'>, incarnation: string): string | undefined {

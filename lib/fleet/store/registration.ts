@@ -3,6 +3,7 @@
  * - A directory's former process has provably ended. So a member that returns writes its new one, or another instance
  *   could restore the fleet beside it.
  * - A new member waits briefly for its leader to write it. Many that start together then cause few writes.
+ * - A member whose leases may last longer than the record says writes that itself.
  */
 
 import type { MemberConfig, StoredJoinState } from '../../host/contracts/join-messages.js'
@@ -26,6 +27,8 @@ export interface RegistrationFacts {
   readonly memberConfig: MemberConfig
   readonly process: string
   readonly hasClientPort: boolean
+  /** The longest session timeout that this member grants. */
+  readonly sessionMs?: number
   /** Only the leader's write can show that this is its store. */
   readonly needsLeaderWrite?: boolean
   /** False while a new member leaves the write to its leader. */
@@ -53,6 +56,7 @@ export function register(
   const writesAt = clock.now() + (isReturning ? 0 : LEADER_WRITES_MS)
   const needsLeaderWrite = !isReturning && check.needsLeaderWrite
   const hasClientPort = leasesOutlive(options)
+  const sessionMs = options.protocol.sessionTimeoutMaxMs
   const log = waitLog(clock, logger, 'waiting for the store')
   return within(clock, timeoutMs, outer, async signal => {
     for (let attempt = 0; !signal.aborted; attempt++) {
@@ -60,7 +64,7 @@ export function register(
         const outcome = await tryRegister(
           store,
           clock,
-          { ...member, hasClientPort, needsLeaderWrite, writes: clock.now() >= writesAt },
+          { ...member, hasClientPort, sessionMs, needsLeaderWrite, writes: clock.now() >= writesAt },
           signal,
         )
         // A new member has found a fleet that runs, whose leader reports the conflict.
@@ -113,10 +117,12 @@ export function reviewRegistration(facts: RegistrationFacts): Registration {
   if (hasEnded || isLeftOut) return list.version.epoch < (record.lossEpoch ?? 0) ? 'superseded' : 'displaced'
   if (facts.needsLeaderWrite && processIn(record, incarnation) === undefined) return 'again'
   const addsClientPort = facts.hasClientPort && !record.hasClientPort
-  if (!facts.writes && !addsClientPort) return processIn(record, incarnation) === process ? 'open' : 'again'
+  const sessionMs = Math.max(record.sessionMs, facts.sessionMs ?? 0)
+  const prolongsWait = addsClientPort || sessionMs > record.sessionMs
+  if (!facts.writes && !prolongsWait) return processIn(record, incarnation) === process ? 'open' : 'again'
   const others = record.processes.filter(each => each.incarnation !== incarnation)
   const processes = [...others, { incarnation, process }]
-  return { ...record, processes, end: undefined, ...(addsClientPort && { hasClientPort: true }) }
+  return { ...record, processes, sessionMs, end: undefined, ...(addsClientPort && { hasClientPort: true }) }
 }
 
 function foreign(): ZooKeeperError {

@@ -8,7 +8,7 @@ import type { TieBreakClaim } from '../../core/tie-break.js'
 import { STORE_RETRY_MS, TIE_BREAK_MS, TIE_CHECK_MS } from '../../model/timing.js'
 import { isAfter, isAtMost } from '../../model/zxid.js'
 import type { Found } from './fleet-store.js'
-import { type FleetRecord, relationOf } from './record.js'
+import { type FleetRecord, partsOf, relationOf } from './record.js'
 import { mayClaimTieBreak } from './store-permissions.js'
 import { StoreTask } from './store-task.js'
 
@@ -27,7 +27,8 @@ export function mayClaim({ tieBreak, list, end }: FleetRecord, claimant: string,
  * A record that was repaired from memory may lack the claim of the other voter. So that one gets the time to write its
  * own, or to lose its lease. A record that is retired for a member without a store lacks no claim.
  */
-function claimDelayMs({ retired, list }: FleetRecord, leaseMs = 0): number {
+export function claimDelayMs({ retired, list, processes }: FleetRecord): number {
+  const leaseMs = Math.max(0, ...processes.map(({ process }) => partsOf(process).leaseMs))
   return retired && list.members.every(({ process }) => process !== undefined) ? Math.max(STALE_RECORD_MS, leaseMs) : 0
 }
 
@@ -57,7 +58,7 @@ export class TieBreaker extends StoreTask {
     if (claim === undefined || !this.#isStuck()) return 0
     const isOwn = record !== undefined && relationOf(record.list, host.core.status.list) === 'own'
     if (!isOwn || !mayClaim(record, self.incarnation, claim)) return LOST_MS
-    if (!mayClaimTieBreak(store.doubt) || this.#unchangedMs(found) < claimDelayMs(record, store.leaseMs)) return LOST_MS
+    if (!mayClaimTieBreak(store.doubt) || this.#unchangedMs(found) < claimDelayMs(record)) return LOST_MS
     const tieBreak = { winner: self.incarnation, logged: claim.logged }
     const voters = [...new Set([...record.voters, self.incarnation])]
     if ((await store.write(found, { ...record, tieBreak, voters }, signal)) === undefined) return STORE_RETRY_MS

@@ -7,6 +7,7 @@ import type { ZnodeHistoryService } from '../feeds/znode-history.js'
 import type { Lifecycle } from '../lifecycle.js'
 import type { GracefulStop } from '../members/graceful-stop.js'
 import type { MemberHost } from '../members/member-changes.js'
+import type { MemberOptions } from '../members/member-options.js'
 import { NO_SIGNS_OF_LOSS } from '../status/quorum-causes.js'
 import type { RecentEvents } from '../status/recent-events.js'
 import type { SteppedCore } from '../stepped-core.js'
@@ -31,6 +32,7 @@ export interface FleetHost extends MemberHost {
   readonly gracefulStop: Pick<GracefulStop, 'span'>
   readonly monitors: { readonly recentEvents: Pick<RecentEvents, 'otherEnsemble'> }
   readonly znodeHistory: Pick<ZnodeHistoryService, 'image'> | undefined
+  readonly memberOptions: Pick<MemberOptions, 'safe'>
   readonly hasStopped: boolean
   embeddedSessions(): ReadonlySet<SessionId>
   snapshot(): Promise<SnapshotReader>

@@ -12,6 +12,7 @@ import {
   type ConsumerFrame,
   decodeReportFrame,
   encodeReportFrame,
+  type OptionValues,
   REPORTS_SINCE,
 } from '../../platform/transport/report-frame.js'
 import type { Link } from '../links/link.js'
@@ -24,6 +25,7 @@ interface MemberReportsDependencies {
   readonly links: () => readonly ReportLink[]
   readonly own: () => InspectedMember
   readonly consumers?: (sender: number, frame: ConsumerFrame) => void
+  readonly options?: (link: ReportLink, values: OptionValues) => void
 }
 
 export class MemberReports {
@@ -53,7 +55,8 @@ export class MemberReports {
   }
 
   received(link: ReportLink, frame: Uint8Array): void {
-    const { ask = [], report, consumers } = decodeReportFrame(frame) ?? {}
+    const { ask = [], report, consumers, options } = decodeReportFrame(frame) ?? {}
+    if (options !== undefined) this.#dependencies.options?.(link, options)
     if (consumers !== undefined) this.#dependencies.consumers?.(link.peer, consumers)
     for (const id of new Set(ask)) this.#answer(link, id)
     if (report === undefined) return

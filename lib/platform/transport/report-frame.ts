@@ -4,7 +4,7 @@
  */
 
 import { isPeerId } from '../../model/ids.js'
-import { hasShape, listOf, parseAs } from '../../model/members/member-list.js'
+import { hasShape, isText, listOf, parseAs } from '../../model/members/member-list.js'
 import {
   type ConsumerList,
   type ConsumerQuery,
@@ -12,6 +12,7 @@ import {
   isConsumerQuery,
 } from '../../model/messages/consumers.js'
 import type { InspectedMember } from '../../model/messages/inspection.js'
+import { isRecord } from '../option-checks.js'
 import { jsonFrames } from './json-frame.js'
 
 export interface ReportFrame {
@@ -20,7 +21,11 @@ export interface ReportFrame {
   readonly report?: InspectedMember
   /** Releases up to 0.4 ignore it. */
   readonly consumers?: ConsumerFrame
+  /** The sender's options that matter to the whole fleet. Releases up to 0.5 ignore them. */
+  readonly options?: OptionValues
 }
+
+export type OptionValues = Readonly<Record<string, string | number | boolean>>
 
 /** A query from one member to another, or its answer with the same `round`. */
 export interface ConsumerFrame {
@@ -41,7 +46,7 @@ export function encodeReportFrame(content: ReportFrame): Uint8Array {
   return frames.encode(JSON.stringify(content))
 }
 
-/** Undefined if it is malformed. That is no reason to end a link: no decision of a peer depends on a report. */
+/** Undefined if it is malformed. That is no reason to end a link, because consensus needs none of it. */
 export function decodeReportFrame(frame: Uint8Array): ReportFrame | undefined {
   return parseAs(hasFrameShape, frames.jsonIn(frame))
 }
@@ -52,7 +57,18 @@ const isZxid = (value: unknown) => typeof value === 'string' && /^0x[\da-f]{1,16
 const all = (fits: (item: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(fits)
 
 function hasFrameShape(value: unknown): value is ReportFrame {
-  return hasShape(value, {}, { ask: listOf(isPeerId), report: isReport, consumers: isConsumerFrame })
+  return hasShape(
+    value,
+    {},
+    { ask: listOf(isPeerId), report: isReport, consumers: isConsumerFrame, options: isOptions },
+  )
+}
+
+function isOptions(value: unknown): boolean {
+  const isCount = (each: unknown) => Number.isSafeInteger(each) && (each as number) >= 0
+  return (
+    isRecord(value) && Object.values(value).every(each => typeof each === 'boolean' || isCount(each) || isText(each))
+  )
 }
 
 function isConsumerFrame(value: unknown): boolean {

@@ -78,7 +78,7 @@ export class LeaderRequests implements Submission {
     this.#spans = deps.spans
     this.#prepare = new PrepareStage({ ...deps, proposer: deps.leader }, now)
     this.#expiry = new ExpiryQueue(deps.options.tickMs)
-    const graceMs = pongDelayMsMax(deps.options.tickMs)
+    const graceMs = pongDelayMsMax(deps.options.ofMembers?.longestTickMs ?? deps.options.tickMs)
     for (const record of deps.replica.sessions.all()) {
       const extraMs = graceMs - deps.leader.ageRelay.inheritedMs(record)
       this.#expiry.track(record.session, record.timeoutMs, now.monotonic, extraMs)

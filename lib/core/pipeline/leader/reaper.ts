@@ -18,7 +18,7 @@ import type { LifetimeAges } from '../../tree/lifetime-ages.js'
 
 export type ReaperOptions = Pick<
   ProtocolOptions,
-  'containerCheckIntervalMs' | 'containerMaxPerMinute' | 'containerNeverUsedMs'
+  'containerCheckIntervalMs' | 'containerMaxPerMinute' | 'containerNeverUsedMs' | 'ofMembers'
 >
 
 const MINUTE_MS = 60_000
@@ -116,7 +116,8 @@ export class Reaper {
     const znode = this.#tree.get(path)
     if (znode === undefined || !isSentinel(znode.owner) || this.#tree.childCount(path) > 0) return undefined
     if (znode.owner === CONTAINER_SENTINEL && znode.cversion !== 0) return znode.mzxid
-    const limitMs = znode.owner === CONTAINER_SENTINEL ? this.#options.containerNeverUsedMs : ttlOf(znode.owner)
+    const { containerNeverUsedMs } = this.#options.ofMembers ?? this.#options
+    const limitMs = znode.owner === CONTAINER_SENTINEL ? containerNeverUsedMs : ttlOf(znode.owner)
     return limitMs > 0 && this.#ages.ageOf(path, znode, now) > limitMs ? znode.mzxid : undefined
   }
 }

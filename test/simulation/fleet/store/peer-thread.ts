@@ -85,6 +85,7 @@ function startThread({ signal: _, ...options }: PeerOptions, dependencies: Threa
     waiting: cause => inWorker.send({ kind: 'waiting', cause }),
     compose(host, resolved) {
       if (resolved.store !== undefined) void host.openEndpoint(peerPortClients(host, resolved, async () => tunnelPort))
+      void host.openEndpoint(host.memberOptions)
       void host.openEndpoint(healthSignals(host))
       peer = new LocalPeer(host, resolved, resolved.clientPort && { clientPort: statedClientPort(machine) })
       return peer

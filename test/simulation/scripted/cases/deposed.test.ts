@@ -2,10 +2,12 @@
  * A leader that is replaced long before `syncLimitTicks`, with default options. Peer 3 leads at first, and observer 4
  * stays with it when both are cut off in silence.
  */
-import { protocolOptions } from '../../../../lib/core/protocol-options.js'
+import { type ProtocolOptions, protocolOptions } from '../../../../lib/core/protocol-options.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
+import { replaceMethod } from '../../mutants/mutant.js'
+import { SimulatedPeer } from '../../world/simulated-peer.js'
 import { latePongsCount } from '../election-bugs.js'
-import { mutant, plays } from '../played.js'
+import { type Bug, mutant, plays } from '../played.js'
 import { Script } from '../script.js'
 
 const { tickMs, syncLimitTicks } = protocolOptions()
@@ -15,8 +17,8 @@ function begin(): Script {
   return Script.begin(3, { observers: 1, protocol: protocolOptions() })
 }
 
-function embeddedAt(script: Script, id: number) {
-  const client = script.world.client({ embedded: true, timeoutMs: TIMEOUT_MS, keepsCounting: true })
+function embeddedAt(script: Script, id: number, timeoutMs = TIMEOUT_MS) {
+  const client = script.world.client({ embedded: true, timeoutMs, keepsCounting: true })
   client.attach(script.peer(id))
   return client
 }
@@ -34,7 +36,53 @@ function depose(script: Script): void {
   script.reached('3 believes that it leads', script.leader !== 3 && script.status(3).serving)
 }
 
+/** These peers have other timing, and only they know of the difference. */
+function beginWithTiming(ids: readonly number[], timing: Partial<ProtocolOptions> & { tickMs: number }): Script {
+  const script = new Script(3, { observers: 1, protocol: protocolOptions() })
+  for (const id of ids) Object.assign(script.peer(id).options, { protocol: { ...script.world.protocol, ...timing } })
+  for (const peer of script.world.peers.values()) peer.start()
+  const ticks = { shortestTickMs: Math.min(tickMs, timing.tickMs), longestTickMs: Math.max(tickMs, timing.tickMs) }
+  for (const id of ids) script.peer(id).receive({ kind: 'memberLimits', limits: { ...protocolOptions(), ...ticks } })
+  script.all('serve at first', ({ core }) => core!.status.serving)
+  script.reached('3 leads', script.leader === 3)
+  return script
+}
+
+const ownTickOnly: Bug = {
+  name: 'a leader assumes its own tickMs of all members',
+  rows: ['S15'],
+  apply: () =>
+    replaceMethod(SimulatedPeer.prototype, 'receive', receive => {
+      return function (this: SimulatedPeer, input) {
+        if (input.kind !== 'memberLimits') receive.call(this, input)
+      }
+    }),
+}
+
 describe('a leader that is replaced early', () => {
+  for (const [which, ids, timing] of [
+    ['it has a longer tick', [3], { tickMs: 12_000 }],
+    ['its successor has a shorter tick', [1, 2], { tickMs: 100, syncLimitTicks: 100, initLimitTicks: 200 }],
+  ] as const)
+    plays(
+      `S15: lets its leases end first, also if ${which}`,
+      () => {
+        const script = beginWithTiming(ids, timing)
+        const client = embeddedAt(script, 4, 40_000)
+        script.until('it is attached', () => client.attached)
+        script.run(tickMs)
+        const { id } = client.session!
+        const ping = script.holdLink(3, 4, ['ping'])
+        script.until('a ping waits', () => ping.waiting)
+        script.run(20)
+        depose(script)
+        script.run(0.75 * tickMs)
+        ping.release()
+        script.soon('S3', 'the session expires', () => !script.ledger.ref.sessions.has(id), 50_000)
+      },
+      ownTickOnly,
+    )
+
   plays(
     'S15: renews no lease past the deadline of its successor, also not from a late pong',
     () => {

@@ -1,0 +1,28 @@
+/**
+ * The safe values of the members' options that a leader writes into the record, for restores and later leaders.
+ * A new leader keeps those of the record for a minute, in which the other members link or restart.
+ */
+import { OPTIONS_KEPT_MS } from '../../../host/members/member-options.js'
+import type { FleetRecord } from '../record.js'
+import type { StoreContext } from '../store-task.js'
+
+export type RecordedOptions = Pick<FleetRecord, 'sessionMs' | 'keepsCopies' | 'replaceAfterMs'> & {
+  readonly hasClientPort: boolean
+}
+
+/** @param ledMs for how long this peer has led */
+export function recordedOptions({ host }: StoreContext, base: FleetRecord | undefined, ledMs: number): RecordedOptions {
+  const { safe } = host.memberOptions
+  const { replica, status } = host.core
+  const inherited = ledMs < OPTIONS_KEPT_MS ? base : undefined
+  const hasDisks = status.appliedList.members.some(({ volatile }) => !volatile)
+  // A member of release 0.5 does not state its limit, but its sessions show it.
+  let sessionMs = safe.sessionTimeoutMaxMs
+  for (const { timeoutMs } of replica.sessions.all()) sessionMs = Math.max(sessionMs, timeoutMs)
+  return {
+    sessionMs,
+    hasClientPort: safe.leasesOutlive,
+    keepsCopies: safe.storeCopies === 'some' || inherited?.keepsCopies,
+    replaceAfterMs: hasDisks ? Math.max(safe.replaceAfterMs, inherited?.replaceAfterMs ?? 0) : undefined,
+  }
+}

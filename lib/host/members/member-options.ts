@@ -1,0 +1,89 @@
+/**
+ * The options of the other members. Each side of a link sends its own once. options/shared-options.ts has the rules.
+ * - A voter links to every member, so any leader knows them all. Releases up to 0.5 send none.
+ * - The safe values include a member while it is listed, and for a minute more, because it may be restarting.
+ * - `health()` compares only with linked members.
+ */
+import type { Input } from '../../core/input.js'
+import type { PeerId } from '../../model/ids.js'
+import { encodeReportFrame, type OptionValues, REPORTS_SINCE } from '../../platform/transport/report-frame.js'
+import { scheduleCheck } from '../../platform/waits.js'
+import type { Link } from '../links/link.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { type SafeOptions, safeOptionsOf, sharedOptionsOf } from '../options/shared-options.js'
+import type { MemberHost } from './member-changes.js'
+
+export const OPTIONS_KEPT_MS = 60_000
+
+interface OptionsHost extends Pick<MemberHost, 'core' | 'links' | 'onChange'> {
+  push(input: Input): void
+  publish(): void
+}
+
+interface OtherMember {
+  readonly link: Pick<Link, 'open'>
+  readonly values: OptionValues
+  /** Set while the member is neither listed nor linked. */
+  cancelExpiry?: (() => void) | undefined
+}
+
+/** An endpoint of the host. */
+export class MemberOptions {
+  readonly closesLast = true
+  safe: SafeOptions
+  readonly #host: OptionsHost
+  readonly #clock: ResolvedPeerOptions['clock']
+  readonly #own: OptionValues
+  /** Only the members that differ from this one. */
+  readonly #others = new Map<PeerId, OtherMember>()
+  readonly #sent = new WeakSet<Link>()
+  #unlisten: (() => void) | undefined
+
+  constructor(host: OptionsHost, options: ResolvedPeerOptions) {
+    this.#host = host
+    this.#clock = options.clock
+    this.#own = sharedOptionsOf(options)
+    this.safe = safeOptionsOf([this.#own])
+  }
+
+  async open(): Promise<void> {
+    this.#unlisten = this.#host.onChange(() => this.#check())
+    this.#check()
+  }
+
+  async close(): Promise<void> {
+    this.#unlisten?.()
+    this.#unlisten = undefined
+    for (const { cancelExpiry } of this.#others.values()) cancelExpiry?.()
+  }
+
+  received(link: Pick<Link, 'peer' | 'open'>, values: OptionValues): void {
+    this.#others.get(link.peer)?.cancelExpiry?.()
+    if (JSON.stringify(values) !== JSON.stringify(this.#own)) this.#others.set(link.peer, { link, values })
+    else if (!this.#others.delete(link.peer)) return
+    this.#merge()
+  }
+
+  #check(): void {
+    const { links, core } = this.#host
+    if (this.#unlisten === undefined) return
+    for (const link of links.all) {
+      if (link.protocolHighest < REPORTS_SINCE || this.#sent.has(link)) continue
+      this.#sent.add(link)
+      link.sendFrame(encodeReportFrame({ options: this.#own }))
+    }
+    for (const [peer, other] of this.#others) {
+      if (other.link.open || other.cancelExpiry || core.status.list.members.some(({ id }) => id === peer)) continue
+      other.cancelExpiry = scheduleCheck(this.#clock, OPTIONS_KEPT_MS, () => {
+        this.#others.delete(peer)
+        this.#merge()
+      })
+    }
+  }
+
+  #merge(): void {
+    this.safe = safeOptionsOf([this.#own, ...Array.from(this.#others.values(), ({ values }) => values)])
+    this.#host.push({ kind: 'memberLimits', limits: this.safe.core })
+    this.#host.publish()
+  }
+}
