@@ -147,6 +147,23 @@ export function dueIn({ garbage, nextId }: Index): Parts[] {
   return garbage.filter(({ dueAt = 0 }) => dueAt <= nextId)
 }
 
-export function waitingIn({ garbage, nextId }: Index): Parts[] {
-  return garbage.filter(({ dueAt = 0 }) => dueAt > nextId)
+export function partName(id: number, number: number): string {
+  return `backup-${id}-${number}`
+}
+
+export function partsIn(uploads: readonly Parts[]): number {
+  return uploads.reduce((sum, { parts }) => sum + parts, 0)
+}
+
+/**
+ * Whether further changes might leave no room for the next base, in a store with room for three.
+ * That cannot happen once the former backup is as large as the base, because a full store gives that up.
+ */
+export function lacksRoomForBase({ latest, former }: Index): boolean {
+  if (latest?.changes === undefined) return false
+  const spare = former ? uploadsOf(former) : []
+  return (
+    (partsIn(spare) < latest.parts && partsIn(latest.changes) >= latest.parts) ||
+    (bytesOf(spare) < 0.75 * latest.bytes && bytesOf(latest.changes) >= latest.bytes / 2)
+  )
 }

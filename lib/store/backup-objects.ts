@@ -3,13 +3,12 @@
  * - The index has the id of the next upload. The uploader that creates part 0 of that id owns it.
  * - An uploader that finds part 0 taken moves the index to the next id. The owner can then not finish.
  * - An id is never used again, so a late write or delete harms no backup.
- * - The index lists the parts that no backup needs, and each upload first deletes them. A displaced uploader also
- *   deletes its own. A part stays behind only if it is written after its deletion and its uploader fails too.
+ * - The index lists the parts that no backup needs, and each upload first deletes them (room/). A displaced uploader
+ *   also deletes its own. A part stays behind only if it is written after its deletion and its uploader fails too.
  * An upload of one part takes four requests.
  */
 import { createHash } from 'node:crypto'
 import { hasCode, ZooKeeperError } from '../model/errors.js'
-import { formatZxid } from '../model/zxid.js'
 import type { Clock } from '../platform/clock.js'
 import {
   bytesOf,
@@ -20,15 +19,19 @@ import {
   isListed,
   type Layer,
   type Parts,
+  partName,
   type Upload,
   unlistedIn,
   uploadsIn,
-  waitingIn,
   withinRoom,
 } from './backup-index.js'
-import { type Chunks, cut, fromParts } from './backup-parts.js'
+import { type Chunks, cut } from './backup-parts.js'
 import type { DamagedObjectError, EncryptedStore } from './encrypted-store.js'
-import { HedgedStore } from './hedged-store.js'
+import { HedgedStore, repeatRead } from './hedged-store.js'
+import { PartReader } from './part-reader.js'
+import { Garbage } from './room/garbage.js'
+import { isLackOfRoom } from './room/lack-of-room.js'
+import { type Purpose, Room, type RoomOptions } from './room/room.js'
 
 const INDEX = 'backup'
 /** A backup may be as large as this many objects of the store. */
@@ -38,6 +41,8 @@ const PART_BYTES_MAX = 2 * 1024 * 1024
 const ATTEMPTS_MAX = 8
 /** After this many uploads, the parts of a displaced one are deleted once more, because of its late writes. */
 const LATE_UPLOADS = 16
+/** A read of the index that fails within this time is repeated. */
+const REPEAT_MS = 2000
 
 interface ReadIndex {
   readonly index: Index
@@ -45,10 +50,11 @@ interface ReadIndex {
   readonly hasOtherSecrets?: boolean
 }
 
-/** Runs between the parts of a long job. It may write the index, and must begin no upload. */
+/** Runs between the parts of an upload. It may write the index, and must begin no upload. */
 export type BetweenParts = () => Promise<void>
 
 interface UploadJob extends Omit<Layer, 'bytes'> {
+  readonly purpose: Purpose
   readonly compressed: Chunks
   readonly betweenParts?: BetweenParts | undefined
   isObsolete(index: Index): boolean
@@ -59,18 +65,38 @@ interface UploadJob extends Omit<Layer, 'bytes'> {
 export class BackupObjects {
   /** The most bytes of one backup, compressed. */
   readonly maxBytes: number
+  readonly reader: PartReader
+  readonly garbage: Garbage
+  readonly room: Room
   readonly #store: EncryptedStore
   readonly #hedged: HedgedStore
-  readonly #clock: Pick<Clock, 'wall'>
+  readonly #clock: Pick<Clock, 'wall' | 'now' | 'schedule'>
   readonly #partBytes: number
   #last: ReadIndex | undefined
+  /** The id that this peer's upload in flight has. */
+  #ownId: number | undefined
+  /** The uploads of one peer run one after the other, or they would displace each other. */
+  #queue: Promise<unknown> = Promise.resolve()
 
-  constructor(store: EncryptedStore, clock: Pick<Clock, 'wall' | 'now' | 'schedule'>) {
+  constructor(store: EncryptedStore, clock: Pick<Clock, 'wall' | 'now' | 'schedule'>, options: RoomOptions) {
     this.#store = store
     this.#hedged = new HedgedStore(store, clock)
     this.#clock = clock
     this.#partBytes = Math.min(store.maxBytes, PART_BYTES_MAX)
     this.maxBytes = OBJECTS_MAX * store.maxBytes
+    const readIndex = async (signal: AbortSignal) => (await this.read(signal))?.index
+    this.reader = new PartReader(store, this.#hedged, readIndex, this.#partBytes)
+    this.garbage = new Garbage(store, this.reader, clock)
+    this.room = new Room({
+      ...options,
+      store,
+      clock,
+      reader: this.reader,
+      garbage: this.garbage,
+      readIndex,
+      writeIndex: signal => this.update(index => index, signal),
+      endUnfinished: signal => this.#endUnfinished(signal),
+    })
   }
 
   /** The index that was last read or written. */
@@ -79,7 +105,7 @@ export class BackupObjects {
   }
 
   async read(signal: AbortSignal): Promise<ReadIndex | undefined> {
-    const object = await this.#store.read(INDEX, signal)
+    const object = await repeatRead(this.#clock, [0, 0], REPEAT_MS, signal, () => this.#store.read(INDEX, signal))
     this.#last = object && {
       index: decodeIndex(object.data),
       version: object.version,
@@ -95,7 +121,7 @@ export class BackupObjects {
       const changed = read && change(read.index)
       if (changed === undefined && attempt > 0) return undefined
       if (read === undefined || changed === undefined) continue
-      const kept = withinRoom(changed, each => this.#fits(each))
+      const kept = withinRoom(this.room.withoutDropped(changed), each => this.#fits(each))
       const garbage = [...kept.garbage, ...unlistedIn(changed, read.index), ...unlistedIn(kept, changed)]
       const written = await this.#write({ ...kept, garbage }, read.version, signal)
       if (written !== undefined) return written.index
@@ -107,7 +133,52 @@ export class BackupObjects {
    * Resolves with the new index, or with undefined if the job is obsolete. It replaces a damaged index.
    * Rejects with DATA_TOO_LARGE above `maxBytes`, and with STORE_FAILED if another uploader has displaced it.
    */
-  async upload(job: UploadJob, signal: AbortSignal): Promise<Index | undefined> {
+  upload(job: UploadJob, signal: AbortSignal): Promise<Index | undefined> {
+    return this.#queued(async () => {
+      try {
+        return await this.#upload(job, signal).finally(() => {
+          this.#ownId = undefined
+        })
+      } catch (error) {
+        // The parts of this upload must not keep the store full.
+        await this.room.free(error, 'copy', signal)
+        throw error
+      }
+    })
+  }
+
+  async encryptAgain(upload: Upload, signal: AbortSignal): Promise<void> {
+    for (let number = 0; number < upload.parts; number++) {
+      const { data, version, hasOtherSecrets } = await this.reader.read(upload, number, signal)
+      if (
+        hasOtherSecrets &&
+        (await this.#hedged.write(partName(upload.id, number), data, version, signal)) === undefined
+      )
+        throw contended()
+    }
+  }
+
+  /** Deletes the garbage and an unfinished upload, or rejects. It writes the index, so that gets the current secrets. */
+  async collectGarbage(signal: AbortSignal): Promise<void> {
+    await this.#queued(() => this.#endUnfinished(signal))
+    await this.deleteGarbage(signal)
+    await this.update(index => index, signal)
+  }
+
+  /** Deletes the garbage that the last index lists, or rejects. */
+  async deleteGarbage(signal: AbortSignal): Promise<void> {
+    await this.garbage.sweep(this.last ? dueIn(this.last) : [], signal, 0)
+    if (this.garbage.failure !== undefined) throw this.garbage.failure
+  }
+
+  #queued<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#queue.then(work)
+    this.#queue = Promise.allSettled([result])
+    return result
+  }
+
+  async #upload(job: UploadJob, signal: AbortSignal): Promise<Index | undefined> {
+    const withRoom = <T>(write: () => Promise<T>) => this.room.retrying(job.purpose, signal, write)
     const [secretsId, hash] = [this.#store.secretsId, createHash('sha256')]
     let claim: Index | undefined
     let [parts, bytes] = [0, 0]
@@ -118,64 +189,28 @@ export class BackupObjects {
         throw new ZooKeeperError('DATA_TOO_LARGE', message)
       }
       if (claim === undefined) {
-        claim = await this.#claim(job, part, signal)
+        claim = await withRoom(() => this.#claim(job, part, signal))
         if (claim === undefined) return undefined
+        this.#ownId = claim.nextId
       } else {
         await job.betweenParts?.()
-        if (!(await this.#append(claim.nextId, parts, part, signal)))
-          return this.#giveUp({ id: claim.nextId, parts }, job, signal)
+        const own = { id: claim.nextId, parts }
+        const isAppended = await withRoom(() => this.#append(own.id, parts, part, signal)).catch(async error => {
+          // A full disk takes no index that lists them as garbage. Part 0 stays, so the id is not used again.
+          if (isLackOfRoom(error)) await Promise.allSettled([this.garbage.delete(own, signal, 1)])
+          throw error
+        })
+        if (!isAppended) return this.#giveUp(own, job, signal)
       }
       hash.update(part)
       parts += 1
     }
     const id = claim!.nextId
     const upload = { id, parts, zxid: job.zxid, time: job.time, bytes, sha256: hash.digest('hex'), secretsId }
-    const commit = (index: Index) =>
-      index.nextId === id ? job.add({ ...withoutGarbage(index, dueIn(claim!)), nextId: id + 1 }, upload) : undefined
-    const index = (await this.update(commit, signal)) ?? this.last
+    const commit = (index: Index) => (index.nextId === id ? job.add({ ...index, nextId: id + 1 }, upload) : undefined)
+    const index = (await withRoom(() => this.update(commit, signal))) ?? this.last
     const isCommitted = index && uploadsIn(index).some(each => each.id === id && each.sha256 === upload.sha256)
     return isCommitted ? index : this.#giveUp(upload, job, signal)
-  }
-
-  /** The bytes before their compression. Throws STORE_DAMAGED. */
-  async *download(upload: Upload, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    try {
-      yield* fromParts(this.#verifiedParts(upload, signal))
-    } catch (error) {
-      // Only zlib throws another kind of error.
-      throw error instanceof ZooKeeperError ? error : damaged(upload, 'its parts do not belong together')
-    }
-  }
-
-  async encryptAgain(upload: Upload, signal: AbortSignal, betweenParts?: BetweenParts): Promise<void> {
-    for (let number = 0; number < upload.parts; number++) {
-      const { data, version, hasOtherSecrets } = await this.#readPart(upload, number, signal)
-      if (!hasOtherSecrets) continue
-      if ((await this.#hedged.write(partName(upload.id, number), data, version, signal)) === undefined)
-        throw contended()
-      await betweenParts?.()
-    }
-  }
-
-  /** Deletes the garbage and an unfinished upload. It writes the index, so that gets the current secrets. */
-  async collectGarbage(signal: AbortSignal): Promise<void> {
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const read = await this.read(signal)
-      if (read === undefined) return
-      const { index, version } = read
-      await this.delete(dueIn(index), signal)
-      if (await this.#has(index.nextId, 0, signal)) await this.#displace(read, signal)
-      else if (await this.#write({ ...index, garbage: waitingIn(index) }, version, signal)) return
-    }
-    throw contended()
-  }
-
-  async delete(garbage: readonly Parts[], signal: AbortSignal): Promise<void> {
-    for (const { id, parts, mayHaveMore } of garbage) {
-      const end = mayHaveMore ? await this.#firstMissing(id, parts, signal) : parts
-      // The last part goes first, so an interruption leaves no gap.
-      for (let number = end - 1; number >= 0; number--) await this.#store.delete(partName(id, number), signal)
-    }
   }
 
   /** The store has room for three of the largest backups, and the next upload may need one. */
@@ -192,8 +227,18 @@ export class BackupObjects {
       if (read === undefined) continue
       const { index } = read
       if (job.isObsolete(index)) return undefined
-      await this.delete(dueIn(index), signal)
+      await this.garbage.sweepBriefly(dueIn(index), signal)
       if ((await this.#hedged.write(partName(index.nextId, 0), part, undefined, signal)) !== undefined) return index
+      await this.#displace(read, signal)
+    }
+    throw contended()
+  }
+
+  async #endUnfinished(signal: AbortSignal): Promise<void> {
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      const read = await this.read(signal)
+      if (read === undefined || read.index.nextId === this.#ownId) return
+      if (!(await this.#hedged.has(partName(read.index.nextId, 0), this.#partBytes, signal))) return
       await this.#displace(read, signal)
     }
     throw contended()
@@ -202,9 +247,11 @@ export class BackupObjects {
   /** Ends the upload that owns the next id, unless the index has changed. */
   async #displace({ index, version }: ReadIndex, signal: AbortSignal): Promise<void> {
     const id = index.nextId
+    // Their deletion counts the parts again, and reports a failure.
+    const found = await this.reader.firstMissing(id, 1, signal).catch(() => 1)
     // The write of one more part may be in flight.
-    const displaced = { id, parts: (await this.#firstMissing(id, 1, signal)) + 1, mayHaveMore: true }
-    const garbage = [...waitingIn(index), displaced, { ...displaced, dueAt: id + LATE_UPLOADS }]
+    const displaced = { id, parts: found + 1, mayHaveMore: true }
+    const garbage = [...index.garbage, displaced, { ...displaced, dueAt: id + LATE_UPLOADS }]
     await this.#write({ ...index, nextId: id + 1, garbage }, version, signal)
   }
 
@@ -216,39 +263,10 @@ export class BackupObjects {
 
   async #giveUp(own: Parts, job: UploadJob, signal: AbortSignal): Promise<undefined> {
     const index = (await this.read(signal))?.index
-    if (index === undefined || (index.nextId !== own.id && !isListed(index, own.id))) await this.delete([own], signal)
+    if (index === undefined || (index.nextId !== own.id && !isListed(index, own.id)))
+      await Promise.allSettled([this.garbage.delete(own, signal)])
     if (index !== undefined && job.isObsolete(index)) return undefined
     throw contended()
-  }
-
-  async *#verifiedParts(upload: Upload, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    const hash = createHash('sha256')
-    for (let number = 0; number < upload.parts; number++) {
-      const { data } = await this.#readPart(upload, number, signal)
-      hash.update(data)
-      if (number === upload.parts - 1 && hash.digest('hex') !== upload.sha256)
-        throw damaged(upload, 'its parts do not belong together')
-      yield data
-    }
-  }
-
-  async #readPart(upload: Upload, number: number, signal: AbortSignal) {
-    const name = partName(upload.id, number)
-    const part = await this.#hedged.read(name, upload.bytes / upload.parts, signal)
-    if (part !== undefined) return part
-    const read = await this.read(signal)
-    if (read !== undefined && isListed(read.index, upload.id)) throw damaged(upload, `"${name}" is missing`)
-    throw new ZooKeeperError('STORE_FAILED', 'later backups have replaced this one while it was read. Try again')
-  }
-
-  async #firstMissing(id: number, from: number, signal: AbortSignal): Promise<number> {
-    let number = from
-    while (await this.#has(id, number, signal)) number += 1
-    return number
-  }
-
-  #has(id: number, number: number, signal: AbortSignal): Promise<boolean> {
-    return this.#hedged.has(partName(id, number), this.#partBytes, signal)
   }
 
   /** Undefined if another uploader has created the index at the same time. */
@@ -265,26 +283,17 @@ export class BackupObjects {
     return this.#write({ nextId: Math.floor(this.#clock.wall()), garbage: [] }, expected, signal)
   }
 
-  async #write(index: Index, expected: string | undefined, signal: AbortSignal): Promise<ReadIndex | undefined> {
+  async #write(given: Index, expected: string | undefined, signal: AbortSignal): Promise<ReadIndex | undefined> {
+    const index = { ...given, garbage: this.garbage.remaining(given.garbage) }
     const { data, format } = encodeIndex(index)
+    // Garbage that cannot be deleted must not crowd out the backup.
+    if (data.length > this.#store.maxBytes && index.garbage.length > 0)
+      return this.#write({ ...index, garbage: index.garbage.slice(1) }, expected, signal)
     const version = await this.#hedged.write(INDEX, data, expected, signal, format)
     if (version === undefined) return undefined
     this.#last = { index, version }
     return this.#last
   }
-}
-
-export function partName(id: number, number: number): string {
-  return `${INDEX}-${id}-${number}`
-}
-
-function withoutGarbage(index: Index, deleted: readonly Parts[]): Index {
-  const stays = ({ id, dueAt }: Parts) => !deleted.some(each => each.id === id && each.dueAt === dueAt)
-  return { ...index, garbage: index.garbage.filter(stays) }
-}
-
-function damaged({ zxid }: Upload, why: string): ZooKeeperError {
-  return new ZooKeeperError('STORE_DAMAGED', `the backup of ${formatZxid(zxid)} in the store is damaged: ${why}`)
 }
 
 function contended(): ZooKeeperError {

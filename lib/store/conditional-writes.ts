@@ -5,7 +5,8 @@
  * - If many processes use up the rate limit of `check`, each moves to a random object `check-N`.
  */
 import { randomBytes, randomInt } from 'node:crypto'
-import { hasCode, ZooKeeperError } from '../model/errors.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../model/errors.js'
+import type { Logger } from '../platform/logger.js'
 import type { Store } from './store.js'
 import { type CallLimits, callStore } from './store-call.js'
 import { HttpError } from './throttle.js'
@@ -13,6 +14,10 @@ import { HttpError } from './throttle.js'
 const SHARED = 'check'
 const SPARE_OBJECTS = 32
 const NOT_IMPLEMENTED = 501
+
+interface CheckOptions extends CallLimits {
+  readonly logger?: Pick<Logger, 'warn'>
+}
 
 interface Progress {
   readonly object: string
@@ -24,10 +29,10 @@ interface Progress {
 const interrupted = new WeakMap<Store, Progress>()
 
 /**
- * Takes six calls, and needs every permission that a member needs for objects.
+ * Takes six calls, and tries every permission that a member needs for objects. A failed delete is only logged.
  * Rejects with BAD_OPTIONS if the store is unfit, and with STORE_FAILED if it does not answer or refuses.
  */
-export async function checkConditionalWrites(store: Store, limits: CallLimits): Promise<void> {
+export async function checkConditionalWrites(store: Store, limits: CheckOptions): Promise<void> {
   const progress = interrupted.get(store) ?? { object: SHARED, step: 0 }
   const isResumed = progress.old !== undefined
   interrupted.delete(store)
@@ -47,7 +52,7 @@ export async function checkConditionalWrites(store: Store, limits: CallLimits): 
   }
 }
 
-async function runSteps(store: Store, limits: CallLimits, progress: Progress): Promise<void> {
+async function runSteps(store: Store, limits: CheckOptions, progress: Progress): Promise<void> {
   const [present, absent] = [progress.object, `${progress.object}-absent`]
   const read = async () =>
     (await callStore(`read "${present}"`, limits, signal => store.read(present, signal)))?.version
@@ -67,7 +72,11 @@ async function runSteps(store: Store, limits: CallLimits, progress: Progress): P
     },
     () => mustRefuse(present, old, 'expects an old version'),
     () => mustRefuse(present, undefined, 'expects no object where there is one'),
-    () => callStore(`delete "${absent}"`, limits, signal => store.delete(absent, signal)),
+    () =>
+      callStore(`delete "${absent}"`, limits, signal => store.delete(absent, signal)).catch(error => {
+        if (!hasCode(error, 'STORE_FAILED')) throw error
+        limits.logger?.warn(`${reasonIn(error)}. Until deletes work, old backups stay in the store`)
+      }),
     () => mustRefuse(absent, old, 'expects a version of a missing object'),
   ]
   for (; progress.step < steps.length; progress.step++) await steps[progress.step]!()

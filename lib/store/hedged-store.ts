@@ -1,11 +1,13 @@
 /**
  * The calls of an upload, as hedged requests: a call that is overdue is sent again, and the first answer counts.
  * So a lost request costs seconds, and a slow one still gets its whole timeout. Of equal conditional writes, at most
- * one takes effect.
+ * one takes effect. A read that fails is repeated, because one error would end a job of many requests.
  */
+import { hasCode } from '../model/errors.js'
 import type { Clock } from '../platform/clock.js'
-import { within } from '../platform/waits.js'
+import { pause, within } from '../platform/waits.js'
 import type { DecryptedObject, EncryptedStore } from './encrypted-store.js'
+import { statusOf } from './room/lack-of-room.js'
 
 /** It outlasts a usual Retry-After. */
 const TIMEOUT_MS = 30_000
@@ -15,6 +17,8 @@ const OVERDUE_MS = 2500
 const LARGE_BYTES = 64 * 1024
 /** No store is expected to be faster. If it slows down, early repeats of a large part would congest the link. */
 const MS_PER_BYTE_MIN = 1 / 512
+/** Before each repeat of a read. */
+const PAUSES_MS = [0, 100, 400, 1000]
 
 export class HedgedStore {
   readonly #store: EncryptedStore
@@ -28,7 +32,9 @@ export class HedgedStore {
 
   /** @param bytes about the size of the object */
   read(name: string, bytes: number, signal: AbortSignal): Promise<DecryptedObject | undefined> {
-    return this.#hedge(bytes, signal, inner => this.#store.read(name, inner))
+    return repeatRead(this.#clock, PAUSES_MS, TIMEOUT_MS, signal, () =>
+      this.#hedge(bytes, signal, inner => this.#store.read(name, inner)),
+    )
   }
 
   has(name: string, bytes: number, signal: AbortSignal): Promise<boolean> {
@@ -69,4 +75,24 @@ export class HedgedStore {
       })
     return within(clock, undefined, signal, race).finally(() => cancel?.())
   }
+}
+
+/** Repeats a read after each of the pauses, unless the store has refused it or `withinMs` have passed. */
+export async function repeatRead<T>(
+  clock: Pick<Clock, 'now' | 'schedule'>,
+  pausesMs: readonly number[],
+  withinMs: number,
+  signal: AbortSignal,
+  read: () => Promise<T>,
+): Promise<T> {
+  const limit = clock.now() + withinMs
+  for (const ms of pausesMs) {
+    try {
+      return await read()
+    } catch (error) {
+      if (!hasCode(error, 'STORE_FAILED') || (statusOf(error) ?? 500) < 500 || clock.now() >= limit) throw error
+    }
+    if (ms > 0) await pause(clock, ms, signal)
+  }
+  return read()
 }

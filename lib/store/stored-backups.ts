@@ -5,20 +5,21 @@
  * - Changes are added only to the layer from which they were taken, in a backup of the same ensemble.
  */
 import { hasCode, ZooKeeperError } from '../model/errors.js'
-import { isAfter, sameZxid, type Zxid } from '../model/zxid.js'
+import { compareZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
 import type { Clock } from '../platform/clock.js'
 import {
   BACKUP_KINDS,
   bytesOf,
-  dueIn,
   type Entry,
   hasChanges,
   type Index,
-  isListed,
   type Layer,
+  lacksRoomForBase,
   layersOf,
   mapOlder,
   olderIn,
+  partName,
+  partsIn,
   type Upload,
   uploadsIn,
   uploadsOf,
@@ -27,8 +28,16 @@ import {
 import { BackupObjects, type BetweenParts } from './backup-objects.js'
 import { type Chunks, compress, fromParts } from './backup-parts.js'
 import type { EncryptedStore } from './encrypted-store.js'
+import { ReplacedError } from './part-reader.js'
+import { isLackOfRoom } from './room/lack-of-room.js'
+import type { RoomOptions } from './room/room.js'
 
 const INLINE_BYTES_MAX = 256 * 1024
+/** The index must hold this twice, because the former backup keeps its inline changes for a while. */
+const FALLBACK_BYTES_MAX = 512 * 1024
+/** A full store is asked this seldom to take the inline changes of an older backup. */
+const INLINE_STAYS_MS = 60_000
+const FETCH_ATTEMPTS = 16
 
 export interface BackupOrigin {
   readonly zxid: Zxid
@@ -41,6 +50,8 @@ export interface StoredBackup extends BackupOrigin, Layer {}
 export interface LayeredBackup extends StoredBackup {
   /** The base, and the changes that are not in the index. New changes can follow any of them. */
   readonly uploads: readonly Layer[]
+  /** The number of objects that hold them. */
+  readonly parts: number
   /** Release 0.4 cannot read it. */
   readonly hasChanges: boolean
 }
@@ -71,18 +82,42 @@ export class StoredBackups {
   readonly maxBytes: number
   /** The most bytes for `addInline`. */
   readonly inlineBytesMax: number
+  /** The same, if the store takes no further part. */
+  readonly fallbackBytesMax: number
   readonly #store: Pick<EncryptedStore, 'secretsId'>
   readonly #objects: BackupObjects
-  readonly #clock: Pick<Clock, 'wall'>
+  readonly #clock: Pick<Clock, 'wall' | 'now'>
   readonly #makesCopies: boolean
+  #inlineStaysUntil = Number.NEGATIVE_INFINITY
 
-  constructor(store: EncryptedStore, clock: Pick<Clock, 'wall' | 'now' | 'schedule'>, { makesCopies = false } = {}) {
+  constructor(
+    store: EncryptedStore,
+    clock: Pick<Clock, 'wall' | 'now' | 'schedule'>,
+    { makesCopies = false, ...room }: { makesCopies?: boolean } & RoomOptions = {},
+  ) {
     this.#store = store
-    this.#objects = new BackupObjects(store, clock)
+    this.#objects = new BackupObjects(store, clock, room)
     this.#clock = clock
     this.#makesCopies = makesCopies
     this.maxBytes = this.#objects.maxBytes
     this.inlineBytesMax = Math.min(INLINE_BYTES_MAX, Math.floor(store.maxBytes / 8))
+    this.fallbackBytesMax = Math.min(FALLBACK_BYTES_MAX, Math.floor(store.maxBytes / 3))
+  }
+
+  /** An older backup was given up for lack of room within the last hour. */
+  get isShortOfRoom(): boolean {
+    return this.#objects.room.isShort
+  }
+
+  /** As the function of backup-index.ts, for the last index. */
+  get lacksRoomForBase(): boolean {
+    const { last } = this.#objects
+    return last !== undefined && lacksRoomForBase(last)
+  }
+
+  /** Frees some room if a full store has refused another object with this error. It never rejects. */
+  makeRoom(error: unknown, signal: AbortSignal): Promise<boolean> {
+    return this.#objects.room.free(error, 'other', signal)
   }
 
   /** Undefined only if the store has no backup. It reads no part. */
@@ -115,7 +150,7 @@ export class StoredBackups {
       return { ...this.#withLatest(index, next), former: latest }
     }
     const job = { zxid, time, compressed: compress(chunks, appendix), betweenParts, isObsolete, add }
-    return latestIn(await this.#objects.upload(job, signal))
+    return latestIn(await this.#objects.upload({ ...job, purpose: 'base' }, signal))
   }
 
   /** Uploads changes. Resolves with undefined if the latest backup is later, or lacks the upload that they follow. */
@@ -126,7 +161,7 @@ export class StoredBackups {
       return entry && this.#withLatest(index, withUpload(entry, upload))
     }
     const job = { zxid: changes.zxid, time: this.#clock.wall(), compressed: [changes.compressed], isObsolete, add }
-    return latestIn(await this.#objects.upload(job, signal))
+    return latestIn(await this.#objects.upload({ ...job, purpose: 'changes' }, signal))
   }
 
   /** As `addChanges`, by one write of the index. */
@@ -137,7 +172,7 @@ export class StoredBackups {
       const entry = followedBy(changes, index)
       return entry && this.#withLatest(index, { ...entry, inline })
     }
-    return latestIn(await this.#objects.update(add, signal))
+    return latestIn(await this.#objects.room.retrying('changes', signal, () => this.#objects.update(add, signal)))
   }
 
   /**
@@ -145,60 +180,110 @@ export class StoredBackups {
    * throw STORE_DAMAGED. Rejects with NO_NODE if there is no such backup.
    */
   async download(which: BackupChoice, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>[]> {
-    const entry = choose((await this.#objects.read(signal))?.index, which)
-    const readers = uploadsOf(entry).map(upload => () => this.#objects.download(upload, signal))
-    const { inline } = entry
-    if (inline !== undefined) readers.push(() => fromParts([Buffer.from(inline.data, 'base64')]))
-    return readers.map(read => ({ [Symbol.asyncIterator]: read }))
+    return this.#layersOf(choose((await this.#objects.read(signal))?.index, which), signal)
   }
 
-  /** Reads each part of all backups and copies. Rejects with STORE_DAMAGED or STORE_SECRET_WRONG. */
-  async verify(signal: AbortSignal): Promise<void> {
+  /** As `download`, for each backup but the latest, newest first. */
+  async downloadOlder(signal: AbortSignal): Promise<AsyncIterable<Uint8Array>[][]> {
+    const older = olderIn((await this.#objects.read(signal))?.index ?? {})
+    older.sort((one, other) => compareZxid(summaryOf(other).zxid, summaryOf(one).zxid))
+    return older.map(entry => this.#layersOf(entry, signal))
+  }
+
+  /**
+   * As `download`, beside a leader that replaces uploads. It first reads all parts into memory, and follows the index
+   * until it has a backup that is at least as new as that at its start.
+   */
+  async fetch(which: BackupChoice, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>[]> {
+    const fetched = new Map<string, Uint8Array>()
+    let wanted: Zxid | undefined
+    for (let attempt = 0; attempt < FETCH_ATTEMPTS; attempt++) {
+      const entry = choose((await this.#objects.read(signal))?.index, which)
+      const uploads = uploadsOf(entry)
+      wanted ??= summaryOf(entry).zxid
+      const names = new Set(
+        uploads.flatMap(({ id, parts }) => Array.from({ length: parts }, (_, at) => partName(id, at))),
+      )
+      for (const name of fetched.keys()) if (!names.has(name)) fetched.delete(name)
+      const replaced = await this.#objects.reader.fetch(uploads, fetched, signal)
+      const layers = this.#layersOf(entry, signal, fetched)
+      if (replaced.size === 0) return layers
+      const whole = uploads.findIndex(each => replaced.has(each))
+      if (whole > 0 && !isAfter(wanted, uploads[whole - 1]!.zxid)) return layers.slice(0, whole)
+    }
+    throw new ReplacedError()
+  }
+
+  /** Reads each part of these backups. Rejects with STORE_DAMAGED or STORE_SECRET_WRONG. */
+  async verify(signal: AbortSignal, which: 'all' | 'latest' = 'all'): Promise<void> {
+    const chosenIn = (index: Index | undefined) => (index && which === 'all' ? uploadsIn(index) : latestUploads(index))
     const read = await this.#objects.read(signal)
-    for (const upload of read ? uploadsIn(read.index) : []) {
+    for (const upload of chosenIn(read?.index)) {
       try {
-        for await (const _ of this.#objects.download(upload, signal));
+        for await (const _ of this.#objects.reader.download(upload, signal));
       } catch (error) {
         // A leader may have replaced it meanwhile.
-        if (isListed(this.#objects.last ?? read!.index, upload.id)) throw error
+        if (chosenIn(this.#objects.last ?? read!.index).some(({ id }) => id === upload.id)) throw error
       }
     }
   }
 
+  /** Rejects with STORE_DAMAGED if the latest backup lacks a part. The copies that need that part are dropped. */
+  async requireParts(signal: AbortSignal): Promise<void> {
+    const missing = await this.#objects.reader.findMissing(latestUploads(this.#objects.last), signal)
+    if (missing === undefined) return
+    const isNeeded = latestUploads((await this.#objects.read(signal))?.index).some(({ id }) => id === missing.upload.id)
+    if (!isNeeded) return
+    this.#objects.room.drop(missing.upload)
+    throw missing.error
+  }
+
   /**
    * Keeps the index small: the inline changes of one older backup become an upload. Without `makesCopies`, it deletes
-   * the copies. It takes no request if the last index needs neither.
+   * the copies. It repeats failed deletes. It takes no request if the last index needs none of these.
    */
   async maintain(signal: AbortSignal): Promise<void> {
     if (!this.#makesCopies && olderIn(this.#objects.last ?? {}).some(({ keptAt }) => keptAt !== undefined)) {
       await this.#objects.update(index => ({ ...index, hourly: undefined, daily: undefined }), signal)
       await this.#objects.collectGarbage(signal)
     }
+    await this.#uploadOlderInline(signal).catch(error => {
+      if (!isLackOfRoom(error)) throw error
+      this.#inlineStaysUntil = this.#clock.now() + INLINE_STAYS_MS
+    })
+    if (this.#objects.garbage.failure !== undefined) await this.#objects.deleteGarbage(signal)
+  }
+
+  async #uploadOlderInline(signal: AbortSignal): Promise<void> {
     const inline = olderIn(this.#objects.last ?? {}).find(entry => entry.inline)?.inline
-    if (inline === undefined) return
+    if (inline === undefined || this.#clock.now() < this.#inlineStaysUntil) return
     const hasIt = (entry: Entry) => entry.inline?.data === inline.data
     const isObsolete = (index: Index) => !olderIn(index).some(hasIt)
     const add = (index: Index, upload: Upload) =>
       isObsolete(index) ? undefined : mapOlder(index, entry => (hasIt(entry) ? withUpload(entry, upload) : entry))
-    await this.#objects.upload({ ...inline, compressed: [Buffer.from(inline.data, 'base64')], isObsolete, add }, signal)
+    await this.#objects.upload(
+      { ...inline, purpose: 'copy', compressed: [Buffer.from(inline.data, 'base64')], isObsolete, add },
+      signal,
+    )
   }
 
   /**
    * Writes again whatever has other secrets than the current ones, and deletes what no backup needs.
    * Resolves with the errors of older backups. A damaged one is deleted. One of an unknown secret stays as it is.
    */
-  async encryptAgain(signal: AbortSignal, betweenParts?: BetweenParts): Promise<unknown[]> {
+  async encryptAgain(signal: AbortSignal): Promise<unknown[]> {
     const { secretsId } = this.#store
     const read = await this.#objects.read(signal)
     if (read === undefined) return []
     const stale = uploadsIn(read.index).filter(each => each.secretsId !== secretsId)
     if (stale.length === 0 && !read.hasOtherSecrets) {
-      await this.#objects.delete(dueIn(read.index), signal)
+      await this.#objects.deleteGarbage(signal)
       return []
     }
     const errors = new Map<number, unknown>()
     for (const upload of stale)
-      await this.#objects.encryptAgain(upload, signal, betweenParts).catch(error => {
+      await this.#objects.encryptAgain(upload, signal).catch(error => {
+        if (error instanceof ReplacedError) return
         if (!isUnreadable(error) || uploadsOf(read.index.latest!).some(({ id }) => id === upload.id)) throw error
         errors.set(upload.id, error)
       })
@@ -213,8 +298,15 @@ export class StoredBackups {
     return [...errors.values()]
   }
 
+  #layersOf(entry: Entry, signal: AbortSignal, fetched?: ReadonlyMap<string, Uint8Array>): AsyncIterable<Uint8Array>[] {
+    const readers = uploadsOf(entry).map(upload => () => this.#objects.reader.download(upload, signal, fetched))
+    const { inline } = entry
+    if (inline !== undefined) readers.push(() => fromParts([Buffer.from(inline.data, 'base64')]))
+    return readers.map(read => ({ [Symbol.asyncIterator]: read }))
+  }
+
   #withLatest(index: Index, latest: Entry): Index {
-    return { ...(this.#makesCopies ? withCopies(index, this.#clock.wall()) : index), latest }
+    return { ...(this.#makesCopies && !this.isShortOfRoom ? withCopies(index, this.#clock.wall()) : index), latest }
   }
 }
 
@@ -227,11 +319,23 @@ function summaryOf(entry: Entry): LayeredBackup {
   const layers = layersOf(entry)
   const { zxid, time } = layers.at(-1)!
   const uploads = uploadsOf(entry).map(({ zxid, time, bytes }) => ({ zxid, time, bytes }))
-  return { zxid, bootstrapId: entry.bootstrapId, time, bytes: bytesOf(layers), uploads, hasChanges: hasChanges(entry) }
+  return {
+    zxid,
+    bootstrapId: entry.bootstrapId,
+    time,
+    bytes: bytesOf(layers),
+    uploads,
+    parts: partsIn(uploadsOf(entry)),
+    hasChanges: hasChanges(entry),
+  }
 }
 
 function latestIn(index: Index | undefined): LayeredBackup | undefined {
   return index?.latest && summaryOf(index.latest)
+}
+
+function latestUploads(index: Index | undefined): Upload[] {
+  return index?.latest ? uploadsOf(index.latest) : []
 }
 
 function hasLater({ latest }: Index, zxid: Zxid): boolean {

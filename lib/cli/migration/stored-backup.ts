@@ -27,7 +27,7 @@ export async function* storedBackup(
   try {
     const { salvage } = call.flags
     const layers = await (salvage === undefined
-      ? backups.download(which, call.signal)
+      ? backups.fetch(which, call.signal)
       : salvageLayers(call, objects, salvage))
     return yield* copyBackup(mergeLayers(layers), secret)
   } finally {

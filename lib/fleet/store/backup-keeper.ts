@@ -10,31 +10,38 @@ import type { Member } from '../../model/members/ensemble-config.js'
 import type { Zxid } from '../../model/zxid.js'
 import { waitFor } from '../../platform/waits.js'
 import type { BetweenParts } from '../../store/backup-objects.js'
-import { isUnreadable } from '../../store/stored-backups.js'
+import { isLackOfRoom } from '../../store/room/lack-of-room.js'
 import { readsChanges } from './record.js'
 import type { RecordKeeper } from './record-keeper.js'
 import { mayCompactBackup } from './store-permissions.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 import { compact } from './uploads/backup-layers.js'
+import { Upkeep } from './uploads/upkeep.js'
 import { hasOldMember, Uploader } from './uploads/uploader.js'
 
 /** Of `storeBackupMs`, this share passes between two backups. The rest is for the upload. */
 const PAUSE_SHARE = 0.6
-/** The latest backup is read back at this interval. */
-const VERIFY_EVERY_MS = 300_000
+/** After a base has failed, the next one waits this long while changes go on, or while the store is full. */
+const BASE_RETRY_MS = 5000
+/** At a stop, a backup with changes has to do after this many failed bases. */
+const LAST_BASE_ATTEMPTS = 3
 /** The etcd of Kubernetes keeps each write for minutes, and has a quota of 2 GiB. */
 const PACED_BYTES_PER_MS = 512
 /** A base of this size takes no longer than changes. */
 const SMALL_BYTES = 64 * 1024
+const GAVE_UP = 'the store was full within the last hour, so older backups were deleted, and no copies are made'
 
 export class BackupKeeper extends StoreTask {
   readonly #record: RecordKeeper
   readonly #waiting = new Set<() => void>()
   /** Undefined unless this peer leads and owns the store. */
   #uploader: Uploader | undefined
+  #upkeep: Upkeep | undefined
+  /** Why the last base has failed, until one succeeds. */
+  #baseError: unknown
+  #failedLastBases = 0
   /** When the store last had the whole tree. */
   #currentAt = 0
-  #verifyAt = 0
   /** The earliest times for the next changes and the next base. */
   #changesAt = 0
   #baseAt = 0
@@ -58,7 +65,7 @@ export class BackupKeeper extends StoreTask {
     const large = `the backup takes more than half of the ${maxBytes} bytes that the store allows`
     if (this.#lagMs > limitMs) return warningCause('backup-late', late)
     const baseBytes = this.#uploader.latest?.uploads[0]?.bytes ?? 0
-    return baseBytes > maxBytes / 2 ? warningCause('backup-late', large) : undefined
+    return baseBytes > maxBytes / 2 ? warningCause('backup-late', large) : (this.#baseWarning ?? this.#upkeep!.warning)
   }
 
   get readings(): BackupReadings | undefined {
@@ -94,25 +101,23 @@ export class BackupKeeper extends StoreTask {
 
   /** Uploads what the store lacks, as fast as it can. Call it when the core and the rounds have stopped. */
   async uploadChanges(signal: AbortSignal): Promise<void> {
-    const uploader = this.#ownUploader()
-    await uploader.readIndex(signal)
+    const uploader = await this.#lastUploader(signal)
     if (uploader.isBehind && (await uploader.uploadChanges(false, signal)) === undefined)
-      await uploader.uploadBase(signal)
+      await this.#uploadLastBase(uploader, signal)
   }
 
-  /** As `uploadChanges`, and leaves one base, from which release 0.4 can start. */
+  /** As `uploadChanges`, and leaves one base if the store takes it, from which release 0.4 can start. */
   async uploadRest(signal: AbortSignal): Promise<void> {
-    const uploader = this.#ownUploader()
-    await uploader.readIndex(signal)
+    const uploader = await this.#lastUploader(signal)
     // The process may be killed before a large base is complete.
     if (uploader.isBehind && (uploader.latest?.bytes ?? 0) > SMALL_BYTES) await uploader.uploadChanges(true, signal)
-    if (uploader.isBehind || uploader.mayHaveChanges) await uploader.uploadBase(signal)
+    if (uploader.isBehind || uploader.mayHaveChanges) await this.#uploadLastBase(uploader, signal)
   }
 
   /** Encrypts the backups again after a change of the secrets, and logs when the whole store has them. */
-  async encrypt(signal: AbortSignal, betweenParts?: BetweenParts): Promise<void> {
+  async encrypt(signal: AbortSignal): Promise<void> {
     const { host, store } = this.context
-    for (const error of await store.encryptBackups(signal, betweenParts)) {
+    for (const error of await store.encryptBackups(signal)) {
       const action = hasCode(error, 'STORE_DAMAGED') ? 'deletes' : 'keeps'
       this.warn(warningCause('store-damaged', `${reasonIn(error)}; the leader ${action} that older backup`))
     }
@@ -137,17 +142,26 @@ export class BackupKeeper extends StoreTask {
     this.#isQuiet = false
     // Each round reads the index, so a backup that is deleted or damaged is made again.
     await uploader.readIndex(signal)
+    await this.#upkeep!.look(this.#waiting.size > 0, signal)
     const isDue = uploader.isBehind || this.#blocksOldMember(uploader)
     if (isDue && !(await this.#upload(uploader, signal))) return Math.max(0, this.#baseAt - clock.now())
     this.#stored(began)
     this.#record.backedUp()
     // Its promotion may wait for this round.
     if (hasOldMember(this.context)) this.context.host.publish()
-    await this.#maintain(uploader, signal)
+    this.#upkeep!.begin(signal)
     this.#isBusy = false
     if (uploader.isBehind && (!isDue || uploader.isDamaged || this.#waiting.size > 0)) return 0
     this.#isQuiet = !isDue
     return Math.max(0, this.#currentAt + this.#pauseMs - clock.now())
+  }
+
+  get #baseWarning(): HealthCause | undefined {
+    const error = this.#baseError
+    const isShort = this.context.store.backups.isShortOfRoom
+    if (error === undefined) return isShort ? warningCause('store-full', GAVE_UP) : undefined
+    const message = `the leader cannot upload a new base of the backup: ${reasonIn(error)}`
+    return warningCause(isLackOfRoom(error) ? 'store-full' : 'store-unavailable', message)
   }
 
   get #pauseMs(): number {
@@ -177,7 +191,7 @@ export class BackupKeeper extends StoreTask {
     // A leader that closes needs its changed paths for the last upload.
     if (host.lifecycle.state !== 'running') return Number.POSITIVE_INFINITY
     this.#uploader?.close()
-    this.#uploader = undefined
+    this.#uploader = this.#upkeep = undefined
     if (this.#mustCompact && (await store.relationTo({}, host.core.status.appliedList, signal)) === 'own')
       await compact(store.backups, signal)
     return Number.POSITIVE_INFINITY
@@ -187,17 +201,47 @@ export class BackupKeeper extends StoreTask {
     const { host, options } = this.context
     if (this.#uploader?.epoch === host.core.status.epoch) return this.#uploader
     this.#uploader?.close()
-    this.#currentAt = this.#verifyAt = this.#baseAt = options.clock.now()
+    this.#currentAt = this.#baseAt = options.clock.now()
     this.#uploader = new Uploader(this.context, () => {
       if (!this.#isQuiet) return
       this.#isQuiet = false
       this.#currentAt = options.clock.now()
       this.wake()
     })
+    this.#baseError = undefined
+    this.#upkeep = new Upkeep(this.context, this.#uploader, {
+      encrypt: signal => this.encrypt(signal),
+      warn: cause => this.warn(cause),
+      damaged: () => {
+        this.#changesAt = 0
+        this.wake()
+      },
+    })
     return this.#uploader
   }
 
-  /** False if it takes a base, and the last one is too recent. */
+  async #lastUploader(signal: AbortSignal): Promise<Uploader> {
+    const uploader = this.#ownUploader()
+    await uploader.readIndex(signal)
+    await this.#upkeep!.lastLook(signal)
+    return uploader
+  }
+
+  async #uploadLastBase(uploader: Uploader, signal: AbortSignal): Promise<void> {
+    try {
+      await uploader.uploadBase(signal)
+    } catch (error) {
+      if (!hasCode(error, 'STORE_FAILED')) throw error
+      if (uploader.isBehind && !(await uploader.uploadIntoIndex(signal))) throw error
+      if (!isLackOfRoom(error) && ++this.#failedLastBases < LAST_BASE_ATTEMPTS) throw error
+      this.context.host.logger.warn(
+        'the store has all writes, but takes no new base. Before a start of release 0.4, run vivarium store --compact',
+        { error },
+      )
+    }
+  }
+
+  /** Resolves with false if a base is needed but not yet allowed. */
   async #upload(uploader: Uploader, signal: AbortSignal): Promise<boolean> {
     const { options, store } = this.context
     const { clock } = options
@@ -208,12 +252,27 @@ export class BackupKeeper extends StoreTask {
     if (changedBytes !== undefined) {
       this.#changesAt = began + pacedMs(changedBytes)
       this.#stored(began)
-      if (!allowsBase || !uploader.isBaseDue) return true
-    } else if (!allowsBase) return false
-    const bytes = await uploader.uploadBase(signal, this.#keepingUp(uploader, signal))
-    // A large tree takes at most half of the leader's time.
-    this.#baseAt = clock.now() + Math.max(clock.now() - began, pacedMs(bytes))
-    this.#verifyAt = began + VERIFY_EVERY_MS
+      if (!allowsBase || !(uploader.isBaseDue || this.#baseError)) return true
+    }
+    try {
+      if (allowsBase) {
+        const bytes = await uploader.uploadBase(signal, this.#keepingUp(uploader, signal))
+        // A large tree takes at most half of the leader's time.
+        this.#baseAt = clock.now() + Math.max(clock.now() - began, pacedMs(bytes))
+        this.#baseError = undefined
+        this.#upkeep!.uploadedBase(began)
+        return true
+      }
+    } catch (error) {
+      if (!hasCode(error, 'STORE_FAILED') || (changedBytes === undefined && !isLackOfRoom(error))) throw error
+      const isNews = this.#baseError === undefined
+      this.#baseAt = clock.now() + Math.max(clock.now() - began, BASE_RETRY_MS)
+      this.#baseError = error
+      if (isNews) this.warn(this.#baseWarning!)
+    }
+    if (changedBytes !== undefined) return true
+    if (!isLackOfRoom(this.#baseError)) return store.backups.isShortOfRoom && uploader.uploadInline(signal)
+    if (!(await uploader.uploadIntoIndex(signal))) throw this.#baseError
     return true
   }
 
@@ -222,13 +281,14 @@ export class BackupKeeper extends StoreTask {
     const { clock } = this.context.options
     const began = clock.now()
     if (began >= this.#currentAt + this.#pauseMs) {
+      await this.#upkeep!.look(this.#waiting.size > 0, signal)
       if (uploader.isBehind && !(await uploader.uploadInline(signal))) return Math.max(0, this.#changesAt - clock.now())
       this.#stored(began)
     }
     return Math.max(0, Math.min(this.#changesAt, this.#currentAt + this.#pauseMs) - clock.now())
   }
 
-  /** Lets small changes go out in time while a long job runs. */
+  /** Lets small changes go out in time during the upload of a base. */
   #keepingUp(uploader: Uploader, signal: AbortSignal): BetweenParts {
     let fits = true
     return async () => {
@@ -242,21 +302,5 @@ export class BackupKeeper extends StoreTask {
   #stored(at: number): void {
     this.#currentAt = Math.max(this.#currentAt, at)
     for (const check of this.#waiting) check()
-  }
-
-  async #maintain(uploader: Uploader, signal: AbortSignal): Promise<void> {
-    const { options, store } = this.context
-    const keepUp = this.#keepingUp(uploader, signal)
-    try {
-      await this.encrypt(signal, keepUp)
-      await store.backups.maintain(signal)
-      if (options.clock.now() < this.#verifyAt) return
-      for (const layer of await store.backups.download('latest', signal)) for await (const _ of layer) await keepUp()
-      this.#verifyAt = options.clock.now() + VERIFY_EVERY_MS
-    } catch (error) {
-      if (!isUnreadable(error)) throw error
-      this.warn(warningCause('store-damaged', `${reasonIn(error)}; the leader uploads it again`))
-      uploader.isDamaged = true
-    }
   }
 }

@@ -6,19 +6,19 @@
 import type { ResolvedPeerOptions } from '../../host/options/peer-options.js'
 import type { OpenStore } from '../../host/options/store-options.js'
 import { hasCode, reasonIn } from '../../model/errors.js'
-import { blockingCause, type HealthCause } from '../../model/health-causes.js'
+import { blockingCause, type HealthCause, warningCause } from '../../model/health-causes.js'
 import { invariant } from '../../model/invariant.js'
 import { bootstrapIdField, bootstrapIdOf } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { storeKeysOf } from '../../platform/auth/store-keys.js'
-import type { BetweenParts } from '../../store/backup-objects.js'
+import { guardLogger, type Logger } from '../../platform/logger.js'
 import { checkConditionalWrites } from '../../store/conditional-writes.js'
 import { type CallCounts, CountedStore } from '../../store/counted-store.js'
 import { DamagedObjectError, EncryptedStore } from '../../store/encrypted-store.js'
 import { knowsAbsence } from '../../store/lock-id.js'
 import type { ProcessState } from '../../store/store.js'
 import { type LayeredBackup, StoredBackups } from '../../store/stored-backups.js'
-import { Nonces } from './comparison/nonces.js'
+import { NONCE_OBJECTS, Nonces } from './comparison/nonces.js'
 import { withLosses } from './losses.js'
 import { probeStore } from './outages/store-probe.js'
 import { nodeOf } from './process-node.js'
@@ -67,6 +67,9 @@ export class FleetStore {
   onRecord: ((found: Found) => void) | undefined
   readonly #options: ResolvedPeerOptions
   readonly #openStore: OpenStore
+  readonly #logger: Logger
+  /** It may have to make room before the store is open. */
+  #unchecked: { readonly objects: EncryptedStore; readonly backups: StoredBackups } | undefined
   #adapter: CountedStore | undefined
   #opened: { readonly objects: EncryptedStore; readonly backups: StoredBackups; readonly nonces: Nonces } | undefined
   /** The record with the highest generation that this peer has seen. */
@@ -83,6 +86,8 @@ export class FleetStore {
   constructor(options: ResolvedPeerOptions, openStore: OpenStore) {
     this.#openStore = openStore
     this.#options = options
+    // The peer's own logger reports a failure.
+    this.#logger = guardLogger(options.logger, {}, () => {})
     this.leaseMs = options.store!.leaseMs
   }
 
@@ -129,7 +134,7 @@ export class FleetStore {
   /** Also rejects with BAD_OPTIONS, if the store is unfit or its client is missing. */
   async read(signal: AbortSignal): Promise<Found> {
     try {
-      this.#opened ??= await this.#open(signal)
+      this.#opened ??= await this.#open(signal).catch(error => this.#makeRoom(error, signal))
       const object = await this.#timed(this.#opened.objects.read(RECORD, signal))
       const record = object && decodeRecord(object.data)
       return this.#saw(object ? { record, version: object.version, hasOtherSecrets: object.hasOtherSecrets } : {})
@@ -156,7 +161,9 @@ export class FleetStore {
     const old = this.newestOf(content.list) ?? found.record
     const record = { ...withLosses(content, old, this.#options.clock.wall()), generation: this.#sentGeneration }
     const { secretsId } = this.objects
-    const version = await this.#timed(this.#opened!.objects.write(RECORD, encodeRecord(record), found.version, signal))
+    const version = await this.#timed(
+      this.#opened!.objects.write(RECORD, encodeRecord(record), found.version, signal),
+    ).catch(error => this.#makeRoom(error, signal))
     if (version === undefined) return undefined
     this.#recordSecretsId = secretsId
     this.#saw({ record, version })
@@ -196,10 +203,10 @@ export class FleetStore {
   }
 
   /** As `StoredBackups.encryptAgain`, if the secrets have changed since the last call. */
-  async encryptBackups(signal: AbortSignal, betweenParts?: BetweenParts): Promise<unknown[]> {
+  async encryptBackups(signal: AbortSignal): Promise<unknown[]> {
     const { secretsId } = this.#opened!.objects
     if (secretsId === this.#backupsSecretsId) return []
-    const errors = await this.backups.encryptAgain(signal, betweenParts)
+    const errors = await this.backups.encryptAgain(signal)
     this.#backupsSecretsId = secretsId
     this.#hasLockedBackup = errors.some(error => hasCode(error, 'STORE_SECRET_WRONG'))
     return errors
@@ -221,18 +228,37 @@ export class FleetStore {
   }
 
   async #open(signal: AbortSignal) {
-    const { clock, transport } = this.#options
-    const { store, secrets, keepsCopies } = this.#options.store!
+    const { clock } = this.#options
+    const { store } = this.#options.store!
     this.#adapter ??= new CountedStore(typeof store === 'string' ? await this.#openStore(store) : store)
-    const keys = secrets && storeKeysOf(secrets)
-    const objects = new EncryptedStore(this.#adapter, { clock, secrets: () => keys ?? transport!.storeKeys!()! })
-    await checkConditionalWrites(this.#adapter, { clock, signal })
+    this.#unchecked ??= this.#objectsIn(this.#adapter)
+    const { objects, backups } = this.#unchecked
+    await checkConditionalWrites(this.#adapter, { clock, signal, logger: this.#logger })
     // The store may have come back empty, and a fleet that runs then needs time to write its record again.
     if (this.#adapter.wasUnavailable()) this.failedAt = clock.now()
     this.process ??= processName(await objects.processes?.register(signal), this.leaseMs)
     this.node ??= await nodeOf(objects, this.process, this.#options.logger, signal)
-    const backups = new StoredBackups(objects, clock, { makesCopies: keepsCopies })
-    return { objects, backups, nonces: new Nonces(this.#adapter, this.#options) }
+    const nonces = new Nonces(this.#adapter, this.#options, (...given) => backups.makeRoom(...given))
+    return { objects, backups, nonces }
+  }
+
+  #objectsIn(adapter: CountedStore) {
+    const { clock, transport } = this.#options
+    const { secrets, keepsCopies } = this.#options.store!
+    const keys = secrets && storeKeysOf(secrets)
+    const objects = new EncryptedStore(adapter, { clock, secrets: () => keys ?? transport!.storeKeys!()! })
+    const gaveUp = (message: string): void => {
+      const { code, next } = warningCause('store-full', message)
+      this.#logger.warn(message, { health: code, next })
+    }
+    const backups = new StoredBackups(objects, clock, { makesCopies: keepsCopies, spareObjects: NONCE_OBJECTS, gaveUp })
+    return { objects, backups }
+  }
+
+  /** Rejects with the error. If the store is full, the caller's next attempt finds more room. */
+  async #makeRoom(error: unknown, signal: AbortSignal): Promise<never> {
+    await this.#unchecked?.backups.makeRoom(error, signal)
+    throw error
   }
 
   #saw(found: Found): Found {

@@ -4,12 +4,14 @@ import type { BackupHead } from '../../../host/backup/backup-records.js'
 import { entriesIn } from '../../../host/links/known-members.js'
 import { hasCode } from '../../../model/errors.js'
 import { bootstrapIdOf } from '../../../model/members/lineage.js'
-import { STORED_HISTORY_BYTES } from '../../../model/tree/history-piece.js'
+import { type HistoryImage, STORED_HISTORY_BYTES } from '../../../model/tree/history-piece.js'
 import { isAfter, ZERO, type Zxid } from '../../../model/zxid.js'
 import { chunksOfSorted } from '../../../storage/snapshot-chunks.js'
 import type { SnapshotReader } from '../../../storage/storage.js'
+import { bytesOf } from '../../../store/backup-index.js'
 import type { BetweenParts } from '../../../store/backup-objects.js'
 import { type Chunks, compress, concatenated } from '../../../store/backup-parts.js'
+import { isLackOfRoom } from '../../../store/room/lack-of-room.js'
 import type { Changes, LayeredBackup } from '../../../store/stored-backups.js'
 import { readsChanges } from '../record.js'
 import type { StoreContext } from '../store-task.js'
@@ -17,6 +19,9 @@ import { baseBytes, changesBytes } from './backup-layers.js'
 import { ChangedPaths } from './changed-paths.js'
 import { appendixOf } from './stored-history.js'
 import { isBaseDue, planUpload } from './upload-plan.js'
+
+/** After a base has fitted only without the znode history, uploads leave it out for this long. */
+const WITHOUT_HISTORY_MS = 3_600_000
 
 /** It serves one epoch, because a snapshot may replace the tree in the next. */
 export class Uploader {
@@ -31,7 +36,10 @@ export class Uploader {
   #hasOpenWrite = false
   #hasRead = false
   /** The tree is near the limit of the store, and comes first. */
-  #omitsHistory = false
+  #omitsHistoryUntil = Number.NEGATIVE_INFINITY
+  /** The last base that was begun has some znode history. */
+  #hasHistory = false
+  #hasWarnedOfHistory = false
 
   /** @param changed is called inside a step of the core */
   constructor(context: StoreContext, changed: () => void) {
@@ -52,7 +60,10 @@ export class Uploader {
   /** Valid after an upload. */
   get isBaseDue(): boolean {
     const [{ options, store }, { uploads }] = [this.#context, this.latest!]
-    return isBaseDue(uploads, options.clock.wall() - uploads[0]!.time, store.backups.maxBytes)
+    return (
+      store.backups.lacksRoomForBase ||
+      isBaseDue(uploads, options.clock.wall() - uploads[0]!.time, store.backups.maxBytes)
+    )
   }
 
   /** Whether a restore would find this zxid. */
@@ -80,7 +91,11 @@ export class Uploader {
     const plan = planUpload({ uploads, bytes: last.compressed.length, allowsBase, limits: store.backups })
     if (plan === 'base') return undefined
     const changes = plan === 'inline' || plan.keeps === uploads.length ? last : await this.#changesAfter(plan.keeps - 1)
-    const isAdded = changes && (await this.#add(plan === 'inline' ? 'addInline' : 'addChanges', changes, signal))
+    if (changes === undefined) return undefined
+    const isAdded = await this.#add(plan === 'inline' ? 'addInline' : 'addChanges', changes, signal).catch(error => {
+      // A base may take the room of the former backup, and replaces all changes.
+      if (!isLackOfRoom(error)) throw error
+    })
     return isAdded ? changes.compressed.length : undefined
   }
 
@@ -91,23 +106,60 @@ export class Uploader {
     return fits && this.#add('addInline', changes, signal)
   }
 
-  /** Resolves with its bytes. */
+  /**
+   * For a store that takes no further part. The index gets the new changes, and as many uploaded ones as fit.
+   * Resolves with false if the new ones do not fit.
+   */
+  async uploadIntoIndex(signal: AbortSignal): Promise<boolean> {
+    const { fallbackBytesMax } = this.#context.store.backups
+    const uploads = this.latest?.uploads ?? []
+    for (const position of uploads.keys()) {
+      if (bytesOf(uploads.slice(position + 1)) > fallbackBytesMax) continue
+      const changes = await this.#changesAfter(position)
+      if (changes && changes.compressed.length <= fallbackBytesMax) return this.#add('addInline', changes, signal)
+    }
+    return false
+  }
+
+  /** Resolves with its bytes. It leaves out the znode history if the store has room only for the tree. */
   async uploadBase(signal: AbortSignal, betweenParts?: BetweenParts): Promise<number> {
+    const { host, options } = this.#context
+    try {
+      return await this.#uploadBase(signal, betweenParts)
+    } catch (error) {
+      if (isLackOfRoom(error) && (await this.#freesParts(signal))) return this.uploadBase(signal, betweenParts)
+      if (!this.#hasHistory || !(isLackOfRoom(error) || hasCode(error, 'DATA_TOO_LARGE'))) throw error
+    }
+    this.#omitsHistoryUntil = options.clock.now() + WITHOUT_HISTORY_MS
+    try {
+      const bytes = await this.#uploadBase(signal, betweenParts)
+      host.logger.warn('the backup is too large for the store, so it leaves out the history of znodes')
+      return bytes
+    } catch (error) {
+      this.#omitsHistoryUntil = Number.NEGATIVE_INFINITY
+      throw error
+    }
+  }
+
+  /** Moves uploaded changes into the index. Resolves with whether their parts have become garbage. */
+  async #freesParts(signal: AbortSignal): Promise<boolean> {
+    const count = this.latest?.uploads.length ?? 0
+    if (count < 2) return false
+    await this.uploadIntoIndex(signal).catch(error => {
+      if (!isLackOfRoom(error)) throw error
+    })
+    return this.latest!.uploads.length < count
+  }
+
+  async #uploadBase(signal: AbortSignal, betweenParts?: BetweenParts): Promise<number> {
     const { backups } = this.#context.store
     const state = await this.#paths.captureBase(() => this.#wholeState())
     const origin = { zxid: state.zxid, bootstrapId: this.#bootstrapId }
     const bytes = this.#yielding(baseBytes(this.#head(state.zxid), state))
     let latest: LayeredBackup | undefined
-    let appendix: Chunks | undefined
     try {
-      appendix = await this.#history(state.zxid)
+      const appendix = await this.#history(state.zxid)
       latest = await backups.upload(origin, bytes, signal, { isRepair: this.isDamaged, betweenParts, appendix })
-    } catch (error) {
-      if (appendix && !this.#omitsHistory && hasCode(error, 'DATA_TOO_LARGE')) {
-        this.#omitsHistory = true
-        this.#context.host.logger.warn('the backup is too large for the store, so it leaves out the history of znodes')
-      }
-      throw error
     } finally {
       await state.close()
     }
@@ -146,9 +198,17 @@ export class Uploader {
 
   /** The appendix of a base, or of the changes after a zxid. */
   async #history(until: Zxid, after?: Zxid): Promise<Chunks | undefined> {
-    const { host, store } = this.#context
-    const bytesMax = this.#omitsHistory ? 0 : Math.min(STORED_HISTORY_BYTES, store.backups.maxBytes / 8)
-    const image = await host.znodeHistory?.image(until, bytesMax, after)
+    const { host, store, options } = this.#context
+    const isOmitted = options.clock.now() < this.#omitsHistoryUntil
+    const bytesMax = isOmitted ? 0 : Math.min(STORED_HISTORY_BYTES, store.backups.maxBytes / 8)
+    const image = await host.znodeHistory?.image(until, bytesMax, after).catch((error): HistoryImage => {
+      if (!this.#hasWarnedOfHistory)
+        host.logger.warn('the history of znodes cannot be read, so the backup leaves it out', { error })
+      this.#hasWarnedOfHistory = true
+      // Without an appendix, a restore would take the history of the earlier layers for complete.
+      return { since: until, coverage: [], pieces: [] }
+    })
+    if (after === undefined) this.#hasHistory = Boolean(image?.pieces.length)
     if (image === undefined || (after && image.pieces.length === 0 && !isAfter(image.since, after))) return undefined
     return this.#yielding(appendixOf(image))
   }

@@ -47,7 +47,7 @@ describe('a peer that compares its store with those of the voters', () => {
     const [store, { signal }] = [new MemoryStore().open(), new AbortController()]
     let count = 0
     const random = { uint32: () => 0, bytes: (length: number) => new Uint8Array(length).fill(++count).with(0, 6) }
-    const nonces = new Nonces(store, { clock: systemClock(), random })
+    const nonces = new Nonces(store, { clock: systemClock(), random }, async () => false)
     const written: string[] = []
     while (written.length < 65) written.unshift((await nonces.write(signal))!)
     const { data } = (await store.read('nonce-2', signal))!

@@ -1,0 +1,38 @@
+/** Tells a full store from other failures. Older backups are deleted because of it, so a rate limit must not count. */
+
+/** Of file systems, PostgreSQL and SQLite. */
+const CODES: readonly unknown[] = ['ENOSPC', 'EDQUOT', '53100', 'SQLITE_FULL']
+const INSUFFICIENT_STORAGE = 507
+const BUSY: readonly unknown[] = [409, 429, 503]
+/** Kubernetes and most S3 servers answer 400, 403 or 500, so only their text tells. */
+const FULL =
+  /exceeded quota|over quota|(quota|space|storage cap) ?(is )?(exceeded|reached)|no (space|room)\b|(disk|storage|store|bucket|quota) ?(is )?full\b/i
+const RATE = /\brate\b|per (second|minute|hour|day)/i
+const CAUSES_MAX = 5
+
+interface Failure extends Error {
+  readonly code?: unknown
+  readonly status?: unknown
+  readonly statusCode?: unknown
+}
+
+export function isLackOfRoom(error: unknown): boolean {
+  const chain = causesOf(error)
+  const status = statusOf(error)
+  if (status === INSUFFICIENT_STORAGE || chain.some(({ code }) => CODES.includes(code))) return true
+  const text = chain.map(({ name, message }) => `${name} ${message}`).join()
+  return !BUSY.includes(status) && FULL.test(text) && !RATE.test(text)
+}
+
+/** The HTTP status in an error or one of its causes. */
+export function statusOf(error: unknown): number | undefined {
+  return causesOf(error)
+    .map(({ status, statusCode }) => status ?? statusCode)
+    .find(each => typeof each === 'number')
+}
+
+function causesOf(error: unknown): Failure[] {
+  const chain: Failure[] = []
+  for (let each = error; each && chain.length < CAUSES_MAX; each = (each as Error).cause) chain.push(each as Failure)
+  return chain
+}

@@ -1,0 +1,174 @@
+/**
+ * Frees room after a full store has refused a write: garbage first, then one copy at a time, and the former backup last.
+ * - It deletes no part of the latest backup.
+ * - Changes never take the room of the former backup. Only a new base can replace them, and that needs this room.
+ */
+import { reasonIn } from '../../model/errors.js'
+import type { Clock } from '../../platform/clock.js'
+import { pause } from '../../platform/waits.js'
+import {
+  dueIn,
+  type Entry,
+  type Index,
+  layersOf,
+  mapOlder,
+  partName,
+  type Upload,
+  unlistedIn,
+  uploadsOf,
+} from '../backup-index.js'
+import type { EncryptedStore } from '../encrypted-store.js'
+import type { PartReader } from '../part-reader.js'
+import type { Garbage } from './garbage.js'
+import { isLackOfRoom } from './lack-of-room.js'
+
+/**
+ * What the refused write is for.
+ * - `copy` frees only garbage, `changes` also copies, and `base` also the former backup.
+ * - `other`: an object beside the backups. It frees as much as `base`, but only while the latest backup has its parts.
+ */
+export type Purpose = 'copy' | 'changes' | 'base' | 'other'
+
+export interface RoomOptions {
+  /** Objects that may be deleted at any time. Members need one of them, and create it again. */
+  readonly spareObjects?: readonly string[]
+  /** Gets a sentence about each backup that is given up. */
+  readonly gaveUp?: (message: string) => void
+}
+
+interface RoomContext extends RoomOptions {
+  readonly store: EncryptedStore
+  readonly garbage: Garbage
+  readonly reader: PartReader
+  readonly clock: Pick<Clock, 'now' | 'schedule'>
+  readIndex(signal: AbortSignal): Promise<Index | undefined>
+  /** Writes the index as `withoutDropped` leaves it. */
+  writeIndex(signal: AbortSignal): Promise<unknown>
+  /** Turns an unfinished upload into garbage, unless this peer is still at it. */
+  endUnfinished(signal: AbortSignal): Promise<void>
+}
+
+/** A ResourceQuota of Kubernetes counts a deleted object for a moment longer. */
+const QUOTA_LAG_MS = 1000
+const RETRY_MS = 200
+const RETRYING_MS_MAX = 30_000
+/** For this long after a backup was given up, no new copy is made, and the former backup goes without a warning. */
+const SHORT_MS = 3_600_000
+const DROPPED_MAX = 64
+
+export class Room {
+  readonly #context: RoomContext
+  /** Uploads that are missing or given up. The index may still list them. */
+  #dropped: readonly Upload[] = []
+  #gaveUpAt = Number.NEGATIVE_INFINITY
+  #warnedOfFormerAt = Number.NEGATIVE_INFINITY
+
+  constructor(context: RoomContext) {
+    this.#context = context
+  }
+
+  get isShort(): boolean {
+    return this.#context.clock.now() < this.#gaveUpAt + SHORT_MS
+  }
+
+  /** The next index lacks each older backup that needs this upload. */
+  drop(upload: Upload): void {
+    this.#dropped = [...this.#dropped, upload].slice(-DROPPED_MAX)
+  }
+
+  withoutDropped(index: Index): Index {
+    return mapOlder(index, entry => (this.#dropped.some(each => needs(entry, each)) ? undefined : entry))
+  }
+
+  /** Repeats `write` for as long as it is refused for lack of room, and there is room to free. */
+  async retrying<T>(purpose: Purpose, signal: AbortSignal, write: () => Promise<T>): Promise<T> {
+    const limit = this.#context.clock.now() + RETRYING_MS_MAX
+    for (;;) {
+      try {
+        return await write()
+      } catch (error) {
+        if (!(await this.free(error, purpose, signal)) || this.#context.clock.now() > limit) throw error
+      }
+    }
+  }
+
+  /** Takes one step. Resolves with whether the write should be tried again, and never rejects. */
+  async free(refusal: unknown, purpose: Purpose, signal: AbortSignal): Promise<boolean> {
+    // The caller reports the refusal, which says more than a failure here.
+    return isLackOfRoom(refusal) && this.#free(refusal, purpose, signal).catch(() => false)
+  }
+
+  async #free(refusal: unknown, purpose: Purpose, signal: AbortSignal): Promise<boolean> {
+    const { store, garbage, reader, clock, readIndex, endUnfinished } = this.#context
+    await endUnfinished(signal).catch(unlessFull)
+    const index = await readIndex(signal)
+    if (await garbage.sweep(index ? dueIn(index) : [], signal, 0)) return true
+    if (purpose === 'copy') return false
+    // If the store refuses all deletes, a backup would be given up for nothing.
+    await store.delete(partName(0, 0), signal)
+    if (clock.now() < garbage.deletedAt + QUOTA_LAG_MS) return pause(clock, RETRY_MS, signal).then(() => true)
+    if (await this.#deleteSpare(1, signal)) return true
+    const upload = index && leastNeeded(this.withoutDropped(index), purpose !== 'changes')
+    if (upload === undefined) return purpose === 'base' && this.#deleteSpare(0, signal)
+    if (purpose === 'other' && (await reader.findMissing(uploadsOf(index!.latest!), signal))) return false
+    await this.#giveUp(upload, this.withoutDropped(index!), refusal, signal)
+    return true
+  }
+
+  async #deleteSpare(kept: number, signal: AbortSignal): Promise<boolean> {
+    const { store, garbage, spareObjects = [] } = this.#context
+    const existing = async () => {
+      const exist = await Promise.all(spareObjects.map(name => store.has(name, signal)))
+      return spareObjects.filter((_, at) => exist[at])
+    }
+    const before = await existing()
+    if (before.length <= kept) return false
+    await Promise.allSettled(before.slice(kept).map(name => garbage.deleteObject(name, signal)))
+    // A finalizer of Kubernetes keeps an object after its delete.
+    return (await existing()).length < before.length
+  }
+
+  async #giveUp(upload: Upload, index: Index, refusal: unknown, signal: AbortSignal): Promise<void> {
+    const { garbage, clock, writeIndex, gaveUp } = this.#context
+    this.drop(upload)
+    this.#gaveUpAt = clock.now()
+    for (const [name, entry] of inOrderOfLoss(index).filter(([, entry]) => needs(entry, upload))) {
+      if (entry === index.former) {
+        if (clock.now() < this.#warnedOfFormerAt + SHORT_MS) continue
+        this.#warnedOfFormerAt = clock.now()
+      }
+      const time = new Date(layersOf(entry).at(-1)!.time).toISOString()
+      gaveUp?.(`the store is full, so this instance deletes the ${name} of ${time} (${reasonIn(refusal)})`)
+    }
+    // A full disk takes no new index before the parts are gone.
+    const isWritten = await writeIndex(signal).catch(unlessFull)
+    for (const parts of unlistedIn(this.withoutDropped(index), index)) await garbage.delete(parts, signal)
+    if (!isWritten) await writeIndex(signal).catch(unlessFull)
+  }
+}
+
+/** An upload that only older backups need. Several of them may share it. */
+function leastNeeded(index: Index, takesFormer: boolean): Upload | undefined {
+  const uploads = inOrderOfLoss(index)
+    .flatMap(([, entry]) => uploadsOf(entry).reverse())
+    .filter(each => !needs(index.latest, each))
+  return uploads.find(each => !needs(index.former, each)) ?? (takesFormer ? uploads[0] : undefined)
+}
+
+function inOrderOfLoss({ daily = [], hourly = [], former }: Index): (readonly [name: string, entry: Entry])[] {
+  const named = (name: string, entries: readonly Entry[]) => entries.toReversed().map(each => [name, each] as const)
+  return [
+    ...named('daily copy', daily),
+    ...named('hourly copy', hourly),
+    ...named('former backup', former ? [former] : []),
+  ]
+}
+
+/** An index that was rolled back gives an id again, so the checksum counts too. */
+function needs(entry: Entry | undefined, { id, sha256 }: Upload): boolean {
+  return entry !== undefined && uploadsOf(entry).some(each => each.id === id && each.sha256 === sha256)
+}
+
+function unlessFull(error: unknown): undefined {
+  if (!isLackOfRoom(error)) throw error
+}
