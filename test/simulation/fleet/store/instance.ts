@@ -146,10 +146,11 @@ export class Instance extends Supervised {
   protected run(): void {
     const [fleet, { machine, options, network }] = [this.#fleet, this]
     const { time, store, setting } = fleet
+    const ofMachine = setting.memberOptions?.[machine.id % setting.memberOptions.length]
     const running = new StartedProcess({
       ...{ time, store, machine, network, random: this.#random, logger: fleet.loggerOf(machine.id) },
       // `VIVARIUM_JOIN` would give this too, but it takes no virtual address.
-      options: { ...(options.join && { bootstrap: { expect: 3 } }), ...options },
+      options: { ...(options.join && { bootstrap: { expect: 3 } }), ...ofMachine, ...options },
       failed: error => this.#failed(error),
       exited: () => this.#exited(),
     })

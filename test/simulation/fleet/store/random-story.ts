@@ -1,6 +1,7 @@
 /** The platform, the program, the workload and the events that a seed stands for. */
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import { trials } from '../../recipes/trials/trials.js'
+import { differentOptionsOf } from './random/different-options.js'
 import { events, shortly, strikeWriters } from './random/events.js'
 import { loseAnyNode, nodesOf } from './random/lost-node.js'
 import { recover } from './random/operator.js'
@@ -95,6 +96,7 @@ export function randomStory(seed: number, { isOneService = false } = {}): Story 
     setting: {
       ...setting,
       ...(!isOneService && servicesOf(seed)),
+      ...(!isOneService && differentOptionsOf(seed, setting)),
       ...(!isOneService && setting.proof === 'kubelet' && nodesOf(seed)),
       workload: used.length > 0 ? recipes(used) : calls,
     },

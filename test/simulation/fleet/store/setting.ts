@@ -1,4 +1,5 @@
 /** How a simulated service is deployed. */
+import type { PeerOptions } from '../../../../lib/host/options/peer-options.js'
 import type { HistoryKept } from '../../../../lib/storage/znode-history.js'
 import type { PlatformSetting } from '../platform.js'
 import type { Proof } from './virtual-store.js'
@@ -17,6 +18,8 @@ export interface Setting extends PlatformSetting {
   readonly services?: readonly string[]
   /** The machines run on these nodes, in turn. Only a kubelet tells the peers. */
   readonly nodes?: readonly string[]
+  /** The machines get these options, in turn. */
+  readonly memberOptions?: readonly Partial<PeerOptions>[]
   readonly storeLeaseMs: number | undefined
   readonly sessionTimeoutMs?: number | undefined
   /** What each process does beside application.ts. */

@@ -86,8 +86,9 @@ export const lastingFaults = {
     await calm(fleet)
     const { wanted, random } = fleet
     for (const { machine } of wanted) fleet.store.deleteByForce(machine)
+    const longestMs = Math.max(...wanted.map(({ machine }) => machine.options!.protocol.sessionTimeoutMaxMs))
     fleet.cut(random.pick(cuts), wanted)
-    await fleet.wait('A10', fleet.add(1), random.pick([5000, SESSION_MAX_MS - 5000]))
+    await fleet.wait('A10', fleet.add(1), random.pick([5000, longestMs - 5000]))
     for (const each of wanted) each.kill(true)
   },
 
