@@ -2,11 +2,12 @@
  * Decides whether a counter has outlived its `ttl`. The leader deletes such a znode only at its next check.
  * - Only a time that the leader has stamped expires a counter, so the clock of this process may be wrong.
  * - The counters of a client share the last stamp. A new one costs a write.
+ * - A read asks for one only near the expiry. If that write is refused, the read uses the clock of this process.
  */
 import { op } from '../../client/calls/transaction.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import type { Stat } from '../../client/values/stat.js'
-import { hasCode } from '../../model/errors.js'
+import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath } from '../../model/tree/path.js'
 import type { Clock } from '../../platform/clock.js'
@@ -25,11 +26,33 @@ export interface CountedZnode {
 
 const stamps = new WeakMap<ClientInternals, { readonly time: number; readonly sentAt: number }>()
 
+/** A read trusts the clock of this process to be behind the leader's by less than this. */
+const SKEW_MS = 60_000
+/** These errors would fail a read too. */
+const INTERRUPTIONS: readonly ErrorCode[] = ['ABORTED', 'CLOSED', 'CONNECTION_LOSS', 'SESSION_EXPIRED', 'SESSION_MOVED']
+
+/** Like `lifeLeftMs`, but it may return less while that is above 0, and a refused write does not fail it. */
+export async function lifeLeftForReadMs(znode: CountedZnode, stat: Stat, signal?: AbortSignal): Promise<number> {
+  const leftMs = leftByOwnClockMs(znode, stat)
+  // A counter that seems to be from the future shows that this clock is behind.
+  if (leftMs > SKEW_MS && leftMs <= znode.ttl! + SKEW_MS) return leftMs - SKEW_MS
+  try {
+    return await lifeLeftMs(znode, stat, signal)
+  } catch (error) {
+    if (!(error instanceof ZooKeeperError) || INTERRUPTIONS.includes(error.code)) throw error
+    return leftByOwnClockMs(znode, stat)
+  }
+}
+
+function leftByOwnClockMs({ zk, ttl }: CountedZnode, { mtime }: Stat): number {
+  const clock: Pick<Clock, 'now'> & Partial<Clock> = internalsOf(zk).clock
+  return mtime + ttl! - (clock.wall?.() ?? mtime)
+}
+
 /** For how many ms this state of a counter with a `ttl` still counts. It has expired at 0 or less. */
-export async function lifeLeftMs(znode: CountedZnode, { mtime }: Stat, signal?: AbortSignal): Promise<number> {
+export async function lifeLeftMs(znode: CountedZnode, stat: Stat, signal?: AbortSignal): Promise<number> {
   const internals = internalsOf(znode.zk)
-  const clock: Pick<Clock, 'now'> & Partial<Clock> = internals.clock
-  const [expiresAt, now, last] = [mtime + znode.ttl!, clock.now(), stamps.get(internals)]
+  const [expiresAt, now, last] = [stat.mtime + znode.ttl!, internals.clock.now(), stamps.get(internals)]
   if (last !== undefined && now - last.sentAt <= READING_MS_MAX) {
     const leftMs = expiresAt - last.time - (now - last.sentAt)
     if (leftMs > 0 || last.time >= expiresAt) return leftMs
@@ -41,7 +64,7 @@ export async function lifeLeftMs(znode: CountedZnode, { mtime }: Stat, signal?: 
   } catch (error) {
     if (hasCode(error, 'NO_NODE')) return 0
     // A client that may only read has only its own clock.
-    if (hasCode(error, 'NO_AUTH')) return expiresAt - (clock.wall?.() ?? mtime)
+    if (hasCode(error, 'NO_AUTH')) return leftByOwnClockMs(znode, stat)
     throw error
   }
 }

@@ -10,7 +10,7 @@ import { READING_MS_MAX } from '../lease/leader-time.js'
 import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
 import { untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { type CountedZnode, lifeLeftMs } from './counter-expiry.js'
+import { type CountedZnode, lifeLeftForReadMs } from './counter-expiry.js'
 import { CounterWriter, count, valuesAfter } from './counter-writer.js'
 
 /** The least pause between two checks of `value$` for an expiry, in case the leader's time does not advance. */
@@ -77,7 +77,7 @@ export class Counter {
         await zk.sync(this.path, { signal })
         try {
           const { value = 0, stat } = await zk.get(this.path, { signal })
-          if (this.#znode.ttl === undefined || value === 0 || (await lifeLeftMs(this.#znode, stat, signal)) > 0)
+          if (this.#znode.ttl === undefined || value === 0 || (await lifeLeftForReadMs(this.#znode, stat, signal)) > 0)
             return value
           // An addition may have come just in time.
           const again = await zk.get(this.path, { signal })
@@ -110,7 +110,7 @@ export class Counter {
       const ended = new AbortController()
       const { signal } = ended
       // The stamp outlasts this state, or a busy counter would never get one. A failure expires nothing.
-      const check = () => lifeLeftMs(this.#znode, stat).catch(() => READING_MS_MAX)
+      const check = () => lifeLeftForReadMs(this.#znode, stat).catch(() => READING_MS_MAX)
       const follow = async (): Promise<void> => {
         let leftMs = await check()
         if (leftMs > 0) subscriber.next(value)
