@@ -488,7 +488,8 @@ export async function openResolved<T>(
   const session = new Session(channel, resolved, random)
   const watches = new Watches(session)
   await session.open(watches, session.scope(resolved.signal, openTimeoutMs), openTimeoutMs)
-  const streams = new Streams(session, watches)
+  const durability = new Durability(session)
+  const streams = new Streams(session, watches, () => durability.current())
   const updates = new Updates(session, channel, random)
   const mirrors = channel.mirrors ?? new SharedMirrors()
   const consumers = new ConsumerReports(session, () => internals.service)
@@ -497,7 +498,7 @@ export async function openResolved<T>(
     random,
     acl: resolved.acl,
     service: resolved.service,
-    durability: new Durability(session),
+    durability,
     connectedPeriod: () => session.connectedPeriod,
     consumers,
     withoutChroot: () => new Client(shared, resolved.codec, new Chroot('/')),

@@ -5,24 +5,44 @@ import { internalsOf } from './session/client-internals.js'
 import type { CallOptions } from './values/client-options.js'
 
 /**
- * Resolves when this client's writes so far would survive a crash of all instances. With disks that is at once. With a
- * store, the leader uploads at once, and callers share the upload. The client's other calls do not wait for it.
+ * Calls `work`, and resolves with its result when this client's writes since its start would survive a crash of all
+ * instances. With disks that is at once. With a store, the leader uploads at once, and callers share the upload.
+ * Requests that share a client each get their own answer, and the client's other calls do not wait.
  *
- * Rejects as any call does, and with:
- * - STORE_FAILED if the store has not confirmed within `timeout` ms, by default that of the client;
- * - WRITES_LOST if a restore may have lost a write since the last success. It does so until the client writes again;
+ * `timeout` is in ms, by default that of the client, and begins when `work` has ended. Neither it nor `signal`
+ * interrupts `work`. Rejects with the error of `work`, as any call does, and with:
+ * - STORE_FAILED if the store has not confirmed in time;
+ * - WRITES_LOST if a restore may have lost one of those writes;
  * - UNIMPLEMENTED if the data are in memory without a store, or in the memory of a server of release 0.4.
+ *
+ * @example const path = await durable(zk, () => zk.create('/orders/17', order), { timeout: 5_000 })
+ */
+// biome-ignore lint/suspicious/noExplicitAny: any client, whatever its codec
+export function durable<R>(zk: Client<any>, work: () => R | PromiseLike<R>, options?: CallOptions): Promise<R>
+/**
+ * Resolves when this client's writes so far would survive a crash of all instances. It has the options and errors of
+ * the form with `work`. It reports WRITES_LOST only until the client writes again, so use that form if several requests
+ * share the client.
  *
  * @example
  * await zk.create('/orders/17', order)
  * await durable(zk, { timeout: 5_000 })
  */
 // biome-ignore lint/suspicious/noExplicitAny: any client, whatever its codec
-export async function durable(zk: Client<any>, options: CallOptions = {}): Promise<void> {
+export function durable(zk: Client<any>, options?: CallOptions): Promise<void>
+export async function durable(
+  zk: Client,
+  workOrOptions: (() => unknown) | CallOptions = {},
+  options: CallOptions = {},
+): Promise<unknown> {
   const { durability } = internalsOf(zk)
-  if (durability === undefined)
+  const confirmed =
+    typeof workOrOptions === 'function'
+      ? durability?.ofWork?.(workOrOptions, options)
+      : durability?.ofOwnWrites(workOrOptions)
+  if (confirmed === undefined)
     throw new ZooKeeperError('UNIMPLEMENTED', 'durable: the client comes from an earlier release of vivarium')
-  await durability.ofOwnWrites(options)
+  return await confirmed
 }
 
 /** An operator waits this long for the store. */

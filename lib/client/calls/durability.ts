@@ -5,13 +5,20 @@
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { hasVolatileVoter } from '../../model/members/ensemble-config.js'
 import { MEMBERS_PATH } from '../../model/members/member-list.js'
-import { type DurabilityReport, isDurable, type LossyRestore, mayBeLost } from '../../model/messages/durability.js'
+import {
+  type DurabilityReport,
+  isDurable,
+  type LossyRestore,
+  lossesBetween,
+  mayBeLost,
+} from '../../model/messages/durability.js'
 import { DURABLE_PATHS } from '../../model/messages/peer-paths.js'
 import { RateLimit } from '../../model/rate-limit.js'
 import { TIMER_MS_MAX } from '../../model/timing.js'
 import { formatZxid, ZERO, type Zxid, zxidFromBigint } from '../../model/zxid.js'
 import { pause, within } from '../../platform/waits.js'
 import { isTransient } from '../channel/retry.js'
+import type { OwnWrite } from '../session/own-writes.js'
 import { replyError } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
 import type { CallScope } from '../session/session-types.js'
@@ -22,11 +29,13 @@ import { listIn, textIn } from './member-reads.js'
 const BRIEF_MS = 4000
 /** The pause between two questions is a quarter of the time waited, within these bounds. */
 const [POLL_MS_MIN, POLL_MS_MAX] = [2, 200]
+/** A brief wait notices this soon that a caller with a short timeout has joined it. */
+const BRIEF_POLL_MS_MAX = 50
 
 export class Durability {
   readonly #session: Session
-  readonly #warnings = new RateLimit(60_000)
-  #confirmedCount = 0
+  readonly #warnings = new RateLimit<string>(60_000)
+  #shared: Promise<DurabilityReport> | undefined
   #last: DurabilityReport | undefined
   /** The oldest brief wait whose zxid is not stored yet. Later ones end with it, so an outage delays only once. */
   #brief: { readonly zxid: Zxid; readonly until: number; askedAt: number } | undefined
@@ -43,53 +52,100 @@ export class Durability {
     const { count, unconfirmed: before } = writes
     // The reply follows those of all earlier calls.
     const first = await this.#ask(ZERO, scope)
-    if (count <= this.#confirmedCount && first.keptIn === 'store') return
-    // That includes a write without an answer, if the client has read its effect.
-    const seen = this.#session.lastZxidSeen
-    const zxids = [...new Set([...before, ...writes.unconfirmed, seen])]
-    const lostIn = ({ losses }: DurabilityReport) => zxids.filter(each => mayBeLost(each, losses))
-    const isOver = (report: DurabilityReport) => !awaitsStore(seen, report) || lostIn(report).length > 0
-    const report = isOver(first) ? first : await this.#poll(seen, scope, isOver)
-    if (lostIn(report).length > 0) {
-      writes.reportedLost(lostIn(report))
+    if (count <= writes.confirmedCount && first.keptIn === 'store') return
+    const lost = await this.#lostOf([...new Set([...before, ...writes.unconfirmed])], first, scope)
+    if (lost.length > 0) {
+      writes.reportedLost(lost)
       throw new ZooKeeperError('WRITES_LOST', LOST, { outcome: 'unknown' })
     }
-    if (!isDurable(seen, report))
-      throw new ZooKeeperError('UNIMPLEMENTED', report.keptIn === 'memory' ? IN_MEMORY : OLD_SERVER)
-    writes.confirmed(seen)
-    this.#confirmedCount = Math.max(this.#confirmedCount, count)
+    writes.confirmedCount = Math.max(writes.confirmedCount, count)
+  }
+
+  /** See `durable`. It changes no state of the client, so no caller can use up the error of another. */
+  async ofWork<R>(work: () => R | PromiseLike<R>, options: CallOptions): Promise<R> {
+    checkCallOptions(options, callNames)
+    const { signal, timeout } = options
+    const session = this.#session
+    if (session.end !== undefined) throw session.end
+    if (signal?.aborted) throw new ZooKeeperError('ABORTED', 'durable: aborted by its signal', { cause: signal.reason })
+    const { count } = session.writes
+    const result = await work()
+    for (const { deadline } = session.scope(signal, timeout); ; ) {
+      try {
+        const scope = { ...session.scope(signal, timeout), deadline }
+        // The reply follows those of the writes that `work` has left in flight.
+        const first = await this.#ask(ZERO, scope)
+        const writes = session.writes.after(count)
+        if (writes.length === 0 && first.keptIn === 'store') return result
+        if ((await this.#lostOf(writes, first, scope)).length === 0) return result
+        throw new ZooKeeperError('WRITES_LOST', LOST)
+      } catch (error) {
+        if (!(error instanceof ZooKeeperError)) throw error
+        // The caller cannot ask again without repeating its work, so the wait goes on in the next session.
+        if (error.code === 'SESSION_EXPIRED' && session.end === undefined) continue
+        throw new ZooKeeperError(error.code, error.reason, { cause: error.cause, outcome: 'unknown' })
+      }
+    }
+  }
+
+  /** Resolves with the writes that a restore may have lost, or with none when all of them are durable. */
+  async #lostOf(own: readonly OwnWrite[], first: DurabilityReport, scope: CallScope): Promise<readonly OwnWrite[]> {
+    // That includes a write without an answer, if the client has read its effect.
+    const seen = this.#session.lastZxidSeen
+    const writes = [...own, { number: this.#session.writes.count, zxid: seen, isAnswered: true }]
+    const lostIn = ({ losses }: DurabilityReport) => writes.filter(each => isAffected(each, losses))
+    const isOver = (report: DurabilityReport) => !awaitsStore(seen, report) || lostIn(report).length > 0
+    const report = isOver(first) ? first : await this.#poll(seen, scope, isOver)
+    const lost = lostIn(report)
+    if (lost.length > 0 || isDurable(seen, report)) return lost
+    throw new ZooKeeperError('UNIMPLEMENTED', report.keptIn === 'memory' ? IN_MEMORY : OLD_SERVER)
   }
 
   /**
    * Waits a few seconds at most until the store has all that the client has seen. Without a store it does not wait.
    * It warns if the store is late.
    * @param risk what a crash could do then
+   * @param until returns the time on the client's clock at which the callers need to go on
    */
-  async briefly(risk: string, path: string, signal?: AbortSignal): Promise<void> {
+  async briefly(
+    risk: string,
+    path: string,
+    signal?: AbortSignal,
+    until = () => Number.POSITIVE_INFINITY,
+  ): Promise<void> {
     const { channel, lastZxidSeen: zxid } = this.#session
     if ((await this.ofEpoch(signal)).keptIn !== 'store') return
     const began = channel.clock.now()
-    const report = await this.#poll(zxid, this.#unlimited(signal), each => {
+    const isOver = (each: DurabilityReport): boolean => {
       const [brief, now] = [this.#brief, channel.clock.now()]
       if (!awaitsStore(zxid, each)) return true
       if (brief && awaitsStore(brief.zxid, each) && now < brief.askedAt + BRIEF_MS) brief.askedAt = now
       else this.#brief = { zxid, until: now + BRIEF_MS, askedAt: now }
-      return now >= Math.min(began + BRIEF_MS, this.#brief!.until)
-    })
+      return now >= Math.min(began + BRIEF_MS, this.#brief!.until, until())
+    }
+    const report = await this.#poll(zxid, this.#unlimited(signal), isOver, BRIEF_POLL_MS_MAX)
     if (!awaitsStore(zxid, report) && !mayBeLost(zxid, report.losses)) return
-    const count = this.#warnings.admit(channel.clock.now())
+    const count = this.#warnings.admit(channel.clock.now(), risk)
     if (count > 0) channel.warn?.(`going on without the store: ${risk}`, { path, count, why: report.store?.warning })
   }
 
   /** The lossy restores between this zxid and what the client has seen. It asks at most once in an epoch. */
   async lossesSince(zxid: bigint, signal?: AbortSignal): Promise<readonly LossyRestore[]> {
     const [from, to] = [zxidFromBigint(zxid).epoch, this.#session.lastZxidSeen.epoch]
-    return from >= to ? [] : (await this.ofEpoch(signal)).losses.filter(({ epoch }) => from < epoch && epoch <= to)
+    return from >= to ? [] : lossesBetween((await this.ofEpoch(signal)).losses, from, to)
   }
 
   /** A report with all losses up to what the client has seen. Its other parts may be old. */
   async ofEpoch(signal?: AbortSignal): Promise<DurabilityReport> {
-    return this.#last?.epoch === this.#session.lastZxidSeen.epoch ? this.#last : this.report(ZERO, signal)
+    return this.#last?.epoch === this.#session.lastZxidSeen.epoch ? this.#last : this.current(signal)
+  }
+
+  /** A report with all losses up to now. All streams ask after an election, so they share one request. */
+  current(signal?: AbortSignal): Promise<DurabilityReport> {
+    this.#shared ??= this.report(ZERO).finally(() => {
+      this.#shared = undefined
+    })
+    return signal === undefined ? this.#shared : this.#session.within(this.#shared, 'durable', this.#unlimited(signal))
   }
 
   /** A new report. The peer begins to get `wanted` into the store. */
@@ -101,10 +157,10 @@ export class Durability {
     return this.#session.scope(signal, TIMER_MS_MAX)
   }
 
-  async #poll(wanted: Zxid, scope: CallScope, isOver: (report: DurabilityReport) => boolean) {
+  async #poll(wanted: Zxid, scope: CallScope, isOver: (report: DurabilityReport) => boolean, msMax = POLL_MS_MAX) {
     const { clock } = this.#session.channel
     try {
-      for (const began = clock.now(); ; await this.#pause((clock.now() - began) / 4, scope)) {
+      for (const began = clock.now(); ; await this.#pause(Math.min((clock.now() - began) / 4, msMax), scope)) {
         const report = await this.#ask(wanted, scope)
         if (isOver(report)) return report
       }
@@ -148,11 +204,15 @@ export class Durability {
 
   #pause(ms: number, scope: CallScope): Promise<void> {
     const { clock } = this.#session.channel
-    const bounded = Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, Math.ceil(ms)))
+    const bounded = Math.max(POLL_MS_MIN, Math.ceil(ms))
     return within(clock, undefined, undefined, over =>
       this.#session.within(pause(clock, bounded, over), 'durable', scope),
     )
   }
+}
+
+function isAffected({ zxid, isAnswered }: OwnWrite, losses: readonly LossyRestore[]): boolean {
+  return isAnswered ? mayBeLost(zxid, losses) : lossesBetween(losses, zxid.epoch).length > 0
 }
 
 function awaitsStore(zxid: Zxid, report: DurabilityReport): boolean {

@@ -43,7 +43,7 @@ export interface SubtreeFeedReceiver {
   /**
    * The whole subtree at `zxid`. Transactions after it follow. Without `since` a feed begins with it.
    * `resynchronised`: transactions before it are missing. The receiver must delete every znode that is not in
-   * `znodes`. A later `begin` comes from another replica, which may also have older states (`Channel.onReplaced`).
+   * `znodes`. A later `begin` follows a lossy restore or `Channel.onReplaced`, so it may also have older states.
    * @param time the wall-clock time of the transaction `zxid`, in milliseconds. @default unknown
    */
   snapshot(zxid: Zxid, znodes: ReadonlyMap<string, FollowedZnode>, why: 'begin' | 'resynchronised', time?: number): void

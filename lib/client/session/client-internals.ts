@@ -46,7 +46,9 @@ export type LeaseLoss = 'session' | 'deadline' | 'deleted' | 'unwatched'
 /** calls/durability.ts implements and documents it. */
 export interface ClientDurability {
   ofOwnWrites(options: CallOptions): Promise<void>
-  briefly(risk: string, path: string, signal?: AbortSignal): Promise<void>
+  /** Absent from a client of vivarium 0.5. */
+  ofWork?<R>(work: () => R | PromiseLike<R>, options: CallOptions): Promise<R>
+  briefly(risk: string, path: string, signal?: AbortSignal, until?: () => number): Promise<void>
   lossesSince(zxid: bigint, signal?: AbortSignal): Promise<readonly LossyRestore[]>
   ofEpoch(signal?: AbortSignal): Promise<DurabilityReport>
   report(wanted: Zxid, signal?: AbortSignal): Promise<DurabilityReport>

@@ -1,41 +1,69 @@
-/** The last answered write of a client in each epoch, over all its sessions. A restore loses the end of an epoch. */
+/** The last write of a client in each epoch, over all its sessions. A restore loses the end of an epoch. */
 import type { ClientRequest } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
-import { isAfter, type Zxid } from '../../model/zxid.js'
+import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 
 const EPOCHS_MAX = 1000
+
+export interface OwnWrite {
+  /** The client numbers its writes from 1, in the order of the calls. */
+  readonly number: number
+  /** Of the answer. Without an answer, the write may have taken effect at any time after this zxid. */
+  readonly zxid: Zxid
+  readonly isAnswered: boolean
+}
 
 export class OwnWrites {
   /** Of all writes, whatever their outcome. */
   count = 0
-  #zxids: Zxid[] = []
-  /** The application knows that these are lost. They count until it writes again. */
-  #reported: readonly Zxid[] | undefined
+  /** `durable(zk)` has confirmed the writes up to this number. */
+  confirmedCount = 0
+  readonly #writes: OwnWrite[] = []
+  readonly #reported = new WeakSet<OwnWrite>()
+  /** `durable(zk)` has reported these as lost. It repeats that until the client writes again. */
+  #lastReported: readonly OwnWrite[] | undefined
 
-  /** Those that are not known to be durable. */
-  get unconfirmed(): readonly Zxid[] {
-    return [...(this.#reported ?? []), ...this.#zxids]
+  /** The writes for which `durable(zk)` answers. */
+  get unconfirmed(): readonly OwnWrite[] {
+    return [...(this.#lastReported ?? []), ...this.after(this.confirmedCount).filter(each => !this.#reported.has(each))]
   }
 
-  sent(request: ClientRequest): void {
-    if (isWrite(request)) this.count += 1
+  /** The writes after the first `count`, whatever other callers have been told about them. */
+  after(count: number): readonly OwnWrite[] {
+    return this.#writes.filter(({ number }) => number > count)
   }
 
-  answered(request: ClientRequest, { zxid, response }: ResponseAt): void {
-    if (!isWrite(request) || response.kind === 'error') return
-    const last = this.#zxids.length - 1
-    this.#reported = undefined
-    if (last >= 0 && this.#zxids[last]!.epoch === zxid.epoch) this.#zxids[last] = zxid
-    else if (this.#zxids.push(zxid) > EPOCHS_MAX) this.#zxids.shift()
+  /** Returns the number of a write, and undefined for any other request. */
+  sent(request: ClientRequest): number | undefined {
+    return !isWrite(request) ? undefined : ++this.count
   }
 
-  confirmed(upTo: Zxid): void {
-    this.#zxids = this.#zxids.filter(each => isAfter(each, upTo))
+  /** A refused write counts too: with `ifMissing`, the caller relies on the znode that has caused NODE_EXISTS. */
+  answered(number: number | undefined, { zxid, response }: ResponseAt): void {
+    const last = this.#writes.at(-1)
+    // A client that had seen no zxid would otherwise answer for restores from before its start.
+    if (last !== undefined && sameZxid(last.zxid, ZERO)) this.#writes.splice(-1, 1, { ...last, zxid })
+    if (number === undefined) return
+    if (response.kind !== 'error') this.#lastReported = undefined
+    this.#add({ number, zxid, isAnswered: true })
   }
 
-  reportedLost(lost: readonly Zxid[]): void {
-    this.#reported = lost
-    this.#zxids = this.#zxids.filter(each => !lost.includes(each))
+  /** The outcome of the request is unknown. */
+  unanswered(number: number | undefined, lastSeen: Zxid): void {
+    if (number !== undefined) this.#add({ number, zxid: lastSeen, isAnswered: false })
+  }
+
+  reportedLost(lost: readonly OwnWrite[]): void {
+    this.#lastReported = lost
+    for (const each of lost) this.#reported.add(each)
+  }
+
+  #add(write: OwnWrite): void {
+    const last = this.#writes.at(-1)
+    if (last?.zxid.epoch !== write.zxid.epoch) this.#writes.push(write)
+    // A later write may be aborted before this one is answered.
+    else if (write.number > last.number) this.#writes[this.#writes.length - 1] = write
+    if (this.#writes.length > EPOCHS_MAX) this.#writes.shift()
   }
 }
 

@@ -6,6 +6,7 @@
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { type AuthRequest, type ClientRequest, isLookUp } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
+import { later } from '../../model/zxid.js'
 import { rethrowWithCallers, withCallers, withCurrentStack } from '../../platform/caller.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { onAbort, waitFor } from '../../platform/waits.js'
@@ -58,6 +59,7 @@ export class SessionCalls {
       const refusal = this.#endOf(scope) ?? this.#limitReached(path, scope)
       if (refusal !== undefined) throw withCurrentStack(refusal)
       const { signal, deadline } = scope
+      const seenBefore = this.#reconnector.lastZxidSeen
       let unlisten: (() => void) | undefined
       const aborted = (): void => abandon('ABORTED', 'aborted by its signal', signal?.reason)
       const settled = (): void => {
@@ -71,7 +73,7 @@ export class SessionCalls {
         repeat,
         answered: answer => {
           settled()
-          this.writes.answered(request, answer)
+          this.writes.answered(write, answer)
           scope.span?.answered(answer.zxid)
           try {
             scope.accept?.(answer.zxid)
@@ -84,10 +86,13 @@ export class SessionCalls {
         },
         failed: error => {
           settled()
+          // A new peer under the same client sets `lastZxidSeen` back.
+          if (error.outcome === 'unknown')
+            this.writes.unanswered(write, later(seenBefore, this.#reconnector.lastZxidSeen))
           this.#defer(resolve, () => reject(withCurrentStack(error)))
         },
       })
-      this.writes.sent(request)
+      const write = this.writes.sent(request)
       const waited = this.#clock.waiting?.()
       unlisten = signal && onAbort(signal, aborted)
       this.#deadlines.watch(deadline)

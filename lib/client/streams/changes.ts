@@ -55,7 +55,8 @@ export interface TransactionRecord<T> extends FeedRecord {
   readonly changes: readonly FeedChange<T>[]
 }
 /**
- * Transactions are missing before this record: the log does not reach back, or a snapshot has replaced the replica.
+ * Transactions are missing before this record: the log does not reach back, a snapshot has replaced the replica, or a
+ * restore may have lost writes.
  * A client of `connect` gets every change in this form, because a watch does not report transactions.
  * `znodes` is the whole current subtree. Delete from your copy every path that is missing from `znodes`.
  */
@@ -63,8 +64,8 @@ export interface ResynchronisedRecord<T> extends FeedRecord {
   readonly type: 'resynchronised'
   readonly znodes: ReadonlyMap<string, FeedZnode<T>>
   /**
-   * The paths in `znodes` that were created or set after the last record, sorted. All paths if `start()` has opened a
-   * new peer, because a restored backup may have older values.
+   * The paths in `znodes` that were created or set after the last record, sorted. All paths after a restore that may
+   * have lost writes, and if `start()` has opened a new peer, because values may have gone back.
    */
   readonly changed: readonly string[]
 }

@@ -194,8 +194,9 @@ export class ZnodeStream<P extends Projection> implements WatchObserver, StateSo
     const stale = !this.#session.current
     const last = this.#last
     const compared = last === undefined ? 1 : compare(this.#projection, state, last.state)
-    // A new session may belong to an ensemble that was restored from a backup. Then the older state is the current one.
-    const order = this.#readBy === this.#session.held.present ? compared : Math.abs(compared)
+    // A restore may lie before a new session or a new epoch. Then the older state is the current one.
+    const isSameHistory = this.#readBy === this.#session.held.present && zxid.epoch === last?.zxid.epoch
+    const order = isSameHistory ? compared : Math.abs(compared)
     this.#readBy = this.#session.held.present
     if (order >= 0) this.#last = { state, zxid, stale }
     // A reply is at least as new as anything the session saw before it (C3), so it covers all subscribers so far.

@@ -8,6 +8,7 @@
 import type { Observable } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'
 import { withJsonForm } from '../../model/json-form.js'
+import { type DurabilityReport, lossesBetween, recordedLosses } from '../../model/messages/durability.js'
 import type { AddWatchMode } from '../../model/messages/request.js'
 import { type Zxid, zxidToBigint } from '../../model/zxid.js'
 import type { FollowedZnode, FollowOptions, SubtreeFeedReceiver } from '../channel/subtree-feed.js'
@@ -64,8 +65,8 @@ export interface SubtreeState<T> extends StateOrigin {
 }
 
 /**
- * What `events$` emits. `zxid` is the transaction's, undefined if it is not known. `gap`: the client was cut off, and
- * events may be missing. Code that keeps a state of its own must read again.
+ * What `events$` emits. `zxid` is the transaction's, undefined if it is not known. `gap`: the client was cut off or
+ * a restore has lost writes, so events may be missing. Code that keeps a state of its own must read again.
  */
 export interface ZnodeEvent {
   readonly type: 'created' | 'deleted' | 'dataChanged' | 'childrenChanged' | 'gap'
@@ -77,11 +78,13 @@ export interface ZnodeEvent {
 export class Streams {
   readonly #session: Session
   readonly #watches: Watches
+  readonly #report: () => Promise<DurabilityReport>
   readonly #resubscriptions: Resubscriptions
   /** The running state streams, by name and path. */
   readonly #running = new Map<string, Observable<unknown>>()
 
-  constructor(session: Session, watches: Watches) {
+  constructor(session: Session, watches: Watches, report: () => Promise<DurabilityReport>) {
+    this.#report = report
     this.#session = session
     this.#watches = watches
     this.#resubscriptions = new Resubscriptions(session)
@@ -163,15 +166,21 @@ export class Streams {
     const mode = recursive ? 'persistentRecursive' : 'persistent'
     const events = this.#started<ZnodeEvent>(sink => {
       let hasGap = this.#session.isStarting
+      /** The epoch in which the peer has lost its quorum. It may recover from its own copy, and keep the watch. */
+      let suspendedIn: number | undefined
+      const gap = (): void => sink.next({ type: 'gap', path: chroot.toClient(path), zxid: undefined })
       return this.#watches.observe(path, mode, {
         event: ({ type, path, zxid }) =>
           sink.next(withJsonForm({ type, path: chroot.toClient(path), zxid: zxid && zxidToBigint(zxid) })),
         resumed: () => {
-          if (hasGap) sink.next({ type: 'gap', path: chroot.toClient(path), zxid: undefined })
+          if (hasGap) gap()
+          else if (suspendedIn !== undefined && this.#session.current) this.#ifLossSince(suspendedIn, gap)
           hasGap = false
+          suspendedIn = this.#session.current ? undefined : this.#session.lastZxidSeen.epoch
         },
         suspended: lost => {
           hasGap ||= lost
+          suspendedIn ??= this.#session.lastZxidSeen.epoch
         },
         ended: error => (error === undefined ? sink.complete() : sink.error(error)),
       })
@@ -184,6 +193,14 @@ export class Streams {
       followChanges(this.#session, this.follow.bind(this), target, options, sink),
     )
     return this.#exposed(`changes$ ${target.path}`, records)
+  }
+
+  #ifLossSince(epoch: number, found: () => void): void {
+    this.#report().then(
+      report => lossesBetween(recordedLosses(report), epoch).length > 0 && found(),
+      // The session has ended. That ends the stream, or gives it a gap.
+      () => undefined,
+    )
   }
 
   #observe<P extends Projection>(path: string, projection: P): Observable<Observed<ZnodeState<P>>> {

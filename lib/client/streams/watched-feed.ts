@@ -8,10 +8,12 @@
  */
 
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import { type DurabilityReport, lossesBetween, recordedLosses } from '../../model/messages/durability.js'
+import { DURABLE_PATHS } from '../../model/messages/peer-paths.js'
 import type { Request } from '../../model/messages/request.js'
 import { errorResponse, type Response } from '../../model/messages/response.js'
 import { isWithin } from '../../model/tree/path.js'
-import { isAfter, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import { formatZxid, isAfter, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 import type { ChannelEvent } from '../channel/channel.js'
 import { isTransient } from '../channel/retry.js'
 import type { CommittedChange, FollowedZnode, FollowOptions, SubtreeFeedReceiver } from '../channel/subtree-feed.js'
@@ -41,6 +43,10 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   /** How many events of `#cuts` the receiver's state reflects. */
   #delivered = NOTHING_DELIVERED
   #isStale = false
+  /** Of the state that the receiver has. */
+  #epoch: number | undefined
+  /** A restore may have lost writes since that state. */
+  #hasLoss = false
 
   constructor(session: Session, watches: Watches, root: string, options: FollowOptions, receiver: SubtreeFeedReceiver) {
     this.#session = session
@@ -48,6 +54,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     this.#root = root
     this.#options = options
     this.#receiver = receiver
+    this.#epoch = options.since?.epoch
     session.gate.feeds.add(this)
     this.#unwatch = watches.observe(root, options.recursive === false ? 'persistent' : 'persistentRecursive', this)
   }
@@ -86,6 +93,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     this.#delivered = NOTHING_DELIVERED
     const { since = ZERO, recursive = true } = this.#options
     if (isAfter(since, this.#session.lastZxidSeen)) this.#read(cuts, { kind: 'sync', path: '/' }, ignore)
+    if (this.#epoch !== undefined && this.#options.presentOnly !== true) this.#readLosses(cuts, this.#epoch)
     cuts.begin(this.#root, recursive)
   }
 
@@ -103,6 +111,15 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     this.#cuts = undefined
     this.#retry.cancel()
     this.#session.gate.open()
+  }
+
+  /** The gate holds back the reply to an ordinary call until this feed has delivered, so the feed asks by itself. */
+  #readLosses(cuts: SubtreeCuts, epoch: number): void {
+    this.#read(cuts, { kind: 'getData', path: DURABLE_PATHS + formatZxid(ZERO), watch: false }, response => {
+      if (response.kind !== 'data' || response.data === null) return
+      const report: DurabilityReport = JSON.parse(new TextDecoder().decode(response.data))
+      this.#hasLoss ||= lossesBetween(recordedLosses(report), epoch).length > 0
+    })
   }
 
   #read(cuts: SubtreeCuts, request: Request, answered: (response: Response, zxid: Zxid) => void): void {
@@ -143,8 +160,11 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     const isStale = !isExact || !this.#session.current
     if (isStale) this.#stale(true)
     if (this.#cuts === undefined) return
-    if (isFirst || (changes.length > 0 && presentOnly !== true))
-      this.#receiver.snapshot(zxid, this.#znodes, isFirst && since === undefined ? 'begin' : 'resynchronised')
+    const begins = this.#hasLoss || (isFirst && since === undefined)
+    this.#hasLoss = false
+    this.#epoch = zxid.epoch
+    if (begins || isFirst || (changes.length > 0 && presentOnly !== true))
+      this.#receiver.snapshot(zxid, this.#znodes, begins ? 'begin' : 'resynchronised')
     else if (changes.length > 0) this.#receiver.transactions([{ zxid, time: 0, session: undefined, changes }])
     if (this.#cuts !== undefined) this.#stale(isStale)
     this.#session.gate.open()

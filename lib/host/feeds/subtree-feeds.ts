@@ -6,6 +6,7 @@
  * - A resumed subscription reads the log (log-replay.ts), and goes live without a gap or a duplicate.
  * - A subscription begins only when the replica has a state (C27).
  * - If the log does not reach back, or a snapshot has replaced the replica, it gets the whole subtree.
+ * - So does every subscription that crosses a lossy restore, live or by a token.
  */
 
 import type { CommittedChange, FollowOptions, SubtreeFeedReceiver } from '../../client/channel/subtree-feed.js'
@@ -13,7 +14,7 @@ import type { Input } from '../../core/input.js'
 import type { Replica } from '../../core/replica.js'
 import type { Access } from '../../core/tree/access.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import { type LossyRestore, mayBeLost } from '../../model/messages/durability.js'
+import { type LossyRestore, lossesBetween } from '../../model/messages/durability.js'
 import { type Acl, type Identities, Permission } from '../../model/tree/acl.js'
 import { parentOf } from '../../model/tree/path.js'
 import { isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
@@ -49,6 +50,8 @@ export class SubtreeFeeds {
   /** True once the core has confirmed that it reports every further txn. */
   #reported = false
   #replaced = false
+  /** Of the replica, at the last delivery to any subscription. */
+  #epoch = 0
   #serving = false
   /** As reported to the subscriptions. */
   #stale = true
@@ -103,11 +106,12 @@ export class SubtreeFeeds {
 
   /** Delivers the changes of the batch. The replica has applied exactly the txns that were reported. */
   deliver(): void {
-    if (this.#replaced) {
+    const hasLoss = this.#subscriptions.size > 0 && this.#advanceEpoch()
+    if (this.#replaced || hasLoss) {
       this.#replaced = false
       this.#recent = undefined
       for (const subscription of this.#subscriptions)
-        if (!this.#waiting.has(subscription)) this.#resynchronise(subscription)
+        if (!this.#waiting.has(subscription)) this.#resynchronise(subscription, hasLoss ? 'begin' : 'resynchronised')
     }
     if (this.#due.size > 0) {
       const due = [...this.#due]
@@ -117,6 +121,17 @@ export class SubtreeFeeds {
     if (this.#serving) this.#markStale(false)
     if (this.#reported && this.#waiting.size > 0 && this.#dependencies.hasState())
       for (const subscription of this.#waiting) this.#begin(subscription)
+  }
+
+  /** Returns whether the replica has crossed a loss, as a survivor does that recovers from its own copy. */
+  #advanceEpoch(): boolean {
+    const before = this.#epoch
+    this.#epoch = this.#dependencies.replica().zxid.epoch
+    return this.#hasLossSince(before)
+  }
+
+  #hasLossSince(epoch: number): boolean {
+    return epoch < this.#epoch && lossesBetween(this.#dependencies.losses(), epoch, this.#epoch).length > 0
   }
 
   /** The feeds go live after the batch, when they have the txns with which the replica has caught up. */
@@ -156,9 +171,9 @@ export class SubtreeFeeds {
     } else if (sameZxid(since, zxid)) {
       if (subscription.sinceTime === undefined || subscription.sinceTime === time) this.#join(subscription)
       else return this.#refuse(subscription)
-    } else if (mayBeLost(since, this.#dependencies.losses())) {
-      // The receiver may have changes that have left no trace in this tree.
-      this.#resynchronise(subscription)
+    } else if (this.#hasLossSince(since.epoch)) {
+      // The lost changes have left no trace in this tree.
+      this.#resynchronise(subscription, 'begin')
     } else if (subscription.mayRead !== undefined) {
       // The log does not record which ACL a znode had.
       this.#resynchronise(subscription)
@@ -201,9 +216,9 @@ export class SubtreeFeeds {
     return true
   }
 
-  #resynchronise(subscription: Subscription): void {
+  #resynchronise(subscription: Subscription, why: 'begin' | 'resynchronised' = 'resynchronised'): void {
     this.#join(subscription)
-    subscription.snapshot(this.#dependencies.replica(), 'resynchronised')
+    subscription.snapshot(this.#dependencies.replica(), why)
   }
 
   #refuse(subscription: Subscription): void {

@@ -1,5 +1,5 @@
 /** What a peer tells a client about a crash of all members: which writes would survive one, and which have not. */
-import { isAfter, type Zxid } from '../zxid.js'
+import { isAfter, MAX_EPOCH, type Zxid } from '../zxid.js'
 
 /** A restore or a recovery that may have lost writes. */
 export interface LossyRestore {
@@ -9,6 +9,8 @@ export interface LossyRestore {
   readonly epoch: number
   /** In ms since 1970. Absent if the restore is only inferred, as from a record of release 0.4. */
   readonly at?: number | undefined
+  /** It lacks writes that the store had confirmed, because the backup was damaged or outdated. */
+  readonly lacksStored?: boolean | undefined
 }
 
 /** A record lists this many. The oldest entry stands for all earlier ones. */
@@ -34,8 +36,22 @@ export interface StoreReport {
   readonly warning?: string | undefined
 }
 
+/**
+ * The one rule for streams, tokens, recipes and `durable()`: a client that goes from one epoch to a later one meets
+ * every loss between them. What it has seen does not matter, because the lost writes may have come after that.
+ */
+export function lossesBetween(losses: readonly LossyRestore[], from: number, to = MAX_EPOCH): readonly LossyRestore[] {
+  return losses.filter(({ epoch }) => from < epoch && epoch <= to)
+}
+
+/** Whether a later loss may have taken this very txn. */
 export function mayBeLost(zxid: Zxid, losses: readonly LossyRestore[]): boolean {
-  return losses.some(({ kept, epoch }) => isAfter(zxid, kept) && zxid.epoch < epoch)
+  return lossesBetween(losses, zxid.epoch).some(({ kept }) => isAfter(zxid, kept))
+}
+
+/** The losses that streams report. Without a store, a peer cannot tell which of its recoveries have lost writes. */
+export function recordedLosses({ store, losses }: DurabilityReport): readonly LossyRestore[] {
+  return store === undefined ? [] : losses
 }
 
 /** Whether a crash of all members would keep a zxid that is not lost yet. */

@@ -8,10 +8,11 @@ import { badArguments } from '../../client/values/client-options.js'
 import { isWhole } from '../../platform/option-checks.js'
 import { onAbort } from '../../platform/waits.js'
 import { type AclOptions, aclOption, checkNames } from '../lease/recipe-options.js'
-import { type WaitOptions, withLimits } from '../lease/scope.js'
+import { optionalWaitEnd, type WaitOptions, withLimits } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { Counter } from './counter.js'
 import { IdReserve } from './id-reserve.js'
+import { warnIfRecovered } from './repeated-ids.js'
 
 /** Options of an `IdAllocator`. */
 export interface IdAllocatorOptions extends AclOptions {
@@ -20,6 +21,13 @@ export interface IdAllocatorOptions extends AclOptions {
 }
 
 const BLOCK_MAX = 1_000_000
+
+interface Waiter {
+  readonly resolve: (id: number) => void
+  readonly reject: (error: unknown) => void
+  /** When this caller goes on without the store, on the client's clock. */
+  readonly until: number
+}
 
 /**
  * Issues ids that are unique across processes, most of them without a write.
@@ -35,7 +43,7 @@ export class IdAllocator {
   /** Resolves with the last id of a new block. */
   readonly #takeBlock: (size: number) => Promise<number>
   readonly #block: number
-  readonly #waiting = new Set<{ readonly resolve: (id: number) => void; readonly reject: (error: unknown) => void }>()
+  readonly #waiting = new Set<Waiter>()
   /** The unused ids run from `#next` to `#last`. */
   #next = 1
   #last = 0
@@ -49,9 +57,12 @@ export class IdAllocator {
     checkNames(`IdAllocator ${path}`, options, ['block', 'acl'])
     const acl = aclOption(`IdAllocator ${path}`, options)
     const counter = new Counter(zk, path, { acl })
+    const until = () => [...this.#waiting].reduce((min, each) => Math.min(min, each.until), Number.POSITIVE_INFINITY)
     this.#takeBlock = async size => {
       const reserve = await IdReserve.of(zk, path)
-      return reserve?.take({ zk, path, acl }, size) ?? counter.add(size)
+      if (reserve !== undefined) return reserve.take({ zk, path, acl }, size, until)
+      await warnIfRecovered(zk, path)
+      return counter.add(size)
     }
     const block: unknown = options.block ?? 100
     if (!isWhole(block, 1, BLOCK_MAX))
@@ -65,6 +76,7 @@ export class IdAllocator {
    * A new id. The ids of one allocator increase; those of several processes interleave by blocks. Gaps come from
    * processes that exit with unused ids, and from reservations whose answer never arrived.
    * With a store, a crash of all instances leaves a gap of a million. While the store is down, that many ids are left.
+   * The first id waits for the store for 4 s at most, or half of `timeout`. If an id may repeat, it logs a warning.
    * Rejects as `Counter.add` does.
    *
    * @example const id = await ids.next({ timeout: 5_000 })
@@ -73,7 +85,7 @@ export class IdAllocator {
     return withLimits(this.#internals, `waiting for an id of ${this.path}`, options, async signal => {
       if (this.#waiting.size === 0 && this.#next <= this.#last) return this.#next++
       return new Promise<number>((resolve, reject) => {
-        const waiter = { resolve, reject }
+        const waiter = { resolve, reject, until: optionalWaitEnd(this.#internals, signal) }
         this.#waiting.add(waiter)
         onAbort(signal, () => {
           this.#waiting.delete(waiter)

@@ -2,6 +2,7 @@
  * Takes blocks of ids in a fleet with a store, where a restore can take the counter back.
  * - No id is more than RESERVE above a value of the counter that the store has.
  * - The first block after a lossy restore skips RESERVE ids for each such restore since the counter's last write.
+ * - A skip that a later restore could not count waits for the store.
  * So the reserve needs no znode, and a fleet that never crashes has no gap.
  */
 import { op } from '../../client/calls/transaction.js'
@@ -15,7 +16,14 @@ import { Chroot } from '../../client/values/chroot.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { hasCode } from '../../model/errors.js'
 import { MEMBERS_PATH } from '../../model/members/member-list.js'
-import { type DurabilityReport, isDurable, LOSSES_MAX, mayBeLost } from '../../model/messages/durability.js'
+import {
+  type DurabilityReport,
+  isDurable,
+  LOSSES_MAX,
+  type LossyRestore,
+  lossesBetween,
+  mayBeLost,
+} from '../../model/messages/durability.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { ZERO, type Zxid, zxidFromBigint } from '../../model/zxid.js'
 import { ConcurrencyLimit } from '../lease/concurrency-limit.js'
@@ -23,6 +31,7 @@ import { aclFor } from '../lease/protection.js'
 import { sleep, untilDone } from '../lease/scope.js'
 import { type AnyClient, inContainers } from '../lease/znodes.js'
 import { count } from './counter-writer.js'
+import { warnOfRepeat, whyMayRepeat } from './repeated-ids.js'
 
 /** All releases must agree on it: one gives the ids that the next one skips. */
 const RESERVE = 1_000_000
@@ -45,11 +54,15 @@ export class IdReserve {
   readonly #durability: ClientDurability
   readonly #serverPath: string
   readonly #inTurn = new ConcurrencyLimit(1)
+  /** For each allocator that waits for a block: when its callers go on without the store. */
+  readonly #waitEnds = new Set<() => number>()
   /** Names the znode and the last loss, for which `#base` and `#renewal` hold. */
   #key = ''
   /** The reserve begins after this value. */
   #base: number | undefined
   #renewal: Written | undefined
+  /** The `#key` for which the reserve has warned. */
+  #warnedFor: string | undefined
 
   private constructor(internals: ClientInternals, serverPath: string) {
     this.#internals = internals
@@ -72,8 +85,9 @@ export class IdReserve {
   }
 
   /** Resolves with the last id of a new block. An attempt that gets no answer leaves a gap. */
-  take(znode: CounterZnode, size: number): Promise<number> {
-    return this.#inTurn.run(new AbortController().signal, async () => {
+  take(znode: CounterZnode, size: number, until: () => number): Promise<number> {
+    this.#waitEnds.add(until)
+    const taken = this.#inTurn.run(new AbortController().signal, async () => {
       for (;;) {
         const last = await untilDone(this.#internals, undefined, async () => {
           const block = await this.#add(znode, size)
@@ -82,6 +96,7 @@ export class IdReserve {
         if (last !== undefined) return last
       }
     })
+    return taken.finally(() => this.#waitEnds.delete(until))
   }
 
   async #add(znode: CounterZnode, size: number): Promise<Written> {
@@ -90,11 +105,16 @@ export class IdReserve {
       readOrCreate(znode),
     ])
     const zxid = zxidFromBigint(stat.mzxid)
-    const losses = report.losses.filter(({ epoch }) => epoch > zxid.epoch).length
+    const losses = restoresIn(lossesBetween(report.losses, zxid.epoch))
     const from = value + losses * RESERVE
     if (!Number.isSafeInteger(from + size))
       throw badArguments(`IdAllocator ${znode.path}: the ids would exceed the safe integer range`, znode.path)
     this.#review(report, stat.czxid, from)
+    const why = this.#warnedFor === this.#key ? undefined : whyMayRepeat(stat, report.losses)
+    if (why !== undefined) {
+      this.#warnedFor = this.#key
+      warnOfRepeat(znode.zk, znode.path, why)
+    }
     // If the skip itself is lost, the next restore skips once more, as long as the record can count them.
     if (isDurable(zxid, report) && losses < LOSSES_MAX) this.#base = from
     // A write in flight can outlast a recovery. It would then hide that loss from all allocators.
@@ -123,7 +143,9 @@ export class IdReserve {
       return true
     }
     const isFirst = this.#base === undefined
-    if (isFirst) await this.#durability.briefly('a crash of all instances may give the same ids again', path)
+    const until = () => [...this.#waitEnds].reduce((min, end) => Math.min(min, end()), Number.POSITIVE_INFINITY)
+    if (isFirst)
+      await this.#durability.briefly('a crash of all instances may give the same ids again', path, undefined, until)
     for (; ; await sleep(this.#internals, EXHAUSTED_POLL_MS)) {
       const report = await this.#durability.report(block.zxid)
       if (mayBeLost(block.zxid, report.losses)) return false
@@ -133,6 +155,14 @@ export class IdReserve {
     this.#renewal = undefined
     return true
   }
+}
+
+/**
+ * A restore by release 0.4 drops the list of losses, so its entry stands for any number of restores. No allocator has
+ * skipped LOSSES_MAX reserves without waiting for the store, so that many pass all ids that were given.
+ */
+function restoresIn(losses: readonly LossyRestore[]): number {
+  return losses.reduce((sum, { at }) => sum + (at === undefined ? LOSSES_MAX : 1), 0)
 }
 
 interface CounterZnode {

@@ -41,6 +41,8 @@ export interface ScopeOptions extends WaitOptions {
 const failures = new WeakMap<AbortSignal, unknown>()
 /** Ends a call with `timeout: 0`, by the signal of the call. */
 const withoutWait = new WeakMap<AbortSignal, () => void>()
+/** When a call times out, on the client's clock, by the signal of the call. */
+const deadlines = new WeakMap<AbortSignal, number>()
 /** How long the requests of a call with `timeout: 0` may take. It allows for twenty round trips between regions. */
 const REQUESTS_MS = 5000
 
@@ -50,6 +52,11 @@ const NO_LIMITS: AbortController = { signal: NEVER_ABORTS, abort: () => undefine
 export function beforeWaiting(signal: AbortSignal): void {
   withoutWait.get(signal)?.()
   signal.throwIfAborted()
+}
+
+/** The time at which a wait that the call can do without must end: after half of what is left of its timeout. */
+export function optionalWaitEnd({ clock }: ClientInternals, signal: AbortSignal): number {
+  return (clock.now() + (deadlines.get(signal) ?? Number.POSITIVE_INFINITY)) / 2
 }
 
 /**
@@ -74,6 +81,7 @@ export async function withLimits<R>(
   const end = (code: 'ABORTED' | 'OPERATION_TIMEOUT', message: string, cause?: unknown): void =>
     limits.abort(new ZooKeeperError(code, `${what}: ${message}`, { cause }))
   const ms = timeout === 0 ? REQUESTS_MS : timeout
+  if (ms !== undefined) deadlines.set(limits.signal, clock.now() + ms)
   if (timeout === 0) withoutWait.set(limits.signal, () => end('OPERATION_TIMEOUT', 'after 0 ms'))
   const cleanUp = onLimits(clock, { ms, signal, isAwaited: !background }, limit =>
     limit === 'signal'

@@ -5,6 +5,7 @@
  */
 import { internalsOf } from '../../client/session/client-internals.js'
 import type { Stat } from '../../client/values/stat.js'
+import { optionalWaitEnd } from '../lease/scope.js'
 import type { QueueContext } from './queue-item.js'
 
 const STORED_DELIVERIES = 100
@@ -21,5 +22,7 @@ export async function storeDelivery(context: QueueContext, item: Stat, signal: A
   const count = before?.epoch === epoch ? before.count : 0
   if (count >= STORED_DELIVERIES) return
   waits.set(context, { epoch, count: count + 1 })
-  await durability!.briefly('after a crash of all instances, this delivery may not count', context.layout.root, signal)
+  const risk = 'after a crash of all instances, this delivery may not count'
+  const until = optionalWaitEnd(internalsOf(context.zk), signal)
+  await durability!.briefly(risk, context.layout.root, signal, () => until)
 }

@@ -1,6 +1,7 @@
 /**
  * One subscription to a topic. It keeps the number of its next message, and reads the messages by their numbers.
  * - Each message is emitted once and in order, or is counted in a gap.
+ * - A lossy restore gives a gap between the last message that it has kept and the first one after it.
  * - The Stat of the folder tells how many messages are new. So the folder is listed only at the start and at a gap.
  * - Nothing is buffered beyond one round of reads. Subscribers share the reads (topic-source.ts), not the position.
  */
@@ -11,13 +12,13 @@ import { type HeldSession, internalsOf } from '../../client/session/client-inter
 import type { ExistsState } from '../../client/streams/streams.js'
 import { type Codec, raw, tryDecode } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { fenceOf } from '../../model/fence.js'
-import type { LossyRestore } from '../../model/messages/durability.js'
+import { hasCode, type ZooKeeperError } from '../../model/errors.js'
+import { type LossyRestore, lossesBetween, recordedLosses } from '../../model/messages/durability.js'
 import { zxidFromBigint, zxidToBigint } from '../../model/zxid.js'
 import { unlessAborted, untilDone } from '../lease/scope.js'
 import { compareSequence } from '../lease/sequence.js'
 import type { TopicLayout } from './topic-layout.js'
+import { folderAfter, isSameFolder, LOST_FOLDER, NO_FOLDER, type Position, partsOf, tokenOf } from './topic-position.js'
 import { READS_AT_ONCE, TopicSource } from './topic-source.js'
 
 /** The first record of a subscription. Every message that is published after it follows, or a gap. */
@@ -51,24 +52,6 @@ export interface TopicGap {
 /** What `messages$` emits. */
 export type TopicRecord<T> = TopicStart | TopicMessage<T> | TopicGap
 
-export interface Position {
-  /** Tells a folder from one that was deleted. After a lossy restore, the epoch of the last one follows. */
-  readonly folder: string
-  readonly next: number
-}
-
-/** Before the first message of a topic. */
-const BEGINNING: Position = { folder: '0', next: 0 }
-/** Matches no folder. */
-const LOST_FOLDER = ''
-
-/** Throws INVALID_TOKEN. */
-export function positionOf(token: string, path: string): Position {
-  const [, folder, next] = /^t([0-9a-z-]{1,40})\.(-?\d{1,10})$/.exec(token) ?? []
-  if (folder !== undefined) return { folder, next: Number(next) | 0 }
-  throw new ZooKeeperError('INVALID_TOKEN', 'messages$: since must be the token of a record of a topic', { path })
-}
-
 export class TopicReader<T> {
   readonly #zk: Client
   readonly #codec: Codec<T>
@@ -82,6 +65,10 @@ export class TopicReader<T> {
   #change: ExistsState | undefined
   /** The session in which `#known` was listed. */
   #listedIn: HeldSession | undefined
+  /** The epoch of the last loss of the folder, when `#known` was listed. */
+  #listedLoss: number | undefined
+  /** The position after each loss that the subscriber has yet to pass, oldest first. */
+  #gaps: Position[] = []
   #isStarted = false
   #isReading = false
 
@@ -130,11 +117,18 @@ export class TopicReader<T> {
       signal.throwIfAborted()
       if (this.#mayHaveLostWrites) await this.#verifyPosition()
       this.#applyChange()
+      // A restore can lose messages that no state of the folder has shown to this client.
+      if (this.#known && (await this.#lossesSince(this.#known.stat.czxid)).at(-1)?.epoch !== this.#listedLoss)
+        this.#known = undefined
       if (this.#known === undefined) await this.#list(source)
       if (this.#known === undefined) return
       const { stat: folder, end } = this.#known
       const { next } = this.#position!
-      const count = compareSequence(end, next)
+      const count = compareSequence(this.#gaps[0]?.next ?? end, next)
+      if (count <= 0 && this.#gaps.length > 0) {
+        this.#skipTo(this.#gaps.shift()!, undefined)
+        continue
+      }
       if (count <= 0) return
       const numbers = Array.from({ length: Math.min(count, READS_AT_ONCE) }, (_, index) => (next + index) | 0)
       for (const read of await Promise.all(numbers.map(number => source.message(folder, number)))) {
@@ -166,19 +160,44 @@ export class TopicReader<T> {
     this.#known = undefined
   }
 
-  /** Without those of release 0.4, whose tokens do not say on which side of a loss they were made. */
   async #lossesSince(zxid: bigint): Promise<readonly LossyRestore[]> {
-    const losses = await internalsOf(this.#zk).durability?.lossesSince(zxid, this.#stop.signal)
-    return losses?.filter(({ at }) => at !== undefined) ?? []
+    const { durability } = internalsOf(this.#zk)
+    const { signal } = this.#stop
+    const losses = (await durability?.lossesSince(zxid, signal)) ?? []
+    return losses.length === 0 ? losses : recordedLosses({ ...(await durability!.ofEpoch(signal)), losses })
+  }
+
+  /** The folder of a position before the first message, after all losses before that epoch. */
+  async #noFolder(epoch?: number): Promise<string> {
+    // The first start of a fleet looks like a restore by release 0.4: neither has a time.
+    const last = lossesBetween(await this.#lossesSince(0n), 0, epoch).findLast(({ at }) => at !== undefined)
+    return last === undefined ? NO_FOLDER : folderAfter(`${NO_FOLDER}-0`, last)
+  }
+
+  /** The position after each of these losses. Losses without a message between them share one. */
+  async #gapsOf(losses: readonly LossyRestore[], znode: string, numbers: readonly number[], end: number) {
+    const gaps: Position[] = []
+    for (const loss of losses) {
+      const next = numbers[await this.#countKept(numbers, loss)] ?? end
+      // Earlier releases do not name a restore by 0.4 in their tokens, so a later position counts as made after it.
+      const own = this.#position!.next
+      const isLater = compareSequence(own, next) > 0 && compareSequence(own, end) <= 0
+      if (loss.at === undefined && !this.#isStarted && isLater) continue
+      if (gaps.at(-1)?.next === next) gaps.pop()
+      gaps.push({ folder: folderAfter(znode, loss), next })
+    }
+    return gaps
   }
 
   /** How many of these messages are known to precede the loss. */
-  async #countKept(numbers: readonly number[], { kept }: LossyRestore): Promise<number> {
+  async #countKept(numbers: readonly number[], { kept, epoch, at }: LossyRestore): Promise<number> {
+    // Release 0.4 does not record what it has kept.
+    const last = zxidToBigint(at === undefined ? { epoch, counter: 0 } : kept)
     let [count, low, high] = [0, 0, numbers.length]
     while (low < high) {
       const middle = (low + high) >>> 1
       const stat = await this.#zk.exists(this.#layout.message(numbers[middle]!), { signal: this.#stop.signal })
-      const isKept = stat !== undefined && stat.czxid <= zxidToBigint(kept)
+      const isKept = stat !== undefined && stat.czxid <= last
       if (isKept) count = middle + 1
       // The oldest messages may have left the backlog since the listing. Only later ones can still tell.
       if (isKept || stat === undefined) low = middle + 1
@@ -192,7 +211,7 @@ export class TopicReader<T> {
     this.#change = undefined
     if (known === undefined || change === undefined) return
     const { stat } = change
-    // A new epoch may follow a loss, which the tokens must name.
+    // A new epoch may follow a restore, after which the counts of two states say nothing.
     if (stat?.czxid !== known.stat.czxid || stat.pzxid >> 32n !== known.stat.pzxid >> 32n) this.#known = undefined
     else if (stat.pzxid > known.stat.pzxid)
       this.#known = { stat, end: (known.end + createdBetween(known.stat, stat)) | 0 }
@@ -215,8 +234,10 @@ export class TopicReader<T> {
     const fresh = !this.#isStarted && this.#position !== undefined
     const found = await (this.#isStarted || fresh ? source.nextListing(fresh) : source.earliestListing())
     if (found === undefined) {
-      this.#begin(BEGINNING)
-      if (this.#position?.folder !== BEGINNING.folder) this.#skipTo(BEGINNING, undefined)
+      const beginning = { folder: await this.#noFolder(), next: 0 }
+      this.#begin(beginning)
+      const former = partsOf(this.#position!.folder)
+      if (former.znode !== undefined || former.loss < partsOf(beginning.folder).loss) this.#skipTo(beginning, undefined)
       return
     }
     const { stat, numbers } = found
@@ -224,25 +245,28 @@ export class TopicReader<T> {
     const end = numbers.length === 0 ? deleted : (numbers.at(-1)! + 1) | 0
     const znode = `${stat.czxid.toString(36)}-${stat.ctime.toString(36)}`
     const losses = await this.#lossesSince(stat.czxid)
-    const folder = losses.length === 0 ? znode : `${znode}-${losses.at(-1)!.epoch.toString(36)}`
-    const [czxid, ctime, knownLoss = '0'] = (this.#position?.folder ?? folder).split('-')
-    const isSameZnode = isSameFolder(`${czxid}-${ctime}`, znode)
-    const loss = isSameZnode ? losses.find(({ epoch }) => epoch > Number.parseInt(knownLoss, 36)) : undefined
-    const kept = loss && (await this.#countKept(numbers, loss))
+    const former = partsOf(this.#position?.folder ?? folderAfter(znode, losses.at(-1)))
+    // A position before the first message leads to this folder, unless a restore may have lost an earlier one.
+    const isSameZnode =
+      former.znode === undefined
+        ? former.loss >= partsOf(await this.#noFolder(zxidFromBigint(stat.czxid).epoch)).loss
+        : isSameFolder(former.znode, znode)
+    const passed = isSameZnode ? former.loss : 0
+    const gaps = await this.#gapsOf(lossesBetween(losses, passed), znode, numbers, end)
+    const folder = folderAfter(znode, (gaps.length === 0 ? losses : lossesBetween(losses, 0, passed)).at(-1))
     this.#known = { stat, end }
+    this.#gaps = gaps
+    this.#listedLoss = losses.at(-1)?.epoch
     this.#listedIn = internalsOf(this.#zk).session
     this.#begin({ folder, next: end })
 
-    const { folder: former, next } = this.#position!
+    const { next } = this.#position!
     const oldest = { folder, next: numbers[0] ?? end }
-    if (former === BEGINNING.folder) this.#skipTo(oldest, deleted)
-    else if (kept !== undefined && (kept === 0 || compareSequence(next, numbers[kept] ?? end) > 0))
-      this.#skipTo({ folder, next: numbers[kept] ?? end }, undefined)
+    const following = numbers.find(number => !isSameZnode || compareSequence(number, next) >= 0) ?? end
+    if (gaps.length > 0 && compareSequence(following, gaps[0]!.next) >= 0) this.#skipTo(gaps.shift()!, undefined)
+    else if (isSameZnode && former.znode === undefined) this.#skipTo(oldest, deleted)
     else if (!isSameZnode || compareSequence(next, end) > 0) this.#skipTo(oldest, undefined)
-    else {
-      const following = numbers.find(number => compareSequence(number, next) >= 0) ?? end
-      this.#skipTo({ folder, next: following }, compareSequence(following, next))
-    }
+    else this.#skipTo({ folder, next: following }, compareSequence(following, next))
   }
 
   /** @param now the position of a subscription without `since` */
@@ -260,18 +284,8 @@ export class TopicReader<T> {
   /** Returns the token of the position. */
   #moveTo(position: Position): string {
     this.#position = position
-    return `t${position.folder}.${position.next}`
+    return tokenOf(position)
   }
-}
-
-/** A move to Apache ZooKeeper changes the czxid of a folder, and keeps its fence. */
-function isSameFolder(one: string, other: string): boolean {
-  const withFence = (folder: string): string =>
-    folder.replace(/^[0-9a-z]+/, digits => {
-      const czxid = [...digits].reduce((sum, digit) => sum * 36n + BigInt(Number.parseInt(digit, 36)), 0n)
-      return `${fenceOf(zxidFromBigint(czxid))}`
-    })
-  return withFence(one) === withFence(other)
 }
 
 type Counts = Pick<Stat, 'cversion' | 'numChildren'>

@@ -9,7 +9,8 @@ import { isWhole } from '../../platform/option-checks.js'
 import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
 import { type WaitOptions, withLimits } from '../lease/scope.js'
 import { TopicLayout } from './topic-layout.js'
-import { positionOf, TopicReader, type TopicRecord } from './topic-reader.js'
+import { positionOf } from './topic-position.js'
+import { TopicReader, type TopicRecord } from './topic-reader.js'
 import { TopicWriter } from './topic-writer.js'
 
 /** The options of a `Topic`. */

@@ -25,7 +25,7 @@ describe('the golden store of a fleet of 0.5 that has lost writes', function () 
   })
   after(() => peer.close())
 
-  const following = { kept: ['new', 'last'], lost: ['gap', 'new', 'last'], new: ['last'] }
+  const following = { kept: ['gap', 'new', 'last'], lost: ['gap', 'new', 'last'], new: ['last'] }
   for (const [message, expected] of Object.entries(following))
     it(`resumes a topic after the ${message} message`, async () => {
       const seen = new Topic(zk, '/news').messages$({ since: tokens[message] }).pipe(

@@ -302,8 +302,8 @@ export const recipeMutants: readonly RecipeMutant[] = [
       })
       // With a store, the blocks come from here.
       const undoTake = replaceMethod(IdReserve.prototype, 'take', take => {
-        return async function (this: IdReserve, znode, size) {
-          return (await take.call(this, znode, size)) - (now() ? 1 : 0)
+        return async function (this: IdReserve, znode, size, until) {
+          return (await take.call(this, znode, size, until)) - (now() ? 1 : 0)
         }
       })
       return () => {

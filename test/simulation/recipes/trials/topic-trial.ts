@@ -2,7 +2,7 @@
  * Callers that publish to a topic with a short backlog, and subscribe to it. They often resume by a token.
  * K13: a message is committed once at most, in the order of its publisher, and as the outcome of its call says.
  * A subscriber gets the committed messages in order, but for gaps that count those which had left the backlog.
- * A21: between a message that a restore has lost and a later one, it gets a gap of unknown size.
+ * A21: it gets a gap of unknown size at each lossy restore, whatever it had seen, and at most one for each restore.
  */
 import type { Subscription } from 'rxjs'
 import { text } from '../../../../lib/client/values/codec.js'
@@ -25,8 +25,8 @@ interface Progress {
   passed: number
   /** Its last message. */
   last?: Message
-  /** It has had a gap of unknown size since. */
-  isWarned?: boolean
+  /** Its gaps of unknown size since. */
+  gaps?: number
 }
 
 interface Message {
@@ -36,6 +36,8 @@ interface Message {
   readonly position: number
   /** The lossy restores before it. */
   readonly losses: number
+  /** The ensembles that had begun before it. */
+  readonly ensembles: number
 }
 
 export const topicTrial: MakeTrial = ({ chain, random, noting }) => {
@@ -43,12 +45,10 @@ export const topicTrial: MakeTrial = ({ chain, random, noting }) => {
   const log: Message[] = []
   /** Also those that a restore has lost. */
   const messages = new Map<string, Message>()
-  /** The length of the log after each lossy restore. */
-  const cuts: number[] = []
-  /** The length of the log at the end of each ensemble that had messages. */
-  const ends: number[] = []
-  const lacksGap = ({ last, isWarned }: Progress, losses: number) =>
-    last !== undefined && !isWarned && cuts.slice(last.losses, losses).some(cut => cut <= last.position)
+  let lossCount = 0
+  /** The length of the log at the start of each ensemble. */
+  const starts: number[] = []
+  const lacksGap = ({ last, gaps }: Progress, losses: number) => last !== undefined && !gaps && last.losses < losses
   const refused = new Set<string>()
   /** The last committed number of each publisher. */
   const numbers: number[] = []
@@ -59,13 +59,13 @@ export const topicTrial: MakeTrial = ({ chain, random, noting }) => {
   const check = ({ name }: Life, progress: Progress, record: TopicRecord<string>): void => {
     progress.token = record.token
     progress.startMax ??= log.length
-    const laterCuts = cuts.slice(progress.last?.losses)
     if (record.type === 'gap' && record.missed === undefined) {
       const oldest = log.length - (chain.now(MESSAGES)?.children.length ?? 0)
-      // Only a message from before a restore can show a subscriber that the restore has kept its position.
-      const cannotTell = ends.some(end => (progress.last?.position ?? -1) < end && end <= oldest)
-      if (laterCuts.length === 0 && !cannotTell) throw new Violation('K13', `${name} gets a gap of unknown size`)
-      Object.assign(progress, { start: undefined, startMax: Math.max(oldest, ...laterCuts), passed: 0, isWarned: true })
+      // A restore after a crash cannot know that it has lost nothing.
+      const later = starts.slice(progress.last?.ensembles)
+      const gaps = (progress.gaps ?? 0) + 1
+      if (gaps > later.length) throw new Violation('K13', `${name} gets a gap of unknown size`)
+      Object.assign(progress, { start: undefined, startMax: Math.max(oldest, ...later), passed: 0, gaps })
     } else if (record.type === 'gap') {
       progress.passed += record.missed!
       const last = progress.start === undefined ? undefined : log[progress.start + progress.passed - 1]
@@ -74,8 +74,8 @@ export const topicTrial: MakeTrial = ({ chain, random, noting }) => {
     } else if (record.type === 'message') {
       const message = messages.get(record.value)
       const { position = Number.NaN, losses = 0 } = message ?? {}
-      if (lacksGap(progress, losses)) throw new Violation('A21', `${name} gets no gap after a lost message`)
-      Object.assign(progress, { last: message, isWarned: false })
+      if (lacksGap(progress, losses)) throw new Violation('A21', `${name} gets no gap at a lossy restore`)
+      Object.assign(progress, { last: message, gaps: 0 })
       progress.start ??= Math.min(progress.startMax, position - progress.passed)
       const expected = progress.start + progress.passed++
       if (position !== expected)
@@ -122,10 +122,11 @@ export const topicTrial: MakeTrial = ({ chain, random, noting }) => {
         const [publisher, number] = log.at(-1)!.value.split(' ').map(Number) as [number, number]
         numbers[publisher] = number - 1
       }
-      cuts.push(log.length)
+      lossCount += 1
+      for (const [index, start] of starts.entries()) starts[index] = Math.min(start, log.length)
     },
     newEnsemble() {
-      if (log.length > 0) ends.push(log.length)
+      starts.push(log.length)
     },
     committed({ changes, zxid }) {
       for (const { type, path } of changes) {
@@ -135,13 +136,13 @@ export const topicTrial: MakeTrial = ({ chain, random, noting }) => {
         if (refused.has(value)) throw new Violation('K13', `${value} is published after the outcome not-applied`)
         if (number <= numbers[publisher]!) throw new Violation('K13', `${value} is published twice, or out of order`)
         numbers[publisher] = number
-        log.push({ value, path, zxid, position: log.length, losses: cuts.length })
+        log.push({ value, path, zxid, position: log.length, losses: lossCount, ensembles: starts.length })
         messages.set(value, log.at(-1)!)
       }
     },
     unsettled() {
       for (const { life, progress } of staying.values()) {
-        if (life.lives && lacksGap(progress, cuts.length)) return { row: 'A21', what: `${life.name} lacks a gap` }
+        if (life.lives && lacksGap(progress, lossCount)) return { row: 'A21', what: `${life.name} lacks a gap` }
         const behind = log.length - (progress.start ?? progress.startMax ?? 0) - progress.passed
         if (life.lives && behind > 0) return { row: 'K13', what: `${life.name} lacks ${behind} messages` }
       }

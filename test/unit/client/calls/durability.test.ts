@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
 import { Durability } from '../../../../lib/client/calls/durability.js'
+import { durable } from '../../../../lib/client/durable.js'
 import { OwnWrites } from '../../../../lib/client/session/own-writes.js'
 import type { Session } from '../../../../lib/client/session/session.js'
 import type { DurabilityReport } from '../../../../lib/model/messages/durability.js'
 import { DONE } from '../../../../lib/model/messages/response.js'
-import { zxid } from '../../../../lib/model/zxid.js'
+import { ZERO, zxid } from '../../../../lib/model/zxid.js'
+import { openEnsemble } from '../../../../lib/testing/open-ensemble.js'
 import { VirtualClock } from '../../../support/virtual-clock.js'
 
 const WRITE = { kind: 'delete', path: '/a', version: -1 } as const
@@ -29,8 +31,58 @@ function scripted(...reports: DurabilityReport[]) {
 describe('the durability of the writes of a client', () => {
   it('A20: is not judged by a report from before a recovery that the client has seen', async () => {
     const { clock, writes, durability } = scripted(BEFORE, AFTER)
-    writes.sent(WRITE)
-    writes.answered(WRITE, { zxid: zxid(1, 5), response: DONE })
+    writes.answered(writes.sent(WRITE), { zxid: zxid(1, 5), response: DONE })
     await Promise.all([assert.rejects(durability.ofOwnWrites({}), { code: 'WRITES_LOST' }), clock.advance(1000)])
+  })
+
+  it('A20: covers a write that was aborted before the answer to an earlier one', async () => {
+    const { writes, durability } = scripted(AFTER)
+    const earlier = writes.sent(WRITE)
+    const work = (): void => {
+      writes.unanswered(writes.sent(WRITE), zxid(1, 3))
+      writes.answered(earlier, { zxid: zxid(1, 4), response: DONE })
+    }
+    await assert.rejects(durability.ofWork(work, {}), { code: 'WRITES_LOST' })
+  })
+
+  it('A20: is not affected by a loss that has kept them, or by one from before the client', async () => {
+    const kept = scripted(AFTER)
+    await kept.durability.ofWork(
+      () => kept.writes.answered(kept.writes.sent(WRITE), { zxid: zxid(1, 4), response: DONE }),
+      {},
+    )
+    const { writes, durability } = scripted(AFTER)
+    writes.unanswered(writes.sent(WRITE), ZERO)
+    writes.answered(undefined, { zxid: zxid(9, 1), response: DONE })
+    await durability.ofOwnWrites({})
+  })
+
+  it('asks once for all callers that need the losses', async () => {
+    const { durability } = scripted(AFTER)
+    assert.equal(new Set(await Promise.all([durability.ofEpoch(), durability.current()])).size, 1)
+  })
+})
+
+describe('durable with work', () => {
+  it('gives the result or the error of the work, whose time does not count', async () => {
+    await using ensemble = await openEnsemble(1)
+    const zk = await ensemble.client()
+    const work = () => ensemble.advance(2000).then(() => zk.create('/a'))
+    assert.equal(await durable(zk, work, { timeout: 1000 }), '/a')
+    await assert.rejects(durable(zk, work), { code: 'NODE_EXISTS', outcome: 'not-applied' })
+    await assert.rejects(
+      durable(zk, () => zk.close()),
+      { code: 'CLOSED', outcome: 'unknown' },
+    )
+  })
+
+  it('does not begin the work of a call that must fail', async () => {
+    await using ensemble = await openEnsemble(1)
+    const zk = await ensemble.client()
+    const work = () => assert.fail('the work has begun')
+    await assert.rejects(durable(zk, work, { timeout: -1 }), { code: 'BAD_ARGUMENTS' })
+    await assert.rejects(durable(zk, work, { signal: AbortSignal.abort() }), { code: 'ABORTED' })
+    await zk.close()
+    await assert.rejects(durable(zk, work), { code: 'CLOSED' })
   })
 })

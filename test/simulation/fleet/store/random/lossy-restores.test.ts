@@ -12,20 +12,17 @@ const ENTRY = 'test/simulation/fleet/store/random/lossy-restores.ts'
 const STORED = 'fleet/store/stored-writes'
 const IDS = 'recipes/counters/id-reserve'
 const JOBS = 'recipes/schedule/schedule-leader'
+const DURABILITY = 'client/calls/durability'
+const WRITES = 'client/session/own-writes'
+const FEEDS = 'host/feeds/subtree-feeds'
 const TOPIC = 'recipes/topic/topic-reader'
 
 const mutants: readonly Mutant[] = [
   ['the leader confirms before its upload', 'leader', STORED, 'host.store!.whenStored(applied, limit)', 'true'],
   ['a follower takes any backup for its own', 'oldLeader', STORED, '? backup.zxid :', '? this.#wanted :'],
   ['a token ignores a newer backup', 'token', 'fleet/store/survivor', "step.kind !== 'end'", 'true'],
-  ['a client forgets its writes', 'lost', 'client/session/own-writes', '!isWrite(request)', 'true'],
-  [
-    'each wait for the store begins anew',
-    'outage',
-    'client/calls/durability',
-    'brief && awaitsStore',
-    'false && awaitsStore',
-  ],
+  ['a client forgets its writes', 'lost', WRITES, '!isWrite(request)', 'true'],
+  ['each wait for the store begins anew', 'outage', DURABILITY, 'brief && awaitsStore', 'false && awaitsStore'],
   ['ids leave no gap', ['counter'], IDS, 'losses * RESERVE', '0'],
   ['ids leave one gap for several restores', 'ids', IDS, 'losses * RESERVE', 'Math.sign(losses) * RESERVE'],
   ['the first ids do not wait for the store', 'ids', IDS, 'if (isFirst) await', 'if (false) await'],
@@ -34,9 +31,26 @@ const mutants: readonly Mutant[] = [
   ['a run with attempts does not wait', 'once', JOBS, '!limits.survivesStops ||', ''],
   ['the first run after a restore does not wait', 'fatalJob', JOBS, '|| this.#isRestored', ''],
   ['no delivery waits', 'poison', 'recipes/queue/restored-items', 'count >= STORED_DELIVERIES', 'true'],
-  ['a subscriber gets no gap', 'topic', TOPIC, 'kept !== undefined &&', 'false &&'],
-  ['a token does not name the last loss', 'topic', TOPIC, 'losses.length === 0 ?', 'true ?'],
-  ['a feed does not read again', 'feed', 'host/feeds/subtree-feeds', 'mayBeLost(since,', 'false && mayBeLost(since,'],
+  ['a wait for the store ignores a timeout', 'timeouts', DURABILITY, ', until())', ')'],
+  ['a subscriber gets no gap', ['topic'], TOPIC, 'for (const loss of losses)', 'for (const loss of [])'],
+  ['a token does not name the last loss', 'remoteStreams', TOPIC, 'folder: folderAfter(znode, loss)', 'folder: znode'],
+  ['a subscriber waits for a new message', 'survivorStreams', TOPIC, 'this.#known && (await', 'false && (await'],
+  ['an empty topic has no gap', 'remoteStreams', TOPIC, 'return last === undefined ?', 'return true ?'],
+  ['a feed does not read again', 'feed', FEEDS, 'this.#hasLossSince(since.epoch)', 'false'],
+  ['a live feed passes a loss', 'survivorStreams', FEEDS, '|| hasLoss', ''],
+  ['a remote feed passes a loss', 'remoteStreams', 'client/streams/watched-feed', '= this.#hasLoss ||', '='],
+  ['events pass a loss', 'survivorStreams', 'client/streams/streams', '&& found()', ''],
+  ['a state never goes back', 'survivorStreams', 'client/streams/observe', '&& zxid.epoch === last?.zxid.epoch', ''],
+  ['requests share their error', 'requests', DURABILITY, 'session.writes.after(count)', 'session.writes.unconfirmed'],
+  ['a request ends with its session', 'requests', DURABILITY, "error.code === 'SESSION_EXPIRED'", 'false'],
+  [
+    'a refused write does not count',
+    'requests',
+    WRITES,
+    'number === undefined',
+    "!number || response.kind === 'error'",
+  ],
+  ['an unanswered write does not count', 'unanswered', WRITES, 'number !== undefined', 'false'],
 ]
 
 /** The trial of the limiter in memory closes its clients, and those of the bus share a path. */
@@ -57,6 +71,6 @@ describe('the recipes through lossy restores', function () {
     it(`fail if ${name}`, async () => {
       const changed = await importMutant<typeof entry>(ENTRY, [{ file: `lib/${file}.ts`, from, to }])
       const { violation } = await (Array.isArray(foundBy) ? changed.runTrials(foundBy) : changed.runPromise(foundBy))
-      expect(violation?.message).to.match(/AssertionError|like another caller|after 200 ms/)
+      expect(violation?.message).to.match(/AssertionError|like another caller|after 200 ms|gets no gap|lacks a gap/)
     })
 })

@@ -23,6 +23,7 @@ import type { Story } from '../store-run.js'
 import type { StoredFleet } from '../stored-fleet.js'
 import { storeFaults } from '../virtual-store.js'
 import { harms } from './failing-store.js'
+import { outlivingClients } from './outliving-clients.js'
 
 /** A further instance, as soon as it serves. */
 async function next(fleet: StoredFleet): Promise<Instance> {
@@ -91,6 +92,7 @@ function fenceGrows(recipe: string, take: (zk: Client<unknown>) => Promise<Lease
 }
 
 export const promises = {
+  ...outlivingClients,
   lockFence: fenceGrows('a lock', zk => new Lock(zk, '/lock').acquire()),
   permitFence: fenceGrows('a permit', zk => new Semaphore(zk, '/permit', { permits: 1 }).acquire()),
   itemFence: fenceGrows('a queue item', async zk => (await new Queue(zk, '/items').take()).lease),
@@ -273,6 +275,21 @@ export const promises = {
       fleet.hasWarned('A21', /going on without the store/)
     },
   },
+  timeouts: {
+    name: 'A21: without the store, first ids and deliveries come within the timeouts of their calls, with warnings',
+    async play(fleet) {
+      const first = (await next(fleet)).zk!
+      await durable(first, () => new Queue(first, '/mails').put(1))
+      const zk = (await crash(fleet)).zk!
+      fleet.failStore(storeFaults.refusing)
+      await new Queue(zk, '/mails').take({ timeout: 200 })
+      assert.equal(await new IdAllocator(zk, '/ids').next({ timeout: 2000 }), 1)
+      const unlimited = new IdAllocator(zk, '/shared').next()
+      await fleet.pass(1000)
+      assert.deepEqual([await new IdAllocator(zk, '/shared').next({ timeout: 200 }), await unlimited], [101, 1])
+      fleet.hasWarned('A21', /may give the same ids again/)
+    },
+  },
   rollback: {
     name: 'A21: a record that is rolled back to before a restore makes no later message look lost',
     async play(fleet) {
@@ -295,7 +312,7 @@ export const promises = {
     },
   },
   topic: {
-    name: 'A21: the token of a lost message gives a gap and all later messages, and other tokens give no gap',
+    name: 'A21: a token gives a gap at each later loss, and all messages that are kept',
     async play(fleet) {
       const topic = () => new Topic<string>(fleet.leader.zk!, '/news')
       const after = (since?: string) => recordsOf(fleet, topic().messages$({ since }))
@@ -312,7 +329,12 @@ export const promises = {
       }
       await topic().publish('three')
       const resumed = (await Promise.all(tokens.map(after))).map(records => records.map(textOf).join(' '))
-      assert.deepEqual(resumed, ['start two three', 'start gap two three', 'start three', 'start gap three'])
+      assert.deepEqual(resumed, [
+        'start gap two gap three',
+        'start gap two gap three',
+        'start gap three',
+        'start gap three',
+      ])
     },
   },
   trimmedTopic: {
@@ -332,7 +354,7 @@ export const promises = {
         return lossesSince(...given)
       }
       const records = await recordsOf(fleet, new Topic<string>(zk, '/news').messages$({ since }))
-      assert.deepEqual(records.map(textOf), ['start'])
+      assert.deepEqual(records.map(textOf), ['start', 'gap'])
     },
   },
   feed: {
