@@ -43,7 +43,11 @@ interface Entry {
   readonly path: string
   readonly copy: Copy
   use(): MirrorUse
+  wasReported?: boolean
 }
+
+/** Stands for all mirrors that closed before their first report. One report corrects the total for all of them. */
+const UNREPORTED = {} as Reported
 
 export class ConsumerReports implements ClientConsumers {
   readonly #session: Session
@@ -92,7 +96,8 @@ export class ConsumerReports implements ClientConsumers {
 
   remove(mirror: Reported): void {
     this.#due.delete(mirror)
-    this.changed(mirror)
+    const entry = this.#entries.get(mirror)
+    if (entry !== undefined && this.#mayReport) this.#due.set(entry.wasReported ? mirror : UNREPORTED, entry.id)
     this.#entries.delete(mirror)
     // Without a mirror, the client needs no timer.
     this.#cancelTimer?.()
@@ -156,6 +161,7 @@ export class ConsumerReports implements ClientConsumers {
     const entry = this.#entries.get(mirror)
     const report = { number: ++this.#number, total: this.#entries.size, id }
     if (entry === undefined) return report
+    entry.wasReported = true
     const copy = { zxid: formatZxid(entry.copy.zxid), znodes: entry.copy.znodes.present.size }
     return { ...report, consumer: this.#consumerOf(entry), ...(mirror.state === 'live' && { copy }) }
   }

@@ -39,7 +39,7 @@ interface PendingLimits {
 }
 
 interface Entry extends Linked<Entry> {
-  readonly call: PendingCall
+  call: PendingCall
   readonly bytes: number
   cxid: number | undefined
   settled: boolean
@@ -59,6 +59,9 @@ const whyRefused: ReadonlyMap<ErrorCode, string> = new Map<ErrorCode, string>([
     `a client has at most ${IDENTITIES_MAX} identities, with ${IDENTITY_BYTES_MAX} bytes of names; this one was not added`,
   ],
 ])
+
+/** Stands in the slot of an abandoned call, whose callbacks would keep its caller and its error in memory. */
+const ABANDONED: PendingCall = { request: { kind: 'ping' }, answered: () => undefined, failed: () => undefined }
 
 export type Abandon = (code: ErrorCode, message: string, cause?: unknown) => void
 
@@ -212,6 +215,7 @@ export class PendingCalls {
     if (entry.settled) return
     if (entry.cxid === undefined) this.#forget(entry)
     this.#fail(entry, code, message, this.#outcomeOf(entry), cause)
+    entry.call = { ...ABANDONED, internal: entry.call.internal === true }
   }
 
   #fail(entry: Entry, code: ErrorCode, message: string, outcome: Outcome, cause?: unknown): void {
