@@ -5,8 +5,12 @@
 import { voterSetsOf } from '../../core/quorum/member-lists.js'
 import { quorumInEach } from '../../core/quorum/quorum.js'
 import type { TieBreakClaim } from '../../core/tie-break.js'
+import { isStandby } from '../../host/members/voter-safety.js'
+import { addressState } from '../../host/process-end.js'
+import type { Member } from '../../model/members/ensemble-config.js'
 import { STORE_RETRY_MS, TIE_BREAK_MS, TIE_CHECK_MS } from '../../model/timing.js'
 import { isAfter, isAtMost } from '../../model/zxid.js'
+import { within } from '../../platform/waits.js'
 import type { Found } from './fleet-store.js'
 import { type FleetRecord, partsOf, relationOf } from './record.js'
 import { mayClaimTieBreak } from './store-permissions.js'
@@ -52,6 +56,9 @@ export class TieBreaker extends StoreTask {
     // A voter that stops lets the other go first.
     const waitMs = this.#stuckSince + (host.departure?.own === undefined ? 1 : 4) * TIE_BREAK_MS - now
     if (waitMs > 0) return Math.min(waitMs, TIE_CHECK_MS)
+    // The other voter may notice the silence half a tick later, and at its next check.
+    const yieldMs = waitMs + options.protocol.tickMs / 2 + 3 * TIE_CHECK_MS
+    if (yieldMs > 0 && (await this.#missesStandbys(yieldMs, signal))) return TIE_CHECK_MS
 
     const found = await store.read(signal)
     const [{ record }, claim] = [found, host.core.tieBreakClaim]
@@ -66,6 +73,24 @@ export class TieBreaker extends StoreTask {
     host.push({ kind: 'tieBreakWon', logged: claim.logged })
     this.#stuckSince = undefined
     return TIE_CHECK_MS
+  }
+
+  /**
+   * On two nodes, many members may depend on two voters. A voter that reaches none of them may be cut off, so it lets
+   * the other claim first.
+   */
+  async #missesStandbys(withinMs: number, signal: AbortSignal): Promise<boolean> {
+    const { host, options, self, sendRequest } = this.context
+    const standbys = host.core.status.list.members.filter(isStandby)
+    if (self.node === undefined || standbys.length === 0 || host.departure?.own !== undefined) return false
+    return within(options.clock, Math.ceil(withinMs), signal, limit => {
+      const answers = async ({ address, incarnation }: Member) =>
+        addressState(await sendRequest(address, { kind: 'query' }, limit), incarnation) === 'answers'
+      const asked = standbys.map(answers)
+      return new Promise((resolve, reject) => {
+        Promise.all(asked.map(async each => (await each) && resolve(false))).then(() => resolve(true), reject)
+      })
+    })
   }
 
   /** The time counts only while the store answers, because the other voter cannot write during an outage. */

@@ -2,7 +2,7 @@
 import type { PeerOptions } from '../../../../../lib/host/options/peer-options.js'
 import { makesProgress } from '../checkers/progress.js'
 import type { Instance } from '../instance.js'
-import type { StoredFleet } from '../stored-fleet.js'
+import { cuts, type StoredFleet } from '../stored-fleet.js'
 import { storeFaults } from '../virtual-store.js'
 import type { ProgressStory } from './progress-story.js'
 import { limited } from './store-faults.js'
@@ -60,7 +60,12 @@ async function rollOut(fleet: StoredFleet, nodes: string): Promise<string> {
 
 const losses = [
   { nodes: 'aba', lost: 'a', mutants: [WITHOUT_NODES] },
-  { nodes: 'aaab', lost: 'a', mutants: [{ file: RULES, from: 'spreadNodes, shrinkToTwo,', to: 'spreadNodes,' }], isLong: true },
+  {
+    nodes: 'aaab',
+    lost: 'a',
+    mutants: [{ file: RULES, from: 'spreadNodes, shrinkToTwo,', to: 'spreadNodes,' }],
+    isLong: true,
+  },
   { nodes: 'abb', lost: 'b', mutants: [WITHOUT_NODES], isLong: true },
   { nodes: 'abb', lost: 'a', mutants: [], isLong: true },
   { nodes: 'aab', lost: 'b', mutants: [], isLong: true },
@@ -114,6 +119,25 @@ export const nodeStories: readonly ProgressStory[] = [
       await fleet.until(ROW, votesOn(fleet, 'ab'), 20_000)
     },
   })),
+  ...(['leader', 'follower'] as const).flatMap(role =>
+    cuts.map(how => ({
+      name: `P17: on two nodes a ${role} that alone is cut off (${how}) loses the tie-break, even with a faster store`,
+      setting,
+      mutants: [{ file: 'lib/fleet/store/tie-breaker.ts', from: 'yieldMs > 0', to: 'false' }].filter(
+        () => how === 'both ways',
+      ),
+      isLong: role !== 'follower' || how !== 'both ways',
+      async play(fleet: StoredFleet) {
+        const [leader, follower, standby] = await startOn(fleet, 'aba')
+        const [victim, other] = role === 'leader' ? [leader!, follower!] : [follower!, leader!]
+        fleet.failStore(() => ({ effectMs: 150, answerMs: 200 }), other)
+        fleet.cut(how, [victim])
+        // A write makes it notice the cut first.
+        void Promise.allSettled([victim.zk!.create('/unanswered')])
+        await makesProgress(fleet, ROW, { instances: [other, standby!], isDurable: true })
+      },
+    })),
+  ),
   {
     name: 'P17: the option voters of any instance wins, and a fleet that then waits for a node names it',
     setting,
@@ -144,6 +168,8 @@ export const nodeStories: readonly ProgressStory[] = [
       // The leader returns to two voters 10 s later, before it can notice the silence.
       await fleet.pass(9700)
       fleet.check(ROW, votesOn(fleet, 'aab')())
+      fleet.wanted.find(each => fleet.nodeOf(each) === 'b')!.freeze()
+      await fleet.pass(1000)
       await survives(fleet, 'b')
     },
   },
