@@ -31,8 +31,8 @@ export const CERTIFICATE = join(HOME, 'apiserver.crt')
 
 const { XDG_CACHE_HOME, PATH = '' } = process.env
 /** Where `.ci/install kubernetes` puts the programs. */
-const cache = join(XDG_CACHE_HOME || join(homedir(), '.cache'), 'vivarium')
-const folders = [join(cache, 'kubernetes/bin'), join(cache, 'etcd/usr/bin'), ...PATH.split(delimiter)]
+export const cache = join(XDG_CACHE_HOME || join(homedir(), '.cache'), 'vivarium')
+export const folders = [join(cache, 'kubernetes/bin'), join(cache, 'etcd/usr/bin'), ...PATH.split(delimiter)]
 const env = { HOME, PATH: folders.join(delimiter) }
 
 /** Undefined if all programs are there. */

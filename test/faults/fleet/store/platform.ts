@@ -23,7 +23,7 @@ export interface Platform {
   scale(count: number): Promise<void>
   rollOut(variables?: Variables): Promise<void>
   /** Stops all at once, and starts as many. */
-  recreate(): Promise<void>
+  recreate?(): Promise<void>
   /** Kills them. They start again when the test asks for it. */
   crash(instances: readonly Instance[]): Promise<Undo>
   /** Makes the platform forget an instance that goes on running, and start another. */

@@ -74,12 +74,6 @@ class Pods implements Platform {
     await this.#cluster.replaced(pods)
   }
 
-  async recreate(): Promise<void> {
-    const strategy = { type: 'Recreate', rollingUpdate: null }
-    await this.#cluster.kubectl('patch deployment shop -p', JSON.stringify({ spec: { strategy } }))
-    await this.rollOut()
-  }
-
   async crash(instances: readonly Instance[]): Promise<Undo> {
     let restart: () => void
     const restarted = new Promise<void>(resolve => {

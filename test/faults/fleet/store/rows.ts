@@ -20,14 +20,17 @@ interface Row {
   play(fleet: Fleet): Promise<void>
 }
 
+/** On Kubernetes, ../kubelets/ plays these faults with real kubelets. */
+const WITHOUT_KUBELETS = ['file', 's3'] as const
+
 export const rows: Readonly<Record<string, Row>> = {
   short: { on: ['file'], play: short },
   'first-start': { play: fleet => fleet.scale(5) },
   scaling: { alone: true, play: scaling },
   'two-voters': { play: twoVoters },
-  'killed-holder': { play: killedHolder },
-  'full-stop': { play: fullStop },
-  crashes: { play: crashes },
+  'killed-holder': { on: WITHOUT_KUBELETS, play: killedHolder },
+  'full-stop': { on: WITHOUT_KUBELETS, play: fullStop },
+  crashes: { on: WITHOUT_KUBELETS, play: crashes },
   'store-fails': { play: storeFails },
   record: { play: record },
   upgrade: { play: upgrade },
@@ -127,7 +130,7 @@ function freeze({ child }: Instance): Undo {
 async function fullStop(fleet: Fleet): Promise<void> {
   await fleet.scale(1)
   for (const size of [2, 4, 3]) await stopAll(fleet, size)
-  await fleet.step('all are recreated', 3, { outage: true }, () => fleet.platform.recreate())
+  await fleet.step('all are recreated', 3, { outage: true }, () => fleet.platform.recreate!())
 }
 
 function stopAll(fleet: Fleet, size: number): Promise<void> {
