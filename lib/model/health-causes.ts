@@ -36,6 +36,8 @@ const nextSteps = {
   'store-damaged': 'Find out what has deleted or changed the objects of the store',
   'store-conflict': 'Give each fleet a store of its own',
   'store-waits': 'Wait. The instance goes on by itself',
+  'locks-unshared':
+    'Put the store on a file system that shares locks between all instances, such as a named volume. Then replace them',
   'fleet-unreachable':
     'Let the instances reach each other: check the network, the firewall, and VIVARIUM_ADDRESS on each of them',
   'backup-late': 'Check the store, and the size of the tree',
@@ -59,6 +61,7 @@ const nextSteps = {
   'two-ensembles':
     'Stop all members of one of them, and start those with empty directories. If both are meant, give each its own ' +
     'name in the option ensemble',
+  'options-differ': 'Give all members the same value. During a rollout that changes it, wait',
   'not-member': 'Stop this peer, or add it to the ensemble',
 
   'disk-full': 'Free space on the volume of dataDir, or enlarge it. Start the peer again if it has stopped',

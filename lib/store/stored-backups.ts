@@ -87,7 +87,8 @@ export class StoredBackups {
   readonly #store: Pick<EncryptedStore, 'secretsId'>
   readonly #objects: BackupObjects
   readonly #clock: Pick<Clock, 'wall' | 'now'>
-  readonly #makesCopies: boolean
+  /** Other members may want the copies, so the leader changes it. */
+  makesCopies: boolean
   #inlineStaysUntil = Number.NEGATIVE_INFINITY
 
   constructor(
@@ -98,7 +99,7 @@ export class StoredBackups {
     this.#store = store
     this.#objects = new BackupObjects(store, clock, room)
     this.#clock = clock
-    this.#makesCopies = makesCopies
+    this.makesCopies = makesCopies
     this.maxBytes = this.#objects.maxBytes
     this.inlineBytesMax = Math.min(INLINE_BYTES_MAX, Math.floor(store.maxBytes / 8))
     this.fallbackBytesMax = Math.min(FALLBACK_BYTES_MAX, Math.floor(store.maxBytes / 3))
@@ -243,7 +244,7 @@ export class StoredBackups {
    * the copies. It repeats failed deletes. It takes no request if the last index needs none of these.
    */
   async maintain(signal: AbortSignal): Promise<void> {
-    if (!this.#makesCopies && olderIn(this.#objects.last ?? {}).some(({ keptAt }) => keptAt !== undefined)) {
+    if (!this.makesCopies && olderIn(this.#objects.last ?? {}).some(({ keptAt }) => keptAt !== undefined)) {
       await this.#objects.update(index => ({ ...index, hourly: undefined, daily: undefined }), signal)
       await this.#objects.collectGarbage(signal)
     }
@@ -306,7 +307,7 @@ export class StoredBackups {
   }
 
   #withLatest(index: Index, latest: Entry): Index {
-    return { ...(this.#makesCopies && !this.isShortOfRoom ? withCopies(index, this.#clock.wall()) : index), latest }
+    return { ...(this.makesCopies && !this.isShortOfRoom ? withCopies(index, this.#clock.wall()) : index), latest }
   }
 }
 

@@ -58,9 +58,9 @@ export class BackupKeeper extends StoreTask {
 
   /** The backup is late, or will not fit for long. */
   get warning(): HealthCause | undefined {
-    const { options, store } = this.context
+    const { store } = this.context
     if (this.#uploader === undefined) return undefined
-    const [limitMs, { maxBytes }] = [2 * options.store!.backupMs, store.backups]
+    const [limitMs, { maxBytes }] = [2 * this.#backupMs, store.backups]
     const late = `the last backup is more than ${limitMs} ms behind; a crash of all voters would lose the writes since`
     const large = `the backup takes more than half of the ${maxBytes} bytes that the store allows`
     if (this.#lagMs > limitMs) return warningCause('backup-late', late)
@@ -130,7 +130,9 @@ export class BackupKeeper extends StoreTask {
 
   protected override get trigger(): string {
     const { ownsStore } = this.#record
-    return ownsStore ? `${this.context.host.core.status.epoch} ${hasOldMember(this.context)}` : `${this.#mustCompact}`
+    return ownsStore
+      ? `${this.context.host.core.status.epoch} ${hasOldMember(this.context)} ${this.#backupMs}`
+      : `${this.#mustCompact}`
   }
 
   protected override async run(signal: AbortSignal): Promise<number> {
@@ -165,7 +167,11 @@ export class BackupKeeper extends StoreTask {
   }
 
   get #pauseMs(): number {
-    return PAUSE_SHARE * this.context.options.store!.backupMs
+    return PAUSE_SHARE * this.#backupMs
+  }
+
+  get #backupMs(): number {
+    return this.context.host.memberOptions.safe.storeBackupMs
   }
 
   get #lagMs(): number {
@@ -198,7 +204,8 @@ export class BackupKeeper extends StoreTask {
   }
 
   #ownUploader(): Uploader {
-    const { host, options } = this.context
+    const { host, options, store } = this.context
+    store.backups.makesCopies = host.memberOptions.safe.storeCopies !== 'none' || store.last?.keepsCopies === true
     if (this.#uploader?.epoch === host.core.status.epoch) return this.#uploader
     this.#uploader?.close()
     this.#currentAt = this.#baseAt = options.clock.now()

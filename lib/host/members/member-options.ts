@@ -5,12 +5,13 @@
  * - `health()` compares only with linked members.
  */
 import type { Input } from '../../core/input.js'
+import { type HealthCause, warningCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { encodeReportFrame, type OptionValues, REPORTS_SINCE } from '../../platform/transport/report-frame.js'
 import { scheduleCheck } from '../../platform/waits.js'
 import type { Link } from '../links/link.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { type SafeOptions, safeOptionsOf, sharedOptionsOf } from '../options/shared-options.js'
+import { describeDifferences, type SafeOptions, safeOptionsOf, sharedOptionsOf } from '../options/shared-options.js'
 import type { MemberHost } from './member-changes.js'
 
 export const OPTIONS_KEPT_MS = 60_000
@@ -44,6 +45,16 @@ export class MemberOptions {
     this.#clock = options.clock
     this.#own = sharedOptionsOf(options)
     this.safe = safeOptionsOf([this.#own])
+  }
+
+  get causes(): readonly HealthCause[] {
+    if (this.#others.size === 0) return []
+    const linked = [...this.#others]
+      .filter(([, { link }]) => link.open)
+      .map(([id, { values }]) => [id, values] as const)
+    const differences = describeDifferences(this.#own, linked)
+    if (differences.length === 0) return []
+    return [warningCause('options-differ', `members have different options: ${differences.join('; ')}`)]
   }
 
   async open(): Promise<void> {

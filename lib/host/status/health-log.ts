@@ -43,6 +43,7 @@ const rules: Readonly<Partial<Record<HealthCode, Rule>>> = {
   'single-voter': { afterMs: 10_000, level: 'info', isShared: true },
   reconfiguring: { afterMs: 10_000, isShared: true, end: 'the change of members is complete' },
   'two-ensembles': { afterMs: 0, level: 'error' },
+  'options-differ': { afterMs: 10_000, isShared: true, end: 'the members have the same options again' },
   'not-member': { afterMs: 10_000, level: 'info' },
   'repeated-elections': { afterMs: 0, end: 'the leader has stopped changing' },
   'disk-slow': { afterMs: 0, end: 'the disk is no longer slow' },

@@ -180,6 +180,7 @@ function* peerWarnings({ state }: BriefStatus, host: StatusSource): Generator<He
     yield* stalls.causes
     yield* elections.causes
     yield* recentEvents.causes
+    yield* host.memberOptions.causes
     const aheadMs = host.core.replica.time - host.options.clock.wall()
     if (aheadMs > TIME_AHEAD_MS_MAX) {
       const ahead = `the ensemble's time is ${Math.round(aheadMs / 1000)} s ahead of this machine's clock`

@@ -16,6 +16,7 @@ import type { Lifecycle, LifecycleState } from '../lifecycle.js'
 import type { Links } from '../links/links.js'
 import type { DiskSpace } from '../log/disk-space.js'
 import type { Departures } from '../members/departures.js'
+import type { MemberOptions } from '../members/member-options.js'
 import type { Meters } from '../metrics/meters.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { SteppedCore } from '../stepped-core.js'
@@ -172,6 +173,7 @@ export interface StatusSource {
     readonly meters: Pick<Meters, 'read' | 'activity'> | undefined
   }
   readonly store?: StoreStatus | undefined
+  readonly memberOptions: Pick<MemberOptions, 'causes'>
   readonly clientCount: number
   /** For display only. Undefined in a simulation. */
   readonly hostname: string | undefined

@@ -168,7 +168,7 @@ export class OutageCheck extends StoreTask {
     const { record, backups, sessions } = this.#work
     if (sessions.failure !== undefined) return true
     // An upload that hangs fails only after a long time.
-    const lagMsMax = backups.failure === undefined ? this.context.options.store!.backupMs : 0
+    const lagMsMax = backups.failure === undefined ? this.context.host.memberOptions.safe.storeBackupMs : 0
     return this.#leads && (record.failure !== undefined || (backups.readings?.ageMs ?? 0) > lagMsMax)
   }
 
