@@ -80,6 +80,8 @@ export class Admission {
     if (request.kind === 'query' && request.probeStore && store !== undefined)
       return { hasStore: await store.outage.answer(), ...this.#state() }
     if (request.kind === 'query' && request.avoidLeading) store?.outage.avoidLeading()
+    if (request.kind === 'query' && request.lockOf !== undefined && store !== undefined)
+      return { lockLooksFree: await store.looksEnded(request.lockOf), ...this.#state() }
     const mayBeCopy = request.kind === 'supersede' && !request.ifUnused && store !== undefined
     if (mayBeCopy && (await store.isRestoredElsewhere(request.from.address, request.list)))
       return refused('it uses another store')

@@ -113,6 +113,7 @@ const requests: Record<JoinRequest['kind'], Fields> = {
   query: {
     ...sender,
     nonce: optional(nonce),
+    lockOf: description.process,
     toStore: optional(when(isZxid)),
     probeStore: optional(flag),
     avoidLeading: optional(flag),
@@ -143,6 +144,7 @@ const responses: Record<JoinResponse['kind'], Fields> = {
     loss: optional(loss),
     store: optional(when(oneOf('same', 'mixed', 'other', 'unknown'))),
     stored: optional(when(isZxid)),
+    lockLooksFree: optional(flag),
     hasStore: optional(flag),
     initialVoters: optional(voters),
   },

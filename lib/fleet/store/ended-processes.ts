@@ -8,6 +8,7 @@ import { processOf } from '../../core/session/session-password.js'
 import { judgeEnd } from '../../host/process-end.js'
 import { END_CHECK_MS, STORE_RETRY_MS } from '../../model/timing.js'
 import { backOff } from '../../platform/waits.js'
+import { waitingCause } from './fleet-store.js'
 import { partsOf } from './record.js'
 import { type StoreContext, StoreTask } from './store-task.js'
 
@@ -84,7 +85,11 @@ export class EndedProcesses extends StoreTask {
   }
 
   async #isProven(process: string, signal: AbortSignal): Promise<boolean> {
-    const platform = await this.context.store.stateOf(partsOf(process).id, signal)
-    return judgeEnd({ address: 'silent', store: { platform } }) === 'proof' && this.#hasOneStore()
+    const { store } = this.context
+    const platform = await store.stateOf(partsOf(process).id, signal)
+    if (judgeEnd({ address: 'silent', store: { platform } }) !== 'proof') return false
+    // A test of the locks may have failed since this leader's last read. The locks of a host work without the store.
+    if (store.testsLocks && !store.isFailing) await store.read(signal).catch(waitingCause)
+    return !store.distrustsLocks && this.#hasOneStore()
   }
 }

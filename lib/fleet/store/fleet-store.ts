@@ -26,6 +26,7 @@ import {
   decodeRecord,
   encodeRecord,
   type FleetRecord,
+  hasUnsharedLocks,
   lostBy,
   partsOf,
   processName,
@@ -108,6 +109,16 @@ export class FleetStore {
 
   get isInDoubt(): boolean {
     return this.doubt !== undefined
+  }
+
+  /** Whether the proof of an end may depend on which process asks. The report of a kubelet does not. */
+  get testsLocks(): boolean {
+    const { store } = this.#options.store!
+    return this.objects.processes !== undefined && !(typeof store === 'string' && store.startsWith('kubernetes:'))
+  }
+
+  get distrustsLocks(): boolean {
+    return hasUnsharedLocks(this.last) || hasUnsharedLocks(this.#newest)
   }
 
   get calls(): CallCounts | undefined {
@@ -219,8 +230,19 @@ export class FleetStore {
     const isFormer = (name: string) => name !== this.process && partsOf(name).id === id
     if (this.#options.store!.formerProcesses?.some(isFormer)) return 'ended'
     const state = await this.objects.processes?.stateOf(id, signal)
+    if (state === 'ended' && this.distrustsLocks) return undefined
     // A lock that is not found may be held elsewhere, and locks know nothing of other platforms' processes.
     return state === 'missing' && !knowsAbsence(partsOf(this.process!).id, id) ? undefined : state
+  }
+
+  /** What the platform says of a process, for a test of that proof. Undefined if it fails. */
+  async looksEnded(process: string, signal: AbortSignal): Promise<boolean | undefined> {
+    const { id } = partsOf(process)
+    if (id === '' || !this.testsLocks) return false
+    return this.objects.processes!.stateOf(id, signal).then(
+      state => state === 'ended',
+      error => void waitingCause(error),
+    )
   }
 
   async close(): Promise<void> {

@@ -25,6 +25,7 @@ import { FleetStore, type Found, waitingCause } from './fleet-store.js'
 import { LastBackup } from './last-backup.js'
 import { LostRecord } from './lost-record.js'
 import { OutageCheck } from './outages/outage-check.js'
+import { actOnJoinTest, LockTest, testAtJoin } from './processes/lock-test.js'
 import { RecordKeeper } from './record-keeper.js'
 import { register } from './registration.js'
 import { Restoration } from './restoration.js'
@@ -92,7 +93,13 @@ export class MemberStore implements JoinStore {
     list: DynamicConfig,
     signal: AbortSignal,
   ): Promise<HealthCause | undefined> {
-    return this.#entry.refusal(requester, at, list, signal).catch(waitingCause)
+    const store = this.#store
+    return Promise.all([
+      this.#entry.refusal(requester, at, list, signal),
+      testAtJoin({ ...requester, store }, at, list, signal),
+    ])
+      .then(([refusal, test]) => refusal ?? actOnJoinTest(store, test, at, signal))
+      .catch(waitingCause)
   }
 
   register(context: OpeningContext, member: Required<StoredJoinState>, returns: boolean): Promise<Stale | undefined> {
@@ -113,11 +120,24 @@ export class MemberStore implements JoinStore {
     const ended = new EndedProcesses(context, () =>
       mayEndSessionsEarly(this.#store.doubt, { isMixed: check.isMixed, hasConflict: record.hasConflict }),
     )
+    const locks = new LockTest(context)
     const writes = new StoredWrites(context)
     const sessions = new OutsideSessions(context)
     const outage = new OutageCheck(context, { record, backups, sessions })
     const guard = { sessions, isBetterElsewhere: () => outage.isBetterElsewhere(), logger: host.logger }
-    const tasks = [record, backups, writes, new TieBreaker(context), survivor, check, lost, ended, sessions, outage]
+    const tasks = [
+      record,
+      backups,
+      writes,
+      new TieBreaker(context),
+      survivor,
+      check,
+      lost,
+      ended,
+      locks,
+      sessions,
+      outage,
+    ]
     member.fleetStatus.store = {
       process: this.process,
       node: this.node,
@@ -130,6 +150,7 @@ export class MemberStore implements JoinStore {
       readings: () => ({ backup: backups.readings, calls: this.#store.calls }),
       whenStored: (zxid, signal) => backups.whenStored(zxid, signal),
       hasEnded: process => ended.hasEnded(process),
+      looksEnded: process => locks.answer(process),
       answer({ nonce, storeLostMs }, from) {
         if (storeLostMs !== undefined) lost.told(from.address, storeLostMs)
         return nonce === undefined ? undefined : check.answer(nonce, from)
@@ -144,9 +165,16 @@ export class MemberStore implements JoinStore {
       get causes() {
         const failure = tasks.map(task => task.failure).find(Boolean)
         const waits = survivor.waits && { ...survivor.waits, blocking: false }
-        return [failure, lost.cause, check.warning, ...record.causes, backups.warning, waits, writes.warning].filter(
-          cause => cause !== undefined,
-        )
+        return [
+          failure,
+          lost.cause,
+          check.warning,
+          locks.warning,
+          ...record.causes,
+          backups.warning,
+          waits,
+          writes.warning,
+        ].filter(cause => cause !== undefined)
       },
     }
     const stopping = new AbortController()

@@ -67,6 +67,8 @@ export interface StoreQuery {
   readonly nonce?: string
   /** The sender's store has the receiver's record, and had that of the sender's fleet this many ms ago. */
   readonly storeLostMs?: number
+  /** The sender's process, whose lock the receiver is to look at. Release 0.5 ignores it too. */
+  readonly lockOf?: string
   /** A client of the sender waits until the store has this zxid. */
   readonly toStore?: Zxid
   /** The sender's store fails, and it asks the receiver to try its own. Release 0.5 ignores it too. */
@@ -123,6 +125,8 @@ export interface MemberState extends MemberConfig {
   readonly stored?: Zxid | undefined
   /** The answer to `probeStore`. Absent in the same cases. */
   readonly hasStore?: boolean | undefined
+  /** The answer to `lockOf`. */
+  readonly lockLooksFree?: boolean | undefined
   /** The initial voters. Set only while it waits for the others among them. */
   readonly initialVoters?: readonly InitialVoter[] | undefined
 }

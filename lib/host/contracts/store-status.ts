@@ -42,6 +42,8 @@ export interface StoreStatus {
   whenStored(zxid: Zxid, signal?: AbortSignal): Promise<boolean>
   /** Whether this leader has the platform's proof that the process has ended. */
   hasEnded(process: string): boolean
+  /** Whether the lock of this process looks free, for a joining peer's test. Undefined if the platform fails. */
+  looksEnded(process: string): Promise<boolean | undefined>
   /** See stored-writes.ts. */
   readonly writes: {
     readonly losses: readonly LossyRestore[]

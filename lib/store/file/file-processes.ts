@@ -98,6 +98,8 @@ export class FileProcesses implements ProcessRegistry {
       await lock.release()
     }
     await this.#lock(id)
+    // A process that does not see this lock has written down an end, which would mislead those that do.
+    if (lock !== undefined) await removeFile(join(this.#root, id + ENDED))
   }
 
   async #lock(id: string): Promise<void> {

@@ -6,6 +6,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Worker } from 'node:worker_threads'
 import { expect } from 'chai'
 import { buildSync } from 'esbuild'
+import { FileProcesses } from '../../../lib/store/file/file-processes.js'
 import { FileStore } from '../../../lib/store/file/file-store.js'
 import { namespacesMissing, unshare } from '../../faults/network/namespaces.js'
 import { root } from '../../support/built.js'
@@ -47,6 +48,18 @@ describe('the store at file://, among processes', function () {
   afterEach(() =>
     Promise.all([...programs.splice(0).map(each => each.kill()), ...stores.splice(0).map(each => each.close())]),
   )
+
+  it('takes back the end that a process on another mount has written for a running one', async () => {
+    const root = join(folder, 'vivarium.processes')
+    const owner = new FileProcesses(root)
+    const id = await owner.register()
+    await writeFile(join(root, `${id}.ended`), '')
+    await rm(join(root, id), { recursive: true })
+    await owner.hold(id)
+    const state = await stateOf(id)
+    await owner.close()
+    expect([state, await stateOf(id)]).to.deep.equal(['running', 'ended'])
+  })
 
   it('gives each number to one writer, while others are frozen and killed', async () => {
     const all = await Promise.all([1, 2, 3].map(() => start(['count'])))

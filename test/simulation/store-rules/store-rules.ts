@@ -5,6 +5,7 @@ import type { Rule } from '../store-model/rules.js'
 import { claimRules } from './claim-rules.js'
 import { departureRules } from './departure-rules.js'
 import { leaderRules } from './leader-rules.js'
+import { lockRules } from './lock-rules.js'
 import { oneStoreRules } from './one-store-rules.js'
 import { restartRules } from './restart-rules.js'
 import { RuleRun, type RuleTests } from './rule-test.js'
@@ -19,7 +20,13 @@ const ofTheModel: Record<Rule, RuleTests[string]> = {
   ...survivorRules,
 }
 
-export const ruleTests: RuleTests = { ...ofTheModel, ...waitRules, ...oneStoreRules, ...departureRules }
+export const ruleTests: RuleTests = {
+  ...ofTheModel,
+  ...waitRules,
+  ...oneStoreRules,
+  ...departureRules,
+  ...lockRules,
+}
 
 export async function violationOf(rule: string, index: number, seed: number): Promise<FleetResult['violation']> {
   const { instances, setting = {}, play } = ruleTests[rule]![index]!
