@@ -29,7 +29,7 @@ export interface StoreOptions {
   readonly storeBackupMs?: number | undefined
   /**
    * Whether the store keeps hourly and daily copies of the tree, with which you can undo a mistake.
-   * With `false`, the leader deletes them.
+   * With `false` on all members, the leader deletes them.
    * @default true
    */
   readonly storeCopies?: boolean | undefined
