@@ -1,0 +1,113 @@
+/** Members with different options. The first instance leads, and has the value that is less safe. */
+import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
+import { storeKeysOf } from '../../../lib/platform/auth/store-keys.js'
+import { decodeIndex } from '../../../lib/store/backup-index.js'
+import { decrypt } from '../../../lib/store/object-cipher.js'
+import { type Instance, SECRET } from '../fleet/store/instance.js'
+import type { StoredFleet } from '../fleet/store/stored-fleet.js'
+import { RULE, type RuleRun, type RuleTests, SET_UP } from './rule-test.js'
+
+const SHARED = 'lib/host/options/shared-options.ts'
+const RECORDED = 'lib/fleet/store/processes/recorded-options.ts'
+const LONG_MS = 70_000
+
+async function add(fleet: StoredFleet, run: RuleRun, options: Partial<PeerOptions>): Promise<Instance> {
+  const [added] = fleet.add(1, options)
+  await run.until('it votes', () => added!.votes && added!.serves && added!.zk !== undefined)
+  await fleet.pass(500)
+  return added!
+}
+
+function backupIndex({ store }: StoredFleet): string {
+  const object = decrypt('backup', store.objects.get('backup')!.data, storeKeysOf([SECRET]), [])
+  return object.kind === 'intact' ? JSON.stringify(decodeIndex(object.data)) : ''
+}
+
+export const optionRules = {
+  'the safe value of an option holds whichever member leads': [
+    {
+      when: 'the longest session timeout, before that member opens',
+      instances: 1,
+      mutant: [{ file: 'lib/fleet/store/registration.ts', from: 'facts.sessionMs ?? 0', to: '0' }],
+      async play(fleet, run) {
+        const { leader } = fleet
+        run.delayWrites()
+        const [other] = fleet.add(1, { sessionTimeoutMaxMs: LONG_MS })
+        await run.until('it opens', () => other!.machine.host !== undefined)
+        fleet.check(RULE, run.record.sessionMs < LONG_MS && 'the record has the limit of the leader')
+        other!.freeze()
+        leader.kill()
+        await fleet.wait(RULE, fleet.add(1), LONG_MS)
+      },
+    },
+    {
+      when: 'a long session of a member that states no options',
+      instances: 1,
+      mutant: [{ file: RECORDED, from: 'Math.max(sessionMs, timeoutMs)', to: 'sessionMs' }],
+      async play(fleet, run) {
+        fleet.leader.machine.host!.memberOptions.received = () => {}
+        const other = await add(fleet, run, { sessionTimeoutMaxMs: LONG_MS })
+        run.write({ sessionMs: 40_000 })
+        await other.zk!.peer!.client({ sessionTimeoutMs: LONG_MS })
+        await fleet.until(RULE, () => run.record.sessionMs < LONG_MS && 'the record lacks its timeout', 3000)
+      },
+    },
+    {
+      when: 'the shortest storeBackupMs',
+      instances: 0,
+      mutant: [{ file: SHARED, from: "shortest('storeBackupMs')", to: "numbers('storeBackupMs')[0]" }],
+      async play(fleet, run) {
+        await add(fleet, run, { storeBackupMs: 600_000 })
+        const other = await add(fleet, run, { storeBackupMs: 1000 })
+        for (let count = 0; count < 3; count++) {
+          const before = backupIndex(fleet)
+          await fleet.application.write(other.machine)
+          await fleet.until(RULE, () => backupIndex(fleet) === before && 'the store lacks a write', 1000)
+        }
+      },
+    },
+    {
+      when: 'storeCopies, also through a restore, until no member wants them',
+      instances: 0,
+      mutant: [{ file: RECORDED, from: '|| inherited?.keepsCopies', to: '' }],
+      async play(fleet, run) {
+        const hasCopies = () => backupIndex(fleet).includes('keptAt')
+        await add(fleet, run, { storeCopies: false })
+        await fleet.application.write((await add(fleet, run, {})).machine)
+        await fleet.until(SET_UP, () => !hasCopies() && 'the leader makes no copy', 10_000)
+        for (const each of fleet.wanted) each.kill()
+        await add(fleet, run, { storeCopies: false })
+        await run.never('the copies are deleted', () => !hasCopies(), 50_000)
+        await run.until('the copies are deleted', () => !hasCopies())
+      },
+    },
+    {
+      when: 'the longest wait for a voter with a disk',
+      instances: 1,
+      setting: { hasDisks: true },
+      mutant: [{ file: 'lib/fleet/store/ended-voters.ts', from: 'record.replaceAfterMs ?? 0', to: '0' }],
+      async play(fleet) {
+        fleet.leader.kill()
+        await fleet.wait(RULE, fleet.add(1, { autopilot: { replaceAfterMs: 1000 } }), 10_000)
+      },
+    },
+    {
+      when: 'containerNeverUsedMs, for a minute after that member has gone',
+      instances: 0,
+      mutant: [
+        { file: 'lib/host/members/member-options.ts', from: 'this.#clock, OPTIONS_KEPT_MS', to: 'this.#clock, 1' },
+      ],
+      async play(fleet, run) {
+        const leader = await add(fleet, run, { containerNeverUsedMs: 1000, containerCheckIntervalMs: 1000 })
+        const other = await add(fleet, run, {})
+        const isDeleted = () => !leader.machine.host!.core.replica.tree.get('/unused')
+        await leader.zk!.create('/unused', undefined, { container: true })
+        for (const each of fleet.wanted) await fleet.reports(SET_UP, each, 'options-differ', 0)
+        await other.stop()
+        await run.never('the container is deleted', isDeleted, 50_000)
+        fleet.check(SET_UP, leader.reports('options-differ') && 'the warning stays')
+        await run.until('the container is deleted', isDeleted)
+      },
+    },
+  ],
+} satisfies RuleTests
