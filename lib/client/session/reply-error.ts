@@ -3,10 +3,15 @@ import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { MultiStep } from '../../model/messages/request.js'
 import type { ErrorResponse, Response } from '../../model/messages/response.js'
 
+/** ZooKeeper's protocol carries only a code. */
+const BUSY_OR_NO_STORE = 'the server is busy, or needs its store for an ephemeral znode; try again later'
+
 export function replyError({ code }: ErrorResponse, what: string, path: string | undefined): ZooKeeperError {
   // These codes report a fault of the server, which may have come after the write.
   const outcome = code === 'CONNECTION_LOSS' || code === 'RUNTIME_INCONSISTENCY' ? 'unknown' : 'not-applied'
-  return new ZooKeeperError(code, path === undefined ? what : `${what} ${path}`, { path, outcome })
+  const call = path === undefined ? what : `${what} ${path}`
+  const mayNeedStore = code === 'THROTTLED_OP' && (what === 'create' || what === 'multi')
+  return new ZooKeeperError(code, mayNeedStore ? `${call}: ${BUSY_OR_NO_STORE}` : call, { path, outcome })
 }
 
 /** The error for a reply whose kind does not match the request, which is a bug in the channel. */

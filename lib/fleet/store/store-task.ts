@@ -45,7 +45,7 @@ export abstract class StoreTask {
       } catch (error) {
         if (error instanceof InvariantViolation) host.fail('INTERNAL', error.message)
         else if (!signal.aborted) this.#report({ ...causeOfFailure(error), blocking: false })
-        ms = backOff(failures++, STORE_RETRY_MS, RETRY_MS_MAX)
+        ms = backOff(failures++, STORE_RETRY_MS, this.retryMsMax)
         if (hasCode(error, 'DATA_TOO_LARGE')) ms = TOO_LARGE_RETRY_MS
       }
       if (this.#isDue && failures === 0) continue
@@ -76,6 +76,11 @@ export abstract class StoreTask {
 
   /** Resolves with the ms until the next round, which may be infinite. */
   protected abstract run(signal: AbortSignal): Promise<number>
+
+  /** The longest back-off after a round that has failed. */
+  protected get retryMsMax(): number {
+    return RETRY_MS_MAX
+  }
 
   protected warn({ code, message, next }: HealthCause): void {
     this.context.host.logger.warn(message, { health: code, next })

@@ -26,6 +26,9 @@ const CHECK_MS = 5000
 const AGAIN_MS = 200
 /** Longer than the back-off of a recipe. */
 const JUST_WRITTEN_MS = 2000
+/** A create may wait for less than the usual back-off. So the back-off is short for this long after each one. */
+const URGENT_MS = 200
+const URGENT_RETRY_MS = 100
 
 /** One attachment of a client. */
 export interface OutsideClient {
@@ -51,6 +54,7 @@ export class OutsideSessions extends StoreTask {
   readonly #waiting = new Set<OutsideClient>()
   /** The sessions whose entry this member has written, and no other member can have removed. */
   #recorded = new Set<SessionId>()
+  #urgentUntil = 0
 
   /** If not, the member writes the record and then calls `client.resume`. */
   mayAnswer(client: OutsideClient): boolean {
@@ -76,9 +80,9 @@ export class OutsideSessions extends StoreTask {
     if (this.#isRecorded(client) || isJustWritten(holder, holder.heldAt)) return true
     for (const path of this.context.host.core.replica.tree.ephemerals.of(client.session))
       if (!isDeleting(path)) return this.mayAnswer(client)
+    if (!this.#waiting.has(client) || holder.heldAt >= this.#urgentUntil) this.wake()
     this.#waiting.add(client)
-    // The store may be back, and the create does not wait as long as the back-off.
-    this.wake()
+    this.#urgentUntil = holder.heldAt + URGENT_MS
     return false
   }
 
@@ -103,6 +107,10 @@ export class OutsideSessions extends StoreTask {
   protected override get trigger(): string {
     const { serving, appliedList } = this.context.host.core.status
     return `${serving} ${needsPlaceholder(appliedList)}`
+  }
+
+  protected override get retryMsMax(): number {
+    return this.context.options.clock.now() < this.#urgentUntil ? URGENT_RETRY_MS : super.retryMsMax
   }
 
   protected override async run(signal: AbortSignal): Promise<number> {

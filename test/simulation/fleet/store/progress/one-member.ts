@@ -1,5 +1,6 @@
 /** One member has lost the store, and the others have it. An outage for all must not pass for that. */
 import { makesProgress } from '../checkers/progress.js'
+import { playPartialFault } from '../random/partial-faults.js'
 import { beginIdle } from '../services/service-story.js'
 import type { StoredFleet } from '../stored-fleet.js'
 import { type StoreFault, storeFaults } from '../virtual-store.js'
@@ -52,6 +53,7 @@ function outageForAll(fault: StoreFault, rest: Pick<ProgressStory, 'mutants' | '
 export const oneMemberStories: readonly ProgressStory[] = [
   {
     name: 'A32: a follower without the store stops no write, lock, backup or start',
+    isLong: true,
     mutants: [{ file: 'lib/fleet/store/stored-writes.ts', from: 'answer.stored && ', to: 'false && ' }],
     async play(fleet) {
       const instances = await beginIdle(fleet, 3)
@@ -59,7 +61,7 @@ export const oneMemberStories: readonly ProgressStory[] = [
       await makesProgress(fleet, 'A32', { instances, isDurable: true, starts: true })
     },
   },
-  handover(3, refusing, { mutants: [KEEPS_LEADING] }),
+  handover(3, refusing, { isLong: true, mutants: [KEEPS_LEADING] }),
   handover(2, down, { mutants: [KEEPS_LEADING] }),
   handover(3, limited(refusing, { kind: 'write' }), {
     isLong: true,
@@ -108,6 +110,15 @@ export const oneMemberStories: readonly ProgressStory[] = [
       await fleet.pass(6000)
       hasHadElections(0)
       fleet.check('A32', fleet.store.objects.has('backup-probe') && 'the probe has left an object')
+    },
+  },
+  {
+    name: 'A32: a fleet comes through a series of the random event storeOfOneMember',
+    isLong: true,
+    mutants: [KEEPS_LEADING],
+    async play(fleet) {
+      await fleet.begin(2)
+      for (let count = 0; count < 12; count++) await playPartialFault(fleet, 'storeOfOneMember')
     },
   },
 ]

@@ -2,10 +2,11 @@
 import { op } from '../../../../../lib/client/calls/transaction.js'
 import { PersistentNode, Queue, RateLimiter, Semaphore, Topic } from '../../../../../lib/recipes/index.js'
 import { makesProgress } from '../checkers/progress.js'
+import { playPartialFault } from '../random/partial-faults.js'
 import { connectWorker, crashAndLock, SESSION_MS } from '../services/leases.js'
 import { beginIdle } from '../services/service-story.js'
 import type { StoredFleet } from '../stored-fleet.js'
-import { storeFaults } from '../virtual-store.js'
+import { isRecordWrite, NEVER, nextRecordWrite, storeFaults } from '../virtual-store.js'
 import type { ProgressStory } from './progress-story.js'
 import { limited } from './store-faults.js'
 
@@ -47,6 +48,7 @@ export const workerStories: readonly ProgressStory[] = [
   ...[noWrites, storeFaults.down].map<ProgressStory>(fault => ({
     name: `A33: the lock of a worker blocks no other call while the store is ${fault.name}`,
     mutants: [CREATES_FIRST],
+    isLong: fault !== noWrites,
     async play(fleet) {
       const instances = await beginIdle(fleet, 1)
       const { zk } = await connectWorker(fleet)
@@ -60,6 +62,7 @@ export const workerStories: readonly ProgressStory[] = [
       { file: GATE, from: 'this.#held.size === 0 && ', to: '' },
       { file: GATE, from: '? request.steps', to: '? []' },
       { file: GATE, from: 'this.#hasRefused = true', to: '' },
+      { file: SESSIONS, from: 'URGENT_RETRY_MS = 100', to: 'URGENT_RETRY_MS = 1000' },
     ],
     async play(fleet) {
       await beginIdle(fleet, 1)
@@ -73,7 +76,11 @@ export const workerStories: readonly ProgressStory[] = [
         ['ok', REFUSED, REFUSED, 'ok'],
       )
       await endWith(fleet, [create(), zk.get('/plain')], [REFUSED, 'ok'], 500)
+      // The last create arrives during a write that fails.
+      const last = nextRecordWrite(fleet.leader.machine, { effectMs: NEVER, answerMs: 100, fails: true })
       fleet.heal()
+      fleet.failStore(last)
+      await fleet.until('A33', () => !last.hasStruck && 'the member does not try again')
       await endWith(fleet, [create(), zk.get('/own')], ['ok', 'ok'])
     },
   },
@@ -160,14 +167,17 @@ export const workerStories: readonly ProgressStory[] = [
     },
   },
   {
-    name: 'A33: the first lease of a local session is recorded, although the leader removes its first entry',
+    name: 'A33: the first lease of a local session waits for a second entry, because the leader may remove the first',
     mutants: [{ file: SESSIONS, from: 'writtenAt !== undefined &&', to: 'false &&' }],
     async play(fleet) {
       fleet.application.isIdle = true
       fleet.add(1, { localSessionsEnabled: true, localSessionsUpgradingEnabled: true })
       await fleet.pass(3000)
       const { worker, lock } = await connectWorker(fleet)
-      await endWith(fleet, [lock()], ['ok'], 1000)
+      const writes = () => fleet.store.written.filter(isRecordWrite).length
+      const before = writes()
+      const lease = lock().then(() => fleet.check('A33', writes() < before + 2 && 'the lease rests on the first entry'))
+      await endWith(fleet, [lease], ['ok'], 1000)
       await crashAndLock(fleet, worker)
     },
   },
@@ -179,6 +189,15 @@ export const workerStories: readonly ProgressStory[] = [
       const { lock } = await connectWorker(fleet, fleet.followers[0])
       fleet.failStore(storeFaults.refusing, fleet.followers[0])
       await endWith(fleet, [lock()], ['ok'], 10_000)
+    },
+  },
+  {
+    name: 'A33: a fleet comes through a series of the random event partOfTheStore',
+    isLong: true,
+    mutants: [CREATES_FIRST],
+    async play(fleet) {
+      await fleet.begin(2)
+      for (let count = 0; count < 12; count++) await playPartialFault(fleet, 'partOfTheStore')
     },
   },
 ]

@@ -1,7 +1,9 @@
 /** Faults of one member, one object or one kind of request. A random story may end with one, in a calm fleet. */
+import type { Client } from '../../../../../lib/client/client.js'
 import { SeededRandom } from '../../../../../lib/testing/seeded-random.js'
 import { makesProgress } from '../checkers/progress.js'
 import { limited, objects } from '../progress/store-faults.js'
+import { StoreClient } from '../services/store-client.js'
 import type { StoredFleet } from '../stored-fleet.js'
 import { type StoreFault, storeFaults } from '../virtual-store.js'
 import { readyForLoss } from './lasting-faults.js'
@@ -16,17 +18,28 @@ export function anyOutage(fleet: StoredFleet): StoreFault {
   return limited(outageOf(fleet), { kind, object })
 }
 
+/** Its session must outlast the fault, unless the store's lease stops the fleet meanwhile. */
+function openWorker(fleet: StoredFleet): Promise<Client> {
+  const hasLease = fleet.setting.storeLeaseMs !== undefined
+  return new StoreClient(fleet, 'a new worker').open(hasLease ? { onExpiry: 'renew' } : {})
+}
+
 const partialFaults = {
   async storeOfOneMember(fleet) {
-    const victim = fleet.random.pick(fleet.wanted.filter(({ leads }) => !leads))
+    const victim = fleet.random.pick([fleet.leader, ...fleet.wanted])
+    const instances = fleet.wanted.filter(each => each !== victim)
+    const worker = await openWorker(fleet)
     fleet.failStore(anyOutage(fleet), victim)
-    await makesProgress(fleet, 'A7', { instances: fleet.wanted.filter(each => each !== victim), isDurable: true })
+    await makesProgress(fleet, 'A32', { instances, workers: [worker], isDurable: true })
+    await worker.close()
   },
 
   async partOfTheStore(fleet) {
     if (fleet.setting.storeLeaseMs !== undefined) return
+    const worker = await openWorker(fleet)
     fleet.failStore(anyOutage(fleet))
-    await makesProgress(fleet, 'A7', { instances: fleet.wanted, isDurable: false })
+    await makesProgress(fleet, 'A33', { instances: fleet.wanted, workers: [worker], isDurable: false })
+    await worker.close()
   },
 } satisfies Record<string, (fleet: StoredFleet) => Promise<void>>
 
