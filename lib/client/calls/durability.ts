@@ -52,8 +52,10 @@ export class Durability {
     const { count, unconfirmed: before } = writes
     // The reply follows those of all earlier calls.
     const first = await this.#ask(ZERO, scope)
-    if (count <= writes.confirmedCount && first.keptIn === 'store') return
-    const lost = await this.#lostOf([...new Set([...before, ...writes.unconfirmed])], first, scope)
+    const damaged = first.losses.filter(({ lacksStored }) => lacksStored)
+    const open = [...before, ...writes.confirmed.filter(each => isAffected(each, damaged))]
+    if (open.length === 0 && count <= writes.confirmedCount && first.keptIn === 'store') return
+    const lost = await this.#lostOf([...new Set([...open, ...writes.unconfirmed])], first, scope)
     if (lost.length > 0) {
       writes.reportedLost(lost)
       throw new ZooKeeperError('WRITES_LOST', LOST, { outcome: 'unknown' })

@@ -28,6 +28,11 @@ export class OwnWrites {
     return [...(this.#lastReported ?? []), ...this.after(this.confirmedCount).filter(each => !this.#reported.has(each))]
   }
 
+  /** The writes that `durable(zk)` has confirmed. A damaged or outdated backup can still lose them. */
+  get confirmed(): readonly OwnWrite[] {
+    return this.#writes.filter(each => each.number <= this.confirmedCount && !this.#reported.has(each))
+  }
+
   /** The writes after the first `count`, whatever other callers have been told about them. */
   after(count: number): readonly OwnWrite[] {
     return this.#writes.filter(({ number }) => number > count)

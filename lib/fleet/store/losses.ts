@@ -18,17 +18,22 @@ export function lossesOf(list: DynamicConfig, record: RecordContent, wall: numbe
   const recoveries = recoveriesOf(list).filter(id => !known.includes(id))
   if (recoveries.length === 0 || record.end?.by !== undefined) return lossesIn(record)
   const loss = { kept: recoveries.map(zxidIn).reduce(earlier), epoch: list.version.epoch, at: Math.floor(wall) }
-  const all = [...lossesIn(record), loss]
+  const all: LossyRestore[] = [...lossesIn(record), loss]
   const merged = all.splice(0, Math.max(1, all.length - LOSSES_MAX + 1))
-  return [{ ...merged.at(-1)!, kept: merged.map(({ kept }) => kept).reduce(earlier) }, ...all]
+  const kept = merged.map(each => each.kept).reduce(earlier)
+  return [{ ...merged.at(-1)!, kept, ...(merged.some(each => each.lacksStored) && { lacksStored: true }) }, ...all]
 }
 
-/** Carries the list over to the next record. Only a new ensemble adds to it. */
+/** Carries the list over to the next record. Only a new ensemble adds to it, and may bring its own `lacksStored`. */
 export function withLosses(next: RecordContent, old: RecordContent | undefined, wall: number): RecordContent {
   if (old === undefined) return next
   if (bootstrapIdOf(old.list) === bootstrapIdOf(next.list)) return { ...next, losses: old.losses ?? next.losses }
   const lossEpoch = next.lossEpoch && Math.min(next.lossEpoch, next.list.version.epoch)
   // A damaged backup loses writes also after a graceful stop.
   const replaced = lossEpoch === next.list.version.epoch ? { ...old, end: undefined } : old
-  return { ...next, lossEpoch, losses: lossesOf(next.list, replaced, wall) }
+  const marked = next.losses?.findLast(each => each.lacksStored)?.epoch
+  const losses = lossesOf(next.list, replaced, wall).map(each =>
+    each.epoch === marked ? { ...each, lacksStored: true } : each,
+  )
+  return { ...next, lossEpoch, losses }
 }

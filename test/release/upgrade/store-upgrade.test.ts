@@ -3,8 +3,9 @@ import { cpSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
+import { bufferCount, firstValueFrom } from 'rxjs'
 import { connect, durable, type Peer, type PeerOptions } from '../../../lib/index.js'
-import { IdAllocator } from '../../../lib/recipes/index.js'
+import { IdAllocator, Topic } from '../../../lib/recipes/index.js'
 import { vivarium } from '../../support/command-line.js'
 import { rejectionOf } from '../../support/refusal.js'
 import { backedUp } from '../../support/stores/backed-up.js'
@@ -162,6 +163,27 @@ describe(`a store beside ${RELEASE_0_4}`, function () {
     await zk.create('/durable')
     await durable(zk)
     expect(leader.status.role).to.equal('leading')
+  })
+
+  it('A21: gives no id twice, and a topic its gap, although each restore by 0.4 drops the list of losses', async () => {
+    const ids = new Set<number>()
+    const options = { storeBackupMs: 1000, sessionTimeoutMaxMs: 4000 }
+    let since: string | undefined
+    for (const round of [0, 1, 2]) {
+      await open(old, urlOf(`ids-${round}`), ':memory:', options)
+      const zk = await (await open(present, urlOf(`ids-${round}`), ':memory:', options)).client()
+      const topic = new Topic(zk, '/news')
+      const records = firstValueFrom(topic.messages$({ since }).pipe(bufferCount(round === 0 ? 2 : 3)))
+      await durable(zk, () => Promise.all([topic.publish(Uint8Array.of(round)), zk.delete('/1'), zk.delete('/2')]))
+      expect((await records).map(({ type }) => type).join()).to.equal(
+        round === 0 ? 'start,message' : 'start,gap,message',
+      )
+      since = (await records).at(-1)!.token
+      ids.add(await new IdAllocator(zk, '/ids').next())
+      cpSync(join(folder, `ids-${round}`), join(folder, `ids-${round + 1}`), { recursive: true })
+      await Promise.all(peers.splice(0).map(peer => peer.close()))
+    }
+    expect(ids.size).to.equal(3)
   })
 
   it('lists the service of a member under a leader of 0.4, which keeps it through its own changes', async () => {

@@ -86,7 +86,10 @@ export class Application {
       await lease.release()
     })
     // The stories take disks away for good.
-    if (fleet.setting.workload && !fleet.setting.hasDisks) void repeat(CONFIRM_EVERY_MS, () => this.#confirm(zk))
+    if (fleet.setting.workload && !fleet.setting.hasDisks) {
+      void repeat(2 * CONFIRM_EVERY_MS, () => this.#confirm(zk))
+      void repeat(2 * CONFIRM_EVERY_MS, () => this.#request(zk, process))
+    }
     if (fleet.setting.hasClientPorts) void repeat(TURN_EVERY_MS, async () => (await hold('/outside')).release())
     if (fleet.setting.storeClients) void repeat(TURN_EVERY_MS, async () => (await hold('/job')).release())
   }
@@ -162,6 +165,17 @@ export class Application {
       throw error
     })
     this.#fleet.writes.confirm(paths.splice(0, length))
+    this.#fleet.count('durable calls')
+  }
+
+  /** A request that does other work after its write, so a restore and another confirmation may come between. */
+  async #request(zk: Client, process: VirtualProcess): Promise<void> {
+    const path = await durable(zk, async () => {
+      const created = await zk.create(`/request-${++this.#names}`)
+      await new Promise<void>(resolve => process.after(this.#random.pick([1, 1000, 10_000]), resolve))
+      return created
+    })
+    this.#fleet.writes.confirm([path])
     this.#fleet.count('durable calls')
   }
 

@@ -57,6 +57,21 @@ describe('the durability of the writes of a client', () => {
     await durability.ofOwnWrites({})
   })
 
+  it('A20: is withdrawn if a damaged backup has lost a confirmed write', async () => {
+    const stored: DurabilityReport = {
+      keptIn: 'store',
+      epoch: 9,
+      losses: [],
+      store: { stored: zxid(20, 1), listVersion: 0 },
+    }
+    const { writes, durability } = scripted(stored, { ...stored, losses: [{ ...AFTER.losses[0]!, lacksStored: true }] })
+    writes.answered(writes.sent(WRITE), { zxid: zxid(1, 5), response: DONE })
+    await durability.ofOwnWrites({})
+    for (const _ of [1, 2]) await assert.rejects(durability.ofOwnWrites({}), { code: 'WRITES_LOST' })
+    writes.answered(writes.sent(WRITE), { zxid: zxid(9, 1), response: DONE })
+    await durability.ofOwnWrites({})
+  })
+
   it('asks once for all callers that need the losses', async () => {
     const { durability } = scripted(AFTER)
     assert.equal(new Set(await Promise.all([durability.ofEpoch(), durability.current()])).size, 1)

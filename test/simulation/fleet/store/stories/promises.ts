@@ -267,8 +267,10 @@ export const promises = {
       await durable(first.zk!)
       const zk = (await crash(fleet)).zk!
       fleet.failStore(storeFaults.refusing)
-      for (const timeout of [4500, 200, 200]) await new Queue(zk, '/mails').take({ timeout })
-      assert.equal(await new IdAllocator(zk, '/ids').next({ timeout: 200 }), 1)
+      const began = fleet.time.now()
+      for (const _ of [1, 2, 3]) await new Queue(zk, '/mails').take()
+      assert.equal(await new IdAllocator(zk, '/ids').next(), 1)
+      assert.ok(fleet.time.now() - began < 4500, 'more than one call has waited')
       let runs = 0
       void (await Schedule.open(zk, '/bills', '* * * * * *', { attempts: 1 })).run(() => runs++)
       await fleet.until('A21', () => runs < 3 && 'the job does not run', 3500)

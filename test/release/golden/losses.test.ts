@@ -1,0 +1,30 @@
+/** What a lossy restore leaves in a record and in a token. Never change these texts: later releases must read them. */
+import { expect } from 'chai'
+import { withLosses } from '../../../lib/fleet/store/losses.js'
+import { decodeRecord } from '../../../lib/fleet/store/record.js'
+import { successorOf } from '../../../lib/model/members/lineage.js'
+import { LOSSES_MAX } from '../../../lib/model/messages/durability.js'
+import { formatZxid, zxid } from '../../../lib/model/zxid.js'
+import { partsOf, positionOf } from '../../../lib/recipes/topic/topic-position.js'
+
+const RECORD =
+  '{"format":1,"generation":1,"list":{"version":{"epoch":20,"counter":1},"members":[],' +
+  '"founding":"0xb00000005-000000000000<0x0-000000000000"},"epoch":20,"voters":[],"processes":[],"sessionMs":0,' +
+  '"lossEpoch":20,"losses":[{"kept":{"epoch":11,"counter":5},"epoch":20,"at":1000,"lacksStored":true}]}'
+
+describe('the golden traces of a lossy restore', () => {
+  it('show a damaged backup, also after more restores than a record lists', () => {
+    let record = decodeRecord(Buffer.from(RECORD))!
+    for (let epoch = 21; epoch <= 21 + LOSSES_MAX; epoch++) {
+      const founding = successorOf(record.list.founding, `${formatZxid(zxid(epoch - 1, 5))}-000000000000`)
+      const list = { version: zxid(epoch, 1), members: [], founding }
+      record = { ...record, ...withLosses({ ...record, list, epoch, lossEpoch: epoch }, record, 2000) }
+      expect(record.losses!.findLastIndex(each => each.lacksStored)).to.equal(0)
+    }
+  })
+
+  it('name the loss in the token of a topic without messages', () => {
+    expect(partsOf(positionOf('t0.0', '/news').folder)).to.deep.equal({ znode: undefined, loss: 0 })
+    expect(partsOf(positionOf('t0-0-k.0', '/news').folder)).to.deep.equal({ znode: undefined, loss: 20 })
+  })
+})
