@@ -76,7 +76,8 @@ groups:
         expr: |
           vivarium_health_cause{
             cause!~"setting-refused|peer-failed|disk-full|disk-failed|disk-damaged|diverged|duplicate-id|majority-lost",
-            cause!~"alone|single-voter|two-ensembles|clock-set|process-frozen|too-many-clients|repeated-elections"
+            cause!~"alone|single-voter|two-ensembles|clock-set|process-frozen|too-many-clients|repeated-elections",
+            cause!="memory-low"
           } == 1
         for: 3m
         labels: { severity: warning }
@@ -115,6 +116,17 @@ groups:
         annotations:
           summary: "At this rate {{ $labels.instance }} refuses writes within 4 hours."
           runbook_url: docs/troubleshooting.md#disk-full
+
+      - alert: VivariumNearLimit
+        expr: |
+          vivarium_capacity_used_ratio{limit="heap"} > 0.6
+          or vivarium_capacity_used_ratio{limit="memory"} > 0.85
+          or vivarium_capacity_used_ratio{limit="backup"} > 0.5
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its {{ $labels.limit }} limit."
+          runbook_url: docs/troubleshooting.md#memory-low
 
       - alert: VivariumEventLoopLate
         expr: histogram_quantile(0.99, rate(vivarium_event_loop_delay_seconds_bucket[5m])) > 0.25

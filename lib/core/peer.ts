@@ -345,6 +345,10 @@ export class PeerCore {
         this.#service.storageLow = input.low
         this.#roles.health.diskLow = input.low
         return
+      case 'heapSpace':
+        this.#service.heapFull = input.level === 'full'
+        this.#roles.health.heap = input.level
+        return
       case 'clientAttached':
         return this.#service.clients.attach(input.client, input.attachment, now)
       case 'clientDetached':

@@ -9,12 +9,14 @@ import type { LinkId, PeerId, SessionId } from '../model/ids.js'
 import { invariant } from '../model/invariant.js'
 import type { Revalidated } from '../model/messages/messages.js'
 import { DYNAMIC_CONFIG_SINCE } from '../model/messages/peer-protocol.js'
+import type { Request } from '../model/messages/request.js'
 import type { Proposal } from '../model/messages/txn.js'
 import type { Random } from '../model/random.js'
 import { isAfter, sameZxid, ZERO } from '../model/zxid.js'
 import type { Now } from './input.js'
 import type { LinkTable } from './link-table.js'
 import type { Applied } from './operations/apply-txn.js'
+import { growsTree } from './operations/growth.js'
 import type { LeaderMembers } from './operations/operation.js'
 import type { Outbox } from './outbox.js'
 import { ForwardStage } from './pipeline/forward.js'
@@ -50,6 +52,8 @@ export class Service {
   readonly sessionAges = new SessionAges()
   /** Disk space is low, so requests that need more are refused. */
   storageLow = false
+  /** The heap is nearly full, so requests that grow the tree are refused. */
+  heapFull = false
   /** Set while this peer leads and serves. */
   leaderRequests: LeaderRequests | undefined
   readonly #deps: ServiceDependencies
@@ -59,11 +63,14 @@ export class Service {
   constructor(deps: ServiceDependencies) {
     this.#deps = deps
     const { self, options, random, access, outbox, state, lockId } = deps
-    const storageLow = () => this.storageLow
+    const storageLow = this.#isLowFor
     const replica = () => state.replica
     const parts = { self, options, random, access, outbox, replica, storageLow, lockId }
     this.clients = new RequestPipeline(parts, deps.now())
   }
+
+  readonly #isLowFor = (request: Request): boolean =>
+    this.storageLow || (this.heapFull && growsTree(request, this.#deps.state.replica.tree))
 
   /** This peer leads and is a quorum by itself: no other peer can have ended a session. */
   get #isAlone(): boolean {
@@ -86,7 +93,7 @@ export class Service {
         access,
         answers: this.#answers(leader),
         spans: new TracedRequests({ self, now, put: effect => outbox.put(effect) }),
-        storageLow: () => this.storageLow,
+        storageLow: this.#isLowFor,
         ages: state.ages,
         takesOver: this.#hasServed,
         lowestProtocol: () => links.lowestProtocol(members.inForce.members),

@@ -46,6 +46,7 @@ import { CommitWatch } from './status/commit-watch.js'
 import { reportDurability } from './status/durability-report.js'
 import { ElectionWatch } from './status/election-watch.js'
 import { MemberReports } from './status/member-reports.js'
+import { MemoryWatch } from './status/memory-watch.js'
 import type { Inspect } from './status/peer-inspection.js'
 import { ProposalSizes } from './status/proposal-sizes.js'
 import { RecentEvents } from './status/recent-events.js'
@@ -88,6 +89,7 @@ export class PeerParts implements EffectTargets {
   readonly log: LogWriter
   readonly commitPoint: CommitPoint
   readonly space: DiskSpace
+  readonly memory: MemoryWatch
   readonly commits: CommitWatch
   readonly stalls: StallWatch
   readonly proposalSizes = new ProposalSizes()
@@ -267,6 +269,7 @@ export class PeerParts implements EffectTargets {
         push(input)
         if (input.kind !== 'logged') return
         meters?.log.logged(input.op)
+        this.memory.logged()
         this.checkpointer.review()
       },
     })
@@ -278,6 +281,17 @@ export class PeerParts implements EffectTargets {
       input: push,
       changed,
       freeBytesMin: options.diskFreeBytesMin,
+    })
+    this.memory = new MemoryWatch({
+      clock,
+      logger,
+      ownThread: options.protocol.ownThread,
+      znodeCount: () => core.replica.tree.size,
+      input: push,
+      checkpoint: () => {
+        if (storage.logBytesSinceCheckpoint() > 0) push({ kind: 'checkpointDue' })
+      },
+      changed,
     })
     this.alarm = new Alarm(clock, () => push({ kind: 'tick' }))
   }

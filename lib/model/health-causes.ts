@@ -75,6 +75,7 @@ const nextSteps = {
   'pool-busy': 'Raise UV_THREADPOOL_SIZE',
   'clock-set': "Check this machine's time service, and let it slew the clock",
   'time-ahead': 'Compare the clocks of all members. If they are right, wait until they reach that time',
+  'memory-low': 'Delete znodes, or give the instances more memory',
   'too-many-watches': 'Find the sessions with the most watches. One recursive watch can replace many',
   'too-many-clients': 'Look for a client that leaks connections, or raise the limit',
   alone:

@@ -69,6 +69,12 @@ export const layers: readonly Layer[] = [
     reason: 'the time, randomness and facts of the real machine',
   },
   {
+    name: 'platform/memory',
+    files: ['lib/platform/memory-gauge.ts'],
+    may: ['platform', 'node:inspector/promises', 'node:os', 'node:v8', 'node:worker_threads'],
+    reason: 'the heap of the real thread, and the memory of its process',
+  },
+  {
     name: 'platform/stopping',
     files: ['lib/platform/shutdown.ts', 'lib/platform/stopping/'],
     may: ['platform', 'node:diagnostics_channel', 'node:fs'],

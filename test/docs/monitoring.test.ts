@@ -139,6 +139,7 @@ describe('promtool', function () {
       VivariumFollowerLags: { vivarium_member_lag_transactions: '20000x60' },
       VivariumSlowDisk: slow('vivarium_log_sync_duration_seconds'),
       VivariumDiskFillsUp: { vivarium_disk_free_bytes: '1000-5x60', vivarium_disk_free_min_bytes: '100x60' },
+      VivariumNearLimit: { 'vivarium_capacity_used_ratio{limit="heap"}': '0.7x60', ...cause('memory-low') },
       VivariumEventLoopLate: slow('vivarium_event_loop_delay_seconds'),
       VivariumLeaseLost: { 'vivarium_leases_lost_total{reason="deadline"}': '0x45 1x15' },
       VivariumSettingRefused: { 'vivarium_health_cause{cause="setting-refused"}': '1x60' },
@@ -171,6 +172,8 @@ describe('promtool', function () {
     const tests = [
       ...Object.entries(cases).map(([alert, input]) => test(input, [alert])),
       ...quiet.map(input => test(input, [])),
+      test({ 'vivarium_capacity_used_ratio{limit="backup"}': '0.55x60' }, ['VivariumNearLimit']),
+      test({ 'vivarium_capacity_used_ratio{limit="memory"}': '0.7x60' }, []),
       test(cause('alone'), ['VivariumSplit']),
       test(cause('repeated-elections'), ['VivariumDisturbed']),
       test({ zk_synced_followers: '1x60', zk_quorum_size: '2x60' }, ['VivariumQuorumAtRisk']),

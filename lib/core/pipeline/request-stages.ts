@@ -36,7 +36,7 @@ export interface StagesDependencies {
   readonly outbox: Outbox
   /** The current replica. A snapshot replaces it. */
   readonly replica: () => Replica
-  readonly storageLow: () => boolean
+  readonly storageLow: (request: Request) => boolean
 }
 
 /**
@@ -79,7 +79,7 @@ export class RequestStages {
     const upgrade = this.#attachments.local.upgrade(client, request)
     const entry = this.#clients.push(client, cxid, request)
     if (client.readOnly && isRefusedReadOnly(request, isRead(request))) entry.refusal = 'NOT_READ_ONLY'
-    if (this.#deps.storageLow() && needsSpace(request)) entry.refusal = 'STORAGE_LOW'
+    if (this.#deps.storageLow(request) && needsSpace(request)) entry.refusal = 'STORAGE_LOW'
     // Both are queued first, since a leader may detach its client inside `submit`.
     if (upgrade !== undefined) this.#submit(client, upgrade, now)
     if (client.attached && !isRead(request)) this.#submit(client, entry, now)

@@ -2,6 +2,7 @@
  * Leadership transfer. A leader whose log is slow, whose disk is low, or whose process stalls again and again finishes
  * the proposals in flight, leaves new requests to the next leader, steps down and stays ineligible for a while.
  * - A quorum of the others must be much better off, so a leader never hands over when all have the same trouble.
+ * - A full heap counts as a low disk.
  * - It steps down when a quorum of the others has its whole log, or after one tick.
  * - A leader that a reconfig has removed from the voters also hands over, once the others have that change (Z28).
  * - So does one that has lost its fleet's store. The host has then found a voter that has it.
@@ -81,11 +82,12 @@ export class Handover {
   #consider(now: number): void {
     const { slowLeaderMs, tickMs, syncLimitTicks } = this.#options
     this.#considerAt = now + tickMs / 2
-    const { diskLow, stalledMs } = this.#health.report(now)
+    const { stalledMs } = this.#health.report(now)
+    const isLow = this.#health.refusesWrites
     const isPaused = this.#pause.lasts(now)
     // A low disk stops all writes, so that leader tries again long before its pause ends.
-    const mayHandOver = !isPaused || (diskLow && now - this.#beganAt! >= syncLimitTicks * tickMs)
-    if (mayHandOver && (diskLow || (slowLeaderMs > 0 && stalledMs >= STALLS_MIN * slowLeaderMs))) this.#askForHealth()
+    const mayHandOver = !isPaused || (isLow && now - this.#beganAt! >= syncLimitTicks * tickMs)
+    if (mayHandOver && (isLow || (slowLeaderMs > 0 && stalledMs >= STALLS_MIN * slowLeaderMs))) this.#askForHealth()
     if (!isPaused) this.#compareLogs(now)
   }
 
@@ -103,14 +105,15 @@ export class Handover {
     learner.health = health
     if (this.#inProgress !== undefined) return
     const { slowLeaderMs } = this.#options
-    const { diskLow, stalledMs } = this.#health.report(now)
+    const { stalledMs } = this.#health.report(now)
+    const isLow = this.#health.refusesWrites
     const isCalmer = (other: ProbeAck) => stalledMs - RATIO_MIN * other.stalledMs >= STALLS_MIN * slowLeaderMs
-    if (!this.#quorumReports(other => !other.diskLow && (diskLow || (slowLeaderMs > 0 && isCalmer(other))))) return
-    const reason = diskLow
-      ? 'it hands over: its disk is low, and a quorum of the others has room'
+    if (!this.#quorumReports(other => !other.diskLow && (isLow || (slowLeaderMs > 0 && isCalmer(other))))) return
+    const reason = isLow
+      ? `it hands over: its ${this.#health.diskLow ? 'disk is low' : 'heap is full'}, and a quorum of the others has room`
       : `it hands over: it has lately stalled for ${stalledMs} ms, and a quorum of the others much less`
-    this.#leadership.outbox.report('warn', `this leader is ${diskLow ? 'refusing writes' : 'slow'}, ${reason}`)
-    this.#begin(diskLow ? 'low-disk' : 'stalls', reason, now)
+    this.#leadership.outbox.report('warn', `this leader is ${isLow ? 'refusing writes' : 'slow'}, ${reason}`)
+    this.#begin(this.#health.diskLow ? 'low-disk' : isLow ? 'full-heap' : 'stalls', reason, now)
   }
 
   #quorumReports(isBetterOff: (health: ProbeAck) => boolean): boolean {

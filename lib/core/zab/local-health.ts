@@ -9,6 +9,7 @@ const STALL_MS_MAX = 500
 export class LocalHealth {
   /** Free disk space is below its minimum. */
   diskLow = false
+  heap: 'ample' | 'near' | 'full' = 'ample'
   readonly #stalled: DecayingTime
 
   constructor({ tickMs }: Pick<ProtocolOptions, 'tickMs'>) {
@@ -19,7 +20,12 @@ export class LocalHealth {
     this.#stalled.set(this.#stalled.at(now) + Math.min(ms, STALL_MS_MAX), now)
   }
 
+  get refusesWrites(): boolean {
+    return this.diskLow || this.heap === 'full'
+  }
+
+  /** A heap near its limit counts as a low disk: members with equal heaps would gain nothing by a handover. */
   report(now: number): ProbeAck {
-    return { kind: 'probeAck', stalledMs: this.#stalled.at(now), diskLow: this.diskLow }
+    return { kind: 'probeAck', stalledMs: this.#stalled.at(now), diskLow: this.diskLow || this.heap !== 'ample' }
   }
 }

@@ -64,12 +64,17 @@ export class BackupKeeper extends StoreTask {
     const late = `the last backup is more than ${limitMs} ms behind; a crash of all voters would lose the writes since`
     const large = `the backup takes more than half of the ${maxBytes} bytes that the store allows`
     if (this.#lagMs > limitMs) return warningCause('backup-late', late)
-    const baseBytes = this.#uploader.latest?.uploads[0]?.bytes ?? 0
-    return baseBytes > maxBytes / 2 ? warningCause('backup-late', large) : (this.#baseWarning ?? this.#upkeep!.warning)
+    return this.#usedShare > 1 / 2 ? warningCause('backup-late', large) : (this.#baseWarning ?? this.#upkeep!.warning)
   }
 
   get readings(): BackupReadings | undefined {
-    return this.#uploader && { ageMs: this.#lagMs, bytes: this.#uploader.latest?.bytes ?? 0 }
+    return (
+      this.#uploader && { ageMs: this.#lagMs, bytes: this.#uploader.latest?.bytes ?? 0, usedShare: this.#usedShare }
+    )
+  }
+
+  get #usedShare(): number {
+    return (this.#uploader?.latest?.uploads[0]?.bytes ?? 0) / this.context.store.backups.maxBytes
   }
 
   /** A leader of release 0.4 could not replace a backup with changes, so such a member votes only after a base. */

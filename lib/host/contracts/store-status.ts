@@ -13,6 +13,8 @@ export interface BackupReadings {
   /** Since the store last had the whole tree. */
   readonly ageMs: number
   readonly bytes: number
+  /** The share of the store's limit that the base takes. */
+  readonly usedShare: number
 }
 
 /** A process that exits without `close()`. */

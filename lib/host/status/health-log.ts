@@ -50,6 +50,7 @@ const rules: Readonly<Partial<Record<HealthCode, Rule>>> = {
   'pool-busy': { afterMs: 0, end: "commits no longer wait for libuv's pool" },
   'clock-set': { afterMs: 0 },
   'time-ahead': { afterMs: 3000, end: "this machine's clock has reached the ensemble's time" },
+  'memory-low': { afterMs: 0, end: 'memory is no longer near its limit' },
   'too-many-watches': { afterMs: 0, end: 'the number of watches is below watchesWarnAbove again' },
   'too-many-clients': { end: 'the client port has refused no connection for a minute' },
 }

@@ -163,11 +163,12 @@ function withSuccessor(cause: HealthCause, members: BriefStatus['members'], host
 const handoverReasons = {
   'slow-log': 'its disk was slow',
   'low-disk': 'its disk was low',
+  'full-heap': 'its heap was nearly full',
   stalls: 'its process stalled again and again',
 } as const
 
 function* peerWarnings({ state }: BriefStatus, host: StatusSource): Generator<HealthCause> {
-  const { space, commits, stalls, elections, recentEvents } = host.monitors
+  const { space, memory, commits, stalls, elections, recentEvents } = host.monitors
   const { watchesWarnAbove } = host.options
   if (space.low) {
     const [free, least] = [space.freeBytes ?? 0, space.freeBytesMin].map(mebibytes)
@@ -177,6 +178,7 @@ function* peerWarnings({ state }: BriefStatus, host: StatusSource): Generator<He
   if (state === 'running') {
     const slow = commits.cause ?? commits.stuck(stalls.awakeMs)
     if (slow !== undefined) yield slow
+    if (memory.cause !== undefined) yield memory.cause
     yield* stalls.causes
     yield* elections.causes
     yield* recentEvents.causes

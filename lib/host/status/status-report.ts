@@ -22,6 +22,7 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { SteppedCore } from '../stepped-core.js'
 import type { CommitTimes, CommitWatch } from './commit-watch.js'
 import type { ElectionWatch } from './election-watch.js'
+import type { MemoryWatch } from './memory-watch.js'
 import type { ProposalSizes } from './proposal-sizes.js'
 import type { SignsOfLoss } from './quorum-causes.js'
 import type { RecentEvents } from './recent-events.js'
@@ -129,7 +130,7 @@ export interface StatusReport {
   readonly reconfiguring: boolean
   /** Whether the upgrade to this release is confirmed, and which members hold it back. */
   readonly upgrade: UpgradeReport
-  /** Free disk space is below `diskFreeBytesMin`, so writes are refused with STORAGE_LOW. */
+  /** Free disk space is below `diskFreeBytesMin` or the heap is nearly full, so writes are refused with STORAGE_LOW. */
   readonly storageLow: boolean
   /** The longest commit times of the last 10 s: waiting for libuv's pool, and for the disk. */
   readonly commits: CommitTimes
@@ -162,6 +163,7 @@ export interface StatusSource {
   readonly lifecycle: Pick<Lifecycle, 'state' | 'error' | 'ended'>
   readonly links: Pick<Links, 'all' | 'known' | 'neighbours' | 'neighboursAmong'>
   readonly monitors: {
+    readonly memory: Pick<MemoryWatch, 'refuses' | 'cause' | 'heap' | 'resident'>
     readonly space: Pick<DiskSpace, 'low' | 'freeBytes' | 'freeBytesMin'>
     readonly commits: Omit<CommitWatch, 'begin'>
     readonly stalls: Pick<StallWatch, 'times' | 'causes' | 'awakeMs'>
@@ -242,7 +244,7 @@ export function briefStatus(
     listChange: alive ? listChangeWait : undefined,
     members: reportMembers(peer, members),
     reconfiguring: appliedList.former !== undefined || !sameZxid(list.version, appliedList.version),
-    storageLow: alive && monitors.space.low,
+    storageLow: alive && (monitors.space.low || monitors.memory.refuses),
     autopilot: peer.autopilot,
     clients: peer.clientCount,
   }

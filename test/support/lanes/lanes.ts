@@ -17,6 +17,7 @@ export const lanes = {
     'simulation/fleet/rollouts/',
     'simulation/confirmation/',
     'faults/bus/full-size',
+    'faults/memory/small-heap',
     'faults/microservices/',
     'simulation/fleet/store/full-size',
     'simulation/fleet/store/random/',

@@ -42,7 +42,7 @@ export interface PrepareDependencies {
   readonly options: ProtocolOptions
   readonly access: Access
   readonly members: LeaderMembers
-  readonly storageLow: () => boolean
+  readonly storageLow: (request: ForwardedRequest['request']) => boolean
   /** The protocol that every member understands. Txns contain nothing newer. */
   readonly lowestProtocol: () => number
 }
@@ -60,7 +60,7 @@ export class PrepareStage {
   readonly #opening = new Map<SessionId, SessionRecord>()
   readonly #clock: TxnClock
   readonly #quotaWarnings = new RateLimit(QUOTA_WARNINGS_APART_MS)
-  readonly #storageLow: () => boolean
+  readonly #storageLow: (request: ForwardedRequest['request']) => boolean
   readonly #auditWrites: boolean
 
   constructor(deps: PrepareDependencies, now: Now) {
@@ -97,7 +97,7 @@ export class PrepareStage {
   /** Why this request gets no zxid. */
   refusal(from: PeerId, { session, request }: ForwardedRequest): RefusalCode | undefined {
     if (!this.ownedBy(from, session)) return 'SESSION_MOVED'
-    return this.#storageLow() && needsSpace(request) ? 'STORAGE_LOW' : undefined
+    return this.#storageLow(request) && needsSpace(request) ? 'STORAGE_LOW' : undefined
   }
 
   /** The leader's own request, for a session that has expired. */

@@ -1,0 +1,161 @@
+/**
+ * Warns when the heap or the process nears its limit. Near the heap limit of the peer's own thread, it also has the
+ * core refuse writes that grow the tree (D12).
+ * - Garbage causes no refusal: only the figure after a collection that this class has asked for begins one.
+ * - It never collects in the application's thread, and refuses nothing there.
+ */
+import type { Input } from '../../core/input.js'
+import { causeFields, type HealthCause, warningCause } from '../../model/health-causes.js'
+import type { Clock } from '../../platform/clock.js'
+import type { Logger } from '../../platform/logger.js'
+import type { HeapUse, MemoryGauge, MemoryUse } from '../../platform/memory-gauge.js'
+import { scheduleCheck } from '../../platform/waits.js'
+
+// Shares of a limit. From 80 % of its heap, V8 ends a thread whose collections take most of its time.
+// V8 collects at the latest halfway to the limit, so the warning comes before the refusal.
+const HEAP_WARNS = 0.6
+const HEAP_RESUMES = 0.75
+const HEAP_REFUSES = 0.8
+const RESIDENT_WARNS = 0.85
+/** A tree that has grown by this factor since the last collection may have filled the heap. */
+const TREE_GROWTH = 1.03
+
+const MIB = 1024 * 1024
+/** Collecting a larger heap could cost a leader its role, so the collections of V8 must have found it full first. */
+const QUICK_BYTES_MAX = 128 * MIB
+/** The share of the time for collections that can end a warning or a refusal. An idle thread has no others. */
+const TIME_SHARES = { near: 0.001, full: 0.02 }
+const POLL_MS = 1000
+/** Writes can fill a small heap between two polls. */
+const WRITING_POLL_MS = 20
+
+type HeapLevel = Extract<Input, { kind: 'heapSpace' }>['level']
+
+interface MemoryWatchDependencies {
+  readonly clock: Pick<Clock, 'now' | 'schedule' | 'scheduleCoarse'>
+  readonly logger: Logger
+  readonly ownThread: boolean
+  readonly znodeCount: () => number
+  readonly input: (input: Input) => void
+  /** Requests a checkpoint, which releases the objects of changed znodes. */
+  readonly checkpoint: () => void
+  readonly changed: () => void
+}
+
+export class MemoryWatch {
+  /** After the last full collection. Undefined if it is not measured. */
+  heap: MemoryUse | undefined
+  resident: MemoryUse | undefined
+  readonly #dependencies: MemoryWatchDependencies
+  #gauge: MemoryGauge | undefined
+  #level: HeapLevel = 'ample'
+  #measuredAt = 0
+  #collecting: Promise<void> | undefined
+  #lastCollection = { endedAt: Number.NEGATIVE_INFINITY, tookMs: 0, znodeCount: 0 }
+  #collects: boolean
+  #cancelPoll: (() => void) | undefined
+
+  constructor(dependencies: MemoryWatchDependencies) {
+    this.#dependencies = dependencies
+    this.#collects = dependencies.ownThread
+  }
+
+  get refuses(): boolean {
+    return this.#level === 'full'
+  }
+
+  get cause(): HealthCause | undefined {
+    const { heap, resident } = this
+    const ofHeap = this.refuses ? REFUSED : 'the heap nears its limit'
+    if (shareOf(heap) >= HEAP_WARNS) return warningCause('memory-low', `${ofHeap}: ${figures(heap!)}`)
+    if (shareOf(resident) < RESIDENT_WARNS) return undefined
+    return warningCause('memory-low', `this process nears its memory limit: ${figures(resident!)}`)
+  }
+
+  /** The endpoint that measures with this gauge. Without one, the class reports nothing. */
+  watching(gauge: MemoryGauge) {
+    return {
+      open: async () => {
+        this.#gauge = gauge
+        this.#poll(gauge)
+      },
+      close: async () => {
+        this.#gauge = undefined
+        this.#cancelPoll?.()
+        await this.#collecting
+      },
+    }
+  }
+
+  /** Called after each group commit. */
+  logged(): void {
+    if (this.#gauge === undefined || !this.#collects) return
+    if (this.#dependencies.clock.now() - this.#measuredAt >= WRITING_POLL_MS) this.#measure(this.#gauge)
+  }
+
+  #poll(gauge: MemoryGauge): void {
+    this.#cancelPoll = scheduleCheck(this.#dependencies.clock, POLL_MS, () => this.#poll(gauge))
+    this.resident = gauge.resident()
+    this.#measure(gauge)
+  }
+
+  #measure(gauge: MemoryGauge): void {
+    this.#measuredAt = this.#dependencies.clock.now()
+    const heap = gauge.heap()
+    if (heap === undefined || this.#collecting !== undefined) return
+    this.#review(heap, false)
+    if (!this.#needsCollection(heap)) return
+    this.#collecting = this.#collect(gauge).finally(() => {
+      this.#collecting = undefined
+    })
+  }
+
+  #needsCollection({ used, kept, limit }: HeapUse): boolean {
+    if (!this.#collects) return false
+    const { endedAt, tookMs, znodeCount } = this.#lastCollection
+    const isDue = (share: number) => this.#measuredAt - endedAt >= Math.max(POLL_MS / 2, tookMs / share)
+    if (this.refuses) return isDue(TIME_SHARES.full)
+    if (kept >= HEAP_REFUSES * limit) return true
+    if (used > QUICK_BYTES_MAX) return false
+    if (used >= HEAP_REFUSES * limit && this.#dependencies.znodeCount() > TREE_GROWTH * znodeCount) return true
+    return this.#level === 'near' && isDue(TIME_SHARES.near)
+  }
+
+  async #collect(gauge: MemoryGauge): Promise<void> {
+    const { clock, logger, znodeCount } = this.#dependencies
+    const began = clock.now()
+    await gauge.collect().catch(error => {
+      this.#collects = false
+      logger.warn('this runtime collects no garbage on request, so a full heap only causes a warning', { error })
+    })
+    if (this.#gauge === undefined) return
+    this.#lastCollection = { endedAt: clock.now(), tookMs: clock.now() - began, znodeCount: znodeCount() }
+    this.#review(gauge.heap()!, true)
+  }
+
+  /** V8 collects while the thread runs, so its own figure can include garbage. */
+  #review({ kept, limit }: HeapUse, hasCollected: boolean): void {
+    const { logger, input, checkpoint, changed } = this.#dependencies
+    const share = this.#collects ? kept / limit : 0
+    if (share >= HEAP_WARNS && kept !== this.heap?.used) checkpoint()
+    this.heap = { used: kept, limit }
+    const isFull = this.refuses ? share >= HEAP_RESUMES : hasCollected && share >= HEAP_REFUSES
+    const level = isFull ? 'full' : share >= HEAP_WARNS ? 'near' : 'ample'
+    if (level === this.#level) return
+    if (isFull) logger.error(`${REFUSED}: ${figures(this.heap)}`, causeFields('memory-low'))
+    else if (this.refuses) logger.info('the heap has room again: all writes are taken')
+    this.#level = level
+    input({ kind: 'heapSpace', level })
+    changed()
+  }
+}
+
+const REFUSED = 'the heap is nearly full, so writes that grow the tree are refused (STORAGE_LOW)'
+
+function shareOf(use: MemoryUse | undefined): number {
+  return use === undefined ? 0 : use.used / use.limit
+}
+
+function figures({ used, limit }: MemoryUse): string {
+  return `${Math.round(used / MIB)} of ${Math.round(limit / MIB)} MiB`
+}

@@ -1,0 +1,105 @@
+/** Measures the heap of this thread and the memory of this process. All figures are bytes. */
+import { totalmem } from 'node:os'
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
+import { resourceLimits } from 'node:worker_threads'
+import { setImmediate } from './timers.js'
+
+export interface MemoryUse {
+  readonly used: number
+  readonly limit: number
+}
+
+export interface HeapUse extends MemoryUse {
+  /** `used` after the last full collection. */
+  readonly kept: number
+}
+
+export interface MemoryGauge {
+  /** The old generation, whose limit ends a thread. Undefined if the runtime does not report it. */
+  heap(): HeapUse | undefined
+  /** Resident memory, and the limit of the container or the machine. Undefined if they cannot be read. */
+  resident(): MemoryUse | undefined
+  /** Runs a full collection, which blocks the thread. Rejects if the runtime does not allow it. */
+  collect(): Promise<void>
+}
+
+const MIB = 1024 * 1024
+/** A container can be resized, and reading its limit takes several files. */
+const READS_PER_LIMIT = 30
+
+export class SystemMemoryGauge implements MemoryGauge {
+  readonly #heapLimit = 'bun' in process.versions || 'deno' in process.versions ? undefined : ownHeapLimit()
+  /** Only a full collection finalizes an object. An observer of `gc` would cost time at each scavenge. */
+  readonly #collections = new FinalizationRegistry<void>(() => this.#collected())
+  #kept = Number.POSITIVE_INFINITY
+  #residentLimit = 0
+  #reads = 0
+
+  constructor() {
+    if (this.#heapLimit !== undefined) this.#collections.register({}, undefined)
+  }
+
+  heap(): HeapUse | undefined {
+    if (this.#heapLimit === undefined) return undefined
+    const used = oldBytes()
+    // The first reading stands in until there is a full collection.
+    this.#kept = Math.min(this.#kept, used)
+    return { used, kept: this.#kept, limit: this.#heapLimit }
+  }
+
+  resident(): MemoryUse | undefined {
+    try {
+      const used = process.memoryUsage.rss()
+      if (this.#reads++ % READS_PER_LIMIT === 0)
+        this.#residentLimit = Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem())
+      return this.#residentLimit > 0 ? { used, limit: this.#residentLimit } : undefined
+    } catch {
+      // Linux has these figures in files, and the process may be out of descriptors.
+      return undefined
+    }
+  }
+
+  /** A session inside the thread needs no flag, and opens no port. */
+  async collect(): Promise<void> {
+    const { Session } = await import('node:inspector/promises')
+    const session = new Session()
+    session.connect()
+    try {
+      await session.post('HeapProfiler.collectGarbage')
+      this.#kept = oldBytes()
+      // V8 holds a lock of the session while it answers.
+      await new Promise<void>(resolve => setImmediate(resolve))
+    } finally {
+      session.disconnect()
+    }
+  }
+
+  #collected(): void {
+    this.#kept = oldBytes()
+    this.#collections.register({}, undefined)
+  }
+}
+
+function oldBytes(): number {
+  const spaces = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith('new_'))
+  return spaces.reduce((sum, { space_used_size }) => sum + space_used_size, 0)
+}
+
+function ownHeapLimit(): number {
+  const { NODE_OPTIONS = '' } = process.env
+  const flags = [NODE_OPTIONS, ...process.execArgv].join(' ')
+  return oldGenerationLimit(getHeapStatistics().heap_size_limit, flags, resourceLimits.maxYoungGenerationSizeMb)
+}
+
+/**
+ * V8 reports one limit for both generations. The young one is three semi-spaces, each a power of two.
+ * @param flags of the process, which override the limits of a worker
+ * @param youngMiB the limit of a worker. Undefined in the main thread.
+ */
+export function oldGenerationLimit(heapLimit: number, flags: string, youngMiB: number | undefined): number {
+  const flag = (space: string) =>
+    Number([...flags.replaceAll('_', '-').matchAll(new RegExp(`--max-${space}-space-size=(\\d+)`, 'g'))].at(-1)?.[1])
+  const semiMiB = flag('semi') || (youngMiB ?? 0) / 3
+  const limit = semiMiB > 0 ? heapLimit - 3 * 2 ** Math.ceil(Math.log2(semiMiB)) * MIB : flag('old') * MIB
+  return limit > 0 && limit < heapLimit ? limit : heapLimit
+}

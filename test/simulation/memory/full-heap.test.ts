@@ -1,0 +1,81 @@
+/** Members whose heaps fill up. */
+import { expect } from 'chai'
+import { MemoryWatch } from '../../../lib/host/status/memory-watch.js'
+import { op } from '../../../lib/index.js'
+import { Lock, Queue, Semaphore } from '../../../lib/recipes/index.js'
+import { FakeGauge } from '../../support/peers/fake-gauge.js'
+import { refused } from '../../support/refusal.js'
+import { replaceMethod } from '../mutants/mutant.js'
+import { MemoryWorld } from './memory-world.js'
+
+/** No application thread renews the sessions here, so each story opens its clients after `fill`. */
+const inThreads = () => new MemoryWorld({ thread: true })
+
+/** @param percents of the leader's heap, and then of the followers' heaps */
+async function fill(world: MemoryWorld, ...percents: number[]): Promise<FakeGauge[]> {
+  const gauges = percents.map(live => Object.assign(new FakeGauge(), { live, kept: live }))
+  for (const [at, { host }] of [world.leader, ...world.followers].entries())
+    await host!.openEndpoint(host!.parts.memory.watching(gauges[at]!))
+  await world.pass(15_000)
+  return gauges
+}
+
+async function refusesGrowth(world: MemoryWorld): Promise<void> {
+  const { leader } = world
+  await (await world.client()).create('/old', 'x'.repeat(1000))
+  const [gauge] = await fill(world, 82, 78, 78)
+  const zk = await world.client(world.followers[0])
+  await refused(zk.create('/new'), 'STORAGE_LOW')
+  await refused(zk.set('/old', 'x'.repeat(1001)), 'STORAGE_LOW')
+  await refused(zk.multi([op.delete('/old'), op.create('/old', ''), op.create('/new', '')]), 'STORAGE_LOW')
+  await refused(zk.create('/old'), 'NODE_EXISTS')
+  expect(world.leader.id, 'no handover to an equal heap').to.equal(leader.id)
+  const { ok, causes } = leader.opened!.health()
+  expect([ok, leader.opened!.status.storageLow, ...causes.map(({ code }) => code)]).to.eql([true, true, 'memory-low'])
+  const metrics = await leader.opened!.metrics({ format: 'prometheus' })
+  expect(metrics).to.include('vivarium_capacity_used_ratio{limit="heap"} 0.82')
+  await zk.set('/old', 'y'.repeat(1000))
+  await zk.multi([op.delete('/old'), op.create('/moved', '')])
+  await zk.delete('/moved')
+  Object.assign(gauge!, { live: 50, garbage: 32 })
+  await world.pass(3000)
+  await zk.create('/new')
+  expect(leader.opened!.health().causes).to.eql([])
+}
+
+describe('a heap that is nearly full', () => {
+  it('D12: refuses growth until there is room again', () => inThreads().run(refusesGrowth))
+
+  it('mutant: a member that does not watch its heap takes every write', async () => {
+    const nothing = async () => undefined
+    const undo = replaceMethod(MemoryWatch.prototype, 'watching', () => () => ({ open: nothing, close: nothing }))
+    expect(await inThreads().run(refusesGrowth).catch(String).finally(undo)).to.match(
+      /resolved with .new instead of STORAGE_LOW/,
+    )
+  })
+
+  it('D12: lets sessions, locks, short values and the consumers of a queue go on', () =>
+    inThreads().run(async world => {
+      const before = await world.client()
+      await new Queue(before, '/jobs').put('job')
+      await before.create('/count', '9')
+      await fill(world, 90, 90, 90)
+      await using zk = await world.client(world.followers[0])
+      await (await new Lock(zk, '/locks/of/one').acquire()).release()
+      await (await new Semaphore(zk, '/permits/of/one', { permits: 2 }).acquire()).release()
+      await zk.set('/count', '10')
+      await zk.create('/presence', '', { ephemeral: true })
+      await zk.set('/presence', 'x'.repeat(1000))
+      const jobs = new Queue(zk, '/jobs')
+      await refused(jobs.put('more'), 'STORAGE_LOW')
+      await (await jobs.take()).done()
+    }))
+
+  it('D12: stops only the clients of that member, if the others have room', () =>
+    inThreads().run(async world => {
+      const full = world.leader
+      await fill(world, 82, 20, 20)
+      await (await world.client()).create('/new')
+      await refused((await world.client(full)).create('/other'), 'STORAGE_LOW')
+    }))
+})

@@ -1,0 +1,36 @@
+import { expect } from 'chai'
+import { LogBudget } from '../../../../lib/host/log/log-budget.js'
+import { type PeerOptions, resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
+import { VirtualClock } from '../../../support/virtual-clock.js'
+
+const MIB = 1024 * 1024
+
+describe('log budget', () => {
+  const clock = new VirtualClock()
+  const budgetOf = (given: PeerOptions, treeMiB = 0) => {
+    const options = resolvePeerOptions({ id: 1, dataDir: ':memory:', logFollowsTree: true, ...given })
+    return new LogBudget({ options, clock, tree: () => ({ size: 0, bytes: treeMiB * MIB }) })
+  }
+  const rows: [string, PeerOptions, tree: number, kept: number | undefined, checkpoint: number][] = [
+    ['is small for a small tree', {}, 1, 8, 0.5],
+    ['grows with the tree', {}, 96, 32, 0.75],
+    ['leaves Peer.open its defaults', { logFollowsTree: undefined }, 1, undefined, 16],
+    ['leaves a disk its defaults', { dataDir: './data' }, 1, undefined, 16],
+    ['keeps given bytes', { logBytesKept: 64 * MIB, checkpointLogBytes: 4 * MIB }, 1, undefined, 4],
+    ['keeps a given age', { logAgeMsKept: 60_000 }, 1, undefined, 0.5],
+    ['keeps a given number of entries', { logEntriesKept: 1e6 }, 1, undefined, 0.5],
+  ]
+  for (const [name, given, tree, kept, checkpoint] of rows)
+    it(name, () => {
+      const { keptBytes, checkpointBytes } = budgetOf(given, tree)
+      expect([keptBytes && keptBytes / MIB, checkpointBytes / MIB]).to.eql([kept, checkpoint])
+    })
+
+  it('keeps the log between a snapshot and the stream that follows it', () => {
+    const budget = budgetOf({})
+    budget.streaming()()
+    expect(budget.keptBytes).to.equal(undefined)
+    clock.advanceSync(1000)
+    expect(budget.keptBytes).to.equal(8 * MIB)
+  })
+})

@@ -1,0 +1,91 @@
+import { expect } from 'chai'
+import { MemoryWatch } from '../../../../lib/host/status/memory-watch.js'
+import { silentLogger } from '../../../../lib/platform/logger.js'
+import { oldGenerationLimit } from '../../../../lib/platform/memory-gauge.js'
+import { FakeGauge } from '../../../support/peers/fake-gauge.js'
+import { settled, VirtualClock } from '../../../support/virtual-clock.js'
+
+async function watched(ownThread = true) {
+  const clock = new VirtualClock()
+  const gauge = new FakeGauge()
+  const events: string[] = []
+  const watch = new MemoryWatch({
+    clock,
+    logger: silentLogger,
+    ownThread,
+    znodeCount: () => gauge.live,
+    input: input => events.push('level' in input ? input.level : input.kind),
+    checkpoint: () => events.push('checkpoint'),
+    changed() {},
+  })
+  const { open, close } = watch.watching(gauge)
+  await open()
+  const stateWith = async (use: Partial<FakeGauge>, ms = 1000) => {
+    Object.assign(gauge, use)
+    await clock.advance(ms)
+    await settled()
+    return watch.refuses ? 'refuses' : watch.cause ? 'warns' : 'quiet'
+  }
+  return { clock, gauge, events, watch, close, stateWith }
+}
+
+describe('memory watch', () => {
+  it('D12: warns first, then refuses, and resumes with some room', async () => {
+    const { stateWith, events } = await watched()
+    const states: string[] = []
+    for (const live of [59, 61, 79, 81, 76, 74, 30]) states.push(await stateWith({ live, kept: live }))
+    expect(states).to.eql(['quiet', 'warns', 'warns', 'refuses', 'refuses', 'warns', 'quiet'])
+    expect(events.slice(0, 2)).to.eql(['checkpoint', 'near'])
+  })
+
+  it('D12: takes no garbage for a full heap, even if a collection of V8 has left it', async () => {
+    const { stateWith, events } = await watched()
+    expect(await stateWith({ garbage: 80, kept: 85 })).to.equal('quiet')
+    await stateWith({ garbage: 80, kept: 85, bytesPerPercent: 40e6 })
+    expect(events).not.to.include('full')
+  })
+
+  it('notices fast writes between two polls', async () => {
+    const { stateWith, watch } = await watched()
+    await stateWith({ live: 70, kept: 70 })
+    await stateWith({ live: 81 }, 20)
+    watch.logged()
+    expect(await stateWith({}, 0)).to.equal('refuses')
+  })
+
+  it('leaves the garbage of a tree that does not grow to V8', async () => {
+    const { stateWith, gauge } = await watched()
+    for (let round = 0; round < 5; round++) await stateWith({ garbage: 75 })
+    expect(gauge.collections).to.equal(1)
+  })
+
+  it('collects a large heap only when V8 has found it full', async () => {
+    const { stateWith, gauge } = await watched()
+    expect(await stateWith({ bytesPerPercent: 40e6, live: 70, kept: 70, garbage: 15 })).to.equal('warns')
+    expect(gauge.collections).to.equal(0)
+    expect(await stateWith({ live: 82, kept: 82 })).to.equal('refuses')
+  })
+
+  it("only warns of the container, of the application's heap, and of a heap that it cannot collect", async () => {
+    expect(await (await watched()).stateWith({ process: 99 })).to.equal('warns')
+    const shared = await watched(false)
+    expect([await shared.stateWith({ live: 95, kept: 95 }), shared.gauge.collections]).to.eql(['warns', 0])
+    const collect = () => Promise.reject(new Error('no inspector'))
+    expect(await (await watched()).stateWith({ live: 95, kept: 95, collect }, 3000)).to.equal('warns')
+  })
+
+  it('reports nothing once it closes during a collection', async () => {
+    const { clock, gauge, events, close } = await watched()
+    gauge.live = 90
+    clock.advanceSync(1000)
+    await close()
+    expect([gauge.collections, events, clock.pending]).to.eql([1, [], 0])
+  })
+
+  it('takes the young generation out of the limit that V8 reports', () => {
+    const limit = (total: number, flags: string, young?: number) =>
+      oldGenerationLimit(total * 2 ** 20, flags, young) / 2 ** 20
+    expect([limit(70, '', 6), limit(256, '', 192), limit(160, '--max_semi_space_size=20', 6)]).to.eql([64, 64, 64])
+    expect([limit(112, '--max-old-space-size=64'), limit(112, '')]).to.eql([64, 112])
+  })
+})
