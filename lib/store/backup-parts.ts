@@ -3,6 +3,7 @@
  * zlib runs synchronously on small blocks: it holds the event loop for about 2 ms, and virtual time stays exact.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import { hasCode } from '../model/errors.js'
 
 const BLOCK_BYTES = 128 * 1024
 const LENGTH_BYTES = 4
@@ -12,6 +13,9 @@ const APPENDIX_LENGTH = 0xffff_ffff
 
 /** Among the chunks of a download, this very object separates the backup from its appendix. */
 const APPENDIX = Buffer.alloc(0)
+
+/** This very object ends an appendix whose further parts cannot be read. */
+export const UNREADABLE: Uint8Array = Buffer.alloc(0)
 
 export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 
@@ -42,10 +46,15 @@ export async function* fromParts(parts: Chunks): AsyncGenerator<Buffer> {
 /** Yields the chunks before `APPENDIX`, and adds those after it to `appendix`. */
 export async function* beforeAppendix(chunks: Chunks, appendix: Uint8Array[] = []): AsyncGenerator<Uint8Array> {
   let isInAppendix = false
-  for await (const chunk of chunks) {
-    if (isInAppendix) appendix.push(chunk)
-    else if (chunk === APPENDIX) isInAppendix = true
-    else yield chunk
+  try {
+    for await (const chunk of chunks) {
+      if (isInAppendix) appendix.push(chunk)
+      else if (chunk === APPENDIX) isInAppendix = true
+      else yield chunk
+    }
+  } catch (error) {
+    if (!isInAppendix || !(hasCode(error, 'STORE_DAMAGED') || hasCode(error, 'STORE_FAILED'))) throw error
+    appendix.push(UNREADABLE)
   }
 }
 

@@ -7,6 +7,7 @@
 import { randomBytes, randomInt } from 'node:crypto'
 import { hasCode, reasonIn, ZooKeeperError } from '../model/errors.js'
 import type { Logger } from '../platform/logger.js'
+import { isLackOfRoom } from './room/lack-of-room.js'
 import type { Store } from './store.js'
 import { type CallLimits, callStore } from './store-call.js'
 import { HttpError } from './throttle.js'
@@ -77,7 +78,11 @@ async function runSteps(store: Store, limits: CheckOptions, progress: Progress):
         if (!hasCode(error, 'STORE_FAILED')) throw error
         limits.logger?.warn(`${reasonIn(error)}. Until deletes work, old backups stay in the store`)
       }),
-    () => mustRefuse(absent, old, 'expects a version of a missing object'),
+    () =>
+      mustRefuse(absent, old, 'expects a version of a missing object').catch(error => {
+        // A quota may refuse a new name before the store looks at the condition.
+        if (!isLackOfRoom(error)) throw error
+      }),
   ]
   for (; progress.step < steps.length; progress.step++) await steps[progress.step]!()
 }

@@ -66,11 +66,13 @@ export class LastBackup {
   /**
    * Call it when the core has stopped. After a graceful stop it does nothing unless this peer was the only voter.
    * Rejects with STORAGE_FAILED if the store fails until the deadline of the stop, or another fleet has taken it.
+   * @param mayHaveWrites false if the peer has restored the backup and never served
    */
-  async finish(): Promise<void> {
+  async finish(mayHaveWrites = true): Promise<void> {
     const { host, options, store } = this.#context
     const exit = this.#exit
     this.#unlisten?.()
+    if (!mayHaveWrites) return
     if (host.lifecycle.state !== 'closing' && exit === undefined) return
     const isLast = this.#isLastVoter
     if (!mayUploadAtStop(store.doubt, { isLast, isExit: exit !== undefined })) return
@@ -132,7 +134,7 @@ export class LastBackup {
     if (!isLast || this.#exit?.mayRun) return true
     if (this.#exit === undefined) await this.#encrypt(endsAt, signal)
     const content = { ...this.#record.contentAfter(found.record), hasBackup: true }
-    const end = { by: self.incarnation, sessionMs: this.#leasesMs() }
+    const end = { by: self.incarnation, sessionMs: this.#leasesMs(), zxid: host.core.replica.zxid }
     return (await store.write(found, { ...content, end }, signal)) !== undefined
   }
 

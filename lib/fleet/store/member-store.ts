@@ -41,6 +41,8 @@ export class MemberStore implements JoinStore {
   readonly #entry: EntryCheck
   readonly #restorations = new WeakMap<JoiningContext, Restoration>()
   #found: Found = {}
+  /** The last one, until this peer has served. */
+  #restoration: Restoration | undefined
 
   constructor(options: ResolvedPeerOptions, openStore: OpenStore) {
     this.#store = new FleetStore(options, openStore)
@@ -84,7 +86,8 @@ export class MemberStore implements JoinStore {
     // A copy that is synchronised again has lost its mark.
     const found =
       record && this.#entry.isOnCopy ? { ...this.#found, record: { ...record, retired: true } } : this.#found
-    return this.#restorations.get(context)!.attempt(found, members, signal).catch(waitingCause)
+    this.#restoration = this.#restorations.get(context)!
+    return this.#restoration.attempt(found, members, signal).catch(waitingCause)
   }
 
   refusal(
@@ -177,13 +180,19 @@ export class MemberStore implements JoinStore {
         ].filter(cause => cause !== undefined)
       },
     }
+    const noteServing = (): void => {
+      if (host.core.status.serving) this.#restoration = undefined
+    }
+    host.onChange(noteServing)
+    noteServing()
     const stopping = new AbortController()
     let running: Promise<unknown> | undefined
     let closing: Promise<void> | undefined
     const close = async (): Promise<void> => {
       stopping.abort()
       await running
-      await last.finish().finally(() => this.release())
+      if (!this.#restoration?.isUnused(host.core.status)) this.#restoration = undefined
+      await last.finish(this.#restoration === undefined).finally(() => this.release())
     }
     return host.openEndpoint({
       closesLast: true,
@@ -195,7 +204,9 @@ export class MemberStore implements JoinStore {
   }
 
   /** From then on, the platform may say that this process has ended. */
-  release(): Promise<void> {
+  async release(): Promise<void> {
+    await this.#restoration?.withdraw()
+    this.#restoration = undefined
     return this.#store.close()
   }
 }

@@ -30,8 +30,11 @@ export interface FleetRecord {
   readonly keepsCopies?: boolean | undefined
   /** `logged` is the version of the last list in the winner's log. */
   readonly tieBreak?: { readonly winner: string; readonly logged: Zxid } | undefined
-  /** The ensemble has ended. Leases may last for `sessionMs`. Only the member `by` may continue from its disk. */
-  readonly end?: { readonly by?: string; readonly sessionMs: number } | undefined
+  /**
+   * The ensemble has ended. Leases may last for `sessionMs`. Only the member `by` may continue from its disk.
+   * It has left a backup of `zxid`.
+   */
+  readonly end?: { readonly by?: string; readonly sessionMs: number; readonly zxid?: Zxid } | undefined
   /** A backup was made, so a store without one has lost it. */
   readonly hasBackup?: boolean | undefined
   /** Directories from before this epoch may have writes that the fleet has lost. */
@@ -112,7 +115,7 @@ function isRecord(value: unknown): value is FleetRecord {
   }
   return hasShape(value, required, {
     tieBreak: each => hasShape(each, { winner: isText, logged: isZxid }, {}),
-    end: each => hasShape(each, { sessionMs: isCount }, { by: isText }),
+    end: each => hasShape(each, { sessionMs: isCount }, { by: isText, zxid: isZxid }),
     replaceAfterMs: isCount,
     lossEpoch: isCount,
     losses: all(each => hasShape(each, { kept: isZxid, epoch: isCount }, { at: Number.isFinite })),
@@ -148,6 +151,11 @@ export function lostBy(next: RecordContent, old: FleetRecord): string | undefine
   const losesProcess = ({ incarnation = '', process }: Member) =>
     process !== undefined && processIn(old, incarnation) !== undefined && processIn(next, incarnation) === undefined
   return next.end === undefined && next.list.members.some(losesProcess) ? 'the process of a member' : undefined
+}
+
+/** The backup had at least this zxid when the last voter stopped. Up to release 0.5, only the member list tells. */
+export function storedAtEnd(record: RecordContent | undefined): Zxid {
+  return record?.end?.by === undefined ? ZERO : (record.end.zxid ?? record.list.version)
 }
 
 /** For a joint configuration, those of both sets. */

@@ -2,10 +2,10 @@
  * What a peer without data does with the store when no member serves. It begins the fleet, or restores the backup.
  * - restoration-rules.ts says what it may do.
  * - The compare-and-set of the record decides. The backup is verified before it, and installed after it.
+ * - A peer that stops before it has served ends its new ensemble, so the next one needs no proof and no token.
  */
 
-import { readBackup } from '../../host/backup/read-backup.js'
-import { installTree, RestoredZnodes } from '../../host/backup/restored-tree.js'
+import { installTree } from '../../host/backup/restored-tree.js'
 import type { MemberState } from '../../host/contracts/join-messages.js'
 import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { epochAfter } from '../../model/fence.js'
@@ -13,20 +13,22 @@ import { blockingCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { bootstrapIdField, bootstrapIdOf } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
-import { formatZxid, isAfter, later, ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.js'
+import { STORE_RETRY_MS } from '../../model/timing.js'
+import { formatZxid, isAfter, later, ZERO, type Zxid, zxid } from '../../model/zxid.js'
+import { backOff, NEVER_ABORTS, pause, within } from '../../platform/waits.js'
 import type { StoredBackup } from '../../store/stored-backups.js'
 import type { JoiningContext, Outcome } from '../join/context.js'
 import { recoveredList } from '../join/recovery/recovered-list.js'
 import { EndedVoters } from './ended-voters.js'
 import type { FleetStore, Found } from './fleet-store.js'
-import { type FleetRecord, leasesOutlive, UNRECORDED_EPOCHS } from './record.js'
+import { type FleetRecord, leasesOutlive, storedAtEnd, UNRECORDED_EPOCHS } from './record.js'
 import { hasSurvivor, IF_STOPPED, offerOf, restorationStep, tokenOf } from './restoration-rules.js'
-import { mergeLayers } from './uploads/backup-layers.js'
-import { StoredHistory } from './uploads/stored-history.js'
+import { type IntactTree, intactTree } from './uploads/intact-tree.js'
 
 const FIRST_ID = 1 as PeerId
 const NOBODY: ReadonlySet<string> = new Set()
-const DAMAGE_CODES = ['STORE_DAMAGED', 'BACKUP_DAMAGED', 'BACKUP_TRUNCATED', 'FILE_INVALID'] as const
+const BEGUN_KEPT = 64
+const STOPS = blockingCause('joining', 'this instance stops, and leaves the restore to the next one')
 
 export class Restoration {
   readonly #context: JoiningContext
@@ -35,6 +37,8 @@ export class Restoration {
   /** Since when the store has lacked the record that this peer has seen. */
   #emptiedAt: number | undefined
   #hasLoggedEmpty = false
+  /** The ensembles that this peer has tried to begin, by bootstrap id: the zxids of their tree and first list. */
+  readonly #begun = new Map<string | undefined, { readonly kept: Zxid; readonly version: Zxid }>()
 
   constructor(context: JoiningContext, store: FleetStore) {
     this.#context = context
@@ -51,7 +55,8 @@ export class Restoration {
     const { record } = found
     const { find, expect, recover } = options.join!
     // The answer to this peer's own write may have been lost.
-    if (record?.voters.includes(self().incarnation) && data === undefined) return this.#resume(record, signal)
+    if (record?.voters.includes(self().incarnation) && !record.end && data === undefined)
+      return this.#resume(record, signal)
     if (hasSurvivor(record, members)) return undefined
 
     const proofs = record && (await this.#ended.prove(record, signal))
@@ -73,12 +78,54 @@ export class Restoration {
       const wait = await this.#ended.whyWait(facts, offerOf(token, IF_STOPPED), signal)
       if (wait !== undefined) return wait.cause
     }
-    const tree = backup && (await this.#download(recover === token ? undefined : token, signal))
-    const written = await this.#store.write(found, this.#successor(record, backup, tree?.zxid ?? ZERO), signal)
+    // An instance that stopped during its restore has had the consent for the state in `end`.
+    const ended = record?.end?.zxid
+    const accepted = ended && backup && isAfter(backup.zxid, ended) ? ended : undefined
+    const tree = backup && (await this.#download(recover === token ? ZERO : accepted, token, signal))
+    if (signal.aborted) return STOPS
+    const successor = this.#successor(record, backup, tree?.zxid ?? ZERO)
+    this.#begun.set(bootstrapIdOf(successor.list), { kept: tree?.zxid ?? ZERO, version: successor.list.version })
+    if (this.#begun.size > BEGUN_KEPT) this.#begun.delete(this.#begun.keys().next().value)
+    // An aborted write could take effect after `withdraw` has read the record.
+    const written = await this.#store.write(found, successor, NEVER_ABORTS)
     if (written === undefined) return blockingCause('joining', 'another instance has written the record first')
     this.#ended.reset(signal)
     this.#log(found, tree)
-    return this.#install(written.list, tree)
+    return signal.aborted ? STOPS : this.#install(written.list, tree)
+  }
+
+  /** Whether this peer has begun the ensemble of `list`, and has logged nothing but its first list. */
+  isUnused({ list, logged }: { readonly list: DynamicConfig; readonly logged: Zxid }): boolean {
+    const begun = this.#begun.get(bootstrapIdOf(list))
+    return begun !== undefined && !isAfter(logged, begun.version)
+  }
+
+  /** Ends the ensemble that this peer has begun. Call it only if the peer has never served, and never will. */
+  async withdraw(): Promise<void> {
+    const { options, logger } = this.#context
+    if (this.#begun.size === 0) return
+    await within(options.clock, options.closeTimeoutMs, undefined, async signal => {
+      let error: unknown
+      for (let attempt = 0; !signal.aborted; attempt++) {
+        try {
+          if (await this.#writeEnd(signal)) return
+        } catch (cause) {
+          error ??= cause
+        }
+        await pause(options.clock, backOff(attempt, STORE_RETRY_MS, 1000), signal)
+      }
+      logger.warn('this instance stops during its restore, and the next one may take that for a crash', { error })
+    })
+  }
+
+  /** Resolves with false if another write came first. */
+  async #writeEnd(signal: AbortSignal): Promise<boolean> {
+    const found = await this.#store.read(signal)
+    const { record } = found
+    const kept = record && this.#begun.get(bootstrapIdOf(record.list))?.kept
+    if (kept === undefined || record!.end !== undefined) return true
+    const end = { by: this.#context.self().incarnation, sessionMs: 0, zxid: kept }
+    return (await this.#store.write(found, { ...record!, end }, signal)) !== undefined
   }
 
   #leaveToBootstrap(): undefined {
@@ -99,44 +146,32 @@ export class Restoration {
   async #resume({ list }: FleetRecord, signal: AbortSignal): Promise<Outcome> {
     const backup = await this.#store.backups.latest(signal)
     // The former backup is needed only if the attempt that wrote the record had the consent for it.
-    return this.#install(list, backup && (await this.#download(undefined, signal)))
+    return this.#install(list, backup && (await this.#download(ZERO, '', signal)))
   }
 
-  /** @param token offered for the newest intact state of a damaged backup. Undefined if the operator has given it. */
-  async #download(token: string | undefined, signal: AbortSignal): Promise<Tree> {
-    let damage: unknown
-    for (const which of ['latest', 'former'] as const) {
-      const layers = await this.#store.backups.download(which, signal).catch(error => {
-        throw hasCode(error, 'NO_NODE') ? (damage ?? error) : error
-      })
-      for (; layers.length > 0; layers.pop()) {
-        try {
-          const znodes = new RestoredZnodes()
-          const history = new StoredHistory()
-          const { takenAt, zxid: last } = await readBackup(mergeLayers(layers, history), undefined, znodes)
-          const backup = new Date(takenAt).toISOString()
-          if (damage) this.#context.logger.warn(`${reasonIn(damage)}. The writes after ${backup} are lost`)
-          return { znodes, history, takenAt, zxid: zxidFromBigint(last) }
-        } catch (cause) {
-          if (!DAMAGE_CODES.some(code => hasCode(cause, code))) throw cause
-          damage = cause
-          if (token === undefined) continue
-          const next = offerOf(
-            token,
-            'To go on from the backup before it, lose the writes since, and risk repeated ids',
-          )
-          throw new ZooKeeperError('STORE_DAMAGED', `${reasonIn(cause)}. ${next}`, { cause })
-        }
-      }
+  /**
+   * @param accepted the oldest state that may stand in for a damaged backup. Undefined without the operator's consent.
+   * @param token is offered only for a state that has just been read, so it works
+   */
+  async #download(accepted: Zxid | undefined, token: string, signal: AbortSignal): Promise<IntactTree> {
+    const { logger } = this.#context
+    const tree = await intactTree(this.#store.backups, signal)
+    const { damage, history } = tree
+    const time = new Date(tree.takenAt).toISOString()
+    if (damage && (accepted === undefined || isAfter(accepted, tree.zxid))) {
+      const next = offerOf(token, `To go on from the backup of ${time}, lose the writes since, and risk repeated ids`)
+      throw new ZooKeeperError('STORE_DAMAGED', `${reasonIn(damage)}. ${next}`, { cause: damage })
     }
-    throw damage
+    if (damage) logger.warn(`${reasonIn(damage)}. The writes after ${time} are lost`)
+    if (history.isIncomplete) logger.warn('some history of znodes in the backup cannot be read; the tree is whole')
+    return tree
   }
 
   /** @param kept is before the zxid of the backup, if a part of that is damaged */
   #successor(record: FleetRecord | undefined, backup: StoredBackup | undefined, kept: Zxid) {
     const { options, self } = this.#context
     const { clock, random, protocol } = options
-    const stored = later(kept, backup?.zxid ?? ZERO)
+    const stored = [kept, backup?.zxid ?? ZERO, storedAtEnd(record)].reduce(later)
     const last = later(stored, zxid((record?.epoch ?? 0) + UNRECORDED_EPOCHS, 0))
     const wall = Math.max(0, Math.floor(clock.wall()))
     // In a crash loop no backup is made, and only the record grows younger.
@@ -155,23 +190,30 @@ export class Restoration {
       processes: [{ incarnation, process: process! }],
       sessionMs: protocol.sessionTimeoutMaxMs,
       beganAt: wall,
+      keepsCopies: record?.keepsCopies,
       hasClientPort: leasesOutlive(options) || undefined,
       hasBackup: backup !== undefined || undefined,
       lossEpoch: record?.end === undefined || isAfter(stored, kept) ? epoch : record.lossEpoch,
     }
   }
 
-  #log({ record, version }: Found, tree: Tree | undefined): void {
+  #log({ record, version }: Found, tree: IntactTree | undefined): void {
     const { logger } = this.#context
     const fields = tree && { backup: new Date(tree.takenAt).toISOString() }
     if (version === undefined && tree === undefined) logger.info(BEGINS_EMPTY)
-    else if (record?.end?.by !== undefined) logger.info('restoring the fleet from its last backup', fields)
+    else if (isAfter(storedAtEnd(record), tree?.zxid ?? ZERO)) {
+      const [known, kept] = [storedAtEnd(record), tree?.zxid ?? ZERO].map(formatZxid)
+      logger.warn(
+        `the record knows of a backup of ${known}, but the fleet goes on from ${kept}. Any later write is lost`,
+        fields,
+      )
+    } else if (record?.end?.by !== undefined) logger.info('restoring the fleet from its last backup', fields)
     else if (tree === undefined) logger.warn('the voters have ended without a backup; the fleet begins empty')
     else logger.warn('the voters have ended; restoring the fleet from its backup. Any later write is lost', fields)
   }
 
   /** The member logs its list when it opens, as after any recovery. */
-  async #install(list: DynamicConfig, tree: Tree | undefined): Promise<Outcome> {
+  async #install(list: DynamicConfig, tree: IntactTree | undefined): Promise<Outcome> {
     const { location, self } = this.#context
     if (tree === undefined) return { id: FIRST_ID, list }
     const at = zxid(list.version.epoch - 1, 1)
@@ -184,14 +226,6 @@ export class Restoration {
     await location.take()
     return { id: FIRST_ID, list }
   }
-}
-
-interface Tree {
-  readonly history: StoredHistory
-  readonly zxid: Zxid
-  readonly znodes: RestoredZnodes
-  /** Milliseconds since 1970. */
-  readonly takenAt: number
 }
 
 const EMPTY_FLEET = 'a new fleet with an empty tree. If the fleet had data, stop it and check VIVARIUM_STORE'

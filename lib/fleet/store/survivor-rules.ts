@@ -2,6 +2,7 @@
 import { voterSetsOf } from '../../core/quorum/member-lists.js'
 import { quorumInEach } from '../../core/quorum/quorum.js'
 import type { MemberState } from '../../host/contracts/join-messages.js'
+import { recoveriesOf, zxidIn } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { compareZxid, isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
 import type { Assessment, Survivor } from '../join/recovery/assessment.js'
@@ -79,6 +80,7 @@ export function endedRecord(
 /** The record of the ensemble that `voter` recovers from its copy. */
 export function recoveredRecord(record: FleetRecord, list: DynamicConfig, voter: string): RecordContent {
   const { epoch } = list.version
-  const lossEpoch = record.end === undefined ? epoch : record.lossEpoch
+  const lacksWrites = record.end?.zxid !== undefined && isAfter(record.end.zxid, zxidIn(recoveriesOf(list)[0]!))
+  const lossEpoch = record.end === undefined || lacksWrites ? epoch : record.lossEpoch
   return { ...record, list, epoch, voters: [voter], tieBreak: undefined, end: undefined, lossEpoch }
 }

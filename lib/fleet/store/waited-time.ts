@@ -141,19 +141,26 @@ export async function keepingWaitedTime(
   signal: AbortSignal,
   register: () => Promise<FleetRecord | undefined>,
 ): Promise<FleetRecord | undefined> {
-  const { waited } = await read(store, signal)
+  const { waited } = (await read(store, signal).catch(unlessFailed)) ?? {}
   const written = await register()
   if (written === undefined || waited?.record !== keyOf(record) || !waited.survivors.includes(incarnation))
     return written
   const carried = { ...waited, record: keyOf(written) }
   // Another peer may save its time at the same moment.
   for (let attempt = 0; attempt < CARRY_ATTEMPTS; attempt++) {
-    const version = await write(store, carried, (await read(store, signal)).version, signal)
+    const version = await read(store, signal)
+      .then(old => write(store, carried, old.version, signal))
+      .catch(unlessFailed)
     if (version === undefined) continue
     store.carriedWait = { version, at: clock.now() }
     break
   }
   return written
+}
+
+/** A member opens without the time waited. */
+function unlessFailed(error: unknown): undefined {
+  if (!hasCode(error, 'STORE_FAILED')) throw error
 }
 
 function keyOf({ list, generation }: FleetRecord): string {

@@ -7,7 +7,7 @@ const BUSY: readonly unknown[] = [409, 429, 503]
 /** Kubernetes and most S3 servers answer 400, 403 or 500, so only their text tells. */
 const FULL =
   /exceeded quota|over quota|(quota|space|storage cap) ?(is )?(exceeded|reached)|no (space|room)\b|(disk|storage|store|bucket|quota) ?(is )?full\b/i
-const RATE = /\brate\b|per (second|minute|hour|day)/i
+const RATE = /rate (limit|quota|exceeded)|request rate|per (second|minute|hour|day)/i
 const CAUSES_MAX = 5
 
 interface Failure extends Error {

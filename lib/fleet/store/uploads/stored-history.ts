@@ -5,10 +5,12 @@
  */
 import { decodeHistory, encodeHistory } from '../../../model/codec/history-image.js'
 import { piecesAfter, piecesOf } from '../../../model/codec/history-piece.js'
+import { ZooKeeperError } from '../../../model/errors.js'
 import { coveredSince } from '../../../model/tree/history-coverage.js'
 import type { HistoryImage } from '../../../model/tree/history-piece.js'
 import { sessionOf, type Znode } from '../../../model/tree/znode.js'
 import { isAfter, type Zxid } from '../../../model/zxid.js'
+import { UNREADABLE } from '../../../store/backup-parts.js'
 
 const CHUNK_BYTES = 128 * 1024
 
@@ -21,10 +23,24 @@ export function* appendixOf(image: HistoryImage): Generator<Uint8Array> {
 export class StoredHistory {
   /** Undefined if the backup has no history. */
   image: HistoryImage | undefined
+  /** An appendix could not be read, so the history begins after its layer. */
+  isIncomplete = false
 
   /** @param after the zxid of the layer before. Undefined for the base. */
   add(appendix: readonly Uint8Array[], after?: Zxid): void {
-    const bytes = Buffer.concat(appendix)
+    try {
+      if (!appendix.includes(UNREADABLE)) {
+        this.#add(Buffer.concat(appendix), after)
+        return
+      }
+    } catch (error) {
+      if (!(error instanceof ZooKeeperError)) throw error
+    }
+    this.image = undefined
+    this.isIncomplete = true
+  }
+
+  #add(bytes: Buffer, after: Zxid | undefined): void {
     if (bytes.length === 0) return
     const [former, next] = [this.image, decodeHistory(bytes)]
     const continues = former !== undefined && after !== undefined && !isAfter(next.since, after)

@@ -1,0 +1,34 @@
+/** The field `end` of the record in a store, with its zxid and as releases 0.4 and 0.5 write it. */
+import { expect } from 'chai'
+import { decodeRecord, encodeRecord, storedAtEnd } from '../../../lib/fleet/store/record.js'
+import { recoveredRecord } from '../../../lib/fleet/store/survivor-rules.js'
+import { bootstrapIdField } from '../../../lib/model/members/lineage.js'
+import { zxid } from '../../../lib/model/zxid.js'
+
+const BEFORE_END =
+  '{"format":1,"generation":3,"list":{"version":{"epoch":5,"counter":1},"members":[{"id":1,"address":"a:1",' +
+  '"role":"participant"}]},"epoch":5,"voters":["a"],"processes":[],"sessionMs":40000,"hasBackup":true,'
+const WITH_ZXID = `${BEFORE_END}"end":{"by":"a","sessionMs":0,"zxid":{"epoch":5,"counter":9}}}`
+const WITHOUT_ZXID = `${BEFORE_END}"end":{"by":"a","sessionMs":0}}`
+
+describe('the record of an ensemble that has stopped', () => {
+  const decoded = (text: string) => decodeRecord(Buffer.from(text))!
+
+  it('keeps its bytes, and tells how new the backup must be', () => {
+    expect(Buffer.from(encodeRecord(decoded(WITH_ZXID))).toString()).to.equal(WITH_ZXID)
+    expect([WITH_ZXID, WITHOUT_ZXID].map(each => storedAtEnd(decoded(each)))).to.eql([zxid(5, 9), zxid(5, 1)])
+  })
+
+  it('makes the recovery of a survivor with an older copy a loss', () => {
+    const record = decoded(WITH_ZXID)
+    const listFrom = (kept: string) => ({
+      ...record.list,
+      version: zxid(8, 1),
+      ...bootstrapIdField(`${kept}-000000000000<first`),
+    })
+    const lossEpochs = ['0x500000008', '0x500000009'].map(
+      kept => recoveredRecord(record, listFrom(kept), 'b').lossEpoch,
+    )
+    expect(lossEpochs).to.eql([8, undefined])
+  })
+})

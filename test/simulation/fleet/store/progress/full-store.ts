@@ -1,0 +1,238 @@
+/** Nothing optional stops a backup or a start: no copy, no history, no clean-up. */
+import { ZnodeHistoryService } from '../../../../../lib/host/feeds/znode-history.js'
+import { replaceMethod } from '../../../mutants/mutant.js'
+import { makesProgress } from '../checkers/progress.js'
+import { beginIdle } from '../services/service-story.js'
+import type { StoredFleet } from '../stored-fleet.js'
+import { storeFaults } from '../virtual-store.js'
+import type { ProgressStory } from './progress-story.js'
+import { limited, objects, quota } from './store-faults.js'
+
+const ROW = 'A38'
+const ROOM = 'lib/store/room/room.ts'
+const UPLOADER = 'lib/fleet/store/uploads/uploader.ts'
+const KEEPER = 'lib/fleet/store/backup-keeper.ts'
+const FREES_NOTHING = { file: ROOM, from: 'return isLackOfRoom(refusal) &&', to: 'return false &&' }
+const historyKept = { paths: ['/config'] }
+
+export const partsOf = ({ store }: StoredFleet) => [...store.objects.keys()].filter(name => objects.parts.test(name))
+
+/** Writes bytes that do not compress, and leaves time for their upload. */
+export async function put(fleet: StoredFleet, path: string, bytes: number): Promise<void> {
+  const { machine } = fleet.leader
+  await using zk = await machine.client<Uint8Array>({})
+  await zk.set(path, fleet.random.bytes(bytes), { upsert: true })
+  fleet.writes.acknowledge(path, machine.host!.core)
+  await fleet.pass(4000)
+}
+
+/** A base of 14 KB is one part. The index takes 2 KB of changes, or 5 KB in a full store. */
+export async function beginSmall(fleet: StoredFleet, count: number): Promise<void> {
+  fleet.store.maxBytes = 16_384
+  await beginIdle(fleet, count)
+}
+
+/** Stops all instances. The next one must serve soon, with every write and without a token. */
+export async function restarts(fleet: StoredFleet, row: string): Promise<void> {
+  await fleet.stop(fleet.wanted)
+  fleet.areUndisturbed(row)
+  fleet.writes.mayLoseFrom = Number.POSITIVE_INFINITY
+  const [next] = fleet.add(1)
+  await fleet.until(row, () => !next!.leads && 'the next instance does not serve', 15_000)
+}
+
+function goesOn(fleet: StoredFleet, starts = false): Promise<void> {
+  return makesProgress(fleet, ROW, { instances: fleet.wanted, isDurable: true, starts, withinMs: 15_000 })
+}
+
+function fill(fleet: StoredFleet): void {
+  fleet.failStore(quota(fleet.store, fleet.store.objects.size))
+}
+
+export const fullStoreStories: readonly ProgressStory[] = [
+  {
+    name: `${ROW}: copies that fill a quota give way to backups and to a second instance`,
+    mutants: [
+      FREES_NOTHING,
+      { file: 'lib/fleet/store/fleet-store.ts', from: 'backups.makeRoom(...given)', to: 'false' },
+    ],
+    async play(fleet) {
+      await beginSmall(fleet, 1)
+      for (const bytes of [3000, 7000]) await put(fleet, '/data', bytes)
+      fill(fleet)
+      for (let count = 0; count < 3; count++) await put(fleet, '/data', 7000)
+      await goesOn(fleet, true)
+      fleet.hasWarned(ROW, /the store is full, so this instance deletes the (daily copy|former backup)/)
+      await put(fleet, '/last', 100)
+      await restarts(fleet, ROW)
+    },
+  },
+  {
+    name: `${ROW}: three instances keep their backups with room for six objects`,
+    isLong: true,
+    mutants: [
+      FREES_NOTHING,
+      { file: 'lib/fleet/store/fleet-store.ts', from: 'spareObjects: NONCE_OBJECTS', to: 'spareObjects: []' },
+    ],
+    async play(fleet) {
+      fleet.failStore(quota(fleet.store, 6))
+      await beginSmall(fleet, 3)
+      for (let count = 0; count < 10; count++) await put(fleet, '/data', 7000)
+      await goesOn(fleet, true)
+      await restarts(fleet, ROW)
+    },
+  },
+  {
+    name: `${ROW}: changes of many sizes leave room for the next base`,
+    mutants: [{ file: ROOM, from: "purpose !== 'changes'", to: 'true' }],
+    async play(fleet) {
+      fleet.failStore(quota(fleet.store, 3 + 3 * 4))
+      await beginSmall(fleet, 1)
+      await put(fleet, '/large', 30_000)
+      for (const bytes of [17_000, 17_000, 17_000]) await put(fleet, '/a', bytes)
+      fleet.heal()
+      fleet.failStore(quota(fleet.store, 3 + 2 * 4))
+      for (const bytes of [17_000, 6000, 17_000, 6000, 17_000, 17_000])
+        await put(fleet, bytes > 6000 ? '/a' : '/b', bytes)
+      await goesOn(fleet)
+      await fleet.reports(ROW, fleet.leader, 'store-full', 0)
+      await restarts(fleet, ROW)
+      await goesOn(fleet)
+    },
+  },
+  {
+    name: `${ROW}: a store that takes no new object still gets the last writes`,
+    mutants: [{ file: UPLOADER, from: 'changes.compressed.length <= fallbackBytesMax', to: 'false' }],
+    async play(fleet) {
+      await beginSmall(fleet, 1)
+      fleet.failStore(quota(fleet.store, 0))
+      await put(fleet, '/data', 2500)
+      await goesOn(fleet)
+      await restarts(fleet, ROW)
+    },
+  },
+  ...[storeFaults.refusing, storeFaults.down].map<ProgressStory>(fault => ({
+    name: `${ROW}: deletes that are ${fault.name} stop no backup and no start, and are made up later`,
+    isLong: fault === storeFaults.down,
+    mutants: [
+      {
+        file: 'lib/store/backup-objects.ts',
+        from: 'this.garbage.sweepBriefly(dueIn(index), signal)',
+        to: 'this.deleteGarbage(signal)',
+      },
+      { file: 'lib/store/conditional-writes.ts', from: "!hasCode(error, 'STORE_FAILED')", to: 'true' },
+    ],
+    async play(fleet) {
+      await beginSmall(fleet, 1)
+      fleet.failStore(limited(fault, { kind: 'delete' }))
+      for (let count = 0; count < 8; count++) await put(fleet, '/data', 7000)
+      await goesOn(fleet)
+      await fleet.reports(ROW, fleet.leader, 'store-unavailable', 30_000)
+      fleet.hasWarned(ROW, /cannot clean up the store/)
+      await restarts(fleet, ROW)
+      fleet.heal()
+      await fleet.until(ROW, () => partsOf(fleet).length > 5 && `the store keeps ${partsOf(fleet)}`, 70_000)
+    },
+  })),
+  {
+    name: `${ROW}: reads of parts that hang delay no upload`,
+    mutants: [{ file: 'lib/fleet/store/uploads/upkeep.ts', from: '{ ms: WAIT_MS }', to: '{}' }],
+    async play(fleet) {
+      await beginSmall(fleet, 1)
+      fleet.failStore(limited(storeFaults.down, { kind: 'read', object: objects.parts }))
+      await goesOn(fleet)
+    },
+  },
+  {
+    name: `${ROW}: a stop ends the ensemble although the store refuses each base`,
+    setting: { proof: 'none' },
+    mutants: [{ file: KEEPER, from: '++this.#failedLastBases < LAST_BASE_ATTEMPTS', to: 'true' }],
+    async play(fleet) {
+      await beginSmall(fleet, 1)
+      fleet.failStore(limited(storeFaults.refusing, { kind: 'write', object: objects.parts }))
+      await put(fleet, '/last', 100)
+      await restarts(fleet, ROW)
+    },
+  },
+  ...(['quota', 'limit'] as const).map<ProgressStory>(bound => ({
+    name: `${ROW}: a history that exceeds the ${bound} of the store is left out at once`,
+    setting: { historyKept },
+    isLong: bound === 'limit',
+    mutants: [{ file: UPLOADER, from: '!this.#hasHistory ||', to: 'true ||' }],
+    async play(fleet) {
+      await beginSmall(fleet, 1)
+      if (bound === 'quota') fleet.failStore(quota(fleet.store, 6))
+      for (let count = 0; count < 7; count++) await put(fleet, '/config', 9000)
+      if (bound === 'limit') await put(fleet, '/large', 1_000_000)
+      await goesOn(fleet)
+      fleet.hasWarned(ROW, /leaves out the history/)
+    },
+  })),
+  {
+    name: `${ROW}: a history that cannot be read is left out`,
+    setting: { historyKept },
+    mutants: [{ file: UPLOADER, from: 'this.#hasWarnedOfHistory = true', to: 'throw error' }],
+    prepare: () => replaceMethod(ZnodeHistoryService.prototype, 'image', () => () => Promise.reject(new Error('EIO'))),
+    async play(fleet) {
+      await beginSmall(fleet, 1)
+      await put(fleet, '/config', 100)
+      await goesOn(fleet)
+      await restarts(fleet, ROW)
+    },
+  },
+  {
+    name: `${ROW}: a missing part with nothing but history stops no start`,
+    setting: { historyKept },
+    mutants: [{ file: 'lib/store/backup-parts.ts', from: '!isInAppendix ||', to: 'true ||' }],
+    async play(fleet) {
+      await beginSmall(fleet, 1)
+      for (const bytes of [20_000, 100]) await put(fleet, '/config', bytes)
+      await fleet.stop(fleet.wanted)
+      fleet.store.objects.delete(partsOf(fleet).at(-1)!)
+      await restarts(fleet, ROW)
+      fleet.hasWarned(ROW, /history of znodes in the backup cannot be read/)
+    },
+  },
+  {
+    name: `${ROW}: a restore of many parts succeeds although every third read of a part fails`,
+    mutants: [{ file: 'lib/store/hedged-store.ts', from: 'PAUSES_MS = [0, 100, 400, 1000]', to: 'PAUSES_MS = []' }],
+    async play(fleet) {
+      await beginSmall(fleet, 1)
+      await put(fleet, '/data', 100_000)
+      let reads = 0
+      const scope = { kind: 'read', object: objects.parts } as const
+      fleet.failStore(limited((call, usual) => (++reads % 3 ? undefined : storeFaults.refusing(call, usual)), scope))
+      await restarts(fleet, ROW)
+    },
+  },
+  {
+    name: `${ROW}: a full disk that refuses every write gives up an older backup for a start`,
+    mutants: [
+      {
+        file: 'lib/fleet/store/fleet-store.ts',
+        from: 'await this.#unchecked?.backups.makeRoom(error, signal)',
+        to: '',
+      },
+    ],
+    async play(fleet) {
+      await beginSmall(fleet, 1)
+      for (const bytes of [3000, 7000]) await put(fleet, '/data', bytes)
+      await fleet.stop(fleet.wanted)
+      const full = quota(fleet.store, fleet.store.objects.size - 1)
+      fleet.failStore((call, ...rest) => full({ ...call, name: 'a temporary file' }, ...rest))
+      await restarts(fleet, ROW)
+    },
+  },
+  {
+    name: `${ROW}: a member returns from its disk although it cannot read the time waited`,
+    setting: { hasDisks: true },
+    mutants: [{ file: 'lib/fleet/store/waited-time.ts', from: "!hasCode(error, 'STORE_FAILED')", to: 'true' }],
+    async play(fleet) {
+      const [only] = await beginIdle(fleet, 1)
+      await only!.stop()
+      fleet.failStore(limited(storeFaults.refusing, { object: /^waited$/ }))
+      only!.start()
+      await goesOn(fleet)
+    },
+  },
+]

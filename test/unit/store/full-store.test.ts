@@ -1,0 +1,179 @@
+import { buffer } from 'node:stream/consumers'
+import { expect } from 'chai'
+import { zxid } from '../../../lib/model/zxid.js'
+import { compress, concatenated } from '../../../lib/store/backup-parts.js'
+import { MemoryStore, type Store } from '../../../lib/store/index.js'
+import { isLackOfRoom } from '../../../lib/store/room/lack-of-room.js'
+import { StoredBackups } from '../../../lib/store/stored-backups.js'
+import { storeChecks } from '../../../lib/testing/compliance/index.js'
+import { refused, rejectionOf } from '../../support/refusal.js'
+import { settled, VirtualClock } from '../../support/virtual-clock.js'
+import { encrypted, intercepted, noise, OLD, signal } from './stores.js'
+
+const FULL = Object.assign(new Error('write failed'), { code: 'ENOSPC' })
+const HOUR_MS = 3_600_000
+
+describe('isLackOfRoom', () => {
+  for (const [status, message, expected] of [
+    [403, 'configmaps "a" is forbidden: exceeded quota: rate-service, requested: configmaps=1', true],
+    [500, 'etcdserver: mvcc: database space exceeded', true],
+    [400, 'XMinioAdminBucketQuotaExceeded', true],
+    [507, '', true],
+    [403, 'AccessDenied', false],
+    [403, 'status unknown for quota: objects', false],
+    [429, 'Quota exceeded', false],
+    [403, 'Quota exceeded for writes per minute', false],
+  ] as const)
+    it(`is ${expected} for ${status} ${message}`, () => {
+      const cause = Object.assign(new Error(message), { status })
+      expect(isLackOfRoom(new Error('the store cannot write', { cause }))).to.equal(expected)
+    })
+})
+
+describe('the compliance check of hasObject', () => {
+  it('fails a store that matches a prefix', async () => {
+    const shared = new MemoryStore()
+    const hasObject = async (name: string) => shared.names().some(each => each.startsWith(name))
+    const checks = storeChecks({ create: () => ({ open: () => ({ ...shared.open(), hasObject }) }) })
+    const { run } = checks.find(({ name }) => name.includes('hasObject'))!
+    expect((await rejectionOf(run())).message).to.include('takes a-1 for a')
+  })
+})
+
+describe('backups in a store that is full or busy', () => {
+  let shared: MemoryStore
+  let clock: VirtualClock
+  let backups: StoredBackups
+  let warnings: string[]
+  let refuses: (method: string, name: string) => boolean
+  const open = (store: Store) =>
+    new StoredBackups(encrypted(store, [OLD], clock), clock, { makesCopies: true, gaveUp: text => warnings.push(text) })
+  const origin = (counter: number) => ({ zxid: zxid(1, counter), bootstrapId: 'first' })
+  async function* content(counter: number, parts = 1): AsyncGenerator<Uint8Array> {
+    yield Buffer.concat([Buffer.of(counter), noise((parts - 1) * 16_384 + 100)])
+  }
+  async function inTime<T>(work: Promise<T>): Promise<T> {
+    let isDone = false
+    void Promise.allSettled([work]).then(() => (isDone = true))
+    for (await settled(); !isDone; await settled()) await clock.advance(100)
+    return work
+  }
+  const base = (counter: number, parts = 1) => inTime(backups.upload(origin(counter), content(counter, parts), signal))
+  async function add(after: number, counter: number) {
+    const compressed = await concatenated(compress(content(counter)))
+    return inTime(backups.addChanges({ ...origin(counter), after: zxid(1, after), compressed }, signal))
+  }
+  const kept = async () => (await backups.list(signal)).map(each => `${each.kind} ${each.zxid.counter}`).join(', ')
+  const counters = (layers: AsyncIterable<Uint8Array>[]) =>
+    Promise.all(layers.map(async each => (await buffer(each))[0]))
+  const isCreate = (method: string, name: string) => method === 'write' && !shared.names().includes(name)
+  function limit(objects: number): void {
+    refuses = (method, name) => isCreate(method, name) && shared.names().length >= objects
+  }
+
+  beforeEach(async () => {
+    shared = new MemoryStore({ maxBytes: 16_384 })
+    clock = new VirtualClock()
+    warnings = []
+    refuses = () => false
+    backups = open(
+      intercepted(shared.open(), (call, method, name) => (refuses(method, name) ? Promise.reject(FULL) : call())),
+    )
+    for (const counter of [1, 2, 3, 4, 5, 6]) {
+      await base(counter)
+      if (counter < 4) await clock.advance(HOUR_MS)
+    }
+    expect([await kept(), shared.names().length]).to.eql(['latest 6, former 5, hourly 3, hourly 2, daily 1', 7])
+  })
+
+  it('gives up garbage, then one copy at a time, and the former backup only for a base', async () => {
+    limit(7)
+    for (const [at, copies] of [', hourly 3, hourly 2, daily 1', ', hourly 3, hourly 2', ', hourly 3', ''].entries()) {
+      await add(6 + at, 7 + at)
+      expect([await kept(), warnings.length]).to.eql([`latest ${7 + at}, former 5${copies}`, at])
+    }
+    await refused(add(10, 11), 'STORE_FAILED')
+    await base(11)
+    expect(await kept()).to.equal('latest 11, former 10')
+    await backups.verify(signal)
+  })
+
+  it('keeps the latest backup whole, and leaves no parts, if its successor does not fit', async () => {
+    await add(6, 7)
+    limit(7)
+    await refused(base(8, 5), 'STORE_FAILED')
+    expect([await counters(await backups.download('latest', signal)), shared.names().length]).to.eql([[6, 7], 3])
+  })
+
+  it('keeps a copy that shares all its parts with the latest backup', async () => {
+    await clock.advance(HOUR_MS)
+    await add(6, 7)
+    limit(0)
+    await refused(base(8), 'STORE_FAILED')
+    expect(await kept()).to.equal('latest 7, hourly 6')
+  })
+
+  it('does not take its own upload for garbage', async () => {
+    limit(7)
+    await base(7, 3)
+    expect(await kept()).to.equal('latest 7, former 6, hourly 3')
+  })
+
+  it('waits for a quota that counts a deleted object a little longer', async () => {
+    const freedAt = clock.now() + 500
+    refuses = (method, name) => isCreate(method, name) && clock.now() < freedAt
+    await base(7)
+    expect(warnings).to.eql([])
+  })
+
+  it('gives up no copy that it cannot delete', async () => {
+    refuses = (method, name) => method === 'delete' || isCreate(method, name)
+    await refused(base(7), 'STORE_FAILED')
+    expect(warnings).to.eql([])
+  })
+
+  it('gives up no older backup for a start while the latest lacks a part', async () => {
+    await shared.open().delete(shared.names().at(-1)!, signal)
+    while (await inTime(backups.makeRoom(FULL, signal)));
+    expect(warnings).to.eql([])
+  })
+
+  it('asks for a base before changes take the room of one, if the former backup is smaller', async () => {
+    for (const [counter, expected] of [
+      [10, true],
+      [20, false],
+    ] as const) {
+      await base(counter, 2)
+      for (const after of [counter, counter + 1]) await add(after, after + 1)
+      expect(backups.lacksRoomForBase).to.equal(expected)
+    }
+  })
+
+  it('runs the uploads of one peer in turn', async () => {
+    await Promise.all([base(7, 3), base(8, 3)])
+    expect(await kept()).to.include('latest 8, former 7')
+  })
+
+  it('takes no part for missing that only a cache lacks, or that was replaced meanwhile', async () => {
+    const checker = open({ ...shared.open(), hasObject: async () => false })
+    await checker.latest(signal)
+    await checker.requireParts(signal)
+    for (const counter of [7, 8, 9]) await base(counter)
+    await checker.requireParts(signal)
+  })
+
+  it('fetches a backup although the leader replaces its last changes before each read of them', async () => {
+    let last = 7
+    await add(6, last)
+    const reader = intercepted(shared.open(), async (call, _, name) => {
+      if (name === shared.names().at(-1)) {
+        if (last === 7) await add(6, ++last)
+        for (let count = 0; count < 2; count++) await add(8, ++last)
+      }
+      return call()
+    })
+    const layers = await open(reader).fetch('latest', signal)
+    for (const counter of [100, 101, 102]) await base(counter)
+    expect(await counters(layers)).to.eql([6, 8])
+  })
+})
