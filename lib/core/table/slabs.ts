@@ -23,7 +23,7 @@ export interface Slab {
 
 export interface ValueSlab<T> extends Slab {
   /** One for each record, in their order. Undefined for a released one. */
-  readonly values: readonly (T | undefined)[]
+  readonly values: (T | undefined)[]
 }
 
 interface CountedSlab<T> extends Slab {
@@ -179,6 +179,10 @@ export function recordSize({ view }: Slab, start: number): number {
 
 export function recordValue<T>({ view, values }: ValueSlab<T>, start: number): T {
   return values[view.getUint16(start - HEAD_BYTES + INDEX_AT)]!
+}
+
+export function dropValue({ view, values }: ValueSlab<unknown>, start: number): void {
+  values[view.getUint16(start - HEAD_BYTES + INDEX_AT)] = undefined
 }
 
 function ownValues<T>(slab: CountedSlab<T>): (T | undefined)[] {

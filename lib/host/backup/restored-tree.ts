@@ -1,6 +1,7 @@
 /** Turns the znodes of a backup or an import into the first tree of a new ensemble. */
 
 import { Replica } from '../../core/replica.js'
+import { ZnodeTable } from '../../core/table/znode-table.js'
 import { DataTree } from '../../core/tree/data-tree.js'
 import { CONFIG_PATH } from '../../core/tree/digest.js'
 import { SharedZnodes } from '../../core/tree/shared-znodes.js'
@@ -17,13 +18,17 @@ import type { SnapshotHeader, Storage } from '../../storage/storage.js'
 
 /** Collects the znodes of a backup outside the heap, so that a member can restore any tree that it can hold. */
 export class RestoredZnodes {
-  readonly ephemerals = new Map<string, Znode>()
+  readonly #ephemerals = new ZnodeTable()
   readonly #znodes = new SharedZnodes()
   readonly #quotaUsages: string[] = []
 
+  get ephemerals(): Iterable<readonly [path: string, znode: Znode]> {
+    return this.#ephemerals.entries()
+  }
+
   set(path: string, znode: StoredZnode): void {
     if (path === MEMBERS_PATH) return
-    if (sessionOf(znode.owner) !== undefined) this.ephemerals.set(path, znode)
+    if (sessionOf(znode.owner) !== undefined) this.#ephemerals.add(path, znode)
     else if (isQuotaUsage(path)) this.#quotaUsages.push(path)
     this.#znodes.add(path, path === CONFIG_PATH ? emptyConfig(znode) : znode)
   }
@@ -32,9 +37,11 @@ export class RestoredZnodes {
   snapshotAt(at: Zxid): { readonly header: SnapshotHeader; readonly chunks: AsyncIterable<Uint8Array> } {
     const replica = replicaAt(at, this.#znodes)
     const { tree, zxid, time } = replica
-    for (const path of this.ephemerals.keys()) tree.delete(path, at)
+    for (const [path] of this.ephemerals) tree.delete(path, at)
     for (const usage of this.#quotaUsages) tree.quotas.created(usage, 0)
-    return { header: { zxid, time, digest: replica.digest }, chunks: chunksOfSorted(tree.freeze(), []) }
+    // The heap may have no room for the ACLs and long data of two trees.
+    const chunks = chunksOfSorted(tree.freeze().drain(), [])
+    return { header: { zxid, time, digest: replica.digest }, chunks }
   }
 }
 

@@ -7,7 +7,7 @@ import { decodeHistory, encodeHistory } from '../../../model/codec/history-image
 import { piecesAfter, piecesOf } from '../../../model/codec/history-piece.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { coveredSince } from '../../../model/tree/history-coverage.js'
-import type { HistoryImage } from '../../../model/tree/history-piece.js'
+import type { HistoryImage, ReplacedZnode } from '../../../model/tree/history-piece.js'
 import { sessionOf, type Znode } from '../../../model/tree/znode.js'
 import { isAfter, type Zxid } from '../../../model/zxid.js'
 import { UNREADABLE } from '../../../store/backup-parts.js'
@@ -53,13 +53,14 @@ export class StoredHistory {
   }
 
   /** The history after a restore, which deletes the ephemerals among `znodes` at `zxid`. */
-  restored(znodes: ReadonlyMap<string, Znode>, zxid: Zxid, time: number): HistoryImage | undefined {
+  restored(znodes: Iterable<readonly [string, Znode]>, zxid: Zxid, time: number): HistoryImage | undefined {
     const { image } = this
     if (image === undefined) return undefined
-    const deleted = [...znodes].flatMap(([path, before]) => {
+    const deleted: ReplacedZnode[] = []
+    for (const [path, before] of znodes) {
       const session = sessionOf(before.owner)
-      return session && coveredSince(image.coverage, path, false) ? { path, before, zxid, time, session } : []
-    })
+      if (session && coveredSince(image.coverage, path, false)) deleted.push({ path, before, zxid, time, session })
+    }
     return { ...image, pieces: [...image.pieces, ...piecesOf(deleted)] }
   }
 }
