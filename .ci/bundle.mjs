@@ -7,7 +7,7 @@
  *   never loads it: by the condition `module-sync` in package.json it takes the ES modules for `require`, too.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { isAbsolute, join, posix, relative, resolve, sep } from 'node:path'
 import { build } from 'rolldown'
 import { dts } from 'rolldown-plugin-dts'
 import { assignChunks, CHUNK_NAMES } from './chunks.mjs'
@@ -20,8 +20,16 @@ export const EXPORTED = Object.values(JSON.parse(readFileSync('package.json', 'u
   entry.default === undefined ? [] : [entry.default.slice('./dist/'.length, -'.js'.length)],
 )
 const PROGRAMS = ['lib/cli/process', 'lib/worker-main']
-/** `loadYaml` names its path. */
-const YAML = 'lib/client/folder/yaml-file'
+/** Modules whose CommonJS copy works beside the ES modules. `importLate` and `loadYaml` fall back on it. */
+const WITH_COPY = [
+  'lib/client/folder/run-sync',
+  'lib/client/folder/yaml-file',
+  'lib/client/settings/open-settings',
+  'lib/recipes/bus/tcp-network',
+  'lib/zookeeper/client/fleet/open-fleet',
+  'lib/zookeeper/client/open-connection',
+  'lib/zookeeper/server/tunnel-port',
+]
 
 const inputs = (names, ending) => Object.fromEntries(names.map(name => [name, `${MODULES}/${name}${ending}`]))
 const pathOf = id => relative(resolve(MODULES), id).replaceAll(sep, '/')
@@ -58,11 +66,32 @@ const REPLACED = {
   'lib/model/require-package.js': () => `
     import requires from '#requires'
     import { requireInstalled } from '../platform/installed-package.js'
+    import { requireLate } from '../platform/late-loads.js'
     export function requirePackage(name) {
-      try { return requires[name]() } catch { return requireInstalled(name) }
+      return requireLate(name, () => {
+        try { return requires[name]() } catch { return requireInstalled(name) }
+      })
     }`,
   'lib/storage/level/leveldb/load-level.js': code =>
     code.replace("requireInstalled('level')", "requireInstalled('./dist/lib/chunks/classic-level.cjs')"),
+}
+
+const OWN_IMPORT = /\bimport\('(\.[^']+)\.js'\)/g
+
+/** Routes each `import()` of one of the package's modules through lib/platform/late-loads.ts. */
+const lateLoads = {
+  name: 'late-loads',
+  transform: {
+    filter: { code: "import('." },
+    handler(code, id) {
+      const folder = posix.dirname(pathOf(id))
+      const routed = code.replaceAll(OWN_IMPORT, (call, name) => {
+        const path = posix.join(folder, name)
+        return `importLate('${path}.js', () => ${call}, ${WITH_COPY.includes(path)})`
+      })
+      return `${routed}\nimport { importLate } from './${posix.relative(folder, 'lib/platform/late-loads.js')}'`
+    },
+  },
 }
 
 async function bundleScripts(entries, output) {
@@ -83,7 +112,7 @@ async function bundleScripts(entries, output) {
     ...common,
     input: inputs(entries, '.js'),
     external: isPackage,
-    plugins: [plugin, ascii],
+    plugins: [plugin, lateLoads, ascii],
     preserveEntrySignatures: 'strict',
     // As the sources do, a module runs whenever it is imported.
     treeshake: { moduleSideEffects: (_, isExternal) => !isExternal },
@@ -152,7 +181,7 @@ const bundleDeclarations = () =>
 export const bundle = () =>
   Promise.all([
     bundleScripts([...EXPORTED, ...PROGRAMS], { dir: 'dist' }),
-    bundleScripts([...EXPORTED, YAML], {
+    bundleScripts([...EXPORTED, ...WITH_COPY], {
       dir: COMMONJS,
       format: 'cjs',
       dynamicImportInCjs: false, // Jest refuses it without a flag

@@ -1,4 +1,5 @@
 /** The composition root: chooses the storage (LevelDB or memory) and the core. Loads only what the options need. */
+
 import { hostname } from 'node:os'
 import { PeerCore } from './core/peer.js'
 import type { MemberStore } from './fleet/store/member-store.js'
@@ -13,6 +14,7 @@ import { LocalPeer } from './host/running-peer.js'
 import { healthLog } from './host/status/health-log.js'
 import { serverFacts, serverLists, serverMode } from './host/status/server-facts.js'
 import type { HealthCause } from './model/health-causes.js'
+import { loadOnce } from './platform/descriptors.js'
 import { guardLogger } from './platform/logger.js'
 import type { DataLocation, Storage } from './storage/storage.js'
 import type { OwnLock } from './store/process-locks.js'
@@ -140,7 +142,7 @@ async function storageOf(resolved: ResolvedPeerOptions, opener: string): Promise
 }
 
 /** Cached, because webpack reports only to the first import that LevelDB cannot be loaded. */
-let levelLocation: Promise<typeof import('./storage/level/level-location.js')> | undefined
+const loadLevelLocation = loadOnce(() => import('./storage/level/level-location.js'))
 
 async function locationOf(resolved: ResolvedPeerOptions, opener: string): Promise<DataLocation> {
   const { dataDir, ensemble, clock } = resolved
@@ -150,7 +152,6 @@ async function locationOf(resolved: ResolvedPeerOptions, opener: string): Promis
     const { memoryLocation } = await import('./storage/memory/memory-location.js')
     return memoryLocation(options)
   }
-  levelLocation ??= import('./storage/level/level-location.js')
-  const { LevelLocation } = await levelLocation
+  const { LevelLocation } = await loadLevelLocation()
   return new LevelLocation({ ...options, now: () => clock.now(), opener, dataDir: dataDir! })
 }

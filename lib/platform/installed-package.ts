@@ -5,9 +5,11 @@
  * - Bundlers must not follow the paths here. They would inline the files, or keep the paths of the build machine.
  * - File tracers must find the files. The build adds an import for them to this module.
  */
+
 import Module from 'node:module'
 import { isAbsolute, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { requireDescriptors } from './descriptors.js'
 
 /** The file that holds this code: this module, or an application's bundle. */
 const here = runningFile()
@@ -29,9 +31,10 @@ export const HOW_TO_INSTALL =
  *
  * @example resolveInstalled('./dist/lib/worker-main.js')
  * @example resolveInstalled('classic-level')
- * @throws Error with `HOW_TO_INSTALL`
+ * @throws Error with `HOW_TO_INSTALL`, or with the code EMFILE
  */
 export function resolveInstalled(name: string): string {
+  requireDescriptors(`find ${name}`)
   try {
     return requireFrom(manifest() ?? here).resolve(name)
   } catch (cause) {

@@ -5,11 +5,14 @@
  * - Its directory belongs to this user alone, who can also read the data directory and the secret.
  * - Where no socket can be made, as on Windows, nothing is found and nothing fails.
  */
+
 import { createHash } from 'node:crypto'
 import { lstatSync, mkdirSync, realpathSync, rmSync } from 'node:fs'
 import { connect, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
+import { systemClock } from '../platform/clock.js'
+import { isShortage, SHORTAGE_RETRY_MS } from '../platform/descriptors.js'
 import { attempt, namesIn } from './files.js'
 import { instanceOf, takesAnyPort } from './peer-variables.js'
 import { type Environment, MEMORY, type Variables } from './variables.js'
@@ -64,17 +67,13 @@ export class LocalSockets {
     for (const { path, instance } of this.#listed())
       if (instance === this.instance && !(await isListening(path))) attempt(() => rmSync(path))
     for (const directory of directories()) attempt(() => mkdirSync(directory, { mode: 0o700 }))
-    const servers = directories()
+    const stops = directories()
       .filter(isPrivate)
       .map(directory => join(directory, `${prefix}${this.instance ?? ''}-${this.#program}`))
       .filter(path => Buffer.byteLength(path) <= PATH_BYTES_MAX)
-      .map(path => {
-        // The service works without its socket.
-        const server = createServer(socket => accept(socket.unref())).on('error', () => undefined)
-        return attempt(() => server.unref().listen({ path, exclusive: true }))
-      })
+      .map(path => listenAt(path, accept))
     return () => {
-      for (const server of servers.splice(0)) server?.close()
+      for (const stop of stops.splice(0)) stop()
     }
   }
 
@@ -102,6 +101,24 @@ export class LocalSockets {
     const store = typeof named === 'object' ? process.cwd() : (named ?? [])
     const place = dataDir === MEMORY ? MEMORY : attempt(() => realpathSync(dataDir))
     return place && `${digest([place, ...OF_PLACE.map(name => variables.text(name))].concat(store), 16)}-`
+  }
+}
+
+/** The service works without its socket, so only a shortage is tried again. Returns a function that stops listening. */
+function listenAt(path: string, accept: (socket: Socket) => void): () => void {
+  const server = createServer(socket => accept(socket.unref())).unref()
+  const listen = (): void => void attempt(() => server.listen({ path, exclusive: true }))
+  let isStopped = false
+  let cancelRetry: (() => void) | undefined
+  server.on('error', error => {
+    if (isShortage(error) && !server.listening && !isStopped)
+      cancelRetry = systemClock().schedule(SHORTAGE_RETRY_MS, listen)
+  })
+  listen()
+  return () => {
+    isStopped = true
+    cancelRetry?.()
+    server.close()
   }
 }
 

@@ -189,6 +189,9 @@ class OwnPeer implements Backend {
       this.#scripts ??= import('./script-port.js').then(({ scriptPort }) =>
         scriptPort(peer, this.#dependencies.guarded),
       )
+      this.#scripts.catch(() => {
+        this.#scripts = undefined
+      })
       this.#scripts.then(port => port.accept(socket.resume(), 'unix')).catch(() => socket.destroy())
     })
   }

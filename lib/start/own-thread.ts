@@ -2,11 +2,13 @@
  * Chooses the thread of the peer: the option `peer.thread` decides, then `VIVARIUM_THREAD`. Without either, a member
  * gets a thread of its own where that is possible, and a lone peer stays in the application's.
  */
+
 import type { PeerOptions } from '../host/options/peer-options.js'
 import type { OpenedPeer } from '../host/peer.js'
 import type { ZooKeeperError } from '../model/errors.js'
 import type { HealthCause } from '../model/health-causes.js'
 import type { Clock } from '../platform/clock.js'
+import { isShortage } from '../platform/descriptors.js'
 import type { BackendDependencies } from './backend.js'
 
 /**
@@ -28,7 +30,7 @@ export function threadChoice({ variables, peer, guarded, openPeer }: BackendDepe
       try {
         return await openPeer({ ...make(), thread: true }, waiting, { clock, byDefault: { started } })
       } catch (error) {
-        if (hasStarted) throw error
+        if (hasStarted || isShortage(error)) throw error
         thread = false
         guarded.warn('the peer runs in the main thread, and stalls when the application blocks its event loop', {
           why: (error as ZooKeeperError).reason ?? String(error),

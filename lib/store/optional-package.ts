@@ -2,9 +2,11 @@
  * Loads the client of a platform, which the application installs. Bundlers do not see the name as an import.
  * The build names each of these packages to file tracers.
  */
+
 import type * as S3 from '@aws-sdk/client-s3'
 import type * as Kubernetes from '@kubernetes/client-node'
 import { reasonIn, ZooKeeperError } from '../model/errors.js'
+import { isShortage } from '../platform/descriptors.js'
 import { requireInstalled, resolveInstalled } from '../platform/installed-package.js'
 
 interface Packages {
@@ -17,11 +19,13 @@ export function requireOptional<Name extends keyof Packages>(name: Name, user: s
   try {
     resolveInstalled(name)
   } catch (cause) {
+    if (isShortage(cause)) throw cause
     throw new ZooKeeperError('BAD_OPTIONS', `${user} needs a further package. Run: npm install ${name}`, { cause })
   }
   try {
     return requireInstalled(name)
   } catch (cause) {
+    if (isShortage(cause)) throw cause
     const advice = `Install a release of it that supports Node.js ${process.versions.node}`
     throw new ZooKeeperError('BAD_OPTIONS', `${user} cannot load ${name} (${reasonIn(cause)}). ${advice}`, { cause })
   }

@@ -84,8 +84,8 @@ export const layers: readonly Layer[] = [
   { name: 'platform/auth', may: ['platform', 'node:crypto'] },
   {
     name: 'platform/package',
-    files: ['lib/platform/installed-package.ts', 'lib/platform/old-hosts.ts'],
-    may: ['node:module', 'node:path', 'node:url'],
+    files: ['lib/platform/installed-package.ts', 'lib/platform/late-loads.ts', 'lib/platform/old-hosts.ts'],
+    may: ['platform', 'node:module', 'node:path', 'node:url'],
     reason: 'finds the files that a bundle cannot hold',
   },
   {
@@ -161,7 +161,7 @@ export const layers: readonly Layer[] = [
     files: ['file-lock', 'application-lock', 'directory-owner', 'kernel-id'].map(
       name => `lib/storage/level/directory/${name}.ts`,
     ),
-    may: ['storage/level', 'node:*'],
+    may: ['platform', 'storage/level', 'node:*'],
     reason: 'Node.js takes a lock on a file by a command or a socket',
   },
 

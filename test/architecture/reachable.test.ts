@@ -5,6 +5,9 @@ import { expect } from 'chai'
 import { importGraph, root, sourcesIn } from './source-files.js'
 
 /** The sources behind `exports` and `bin` of package.json, and those that the admin page and a worker load. */
+/** `.ci/bundle.mjs` adds its imports. */
+const ADDED_BY_BUILD = 'lib/platform/late-loads.ts'
+
 function entryPoints(): string[] {
   const { exports, bin } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const built = Object.values<string | { default: string }>(exports).map(to =>
@@ -26,7 +29,7 @@ function reachedFrom(entries: readonly string[], sources: ReadonlyMap<string, st
 describe('the sources of the package', () => {
   it('all serve an export or the command', () => {
     const sources = sourcesIn('lib', 'transports')
-    const reached = reachedFrom(entryPoints(), sources)
+    const reached = reachedFrom([...entryPoints(), ADDED_BY_BUILD], sources)
     expect([...sources.keys()].filter(path => !reached.has(path))).to.deep.equal([])
   })
 

@@ -6,6 +6,7 @@
  * - A value that JSON cannot hold exactly is an error, because the change would go unnoticed.
  * - The parsers of YAML and TOML load when the first such file appears.
  */
+import { loadOnce } from '../../platform/descriptors.js'
 import { requireInstalled } from '../../platform/installed-package.js'
 import { EncodingError, textOf } from '../../platform/text-file.js'
 import { formatEnv, parseEnv, withTexts } from './env-file.js'
@@ -86,13 +87,10 @@ const loaders: { readonly [K in FileFormat]: () => Promise<Format> } = {
 }
 
 /** Cached, because a bundle runs a module only once, even if it throws. */
-let yamlFile: Promise<typeof import('./yaml-file.js')> | undefined
-
 /** The package yaml calls `require`, which esbuild's ES modules lack. Such a bundle takes the installed copy. */
-function loadYaml() {
-  yamlFile ??= import('./yaml-file.js').catch(() => requireInstalled('./dist/commonjs/lib/client/folder/yaml-file.js'))
-  return yamlFile
-}
+const loadYaml = loadOnce<typeof import('./yaml-file.js')>(() =>
+  import('./yaml-file.js').catch(() => requireInstalled('./dist/commonjs/lib/client/folder/yaml-file.js')),
+)
 
 /**
  * The content of a file as JSON text without white space.

@@ -1,5 +1,6 @@
 /** Typed settings. `settings` loads its implementation on the first call. */
 
+import { loadOnce } from '../../platform/descriptors.js'
 import type { Client } from '../client.js'
 import type { StandardSchema } from '../values/schema.js'
 import type { Settings } from './live-settings.js'
@@ -7,13 +8,8 @@ import type { SettingsOptions } from './open-settings.js'
 
 export type { SettingsOptions }
 
-let implementation: Promise<typeof import('./open-settings.js')> | undefined
-
 /** Cached, because a second import may take real time, during which virtual time would advance. */
-export function loadSettings(): Promise<typeof import('./open-settings.js')> {
-  implementation ??= import('./open-settings.js')
-  return implementation
-}
+export const loadSettings = loadOnce(() => import('./open-settings.js'))
 
 /** A deep partial of the settings. */
 export type Defaults<T> = T extends readonly unknown[]

@@ -2,7 +2,7 @@
  * Admits clients at the peer port of a member with a store. The transport has authenticated them.
  * - A client of another ensemble is refused before it sends credentials or a session.
  * - A member that stops asks its clients to move, and answers their requests in flight first.
- * - The server of ZooKeeper's protocol loads with the first client.
+ * - The server of ZooKeeper's protocol loads with the first client. If that fails, the next client tries again.
  */
 import { reasonIn } from '../../model/errors.js'
 import { bootstrapIdOf } from '../../model/members/lineage.js'
@@ -101,7 +101,10 @@ export class Tunnels implements Endpoint {
       this.#served.set(connection, server.accept(connection))
     }
     this.#server ??= this.#load()
-    this.#server.then(admit, error => refuse({ code: 'CLOSED', reason: `it cannot serve clients: ${reasonIn(error)}` }))
+    this.#server.then(admit, error => {
+      this.#server = undefined
+      refuse({ code: 'CLOSED', reason: `it cannot serve clients: ${reasonIn(error)}` })
+    })
     return {
       frame: bytes => {
         const served = this.#served.get(connection)

@@ -98,7 +98,10 @@ export function adminHandler(source: OpenedPeer | StartedClient, options: AdminO
       if (isClosed) throw new ZooKeeperError('CLOSED', 'the admin page is closed')
       // A started client may get a new peer. The service of the former one has closed with it.
       if (isStarted(source) && source.peer !== servedPeer) [service, servedPeer] = [undefined, source.peer]
-      service ??= load(source, own)
+      service ??= load(source, own).catch(error => {
+        service = undefined
+        throw error
+      })
       await (await service).handle(incoming, outgoing, body)
     } catch (error) {
       if (outgoing.headersSent) return void outgoing.destroy()

@@ -69,6 +69,9 @@ export class StoredMembers {
     this.#opening ??= import('../../zookeeper/client/fleet/open-fleet.js').then(({ openFleet }) =>
       openFleet(this.#url, this.#options),
     )
+    this.#opening.catch(() => {
+      this.#opening = undefined
+    })
     try {
       this.#members = await (await this.#opening).members()
       this.#failure = undefined

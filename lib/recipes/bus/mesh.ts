@@ -5,6 +5,7 @@
  * - Either side may dial, so it is enough that one of two instances can reach the other.
  * - A link has ended before the next one with that instance begins.
  */
+
 import { Observable, Subscription, switchMap } from 'rxjs'
 import { type BusMeter, type BusReport, busMeterOf } from '../../client/session/bus-meter.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
@@ -12,8 +13,10 @@ import { reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { causeFields } from '../../model/health-causes.js'
 import { CONNECT_MS } from '../../model/timing.js'
 import type { Acl } from '../../model/tree/acl.js'
+import { isShortage, SHORTAGE_RETRY_MS } from '../../platform/descriptors.js'
 import {
   type BusEndpoint,
+  type BusInstance,
   type BusNetwork,
   type BusPlace,
   busNetworkOf,
@@ -171,9 +174,8 @@ export class Mesh {
     this.#subscriptions.add(ends.subscribe(({ code }) => code === 'CLOSED' && this.close()))
     const keys = key$(zk, path, acl, signal)
     const key = (await stateWhere(keys, () => true, signal))!
-    this.#network = busNetworkOf(this.#internals.clock) ?? (await import('./tcp-network.js')).tcpNetwork(zk, options)
     const accept = listen ? (connection: Connection) => this.#handshake(connection) : undefined
-    const endpoint = await this.#network.open({ id, key, accept })
+    const endpoint = await this.#openEndpoint({ id, key, accept }, options)
     this.#endpoint = endpoint
     signal.throwIfAborted()
     this.#subscriptions.add(keys.subscribe({ next: next => endpoint.replaceKey(next), ...untilEnd }))
@@ -188,6 +190,22 @@ export class Mesh {
     await stateWhere(listings, () => true, signal)
     const earlier = [id, ...this.#instances.keys()]
     while (await this.#awaitReady(earlier));
+  }
+
+  /** Waits for free file descriptors, because a limiter or an adapter opens its bus only once. */
+  async #openEndpoint(instance: BusInstance, options: MeshOptions): Promise<BusEndpoint> {
+    const { clock } = this.#internals
+    for (let attempt = 0; ; attempt++) {
+      try {
+        this.#network = busNetworkOf(clock) ?? (await import('./tcp-network.js')).tcpNetwork(this.#zk, options)
+        return await this.#network.open(instance)
+      } catch (error) {
+        if (!isShortage(error)) throw error
+        if (attempt === 0) this.#internals.warn(`the bus ${this.path} waits for free file descriptors`, { error })
+      }
+      await pause(clock, SHORTAGE_RETRY_MS, this.signal)
+      this.signal.throwIfAborted()
+    }
   }
 
   /**

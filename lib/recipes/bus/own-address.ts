@@ -1,4 +1,5 @@
 /** Finds the address at which the other instances of a bus reach this one, and where it listens. */
+
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { isIP, isIPv6 } from 'node:net'
@@ -9,6 +10,7 @@ import { isLoopback, parseTcpAddress } from '../../../transports/tcp/tcp-address
 import type { Client } from '../../client/client.js'
 import { type BusVariable, internalsOf } from '../../client/session/client-internals.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { isShortage, requireDescriptors } from '../../platform/descriptors.js'
 import type { BusPlace } from '../../platform/transport/bus-network.js'
 import { within } from '../../platform/waits.js'
 
@@ -76,7 +78,10 @@ async function addressTowardsEnsemble(zk: Client<unknown>): Promise<string> {
   const found = addresses.find(address => own.includes(address))
   if (found !== undefined) return found
   for (const address of addresses) {
-    const source = await sourceTowards(address).catch(() => undefined)
+    const source = await sourceTowards(address).catch(error => {
+      if (isShortage(error)) throw error
+      return undefined
+    })
     if (source !== undefined) return source
   }
   return '127.0.0.1'
@@ -97,5 +102,7 @@ async function sourceTowards(address: string): Promise<string> {
 }
 
 function ownAddresses(): string[] {
+  // The error of `networkInterfaces` has no code for a shortage.
+  requireDescriptors('list the addresses of this machine')
   return Object.values(networkInterfaces()).flatMap(addresses => addresses?.map(({ address }) => address) ?? [])
 }

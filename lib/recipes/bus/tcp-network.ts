@@ -3,6 +3,7 @@
  * - A connection is secured as the links of members are, with the key of the bus as their shared secret.
  * - The buses of a process share a port. So a dialler begins with the id of the instance that it wants.
  */
+
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import type { StreamLink } from '../../../transports/stream-link.js'
 import { StreamSockets } from '../../../transports/stream-sockets.js'
@@ -15,6 +16,7 @@ import type { Client } from '../../client/client.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { CONNECT_MS } from '../../model/timing.js'
+import { isShortage } from '../../platform/descriptors.js'
 import { setImmediate } from '../../platform/timers.js'
 import {
   type BusEndpoint,
@@ -71,7 +73,7 @@ class TcpEndpoint implements BusEndpoint {
       } catch (error) {
         await this.#port!.remove(this.#instance.id)
         this.#port = undefined
-        if (options.port !== undefined) throw error
+        if (options.port !== undefined || isShortage(error)) throw error
         const instead = attempt === 0 ? 'only dials' : 'takes another port'
         this.#internals.warn(`a bus ${instead}: ${reasonIn(error)}`, { host, port: attempt })
       }

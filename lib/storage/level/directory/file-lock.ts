@@ -6,9 +6,11 @@
  * - On Linux the command `flock` locks the descriptor that it inherits. The lock outlives the command.
  * - Without `flock`, an abstract socket name serves as the lock. Other containers do not see it.
  */
+
 import { spawn } from 'node:child_process'
 import { closeSync, constants, fstatSync, openSync } from 'node:fs'
 import { createServer } from 'node:net'
+import { isShortage } from '../../../platform/descriptors.js'
 
 export interface FileLock {
   release(): Promise<void>
@@ -33,11 +35,14 @@ export async function lockFile(file: string, create: boolean): Promise<FileLock 
   if (exclusive !== undefined) return lockByOpen(file, flags | exclusive)
   // A raw descriptor, because Node closes a FileHandle when it is garbage-collected.
   const descriptor = openSync(file, flags, 0o600)
-  const answer = await lockByCommand(descriptor)
-  const lock = answer === 'unable' ? await lockByNames(descriptor) : answer === 'locked' ? NONE : undefined
-  if (lock !== undefined) return { release: () => lock.release().finally(() => closeSync(descriptor)) }
-  closeSync(descriptor)
-  return undefined
+  let lock: FileLock | undefined
+  try {
+    const answer = await lockByCommand(descriptor)
+    lock = answer === 'unable' ? await lockByNames(descriptor) : answer === 'locked' ? NONE : undefined
+  } finally {
+    if (lock === undefined) closeSync(descriptor)
+  }
+  return lock && { release: () => lock.release().finally(() => closeSync(descriptor)) }
 }
 
 function lockByOpen(file: string, flags: number): FileLock | undefined {
@@ -55,14 +60,15 @@ function lockByOpen(file: string, flags: number): FileLock | undefined {
 
 /** `unable`: `flock` is missing or cannot be started, or the file system does not support these locks. */
 function lockByCommand(descriptor: number): Promise<'locked' | 'held' | 'unable'> {
-  return new Promise(resolve => {
+  return new Promise((resolve, reject) => {
     try {
       const command = spawn('flock', ['-x', '-n', '0'], { stdio: [descriptor, 'ignore', 'pipe'] })
       let stderr = ''
-      command.stderr!.on('data', (text: Buffer) => {
+      // A command that got no descriptors has no streams.
+      command.stderr?.on('data', (text: Buffer) => {
         stderr += text.toString()
       })
-      command.once('error', () => resolve('unable'))
+      command.once('error', error => (isShortage(error) ? reject(error) : resolve('unable')))
       // `flock` prints nothing if the lock is held, and a message if it fails.
       command.once('close', code => resolve(code === 0 ? 'locked' : code === 1 && stderr === '' ? 'held' : 'unable'))
     } catch {
@@ -80,7 +86,10 @@ async function lockByNames(descriptor: number): Promise<FileLock | undefined> {
   const name = `\0vivarium/${dev}:${ino}`
   const full = await lockByName(name.padEnd(NAME_BYTES, '\0'))
   if (full === undefined || Number.parseInt(process.versions.node, 10) < 22) return full
-  const short = await lockByName(name)
+  const short = await lockByName(name).catch(async error => {
+    await full.release()
+    throw error
+  })
   if (short !== undefined) return { release: () => short.release().finally(full.release) }
   await full.release()
   return undefined
@@ -89,9 +98,11 @@ async function lockByNames(descriptor: number): Promise<FileLock | undefined> {
 /** The kernel frees the name when its thread or process ends. */
 function lockByName(path: string): Promise<FileLock | undefined> {
   const server = createServer(socket => socket.destroy()).unref()
-  return new Promise(resolve => {
+  return new Promise((resolve, reject) => {
     // Any other error means that the system has no abstract names. LevelDB's own lock remains.
-    server.once('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'EADDRINUSE' ? undefined : NONE))
+    server.once('error', (error: NodeJS.ErrnoException) =>
+      isShortage(error) ? reject(error) : resolve(error.code === 'EADDRINUSE' ? undefined : NONE),
+    )
     const release = () => new Promise<void>(closed => server.close(() => closed()))
     server.listen({ path, exclusive: true }, () => resolve({ release }))
   })
