@@ -1,5 +1,6 @@
 /**
  * Compares the CPU time of a start and of some operations in two builds. It is steadier than a rate.
+ * It also compares the resident memory of a member of `start()`.
  * Both run in turn, each time in new processes, under the same load.
  * A measurement with an election is reported and repeated.
  */
@@ -13,9 +14,11 @@ import { leaderLast, THREE_VOTERS } from './ensembles/ensemble.js'
 import { startVivarium } from './ensembles/vivarium.js'
 import type { Load } from './load/closed-loop.js'
 import type { Job } from './load/generator.js'
+import { bareMiB, residentMiB } from './machine.js'
 import { OWN_GROUP, owned } from './processes.js'
 import { SPARSE_PER_SECOND } from './questions/application/sparse.js'
 import { locksInAll } from './questions/everyday/measurements.js'
+import { steadyLoad } from './questions/everyday/resident.js'
 import { Service } from './questions/everyday/service.js'
 import { aligned } from './report/table.js'
 import { startAboveBare } from './starts.js'
@@ -23,14 +26,16 @@ import { median, ratioInterval } from './statistics.js'
 
 const PAIRS = 5
 /** The sparse write comes before the others, while the servers are new. */
-const OPERATIONS = ['start', 'sparse write', 'set', 'get', 'lock'] as const
+const OPERATIONS = ['start', 'sparse write', 'set', 'get', 'lock', 'MiB at rest', 'MiB at the peak'] as const
 const STARTS = 5
 const SPARSE = { perSecond: SPARSE_PER_SECOND, count: 50 }
 const LOAD = { inFlight: 64, warmMs: 1500, ms: 2500, bytes: 100 }
+/** It writes 18 MiB, which is more than a small tree keeps of its log. */
+const MEMORY_LOAD = { steps: 300, stepMs: 0 }
 
 export interface CostRatio {
   readonly operation: string
-  /** Medians of all servers together, in ms. */
+  /** Medians of all servers together, in ms. For memory, of the largest member, in MiB above bare Node.js. */
   readonly before: number
   readonly now: number
   /** The 95 % confidence interval of the ratio. */
@@ -66,7 +71,7 @@ export async function costRatios(
   })
 }
 
-/** The CPU time in ms for each of `OPERATIONS`. */
+/** The cost of each of `OPERATIONS`. */
 async function measure(which: string, programs: string, directory: string, generator: ChildProcess): Promise<number[]> {
   const starts: number[] = []
   while (starts.length < STARTS)
@@ -87,9 +92,13 @@ async function measure(which: string, programs: string, directory: string, gener
     )
   await ensemble.stop()
   await using service = await Service.start('in-memory', [directory], join(programs, 'questions/everyday/instance.js'))
+  const bare = bareMiB()
+  const largest = (field: 'now' | 'peak') => Math.max(...service.pids.map(pid => residentMiB(pid)[field])) - bare
+  const atRest = largest('now')
   const locks = () => locksInAll(service, LOAD.warmMs).then(() => locksInAll(service, LOAD.ms))
   const { cpuMs } = await elections.repeating('lock', new Map([[`start (${which})`, service]]), locks)
-  return [...costs, cpuMs]
+  await steadyLoad(service, MEMORY_LOAD)
+  return [...costs, cpuMs, atRest, largest('peak')]
 }
 
 /** Rejects if calls failed: the CPU time for each of the others would be wrong, or not a number. */

@@ -1,5 +1,5 @@
 /**
- * Does a start or an operation cost more CPU time than before the last landing?
+ * Does a start or an operation cost more CPU time, or a member more memory, than before the last landing?
  *
  * - It fails when the ratio lies above 1.15 with 95 % certainty.
  * - The former version is built by its own script, with this version's packages. Then it gets this version's compiled
@@ -40,6 +40,7 @@ async function compare({ commit, why }: Landing): Promise<boolean> {
   try {
     const ratios = await costRatios({ before: await build(commit, join(scratch, 'source')), now: root }, scratch)
     console.log('CPU time in ms: of a start above bare Node.js, and of the servers for one operation')
+    console.log('resident memory in MiB: of a member of start() above bare Node.js')
     console.log(`a regression is a ratio above ${RATIO_MAX}`)
     console.log(costTable(['before', 'now'], ratios))
     const regressed = ratios.filter(({ low }) => low > RATIO_MAX).map(({ operation }) => operation)

@@ -1,7 +1,8 @@
 /**
- * Figures from the operating system: the CPU time of processes, and the hardware.
+ * Figures from the operating system: the CPU time and the memory of processes, and the hardware.
  * Read from /proc, as on Linux.
  */
+import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { cpus, totalmem } from 'node:os'
 
@@ -39,6 +40,18 @@ function threadTimes(pids: readonly number[], name: RegExp | undefined): Map<str
     }
   }
   return times
+}
+
+/** The resident memory of a process, now and at its highest, with the mapped files. */
+export function residentMiB(pid: number): { readonly now: number; readonly peak: number } {
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8')
+  const mibOf = (field: RegExp) => Number(field.exec(status)![1]) / 1024
+  return { now: mibOf(/^VmRSS:\s*(\d+)/m), peak: mibOf(/^VmHWM:\s*(\d+)/m) }
+}
+
+/** The resident memory of Node.js without a program. */
+export function bareMiB(): number {
+  return Number(execFileSync(process.execPath, ['-p', 'String(process.memoryUsage.rss())'])) / MIB
 }
 
 /** Whether SIGSTOP has reached every thread of the process. */

@@ -10,6 +10,7 @@ export interface Redis extends AsyncDisposable {
   /** Its name and version. */
   readonly program: string
   readonly port: number
+  pids(): number[]
 }
 
 function version(): string | undefined {
@@ -32,6 +33,7 @@ export async function startRedis(): Promise<Redis> {
   return {
     program: `Redis ${version()}`,
     port,
+    pids: () => servers.pids(),
     async [Symbol.asyncDispose]() {
       await servers.endAll()
       await removeFolder(folder)

@@ -13,6 +13,7 @@ import { mirrorReads } from './client/mirror-reads.js'
 import { counting } from './counting.js'
 import { memory } from './ensemble/memory.js'
 import { everyday } from './everyday/everyday.js'
+import { resident } from './everyday/resident.js'
 import { failover } from './failover/failover.js'
 import { fleet } from './fleet/fleet.js'
 import { instruments } from './instruments.js'
@@ -29,6 +30,7 @@ import { writes } from './writes.js'
 
 export const questions: readonly (Question | FreshQuestion)[] = [
   everyday,
+  resident,
   transports,
   start,
   installedPackage,

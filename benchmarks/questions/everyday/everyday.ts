@@ -31,56 +31,76 @@ interface Prepared {
   readonly name: ProductName
   readonly places: readonly string[]
   readonly programs: readonly string[]
+  /** Of its servers. */
+  pids?(): readonly number[]
   stop?(): PromiseLike<void>
 }
 
 export const everyday: FreshQuestion = {
   name: 'everyday',
   title: 'How fast are locks, settings and queues in three instances of a service?',
-  async askFresh(options) {
-    const { progress, lineUp } = options
-    progress('everyday · starting')
-    const folder = await temporaryFolder()
-    const own = (['in-memory', 'on-disks', 'bare'] as const).map(
-      (name): Prepared => ({ name, places: [join(folder, name)], programs: [vivariumProgram()] }),
-    )
-    const peers = options.alone ? [] : await startPeers(folder, options)
-    const products = [...own, ...peers.filter(each => typeof each !== 'string')]
-    for (const each of peers) if (typeof each === 'string') lineUp?.absent.add(each)
-    for (const program of products.flatMap(each => each.programs)) lineUp?.programs.add(program)
-    for (const { name } of products) lineUp?.notes.add(`${name}: ${AT_A_CRASH[name]}`)
-    const services = new Map<ProductName, Service>()
-    try {
-      for (const { name, places } of products) services.set(name, await Service.start(name, places))
+  askFresh: options =>
+    withServices(Object.keys(AT_A_CRASH) as ProductName[], options, async services => {
       const figures: Figure[] = []
       for (const each of measurements) figures.push(...(await measure(each, services, options)))
       return figures
-    } finally {
-      for (const service of services.values()) await service[Symbol.asyncDispose]()
-      for (const product of products) await product.stop?.()
-      await removeFolder(folder)
-    }
-  },
+    }),
+}
+
+/** Runs a service for each of these products that is installed, until `ask` has ended. */
+export async function withServices(
+  names: readonly ProductName[],
+  options: ContestOptions,
+  ask: (
+    services: ReadonlyMap<ProductName, Service>,
+    serverPids: (name: ProductName) => readonly number[],
+  ) => Promise<Figure[]>,
+): Promise<Figure[]> {
+  const { progress, lineUp } = options
+  progress('starting the services')
+  const folder = await temporaryFolder()
+  const own = (['in-memory', 'on-disks', 'bare'] as const)
+    .filter(name => names.includes(name))
+    .map((name): Prepared => ({ name, places: [join(folder, name)], programs: [vivariumProgram()] }))
+  const peers = options.alone ? [] : await startPeers(folder, options, names.includes('PostgreSQL'))
+  const products = [...own, ...peers.filter(each => typeof each !== 'string')]
+  for (const each of peers) if (typeof each === 'string') lineUp?.absent.add(each)
+  for (const program of products.flatMap(each => each.programs)) lineUp?.programs.add(program)
+  for (const { name } of products) lineUp?.notes.add(`${name}: ${AT_A_CRASH[name]}`)
+  const services = new Map<ProductName, Service>()
+  try {
+    for (const { name, places } of products) services.set(name, await Service.start(name, places))
+    return await ask(services, who => products.find(({ name }) => name === who)?.pids?.() ?? [])
+  } finally {
+    for (const service of services.values()) await service[Symbol.asyncDispose]()
+    for (const product of products) await product.stop?.()
+    await removeFolder(folder)
+  }
 }
 
 /** A text is the reason why a peer is left out. */
-async function startPeers(folder: string, options: ContestOptions): Promise<(Prepared | string)[]> {
+async function startPeers(
+  folder: string,
+  options: ContestOptions,
+  withPostgres: boolean,
+): Promise<(Prepared | string)[]> {
   if (whyNoClients().length > 0) return whyNoClients()
   const etcd = await startEtcd(folder, THREE_VOTERS, LOOPBACK, options.etcd)
-  const postgres = await startPostgres()
+  const postgres = withPostgres ? await startPostgres() : undefined
   const redis = whyNoRedis()[0] ?? (await startRedis())
-  return [
+  const peers: (Prepared | string | undefined)[] = [
     typeof etcd === 'string'
       ? `etcd is ${etcd}`
       : {
           name: 'etcd',
           places: await leaderLast(etcd),
           programs: [etcd.program, clientVersion('etcd3')],
+          pids: () => etcd.pids(),
           stop: etcd.stop,
         },
     typeof postgres === 'string'
       ? `PostgreSQL is ${postgres}`
-      : {
+      : postgres && {
           name: 'PostgreSQL',
           places: [postgres.url],
           programs: [postgres.program, clientVersion('pg')],
@@ -92,9 +112,11 @@ async function startPeers(folder: string, options: ContestOptions): Promise<(Pre
           name: 'Redis',
           places: [`${redis.port}`],
           programs: [redis.program, ...['redis-semaphore', 'bullmq'].map(clientVersion)],
+          pids: redis.pids,
           stop: redis[Symbol.asyncDispose],
         },
   ]
+  return peers.filter(each => each !== undefined)
 }
 
 async function measure(

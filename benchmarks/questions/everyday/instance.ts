@@ -2,8 +2,9 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { monotonicMs } from '../../machine.js'
 import { median, quantile } from '../../statistics.js'
-import { ownProducts } from './own-products.js'
+import type { ownProducts } from './own-products.js'
 import { peerProducts } from './peer-products.js'
+import type { OpenProduct } from './product.js'
 
 export type ProductName = keyof typeof ownProducts | keyof typeof peerProducts
 export type Steps = typeof steps
@@ -24,10 +25,13 @@ export interface Arrival {
 }
 
 process.on('disconnect', () => process.exit())
-const [productName, place] = process.argv.slice(2) as [ProductName, string]
+const [productName, place, position] = process.argv.slice(2) as [ProductName, string, string]
 const arrivals: Arrival[] = []
 const arrived = (sentAt: number) => void (sentAt > 0 && arrivals.push({ sentAt, at: monotonicMs() }))
-const product = await { ...ownProducts, ...peerProducts }[productName](place, arrived)
+// The memory of another product's instance must not include vivarium.
+const products: Partial<Record<ProductName, OpenProduct>> =
+  productName in peerProducts ? peerProducts : (await import('./own-products.js')).ownProducts
+const product = await products[productName]!(place, arrived)
 let put: (value: number) => Promise<unknown>
 let names = 0
 
@@ -48,7 +52,27 @@ async function repeat({ ms, inFlight = 1, pauseMs, callsMax = Infinity }: Pace, 
   return { calls, tookMs, cpuMs: (user + system) / 1000, medianMs: median(times), longestMs: quantile(times, 1) }
 }
 
+/**
+ * Each step takes 5 locks of new names and sets 20 values of 1 KiB. After `work`, it also puts an item.
+ * Resolves with the errors of the calls that have failed.
+ */
+async function steady({ steps: count, stepMs }: { readonly steps: number; readonly stepMs: number }) {
+  const began = monotonicMs()
+  const failures: string[] = []
+  const lock = async () => (await product.lock(`order-${process.pid}-${++names}`))()
+  const write = (_: unknown, at: number) =>
+    product.write!(`value-${position}-${at}`, ''.padEnd(1024, `${Math.random()}`))
+  for (let step = 1; step <= count; step++) {
+    const calls = [...Array.from({ length: 5 }, lock), ...Array.from({ length: 20 }, write), put?.(0)]
+    for (const call of await Promise.allSettled(calls)) if (call.status === 'rejected') failures.push(`${call.reason}`)
+    await pause(Math.max(0, began + step * stepMs - monotonicMs()))
+  }
+  return failures
+}
+
 const steps = {
+  steady,
+  close: () => product.close?.(),
   /** Takes and releases locks. Without `name`, each has a new one. */
   locks: (pace: Pace, name?: string) =>
     repeat(pace, async () => (await product.lock(name ?? `order-${process.pid}-${++names}`))()),

@@ -39,6 +39,8 @@ async function withRecipes(folder: string, changed: Listener, dataDir?: string):
       return () => lease.release()
     },
     set: value => zk.set('/config', { value }, { upsert: true }),
+    write: (key, value) => zk.set(`/${key}`, value, { upsert: true }),
+    close: () => zk.close(),
     async queue(handle, concurrency) {
       const queue = new Queue(zk, '/queue')
       void queue.work(({ value }) => handle(Number(value)), { concurrency })

@@ -18,6 +18,7 @@ async function etcd(host: string, changed: Listener): Promise<Product> {
       return () => client.delete().key(name).exec()
     },
     set: value => client.put('config').value(String(value)).exec(),
+    write: (key, value) => client.put(key).value(value).exec(),
   }
 }
 
@@ -54,6 +55,7 @@ async function redis(port: string, changed: Listener): Promise<Product> {
       return () => mutex.release()
     },
     set: value => client.multi().set('config', value).publish('config', value).exec(),
+    write: (key, value) => client.set(key, value),
     async queue(handle, concurrency) {
       const { Queue, Worker } = requireClient('bullmq')
       const queue = new Queue('queue', { connection, defaultJobOptions: { removeOnComplete: true } })

@@ -5,6 +5,10 @@ export interface Product {
   lock(name: string): Promise<() => Promise<unknown>>
   /** Stores the setting. It reaches the listener in every instance. */
   set(value: number): Promise<unknown>
+  /** Stores a value that no instance listens to. */
+  write?(key: string, value: string): Promise<unknown>
+  /** Of vivarium: stops the member gracefully. */
+  close?(): Promise<unknown>
   /** Starts a worker, and resolves with the way to put an item. */
   queue?(handle: Listener, concurrency: number): Promise<(value: number) => Promise<unknown>>
   /** Of vivarium: the members that vote, and the epoch of their leader. */

@@ -12,6 +12,14 @@ type Result<Step extends keyof Steps> = Awaited<ReturnType<Steps[Step]>>
 
 export class Service implements AsyncDisposable {
   readonly #children: ChildProcess[] = []
+  readonly #fork: (instance: number) => ChildProcess
+
+  private constructor(product: ProductName, places: readonly string[], program: string) {
+    this.#fork = instance => {
+      const args = [product, places[instance % places.length]!, `${instance}`]
+      return owned(fork(program, args, { ...OWN_GROUP, execArgv: [], serialization: 'advanced' }))
+    }
+  }
 
   /**
    * Resolves when all instances serve, and with vivarium also vote.
@@ -19,16 +27,26 @@ export class Service implements AsyncDisposable {
    * @param program instance.js of another build
    */
   static async start(product: ProductName, places: readonly string[], program = PROGRAM): Promise<Service> {
-    const service = new Service()
-    for (let index = 0; index < INSTANCES; index++) {
-      const args = [product, places[index % places.length]!]
-      const child = owned(fork(program, args, { ...OWN_GROUP, execArgv: [], serialization: 'advanced' }))
-      service.#children.push(child)
-      await nextResult(child)
-    }
+    const service = new Service(product, places, program)
+    for (let index = 0; index < INSTANCES; index++) await service.#start(index)
     const isComplete = ({ voters } = { voters: INSTANCES }) => voters === INSTANCES || undefined
     await eventually(() => service.ask(0, 'ensemble').then(isComplete))
     return service
+  }
+
+  get pids(): number[] {
+    return this.#children.map(({ pid }) => pid!)
+  }
+
+  /** Kills an instance, and resolves when a new one serves in its place. */
+  async replace(instance: number): Promise<void> {
+    await this.kill(instance)
+    await this.#start(instance)
+  }
+
+  #start(instance: number): Promise<void> {
+    this.#children[instance] = this.#fork(instance)
+    return nextResult(this.#children[instance])
   }
 
   /** An instance runs one step at a time. */

@@ -1,0 +1,45 @@
+/** Question: how much resident memory does a service pay for each product, in its instances and in further servers? */
+import { setTimeout as pause } from 'node:timers/promises'
+import { bareMiB, residentMiB } from '../../machine.js'
+import type { Figure, FreshQuestion } from '../../question.js'
+import { withServices } from './everyday.js'
+import type { Service } from './service.js'
+
+/** V8 collects once some 8 s after a start. */
+const REST_MS = 15_000
+/** 150 s, so the empty parents of locks have come and gone twice. */
+const LOAD = { steps: 1500, stepMs: 100 }
+
+export const resident: FreshQuestion = {
+  name: 'resident',
+  title: 'How much resident memory does an instance need, at rest and under a steady load?',
+  askFresh: options =>
+    withServices(['in-memory', 'on-disks', 'etcd', 'Redis'], options, async (services, serverPids) => {
+      const bare = bareMiB()
+      const figures: Figure[] = []
+      await pause(REST_MS)
+      for (const [who, service] of services) {
+        const read = (id: string, when: string, field: 'now' | 'peak'): void => {
+          const common = { table: 'resident', who, unit: 'MiB', better: 'lower' } as const
+          const instances = service.pids.map(pid => residentMiB(pid)[field] - bare)
+          const servers = serverPids(who).map(pid => residentMiB(pid)[field])
+          const all = [...instances, ...servers].reduce((sum, mib) => sum + mib)
+          figures.push(
+            { ...common, id, what: `memory of an instance, ${when}`, rounds: [Math.max(...instances)] },
+            { ...common, id: `${id}-all`, what: `of three instances and the servers, ${when}`, rounds: [all] },
+          )
+        }
+        options.progress(`resident · ${who}`)
+        read('resident-rest', 'at rest', 'now')
+        await steadyLoad(service, LOAD)
+        read('resident-peak', 'peak under load', 'peak')
+      }
+      return figures
+    }),
+}
+
+/** Rejects if a call has failed, because less work may take less memory. */
+export async function steadyLoad(service: Service, load: typeof LOAD): Promise<void> {
+  const failures = (await service.askAll('steady', load)).flat()
+  if (failures.length > 0) throw new Error(`${failures.length} calls have failed, the first with ${failures[0]}`)
+}
