@@ -92,7 +92,35 @@ export function awaitUntilLimit<T>(
       limit === 'signal' ? ['ABORTED', 'aborted by its signal'] : [timeoutCode, `not done after ${timeout} ms`]
     throw new ZooKeeperError(code, `${what}: ${why}; it continues`, { cause: signal?.reason, outcome: 'unknown' })
   }
-  return waitFor<T>(clock, { ms: timeout, signal }, atLimit, (resolve, reject) => void work.then(resolve, reject))
+  return waitFor<T>(clock, { ms: timeout, signal }, atLimit, (resolve, reject) => onSettled(work, resolve, reject))
+}
+
+type Handlers = Readonly<Record<'resolve' | 'reject', (outcome: never) => void>>
+
+const handlersByWork = new WeakMap<object, Set<Handlers>>()
+
+/**
+ * Like `work.then`, but returns a function that removes the handlers. A promise keeps its own until it settles, so one
+ * that many calls wait for during an outage would keep all that have given up. The handlers must not throw.
+ */
+export function onSettled<T>(
+  work: PromiseLike<T>,
+  resolve: (result: T) => void,
+  reject: (error: unknown) => void,
+): () => void {
+  const own = { resolve, reject }
+  const all = handlersByWork.get(work)?.add(own) ?? follow(work, new Set([own]))
+  return () => void all.delete(own)
+}
+
+function follow(work: PromiseLike<unknown>, all: Set<Handlers>): Set<Handlers> {
+  const settle = (how: keyof Handlers) => (outcome: unknown) => {
+    handlersByWork.delete(work)
+    for (const handlers of all) handlers[how](outcome as never)
+  }
+  handlersByWork.set(work, all)
+  work.then(settle('resolve'), settle('reject'))
+  return all
 }
 
 /** The timer of a periodic check: `scheduleCoarse`, or `schedule` on a clock without it. */

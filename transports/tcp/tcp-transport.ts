@@ -23,6 +23,7 @@ import { asUtf8 } from '../../lib/platform/text-file.js'
 import { clearTimeout, setTimeout } from '../../lib/platform/timers.js'
 import type { Connection, RefusedConnection, Transport } from '../../lib/platform/transport/transport.js'
 import { transportClosed, transportError, withHealthCode } from '../../lib/platform/transport/transport-errors.js'
+import { onAbort } from '../../lib/platform/waits.js'
 import { withBlueprint } from '../blueprint.js'
 import { StreamSockets } from '../stream-sockets.js'
 import { SEAL_BYTES } from './frame-seal.js'
@@ -206,13 +207,21 @@ export class TcpTransport implements Transport {
   /** `close` also ends a resolution in progress. */
   async #resolve(host: string, signal: AbortSignal): Promise<readonly string[]> {
     if (isIP(host) !== 0) return [host]
+    // Under Node.js 20, `AbortSignal.any` would leave an entry in the transport's signal for each dial.
+    const either = new AbortController()
+    const unlistens = [signal, this.#closing.signal].map(each => {
+      if (each.aborted) either.abort(each.reason)
+      return onAbort(each, () => either.abort(each.reason))
+    })
     try {
-      return await this.#resolveHost(host, AbortSignal.any([signal, this.#closing.signal]))
+      return await this.#resolveHost(host, either.signal)
     } catch (error) {
       if (!signal.aborted && this.#sockets.closed) {
         throw transportClosed(error)
       }
       throw error
+    } finally {
+      for (const unlisten of unlistens) unlisten()
     }
   }
 

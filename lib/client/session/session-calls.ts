@@ -9,7 +9,7 @@ import type { ResponseAt } from '../../model/messages/response.js'
 import { later } from '../../model/zxid.js'
 import { rethrowWithCallers, withCallers, withCurrentStack } from '../../platform/caller.js'
 import type { ClientClock } from '../../platform/clock.js'
-import { onAbort, waitFor } from '../../platform/waits.js'
+import { onAbort, onSettled, waitFor } from '../../platform/waits.js'
 import { OwnWrites } from './own-writes.js'
 import type { PendingCalls } from './pending-calls.js'
 import type { Reconnector } from './reconnector.js'
@@ -144,8 +144,11 @@ export class SessionCalls {
     return waitFor<R>(this.#clock, limits, atLimit, (resolve, reject) => {
       const fail = (code: ErrorCode): void => reject(failure(code, whyEnded(code)))
       this.#waits.add(fail)
-      work.then(resolve, reject)
-      return () => this.#waits.delete(fail)
+      const forget = onSettled(work, resolve, reject)
+      return () => {
+        forget()
+        this.#waits.delete(fail)
+      }
     }).catch(rethrowWithCallers)
   }
 

@@ -76,14 +76,17 @@ export class CounterWriter {
   }
 
   /** Adds the amounts in one write and resolves with the previous value. An error has the outcome of the batch. */
-  async write(amounts: readonly number[]): Promise<number> {
+  async write(amounts: readonly number[], cancelled?: AbortSignal): Promise<number> {
     const internals = internalsOf(this.#zk)
     const mine = joinPath(this.#znode.path, `${BATCH}${uuid(internals.random)}`)
     /** The time since which the batch may have been applied unnoticed. */
     let doubtSince: number | undefined
     const retry = new Retry(internals, undefined)
+    // Only the first read can be cancelled. A write that was sent needs its retries and its clean-up.
+    let first = cancelled && (this.#recall() ?? (await untilDone(internals, cancelled, () => this.#read(cancelled))))
     const attempt = async (): Promise<number | undefined> => {
-      const { value = 0, stat } = this.#recall() ?? (await this.#read())
+      const { value = 0, stat } = first ?? this.#recall() ?? (await this.#read())
+      first = undefined
       const own = doubtSince === undefined ? undefined : await this.#batchAt(mine)
       if (typeof own === 'number') return own
       const now = internals.clock.now()
@@ -220,12 +223,12 @@ export class CounterWriter {
   }
 
   /** Creates the counter if it is missing. One that has expired has the value 0. */
-  async #read() {
+  async #read(signal?: AbortSignal) {
     const { zk, path, ttl, acl: option } = this.#znode
     const counter = zk.withCodec(count)
     const [acl, found] = await Promise.all([
-      this.#acl ?? aclFor(zk, path, undefined, option),
-      counter.get(path).catch(error => {
+      this.#acl ?? aclFor(zk, path, signal, option),
+      counter.get(path, { signal }).catch(error => {
         if (!hasCode(error, 'NO_NODE')) throw error
       }),
     ])

@@ -1,4 +1,5 @@
 /** A distributed counter. The layout is that of kazoo's Counter: a whole number in decimal digits. */
+
 import { EMPTY, endWith, map, Observable, of, switchMap } from 'rxjs'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import type { Stat } from '../../client/values/stat.js'
@@ -9,6 +10,7 @@ import { onAbort, pause } from '../../platform/waits.js'
 import { READING_MS_MAX } from '../lease/leader-time.js'
 import { type AclOptions, aclOption, checkedPath, checkNames } from '../lease/recipe-options.js'
 import { untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
+import { SharedWork } from '../lease/shared-work.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { type CountedZnode, lifeLeftForReadMs } from './counter-expiry.js'
 import { CounterWriter, count, valuesAfter } from './counter-writer.js'
@@ -128,6 +130,7 @@ export class Counter {
 
 interface Addition {
   readonly amount: number
+  readonly signal: AbortSignal
   readonly resolve: (value: number) => void
   readonly reject: (error: unknown) => void
 }
@@ -156,16 +159,18 @@ function add(znode: CountedZnode, amount: number, signal: AbortSignal): Promise<
 class Additions {
   readonly #path: string
   readonly #writer: CounterWriter
+  readonly #work: SharedWork
   readonly #waiting = new Set<Addition>()
 
   constructor(znode: CountedZnode) {
     this.#path = znode.path
     this.#writer = new CounterWriter(znode)
+    this.#work = new SharedWork(internalsOf(znode.zk).clock)
   }
 
   join(amount: number, signal: AbortSignal): Promise<number> {
     return new Promise((resolve, reject) => {
-      const addition = { amount, resolve, reject }
+      const addition = { amount, signal, resolve, reject }
       this.#waiting.add(addition)
       onAbort(signal, () => {
         const outcome = this.#waiting.delete(addition) ? 'not-applied' : 'unknown'
@@ -183,7 +188,9 @@ class Additions {
       this.#waiting.clear()
       const amounts = batch.map(({ amount }) => amount)
       try {
-        const { each } = valuesAfter(amounts, await this.#writer.write(amounts))
+        const calls = batch.map(({ signal }) => signal)
+        const before = await this.#work.run(calls, cancelled => this.#writer.write(amounts, cancelled))
+        const { each } = valuesAfter(amounts, before)
         for (const [index, addition] of batch.entries()) this.#settle(addition, each[index])
       } catch (error) {
         for (const { reject } of batch) reject(error)

@@ -9,6 +9,7 @@ import { isWhole } from '../../platform/option-checks.js'
 import { onAbort } from '../../platform/waits.js'
 import { type AclOptions, aclOption, checkNames } from '../lease/recipe-options.js'
 import { optionalWaitEnd, type WaitOptions, withLimits } from '../lease/scope.js'
+import { SharedWork, unlessCancelled } from '../lease/shared-work.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { Counter } from './counter.js'
 import { IdReserve } from './id-reserve.js'
@@ -23,6 +24,7 @@ export interface IdAllocatorOptions extends AclOptions {
 const BLOCK_MAX = 1_000_000
 
 interface Waiter {
+  readonly signal: AbortSignal
   readonly resolve: (id: number) => void
   readonly reject: (error: unknown) => void
   /** When this caller goes on without the store, on the client's clock. */
@@ -41,7 +43,8 @@ export class IdAllocator {
   readonly path: string
   readonly #internals: ClientInternals
   /** Resolves with the last id of a new block. */
-  readonly #takeBlock: (size: number) => Promise<number>
+  readonly #takeBlock: (size: number, signal: AbortSignal | undefined) => Promise<number>
+  readonly #work: SharedWork
   readonly #block: number
   readonly #waiting = new Set<Waiter>()
   /** The unused ids run from `#next` to `#last`. */
@@ -58,17 +61,18 @@ export class IdAllocator {
     const acl = aclOption(`IdAllocator ${path}`, options)
     const counter = new Counter(zk, path, { acl })
     const until = () => [...this.#waiting].reduce((min, each) => Math.min(min, each.until), Number.POSITIVE_INFINITY)
-    this.#takeBlock = async size => {
-      const reserve = await IdReserve.of(zk, path)
-      if (reserve !== undefined) return reserve.take({ zk, path, acl }, size, until)
-      await warnIfRecovered(zk, path)
-      return counter.add(size)
+    this.#takeBlock = async (size, signal) => {
+      const reserve = await IdReserve.of(zk, path, signal)
+      if (reserve !== undefined) return reserve.take({ zk, path, acl }, size, until, signal)
+      await warnIfRecovered(zk, path, signal)
+      return counter.add(size, { signal })
     }
     const block: unknown = options.block ?? 100
     if (!isWhole(block, 1, BLOCK_MAX))
       throw badArguments(`IdAllocator ${path}: block must be a whole number from 1 to ${BLOCK_MAX}`)
     this.path = path
     this.#internals = internalsOf(zk)
+    this.#work = new SharedWork(this.#internals.clock)
     this.#block = block
   }
 
@@ -85,7 +89,8 @@ export class IdAllocator {
     return withLimits(this.#internals, `waiting for an id of ${this.path}`, options, async signal => {
       if (this.#waiting.size === 0 && this.#next <= this.#last) return this.#next++
       return new Promise<number>((resolve, reject) => {
-        const waiter = { resolve, reject, until: optionalWaitEnd(this.#internals, signal) }
+        const waiter = { signal, resolve, reject, until: optionalWaitEnd(this.#internals, signal) }
+        this.#work.join(signal)
         this.#waiting.add(waiter)
         onAbort(signal, () => {
           this.#waiting.delete(waiter)
@@ -103,7 +108,10 @@ export class IdAllocator {
     while (this.#waiting.size > 0) {
       const size = Math.max(this.#block, this.#waiting.size)
       try {
-        this.#last = await this.#takeBlock(size)
+        const calls = [...this.#waiting].map(({ signal }) => signal)
+        const last = await this.#work.run(calls, signal => unlessCancelled(signal, this.#takeBlock(size, signal)))
+        if (last === undefined) continue
+        this.#last = last
         this.#next = this.#last - size + 1
       } catch (error) {
         for (const { reject } of this.#waiting) reject(error)

@@ -71,9 +71,9 @@ export class IdReserve {
   }
 
   /** The allocators of one client and path share a reserve. Undefined without a store. */
-  static async of(zk: AnyClient, path: string): Promise<IdReserve | undefined> {
+  static async of(zk: AnyClient, path: string, signal?: AbortSignal): Promise<IdReserve | undefined> {
     const internals = internalsOf(zk)
-    const report = await untilDone(internals, undefined, async () => internals.durability?.ofEpoch())
+    const report = await untilDone(internals, signal, async () => internals.durability?.ofEpoch(signal))
     if (report?.store === undefined) return undefined
     const serverPath = new Chroot(chrootOf(zk)!).toServer(path)
     const byPath = reserves.get(internals) ?? new Map<string, IdReserve>()
@@ -85,12 +85,12 @@ export class IdReserve {
   }
 
   /** Resolves with the last id of a new block. An attempt that gets no answer leaves a gap. */
-  take(znode: CounterZnode, size: number, until: () => number): Promise<number> {
+  take(znode: CounterZnode, size: number, until: () => number, signal?: AbortSignal): Promise<number> {
     this.#waitEnds.add(until)
-    const taken = this.#inTurn.run(new AbortController().signal, async () => {
+    const taken = this.#inTurn.run(signal ?? new AbortController().signal, async () => {
       for (;;) {
-        const last = await untilDone(this.#internals, undefined, async () => {
-          const block = await this.#add(znode, size)
+        const last = await untilDone(this.#internals, signal, async () => {
+          const block = await this.#add(znode, size, signal)
           return (await this.#cover(block, znode.path)) ? block.value : undefined
         })
         if (last !== undefined) return last
@@ -99,10 +99,10 @@ export class IdReserve {
     return taken.finally(() => this.#waitEnds.delete(until))
   }
 
-  async #add(znode: CounterZnode, size: number): Promise<Written> {
+  async #add(znode: CounterZnode, size: number, signal: AbortSignal | undefined): Promise<Written> {
     const [report, { value = 0, stat }] = await Promise.all([
-      this.#durability.report(this.#renewal?.zxid ?? ZERO),
-      readOrCreate(znode),
+      this.#durability.report(this.#renewal?.zxid ?? ZERO, signal),
+      readOrCreate(znode, signal),
     ])
     const zxid = zxidFromBigint(stat.mzxid)
     const losses = restoresIn(lossesBetween(report.losses, zxid.epoch))
@@ -171,10 +171,10 @@ interface CounterZnode {
   readonly acl: Acl | undefined
 }
 
-async function readOrCreate({ zk, path, acl: option }: CounterZnode) {
+async function readOrCreate({ zk, path, acl: option }: CounterZnode, signal: AbortSignal | undefined) {
   const counter = zk.withCodec(count)
   try {
-    return await counter.get(path)
+    return await counter.get(path, { signal })
   } catch (error) {
     if (!hasCode(error, 'NO_NODE')) throw error
   }

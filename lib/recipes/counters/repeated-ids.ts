@@ -20,11 +20,11 @@ export function whyMayRepeat(counter: Stat, losses: readonly LossyRestore[]): st
 }
 
 /** Without a store, nothing limits how far a recovery takes the counter back. */
-export function warnIfRecovered(zk: AnyClient, path: string): Promise<void> {
+export function warnIfRecovered(zk: AnyClient, path: string, signal?: AbortSignal): Promise<void> {
   const internals = internalsOf(zk)
-  return untilDone(internals, undefined, async () => {
-    const losses = (await internals.durability?.ofEpoch())?.losses ?? []
-    const counter = losses.length === 0 ? undefined : await zk.exists(path)
+  return untilDone(internals, signal, async () => {
+    const losses = (await internals.durability?.ofEpoch(signal))?.losses ?? []
+    const counter = losses.length === 0 ? undefined : await zk.exists(path, { signal })
     if (counter !== undefined && lossesBetween(losses, zxidFromBigint(counter.mzxid).epoch).length > 0)
       warnOfRepeat(zk, path, 'the ensemble was recovered from a copy that may lack the last writes')
   })

@@ -59,6 +59,8 @@ export class PersistentNode<T> implements AsyncDisposable {
   #value: T | undefined
   #change: Change<T> | undefined
   #end: unknown
+  /** A write was begun, so `close()` must look for the znode. */
+  #hasWritten = false
   #wake: () => void = () => undefined
   #closed: Promise<void> | undefined
 
@@ -163,7 +165,7 @@ export class PersistentNode<T> implements AsyncDisposable {
     this.#closing.abort(this.#closedError())
     await this.#kept
     const { session } = this.#internals
-    if (session === undefined) return
+    if (session === undefined || !this.#hasWritten) return
     await untilEnd(session, async signal => {
       // An unanswered create may still be in flight through another server.
       const stat = await answered(this.#internals, signal, () => this.#zk.exists(this.path, { signal, fresh: true }))
@@ -233,6 +235,7 @@ export class PersistentNode<T> implements AsyncDisposable {
   /** Returns false if the znode changed since it was read. */
   async #write(value: T | undefined, exists: boolean): Promise<boolean> {
     const { signal } = this.#closing
+    this.#hasWritten = true
     try {
       if (exists) await this.#zk.set(this.path, value, { signal })
       else await this.#create(value, signal)

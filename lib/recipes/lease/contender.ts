@@ -90,6 +90,7 @@ class ContenderZnodes {
   #session: HeldSession
   /** Undefined while the create is unanswered. */
   #paths: readonly string[] | undefined
+  #hasWritten = false
 
   constructor(zk: AnyClient, joining: Joining, session: HeldSession) {
     this.#zk = zk
@@ -121,7 +122,7 @@ class ContenderZnodes {
       await this.#delete(signal)
     } catch (error) {
       this.#owner()
-      leave().catch(() => undefined)
+      if (this.#hasWritten) leave().catch(() => undefined)
       // The reason has the outcome `not-applied`, because nothing stays.
       signal.throwIfAborted()
       if (!hasCode(error, 'SESSION_EXPIRED')) throw error
@@ -166,6 +167,7 @@ class ContenderZnodes {
       steps.push(
         op.create(joinPath(path, this.#prefix), this.#joining.data, { ephemeral: true, sequential: true, acl }),
       )
+    this.#hasWritten = true
     const writing = this.#zk.withCodec(text).multi(steps, { signal })
     // These reads are answered right behind the write. If one fails, the contender lists its queue.
     const reads = parents.map(({ path, stat }) =>

@@ -7,11 +7,15 @@
 import { type Observable, Subscription } from 'rxjs'
 import { isTransient } from '../../client/channel/retry.js'
 import type { ClientInternals, HeldSession } from '../../client/session/client-internals.js'
+import { rxjs } from '../../client/streams/rxjs.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { TIMER_MS_MAX } from '../../model/timing.js'
 import { withCallers } from '../../platform/caller.js'
-import { backOff, jitter, NEVER_ABORTS, onAbort, onLimits, waitFor } from '../../platform/waits.js'
+import { backOff, jitter, NEVER_ABORTS, onAbort, onLimits, onSettled, waitFor } from '../../platform/waits.js'
 import { checkNames } from './recipe-options.js'
+
+// The recipes have imported RxJS. The client takes it now, so that no recipe fails later for want of a descriptor.
+rxjs()
 
 /**
  * How long a call of a recipe may wait.
@@ -239,8 +243,17 @@ function onNextEnd(internals: ClientInternals, ended: () => void): () => void {
 /** Waits for a clean-up or a shared read. If the signal aborts, it rejects with the reason, and the work continues. */
 export function unlessAborted<R>(signal: AbortSignal, work: Promise<R>): Promise<R> {
   return new Promise((resolve, reject) => {
-    if (signal.aborted) reject(signal.reason)
-    void work.then(resolve, reject).finally(onAbort(signal, () => reject(signal.reason)))
+    if (signal === NEVER_ABORTS) return void work.then(resolve, reject)
+    const end =
+      <T>(settle: (outcome: T) => void) =>
+      (outcome: T): void => {
+        unlisten()
+        forget()
+        settle(outcome)
+      }
+    const unlisten = onAbort(signal, () => end(reject)(signal.reason))
+    const forget = onSettled(work, end(resolve), end(reject))
+    if (signal.aborted) end(reject)(signal.reason)
   })
 }
 

@@ -1,9 +1,10 @@
 /** Creates the folders of a queue, and knows the ACL of its znodes. */
+
 import { internalsOf } from '../../client/session/client-internals.js'
 import type { Acl } from '../../model/tree/acl.js'
-import { sharedRead } from '../lease/per-path.js'
 import { aclFor } from '../lease/protection.js'
-import { answered } from '../lease/scope.js'
+import { answered, unlessAborted } from '../lease/scope.js'
+import { SharedWork, unlessCancelled } from '../lease/shared-work.js'
 import type { AnyClient } from '../lease/znodes.js'
 import type { QueueLayout } from './queue-layout.js'
 
@@ -13,15 +14,18 @@ const KEPT_MS = 10_000
 export class QueueFolders {
   readonly #zk: AnyClient
   readonly #layout: QueueLayout
-  readonly #option: Acl | undefined
-  readonly #prepare = sharedRead(() => this.#createMissing())
+  readonly aclOption: Acl | undefined
+  readonly #work: SharedWork
+  /** Resolves with undefined if it was cancelled. */
+  #preparing: Promise<Acl | undefined> | undefined
   #known: { readonly acl: Acl; readonly at: number } | undefined
 
   /** @param option the queue's option `acl` */
   constructor(zk: AnyClient, layout: QueueLayout, option: Acl | undefined) {
     this.#zk = zk
     this.#layout = layout
-    this.#option = option
+    this.aclOption = option
+    this.#work = new SharedWork(internalsOf(zk).clock)
   }
 
   /** The ACL for new znodes. The folders existed a moment ago. */
@@ -37,18 +41,30 @@ export class QueueFolders {
     await this.#prepare(signal)
   }
 
+  async #prepare(signal: AbortSignal): Promise<Acl> {
+    this.#work.join(signal)
+    this.#preparing ??= this.#work
+      .run([signal], cancelled => unlessCancelled(cancelled, this.#createMissing(cancelled)))
+      .finally(() => {
+        this.#preparing = undefined
+      })
+    return (await unlessAborted(signal, this.#preparing)) ?? this.#prepare(signal)
+  }
+
   /** None is a container: the entries' sequence numbers would restart, and kazoo creates its folders only once. */
-  async #createMissing(): Promise<Acl> {
+  async #createMissing(signal: AbortSignal | undefined): Promise<Acl> {
     const zk = this.#zk
     const internals = internalsOf(zk)
     const { root, taken, delayed, dead, takers, puts, entries } = this.#layout
     const folders = [taken, delayed, dead, takers, puts, entries]
     const [acl, ...stats] = await Promise.all([
-      aclFor(zk, root, undefined, this.#option),
-      ...folders.map(path => answered(internals, undefined, () => zk.exists(path))),
+      aclFor(zk, root, signal, this.aclOption),
+      ...folders.map(path => answered(internals, signal, () => zk.exists(path, { signal }))),
     ])
     for (const path of folders.filter((_, index) => stats[index] === undefined))
-      await answered(internals, undefined, () => zk.create(path, undefined, { parents: true, ifMissing: true, acl }))
+      await answered(internals, signal, () =>
+        zk.create(path, undefined, { parents: true, ifMissing: true, acl, signal }),
+      )
     this.#known = { acl, at: internals.clock.now() }
     return acl
   }

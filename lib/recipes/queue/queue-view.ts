@@ -3,11 +3,13 @@
  * - The folders are listed once, and again after a gap in the events.
  * - All takers of one `Queue` share a view. It is kept for KEPT_MS after the last taker.
  */
-import { Observable, ReplaySubject, share } from 'rxjs'
+
+import { defer, Observable, ReplaySubject, share } from 'rxjs'
 import { internalsOf } from '../../client/session/client-internals.js'
 import type { ZnodeEvent } from '../../client/streams/streams.js'
 import { hasCode } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
+import { InUse } from '../lease/in-use.js'
 import { answered, Retry } from '../lease/scope.js'
 import type { QueueContext } from './queue-item.js'
 import { compareEntries, compareTakers, compareText, type QueueLayout } from './queue-layout.js'
@@ -120,7 +122,9 @@ export class QueueView {
 export function followQueue(context: QueueContext): Observable<QueueView> {
   const { zk, layout } = context
   const { clock } = internalsOf(zk)
+  const name = `${layout.root}\0${JSON.stringify(context.folders.aclOption)}`
   const views = new Observable<QueueView>(subscriber => {
+    subscriber.add(followed.offer(zk, name, own))
     const over = new AbortController()
     let view: QueueView | undefined
     /** Events since the current listing began. The listing may include them; applying them twice is harmless. */
@@ -156,8 +160,13 @@ export function followQueue(context: QueueContext): Observable<QueueView> {
       events.unsubscribe()
     }
   })
-  return views.pipe(share({ connector: () => new ReplaySubject(1), resetOnRefCountZero: () => after(clock, KEPT_MS) }))
+  const own: Observable<QueueView> = views.pipe(
+    share({ connector: () => new ReplaySubject(1), resetOnRefCountZero: () => after(clock, KEPT_MS) }),
+  )
+  return defer(() => followed.get(zk, name) ?? own)
 }
+
+const followed = new InUse<Observable<QueueView>>()
 
 /** Emits once. */
 export function after(clock: ClientClock, ms: number): Observable<undefined> {

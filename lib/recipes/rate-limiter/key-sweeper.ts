@@ -1,14 +1,17 @@
 /**
  * Deletes the znodes of keys whose tokens have all expired. It runs while the limiter has keys and the client is open.
+ * - A client runs one sweeper for each path, however many limiter objects it has there.
  * - In each interval, one process of the fleet claims the sweep by a write to the root.
  * - TTL znodes cannot do this: their deletion does not change the folder's version, and Apache ZooKeeper disables them.
  */
+
 import { op } from '../../client/calls/transaction.js'
 import { text } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import { currentContext } from '../../platform/async-context.js'
+import { InUse } from '../lease/in-use.js'
 import { sleep, untilDone } from '../lease/scope.js'
 import { ANSWER_MS } from './portion-plan.js'
 import { countAt } from './token-record.js'
@@ -23,8 +26,12 @@ export function intervalMsOf(windowMs: number): number {
   return Math.min(INTERVAL_MS_MAX, Math.max(INTERVAL_MS_MIN, windowMs))
 }
 
+const running = new InUse<KeySweeper>()
+
 export class KeySweeper {
-  readonly #store: TokenStore
+  /** Of the limiter that was used last. */
+  #store: TokenStore
+  readonly #ownStore: TokenStore
   readonly #onLook: () => void
   readonly #inOwnContext = currentContext()
   /** Between looks. It fits the shortest window that was used. */
@@ -38,11 +45,18 @@ export class KeySweeper {
 
   constructor(store: TokenStore, onLook: () => void) {
     this.#store = store
+    this.#ownStore = store
     this.#onLook = onLook
   }
 
   /** Call it after each use of a key's znode. */
   used(): void {
+    const sweeper = running.get(this.#ownStore.zk, this.#ownStore.path) ?? this
+    sweeper.#usedBy(this.#ownStore)
+  }
+
+  #usedBy(store: TokenStore): void {
+    this.#store = store
     const intervalMs = intervalMsOf(this.#store.rate.windowMs)
     if (intervalMs < this.#intervalMs / 2) this.#sleep?.abort('a shorter window is in use')
     this.#intervalMs = Math.min(this.#intervalMs, intervalMs)
@@ -51,7 +65,8 @@ export class KeySweeper {
   }
 
   async #run(): Promise<void> {
-    const { internals, root } = this.#store
+    const { internals, root, zk, path } = this.#store
+    const withdraw = running.offer(zk, path, this)
     this.#isRunning = true
     for (let hasKeys = true; hasKeys || this.#wasUsed; ) {
       this.#wasUsed = false
@@ -67,6 +82,7 @@ export class KeySweeper {
       // The tokens of the first key count a little longer than a window.
       await sleep(internals, this.#intervalMs + 2 * ANSWER_MS, this.#sleep.signal)
     }
+    withdraw()
     this.#isRunning = false
   }
 

@@ -2,11 +2,13 @@
  * The keys below one path, for `RateLimiter` and the stores for frameworks. Each call brings its rate.
  * It ends the calls that wait too long, and decides them by the option `whenUnavailable`.
  */
+
 import type { ClientInternals } from '../../client/session/client-internals.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { currentContext } from '../../platform/async-context.js'
 import type { ClientClock } from '../../platform/clock.js'
+import { InUse } from '../lease/in-use.js'
 import { inDoubt, untilDone, type WaitOptions, withLimits } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { sweepAbandoned } from './abandoned-limiters.js'
@@ -33,6 +35,12 @@ const TIMEOUTS_MAX = 5
 /** With more keys ahead, a call waits only for one timeout. So a lasting flood does not lengthen every wait. */
 const BACKLOG_MAX = 20_000
 
+const withKeys = new InUse<LimitedKeys>()
+
+function nameOf(path: string, rate: Rate, { whenUnavailable, timeout, acl, ownsParent }: KeysOptions): string {
+  return `${path}\0${JSON.stringify([rate, whenUnavailable, timeout, acl, ownsParent])}`
+}
+
 export class LimitedKeys {
   readonly internals: ClientInternals
   readonly #fallback: ReturnType<typeof fallbackOf>
@@ -42,10 +50,18 @@ export class LimitedKeys {
   readonly #keys = new Map<string, KeyTokens>()
   /** The timer of a key would retain the context of its first request. */
   readonly #inOwnContext = currentContext()
+  readonly #name: string
+  #withdraw: (() => void) | undefined
+
+  /** Limiters with equal arguments share their keys, so they share portions and writes too. */
+  static of(zk: AnyClient, path: string, rate: Rate, options: KeysOptions): LimitedKeys {
+    return withKeys.get(zk, nameOf(path, rate, options)) ?? new LimitedKeys(zk, path, rate, options)
+  }
 
   /** @param rate of the first call */
   constructor(zk: AnyClient, path: string, rate: Rate, options: KeysOptions) {
     const { whenUnavailable, timeout = TIMEOUT_MS, acl } = options
+    this.#name = nameOf(path, rate, options)
     this.#timeout = timeout
     this.#store = new TokenStore(zk, path, rate, { acl, timeout })
     this.#sweeper = new KeySweeper(this.#store, () => void sweepAbandoned(this.#store, options.ownsParent === true))
@@ -81,7 +97,12 @@ export class LimitedKeys {
   }
 
   #newTokens(key: string): KeyTokens {
-    return this.#inOwnContext(() => new KeyTokens(this.#store, this.#sweeper, key, () => this.#keys.delete(key)))
+    if (this.#keys.size === 0) this.#withdraw = withKeys.offer(this.#store.zk, this.#name, this)
+    const forget = (): void => {
+      this.#keys.delete(key)
+      if (this.#keys.size === 0) this.#withdraw?.()
+    }
+    return this.#inOwnContext(() => new KeyTokens(this.#store, this.#sweeper, key, forget))
   }
 
   #ask(key: string, question: Question, { signal, timeout: ownTimeout }: WaitOptions): Promise<RateLimitDecision> {

@@ -86,7 +86,7 @@ const NO_OPTIONS: TakeOptions = {}
 /**
  * Allows each key at most `limit` tokens in any `windowMs`, in all processes together. A key is any text, such as a
  * user or an address. About 600,000 keys can be in use at a time, or with `durable: false` a million for each
- * instance. Keep one limiter for the life of the client.
+ * instance. Limiters of one client with equal arguments share their state, so a handler may make its own.
  *
  * @example
  * const limiter = new RateLimiter(zk, '/limits/api', { limit: 100, windowMs: 60_000 })

@@ -51,6 +51,7 @@ export class RateLimiters {
     checkOptions(store, options, storeChecks, 'BAD_ARGUMENTS')
     this.#options = { ...options, acl: aclOption(store, options) }
     if (options.durable === false) this.#counts = SharedCounts.of(zk, path, this.#options)
+    this.#counts?.keepFor(this)
   }
 
   /** Sets `whenUnavailable`, unless the application has. Call it before `of`. */

@@ -16,7 +16,7 @@ import { fallbackOf } from './when-unavailable.js'
 /** The keys of a durable `RateLimiter`. */
 export function durableKeys(zk: AnyClient, path: string, rate: Rate, options: KeysOptions): Keys {
   const suffix = `-${rate.limit}-per-${rate.windowMs}ms`
-  if (!path.endsWith(suffix)) return new LimitedKeys(zk, path, rate, options)
+  if (!path.endsWith(suffix)) return LimitedKeys.of(zk, path, rate, options)
   return new ThrottlerKeys(zk, path, `${path.slice(0, -suffix.length)}-hits`, rate, options)
 }
 
@@ -33,8 +33,8 @@ class ThrottlerKeys implements Keys {
   constructor(zk: AnyClient, path: string, hitsPath: string, rate: Rate, options: KeysOptions) {
     this.#zk = zk
     this.#paths = [path, joinPath(hitsPath, TOKENS)]
-    this.#own = new LimitedKeys(zk, path, rate, options)
-    this.#hits = new LimitedKeys(zk, hitsPath, { ...rate, varies: true }, options)
+    this.#own = LimitedKeys.of(zk, path, rate, options)
+    this.#hits = LimitedKeys.of(zk, hitsPath, { ...rate, varies: true }, options)
     this.internals = this.#own.internals
     this.#timeout = options.timeout ?? TIMEOUT_MS
     this.#fallback = fallbackOf(this.internals, path, options.whenUnavailable)

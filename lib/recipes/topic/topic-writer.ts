@@ -4,6 +4,7 @@
  * - Publishers do not conflict, since the ensemble numbers the messages.
  * - A publisher trims the backlog before its next write, so the backlog is bounded at any rate.
  */
+
 import { op } from '../../client/calls/transaction.js'
 import type { Client } from '../../client/client.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
@@ -15,6 +16,7 @@ import { onAbort } from '../../platform/waits.js'
 import { inOneSession, once } from '../lease/once.js'
 import { aclFor } from '../lease/protection.js'
 import { answered, inDoubt, isUnknown, Retry, untilDone } from '../lease/scope.js'
+import { SharedWork } from '../lease/shared-work.js'
 import { type AnyClient, childrenOf, inContainers, uuid } from '../lease/znodes.js'
 import { numbersIn, type TopicLayout } from './topic-layout.js'
 
@@ -31,6 +33,7 @@ const NEVER = new AbortController().signal
 
 interface Message {
   readonly data: Uint8Array | undefined
+  readonly signal: AbortSignal
   readonly resolve: () => void
   readonly reject: (error: unknown) => void
 }
@@ -42,6 +45,7 @@ export class TopicWriter {
   readonly #backlog: number
   readonly #aclOption: Acl | undefined
   readonly #waiting = new Set<Message>()
+  readonly #work: SharedWork
   readonly #warnings = new RateLimit(WARNING_INTERVAL_MS)
   #acl: Acl | undefined
   #isWriting = false
@@ -49,6 +53,7 @@ export class TopicWriter {
   constructor(zk: AnyClient, layout: TopicLayout, backlog: number, acl: Acl | undefined) {
     this.#zk = zk.withCodec(raw)
     this.#internals = internalsOf(zk)
+    this.#work = new SharedWork(this.#internals.clock)
     this.#layout = layout
     this.#backlog = backlog
     this.#aclOption = acl
@@ -66,7 +71,7 @@ export class TopicWriter {
       throw new ZooKeeperError('OVERLOADED', message, { path })
     }
     return new Promise((resolve, reject) => {
-      const message = { data, resolve, reject }
+      const message = { data, signal, resolve, reject }
       this.#waiting.add(message)
       onAbort(signal, () => reject(this.#waiting.delete(message) ? signal.reason : inDoubt(signal.reason)))
       if (!this.#isWriting) void this.#run()
@@ -84,7 +89,8 @@ export class TopicWriter {
   /** Never rejects. */
   async #publishAll(batch: readonly Message[]): Promise<void> {
     try {
-      const size = await this.#write(batch)
+      const calls = batch.map(({ signal }) => signal)
+      const size = await this.#work.run(calls, cancelled => this.#write(batch, cancelled))
       for (const { resolve } of batch) resolve()
       if (size === undefined || size > this.#backlog * (1 + SLACK)) await this.#trim()
     } catch (error) {
@@ -106,39 +112,49 @@ export class TopicWriter {
   }
 
   /** Resolves with the number of messages in the topic, or with undefined if that answer was lost. */
-  async #write(batch: readonly Message[]): Promise<number | undefined> {
+  async #write(batch: readonly Message[], signal: AbortSignal | undefined): Promise<number | undefined> {
     const internals = this.#internals
     const { messages } = this.#layout
     for (const retry = new Retry(internals, undefined); ; ) {
       try {
-        this.#acl ??= await aclFor(this.#zk, messages, undefined, this.#aclOption)
-        return await this.#attempt(batch, this.#acl)
+        this.#acl ??= await aclFor(this.#zk, messages, signal, this.#aclOption)
+        return await this.#attempt(batch, this.#acl, signal)
       } catch (error) {
         if (isUnknown(error)) throw error
-        if (hasCode(error, 'SESSION_EXPIRED')) await internals.nextSession({})
+        if (hasCode(error, 'SESSION_EXPIRED')) await internals.nextSession({ signal })
         else if (hasCode(error, 'NO_NODE')) await retry.after(error).then(() => this.#createFolder())
         else throw hasCode(error, 'NODE_EXISTS') ? this.#exhausted(error) : error
       }
     }
   }
 
-  async #attempt(batch: readonly Message[], acl: Acl): Promise<number | undefined> {
+  async #attempt(batch: readonly Message[], acl: Acl, signal: AbortSignal | undefined): Promise<number | undefined> {
     const zk = this.#zk
     const internals = this.#internals
     const layout = this.#layout
     const receipt = layout.receipt(uuid(internals.random))
     let size: number | undefined
     const write = inOneSession(internals, async () => {
-      const results = await zk.multi([
-        op.create<Uint8Array>(receipt, undefined, { ephemeral: true, acl }),
-        op.set<Uint8Array>(layout.messages),
-        ...batch.map(({ data }) => op.create(layout.prefix, data, { sequential: true, acl })),
-      ])
+      const results = await zk.multi(
+        [
+          op.create<Uint8Array>(receipt, undefined, { ephemeral: true, acl }),
+          op.set<Uint8Array>(layout.messages),
+          ...batch.map(({ data }) => op.create(layout.prefix, data, { sequential: true, acl })),
+        ],
+        { signal },
+      )
       size = results[1].numChildren + batch.length
     })
-    await once(internals, NEVER, 'NODE_EXISTS', write)
     // If this fails, the receipt goes with the session.
-    answered(internals, undefined, () => zk.delete(receipt, { ifExists: true })).catch(() => undefined)
+    const discardReceipt = () =>
+      void answered(internals, undefined, () => zk.delete(receipt, { ifExists: true })).catch(() => undefined)
+    try {
+      await once(internals, signal ?? NEVER, 'NODE_EXISTS', write)
+    } catch (error) {
+      if (signal?.aborted && isUnknown(error)) discardReceipt()
+      throw error
+    }
+    discardReceipt()
     return size
   }
 

@@ -25,6 +25,7 @@ export class MemoryKeys implements Keys {
   constructor(counts: SharedCounts, { whenUnavailable, timeout }: KeysOptions, name = '') {
     this.internals = counts.internals
     this.#counts = counts
+    counts.keepFor(this)
     this.#prefix = `${name}/`
     this.#timeout = timeout
     this.#fallback = fallbackOf(counts.internals, counts.path, whenUnavailable)

@@ -50,6 +50,10 @@ const SWEEP_MS = 5000
 const KEYS_PER_SWEEP_STEP = 5000
 const SWEEP_STEP_MS = 10
 
+/** So many paths of a client keep their bus until the client ends. Opening one again would delay a decision. */
+const LASTING_PATHS = 16
+
+const collected = new FinalizationRegistry<() => void>(release => release())
 const opened = new WeakMap<ClientInternals, Map<string, SharedCounts>>()
 
 export class SharedCounts {
@@ -75,8 +79,12 @@ export class SharedCounts {
   #wasAsked = false
   #isSweeping = false
   #ended: ZooKeeperError | undefined
+  /** The limiters that the garbage collector has not freed. */
+  #users = 0
+  /** Undefined for a lasting path. */
+  #forget: (() => void) | undefined
 
-  /** The limiters of one client and path share their counts, which end with the client. */
+  /** The limiters of one client and path share their counts. */
   static of(zk: AnyClient, path: string, options: KeysOptions): SharedCounts {
     const internals = internalsOf(zk)
     const all = opened.get(internals) ?? new Map<string, SharedCounts>()
@@ -84,7 +92,26 @@ export class SharedCounts {
     const known = all.get(id)
     const counts = known !== undefined && known.#ended === undefined ? known : new SharedCounts(zk, path, options)
     opened.set(internals, all.set(id, counts))
+    if (counts !== known && all.size > LASTING_PATHS) counts.#forget = () => all.get(id) === counts && all.delete(id)
     return counts
+  }
+
+  /** The bus stays open while this object is reachable, and after that until the last count has expired. */
+  keepFor(user: object): void {
+    if (this.#forget === undefined) return
+    this.#users += 1
+    collected.register(user, this.#release)
+  }
+
+  readonly #release = (): void => {
+    this.#users -= 1
+    this.#closeIfUnused()
+  }
+
+  #closeIfUnused(): void {
+    if (this.#forget === undefined || this.#users > 0 || this.#counts.size > 0) return
+    this.#forget()
+    void this.#mesh.close()
   }
 
   private constructor(zk: AnyClient, path: string, { acl, timeout = TIMEOUT_MS }: KeysOptions) {
@@ -300,6 +327,7 @@ export class SharedCounts {
       await this.#handover.send()
     } while (this.#counts.size > 0 && !signal.aborted)
     this.#isSweeping = false
+    this.#closeIfUnused()
   }
 
   /** Holds the questions until `work` has resolved. */
