@@ -58,7 +58,7 @@ export const zookeeperCodes = {
   SESSION_CLOSED_REQUIRE_SASL_AUTH: -124,
   // not-applied: The write passes a hard quota, or a recipe's limit.
   QUOTA_EXCEEDED: -125,
-  // not-applied: The throttle kept the request too long. Try again later.
+  // not-applied: The throttle kept the request too long, or an ephemeral create needs the store. Try again later.
   THROTTLED_OP: -127,
 } as const
 
