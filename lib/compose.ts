@@ -16,6 +16,7 @@ import { serverFacts, serverLists, serverMode } from './host/status/server-facts
 import type { HealthCause } from './model/health-causes.js'
 import { loadOnce } from './platform/descriptors.js'
 import { guardLogger } from './platform/logger.js'
+import { SystemMemoryGauge } from './platform/memory-gauge.js'
 import type { DataLocation, Storage } from './storage/storage.js'
 import type { OwnLock } from './store/process-locks.js'
 import type { ClientPort, ClientPortDependencies } from './zookeeper/server/client-port.js'
@@ -75,6 +76,7 @@ async function openMember(resolved: ResolvedPeerOptions, opener: string): Promis
   host.hostname = hostname()
   if (resolved.store !== undefined) await host.openEndpoint(peerPortClients(host, resolved))
   await host.openEndpoint(host.memberOptions)
+  await host.openEndpoint(host.parts.memory.watching(new SystemMemoryGauge()))
   await host.openEndpoint(healthLog(host))
   await host.openEndpoint(healthSignals(host))
   await host.parts.commitPoint.replayed
