@@ -1,7 +1,13 @@
 /** What the parts of joining share, at each stage of a peer. */
 
 import type { FleetHost, FleetStatus } from '../../host/contracts/fleet-host.js'
-import type { MemberState, PeerDescription, SendRequest, StoredJoinState } from '../../host/contracts/join-messages.js'
+import type {
+  JoinResponse,
+  MemberState,
+  PeerDescription,
+  SendRequest,
+  StoredJoinState,
+} from '../../host/contracts/join-messages.js'
 import type { ResolvedPeerOptions } from '../../host/options/peer-options.js'
 import type { HealthCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
@@ -21,7 +27,7 @@ export interface JoinStore {
   /** Reads the record, whose addresses discovery then has. Resolves with the reason if it cannot. */
   read(signal: AbortSignal): Promise<HealthCause | undefined>
   /** When no member serves: begins or restores the fleet, or says why not. Undefined if the store does not decide. */
-  begin(context: JoiningContext, members: readonly MemberState[], signal: AbortSignal): Promise<Outcome | undefined>
+  begin(context: JoiningContext, view: FleetView, signal: AbortSignal): Promise<Outcome | undefined>
   /** Why this peer must not join the fleet that serves at this address: that one may use another store. */
   refusal(
     requester: Pick<MemberContext, 'options' | 'sendRequest'>,
@@ -31,6 +37,12 @@ export interface JoinStore {
   ): Promise<HealthCause | undefined>
   /** Resolves when the record has this process, or with the reason why the directory must be set aside. */
   register(context: OpeningContext, member: Required<StoredJoinState>, isReturning: boolean): Promise<Stale | undefined>
+}
+
+/** What a query has found: the members, and the outcome at each address. */
+export interface FleetView {
+  readonly members: readonly MemberState[]
+  readonly answers: ReadonlyMap<string, JoinResponse>
 }
 
 /** The result of an attempt to join: an id and a member list, or the reason to wait. */

@@ -41,10 +41,12 @@ export function requester(
         connection = await transport!.dial(address, { signal })
         const answer = receive(connection, signal)
         send(connection, { ...body, ensemble, from: self() })
-        return decodeJoinResponse(await answer)
+        const response = decodeJoinResponse(await answer)
+        return response.kind === 'refused' ? { ...response, isReached: true } : response
       } catch (error) {
         if (signal.aborted) return refused(`no answer within ${JOIN_REQUEST_MS} ms`)
-        return { ...refused(error), isVacant: connection === undefined && isConnectionRefused(error) }
+        const isReached = connection !== undefined
+        return { ...refused(error), isReached, isVacant: !isReached && isConnectionRefused(error) }
       } finally {
         connection?.destroy()
       }

@@ -128,7 +128,7 @@ export class JoiningPeer {
     const serving = members.filter(member => member.serving)
     this.#contact = (serving[0] ?? members[0] ?? view.deferredTo)?.at
 
-    const begun = serving.length === 0 ? await store?.begin(this.#context, members, signal) : undefined
+    const begun = serving.length === 0 ? await store?.begin(this.#context, view, signal) : undefined
     if (begun !== undefined) return begun
 
     // Initial voters wait for this peer. Any other member is of another ensemble of the same name.

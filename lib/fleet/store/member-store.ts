@@ -7,12 +7,20 @@
  * - At both times, comparison/ makes sure that the other members use the same store.
  */
 
-import type { MemberState, StoredJoinState } from '../../host/contracts/join-messages.js'
+import type { StoredJoinState } from '../../host/contracts/join-messages.js'
 import type { ResolvedPeerOptions } from '../../host/options/peer-options.js'
 import type { OpenStore } from '../../host/options/store-options.js'
 import type { HealthCause } from '../../model/health-causes.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
-import type { JoiningContext, JoinStore, MemberContext, OpeningContext, Outcome, Stale } from '../join/context.js'
+import type {
+  FleetView,
+  JoiningContext,
+  JoinStore,
+  MemberContext,
+  OpeningContext,
+  Outcome,
+  Stale,
+} from '../join/context.js'
 import type { Discover } from '../join/discovery.js'
 import { addressesIn, type Requester } from '../join/peer-query.js'
 import type { Recovery } from '../join/recovery/recovery.js'
@@ -25,7 +33,7 @@ import { FleetStore, type Found, waitingCause } from './fleet-store.js'
 import { LastBackup } from './last-backup.js'
 import { LostRecord } from './lost-record.js'
 import { OutageCheck } from './outages/outage-check.js'
-import { actOnJoinTest, LockTest, testAtJoin } from './processes/lock-test.js'
+import { actOnJoinTest, LockTest, TestBeforeRestore, testAtJoin } from './processes/lock-test.js'
 import { RecordKeeper } from './record-keeper.js'
 import { register } from './registration.js'
 import { Restoration } from './restoration.js'
@@ -40,6 +48,7 @@ export class MemberStore implements JoinStore {
   readonly #store: FleetStore
   readonly #entry: EntryCheck
   readonly #restorations = new WeakMap<JoiningContext, Restoration>()
+  readonly #voterTest = new TestBeforeRestore()
   #found: Found = {}
   /** The last one, until this peer has served. */
   #restoration: Restoration | undefined
@@ -80,14 +89,17 @@ export class MemberStore implements JoinStore {
     }
   }
 
-  begin(context: JoiningContext, members: readonly MemberState[], signal: AbortSignal): Promise<Outcome | undefined> {
+  begin(context: JoiningContext, { members, answers }: FleetView, signal: AbortSignal): Promise<Outcome | undefined> {
     if (!this.#restorations.has(context)) this.#restorations.set(context, new Restoration(context, this.#store))
     const { record } = this.#found
     // A copy that is synchronised again has lost its mark.
     const found =
       record && this.#entry.isOnCopy ? { ...this.#found, record: { ...record, retired: true } } : this.#found
     this.#restoration = this.#restorations.get(context)!
-    return this.#restoration.attempt(found, members, signal).catch(waitingCause)
+    return this.#voterTest
+      .run({ ...context, store: this.#store }, record, answers, signal)
+      .then(wait => wait ?? this.#restoration!.attempt(found, members, signal))
+      .catch(waitingCause)
   }
 
   refusal(

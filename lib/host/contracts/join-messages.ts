@@ -140,8 +140,11 @@ export type JoinResponse =
   | { readonly kind: 'recovered' }
   /** The sender's id belongs to another data directory. */
   | { readonly kind: 'displaced' }
-  /** Also used locally when no response has arrived. Only then `isVacant` is set: no process listens there. */
-  | { readonly kind: 'refused'; readonly reason: string; readonly isVacant?: boolean }
+  /**
+   * Also used locally when no response has arrived. The requester sets the flags: with `isVacant` no process listens
+   * there, and with `isReached` a peer has accepted the connection.
+   */
+  | { readonly kind: 'refused'; readonly reason: string; readonly isVacant?: boolean; readonly isReached?: boolean }
 
 /** Never rejects. */
 export type SendRequest = (address: string, body: JoinRequestBody, signal: AbortSignal) => Promise<JoinResponse>

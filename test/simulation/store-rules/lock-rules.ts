@@ -3,6 +3,7 @@ import { hasUnsharedLocks } from '../../../lib/fleet/store/record.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { Instance } from '../fleet/store/instance.js'
 import type { StoredFleet } from '../fleet/store/stored-fleet.js'
+import { RECORD } from '../fleet/store/virtual-store.js'
 import { entryOf, RULE, type RuleRun, type RuleTest, type RuleTests } from './rule-test.js'
 import type { SourceChange } from './source-mutant.js'
 
@@ -64,7 +65,36 @@ async function keepsEphemeral(fleet: StoredFleet, run: RuleRun, holder: Instance
   await run.never('the session of a running process ends early', () => fleet.wanted.some(hasLost), 7000)
 }
 
+/** The first instance has written the record, and then waits for the store's answer to this kind of call. */
+function isNotReplaced(when: string, slowCall: 'write' | 'read', from: string): RuleTest {
+  return {
+    when,
+    instances: 0,
+    mutant: [{ file: TEST, from, to: 'false' }],
+    async play(fleet, run) {
+      hideLocks(fleet, () => true)
+      const [first] = fleet.add(1)
+      const hasRecord = () => fleet.store.objects.has(RECORD)
+      fleet.failStore(({ kind, name }) => {
+        const isSlow = kind === slowCall && name === RECORD && (kind === 'write' || hasRecord())
+        return isSlow ? { effectMs: 1, answerMs: 3000 } : undefined
+      }, first)
+      await run.until('it writes the record', hasRecord)
+      const [voter] = run.record.voters
+      fleet.add(1)
+      await run.never('the second instance replaces the first', () => !run.record.voters.includes(voter!), 2500)
+      fleet.heal()
+      await run.until('both vote', () => fleet.wanted.every(({ votes }) => votes))
+    },
+  }
+}
+
 export const lockRules = {
+  'the file locks are tested before a restore': [
+    isNotReplaced('the voter has no id yet', 'write', 'answer.self.process === process'),
+    isNotReplaced('the voter is opening', 'read', 'this.#mayBeOpening(answer, process, options.clock.now())'),
+  ],
+
   'the file locks are tested before a member opens': [
     isFoundAtJoin('the lock of the member looks free', (looker, owner) => looker.id > owner.id, {
       file: TEST,

@@ -7,6 +7,7 @@ import { departureRules } from './departure-rules.js'
 import { leaderRules } from './leader-rules.js'
 import { lockRules } from './lock-rules.js'
 import { oneStoreRules } from './one-store-rules.js'
+import { optionRules } from './option-rules.js'
 import { restartRules } from './restart-rules.js'
 import { RuleRun, type RuleTests } from './rule-test.js'
 import { survivorRules } from './survivor-rules.js'
@@ -25,6 +26,7 @@ export const ruleTests: RuleTests = {
   ...waitRules,
   ...oneStoreRules,
   ...departureRules,
+  ...optionRules,
   ...lockRules,
 }
 

@@ -3,6 +3,7 @@
  * - A test fails if a process answers a question that was sent after its lock looked free.
  * - A joining peer tests both ways with one member, before its admission. Linked members then test each other once,
  *   which covers members that began together, and earlier releases.
+ * - Before a restore, a peer tests the voters that answer.
  * - The record names both processes of a failed test. While it has one of them, no free lock is a proof.
  */
 import type { JoinResponse } from '../../../host/contracts/join-messages.js'
@@ -12,10 +13,14 @@ import type { Member } from '../../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../../model/members/member-list.js'
 import { JOIN_REQUEST_MS, RECORD_READ_MS } from '../../../model/timing.js'
 import { within } from '../../../platform/waits.js'
+import type { FleetView } from '../../join/context.js'
 import type { Requester } from '../../join/peer-query.js'
 import type { FleetStore } from '../fleet-store.js'
-import { processIn } from '../record.js'
+import { type FleetRecord, processIn } from '../record.js'
 import { StoreTask } from '../store-task.js'
+
+/** The time that a voter gets between its id and its first answer as a member. */
+const OPENING_MS = 10_000
 
 type Tested = Pick<Member, 'incarnation' | 'process'>
 
@@ -54,6 +59,44 @@ export async function actOnJoinTest(
   return undefined
 }
 
+/**
+ * Instances that start together find no member that serves. The first one to write the record is still opening, and the
+ * others must not take it for a crashed voter. A voter that has not answered the query costs no time here.
+ */
+export class TestBeforeRestore {
+  /** Since when each voter's address has refused queries, by its process. */
+  readonly #refusedSince = new Map<string, number>()
+
+  /** Resolves with a cause if the restore must wait for the next attempt. */
+  async run(
+    { options, sendRequest, store }: Requester & { readonly store: FleetStore },
+    record: FleetRecord | undefined,
+    answers: FleetView['answers'],
+    signal: AbortSignal,
+  ): Promise<HealthCause | undefined> {
+    if (record === undefined || record.end !== undefined || store.distrustsLocks) return undefined
+    for (const { address, incarnation = '' } of record.list.members) {
+      const process = processIn(record, incarnation)
+      const answer = answers.get(address)
+      if (process === undefined || answer === undefined || !record.voters.includes(incarnation)) continue
+      const voter = { incarnation, process }
+      const mayRun = isFrom(answer, voter) || this.#mayBeOpening(answer, process, options.clock.now())
+      if (!mayRun || !(await store.looksEnded(process, signal))) continue
+      if (isFrom(await sendRequest(address, { kind: 'query' }, signal), voter))
+        await recordFailure(store, voter, signal)
+      return blockingCause('store-waits', `the lock of the voter at ${address} looks free, but a peer answers there`)
+    }
+    return undefined
+  }
+
+  /** A peer that opens refuses queries without its name. So does one of another fleet, which must not stop a restore. */
+  #mayBeOpening(answer: JoinResponse, process: string, now: number): boolean {
+    if (answer.kind !== 'refused' || !answer.isReached) return false
+    if (!this.#refusedSince.has(process)) this.#refusedSince.set(process, now)
+    return now < this.#refusedSince.get(process)! + OPENING_MS
+  }
+}
+
 /** Resolves with false if the record does not have that process. */
 async function recordFailure(
   store: FleetStore,
@@ -74,8 +117,8 @@ async function recordFailure(
   }
 }
 
-function isFrom(answer: JoinResponse, { incarnation }: Tested): boolean {
-  return answer.kind === 'member' && addressState(answer, incarnation) === 'answers'
+function isFrom(answer: JoinResponse, { incarnation, process }: Tested): boolean {
+  return answer.kind === 'joining' ? answer.self.process === process : addressState(answer, incarnation) === 'answers'
 }
 
 export class LockTest extends StoreTask {
