@@ -68,12 +68,12 @@ describe('the store at s3://', () => {
     expect(bucket.clock.now()).to.equal(before)
   })
 
-  for (const status of [503, 429])
-    it(`tells its peer of ${status === 503 ? 'an' : 'no'} outage when it has repeated a read after ${status}`, async () => {
+  for (const status of [500, 503, 429])
+    it(`tells its peer of ${status >= 500 ? 'an' : 'no'} outage when it has repeated a read after ${status}`, async () => {
       using bucket = await open({ first: refusal(status, 'SlowDown') })
       const ofPeer = await openPeerStore({ store: bucket.store, leaseMs: 20_000, logger: new Heard() })
       await bucket.check()
-      expect(ofPeer.wasUnavailable?.()).to.equal(status === 503)
+      expect(ofPeer.wasUnavailable?.()).to.equal(status >= 500)
     })
 
   it('waits for Retry-After', async () => {

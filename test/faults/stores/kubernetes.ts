@@ -7,6 +7,7 @@ import { connect, Peer } from '../../../lib/index.js'
 import type { Store } from '../../../lib/store/index.js'
 import { ACCOUNT_FOLDER } from '../../../lib/store/kubernetes/api-server.js'
 import { openKubernetesStore } from '../../../lib/store/kubernetes/kubernetes-store.js'
+import { isLackOfRoom } from '../../../lib/store/room/lack-of-room.js'
 import { storeChecks } from '../../../lib/testing/compliance/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { install } from '../../release/node-versions/install.js'
@@ -108,6 +109,18 @@ describe('the store at kubernetes://', () => {
     await using zk = await connect(await inPod('read', { account: 'worker' }), { secret })
     await zk.create('/a', DATA)
     expect(peer.view.get('/a')).to.not.equal(undefined)
+  })
+
+  it('tells a full ResourceQuota from a missing permission', async () => {
+    const path = `${NAMESPACE}/resourcequotas`
+    const hard = { configmaps: '1' }
+    const write = (store: Store) => store.write(newName(), DATA, undefined, signal)
+    expect(isLackOfRoom(await rejectionOf(write(await inPod('shop', { account: 'unbound' }))))).to.equal(false)
+    await api.send('POST', path, { metadata: { name: 'full' }, spec: { hard } })
+    await api.send('PATCH', `${path}/full/status`, { status: { hard, used: hard } })
+    await eventually(async () => expect(isLackOfRoom(await rejectionOf(write(observer)))).to.equal(true))
+    await api.send('DELETE', `${path}/full`)
+    await eventually(() => write(observer))
   })
 
   it('keeps what other tools have added to a ConfigMap', async () => {

@@ -8,7 +8,7 @@ import { storeFaults } from '../virtual-store.js'
 import type { ProgressStory } from './progress-story.js'
 import { limited, objects, quota } from './store-faults.js'
 
-const ROW = 'A40'
+const ROW = 'A42'
 const ROOM = 'lib/store/room/room.ts'
 const UPLOADER = 'lib/fleet/store/uploads/uploader.ts'
 const KEEPER = 'lib/fleet/store/backup-keeper.ts'

@@ -6,7 +6,7 @@ import { isRecordWrite, nextRecordWrite } from '../virtual-store.js'
 import { beginSmall, partsOf, put, restarts } from './full-store.js'
 import type { ProgressStory } from './progress-story.js'
 
-const ROW = 'A41'
+const ROW = 'A43'
 const KEEPER = 'lib/fleet/store/backup-keeper.ts'
 const UPKEEP = 'lib/fleet/store/uploads/upkeep.ts'
 const RESTORATION = 'lib/fleet/store/restoration.ts'
