@@ -183,6 +183,7 @@ export class Restoration {
     const replaced = { lastId: FIRST_ID, ...(bootstrapId !== undefined && bootstrapIdField(bootstrapId)) }
     const { incarnation, process } = self()
     const voter = { ...self(), id: FIRST_ID, role: 'participant' as const }
+    const lacksStored = isAfter(stored, kept) || (record?.hasBackup === true && backup === undefined)
     return {
       list: recoveredList(replaced, { recoveryId, epoch, voter, standbys: [] }),
       epoch,
@@ -194,6 +195,7 @@ export class Restoration {
       hasClientPort: leasesOutlive(options) || undefined,
       hasBackup: backup !== undefined || undefined,
       lossEpoch: record?.end === undefined || isAfter(stored, kept) ? epoch : record.lossEpoch,
+      losses: lacksStored ? [{ kept, epoch, lacksStored }] : undefined,
     }
   }
 

@@ -80,7 +80,9 @@ export function endedRecord(
 /** The record of the ensemble that `voter` recovers from its copy. */
 export function recoveredRecord(record: FleetRecord, list: DynamicConfig, voter: string): RecordContent {
   const { epoch } = list.version
-  const lacksWrites = record.end?.zxid !== undefined && isAfter(record.end.zxid, zxidIn(recoveriesOf(list)[0]!))
+  const kept = () => zxidIn(recoveriesOf(list)[0]!)
+  const lacksWrites = record.end?.zxid !== undefined && isAfter(record.end.zxid, kept())
   const lossEpoch = record.end === undefined || lacksWrites ? epoch : record.lossEpoch
-  return { ...record, list, epoch, voters: [voter], tieBreak: undefined, end: undefined, lossEpoch }
+  const losses = lacksWrites ? [{ kept: kept(), epoch, lacksStored: true }] : record.losses
+  return { ...record, list, epoch, voters: [voter], tieBreak: undefined, end: undefined, lossEpoch, losses }
 }

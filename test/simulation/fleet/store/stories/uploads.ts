@@ -5,6 +5,7 @@ import { mergeLayers } from '../../../../../lib/fleet/store/uploads/backup-layer
 import { readBackup } from '../../../../../lib/host/backup/read-backup.js'
 import type { Znode } from '../../../../../lib/model/tree/znode.js'
 import { storeKeysOf } from '../../../../../lib/platform/auth/store-keys.js'
+import { IdAllocator } from '../../../../../lib/recipes/index.js'
 import { EncryptedStore } from '../../../../../lib/store/encrypted-store.js'
 import { StoredBackups } from '../../../../../lib/store/stored-backups.js'
 import { VirtualClock } from '../../../../support/virtual-clock.js'
@@ -120,6 +121,8 @@ export const uploads: Story[] = [
       await fleet.takeWrites('A11', fleet.add(1, { recover: refused!.token }), 5000)
       fleet.hasWarned('A11', /is missing\. The writes after .* are lost/)
       fleet.check('A11', !fleet.leader.machine.host!.core.replica.tree.has('/large') && 'the intact base is lost')
+      await new IdAllocator(fleet.leader.zk!, '/ids').next()
+      fleet.hasWarned('A21', /the same ids again: the fleet was restored from a damaged/)
     },
   },
 ]
