@@ -59,7 +59,8 @@ describe('recipes with many users and low limits', () => {
     for (const values of followers)
       expect(values.map(value => (value as { n: number }).n).join()).to.equal(`${upTo(300)}`)
     expect(followers[0]![0]).not.to.equal(followers[1]![0])
-    expect(count('getData')).to.equal(300)
+    // The subscribers also share one question about lossy restores.
+    expect(count('getData')).to.equal(300 + 1)
     expect(count('multiRead')).to.be.below(10)
     expect(calls.mostPending).to.be.below(PENDING_CALLS_MAX / 2)
   })
