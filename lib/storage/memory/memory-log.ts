@@ -10,6 +10,8 @@ import { isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
 
 const SEGMENT_BYTES_MIN = 1024
 const SEGMENT_BYTES_MAX = 64 * 1024
+/** Enough for what the log of a small tree grows by between two purges. */
+const SPARES_MAX = 16
 
 /** Never empty. */
 interface Segment {
@@ -26,6 +28,8 @@ export interface LogEntry extends ProposalHeader {
 
 export class MemoryLog {
   readonly #segments: Segment[] = []
+  /** The memory of purged segments. It is old, so only a full garbage collection would free it. */
+  readonly #spares: Uint8Array[] = []
   #base: Zxid
   #bytes = 0
   #entries = 0
@@ -97,9 +101,13 @@ export class MemoryLog {
       if (!mayDrop(oldest)) return
       segment.offsets.shift()
       this.#base = oldest.zxid
-      if (segment.offsets.length === 1) this.#segments.shift()
+      if (segment.offsets.length === 1) this.#recycle(this.#segments.shift()!)
       this.#dropped(oldest.record)
     }
+  }
+
+  #recycle({ memory }: Segment): void {
+    if (memory.length === SEGMENT_BYTES_MAX && this.#spares.length < SPARES_MAX) this.#spares.push(memory)
   }
 
   #dropped(record: Uint8Array): void {
@@ -116,7 +124,8 @@ export class MemoryLog {
       if (8 * free >= open.memory.length) open.memory = open.memory.slice(0, used)
     }
     const usual = Math.min(Math.max(SEGMENT_BYTES_MIN, this.#bytes), SEGMENT_BYTES_MAX)
-    const segment = { memory: new Uint8Array(2 * bytes > usual ? bytes : usual), offsets: [0], last: this.last }
+    const memory = 2 * bytes > usual ? new Uint8Array(bytes) : (this.#spares.pop() ?? new Uint8Array(usual))
+    const segment = { memory, offsets: [0], last: this.last }
     this.#segments.push(segment)
     return segment
   }

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { recordOf } from '../../../lib/model/codec/record.js'
+import { decodeRecord, recordOf } from '../../../lib/model/codec/record.js'
 import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { isAtMost, ZERO, zxid } from '../../../lib/model/zxid.js'
 import { MemoryLog } from '../../../lib/storage/memory/memory-log.js'
@@ -16,6 +16,24 @@ const steps = fc.array(
 )
 
 describe('the log in memory', () => {
+  it('uses the memory of purged entries again, and changes no entry that was read before', () => {
+    const log = new MemoryLog(ZERO)
+    const buffers = new Set<ArrayBufferLike>()
+    const written: Proposal[] = []
+    const read: Proposal[] = []
+    for (let counter = 1; counter <= 1000; counter++) {
+      const { last } = log
+      written.push(proposal(zxid(1, counter), last, 2000 + counter))
+      log.append(written.at(-1)!)
+      const [entry] = log.after(last)
+      if (counter > 500) buffers.add(entry!.record.buffer)
+      read.push(decodeRecord(entry!.record))
+      log.purge(() => log.size.entries > 100)
+    }
+    expect(buffers.size).to.be.below(10)
+    for (const at of [200, 500, 800]) expect(read[at]!.txn).to.deep.equal(written[at]!.txn)
+  })
+
   it('has the records that an array has, after appends, truncations and purges across segments', () => {
     const property = fc.property(steps, all => {
       const log = new MemoryLog(ZERO)
