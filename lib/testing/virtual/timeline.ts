@@ -51,19 +51,21 @@ export class VirtualTime implements Timeline {
 
   after(delayMs: number, callback: () => void): () => void {
     const at = this.#now + Math.max(0, delayMs)
-    let waits = true
+    // A cancelled event stays in the queue until it is due, and must not keep its callback in memory.
+    let waiting: (() => void) | undefined = callback
     this.#pending += 1
     this.#queue.push(at, () => {
-      if (!waits) return
-      waits = false
+      const due = waiting
+      if (due === undefined) return
+      waiting = undefined
       this.#pending -= 1
       this.#now = at
       this.#events += 1
-      callback()
+      due()
     })
     return () => {
-      if (waits) this.#pending -= 1
-      waits = false
+      if (waiting !== undefined) this.#pending -= 1
+      waiting = undefined
     }
   }
 
