@@ -1,5 +1,5 @@
 /** The record's list of the restores that may have lost writes. Clients and recipes compare their zxids with it. */
-import { bootstrapIdOf, recoveriesOf, zxidIn } from '../../model/members/lineage.js'
+import { bootstrapIdOf, originOf, recoveriesOf, zxidIn } from '../../model/members/lineage.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { LOSSES_MAX, type LossyRestore } from '../../model/messages/durability.js'
 import { earlier, ZERO } from '../../model/zxid.js'
@@ -24,9 +24,20 @@ export function lossesOf(list: DynamicConfig, record: RecordContent, wall: numbe
   return [{ ...merged.at(-1)!, kept, ...(merged.some(each => each.lacksStored) && { lacksStored: true }) }, ...all]
 }
 
+/**
+ * For a store that has no record of the fleet, as during a move. The member list names the last restore, but not
+ * whether it or an earlier one has lost writes. So one entry without a time stands for all of them.
+ */
+export function inferredLosses(list: DynamicConfig): readonly LossyRestore[] | undefined {
+  const [last] = recoveriesOf(list)
+  if (last === undefined || last === originOf(list)) return undefined
+  const kept = zxidIn(last)
+  return [{ kept, epoch: kept.epoch + 1 }]
+}
+
 /** Carries the list over to the next record. Only a new ensemble adds to it, and may bring its own `lacksStored`. */
 export function withLosses(next: RecordContent, old: RecordContent | undefined, wall: number): RecordContent {
-  if (old === undefined) return next
+  if (old === undefined) return next.lossEpoch === undefined ? { ...next, losses: inferredLosses(next.list) } : next
   if (bootstrapIdOf(old.list) === bootstrapIdOf(next.list)) return { ...next, losses: old.losses ?? next.losses }
   const lossEpoch = next.lossEpoch && Math.min(next.lossEpoch, next.list.version.epoch)
   // A damaged backup loses writes also after a graceful stop.

@@ -11,7 +11,7 @@ import type { LossyRestore } from '../../model/messages/durability.js'
 import { JOIN_REQUEST_MS } from '../../model/timing.js'
 import { earlier, formatZxid, isAfter, later, ZERO, type Zxid } from '../../model/zxid.js'
 import { waitFor, within } from '../../platform/waits.js'
-import { lossesOf } from './losses.js'
+import { inferredLosses, lossesOf } from './losses.js'
 import { type Relation, relationOf } from './record.js'
 import { StoreTask } from './store-task.js'
 
@@ -32,7 +32,8 @@ export class StoredWrites extends StoreTask {
     const { host, store, options } = this.context
     const isKnown = this.#relation === 'own' || this.#relation === 'predecessor'
     const { appliedList } = host.core.status
-    return isKnown ? lossesOf(appliedList, store.newestOf(appliedList) ?? store.last!, options.clock.wall()) : []
+    if (!isKnown) return inferredLosses(appliedList) ?? []
+    return lossesOf(appliedList, store.newestOf(appliedList) ?? store.last!, options.clock.wall())
   }
 
   get warning(): HealthCause | undefined {

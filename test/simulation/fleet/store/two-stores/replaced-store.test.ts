@@ -1,4 +1,7 @@
 /** These stories alone reach some guards against races, so they run in the gate. one-store.test.ts has the others. */
+import { expect } from 'chai'
+import { IdAllocator } from '../../../../../lib/recipes/index.js'
+import type { Instance } from '../instance.js'
 import { joinOf } from '../second-store.js'
 import { storeFaults } from '../virtual-store.js'
 import { hasNoConflict, says, story } from './story.js'
@@ -39,6 +42,26 @@ describe('a fleet whose store is swapped or emptied', function () {
         await fleet.reports('A3', fleet.add(1)[0]!, 'store-conflict', 20_000)
       },
     )
+
+  story('no id repeats during or after a move that follows a crash', async (fleet, second) => {
+    const idOf = ({ zk }: Instance, path: string) => new IdAllocator(zk!, path).next()
+    const [first] = await fleet.begin(1)
+    for (const path of ['/during', '/after']) await idOf(first!, path)
+    await fleet.pass(6000)
+    fleet.failStore(storeFaults.refusing)
+    const lost = Math.max(await idOf(first!, '/during'), await idOf(first!, '/after'))
+    first!.kill()
+    fleet.heal()
+    const restored = fleet.add(1)
+    await fleet.settle('A6')
+    const moved = second.add(joinOf(fleet))
+    await fleet.takeWrites('A3', [moved], 10_000)
+    expect(await idOf(moved, '/during')).to.be.above(lost)
+    await fleet.stop(restored)
+    await fleet.settle('A3')
+    await hasNoConflict(fleet)
+    expect(await idOf(moved, '/after')).to.be.above(lost)
+  })
 
   story('a voter that has missed a tie-break does not win a second one', async fleet => {
     await fleet.begin(2)
