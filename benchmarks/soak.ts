@@ -10,16 +10,16 @@ import { endAllAtExit, temporaryFolder } from './processes.js'
 import { Service } from './questions/everyday/service.js'
 import { median } from './statistics.js'
 
-/** 30 s, in each of which the fleet takes 15 locks, sets 60 values and passes 3 items through a queue. */
-const ROUND = { steps: 30, stepMs: 1000 }
+/** A minute. In each step the fleet takes 15 locks, sets 60 values and passes 3 items through a queue. */
+const ROUND = { steps: 24, stepMs: 2500 }
 /** From the second quarter of the run to the last. In the first, the log fills and V8 sizes its heaps. */
 const GROWTH_MAX = 1.1
 const LASTING = [0, 1]
 const REPLACED = 2
 
 const minutes = Number(parseArgs({ options: { minutes: { type: 'string', default: '60' } } }).values.minutes)
-if (!(minutes >= 3 && minutes <= 10_000)) {
-  console.error('--minutes: give a number from 3 to 10,000')
+if (!(minutes >= 5 && minutes <= 10_000)) {
+  console.error('--minutes: give a number from 5 to 10,000')
   process.exit(2)
 }
 endAllAtExit()
@@ -28,7 +28,7 @@ setTimeout(
     console.log('failed: a round or a replacement has not ended')
     process.exit(1)
   },
-  (minutes + 3) * 60_000,
+  (minutes + 4) * 60_000,
 )
 
 const service = await Service.start('in-memory', [await temporaryFolder()])

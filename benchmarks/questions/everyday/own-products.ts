@@ -43,7 +43,11 @@ async function withRecipes(folder: string, changed: Listener, dataDir?: string):
     close: () => zk.close(),
     async queue(handle, concurrency) {
       const queue = new Queue(zk, '/queue')
-      void queue.work(({ value }) => handle(Number(value)), { concurrency })
+      queue
+        .work(({ value }) => handle(Number(value)), { concurrency })
+        .catch(error => {
+          if (error.code !== 'CLOSED') throw error
+        })
       return value => queue.put(value)
     },
   }
