@@ -43,12 +43,12 @@ async function leave(instance: Instance, run: RuleRun): Promise<() => boolean> {
 }
 
 export const departureRules = {
-  'a restore does not wait for a process that has reported the end of its leases': [
+  'A37: a restore does not wait for a process that has reported the end of its leases': [
     crashAfterRollout(2, 1),
     crashAfterRollout(4, 4),
   ],
 
-  'a process reports the end of its leases only if it can hold none': [
+  'A37: a process reports the end of its leases only if it can hold none': [
     {
       when: 'a blocked client is still attached',
       instances: 2,

@@ -90,12 +90,12 @@ function isNotReplaced(when: string, slowCall: 'write' | 'read', from: string): 
 }
 
 export const lockRules = {
-  'the file locks are tested before a restore': [
+  'A38: the file locks are tested before a restore': [
     isNotReplaced('the voter has no id yet', 'write', 'answer.self.process === process'),
     isNotReplaced('the voter is opening', 'read', 'this.#mayBeOpening(answer, process, options.clock.now())'),
   ],
 
-  'the file locks are tested before a member opens': [
+  'A38: the file locks are tested before a member opens': [
     isFoundAtJoin('the lock of the member looks free', (looker, owner) => looker.id > owner.id, {
       file: TEST,
       from: 'isFrom(await ask(), member) ? { failedWith: member }',
@@ -108,7 +108,7 @@ export const lockRules = {
     }),
   ],
 
-  'linked members test their file locks': [
+  'A38: linked members test their file locks': [
     {
       instances: 0,
       mutant: [{ file: TEST, from: 'linked.has(id)', to: 'false' }],
@@ -121,7 +121,7 @@ export const lockRules = {
     },
   ],
 
-  'file locks that have failed their test prove nothing': [
+  'A38: file locks that have failed their test prove nothing': [
     {
       when: 'to a later leader or a restore, until their processes are gone',
       instances: 0,
@@ -162,7 +162,7 @@ export const lockRules = {
     },
   ],
 
-  'a process that has ended does not fail the test of file locks': [
+  'A38: a process that has ended does not fail the test of file locks': [
     {
       when: 'it ends after its first answer',
       instances: 1,

@@ -24,7 +24,7 @@ function backupIndex({ store }: StoredFleet): string {
 }
 
 export const optionRules = {
-  'the safe value of an option holds whichever member leads': [
+  'A39: the safe value of an option holds whichever member leads': [
     {
       when: 'the longest session timeout, before that member opens',
       instances: 1,

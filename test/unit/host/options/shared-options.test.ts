@@ -108,7 +108,7 @@ const differences = (own: PeerOptions, ...others: PeerOptions[]) =>
     others.map((each, at) => [at + 2, valuesOf(each)]),
   )
 
-describe('members with different options', () => {
+describe('A39: members with different options', () => {
   it('have exactly one decision for each option and variable', () => {
     const all = [
       ...peerOptionNames.filter(name => name !== 'historyKept'),
