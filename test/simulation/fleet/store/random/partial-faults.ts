@@ -2,7 +2,7 @@
 import type { Client } from '../../../../../lib/client/client.js'
 import { SeededRandom } from '../../../../../lib/testing/seeded-random.js'
 import { makesProgress } from '../checkers/progress.js'
-import { limited, objects } from '../progress/store-faults.js'
+import { limited, objects, quota } from '../progress/store-faults.js'
 import { StoreClient } from '../services/store-client.js'
 import type { StoredFleet } from '../stored-fleet.js'
 import { type StoreFault, storeFaults } from '../virtual-store.js'
@@ -40,6 +40,17 @@ const partialFaults = {
     fleet.failStore(anyOutage(fleet))
     await makesProgress(fleet, 'A33', { instances: fleet.wanted, workers: [worker], isDurable: false })
     await worker.close()
+  },
+
+  async fullStore(fleet) {
+    // An earlier event may have left parts that no index lists, and the fleet may not have a former backup yet.
+    fleet.failStore(quota(fleet.store, fleet.store.objects.size + 1))
+    await makesProgress(fleet, 'A42', { instances: fleet.wanted, isDurable: true, starts: true })
+  },
+
+  async noDeletes(fleet) {
+    fleet.failStore(limited(outageOf(fleet), { kind: 'delete' }))
+    await makesProgress(fleet, 'A42', { instances: fleet.wanted, isDurable: true, starts: true })
   },
 } satisfies Record<string, (fleet: StoredFleet) => Promise<void>>
 

@@ -74,7 +74,10 @@ export const uploads: Story[] = [
     name: 'A17: changes are uploaded in time during a slow upload of a base',
     async play(fleet) {
       fleet.store.maxBytes = 16_384
-      const zk = await beginWith(fleet, 200_000)
+      const zk = await beginWith(fleet, 190_000)
+      // Until the former backup is about as large, a base is due sooner.
+      await zk.set('/large', fleet.random.bytes(200_000))
+      await fleet.pass(BACKUP_MS)
       // These changes are almost as large as the base, so the next ones make a base the cheaper upload.
       await zk.set('/large', fleet.random.bytes(190_000))
       await fleet.pass(BACKUP_MS)
