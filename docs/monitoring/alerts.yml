@@ -76,8 +76,7 @@ groups:
         expr: |
           vivarium_health_cause{
             cause!~"setting-refused|peer-failed|disk-full|disk-failed|disk-damaged|diverged|duplicate-id|majority-lost",
-            cause!~"alone|single-voter|two-ensembles|clock-set|process-frozen|too-many-clients|repeated-elections",
-            cause!="memory-low"
+            cause!~"alone|single-voter|two-ensembles|clock-set|process-frozen|too-many-clients|repeated-elections"
           } == 1
         for: 3m
         labels: { severity: warning }
@@ -119,13 +118,13 @@ groups:
 
       - alert: VivariumNearLimit
         expr: |
-          vivarium_capacity_used_ratio{limit="heap"} > 0.6
-          or vivarium_capacity_used_ratio{limit="memory"} > 0.85
-          or vivarium_capacity_used_ratio{limit="backup"} > 0.5
+          vivarium_capacity_used_ratio{kind="heap"} > 0.6
+          or vivarium_capacity_used_ratio{kind="memory"} > 0.85
+          or vivarium_capacity_used_ratio{kind="backup"} > 0.5
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its {{ $labels.limit }} limit."
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its {{ $labels.kind }} limit."
           runbook_url: docs/troubleshooting.md#memory-low
 
       - alert: VivariumEventLoopLate

@@ -64,7 +64,7 @@ export const catalog = {
   vivarium_disk_used_bytes: ['gauge', 'Size of the tree and of the log on disk.'],
   vivarium_disk_free_bytes: ['gauge', 'Free space on the volume of dataDir.'],
   vivarium_disk_free_min_bytes: ['gauge', 'The free space below which writes are refused.'],
-  // `limit`: heap, memory, backup
+  // `kind`: heap, memory, backup
   vivarium_capacity_used_ratio: ['gauge', 'The used share of each limit on the size of the tree, from 0 to 1.'],
 
   vivarium_backup_age_seconds: ['gauge', "Time since the store last had the leader's whole tree. 0 while it has."],

@@ -86,8 +86,8 @@ export class PeerReadings {
       yield value('vivarium_disk_free_bytes', space.freeBytes)
       yield value('vivarium_disk_free_min_bytes', space.freeBytesMin)
     }
-    for (const [limit, use] of Object.entries({ heap: memory.heap, memory: memory.resident }))
-      if (use !== undefined) yield value('vivarium_capacity_used_ratio', use.used / use.limit, { limit })
+    for (const [kind, use] of Object.entries({ heap: memory.heap, memory: memory.resident }))
+      if (use !== undefined) yield value('vivarium_capacity_used_ratio', use.used / use.limit, { kind })
     const port = this.#dependencies.port()
     if (port === undefined) return
     yield value('zk_connection_rejected', port.refused)
@@ -105,7 +105,7 @@ export class PeerReadings {
     if (backup === undefined) return
     yield value('vivarium_backup_age_seconds', backup.ageMs / 1000)
     yield value('vivarium_backup_size_bytes', backup.bytes)
-    yield value('vivarium_capacity_used_ratio', backup.usedShare, { limit: 'backup' })
+    yield value('vivarium_capacity_used_ratio', backup.usedShare, { kind: 'backup' })
   }
 
   *#leadership(): Generator<Reading> {

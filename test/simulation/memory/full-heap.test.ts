@@ -33,7 +33,7 @@ async function refusesGrowth(world: MemoryWorld): Promise<void> {
   const { ok, causes } = leader.opened!.health()
   expect([ok, leader.opened!.status.storageLow, ...causes.map(({ code }) => code)]).to.eql([true, true, 'memory-low'])
   const metrics = await leader.opened!.metrics({ format: 'prometheus' })
-  expect(metrics).to.include('vivarium_capacity_used_ratio{limit="heap"} 0.82')
+  expect(metrics).to.include('vivarium_capacity_used_ratio{kind="heap"} 0.82')
   await zk.set('/old', 'y'.repeat(1000))
   await zk.multi([op.delete('/old'), op.create('/moved', '')])
   await zk.delete('/moved')
