@@ -77,7 +77,7 @@ export class Admission {
     if (compared !== undefined) return { store: await compared, ...this.#state() }
     if (request.kind === 'query' && request.toStore !== undefined && store !== undefined)
       return { stored: await store.writes.answer(request.toStore), ...this.#state() }
-    if (request.kind === 'query' && request.probeStore && store !== undefined)
+    if (request.kind === 'query' && request.testStore && store !== undefined)
       return { hasStore: await store.outage.answer(), ...this.#state() }
     if (request.kind === 'query' && request.avoidLeading) store?.outage.avoidLeading()
     if (request.kind === 'query' && request.lockOf !== undefined && store !== undefined)

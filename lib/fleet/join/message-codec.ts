@@ -115,7 +115,7 @@ const requests: Record<JoinRequest['kind'], Fields> = {
     nonce: optional(nonce),
     lockOf: description.process,
     toStore: optional(when(isZxid)),
-    probeStore: optional(flag),
+    testStore: optional(flag),
     avoidLeading: optional(flag),
     storeLostMs: optional(whole(0, Number.MAX_SAFE_INTEGER)),
   },

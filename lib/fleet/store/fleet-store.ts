@@ -20,7 +20,7 @@ import type { ProcessState } from '../../store/store.js'
 import { type LayeredBackup, StoredBackups } from '../../store/stored-backups.js'
 import { NONCE_OBJECTS, Nonces } from './comparison/nonces.js'
 import { withLosses } from './losses.js'
-import { probeStore } from './outages/store-probe.js'
+import { testStore } from './outages/access-test.js'
 import { nodeOf } from './process-node.js'
 import {
   decodeRecord,
@@ -199,9 +199,9 @@ export class FleetStore {
     })
   }
 
-  /** See outages/store-probe.ts. Valid after the first read. */
-  probe(signal: AbortSignal): Promise<void> {
-    return probeStore(this.#adapter!, this.#options.clock, signal)
+  /** See outages/access-test.ts. Valid after the first read. */
+  testAccess(signal: AbortSignal): Promise<void> {
+    return testStore(this.#adapter!, this.#options.clock, signal)
   }
 
   /** Notes that a fleet moves here. It writes its record only once its leader has this store. */

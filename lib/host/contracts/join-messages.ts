@@ -72,7 +72,7 @@ export interface StoreQuery {
   /** A client of the sender waits until the store has this zxid. */
   readonly toStore?: Zxid
   /** The sender's store fails, and it asks the receiver to try its own. Release 0.5 ignores it too. */
-  readonly probeStore?: boolean
+  readonly testStore?: boolean
   /** The leader hands over to a voter that has the store, and the receiver has not. Release 0.5 ignores it too. */
   readonly avoidLeading?: boolean
 }
@@ -123,7 +123,7 @@ export interface MemberState extends MemberConfig {
   readonly store?: StoreAnswer | undefined
   /** The answer to `toStore`: what the store has by now. Absent in the same cases. */
   readonly stored?: Zxid | undefined
-  /** The answer to `probeStore`. Absent in the same cases. */
+  /** The answer to `testStore`. Absent in the same cases. */
   readonly hasStore?: boolean | undefined
   /** The answer to `lockOf`. */
   readonly lockLooksFree?: boolean | undefined

@@ -1,9 +1,9 @@
 /**
  * Finds out whether a member has lost the store while a voter has it. A leader then hands over, and a client that needs
  * the store moves to another member.
- * - Both sides run the same probe, so an outage for all causes no election, whichever requests it affects.
- * - The member's own probe must fail before and after each success of a voter. The end of an outage does not fit that.
- * - No probe runs while the member's work with the store succeeds.
+ * - Both sides run the same test, so an outage for all causes no election, whichever requests it affects.
+ * - The member's own test must fail before and after each success of a voter. The end of an outage does not fit that.
+ * - No test runs while the member's work with the store succeeds.
  */
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { Member } from '../../../model/members/ensemble-config.js'
@@ -16,10 +16,10 @@ import { type StoreContext, StoreTask } from '../store-task.js'
 
 /** A call that hangs causes no event, so the leader looks at this interval. */
 const CHECK_MS = 1000
-const PROBE_EVERY_MS = 2500
-/** The pause after a probe that leads to nothing more. */
+const TEST_EVERY_MS = 2500
+/** The pause after a test that leads to nothing more. */
 const REST_MS = 10_000
-/** A voter has this long for its whole probe. One call of the member's own probe fails only after a longer time. */
+/** A voter has this long for its whole test. One call of the member's own test fails only after a longer time. */
 const ANSWER_MS = 4000
 /** In so many rounds in a row, a voter must have had the store. */
 const ROUNDS_MIN = 2
@@ -28,7 +28,7 @@ const TELL_MS = 500
 const HANDOVER_EVERY_MS_MAX = 600_000
 
 /** `other`: the store answers, and has no record of this ensemble. */
-type ProbeResult = 'works' | 'fails' | 'other'
+type TestResult = 'works' | 'fails' | 'other'
 
 /** The tasks for which others depend on this member. */
 interface Work {
@@ -43,8 +43,8 @@ export class OutageCheck extends StoreTask {
   #able: readonly Member[] = []
   #rounds = 0
   #isAlone = false
-  #probeAt = 0
-  #probing: Promise<ProbeResult> | undefined
+  #testAt = 0
+  #testing: Promise<TestResult> | undefined
   #handovers = 0
   #handOverAt = 0
 
@@ -63,7 +63,7 @@ export class OutageCheck extends StoreTask {
   async answer(): Promise<boolean> {
     const { host, store } = this.context
     if (!host.core.status.serving || store.isInDoubt || host.departure?.own !== undefined) return false
-    return (await this.#probe()) === 'works'
+    return (await this.#test()) === 'works'
   }
 
   /** Keeps this member from winning the election that follows. A leader begins it. */
@@ -84,34 +84,34 @@ export class OutageCheck extends StoreTask {
     if (!canAsk || !this.#isFailing) {
       this.#forget()
       // Most failures end with their first retry.
-      this.#probeAt = began + 2 * CHECK_MS
+      this.#testAt = began + 2 * CHECK_MS
       return canAsk && this.#leads ? CHECK_MS : Number.POSITIVE_INFINITY
     }
-    if (began >= this.#probeAt) this.#probeAt = began + (await this.#compare(signal))
-    return Math.max(0, Math.min(CHECK_MS, this.#probeAt - options.clock.now()))
+    if (began >= this.#testAt) this.#testAt = began + (await this.#compare(signal))
+    return Math.max(0, Math.min(CHECK_MS, this.#testAt - options.clock.now()))
   }
 
   /** One round. Resolves with the ms from its start to the next one. */
   async #compare(signal: AbortSignal): Promise<number> {
-    if ((await this.#probe()) !== 'fails' || this.context.signal.aborted) {
+    if ((await this.#test()) !== 'fails' || this.context.signal.aborted) {
       this.#forget()
       return REST_MS
     }
     this.#isAlone = this.#rounds > 0
     if (this.#rounds >= ROUNDS_MIN && (await this.#handOver(signal))) {
       this.#forget()
-      return PROBE_EVERY_MS
+      return TEST_EVERY_MS
     }
     this.#able = await this.#thoseWithStore(this.#rounds > 0 ? this.#able : this.#voters, signal)
     if (this.#able.length > 0) this.#rounds += 1
     else this.#forget()
-    return this.#rounds > ROUNDS_MIN ? REST_MS : PROBE_EVERY_MS
+    return this.#rounds > ROUNDS_MIN ? REST_MS : TEST_EVERY_MS
   }
 
   async #thoseWithStore(voters: readonly Member[], signal: AbortSignal): Promise<Member[]> {
     const { host, options, sendRequest } = this.context
     const answers = await within(options.clock, ANSWER_MS, signal, limit =>
-      Promise.all(voters.map(({ address }) => sendRequest(address, { kind: 'query', probeStore: true }, limit))),
+      Promise.all(voters.map(({ address }) => sendRequest(address, { kind: 'query', testStore: true }, limit))),
     )
     const own = bootstrapIdOf(host.core.status.appliedList)
     return voters.filter(({ id }, index) => {
@@ -137,24 +137,24 @@ export class OutageCheck extends StoreTask {
     return true
   }
 
-  /** Members that ask at the same time share one probe. */
-  #probe(): Promise<ProbeResult> {
-    this.#probing ??= this.#tryStore().finally(() => {
-      this.#probing = undefined
+  /** Members that ask at the same time share one test. */
+  #test(): Promise<TestResult> {
+    this.#testing ??= this.#tryStore().finally(() => {
+      this.#testing = undefined
     })
-    return this.#probing
+    return this.#testing
   }
 
-  async #tryStore(): Promise<ProbeResult> {
+  async #tryStore(): Promise<TestResult> {
     const { host, store, signal } = this.context
     try {
       const { record } = await store.read(signal)
       if (record === undefined || relationOf(record.list, host.core.status.appliedList) !== 'own') return 'other'
-      await store.probe(signal)
+      await store.testAccess(signal)
       return 'works'
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error
-      host.logger.debug('a probe of the store has failed', { error })
+      host.logger.debug('a test of the store has failed', { error })
       return 'fails'
     }
   }

@@ -8,7 +8,7 @@ import type { ProgressStory } from './progress-story.js'
 import { limited, objects } from './store-faults.js'
 
 const CHECK = 'lib/fleet/store/outages/outage-check.ts'
-const PROBE = 'lib/fleet/store/outages/store-probe.ts'
+const TEST = 'lib/fleet/store/outages/access-test.ts'
 const KEEPS_LEADING = { file: CHECK, from: 'this.avoidLeading()', to: '' }
 const { refusing, down } = storeFaults
 
@@ -65,11 +65,11 @@ export const oneMemberStories: readonly ProgressStory[] = [
   handover(2, down, { mutants: [KEEPS_LEADING] }),
   handover(3, limited(refusing, { kind: 'write' }), {
     isLong: true,
-    mutants: [{ file: CHECK, from: 'await store.probe(signal)', to: '' }],
+    mutants: [{ file: CHECK, from: 'await store.testAccess(signal)', to: '' }],
   }),
   handover(2, limited(down, { kind: 'write', object: objects.index }), {
     isLong: true,
-    mutants: [{ file: PROBE, from: 'object !== undefined', to: 'false' }],
+    mutants: [{ file: TEST, from: 'object !== undefined', to: 'false' }],
   }),
   outageForAll(limited(refusing, { kind: 'write', object: objects.index }), {
     mutants: [{ file: CHECK, from: 'answer.hasStore && ', to: '' }],
@@ -104,12 +104,12 @@ export const oneMemberStories: readonly ProgressStory[] = [
       await fleet.pass(8000)
       fleet.heal()
       fleet.failStore(refusing, fleet.leader)
-      await fleet.until('A32', () => !fleet.store.written.some(({ name }) => name === 'backup-probe') && 'no probe')
+      await fleet.until('A32', () => !fleet.store.written.some(({ name }) => name === 'backup-test') && 'no test')
       await fleet.pass(4000)
       fleet.heal()
       await fleet.pass(6000)
       hasHadElections(0)
-      fleet.check('A32', fleet.store.objects.has('backup-probe') && 'the probe has left an object')
+      fleet.check('A32', fleet.store.objects.has('backup-test') && 'the test has left an object')
     },
   },
   {

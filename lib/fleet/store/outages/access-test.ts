@@ -6,18 +6,18 @@ import type { Clock } from '../../../platform/clock.js'
 import type { Store } from '../../../store/store.js'
 import { callStore } from '../../../store/store-call.js'
 
-/** It stands for the parts of a backup, and exists only during a probe. */
-const PART = 'backup-probe'
+/** It stands for the parts of a backup, and exists only during a test. */
+const PART = 'backup-test'
 const REWRITTEN = ['backup', 'record']
 
 /** Rejects with STORE_FAILED or ABORTED. A write that loses its compare-and-set has reached the store too. */
-export async function probeStore(store: Store, clock: Pick<Clock, 'schedule'>, signal: AbortSignal): Promise<void> {
+export async function testStore(store: Store, clock: Pick<Clock, 'schedule'>, signal: AbortSignal): Promise<void> {
   const limits = { clock, signal }
   const read = (name: string) => callStore(`read "${name}"`, limits, inner => store.read(name, inner))
   const write = (name: string, data: Uint8Array, version: string | undefined) =>
     callStore(`write "${name}"`, limits, inner => store.write(name, data, version, inner))
   await write(PART, Uint8Array.of(0), (await read(PART))?.version)
-  // A leader can do without deletes. If this one fails, the next probe reuses the object.
+  // A leader can do without deletes. If this one fails, the next test reuses the object.
   callStore(`delete "${PART}"`, limits, inner => store.delete(PART, inner)).catch(() => undefined)
   for (const name of REWRITTEN) {
     const object = await read(name)
