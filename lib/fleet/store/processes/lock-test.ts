@@ -89,7 +89,7 @@ export class TestBeforeRestore {
     return undefined
   }
 
-  /** A peer that opens refuses queries without its name. So does one of another fleet, which must not stop a restore. */
+  /** A peer that opens refuses queries without its name. So does one of another fleet, so the wait has a limit. */
   #mayBeOpening(answer: JoinResponse, process: string, now: number): boolean {
     if (answer.kind !== 'refused' || !answer.isReached) return false
     if (!this.#refusedSince.has(process)) this.#refusedSince.set(process, now)
@@ -173,4 +173,5 @@ export class LockTest extends StoreTask {
 
 const UNSHARED =
   'the file lock of a running instance looked free, so locks do not prove a crash in this fleet. ' +
-  'The leases of a crashed instance last for its session timeout, and a crash of all voters needs a token or storeLeaseMs'
+  'The leases of a crashed instance last for its session timeout, ' +
+  'and a crash of all voters needs a token or storeLeaseMs'
