@@ -158,7 +158,7 @@ export class BackupObjects {
     }
   }
 
-  /** Deletes the garbage and an unfinished upload, or rejects. It writes the index, so that gets the current secrets. */
+  /** Deletes the garbage and an unfinished upload, or rejects. The index gets the current secrets. */
   async collectGarbage(signal: AbortSignal): Promise<void> {
     await this.#queued(() => this.#endUnfinished(signal))
     await this.deleteGarbage(signal)

@@ -58,7 +58,7 @@ export class PartReader {
     throw index && isListed(index, upload.id) ? damaged(upload, `"${name}" is missing`) : new ReplacedError()
   }
 
-  /** Adds the parts that `fetched` lacks, but no damaged one. Resolves with the uploads that were replaced meanwhile. */
+  /** Adds the parts that `fetched` lacks, but no damaged one. Resolves with the replaced uploads. */
   async fetch(uploads: readonly Upload[], fetched: Map<string, Uint8Array>, signal: AbortSignal): Promise<Set<Upload>> {
     const replaced = new Set<Upload>()
     // A leader replaces its last changes soonest.

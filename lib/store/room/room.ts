@@ -1,5 +1,5 @@
 /**
- * Frees room after a full store has refused a write: garbage first, then one copy at a time, and the former backup last.
+ * Frees room after a refused write: garbage first, then one copy at a time, and the former backup last.
  * - It deletes no part of the latest backup.
  * - Changes never take the room of the former backup. Only a new base can replace them, and that needs this room.
  */

@@ -86,7 +86,7 @@ describe('backups in a store that is full or busy', () => {
     expect([await kept(), shared.names().length]).to.eql(['latest 6, former 5, hourly 3, hourly 2, daily 1', 7])
   })
 
-  it('gives up garbage, then one copy at a time, and the former backup only for a base', async () => {
+  it('A42: gives up garbage, then one copy at a time, and the former backup only for a base', async () => {
     limit(7)
     for (const [at, copies] of [', hourly 3, hourly 2, daily 1', ', hourly 3, hourly 2', ', hourly 3', ''].entries()) {
       await add(6 + at, 7 + at)

@@ -101,6 +101,18 @@ export const fullStoreStories: readonly ProgressStory[] = [
     },
   },
   {
+    name: `${ROW}: uploaded changes move into the index if a larger base needs their room`,
+    mutants: [{ file: UPLOADER, from: 'count < 2', to: 'true' }],
+    async play(fleet) {
+      fleet.failStore(quota(fleet.store, 6))
+      await beginSmall(fleet, 1)
+      for (const bytes of [12_000, 14_000]) await put(fleet, '/data', bytes)
+      await put(fleet, '/more', 3000)
+      await fleet.stop(fleet.wanted)
+      fleet.check(ROW, !partsOf(fleet).some(name => name.endsWith('-1')) && 'the store has no base of two parts')
+    },
+  },
+  {
     name: `${ROW}: a store that takes no new object still gets the last writes`,
     mutants: [{ file: UPLOADER, from: 'changes.compressed.length <= fallbackBytesMax', to: 'false' }],
     async play(fleet) {

@@ -124,6 +124,22 @@ export const restorableStories: readonly ProgressStory[] = [
     },
   },
   {
+    name: `${ROW}: an instance that stops after another has won the restore leaves that ensemble alone`,
+    mutants: [{ file: RESTORATION, from: 'this.#begun.get(bootstrapIdOf(record.list))?.kept', to: 'ZERO' }],
+    async play(fleet) {
+      await beginSmall(fleet, 1)
+      await fleet.stop(fleet.wanted)
+      const [loser] = fleet.add(1)
+      const slow = nextRecordWrite(loser!.machine, { effectMs: 3000, answerMs: 3000 })
+      fleet.failStore(slow)
+      await fleet.until(ROW, () => !slow.hasStruck && 'no record is written')
+      await serves(fleet)
+      await loser!.stop()
+      await fleet.pass(3000)
+      fleet.areUndisturbed(ROW)
+    },
+  },
+  {
     name: `${ROW}: a token restores the only intact copy, and is not needed again after SIGTERM`,
     mutants: [
       { file: 'lib/store/stored-backups.ts', from: 'older.map(entry', to: 'older.slice(0, 1).map(entry' },
