@@ -51,7 +51,7 @@ spec:
             - { name: client, containerPort: 2181 }
             - { name: http, containerPort: 8080 }
           resources:
-            requests: { cpu: 250m, memory: 256Mi } # no limit of CPU: a throttled leader is replaced
+            requests: { cpu: 250m, memory: 384Mi } # no limit of CPU: a throttled leader is replaced
           readinessProbe:
             httpGet: { path: /readyz, port: http } # with stayReadyWithoutQuorum
             periodSeconds: 2

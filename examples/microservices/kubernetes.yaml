@@ -151,7 +151,7 @@ spec:
             - { name: HOST, value: 0.0.0.0 }
           ports: [{ name: http, containerPort: 8080 }]
           resources:
-            requests: { cpu: 250m, memory: 128Mi }
+            requests: { cpu: 250m, memory: 192Mi }
           readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 2 }
           livenessProbe: { httpGet: { path: /livez, port: http }, timeoutSeconds: 5, failureThreshold: 6 }
           volumeMounts: [{ name: secret, mountPath: /etc/shop, readOnly: true }]

@@ -18,7 +18,7 @@ export function isShortage(error: unknown): boolean {
   return false
 }
 
-/** Throws an error with the code EMFILE or ENFILE, unless some descriptors are free. @param purpose such as `load rxjs` */
+/** Throws EMFILE or ENFILE, unless some descriptors are free. @param purpose such as `load rxjs` */
 export function requireDescriptors(purpose: string): void {
   // An import of node:fs would load Node's streams with this package.
   const fs = process.getBuiltinModule?.('node:fs')

@@ -1,6 +1,6 @@
 /**
  * Loads code at its first use, so that a shortage of file descriptors fails only that use (descriptors.ts).
- * The build routes each `import()` and each `requirePackage` of the package through this file (`.ci/bundle.mjs`).
+ * The build routes each `import()` and each `requirePackage` of the package through this file.
  */
 import { isShortage, requireDescriptors } from './descriptors.js'
 import { requireInstalled } from './installed-package.js'
@@ -17,8 +17,8 @@ export function requireLate<T>(name: string, load: () => T): T {
 
 /**
  * @param path such as `lib/compose.js`
- * @param hasCopy its CommonJS copy can stand in, if the descriptors run out during the import. Node.js does not remember
- * a failed `require`.
+ * @param hasCopy its CommonJS copy can stand in, if the descriptors run out during the import.
+ * Node.js does not remember a failed `require`.
  */
 export async function importLate<T>(path: string, load: () => Promise<T>, hasCopy: boolean): Promise<T> {
   if (!loaded.has(path)) requireDescriptors(`load ${path} of vivarium`)

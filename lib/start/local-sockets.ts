@@ -104,7 +104,7 @@ export class LocalSockets {
   }
 }
 
-/** The service works without its socket, so only a shortage is tried again. Returns a function that stops listening. */
+/** The service works without its socket, so only a shortage is tried again. Returns the clean-up. */
 function listenAt(path: string, accept: (socket: Socket) => void): () => void {
   const server = createServer(socket => accept(socket.unref())).unref()
   const listen = (): void => void attempt(() => server.listen({ path, exclusive: true }))
