@@ -1,4 +1,4 @@
-/** What happens to the manifest of the manual. After each fault the fleet must go on, with a lost node still off. */
+/** What happens to the manifest of the manual. The fleet must go on after each fault, also without a node (P17). */
 import { deepEqual, doesNotMatch, equal, match } from 'node:assert/strict'
 import { setTimeout as pause } from 'node:timers/promises'
 import { eventually } from '../../../support/until.js'
