@@ -11,7 +11,7 @@ const REST_MS = 15_000
 const LOAD = { steps: 1500, stepMs: 100 }
 
 export const resident: FreshQuestion = {
-  name: 'resident',
+  name: 'rss',
   title: 'How much resident memory does an instance need, at rest and under a steady load?',
   askFresh: options =>
     withServices(['in-memory', 'on-disks', 'etcd', 'Redis'], options, async (services, serverPids) => {
@@ -29,7 +29,7 @@ export const resident: FreshQuestion = {
             { ...common, id: `${id}-all`, what: `of three instances and the servers, ${when}`, rounds: [all] },
           )
         }
-        options.progress(`resident · ${who}`)
+        options.progress(`rss · ${who}`)
         read('resident-rest', 'at rest', 'now')
         await steadyLoad(service, LOAD)
         read('resident-peak', 'peak under load', 'peak')
