@@ -74,7 +74,7 @@ export function haveVotes(cluster: Cluster, count: number): Promise<void> {
   const check = async () => {
     const voters = await votersOf(cluster)
     equal(voters.length, count, `${voters.length} pods vote, not ${count}`)
-    deepEqual(nodesOf(voters), nodesOf(cluster.pods), 'a node has no voter')
+    deepEqual(nodesOf(voters), nodesOf(cluster.pods), 'P17: a node has no voter')
   }
   return eventually(check, LIMIT_MS, 500)
 }
