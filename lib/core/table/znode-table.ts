@@ -5,7 +5,7 @@
  * - The cache is write-back: a change replaces the object, and the record is stale until the object is evicted.
  * - So two look-ups of an unchanged znode return equal objects, but not always the same one.
  */
-import { CONTAINER_SENTINEL, type StoredZnode } from '../../model/tree/znode.js'
+import type { StoredZnode } from '../../model/tree/znode.js'
 import type { ZnodeSource } from '../../model/tree/znode-data.js'
 import { NO_ROW, type Row } from './column.js'
 import { FrozenZnodes } from './frozen-znodes.js'
@@ -28,8 +28,6 @@ export class ZnodeTable {
   /** Those in use and the free ones. */
   #rows = 0
   #lastBeside: Beside | undefined
-  /** The parents of locks alternate with their contenders, and would otherwise share nothing. */
-  #lastOfContainer: Beside | undefined
   readonly #freeRows: Row[] = []
   #recent = new Map<string, Recent>()
 
@@ -136,10 +134,8 @@ export class ZnodeTable {
 
   #pack(row: Row, path: string, pathBytes: number, znode: StoredZnode): void {
     pack(this.#slabs.slabOf(row), this.#slabs.startOf(row), path, pathBytes, znode)
-    const isContainer = znode.owner === CONTAINER_SENTINEL
-    const beside = besideOf(znode, isContainer ? this.#lastOfContainer : this.#lastBeside)
-    if (isContainer) this.#lastOfContainer = beside
-    else this.#lastBeside = beside
+    const beside = besideOf(znode, this.#lastBeside)
+    this.#lastBeside = beside
     this.#slabs.setValue(row, beside)
   }
 }
