@@ -99,6 +99,11 @@ export class BackupObjects {
     })
   }
 
+  /** See `HedgedStore.failedBytes`. */
+  get failedBytes(): number {
+    return this.#hedged.failedBytes
+  }
+
   /** The index that was last read or written. */
   get last(): Index | undefined {
     return this.#last?.index

@@ -7,7 +7,7 @@ import { hasCode } from '../model/errors.js'
 import type { Clock } from '../platform/clock.js'
 import { pause, within } from '../platform/waits.js'
 import type { DecryptedObject, EncryptedStore } from './encrypted-store.js'
-import { statusOf } from './room/lack-of-room.js'
+import { isLackOfRoom, statusOf } from './room/lack-of-room.js'
 
 /** It outlasts a usual Retry-After. */
 const TIMEOUT_MS = 30_000
@@ -21,6 +21,8 @@ const MS_PER_BYTE_MIN = 1 / 512
 const PAUSES_MS = [0, 100, 400, 1000]
 
 export class HedgedStore {
+  /** The size of the last write that has failed, until one of that size succeeds. A full store does not count. */
+  failedBytes = 0
   readonly #store: EncryptedStore
   readonly #clock: Pick<Clock, 'now' | 'schedule'>
   #msPerByte = 0
@@ -48,7 +50,11 @@ export class HedgedStore {
     const version = await this.#hedge(data.length, signal, inner => {
       sent += 1
       return this.#store.write(name, data, expected, inner, format)
+    }).catch(error => {
+      if (!signal.aborted && !isLackOfRoom(error)) this.failedBytes = data.length
+      throw error
     })
+    if (data.length >= this.failedBytes) this.failedBytes = 0
     if (version !== undefined || sent === 1) return version
     // Another of these requests may have come first.
     const found = await this.read(name, data.length, signal)

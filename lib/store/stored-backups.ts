@@ -154,6 +154,11 @@ export class StoredBackups {
     return latestIn(await this.#objects.upload({ ...job, purpose: 'base' }, signal))
   }
 
+  /** See `HedgedStore.failedBytes`. */
+  get failedBytes(): number {
+    return this.#objects.failedBytes
+  }
+
   /** Uploads changes. Resolves with undefined if the latest backup is later, or lacks the upload that they follow. */
   async addChanges(changes: Changes, signal: AbortSignal): Promise<LayeredBackup | undefined> {
     const isObsolete = (index: Index) => followedBy(changes, index) === undefined

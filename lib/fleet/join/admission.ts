@@ -78,7 +78,7 @@ export class Admission {
     if (request.kind === 'query' && request.toStore !== undefined && store !== undefined)
       return { stored: await store.writes.answer(request.toStore), ...this.#state() }
     if (request.kind === 'query' && request.testStore && store !== undefined)
-      return { hasStore: await store.outage.answer(), ...this.#state() }
+      return { hasStore: await store.outage.answer(request.testBytes ?? 0), ...this.#state() }
     if (request.kind === 'query' && request.avoidLeading) store?.outage.avoidLeading()
     if (request.kind === 'query' && request.lockOf !== undefined && store !== undefined)
       return { lockLooksFree: await store.looksEnded(request.lockOf), ...this.#state() }

@@ -116,6 +116,7 @@ const requests: Record<JoinRequest['kind'], Fields> = {
     lockOf: description.process,
     toStore: optional(when(isZxid)),
     testStore: optional(flag),
+    testBytes: optional(whole(0, Number.MAX_SAFE_INTEGER)),
     avoidLeading: optional(flag),
     storeLostMs: optional(whole(0, Number.MAX_SAFE_INTEGER)),
   },

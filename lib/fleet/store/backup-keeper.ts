@@ -150,7 +150,8 @@ export class BackupKeeper extends StoreTask {
     // Each round reads the index, so a backup that is deleted or damaged is made again.
     await uploader.readIndex(signal)
     await this.#upkeep!.look(this.#waiting.size > 0, signal)
-    const isDue = uploader.isBehind || this.#blocksOldMember(uploader)
+    const replacesPart = this.#upkeep!.needsBase && began >= this.#baseAt
+    const isDue = uploader.isBehind || this.#blocksOldMember(uploader) || replacesPart
     if (isDue && !(await this.#upload(uploader, signal))) return Math.max(0, this.#baseAt - clock.now())
     this.#stored(began)
     this.#record.backedUp()
@@ -264,7 +265,7 @@ export class BackupKeeper extends StoreTask {
     if (changedBytes !== undefined) {
       this.#changesAt = began + pacedMs(changedBytes)
       this.#stored(began)
-      if (!allowsBase || !(uploader.isBaseDue || this.#baseError)) return true
+      if (!allowsBase || !(uploader.isBaseDue || this.#baseError || this.#upkeep!.needsBase)) return true
     }
     try {
       if (allowsBase) {

@@ -200,8 +200,8 @@ export class FleetStore {
   }
 
   /** See outages/access-test.ts. Valid after the first read. */
-  testAccess(signal: AbortSignal): Promise<void> {
-    return testStore(this.#adapter!, this.#options.clock, signal)
+  testAccess(bytes: number, signal: AbortSignal): Promise<void> {
+    return testStore(this.#adapter!, this.#options.clock, bytes, signal)
   }
 
   /** Notes that a fleet moves here. It writes its record only once its leader has this store. */

@@ -73,6 +73,8 @@ export interface StoreQuery {
   readonly toStore?: Zxid
   /** The sender's store fails, and it asks the receiver to try its own. Release 0.5 ignores it too. */
   readonly testStore?: boolean
+  /** The size of the object for that test: that of the sender's failed write. */
+  readonly testBytes?: number
   /** The leader hands over to a voter that has the store, and the receiver has not. Release 0.5 ignores it too. */
   readonly avoidLeading?: boolean
 }

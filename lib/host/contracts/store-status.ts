@@ -53,7 +53,7 @@ export interface StoreStatus {
     answer(wanted: Zxid): Promise<Zxid>
   }
   /** See outages/outage-check.ts. */
-  readonly outage: { answer(): Promise<boolean>; avoidLeading(): void }
+  readonly outage: { answer(bytes: number): Promise<boolean>; avoidLeading(): void }
   /** For the metrics. Only the leader knows of the backup. */
   readings(): { readonly backup: BackupReadings | undefined; readonly calls: CallCounts | undefined }
   /** False while the leader cannot write the record. */

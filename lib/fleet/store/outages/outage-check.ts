@@ -60,10 +60,10 @@ export class OutageCheck extends StoreTask {
   }
 
   /** The answer to a member that has lost the store: whether this one could do its work. */
-  async answer(): Promise<boolean> {
+  async answer(bytes: number): Promise<boolean> {
     const { host, store } = this.context
     if (!host.core.status.serving || store.isInDoubt || host.departure?.own !== undefined) return false
-    return (await this.#test()) === 'works'
+    return (await this.#test(bytes)) === 'works'
   }
 
   /** Keeps this member from winning the election that follows. A leader begins it. */
@@ -93,7 +93,8 @@ export class OutageCheck extends StoreTask {
 
   /** One round. Resolves with the ms from its start to the next one. */
   async #compare(signal: AbortSignal): Promise<number> {
-    if ((await this.#test()) !== 'fails' || this.context.signal.aborted) {
+    const bytes = this.context.store.backups.failedBytes
+    if ((await this.#test(bytes)) !== 'fails' || this.context.signal.aborted) {
       this.#forget()
       return REST_MS
     }
@@ -102,16 +103,18 @@ export class OutageCheck extends StoreTask {
       this.#forget()
       return TEST_EVERY_MS
     }
-    this.#able = await this.#thoseWithStore(this.#rounds > 0 ? this.#able : this.#voters, signal)
+    this.#able = await this.#thoseWithStore(this.#rounds > 0 ? this.#able : this.#voters, bytes, signal)
     if (this.#able.length > 0) this.#rounds += 1
     else this.#forget()
     return this.#rounds > ROUNDS_MIN ? REST_MS : TEST_EVERY_MS
   }
 
-  async #thoseWithStore(voters: readonly Member[], signal: AbortSignal): Promise<Member[]> {
+  async #thoseWithStore(voters: readonly Member[], testBytes: number, signal: AbortSignal): Promise<Member[]> {
     const { host, options, sendRequest } = this.context
     const answers = await within(options.clock, ANSWER_MS, signal, limit =>
-      Promise.all(voters.map(({ address }) => sendRequest(address, { kind: 'query', testStore: true }, limit))),
+      Promise.all(
+        voters.map(({ address }) => sendRequest(address, { kind: 'query', testStore: true, testBytes }, limit)),
+      ),
     )
     const own = bootstrapIdOf(host.core.status.appliedList)
     return voters.filter(({ id }, index) => {
@@ -138,19 +141,19 @@ export class OutageCheck extends StoreTask {
   }
 
   /** Members that ask at the same time share one test. */
-  #test(): Promise<TestResult> {
-    this.#testing ??= this.#tryStore().finally(() => {
+  #test(bytes: number): Promise<TestResult> {
+    this.#testing ??= this.#tryStore(bytes).finally(() => {
       this.#testing = undefined
     })
     return this.#testing
   }
 
-  async #tryStore(): Promise<TestResult> {
+  async #tryStore(bytes: number): Promise<TestResult> {
     const { host, store, signal } = this.context
     try {
       const { record } = await store.read(signal)
       if (record === undefined || relationOf(record.list, host.core.status.appliedList) !== 'own') return 'other'
-      await store.testAccess(signal)
+      await store.testAccess(bytes, signal)
       return 'works'
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error

@@ -21,6 +21,8 @@ const LOOK_BYTES_PER_MS = 64
 const LAST_LOOK_BYTES = 4 * 1024 * 1024
 /** An upload waits this long for the look before it. */
 const WAIT_MS = 1000
+/** After this many failed checks in a row, the leader assumes that a restore could not read the parts either. */
+const FAILED_CHECKS_MAX = 2
 const RETRY_MS = 1000
 const RETRY_MS_MAX = 60_000
 
@@ -52,6 +54,8 @@ export class Upkeep {
   #lookedAt = Number.NEGATIVE_INFINITY
   /** The zxid of the backup that the last look has found complete. */
   #complete = ZERO
+  /** A base has gone out since the checks began to fail. If they still fail, a further one would not help. */
+  #hasReplaced = false
 
   constructor(context: StoreContext, uploader: Uploader, keeper: Keeper) {
     this.#context = context
@@ -64,9 +68,20 @@ export class Upkeep {
     return Object.values(this.#jobs).find(({ failure }) => failure)?.failure?.cause
   }
 
+  /** The store answers for the index, but not for a part. Changes go on until a new base has replaced that part. */
+  get needsBase(): boolean {
+    return this.#failedChecks >= FAILED_CHECKS_MAX && !this.#hasReplaced
+  }
+
+  get #failedChecks(): number {
+    return Math.max(this.#jobs.look.failure?.count ?? 0, this.#jobs.verify.failure?.count ?? 0)
+  }
+
   /** A base whose upload began at this time needs no check for a while. */
   uploadedBase(at: number): void {
-    this.#verifyAt = at + VERIFY_EVERY_MS
+    // Only a check that succeeds ends the warning of one that has failed.
+    if (this.#jobs.verify.failure === undefined) this.#verifyAt = at + VERIFY_EVERY_MS
+    this.#hasReplaced = this.#failedChecks > 0
   }
 
   /** Looks for missing parts if that is due: while changes go out, and once after the last of them. */
@@ -126,6 +141,7 @@ export class Upkeep {
     const succeeded = (): void => {
       if (job.failure === undefined) return
       job.failure = undefined
+      this.#hasReplaced &&= this.#failedChecks > 0
       host.publish()
     }
     job.running = work()

@@ -33,7 +33,7 @@ describe('the JSON of joining keeps the names of earlier releases', () => {
     [decodeJoinRequest, { kind: 'survey', ...named }, { kind: 'query', ...named }],
     [decodeJoinRequest, { kind: 'survey', ...sender, toStore: zxid }, { kind: 'query', ...sender, toStore: zxid }],
     [decodeJoinResponse, { ...member, stored: zxid }, { ...member, stored: zxid }],
-    ...[{ testStore: true }, { avoidLeading: true }].map(
+    ...[{ testStore: true, testBytes: 9 }, { avoidLeading: true }].map(
       ask => [decodeJoinRequest, { kind: 'survey', ...sender, ...ask }, { kind: 'query', ...sender, ...ask }] as const,
     ),
     [decodeJoinResponse, { ...member, hasStore: true }, { ...member, hasStore: true }],

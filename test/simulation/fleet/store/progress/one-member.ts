@@ -65,7 +65,7 @@ export const oneMemberStories: readonly ProgressStory[] = [
   handover(2, down, { mutants: [KEEPS_LEADING] }),
   handover(3, limited(refusing, { kind: 'write' }), {
     isLong: true,
-    mutants: [{ file: CHECK, from: 'await store.testAccess(signal)', to: '' }],
+    mutants: [{ file: CHECK, from: 'await store.testAccess(bytes, signal)', to: '' }],
   }),
   handover(2, limited(down, { kind: 'write', object: objects.index }), {
     isLong: true,

@@ -1,8 +1,9 @@
 /** What is confirmed can be restored, a loss is logged, and a token is needed only where it works. */
+import { noise } from '../../../../unit/store/stores.js'
 import { makesProgress } from '../checkers/progress.js'
 import type { Instance } from '../instance.js'
 import type { StoredFleet } from '../stored-fleet.js'
-import { isRecordWrite, nextRecordWrite } from '../virtual-store.js'
+import { isRecordWrite, nextRecordWrite, storeFaults } from '../virtual-store.js'
 import { beginSmall, partsOf, put, restarts } from './full-store.js'
 import type { ProgressStory } from './progress-story.js'
 
@@ -58,6 +59,60 @@ export const restorableStories: readonly ProgressStory[] = [
       await restarts(fleet, ROW)
     },
   })),
+  {
+    name: `${ROW}: the leader replaces a part whose reads fail, and only once if those of all parts do`,
+    mutants: [
+      { file: UPKEEP, from: 'FAILED_CHECKS_MAX = 2', to: 'FAILED_CHECKS_MAX = 99' },
+      { file: UPKEEP, from: '&& !this.#hasReplaced', to: '' },
+    ],
+    async play(fleet) {
+      const failReads = (names: () => readonly string[]) =>
+        fleet.failStore((call, usual) =>
+          call.kind === 'read' && names().includes(call.name) ? storeFaults.refusing(call, usual) : undefined,
+        )
+      await beginSmall(fleet, 1)
+      await put(fleet, '/data', 40_000)
+      failReads(() => partsOf(fleet))
+      await put(fleet, '/first', 100)
+      await fleet.pass(30_000)
+      const parts = partsOf(fleet)
+      await fleet.pass(20_000)
+      fleet.check(ROW, partsOf(fleet).some(name => !parts.includes(name)) && 'the leader uploads base after base')
+      fleet.heal()
+      await fleet.pass(70_000)
+      failReads(() => parts)
+      await put(fleet, '/second', 100)
+      await fleet.pass(30_000)
+      fleet.leader.kill()
+      await restarts(fleet, ROW)
+    },
+  },
+  {
+    name: `${ROW}: a leader hands over if the store fails only its large writes`,
+    mutants: [{ file: 'lib/store/hedged-store.ts', from: 'this.failedBytes = data.length', to: ';' }],
+    async play(fleet) {
+      const limited = new Set<Instance['machine']>()
+      const adapter = fleet.store.adapter.bind(fleet.store)
+      fleet.store.adapter = (machine, ...more) => {
+        const store = adapter(machine, ...more)
+        const write: typeof store.write = (name, data, ...rest) =>
+          limited.has(machine) && data.length > 8000
+            ? Promise.reject(new Error('reset'))
+            : store.write(name, data, ...rest)
+        return { ...store, write }
+      }
+      await beginSmall(fleet, 3)
+      const instances = fleet.wanted
+      const { leader } = fleet
+      for (const { machine } of instances) limited.add(machine)
+      await leader.zk!.create('/large', noise(40_000).toString('hex'))
+      await fleet.never(ROW, () => !leader.leads && 'a limit for all causes an election', 20_000)
+      for (const { machine } of fleet.followers) limited.delete(machine)
+      await fleet.until(ROW, () => leader.leads && 'the leader does not hand over', 20_000)
+      await makesProgress(fleet, ROW, { instances: instances.filter(each => each !== leader), isDurable: true })
+      limited.clear()
+    },
+  },
   {
     name: `${ROW}: the last voter replaces a deleted base of a tree that has not changed`,
     mutants: [{ file: KEEPER, from: 'await this.#upkeep!.lastLook(signal)', to: '' }],
