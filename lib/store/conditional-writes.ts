@@ -3,6 +3,7 @@
  * win. Any number of processes may check at once: the object `check` is never deleted, and its data never repeat.
  * - After a failed call, the next check goes on at that step. From the first step, it would meet a rate limit again.
  * - If many processes use up the rate limit of `check`, each moves to a random object `check-N`.
+ * - After other failures it alternates with `check-0`, so one broken object stops no start.
  */
 import { randomBytes, randomInt } from 'node:crypto'
 import { hasCode, reasonIn, ZooKeeperError } from '../model/errors.js'
@@ -14,6 +15,7 @@ import { HttpError } from './throttle.js'
 
 const SHARED = 'check'
 const SPARE_OBJECTS = 32
+const FAILURES_MAX = 3
 const NOT_IMPLEMENTED = 501
 
 interface CheckOptions extends CallLimits {
@@ -25,6 +27,7 @@ interface Progress {
   /** Its first version that this process has seen. */
   old?: string | undefined
   step: number
+  failures?: number
 }
 
 const interrupted = new WeakMap<Store, Progress>()
@@ -47,10 +50,19 @@ export async function checkConditionalWrites(store: Store, limits: CheckOptions)
       if (isResumed) return checkConditionalWrites(store, limits)
       throw error
     }
-    const moves = progress.object === SHARED && cause instanceof HttpError && [429, 503].includes(cause.status)
-    interrupted.set(store, moves ? { object: `${SHARED}-${randomInt(SPARE_OBJECTS)}`, step: 0 } : progress)
+    interrupted.set(store, afterFailure(progress, error as Error))
     throw error
   }
+}
+
+function afterFailure(progress: Progress, error: Error): Progress {
+  const isShared = progress.object === SHARED
+  if (error.cause instanceof HttpError && [429, 503].includes(error.cause.status))
+    return isShared ? { object: `${SHARED}-${randomInt(SPARE_OBJECTS)}`, step: 0 } : progress
+  const failures = (progress.failures ?? 0) + 1
+  // A spare object would take room from the backups.
+  if (failures < FAILURES_MAX || (isShared && isLackOfRoom(error))) return { ...progress, failures }
+  return { object: isShared ? `${SHARED}-0` : SHARED, step: 0 }
 }
 
 async function runSteps(store: Store, limits: CheckOptions, progress: Progress): Promise<void> {
@@ -84,7 +96,10 @@ async function runSteps(store: Store, limits: CheckOptions, progress: Progress):
         if (!isLackOfRoom(error)) throw error
       }),
   ]
-  for (; progress.step < steps.length; progress.step++) await steps[progress.step]!()
+  for (; progress.step < steps.length; progress.step++) {
+    await steps[progress.step]!()
+    progress.failures = 0
+  }
 }
 
 function unfit(why: string): ZooKeeperError {
