@@ -4,15 +4,20 @@
  */
 import { readdir, readFile } from 'node:fs/promises'
 import { freemem, homedir, hostname, release, totalmem, type, userInfo } from 'node:os'
+import { isShortage } from './descriptors.js'
+
+/** The limit as it was last read. Reading it needs a free descriptor. */
+let knownMax: number | undefined
 
 /** The number of open file descriptors, and its limit. Read from /proc, so undefined outside Linux. */
 export async function openDescriptors(): Promise<{ readonly open: number; readonly max: number } | undefined> {
   try {
     const [open, limits] = await Promise.all([readdir('/proc/self/fd'), readFile('/proc/self/limits', 'utf8')])
     const max = /^Max open files +(\d+)/m.exec(limits)?.[1]
-    return max === undefined ? undefined : { open: open.length, max: Number(max) }
-  } catch {
-    return undefined
+    knownMax = max === undefined ? undefined : Number(max)
+    return knownMax === undefined ? undefined : { open: open.length, max: knownMax }
+  } catch (error) {
+    return knownMax !== undefined && isShortage(error) ? { open: knownMax, max: knownMax } : undefined
   }
 }
 

@@ -13,7 +13,10 @@ const MIB = 1024 * 1024
 const TEN_YEARS_MS = 10 * 365 * 86_400_000
 
 export const retentionNumbers = {
-  /** Bytes of log kept from before the checkpoint. `start()` without a disk keeps from 8 MiB. @default 64 MiB */
+  /**
+   * Bytes of log kept from before the checkpoint. Under `start()` without a disk, the default follows the size of the
+   * tree, from 8 MiB. @default 64 MiB
+   */
   logBytesKept: { min: 0, max: 1024 * 1024 * MIB, byDefault: 64 * MIB },
   /** Entries of log kept from before the checkpoint. @default all that the bytes allow */
   logEntriesKept: { min: 0, max: 1_000_000_000, byDefault: 1_000_000_000 },

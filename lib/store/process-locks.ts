@@ -1,4 +1,5 @@
 /** Lets file locks answer a store's questions about processes. The locks may belong to another thread. */
+import { isShortage } from '../platform/descriptors.js'
 import type { Logger } from '../platform/logger.js'
 import type { ProcessState, Store } from './store.js'
 
@@ -36,8 +37,10 @@ export function withLocks(store: Store, locks: ProcessLocks, own: OwnLock, logge
       await own.hold()
       hasFailed = false
     } catch (error) {
-      if (!hasFailed) logger.warn('this process has lost its lock file, so its end cannot be proven', { error })
-      hasFailed = true
+      // Without a free descriptor the check fails, and the lock stays.
+      if (!hasFailed && !isShortage(error))
+        logger.warn('this process has lost its lock file, so its end cannot be proven', { error })
+      hasFailed ||= !isShortage(error)
     }
     isChecking = false
   }

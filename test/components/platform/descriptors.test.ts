@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
+import { builtFile } from '../../support/built.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
 const PROGRAM = fileURLToPath(new URL('descriptors.mjs', import.meta.url))
@@ -14,6 +15,19 @@ describe('a shortage of file descriptors', function () {
     console.log('skipped: Windows has no ulimit')
     this.skip()
   })
+
+  if (process.platform === 'linux')
+    it('shows in the metrics as all descriptors in use', async () => {
+      const program = `
+        import { openSync } from 'node:fs'
+        import { openDescriptors } from ${JSON.stringify(builtFile('modules/lib/platform/process-facts.js'))}
+        const { stdout } = process
+        await openDescriptors()
+        try { for (;;) openSync('/dev/null') } catch {}
+        stdout.write(JSON.stringify(await openDescriptors()))`
+      const command = ['-c', 'ulimit -n 64 && exec "$@"', '-', process.execPath, '--input-type=module', '-e', program]
+      expect(JSON.parse((await promisify(execFile)('sh', command)).stdout)).to.deep.equal({ open: 64, max: 64 })
+    })
 
   for (const when of ['before', 'during'])
     it(`that begins ${when} the first use of each part fails no later use`, async () => {
