@@ -146,8 +146,10 @@ class Comparison {
     const opposite = { ...pair, maker: maker === 'package' ? 'program' : 'package' } as const
     const needs = ({ parameters }: ts.Signature) =>
       parameters.filter(({ valueDeclaration: each }) => each && ts.isParameter(each) && !each.questionToken).length
+    // The bundler of the declarations renames some types, such as Client to Client$1.
+    const textOf = (signature: ts.Signature) => checker.signatureToString(signature).replaceAll(/\$\d+/g, '')
     for (const [index, was] of were!.entries()) {
-      const same = are!.find(each => checker.signatureToString(each) === checker.signatureToString(was))
+      const same = are!.find(each => textOf(each) === textOf(was))
       const is = same ?? are![index]
       if (is === undefined) this.breaks.add(`${path} has lost a signature`)
       if (is === undefined) continue
