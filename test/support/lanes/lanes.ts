@@ -70,6 +70,9 @@ export const lanes = {
     'integration/ensemble/secret-rotation',
     'integration/ensemble/fences',
     'integration/members/lost-majority',
+    'integration/members/joining.test',
+    'integration/memory/',
+    'components/platform/descriptors',
   ],
   /** `npm test` runs these and `unit`. They use disks, ports, processes and the build, and need only Node.js. */
   integration: [
