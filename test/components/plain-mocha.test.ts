@@ -7,6 +7,11 @@ import { root } from '../support/built.js'
 const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: root })
 
 describe('plain mocha', () => {
+  it('allows for a busy machine, also with a timeout that a running test sets', function () {
+    this.timeout(1000)
+    expect(this.timeout()).to.equal(4000)
+  })
+
   it('takes the unit tests if it gets no path', async () => {
     const { stdout } = await node('-p', "require('./.mocharc.cjs').spec", 'mocha', '--grep', 'a title')
     expect(stdout).to.include('test/unit')

@@ -1,16 +1,11 @@
-/** Replays the saved runs of regressions/. Each of them once found a bug. */
+/** Each saved run of regressions/ once found a bug. `npm run simulate` replays them all, also in the gate. */
 import { expect } from 'chai'
-import { runJob } from './campaign/job.js'
-import { jobOf, readRegression, regressionFiles, UNEXPLAINED } from './campaign/regression.js'
+import { readRegression, regressionFiles, UNEXPLAINED } from './campaign/regression.js'
 
-describe('saved seeds', function () {
-  this.timeout(60_000)
-
-  for (const file of regressionFiles()) {
-    const { row, found, seed } = readRegression(file)
-    it(`${row}: regression, ${found} (seed ${seed})`, async () => {
-      expect((await runJob(jobOf(file))).violation).to.equal(undefined)
-      expect(found, file).not.to.equal(UNEXPLAINED)
-    })
-  }
+describe('saved seeds', () => {
+  it('say what they have found', () => {
+    const files = regressionFiles()
+    expect(files).to.not.deep.equal([])
+    expect(files.filter(file => readRegression(file).found === UNEXPLAINED)).to.deep.equal([])
+  })
 })

@@ -8,13 +8,14 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
+import { builtFile } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { until } from '../../support/until.js'
 import { responseTo, WireClient, word } from '../../support/zookeeper/wire-client.js'
 
-const MAIN = fileURLToPath(new URL('../../../lib/cli/main.ts', import.meta.url))
+const MAIN = builtFile('lib', 'cli', 'main.js')
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const ZKCLI = '/usr/share/zookeeper/bin/zkCli.sh'
 const open = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }]
@@ -34,7 +35,7 @@ describe('vivarium serve', function () {
   function serve(name: string, ...lines: string[]): RunningProgram {
     const file = join(folder, name)
     writeFileSync(file, lines.join('\n'))
-    const program = new RunningProgram(process.execPath, ['--import', 'tsx', MAIN, 'serve', file], { cwd: ROOT })
+    const program = new RunningProgram(process.execPath, [MAIN, 'serve', file], { cwd: ROOT })
     running.push(program)
     return program
   }
@@ -50,7 +51,7 @@ describe('vivarium serve', function () {
     const [port] = await freePorts(1)
     const file = join(folder, 'zoo.cfg')
     writeFileSync(file, `dataDir=${join(folder, 'data')}\nclientPort=${port}\nclientPortAddress=127.0.0.1\n`)
-    const command = `npm_lifecycle_script='${script}' "$0" --import tsx "$1" serve "$2"; exit $?`
+    const command = `npm_lifecycle_script='${script}' "$0" "$1" serve "$2"; exit $?`
     const npmShell = new RunningProgram('sh', ['-c', command, process.execPath, MAIN, file], { cwd: ROOT })
     running.push(npmShell)
     await serving(port!)
@@ -83,7 +84,7 @@ describe('vivarium serve', function () {
       const printsTag =
         'import v8 from "node:v8"; process.on("exit", () => console.log("tag", v8.cachedDataVersionTag()))'
       const preload = ['--import', `data:text/javascript,${printsTag}`]
-      const args = [...given, ...preload, '--import', 'tsx', MAIN, 'serve', file]
+      const args = [...given, ...preload, MAIN, 'serve', file]
       const program = new RunningProgram(process.execPath, args, { cwd: ROOT })
       running.push(program)
       await program.line(/standalone/)

@@ -5,12 +5,13 @@ import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
 import { type Client, json, Peer } from '../../../lib/index.js'
+import { builtFile } from '../../support/built.js'
 import { RunningCommand, vivarium } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
-const MAIN = fileURLToPath(new URL('../../../lib/cli/main.ts', import.meta.url))
+const MAIN = builtFile('lib', 'cli', 'main.js')
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 
 describe('vivarium sync', function () {
@@ -24,7 +25,7 @@ describe('vivarium sync', function () {
   const open = (): Promise<Peer> =>
     Peer.open({ id: 1, dataDir: join(folder, 'data'), clientPort: { port, host: '127.0.0.1' } })
   const start = (...words: string[]): RunningProgram => {
-    const program = new RunningProgram(process.execPath, ['--import', 'tsx', MAIN, 'sync', ...words], { cwd: ROOT })
+    const program = new RunningProgram(process.execPath, [MAIN, 'sync', ...words], { cwd: ROOT })
     running.push(program)
     return program
   }

@@ -56,7 +56,8 @@ async function affectedFiles(entry: string, changes: readonly SourceChange[]): P
   return [...affected]
 }
 
-function changed(file: string, changes: readonly SourceChange[]): string {
+/** The source of `file` with its changes. Throws if one does not apply. */
+export function changed(file: string, changes: readonly SourceChange[]): string {
   const path = join(root, file)
   let source = readFileSync(path, 'utf8')
   for (const { from, to } of changes.filter(each => each.file === file)) {

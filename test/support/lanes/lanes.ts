@@ -8,12 +8,15 @@ import { root } from '../built.js'
  * in their lane.
  */
 export const lanes = {
-  /** `.ci/run --faults`: soak tests, and the real-time run of suites that `extended` runs on virtual time. */
+  /** `.ci/run --faults`: soak tests, slow mutants, and the real-time run of suites that the gate runs on virtual time. */
   long: [
     'integration/channels/real-time',
     'simulation/outages/full-size',
     'simulation/partitions/full-size',
     'simulation/host/mutants/',
+    'simulation/mutants/',
+    'simulation/store-rules/mutants',
+    'simulation/campaign/shrink',
     'simulation/fleet/rollouts/',
     'simulation/confirmation/',
     'faults/bus/full-size',
@@ -34,18 +37,18 @@ export const lanes = {
     'integration/start/processes',
     'components/storage/level/leveldb/crash-',
   ],
-  /** `npm run test:extended`: simulations, whole suites, examples, and tests that need other programs or Git. */
+  /** `npm run test:simulated`: these only compute, and no clock decides their result. */
+  simulated: ['simulation/host/', 'simulation/'],
+  /** `npm run test:extended`: whole suites, examples, and tests that need other programs or Git. */
   extended: [
     // First, because it collects the garbage of its worker 200 times.
     'faults/fuzz/',
-    'simulation/host/',
     'docs/main-job',
     'docs/pages',
     'docs/examples',
     'docs/fleets',
     'release/',
     'integration/channels/',
-    'simulation/',
     'faults/',
     'zookeeper/',
     'integration/admin/',

@@ -13,6 +13,8 @@ import { root } from '../built.js'
 import { laneOf, testFiles } from './lanes.js'
 
 const MOCHA = createRequire(import.meta.url).resolve('mocha/bin/mocha.js')
+/** The objects of a simulation die young. A large young generation avoids copying them. */
+const FOR_SIMULATIONS = ['--v8-max-semi-space-size=32']
 
 const [names = '', ...rest] = process.argv.slice(2)
 const chosen = names.split(',')
@@ -30,8 +32,8 @@ if (files.length === 0) {
 }
 
 // Tests on real time mostly wait, so four workers fit on two cores.
-const jobs = names === 'unit' || names === 'prose' ? 2 : 4
-const args = [MOCHA, ...files.map(file => join('test', file))]
+const jobs = ['unit', 'prose', 'simulated'].includes(names) ? 2 : 4
+const args = [MOCHA, ...(names === 'simulated' ? FOR_SIMULATIONS : []), ...files.map(file => join('test', file))]
 // Only new workers load changed ES modules, so --watch needs them for a single file too.
 const wantsWorkers = files.length > 1 || options.includes('--watch')
 // With --parallel and one job, mocha cannot load ES modules. A debugger sees no worker.

@@ -16,6 +16,7 @@ import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
 import { groupKey, nodeKey, packsOf } from '../../../../lib/storage/level/leveldb/keys.js'
 import { recordsIn } from '../../../../lib/storage/level/leveldb/level-records.js'
 import { proposals } from '../../../../lib/testing/compliance/storage-values.js'
+import { builtFile } from '../../../support/built.js'
 import { vivarium } from '../../../support/command-line.js'
 import { type DataDir, flipped } from '../../../support/peers/data-dir.js'
 import { fingerprint, makeUsed, usedDirectory } from './data-directories.js'
@@ -23,7 +24,7 @@ import { fingerprint, makeUsed, usedDirectory } from './data-directories.js'
 const goldenOf = (version: string) =>
   fileURLToPath(new URL(`../../../release/golden/${version}/directory`, import.meta.url))
 const golden = goldenOf('0.1')
-const main = fileURLToPath(new URL('../../../../lib/cli/main.ts', import.meta.url))
+const main = builtFile('lib', 'cli', 'main.js')
 
 describe('vivarium fsck', () => {
   const used = usedDirectory()
@@ -388,7 +389,7 @@ describe('vivarium fsck', () => {
   async function command(...words: (string | NodeJS.ProcessEnv)[]): Promise<readonly [code: number | null, string]> {
     const env = words.find(word => typeof word === 'object') ?? process.env
     const args = words.filter(word => typeof word === 'string')
-    const child = spawn(process.execPath, ['--import', 'tsx', main, ...args], {
+    const child = spawn(process.execPath, [main, ...args], {
       env,
       stdio: ['ignore', 'pipe', 'pipe'],
     })

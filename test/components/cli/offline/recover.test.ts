@@ -7,7 +7,6 @@ import { once } from 'node:events'
 import fs, { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import { join, relative } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { fsck } from '../../../../lib/cli/offline/fsck.js'
 import { inspect } from '../../../../lib/cli/offline/inspect.js'
@@ -16,6 +15,7 @@ import { hasCode, Peer, type PeerId } from '../../../../lib/index.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
 import { groupKey, nodeKey } from '../../../../lib/storage/level/leveldb/keys.js'
+import { builtFile } from '../../../support/built.js'
 import { DataDir, flipped, type Pass } from '../../../support/peers/data-dir.js'
 import { fingerprint, usedDirectory, write } from './data-directories.js'
 
@@ -113,9 +113,9 @@ describe('vivarium recover', () => {
   })
 
   it('requires both flags, and exits with 1 when it refuses', async () => {
-    const main = fileURLToPath(new URL('../../../../lib/cli/main.ts', import.meta.url))
+    const main = builtFile('lib', 'cli', 'main.js')
     const endOf = async (...words: string[]): Promise<unknown> => {
-      const child = spawn(process.execPath, ['--import', 'tsx', main, 'recover', data.location, ...words])
+      const child = spawn(process.execPath, [main, 'recover', data.location, ...words])
       return (await once(child, 'close'))[0]
     }
     const [incomplete, wrong] = await Promise.all([
@@ -143,10 +143,10 @@ describe('vivarium recover', () => {
     for (const name of ['lock', join('log', 'LOCK'), join('tree', 'LOCK')]) {
       await rm(data.file(name), { recursive: true, force: true })
     }
-    const main = fileURLToPath(new URL('../../../../lib/cli/main.ts', import.meta.url))
+    const main = builtFile('lib', 'cli', 'main.js')
     const under = recover(data.location, { acceptLossAfter: LAST, ensemble: 'shop-2', yes: true }, examiner)
     await under.next()
-    const other = spawn(process.execPath, ['--import', 'tsx', main, 'fsck', data.location])
+    const other = spawn(process.execPath, [main, 'fsck', data.location])
     expect((await once(other, 'close'))[0]).to.equal(75)
     for await (const _ of under);
     expect(await served('shop-2')).to.deep.equal(all)
