@@ -27,11 +27,13 @@ describe('the snapshot of a peer, taken to Apache ZooKeeper', function () {
         id: 1,
         dataDir: kind === 'LevelDB' ? directory : kind,
         tickMs: TICK_MS,
+        sessionTimeoutMaxMs: 600_000,
         superDigest: digestOf(SUPER),
         clientPort: { port: 0, adminServer: { port: 0, snapshots: true } },
       })
       await peer.serving()
-      await using client = await peer.client({ codec: text })
+      // Nobody renews the session at Apache ZooKeeper, so it has to outlast the comparison.
+      await using client = await peer.client({ codec: text, sessionTimeoutMs: 600_000 })
       await client.create('/plain', 'data')
       await client.set('/plain', 'ä€𝄞')
       await client.create('/plain/child-', 'x'.repeat(100_000), { sequential: true })
