@@ -75,13 +75,13 @@ export function onFinishedSpan(send: (span: RelayedSpan) => void): void {
 /** For the application's thread. Publishes all events of the span at once. */
 export function republish({ outcome, code, zxid, durationMs, ...begun }: RelayedSpan): void {
   if (!leaderChannel.hasSubscribers) return
-  const span: Open<LeaderSpan> = {
+  const span: Open<LeaderSpan> = withJsonForm({
     ...begun,
     durationMs: undefined,
     zxid: undefined,
     outcome: undefined,
     error: undefined,
-  }
+  })
   announce(span)
   span.durationMs = durationMs
   span.zxid = zxid
