@@ -30,7 +30,7 @@ export async function ownOptions(
   isUnderPm2: boolean,
 ): Promise<OwnOptions> {
   const { variables, peer: given = {}, logger, guarded, signal, openPeer } = dependencies
-  const historyKept = historyOf(variables, given.historyKept)
+  const historyKept = historyOf(variables, given.historyKept, guarded)
   const common = { ...defined({ ...given, historyKept, service: dependencies.client.service }), logger, signal }
   if (variables.mode === 'lone') {
     const options = loneOptions(variables)
