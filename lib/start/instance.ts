@@ -135,6 +135,8 @@ class Instance {
       // A lone peer is its own quorum.
       const isAtOnce = this.#variables.mode === 'lone' && !backend.isTakingOver
       await this.#session(backend, wait || isAtOnce ? timeout : undefined, signal)
+      const { firstLoad } = internalsOf(backend.client)
+      if (wait && firstLoad) firstLoad.isRequired = true
       internalsOf(backend.client).started ??= {
         variable: name => this.#variables.text(name),
         address: backend.address,

@@ -68,7 +68,7 @@ export type ToApplication =
   | About<'detached', { code: ErrorCode; taken: number | undefined }>
   // The calls of a `SubtreeFeedReceiver`. A snapshot's znodes precede it, in chunks.
   | About<'znodes', { znodes: readonly (readonly [string, FollowedZnode])[] }>
-  | About<'snapshot', { zxid: Zxid; why: 'begin' | 'resynchronised'; time: number | undefined }>
+  | About<'snapshot', { zxid: Zxid; why: 'begin' | 'resynchronised'; time: number | undefined; isHidden: boolean }>
   | About<'transactions', { list: readonly CommittedTransaction[] }>
   | About<'stale', { stale: boolean }>
   | About<'feedEnded', { error: Packed }>

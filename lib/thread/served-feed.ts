@@ -41,13 +41,19 @@ export class ServedFeed implements SubtreeFeedReceiver {
     this.#stop()
   }
 
-  snapshot(zxid: Zxid, znodes: ReadonlyMap<string, FollowedZnode>, why: Of<'snapshot'>['why'], time?: number): void {
+  snapshot(
+    zxid: Zxid,
+    znodes: ReadonlyMap<string, FollowedZnode>,
+    why: Of<'snapshot'>['why'],
+    time?: number,
+    isHidden = false,
+  ): void {
     const { id } = this.#request
     for (const chunk of chunksOf(znodes)) {
       this.#mailbox.endBatch()
       this.#mailbox.send({ kind: 'znodes', id, znodes: chunk })
     }
-    this.#mailbox.send({ kind: 'snapshot', id, zxid, why: this.#isBehind ? 'resynchronised' : why, time })
+    this.#mailbox.send({ kind: 'snapshot', id, zxid, why: this.#isBehind ? 'resynchronised' : why, time, isHidden })
     // Snapshots are counted separately. Otherwise one that exceeds the backlog would trigger the next snapshot.
     this.#mailbox.whenRead(() => this.#unreadSnapshots--)
     if (++this.#unreadSnapshots > 1) this.#pause(zxid)

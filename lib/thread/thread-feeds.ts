@@ -25,8 +25,8 @@ export class ThreadFeeds {
       znodes: ({ znodes }) => {
         for (const [path, znode] of znodes) this.#znodes.set(path, znode)
       },
-      snapshot: ({ id, zxid, why, time }) => {
-        this.#dispatch(id, to => to.snapshot(zxid, this.#znodes, why, time))
+      snapshot: ({ id, zxid, why, time, isHidden }) => {
+        this.#dispatch(id, to => to.snapshot(zxid, this.#znodes, why, time, isHidden))
         this.#znodes = new Map()
       },
       transactions: ({ id, list }) => this.#dispatch(id, to => to.transactions(list)),

@@ -20,6 +20,7 @@ import type { ChildrenState, DataState, ExistsState, SubtreeState, ZnodeEvent } 
  * - If writers outpace eight rounds of reads, a mirror shows znodes of neighbouring zxids, and is `stale` meanwhile.
  *   `changes$` emits such a state too. Its tokens do not recognise another ensemble that has a later zxid.
  * - Both notice a new ACL at the next reconnect, and do not find what lies below an unreadable znode.
+ *   A mirror also checks the ACL of its own path every 10 s.
  * - On Apache ZooKeeper, `children$` may miss unreadable children while its path has a recursive stream too.
  */
 export interface ClientStreams<T> {
@@ -69,6 +70,8 @@ export interface ClientStreams<T> {
    * - Values are frozen, and shared by all mirrors of the process. Only a `Uint8Array` cannot be frozen: do not change
    *   one.
    * - After its end a mirror keeps its last values and is `stale`. With `onExpiry: 'renew'` it outlives its sessions.
+   * - While an ACL hides `path` itself, the log has a warning, and the mirror keeps its last values and is `stale`.
+   *   Without any it is `loading`. With `wait: true`, here or for `start()`, the call rejects with NO_AUTH at `timeout`.
    *
    * @example
    * const config = await zk.mirror('/config', { codec: json })

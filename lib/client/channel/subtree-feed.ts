@@ -45,8 +45,16 @@ export interface SubtreeFeedReceiver {
    * `resynchronised`: transactions before it are missing. The receiver must delete every znode that is not in
    * `znodes`. A later `begin` follows a lossy restore or `Channel.onReplaced`, so it may also have older states.
    * @param time the wall-clock time of the transaction `zxid`, in milliseconds. @default unknown
+   * @param isHidden the root exists, and the client may not read it. With `presentOnly`, each change of that brings a
+   * snapshot. So does the first readable znode below a hidden root.
    */
-  snapshot(zxid: Zxid, znodes: ReadonlyMap<string, FollowedZnode>, why: 'begin' | 'resynchronised', time?: number): void
+  snapshot(
+    zxid: Zxid,
+    znodes: ReadonlyMap<string, FollowedZnode>,
+    why: 'begin' | 'resynchronised',
+    time?: number,
+    isHidden?: boolean,
+  ): void
   /** A batch of transactions that touch the subtree, in zxid order. */
   transactions(list: readonly CommittedTransaction[]): void
   /**

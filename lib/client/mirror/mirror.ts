@@ -3,7 +3,7 @@
  *
  * - Every state is the subtree at one zxid. Changes arrive as whole transactions.
  * - Values are frozen, and decoded once for all mirrors of the process.
- * - After it has ended, a mirror keeps its last values and its state is `stale`.
+ * - After it has ended, and while an ACL hides its root, a mirror keeps its last values and its state is `stale`.
  */
 
 import type { Observable } from 'rxjs'
@@ -30,7 +30,8 @@ import { Subscribers } from './subscribers.js'
 
 /**
  * `loading`: the subtree is not loaded yet, and every name is missing. `live`: the mirror follows the tree. `stale`:
- * the peer is cut off from a working ensemble, or the mirror has ended. There may be newer values.
+ * the peer is cut off from a working ensemble, an ACL hides the root, or the mirror has ended. There may be newer
+ * values.
  */
 export type MirrorState = 'loading' | 'live' | 'stale'
 
@@ -51,6 +52,8 @@ export class Mirror<T> implements AsyncDisposable {
    * @example const config = await zk.mirror('/config', { wait: false }); await config.ready
    */
   readonly ready: Promise<void>
+  /** @internal As `ready`, but it also resolves if an ACL hides the root. */
+  readonly answered: Promise<void>
   readonly #copy: MirrorCopy<T>
   readonly #znodes: ReadonlyMap<string, MirroredZnode<T>>
   readonly #internals: Pick<ClientInternals, 'clock' | 'warn'>
@@ -64,6 +67,10 @@ export class Mirror<T> implements AsyncDisposable {
   #change: MirrorChange = { number: 0 }
   #isLoaded = false
   #isStale = false
+  #isHidden = false
+  /** The mirror ignores its feed, in which the hidden root looks deleted. */
+  #keepsLastValues = false
+  #foundHidden!: () => void
   #end: ZooKeeperError | undefined
   #becameReady!: () => void
   #failed!: (error: ZooKeeperError) => void
@@ -90,14 +97,28 @@ export class Mirror<T> implements AsyncDisposable {
       this.#becameReady = resolve
       this.#failed = reject
     })
-    this.ready.catch(() => undefined)
+    this.answered = new Promise((resolve, reject) => {
+      this.#foundHidden = resolve
+      this.ready.then(resolve, reject)
+    })
+    this.answered.catch(() => undefined)
     this.#stop = follow({
-      snapshot: (zxid, znodes) => {
+      snapshot: (zxid, znodes, _why, _time, isHidden = false) => {
+        if (isHidden && !this.#isHidden) internals.warn(whyHidden(path), { path })
+        this.#isHidden = isHidden
+        // A client may be meant to read only some children of the root.
+        this.#keepsLastValues = isHidden && (this.has('') || znodes.size === 0)
+        if (this.#keepsLastValues) {
+          this.#foundHidden()
+          return this.#states.changed()
+        }
         this.#isLoaded = true
         this.#changed(copy.replace(zxid, znodes), true)
         this.#becameReady()
       },
-      transactions: list => this.#changed(copy.follow(list)),
+      transactions: list => {
+        if (!this.#keepsLastValues) this.#changed(copy.follow(list))
+      },
       stale: stale => {
         this.#isStale = stale
         this.#states.changed()
@@ -146,7 +167,12 @@ export class Mirror<T> implements AsyncDisposable {
   /** @example if (config.state === 'stale') … */
   get state(): MirrorState {
     if (!this.#isLoaded) return 'loading'
-    return this.#isStale || this.#end !== undefined ? 'stale' : 'live'
+    return this.#isStale || this.#keepsLastValues || this.#end !== undefined ? 'stale' : 'live'
+  }
+
+  /** @internal The error for a load that has timed out, if an ACL is the cause. */
+  refusal(): ZooKeeperError | undefined {
+    return this.#isHidden ? new ZooKeeperError('NO_AUTH', whyHidden(this.path), { path: this.path }) : undefined
   }
 
   /** The state now and whenever it changes. @example config.state$.subscribe(console.log) */
@@ -254,6 +280,10 @@ export class Mirror<T> implements AsyncDisposable {
   }
 }
 
+function whyHidden(path: string): string {
+  return `an ACL hides ${path} from this client, which gets no new values of it. Give the client a login that may read it`
+}
+
 function checkName(name: string): void {
   if (typeof name !== 'string' || name.startsWith('/') || name.endsWith('/'))
     throw badArguments(`a mirror takes relative names, such as 'gateway' or 'gateway/retries', not ${String(name)}`)
@@ -309,18 +339,23 @@ export async function openMirror<T>(
   if (wait === false && session.waits) return mirror
   try {
     const isAwaited = session.waits || (wait ?? session.attached)
-    await session.within(isAwaited ? mirror.ready : loadedFromReplica(mirror, session), at.path, scope)
+    await session.within(isAwaited ? mirror.answered : loadedFromReplica(mirror, session), at.path, scope)
+    if (mirror.refusal() && (wait ?? internals.firstLoad?.isRequired))
+      await session.within(mirror.ready, at.path, scope)
     if (wait === undefined && mirror.state === 'loading') await internals.firstLoad?.wait(mirror, scope)
     return mirror
   } catch (error) {
     await mirror.close()
     if (!(error instanceof ZooKeeperError) || error.code !== 'CONNECTION_LOSS') throw error
-    throw new ZooKeeperError(error.code, `the mirror of ${at.path} was not complete within its timeout`, at)
+    throw (
+      mirror.refusal() ??
+      new ZooKeeperError(error.code, `the mirror of ${at.path} was not complete within its timeout`, at)
+    )
   }
 }
 
 /** Resolves when the mirror is loaded, or as soon as it is clear that loading needs the ensemble. */
-async function loadedFromReplica(mirror: Pick<Mirror<unknown>, 'ready'>, { channel }: Session): Promise<void> {
+async function loadedFromReplica(mirror: Pick<Mirror<unknown>, 'answered'>, { channel }: Session): Promise<void> {
   const answer = await channel.readReplica?.({ kind: 'exists', path: '/', watch: false })
-  if (answer !== undefined) await mirror.ready
+  if (answer !== undefined) await mirror.answered
 }

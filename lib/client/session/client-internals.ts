@@ -62,6 +62,8 @@ export interface LoadingMirror {
 
 /** start/first-load.ts implements it. */
 export interface FirstLoad {
+  /** `start()` was called with `wait: true`, so a path that an ACL hides fails the call. */
+  isRequired?: boolean
   /** Resolves when the mirror is loaded, or at a deadline. Rejects by the signal, and if mirror or client fail. */
   wait(mirror: LoadingMirror, limits: SessionWait): Promise<void>
   /** The instance is unready until the returned function is called. */

@@ -23,10 +23,10 @@ export type Defaults<T> = T extends readonly unknown[]
  * overrides the one before it.
  *
  * `path` holds one JSON object, or a subtree of small znodes (`/config/gateway/tls/port` is `tls.port`), or both.
- * Without a schema, each value must have the type of its default.
+ * Without a schema, each value must have the type of its default. List items of another type get a warning.
  *
  * Rejects with INVALID_DATA if the sources do not fit at the start, and with CONNECTION_LOSS if the tree cannot be read
- * within `timeout`.
+ * within `timeout`. If an ACL hides `path`, settings behave as `Client.mirror` does.
  *
  * - Objects merge, also those of variables. Numbers, strings, lists and `null` replace.
  * - Without a schema, fields that the defaults lack are left out. `explain()` marks what is left out as `unused`.

@@ -4,7 +4,7 @@
  * - A watch carries no values, so transactions are conflated. Each state is reported as a `resynchronised` snapshot.
  *   A receiver with `presentOnly` gets the difference instead, as one transaction.
  * - A state is the subtree at one zxid, or the feed is stale.
- * - Znodes that the client may not read are left out.
+ * - Znodes that the client may not read are left out. With `presentOnly`, the feed pauses while its root is one.
  */
 
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
@@ -21,6 +21,7 @@ import type { GatedFeed } from '../session/feed-gate.js'
 import type { Session } from '../session/session.js'
 import { isFinal } from '../session/session-end.js'
 import { RetryTimer } from '../session/session-timers.js'
+import { onAccessChange } from './access-poll.js'
 import { type Cut, SubtreeCuts } from './subtree-cuts.js'
 import type { Watches, WatchObserver } from './watches.js'
 
@@ -47,6 +48,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   #epoch: number | undefined
   /** A restore may have lost writes since that state. */
   #hasLoss = false
+  #stopPolling = ignore
 
   constructor(session: Session, watches: Watches, root: string, options: FollowOptions, receiver: SubtreeFeedReceiver) {
     this.#session = session
@@ -94,6 +96,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     const { since = ZERO, recursive = true } = this.#options
     if (isAfter(since, this.#session.lastZxidSeen)) this.#read(cuts, { kind: 'sync', path: '/' }, ignore)
     if (this.#epoch !== undefined && this.#options.presentOnly !== true) this.#readLosses(cuts, this.#epoch)
+    if (this.#options.presentOnly) this.#pollAccess(false)
     cuts.begin(this.#root, recursive)
   }
 
@@ -110,7 +113,19 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   #pause(): void {
     this.#cuts = undefined
     this.#retry.cancel()
+    this.#stopPolling()
     this.#session.gate.open()
+  }
+
+  #pollAccess(isHidden: boolean): void {
+    this.#stopPolling = onAccessChange(this.#session, this.#root, isHidden, () => this.resumed())
+  }
+
+  #hidden(zxid: Zxid): void {
+    this.#pause()
+    this.#znodes = undefined
+    this.#pollAccess(true)
+    this.#receiver.snapshot(zxid, new Map(), 'resynchronised', undefined, true)
   }
 
   /** The gate holds back the reply to an ordinary call until this feed has delivered, so the feed asks by itself. */
@@ -130,6 +145,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
       if (typeof answer === 'string')
         return isOptional ? answered(errorResponse('BAD_ARGUMENTS'), ZERO) : this.#failed(answer)
       const { response, zxid } = answer
+      if (this.#options.presentOnly && isRefused(this.#root, request, response)) return this.#hidden(zxid)
       const isFailure = response.kind === 'error' && response.code !== 'NO_NODE' && response.code !== 'NO_AUTH'
       if (isFailure && !isOptional) this.#failed(response.code)
       else answered(response, zxid)
@@ -175,6 +191,12 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     this.#isStale = isStale
     this.#receiver.stale(isStale)
   }
+}
+
+function isRefused(path: string, request: Request, response: Response): boolean {
+  if (request.kind === 'multiRead' && response.kind === 'multiRead')
+    return response.results.some((result, at) => isRefused(path, request.steps[at]!, result))
+  return response.kind === 'error' && response.code === 'NO_AUTH' && 'path' in request && request.path === path
 }
 
 /** Updates `znodes` and returns the changes. @param isWhole a znode that is missing from `read` was deleted. */

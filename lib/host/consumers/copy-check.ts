@@ -42,6 +42,14 @@ export class CopyCheck {
 
   stateOf(report: ConsumerReport, identities: Identities): ConsumerState {
     const consumer = report.consumer!
+    const root = this.#replica.tree.get(consumer.path)
+    // The mirror has stopped at its hidden root. Waiting is of no use, and a finding without `at` fails every change.
+    if (report.copy === undefined && root && !this.#access.permits(root.acl, identities, Permission.READ))
+      return {
+        ...consumer,
+        findings: [...consumer.findings, { kind: 'unreadable', name: consumer.path }],
+        isCurrent: true,
+      }
     const { path } = this.#query
     const asked = this.#subtree(isWithin(path, consumer.path) ? path : consumer.path, identities)
     const hidden = asked?.unreadable ?? []

@@ -18,7 +18,7 @@ import { NO_SESSION } from '../../model/ids.js'
 import type { Proposal } from '../../model/messages/txn.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, parentOf } from '../../model/tree/path.js'
-import type { Znode } from '../../model/tree/znode.js'
+import type { TouchedZnode, Znode } from '../../model/tree/znode.js'
 import { bytesOfData } from '../../model/tree/znode-data.js'
 import { isAfter, type Zxid } from '../../model/zxid.js'
 
@@ -29,6 +29,8 @@ export class Subscription {
   phase: SubscriptionPhase = 'waiting'
   /** Until it is live: the zxid up to which everything was delivered. Undefined before the first snapshot. */
   at: Zxid | undefined
+  /** The receiver gets a snapshot after the queued changes, in place of further ones. */
+  isSnapshotDue = false
   readonly path: string
   readonly recursive: boolean
   readonly isOfMirror: boolean
@@ -42,6 +44,8 @@ export class Subscription {
   #queue: CommittedTransaction[] = []
   #changes: CommittedChange[] = []
   #zxid: Zxid | undefined
+  /** The last snapshot was empty because of ACLs. */
+  #isAllHidden = false
 
   constructor(
     path: string,
@@ -64,6 +68,13 @@ export class Subscription {
   covers(path: string): boolean {
     // V8's `startsWith` compares character by character, which is slower than this.
     return path === this.path || (this.recursive && path.slice(0, this.#below.length) === this.#below)
+  }
+
+  /** Whether a change of this covered znode hides or reveals the subtree of a mirror. */
+  changesAccess({ path, before, after }: TouchedZnode): boolean {
+    if (!this.isOfMirror) return false
+    if (path === this.path) return this.#isHidden(before) !== this.#isHidden(after)
+    return this.#isAllHidden && after !== undefined && !this.#isHidden(after)
   }
 
   /** Queues a change. The changes of one txn must be queued consecutively. */
@@ -99,7 +110,10 @@ export class Subscription {
       if (this.mayRead?.(znode.acl) ?? true)
         znodes.set(path, { data: bytesOfData(znode.data), stat: tree.statOf(path, znode) })
     }
-    this.#deliver(() => this.#receiver.snapshot(zxid, znodes, why, time))
+    const isHidden = this.#isHidden(tree.get(this.path))
+    this.#isAllHidden = isHidden && znodes.size === 0
+    this.isSnapshotDue = false
+    this.#deliver(() => this.#receiver.snapshot(zxid, znodes, why, time, isHidden))
   }
 
   /**
@@ -124,6 +138,10 @@ export class Subscription {
   end(error?: ZooKeeperError): void {
     this.#deliver(() => this.#receiver.ended(error))
     this.phase = 'ended'
+  }
+
+  #isHidden(znode: Znode | undefined): boolean {
+    return znode !== undefined && this.mayRead?.(znode.acl) === false
   }
 
   /** Parents before children. */

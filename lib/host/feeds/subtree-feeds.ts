@@ -98,7 +98,9 @@ export class SubtreeFeeds {
     if (this.#live.size > 0) this.#distribute(txn)
     for (const subscription of this.#restricted) {
       const covered = txn.touched.filter(({ path }) => subscription.covers(path))
-      for (const change of seenBy(subscription.mayRead!, covered)) this.#give(subscription, change, txn)
+      subscription.isSnapshotDue ||= covered.some(each => subscription.changesAccess(each))
+      if (subscription.isSnapshotDue) this.#due.add(subscription)
+      else for (const change of seenBy(subscription.mayRead!, covered)) this.#give(subscription, change, txn)
     }
   }
 
@@ -116,7 +118,10 @@ export class SubtreeFeeds {
     if (this.#due.size > 0) {
       const due = [...this.#due]
       this.#due.clear()
-      for (const subscription of due) subscription.flush()
+      for (const subscription of due) {
+        subscription.flush()
+        if (subscription.isSnapshotDue) subscription.snapshot(this.#dependencies.replica(), 'resynchronised')
+      }
     }
     if (this.#serving) this.#markStale(false)
     if (this.#reported && this.#waiting.size > 0 && this.#dependencies.hasState())

@@ -11,6 +11,7 @@ import {
   type FlagValueType,
   type JsonValue,
   type Logger,
+  OpenFeature,
   OpenFeatureEventEmitter,
   type Provider,
   ProviderEvents,
@@ -25,6 +26,7 @@ import { type ClientInternals, internalsOf } from '../../client/session/client-i
 import { inSubscriberContext } from '../../client/streams/rxjs.js'
 import { callNames, checkCallOptions } from '../../client/values/client-options.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { queueMicrotask } from '../../platform/timers.js'
 import { waitFor } from '../../platform/waits.js'
 import { checkedPath } from '../../recipes/lease/recipe-options.js'
 import { checkEvaluator } from './flag.js'
@@ -35,8 +37,9 @@ export interface VivariumProviderOptions {
   /** Ends the wait with ABORTED. */
   readonly signal?: AbortSignal | undefined
   /**
-   * In ms. The wait then ends with CONNECTION_LOSS. Without this option, an instance of `start()` that has not joined
-   * waits until 8 s after its start. It then goes on without flags, `Stale` and unready. @default 30_000
+   * In ms. The wait then ends with CONNECTION_LOSS, or with NO_AUTH if an ACL hides the path. Without this option, an
+   * instance of `start()` that has not joined, or may not read the path, waits until 8 s after its start. It then goes
+   * on without flags, `Stale` and unready. @default 30_000
    */
   readonly timeout?: number | undefined
 }
@@ -102,23 +105,38 @@ export class VivariumProvider implements Provider {
   }
 
   /** The SDK calls it. Resolves when the flags are loaded, also from a replica that has no quorum. */
-  async initialize(): Promise<void> {
+  initialize(): Promise<void>
+  initialize(_context?: EvaluationContext, domain?: string): Promise<void> {
     this.#running.unsubscribe()
     const running = new Subscription()
     this.#running = running
-    const mirror = await this.#zk.mirror(this.path, { codec: definitions, wait: false })
+    let mirror: Mirror<unknown> | undefined
+    const loaded = this.#zk.mirror(this.path, { codec: definitions, wait: false }).then(opened => {
+      mirror = opened
+      return this.#follow(opened, running)
+    })
+    const announce = (known: MirrorState): void => {
+      if (mirror !== undefined && !running.closed) this.#announce(mirror, known, running)
+    }
+    const announceLater = (known: MirrorState) => running.add(this.#internals.clock.schedule(0, () => announce(known)))
+    // The SDK sets its status when `loaded` has settled, which would undo an earlier event. These handlers run after
+    // the SDK's own, and before `setProviderAndWait` resolves. A failure, or a provider around this one, takes longer.
+    queueMicrotask(() => {
+      const isDirect = OpenFeature.getProviderMetadata?.(domain) === this.metadata
+      loaded.then(
+        () => (isDirect ? announce('live') : announceLater('live')),
+        () => announceLater('loading'),
+      )
+    })
+    return loaded
+  }
+
+  /** Resolves after the first load. */
+  async #follow(mirror: Mirror<unknown>, running: Subscription): Promise<void> {
     running.add(() => void mirror.close())
     running.add(mirror.snapshot$.subscribe({ next: tree => this.#update(tree), error: () => undefined }))
     this.#internals.consumers?.describe(mirror, () => ({ kind: 'flags', findings: this.#flags?.findings() ?? [] }))
-    let announced: MirrorState = 'loading'
-    try {
-      await this.#loaded(mirror)
-      announced = 'live'
-    } finally {
-      // The SDK sets its status when this call has settled, which would undo an earlier event.
-      if (!running.closed)
-        running.add(this.#internals.clock.schedule(0, () => this.#announce(mirror, announced, running)))
-    }
+    await this.#loaded(mirror)
   }
 
   /** The SDK calls it. Stops following the tree, and leaves the client open. */
@@ -183,7 +201,7 @@ export class VivariumProvider implements Provider {
     }
   }
 
-  #loaded(mirror: Mirror<unknown>): Promise<void> {
+  async #loaded(mirror: Mirror<unknown>): Promise<void> {
     const { signal, timeout = TIMEOUT_MS } = this.#options
     const { firstLoad, session } = this.#internals
     const isJoining = session === undefined && mirror.state === 'loading'
@@ -192,15 +210,17 @@ export class VivariumProvider implements Provider {
       const what = `loading the flags of ${this.path}`
       if (limit === 'signal')
         throw new ZooKeeperError('ABORTED', `${what}: aborted by its signal`, { cause: signal?.reason })
-      throw new ZooKeeperError('CONNECTION_LOSS', `${what}: no answer of the ensemble within ${timeout} ms`)
+      throw (
+        mirror.refusal?.() ??
+        new ZooKeeperError('CONNECTION_LOSS', `${what}: no answer of the ensemble within ${timeout} ms`)
+      )
     }
     const limits = { ms: timeout, signal, isAwaited: true }
-    return waitFor<void>(
-      this.#internals.clock,
-      limits,
-      atLimit,
-      (resolve, reject) => void mirror.ready.then(resolve, reject),
-    )
+    const isRequired = this.#options.timeout !== undefined || firstLoad?.isRequired
+    // The mirror of an earlier release has neither `answered` nor `refusal`.
+    const awaited = isRequired ? mirror.ready : (mirror.answered ?? mirror.ready)
+    await waitFor<void>(this.#internals.clock, limits, atLimit, (resolve, reject) => void awaited.then(resolve, reject))
+    if (mirror.state === 'loading') await firstLoad?.wait(mirror, { signal })
   }
 
   #update(tree: MirrorSnapshot<unknown>): void {
@@ -217,7 +237,7 @@ export class VivariumProvider implements Provider {
   #announce(mirror: Mirror<unknown>, known: MirrorState, running: Subscription): void {
     let last = known
     const next = (state: MirrorState): void => {
-      if (state === last) return
+      if (state === last || running.closed) return
       if (state === 'live' || last === 'loading') this.events.emit(ProviderEvents.Ready)
       if (state !== 'live') this.events.emit(ProviderEvents.Stale, { message: `${this.path} may have newer flags` })
       last = state

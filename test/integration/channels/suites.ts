@@ -11,6 +11,7 @@ import { viewsSuite } from './client/views.js'
 import { writesSuite } from './client/writes.js'
 import { pastSuite } from './client/znode-history.js'
 import { consistencySuite } from './mirrors/consistency.js'
+import { hiddenRootSuite } from './mirrors/hidden-root.js'
 import { mirrorSuite } from './mirrors/mirror.js'
 import { settingsSuite } from './mirrors/settings.js'
 import { barrierSuite } from './recipes/barrier.js'
@@ -48,6 +49,7 @@ export const suites = [
   consistencySuite,
   mirrorSuite,
   settingsSuite,
+  hiddenRootSuite,
   barrierSuite,
   busSuite,
   counterSuite,

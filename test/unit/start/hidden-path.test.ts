@@ -1,0 +1,93 @@
+/** An instance of `start()` that may not read its settings or flags, on virtual time. */
+import { EventEmitter } from 'node:events'
+import { MultiProvider, OpenFeature, ProviderStatus } from '@openfeature/server-sdk'
+import { expect } from 'chai'
+import { loadSettings, settings } from '../../../lib/client/settings/settings.js'
+import { type Client, digestOf, json, OPEN_ACL_UNSAFE, Permission } from '../../../lib/index.js'
+import { VivariumProvider } from '../../../lib/integrations/openfeature/index.js'
+import { healthOf } from '../../../lib/model/health-causes.js'
+import { type Runtime, takeInstance } from '../../../lib/start/instance.js'
+import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
+import { refused } from '../../support/refusal.js'
+
+const defaults = { dryRun: false }
+const ignore = (): void => undefined
+
+describe('C28: an instance from which an ACL hides a path', () => {
+  let ensemble: Ensemble
+  let owner: Client<unknown>
+  let warnings: string[]
+  before(loadSettings)
+  beforeEach(async () => {
+    warnings = []
+    const logger = { debug: ignore, info: ignore, error: ignore, warn: (line: string) => void warnings.push(line) }
+    ensemble = await openEnsemble(1, { logger: () => logger })
+    owner = await ensemble.client(1, { codec: json })
+    const acl = [{ perms: Permission.ALL, scheme: 'digest', id: digestOf('alice:secret') }]
+    await owner.create('/config', { dryRun: true }, { acl })
+    await owner.create('/flags', {}, { acl })
+  })
+  afterEach(async () => {
+    await OpenFeature.clearProviders()
+    await ensemble.close()
+  })
+
+  function start(wait?: boolean) {
+    const runtime: Runtime = {
+      global: {},
+      signals: new EventEmitter(),
+      now: () => ensemble.clock.now(),
+      schedule: (ms, callback) => ensemble.clock.schedule(ms, callback),
+      watchHttp: ignore,
+      exitSoon: ignore,
+      async openBackend(given) {
+        const client = await ensemble.client(1, { ...given.client, identities: [] })
+        return { client, health: () => healthOf([]), close: () => client.close() }
+      },
+    }
+    return takeInstance({ env: {}, wait }, undefined as never, runtime)
+  }
+  const aclWarnings = () => warnings.filter(line => line.includes('an ACL hides'))
+
+  it('goes on after 8 s, unready and with stale flags, until it may read them', async () => {
+    const began = ensemble.clock.now()
+    const zk = await start()
+    const features = OpenFeature.getClient('shop')
+    await OpenFeature.setProviderAndWait('shop', new VivariumProvider(zk, '/flags'))
+    expect([features.providerStatus, zk.health().ok]).to.deep.equal([ProviderStatus.STALE, false])
+    const config = await settings(zk, '/config', { defaults })
+    expect(ensemble.clock.now() - began).to.be.within(7990, 8100)
+    expect(zk.health().causes[0]!.message).to.include('/flags, /config')
+    expect(aclWarnings()).to.have.length(2)
+    for (const path of ['/config', '/flags']) await owner.setAcl(path, OPEN_ACL_UNSAFE)
+    await ensemble.advance(10)
+    expect([config.value.dryRun, zk.health().ok, features.providerStatus]).to.deep.equal([true, true, 'READY'])
+  })
+
+  it('has stale flags also inside another provider', async () => {
+    const provider = new VivariumProvider(await start(), '/flags')
+    await OpenFeature.setProviderAndWait(new MultiProvider([{ provider }]))
+    await ensemble.advance(10)
+    expect(OpenFeature.getClient().providerStatus).to.equal(ProviderStatus.STALE)
+  })
+
+  it('never gets the defaults with wait: true', async () => {
+    const zk = await start(true)
+    await refused(settings(zk, '/config', { defaults }), 'NO_AUTH')
+    await refused(OpenFeature.setProviderAndWait(new VivariumProvider(zk, '/flags')), 'NO_AUTH')
+  })
+
+  it("fails at the provider's timeout", async () => {
+    await refused(new VivariumProvider(await start(), '/flags', { timeout: 100 }).initialize(), 'NO_AUTH')
+  })
+
+  for (const [ofStart, wait] of [
+    [false, undefined],
+    [true, false],
+  ])
+    it(`only warns with wait: false for ${ofStart ? 'the call' : 'start()'}`, async () => {
+      const zk = await start(ofStart)
+      const config = await settings(zk, '/config', { defaults, wait })
+      expect([config.state, zk.health().ok, aclWarnings().length]).to.deep.equal(['loading', true, 1])
+    })
+})
