@@ -66,6 +66,8 @@ export interface AttachOptions {
   readonly lastZxidSeen: Zxid
   /** Of a new session, for the znode history. */
   readonly author?: string | undefined
+  /** Without an author, a peer in this process names the session after this service and its host. */
+  readonly service?: string | undefined
   /** Accepts a peer without a leader that answers only reads (`readOnlyModeEnabled`). @default false */
   readonly readOnly?: boolean | undefined
 }

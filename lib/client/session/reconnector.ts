@@ -147,6 +147,7 @@ export class Reconnector {
       resume: this.#exists || this.#hasFormer ? { session: session!, password: password! } : undefined,
       lastZxidSeen: this.lastZxidSeen,
       ...(this.#options.author !== undefined && { author: this.#options.author }),
+      ...(this.#options.service !== undefined && { service: this.#options.service }),
     }
     if (this.#hasFormer) {
       const former = { ...options, timeoutMs: this.info.timeoutMs }
