@@ -1,4 +1,4 @@
-/** Logs why a peer waits: each new reason once, and a warning every 30 s. */
+/** Logs why a peer waits: each new reason or next step once, and a warning every 30 s. */
 import type { HealthCause } from '../../model/health-causes.js'
 import { RateLimit } from '../../model/rate-limit.js'
 import type { Clock } from '../../platform/clock.js'
@@ -13,8 +13,10 @@ export function waitLog(clock: Clock, logger: Logger, message: string): (why: st
   return cause => {
     const fields =
       typeof cause === 'string' ? { why: cause } : { why: cause.message, health: cause.code, next: cause.next }
+    // The next step can change alone, as when it begins to offer a token.
+    const text = JSON.stringify(fields)
     if (warnings.admit(clock.now()) > 0) logger.warn(message, fields)
-    else if (fields.why !== last) logger.info(message, fields)
-    last = fields.why
+    else if (text !== last) logger.info(message, fields)
+    last = text
   }
 }

@@ -6,6 +6,7 @@
 import { entriesIn } from '../../host/links/known-members.js'
 import type { EndEvidence } from '../../host/process-end.js'
 import { blockingCause, type HealthCause } from '../../model/health-causes.js'
+import { SIGN_OF_LIFE_MS } from '../../model/timing.js'
 import { named } from '../join/initial-voters.js'
 import { type FleetRecord, listsClientPort, partsOf, processIn } from './record.js'
 
@@ -93,13 +94,20 @@ function waitsOf({ record, proofs, survivors }: ReplacementFacts, replaceAfterMs
   ]
 }
 
+const ONLY_IF_OFF = 'Delete it only if the machine is off, or a lock can get two holders'
+
 const IF_NODE_IS_LOST =
-  'If such a node is down, start it again. If it is off for good, delete it (kubectl delete node). ' +
-  'Otherwise check the network and VIVARIUM_ADDRESS, and end a process that hangs'
+  `If such a node is down, start it again, or delete it (kubectl delete node). ${ONLY_IF_OFF}. ` +
+  "If it is up, check the network and VIVARIUM_ADDRESS. Delete a voter's pod, without --force, if its process hangs " +
+  'or has ended unreported, as under a supervisor in the container'
 
 const IF_IT_HANGS =
   'Check the network, the firewall, and VIVARIUM_ADDRESS on each instance. If that process hangs, end it. ' +
-  'If its node is lost for good, delete the node, or the pod by force'
+  `If its node is lost for good, delete the node, or the pod by force. ${ONLY_IF_OFF}`
+
+const UNTIL_OFFER =
+  'Wait for them, and check the network. ' +
+  `If the store shows no sign of life for ${SIGN_OF_LIFE_MS / 1000} s, this message says how to go on without them`
 
 /**
  * What a peer that waits tells the operator. It calls the fleet down only with a proof.
@@ -120,7 +128,7 @@ export function waitingFor(replacement: Replacement, life: SignOfLife | undefine
   if (life === 'runs')
     return blockingCause('fleet-unreachable', `${unreached}, although the platform says that one runs`, IF_IT_HANGS)
   if (replacement.kind === 'unproven') {
-    const next = life === 'maybe' ? 'Wait for them, and check the network' : offer
+    const next = life === 'maybe' ? UNTIL_OFFER : offer
     return blockingCause(
       'store-waits',
       `the store has no proof that the voters at ${named(replacement.addresses)} have ended, and they do not answer`,

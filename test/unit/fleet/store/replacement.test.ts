@@ -1,10 +1,13 @@
 import { expect } from 'chai'
+import { waitLog } from '../../../../lib/fleet/join/wait-log.js'
 import type { FleetRecord } from '../../../../lib/fleet/store/record.js'
 import { replacementOf, waitingFor } from '../../../../lib/fleet/store/replacement.js'
 import { type RestorationFacts, restorationStep, tokenOf } from '../../../../lib/fleet/store/restoration-rules.js'
 import type { EndEvidence } from '../../../../lib/host/process-end.js'
 import type { Member } from '../../../../lib/model/members/ensemble-config.js'
 import { zxid } from '../../../../lib/model/zxid.js'
+import { silentLogger } from '../../../../lib/platform/logger.js'
+import { VirtualClock } from '../../../support/virtual-clock.js'
 
 function listWith(voter: Partial<Member> = {}) {
   const members = [
@@ -58,6 +61,30 @@ describe('the wait for a new ensemble', () => {
     const proofs = new Map([['voter', { end: 'proof', runs: false } as const]])
     const replacement = replacementOf({ record: { ...record, hasClientPort: true }, proofs, survivors: new Set() }, 0)
     expect(waitingFor(replacement, undefined, '').message).to.match(/40 s of the start of this wait: .* former member/)
+  })
+
+  const unproven = { kind: 'unproven', addresses: ['tcp://a:1'], runs: true } as const
+
+  it('names the risk wherever it advises to delete a node', () => {
+    for (const replacement of [unproven, { ...unproven, nodes: ['a'] }])
+      expect(waitingFor(replacement, 'runs', '').next).to.match(/only if the machine is off, .* two holders/)
+  })
+
+  it('says what to do if the node is up, and has not noticed the end of a process', () => {
+    expect(waitingFor({ ...unproven, nodes: ['a'] }, 'runs', '').next).to.match(/pod, without --force, .* supervisor/)
+  })
+
+  it('announces its offer of a token, and logs that offer as soon as it is due', () => {
+    const steps: unknown[] = []
+    const log = waitLog(
+      new VirtualClock(),
+      { ...silentLogger, info: (_, { next } = {}) => steps.push(next) },
+      'waiting',
+    )
+    for (const life of ['maybe', 'maybe', undefined, undefined] as const)
+      log(waitingFor({ ...unproven, runs: false }, life, 'the offer'))
+    expect(steps[0]).to.match(/for 15 s, this message says how to go on/)
+    expect(steps.slice(1)).to.eql(['the offer'])
   })
 })
 
