@@ -1,16 +1,18 @@
 /**
- * Runs the commands of docs/operating/tasks.md in a shell, against processes with a store. The tests build on each
- * other. Directories stand for the buckets, and the test performs the rollout of `kubectl set env`.
+ * Runs the commands of docs/operating/tasks.md against processes with a store. The tests build on each other.
+ * - The services, and each command after `kubectl exec`, have no shell and no program but `node`.
+ * - Directories stand for the buckets, and the test performs the rollout of `kubectl set env`.
  */
 import { execFile } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { parse, parseAllDocuments } from 'yaml'
 import { type Client, connect, durable, json } from '../../../lib/index.js'
-import { builtFile } from '../../support/built.js'
+import { shellCannotBeHidden, WITHOUT_SHELL } from '../../integration/cli/without-shell.js'
+import { builtFile, root } from '../../support/built.js'
 import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
@@ -34,13 +36,29 @@ await new Lock(zk, '/locks/report').tryAcquire()
 const server = createServer(metricsHandler(zk))
 server.listen({ port: 0, host: '127.0.0.1', signal: zk.signal }, () => console.log('port', server.address().port))`
 
+/** A namespace has the store and the secret of its name. Without -i, a command gets no input. */
+const KUBECTL = `kubectl() (
+  if [ "$1" != exec ]; then echo "$@"; exit; fi
+  case "$*" in 'exec -i '*) ;; *) exec < /dev/null ;; esac
+  name=shop
+  until [ "$1" = -- ]; do if [ "$1" = -n ]; then name=$2; fi; shift; done
+  shift
+  # Without VIVARIUM_SERVER, the command would first try port 2181, which may be the developer's own.
+  export VIVARIUM_STORE="$STORES/$name" VIVARIUM_SERVER="$STORES/$name"
+  if [ -z "$VIVARIUM_SECRET" ]; then export VIVARIUM_SECRET_FILE="$name.secret"; else unset VIVARIUM_SECRET_FILE; fi
+  in_image "$@"
+)`
+
 const page = textOf('docs/operating/tasks.md')
 const blocksOf = (language: string) =>
   [...page.matchAll(/^```(\w+)\n([^`]+)```/gm)].flatMap(([, kind, text]) => (kind === language ? text! : []))
 
 describe('docs/operating/tasks.md', function () {
   this.timeout(120_000)
-  const unused = new Set(blocksOf('sh'))
+  const [definition, ...tasks] = blocksOf('sh')
+  const unused = new Set(tasks)
+  /** The words before a command that runs in the image. */
+  let inImage: string[]
   const started: RunningProgram[] = []
   let folder: string
   let env: Record<string, string>
@@ -48,7 +66,8 @@ describe('docs/operating/tasks.md', function () {
   const urlOf = (name: string) => pathToFileURL(join(folder, name)).href
 
   async function start(variables: NodeJS.ProcessEnv = {}): Promise<RunningProgram> {
-    const instance = new RunningProgram(process.execPath, ['shop.mjs'], { cwd: folder, env: { ...env, ...variables } })
+    const [program, ...words] = [...inImage, 'node', 'shop.mjs']
+    const instance = new RunningProgram(program, words, { cwd: folder, env: { ...env, ...variables } })
     started.push(instance)
     await instance.line(/^port/)
     return instance
@@ -63,25 +82,35 @@ describe('docs/operating/tasks.md', function () {
 
   /** Runs the block that has these words, and resolves with its output. Rejects if a command fails. */
   async function run(words: string, replaced: Record<string, string> = {}): Promise<string> {
-    const block = blocksOf('sh').find(text => text.includes(words))!
+    const block = tasks.find(text => text.includes(words))!
     unused.delete(block)
-    const script = Object.entries({
-      '/tmp/': './',
+    return type(block, replaced)
+  }
+
+  /** Runs commands in the operator's terminal. */
+  async function type(commands: string, replaced: Record<string, string> = {}): Promise<string> {
+    const typed = Object.entries({
+      '/app/node_modules/vivarium': `'${root}'`,
+      '/app/migrate': './migrate',
       's3://bucket/shop': urlOf('moved'),
-      's3://bucket/staging': urlOf('staging'),
-      'npx vivarium': `node '${builtFile('lib', 'cli', 'main.js')}'`,
-      kubectl: 'echo',
       ...replaced,
-    }).reduce((text, [shown, real]) => text.replaceAll(shown, real), block)
+    }).reduce((text, [shown, real]) => text.replaceAll(shown, real), `${definition}${commands}`)
+    const script = [`in_image() { '${inImage.join("' '")}' "$@"; }`, KUBECTL, typed].join('\n')
     const { PATH } = process.env
-    // Without VIVARIUM_SERVER, the command would first try port 2181, which may be the developer's own.
-    const options = { cwd: folder, env: { PATH, ...env, VIVARIUM_SERVER: urlOf('shop') } }
-    return (await promisify(execFile)('/bin/sh', ['-ec', script], options)).stdout
+    const options = { cwd: folder, env: { PATH, ...env, STORES: pathToFileURL(folder).href } }
+    const { stdout, stderr } = await promisify(execFile)('/bin/sh', ['-ec', script], options)
+    expect(stderr).to.not.match(/ENOENT|EACCES/)
+    return stdout
   }
 
   before(async () => {
     // Inside the package, so that 'vivarium' resolves to it.
     folder = testFolder(join(builtFile(), 'tasks-'))
+    mkdirSync(join(folder, 'bin'))
+    symlinkSync(process.execPath, join(folder, 'bin', 'node'))
+    const reason = shellCannotBeHidden()
+    if (reason !== undefined) console.log(`      the image keeps /bin/sh: ${reason}`)
+    inImage = [...(reason === undefined ? WITHOUT_SHELL : []), 'env', `PATH=${join(folder, 'bin')}`]
     writeFileSync(join(folder, 'shop.mjs'), SERVICE)
     writeFileSync(join(folder, 'migrate.mjs'), programsOf(page)[0]!.text)
     for (const name of ['shop', 'staging']) writeFileSync(join(folder, `${name}.secret`), `the long secret of ${name}`)
@@ -100,6 +129,11 @@ describe('docs/operating/tasks.md', function () {
   })
   after(() => Promise.all(started.map(instance => instance.kill())))
 
+  it('runs in an image without a shell, npx or curl', async () => {
+    for (const program of ['sh', 'npx', 'curl', ...(shellCannotBeHidden() ? [] : ['/bin/sh'])])
+      expect(await type(`kubectl exec deploy/shop -- ${program} --version || echo $?`)).to.match(/^12[67]\n$/)
+  })
+
   it('changes a setting', async () => {
     const output = await run('vivarium set ')
     const applied = output.match(/\(member \d+\)(?=.* applied)/g)
@@ -113,7 +147,7 @@ describe('docs/operating/tasks.md', function () {
 
   it('gets metrics', async () => {
     const [, port] = await fleet[0].line(/^port (\d+)/)
-    expect(await run('curl', { ':8080': `:${port}` })).to.include('vivarium_requests_total')
+    expect(await run('/metrics', { ':8080': `:${port}` })).to.include('vivarium_requests_total')
   })
 
   it('undoes a delete by the history', async () => {
@@ -131,8 +165,7 @@ describe('docs/operating/tasks.md', function () {
 
   it('runs a migration with the secret in a variable, and nothing to migrate', async () => {
     await withClient(zk => zk.delete('/tenants/ada'))
-    const program = 'env -u VIVARIUM_SECRET_FILE VIVARIUM_SECRET="$(cat shop.secret)" node migrate.mjs'
-    await run('migrate.mjs', { 'node migrate.mjs': program })
+    await run('migrate.mjs', { 'vivarium lock': 'export VIVARIUM_SECRET="$(cat shop.secret)"; vivarium lock' })
     await withClient(zk => zk.create('/tenants/ada', { name: 'Ada' }))
   })
 

@@ -7,12 +7,13 @@
  * - A process that starts its own session, as a daemon does, is left alone.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
+import { accessSync, constants, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { attempt } from '../../../start/files.js'
 
 const POLL_MS = 20
+const SHELL = '/bin/sh'
 
 export class ProgramProcesses {
   readonly #child: ChildProcess
@@ -99,9 +100,38 @@ for folder in /proc/[0-9]*; do
   if [ -z "$variable" ] || grep -qF -e "$variable" "$folder/environ"; then kill -s KILL "\${folder#/proc/}"; fi
 done`
 
+/** `GUARD` for an image without a shell. A shell is preferred, because Node.js takes far more memory. */
+const NODE_GUARD = `const { readdirSync, readFileSync } = require('node:fs')
+const attempt = act => { try { return act() } catch {} }
+const kill = pid => attempt(() => process.kill(Number(pid), 'SIGKILL'))
+const read = (pid, name) => attempt(() => readFileSync('/proc/' + pid + '/' + name, 'utf8')) ?? ''
+let input = ''
+process.stdin.on('data', text => { input += text }).on('close', () => {
+  const lines = input.split('\\n').slice(0, -1)
+  if (lines.length !== 1) return
+  const [target, session] = lines[0].split(' ')
+  kill(target)
+  for (const pid of readdirSync('/proc').filter(Number)) {
+    const isInSession = read(pid, 'stat').split(') ').at(-1).split(' ')[3] === session
+    if (isInSession && read(pid, 'environ').includes(process.argv[1])) kill(pid)
+  }
+})`
+
+function hasShell(): boolean {
+  try {
+    accessSync(SHELL, constants.X_OK)
+    return true
+  } catch {
+    return false
+  }
+}
+
 /** Starts a process that kills a program's processes if this process dies, even by SIGKILL. Returns its input. */
 export function startGuard(variable: string, failed: (error: Error) => void): NodeJS.WritableStream {
-  const guard = spawn('/bin/sh', ['-c', GUARD, 'sh', variable], { stdio: ['pipe', 'ignore', 'ignore'], detached: true })
+  const [program, ...words] = hasShell() ? [SHELL, '-c', GUARD, 'sh'] : [process.execPath, '-e', NODE_GUARD]
+  // The application's options may load an agent that would keep the guard running.
+  const env = { ...process.env, NODE_OPTIONS: '' }
+  const guard = spawn(program!, [...words, variable], { stdio: ['pipe', 'ignore', 'ignore'], detached: true, env })
   guard.on('error', failed)
   // A guard that has ended needs no dismissal.
   return guard.stdin.on('error', () => undefined)

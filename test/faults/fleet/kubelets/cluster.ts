@@ -68,6 +68,12 @@ export class Cluster {
     return (await run('kubectl', words.split(' '), this.#options)).stdout
   }
 
+  /** Runs commands in the operator's shell. Resolves with both outputs, and rejects if a command fails. */
+  async shell(commands: string): Promise<string> {
+    const { stdout, stderr } = await run('/bin/sh', ['-ec', commands], { ...this.#options, timeout: LIMIT_MS })
+    return stdout + stderr
+  }
+
   async look(): Promise<readonly Pod[]> {
     const { items }: { items: PodObject[] } = JSON.parse(
       await this.kubectl('get --raw /api/v1/namespaces/default/pods'),

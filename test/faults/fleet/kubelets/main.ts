@@ -7,7 +7,7 @@
  * - The first violation ends the run with code 1, and keeps the directory with all logs.
  */
 import { deepEqual, equal, ok } from 'node:assert/strict'
-import { chmodSync, cpSync } from 'node:fs'
+import { chmodSync, cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { npmInstall, pack } from '../../../release/bundlers/project.js'
 import { keepFolder, temporaryFolder } from '../../../support/temporary-folders.js'
@@ -16,6 +16,7 @@ import { insideNamespaces, namespacesMissing, prepareInside, runInside } from '.
 import { run } from '../site.js'
 import { Cluster, kubeletsMissing, LIMIT_MS } from './cluster.js'
 import { Load } from './load.js'
+import { MIGRATION } from './tasks.js'
 import { haveVotes, type Trial, trials } from './trials.js'
 
 const HOME = 'VIVARIUM_TEST_CLUSTER'
@@ -27,6 +28,7 @@ async function writeImages(home: string): Promise<void> {
   const app = join(home, 'app')
   await npmInstall(app, { vivarium: `file:${await pack(home)}` }, { type: 'module' })
   cpSync(join(import.meta.dirname, 'service.mjs'), join(app, 'service.js'))
+  writeFileSync(join(app, 'migrate.mjs'), MIGRATION)
   await run(join(import.meta.dirname, 'images.sh'), [process.execPath], { cwd: home })
 }
 
@@ -43,7 +45,7 @@ async function play(cluster: Cluster, load: Load, trial: Trial): Promise<string>
   const { replicas, variable, mayLose, pauseMsMax = LIMIT_MS } = trial
   await settle(cluster, load, replicas)
   if (variable !== undefined) await cluster.rollOut(variable).then(() => settle(cluster, load, replicas))
-  await haveVotes(cluster, variable === 'VIVARIUM_VOTERS=3' ? 3 : Math.min(replicas, 2))
+  await haveVotes(cluster, variable?.includes('VIVARIUM_VOTERS=3') ? 3 : Math.min(replicas, 2))
   await load.goesOn()
   equal((await load.takeLost()).length, 0, 'writes were lost before the fault')
 
@@ -62,7 +64,7 @@ async function play(cluster: Cluster, load: Load, trial: Trial): Promise<string>
 
   await cluster.boot()
   await settle(cluster, load, replicas)
-  if (variable !== undefined) await cluster.rollOut(variable.replace(/=.*/, '-'))
+  if (variable !== undefined) await cluster.rollOut(variable.replaceAll(/=\S*/g, '-'))
   return result
 }
 

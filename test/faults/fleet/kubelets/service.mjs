@@ -3,7 +3,7 @@
 import { createSocket } from 'node:dgram'
 import { hostname } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
-import { start } from 'vivarium'
+import { settings, start } from 'vivarium'
 import { Lock } from 'vivarium/recipes'
 
 const CHECK_MS = 100
@@ -35,4 +35,6 @@ async function contend() {
 }
 
 void contend()
+// For tasks.ts. The trials of faults must not wait for it.
+await settings(zk, '/config/shop', { defaults: { retries: 2 }, wait: false })
 await import('./node_modules/vivarium/dist/examples/deploy/service.js')

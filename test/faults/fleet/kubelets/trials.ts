@@ -4,10 +4,11 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { eventually } from '../../../support/until.js'
 import { type Cluster, LIMIT_MS, NODES, type Pod } from './cluster.js'
 import { ask, type Load } from './load.js'
+import { runTasks } from './tasks.js'
 
 export interface Trial {
   readonly replicas: number
-  /** A rollout sets this variable before the trial, and another removes it afterwards. */
+  /** A rollout sets these variables, separated by spaces, before the trial. Another removes them afterwards. */
   readonly variable?: string
   /** All voters crash, so the writes since the last backup may be lost. */
   readonly mayLose?: true
@@ -27,6 +28,7 @@ const nodeWithTwo = ({ pods }: Cluster) => pods.map(({ node }) => node!).sort()[
 /** New pods follow most crashes, because the kubelet delays each further restart of a container. */
 export const trials: Readonly<Record<string, Trial>> = {
   rollout: { replicas: 2, fault: rollOut },
+  tasks: { replicas: 2, fault: runTasks },
   'kill-holder': {
     replicas: 2,
     variable: 'VIVARIUM_SESSION_TIMEOUT=40000',
@@ -56,6 +58,12 @@ export const trials: Readonly<Record<string, Trial>> = {
     fault: async cluster => cluster.signal(await votersOf(cluster), 'SIGKILL'),
   },
   'wait-for-node': { replicas: 3, variable: 'VIVARIUM_VOTERS=3', mayLose: true, fault: waitForNode },
+  'lose-node-with-lease': {
+    replicas: 3,
+    variable: 'VIVARIUM_VOTERS=3 VIVARIUM_STORE_LEASE_MS=20000',
+    mayLose: true,
+    fault: cluster => cluster.powerOff([nodeWithTwo(cluster)]),
+  },
   'throw-in-one': { replicas: 1, fault: cluster => cluster.signal(cluster.pods, 'SIGUSR2') },
   'rollout-of-one': { replicas: 1, fault: rollOut },
   'kill-one': { replicas: 1, mayLose: true, pauseMsMax: PROVEN_MS, fault: killAll },

@@ -1,0 +1,38 @@
+/** Types the commands of docs/operating/tasks.md. The image has no shell. The cluster has no S3 for a move. */
+import { doesNotMatch, match } from 'node:assert/strict'
+import { programsOf } from '../../../docs/markdown.js'
+import { textOf } from '../../../docs/page-list.js'
+import type { Cluster } from './cluster.js'
+
+const page = textOf('docs/operating/tasks.md')
+const [definition, ...tasks] = [...page.matchAll(/^```sh\n([^`]+)```/gm)].map(found => found[1]!)
+const task = (words: string) => tasks.find(text => text.includes(words))!
+
+export const MIGRATION = programsOf(page)[0]!.text
+
+const STAGING = `kubectl create namespace staging
+kubectl create -n staging secret generic shop --from-literal=secret="$(openssl rand -base64 32)"
+kubectl apply -n staging -f app/node_modules/vivarium/examples/deploy/kubernetes.yaml --dry-run=client -o yaml |
+  sed 's,/app/service.js,/app/node_modules/vivarium/dist/examples/deploy/service.js,' | kubectl apply -f -
+kubectl rollout -n staging status deploy/shop`
+
+export async function runTasks(cluster: Cluster): Promise<void> {
+  const type = (commands: string) => cluster.shell(definition + commands)
+  match(await type(task('retries')), /applied/)
+  match(await type(task('holders').replace('/report', '/kept')), /holds/)
+  match(await type(task('/metrics')), /vivarium_requests_total/)
+  match(await type(task('undo')), /retries/)
+  match(await type(task('status')), /leader/)
+
+  await type(`vivarium create /tenants/ada '{}' --parents`)
+  doesNotMatch(await type(task('migrate.mjs')), /ENOENT/)
+  // No backup is ten minutes old yet, so the delete comes between the two commands.
+  await type(task('--before').replace('10m', '0s').replace('\n', '\nvivarium delete /tenants --recursive\n'))
+  match(await type('vivarium get /tenants/ada'), /free/)
+
+  // The second fleet runs the plain example, because the holder of its lock would count as a second one.
+  await type(STAGING)
+  await type(task('staging'))
+  match(await cluster.shell(`${definition!.replace('-i', '-n staging')}vivarium get /tenants/ada`), /free/)
+  await cluster.kubectl('delete -n staging deploy/shop --cascade=foreground')
+}
