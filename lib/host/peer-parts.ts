@@ -160,7 +160,7 @@ export class PeerParts implements EffectTargets {
     const consumers = new FleetConsumers({
       ...{ id: options.id, clock, core, access, audit },
       links: () => this.links.all,
-      own: query => this.consumers.list(query),
+      own: (query, question) => this.consumers.list(query, question),
     })
     this.channels = new LocalChannels({
       detached: client => this.consumers.detached(client),

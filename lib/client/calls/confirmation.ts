@@ -6,6 +6,8 @@ import { pause } from '../../platform/waits.js'
 import { isTransient } from '../channel/retry.js'
 import type { Client } from '../client.js'
 import { internalsOf } from '../session/client-internals.js'
+import { jsonReading } from '../settings/readings.js'
+import { isPlainObject } from '../values/frozen.js'
 import { listConsumers, noteOf, serverPathOf } from './consumer-list.js'
 
 const POLL_MS = 150
@@ -37,6 +39,8 @@ export interface Confirmation {
 interface ConfirmOptions {
   readonly timeoutMs: number
   readonly signal: AbortSignal
+  /** A change that no instance follows or uses counts as confirmed. */
+  readonly mayBeUnused?: boolean | undefined
   /** Called last, because what the instances have applied may be a later change. */
   isStillInTree(): Promise<boolean>
 }
@@ -45,20 +49,36 @@ interface ConfirmOptions {
 export async function confirmChange(
   zk: Client,
   given: Change,
-  { timeoutMs, signal, isStillInTree }: ConfirmOptions,
+  { timeoutMs, signal, isStillInTree, mayBeUnused = false }: ConfirmOptions,
 ): Promise<Confirmation> {
-  const { clock } = internalsOf(zk)
   const znodes = given.znodes.map(each => ({ ...each, path: serverPathOf(zk, each.path) }))
   const change = { ...given, path: serverPathOf(zk, given.path), znodes }
+  const round = () => listConsumers(zk, given.path, { since: given.zxid, signal })
+  const follows = ({ path }: ConsumerState) => change.isRecursive || isWithin(change.path, path)
+  const { instances, watchers } = await awaitAnswers(zk, round, follows, { timeoutMs, signal })
+  const verdict = verdictOf(instances, change, watchers, mayBeUnused)
+  await zk.sync('/', { signal })
+  if (await isStillInTree()) return verdict
+  return { ...verdict, problems: [`a later change of ${change.path} has replaced this one`] }
+}
+
+/** Repeats `round` until no instance is awaited, or for `timeoutMs`. */
+export async function awaitAnswers(
+  zk: Client,
+  round: () => Promise<ConsumerList>,
+  follows: (consumer: ConsumerState) => boolean,
+  { timeoutMs, signal }: Pick<ConfirmOptions, 'timeoutMs' | 'signal'>,
+): Promise<Pick<ConsumerList, 'instances' | 'watchers'>> {
+  const { clock } = internalsOf(zk)
   const deadline = clock.now() + timeoutMs
   const awaited = new Map<string, { instance: Instance; since: number; until: number }>()
   for (; ; await pause(clock, POLL_MS, signal)) {
     const since = clock.now()
-    const list = await listConsumers(zk, given.path, { since: given.zxid, signal }).catch(error => {
+    const list = await round().catch(error => {
       if (!(error instanceof ZooKeeperError && isTransient(error.code)) || clock.now() >= deadline) throw error
     })
     if (list === undefined) continue
-    const instances = concerned(list, change)
+    const instances = concerned(list, follows)
     const open = new Map(instances.filter(isAwaited).map(each => [each.id, each]))
     for (const [id, instance] of open) awaited.set(id, { instance, since, ...awaited.get(id), until: clock.now() })
     for (const id of [...list.uninvolved, ...list.instances.map(({ id }) => id)]) if (!open.has(id)) awaited.delete(id)
@@ -67,43 +87,60 @@ export async function confirmChange(
     const dropped = [...awaited.values()]
       .filter(({ instance, since, until }) => !open.has(instance.id) && until - since >= LEAVE_MS)
       .map(({ instance }) => ({ ...instance, consumers: [], silence: 'the fleet has dropped it meanwhile' }))
-    const verdict = verdictOf([...instances, ...dropped], change, list.watchers)
-    await zk.sync('/', { signal })
-    if (await isStillInTree()) return verdict
-    return { ...verdict, problems: [`a later change of ${change.path} has replaced this one`] }
+    return { instances: [...instances, ...dropped], watchers: list.watchers }
   }
 }
 
-function isAwaited({ silence, consumers }: Instance): boolean {
+export function subjectOf({ service, name }: Instance): string {
+  return service === undefined ? name : `${service} at ${name}`
+}
+
+export function isAwaited({ silence, consumers }: Instance): boolean {
   return silence !== undefined || consumers.some(({ isCurrent }) => !isCurrent)
 }
 
-function concerned({ instances }: ConsumerList, change: Change): Instance[] {
-  const follows = ({ path }: ConsumerState) => change.isRecursive || isWithin(change.path, path)
+function concerned({ instances }: ConsumerList, follows: (consumer: ConsumerState) => boolean): Instance[] {
   return instances
     .map(each => ({ ...each, consumers: each.consumers.filter(follows) }))
     .filter(({ consumers, silence }) => consumers.length > 0 || silence !== undefined)
 }
 
-function verdictOf(instances: readonly Instance[], change: Change, watchers: number): Confirmation {
+function verdictOf(
+  instances: readonly Instance[],
+  change: Change,
+  watchers: number,
+  mayBeUnused: boolean,
+): Confirmation {
   const problems = instances.flatMap(instance => {
-    const { service, name, silence = 'it has not reported this change', consumers } = instance
-    const subject = service === undefined ? name : `${service} at ${name}`
+    const { silence = 'it has not reported this change', consumers } = instance
+    const subject = subjectOf(instance)
     if (isAwaited(instance)) return `${subject} did not answer: ${silence}`
     const findings = consumers.flatMap(({ findings }) => findings.filter(each => blocks(each, change)))
     return findings.map(each => `${subject} ${noteOf(each)}`)
   })
   const warnings = watchers > 0 ? [`other clients watch ${change.path}, and cannot confirm a change: ${watchers}`] : []
-  if (instances.some(isAwaited)) return { instances, problems, warnings }
+  if (mayBeUnused || instances.some(isAwaited)) return { instances, problems, warnings }
   const consumers = instances.flatMap(each => each.consumers)
+  const unused = whereUnused(change, consumers, ['unused'])
+  return { instances, problems: [...problems, ...unused.problems], warnings: [...warnings, ...unused.warnings] }
+}
+
+/** The paths of a change that no consumer follows, and the fields for which each has a finding of these kinds. */
+export function whereUnused(
+  change: Pick<Change, 'path' | 'znodes'>,
+  consumers: readonly ConsumerState[],
+  kinds: readonly Finding['kind'][],
+): Omit<Confirmation, 'instances'> {
+  const problems: string[] = []
+  const warnings: string[] = []
   const consumersOf = (znode: ChangedZnode) => consumers.filter(({ path }) => isWithin(znode.path, path))
   const unfollowed = change.znodes.filter(znode => consumersOf(znode).length === 0)
   const lines = unfollowed.map(({ path }) => `no instance follows ${path}`)
   if (consumers.length === 0) problems.push(`no instance follows ${change.path}`)
   else if (unfollowed.length === change.znodes.length) problems.push(...lines)
   else warnings.push(...lines)
-  problems.push(...change.znodes.flatMap(znode => unusedByAll(znode, consumersOf(znode))))
-  return { instances, problems, warnings }
+  problems.push(...change.znodes.flatMap(znode => unusedByAll(znode, consumersOf(znode), kinds)))
+  return { problems, warnings }
 }
 
 /** An override of an unchanged field does not count, and neither does a broken flag beside the changed one. */
@@ -115,16 +152,34 @@ function blocks(finding: Finding, { path, isRecursive, znodes }: Change): boolea
 }
 
 /** Services share a znode, so a key is misspelt only if none of them uses it. */
-function unusedByAll({ path, fields }: ChangedZnode, consumers: readonly ConsumerState[]): string[] {
+function unusedByAll(
+  { path, fields }: ChangedZnode,
+  consumers: readonly ConsumerState[],
+  kinds: readonly Finding['kind'][],
+): string[] {
   const isUnused = (field: string) =>
     consumers.every(({ findings }) =>
-      findings.some(each => each.kind === 'unused' && each.at === path && concerns(each, path, field)),
+      findings.some(each => kinds.includes(each.kind) && each.at === path && concerns(each, path, field)),
     )
   const unused = consumers.length === 0 ? [] : fields.filter(isUnused)
   return unused.map(field => `no instance uses ${field || 'the value'} of ${path}`)
 }
 
-function concerns({ at, field = '' }: Finding, path: string, changed: string): boolean {
+export function concerns({ at, field = '' }: Finding, path: string, changed: string): boolean {
   const covers = (outer: string, inner: string) => outer === '' || `${inner}.`.startsWith(`${outer}.`)
   return (at ?? path) === path && (covers(field, changed) || covers(changed, field))
+}
+
+/** The data of a znode as settings read them: JSON, or else text. */
+export function settingIn(data: Uint8Array | undefined): unknown {
+  const text = new TextDecoder().decode(data)
+  return jsonReading(text) ?? text
+}
+
+/** The dotted names of the fields that are new or different. As in settings, only objects have fields. */
+export function changedFields(before: unknown, after: unknown, names: readonly string[] = []): string[] {
+  if (!isPlainObject(after))
+    return after === undefined || JSON.stringify(before) === JSON.stringify(after) ? [] : [names.join('.')]
+  const old = new Map(isPlainObject(before) ? Object.entries(before) : [])
+  return Object.entries(after).flatMap(([name, value]) => changedFields(old.get(name), value, [...names, name]))
 }

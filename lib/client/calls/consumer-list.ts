@@ -7,16 +7,21 @@ import {
   type ConsumerState,
   type Finding,
   type Instance,
+  type Question,
   toPathPart,
 } from '../../model/messages/consumers.js'
-import { CONSUMER_LIST_PATHS } from '../../model/messages/peer-paths.js'
+import { CHECK_PATHS, CONSUMER_LIST_PATHS } from '../../model/messages/peer-paths.js'
 import { validatePath } from '../../model/tree/path.js'
+import { NEVER_ABORTS, pause } from '../../platform/waits.js'
 import type { Client } from '../client.js'
 import { chrootOf, internalsOf } from '../session/client-internals.js'
 import { except } from '../session/reply-error.js'
 import { badArguments, type CallOptions } from '../values/client-options.js'
 
 const UNUSED_SHOWN = 5
+const KEYS_WAIT_MS = 150
+/** All callers share the id, so a member asks an instance again only after its settings have changed. */
+const KEYS: Question = { id: 'keys', candidate: [] }
 
 export function serverPathOf(zk: Client, path: string): string {
   const wrong = validatePath(path)
@@ -41,6 +46,32 @@ export async function listConsumers(
   throw new ZooKeeperError('UNIMPLEMENTED', why)
 }
 
+/** Like `listConsumers`, with the answers that have arrived. Also rejects with NO_AUTH without the right to write. */
+export async function askConsumers(
+  zk: Client,
+  path: string,
+  question: Question,
+  { since, ...options }: CallOptions & { readonly since?: bigint } = {},
+): Promise<ConsumerList> {
+  const query = { path: serverPathOf(zk, path), since: since === undefined ? undefined : formatId(since) }
+  const read = internalsOf(zk).consumers?.readUntraced?.(CHECK_PATHS + toPathPart({ query, question }), options)
+  const answer = await except('NO_NODE', Promise.resolve(read)).catch(cause => {
+    const why = cause.code === 'NO_AUTH' ? 'needs the right to write it' : 'has failed'
+    throw new ZooKeeperError(cause.code, `checking a change of ${path} ${why}`, { cause })
+  })
+  if (answer !== undefined) return JSON.parse(new TextDecoder().decode(answer))
+  throw new ZooKeeperError('UNIMPLEMENTED', 'this server cannot ask the instances. That needs vivarium 0.6 or later')
+}
+
+/** Like `listConsumers`, with the keys of the settings that answer promptly. */
+export async function listWithKeys(zk: Client, path: string, signal = NEVER_ABORTS): Promise<ConsumerList> {
+  const list = await except(['UNIMPLEMENTED', 'NO_AUTH'], askConsumers(zk, path, KEYS, { signal }))
+  if (list === undefined) return listConsumers(zk, path, { signal })
+  if (!list.instances.some(({ consumers }) => consumers.some(({ question }) => question === 'open'))) return list
+  await pause(internalsOf(zk).clock, KEYS_WAIT_MS, signal)
+  return askConsumers(zk, path, KEYS, { signal })
+}
+
 /** One row for each consumer and each silent instance, by path, service and name. */
 export function rowsOf(instances: readonly Instance[]): ConsumerRow[] {
   const rows = instances.flatMap(({ name: instance, service, consumers, silence }): ConsumerRow[] => [
@@ -51,13 +82,15 @@ export function rowsOf(instances: readonly Instance[]): ConsumerRow[] {
   return rows.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))
 }
 
-function rowOf({ path, kind, release, newest, findings, isCurrent }: ConsumerState): Omit<ConsumerRow, 'instance'> {
+function rowOf(consumer: ConsumerState): Omit<ConsumerRow, 'instance'> {
+  const { path, kind, release, newest, findings, isCurrent, keys, keysTotal } = consumer
   const isRefused = findings.some(each => each.kind === 'refused')
   return {
     ...{ path, kind, release },
     version: newest && `${newest.version}${newest.name && ` of ${newest.name}`}`,
     state: !isCurrent ? 'behind' : isRefused ? 'refused' : 'applied',
     notes: [...findings.filter(each => each.kind !== 'unused').map(noteOf), ...unusedNote(findings)],
+    ...(keys && { keys, keysTotal }),
   }
 }
 

@@ -83,7 +83,11 @@ const NO_FOLDER: FolderContent = {
   warnings: new Map(),
 }
 
+/** Gets the changes of a pass before they go to the tree. If it rejects, the pass fails and writes nothing. */
+export type ChangeCheck = (changes: readonly (FolderChange & Pick<PlannedChange, 'json'>)[]) => Promise<void>
+
 interface FolderSyncOptions {
+  readonly check?: ChangeCheck | undefined
   readonly direction: 'toTree' | 'toFolder'
   readonly dryRun: boolean
   readonly allowEmpty: boolean
@@ -172,6 +176,8 @@ export class FolderSync {
   async #writeTree(source: Contents, tree: TreeContent, refuse: (name: string, error: unknown) => void) {
     for (let refusals = 0; ; refusals++) {
       const plan = planSync(source, tree.contents, this.#agreed)
+      if (plan.changes.length > 0)
+        await this.#options.check?.(plan.changes.map(each => ({ ...this.#reported(each), json: each.json })))
       if (this.#options.dryRun) return plan
       this.#attempt(plan)
       try {

@@ -21,7 +21,7 @@ import { Callback } from '../session/callback.js'
 import { internalsOf } from '../session/client-internals.js'
 import { FolderFollower } from './folder-follower.js'
 import { FolderSide } from './folder-side.js'
-import { type FolderPass, FolderSync } from './folder-sync.js'
+import { type ChangeCheck, type FolderPass, FolderSync } from './folder-sync.js'
 import { TreeSide } from './tree-side.js'
 
 /** Options of `syncFolder`. */
@@ -59,10 +59,12 @@ const checks: Checks<SyncFolderOptions> = {
 }
 
 export async function runSync(
-  client: Client<unknown>,
+  // biome-ignore lint/suspicious/noExplicitAny: znodes hold JSON, whatever the codec of the client
+  client: Client<any>,
   folder: string,
   path: string,
   options: SyncFolderOptions,
+  check?: ChangeCheck,
 ): Promise<FolderPass> {
   checkArguments(folder, path, options)
   const { direction = 'toTree', dryRun = false, allowEmpty = false, settleMs = 50, acl, signal } = options
@@ -76,6 +78,7 @@ export async function runSync(
     dryRun,
     allowEmpty,
     signal,
+    check,
   })
   if (options.once !== true && !dryRun) {
     const watched = direction === 'toFolder' ? path : undefined

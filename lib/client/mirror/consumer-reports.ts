@@ -4,29 +4,38 @@
  * - A report is a read of a virtual path. Nothing is written, and nothing is sent while nothing changes.
  * - One report is in flight at a time. Each attachment gets them all again.
  * - A server that does not know the path gets no further report.
+ * - The peer may ask what a mirror would make of a change. The answer is such a read too.
  */
 
 import { type HealthCause, warningCause } from '../../model/health-causes.js'
 import {
+  type CandidateZnode,
   type Consumer,
+  type ConsumerAnswer,
   type ConsumerReport,
   type Finding,
   refusalOf,
   toPathPart,
 } from '../../model/messages/consumers.js'
-import { CONSUMER_REPORT_PATHS } from '../../model/messages/peer-paths.js'
+import { ANSWER_PATHS, CONSUMER_REPORT_PATHS, QUESTION_PATHS } from '../../model/messages/peer-paths.js'
 import { RELEASE } from '../../model/release.js'
 import { joinPath } from '../../model/tree/path.js'
 import { formatZxid } from '../../model/zxid.js'
-import type { ClientConsumers, MirrorUse } from '../session/client-internals.js'
+import type { ClientConsumers, MirrorAnswer, MirrorUse } from '../session/client-internals.js'
+import { replyError, unexpectedReply } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
+import type { CallOptions } from '../values/client-options.js'
+import { type Candidate, candidateFor } from './candidate.js'
 import type { MirrorCopy, MirroredZnode } from './mirror-copy.js'
 
 /** Changes within this time share a report. */
 const DELAY_MS = 100
 const FINDINGS_LENGTH_MAX = 8000
+const KEYS_LENGTH_MAX = 32_000
 /** A server closes the connection on a request above its limit. After this many losses a report has no details. */
 const FAILURES_MAX = 2
+/** After as many lost answers, an answer has only this much. */
+const BRIEF_LENGTH_MAX = 500
 /** A larger mirror reports no version, because each report would search it in the application's thread. */
 const SEARCHED_ZNODES_MAX = 10_000
 
@@ -43,6 +52,9 @@ interface Entry {
   readonly path: string
   readonly copy: Copy
   use(): MirrorUse
+  candidateOf(znodes: readonly CandidateZnode[]): Candidate
+  /** Undefined for settings or flags from a copy of vivarium 0.5. */
+  answer: ((candidate: Candidate) => MirrorAnswer) | undefined
   wasReported?: boolean
 }
 
@@ -58,6 +70,7 @@ export class ConsumerReports implements ClientConsumers {
   #lastId = 0
   #number = 0
   #failures = 0
+  #lostAnswers = 0
   #isSending = false
   #isKnownToServer = true
   #cancelTimer: (() => void) | undefined
@@ -69,21 +82,22 @@ export class ConsumerReports implements ClientConsumers {
   }
 
   /** @param path the server path of its root */
-  add(mirror: Reported, path: string, copy: Copy): void {
+  add<T>(mirror: Reported, path: string, copy: MirrorCopy<T>): void {
     if (this.#lastId === 0) this.#session.state$.subscribe(state => state === 'connected' && this.#reportAll())
     const use = (): MirrorUse => ({
       kind: 'mirror',
       findings: [...copy.invalid.keys()].map(name => ({ kind: 'refused', name, at: name })),
     })
-    this.#entries.set(mirror, { id: ++this.#lastId, path, copy, use })
+    const candidateOf: Entry['candidateOf'] = znodes => candidateFor(copy, znodes)
+    this.#entries.set(mirror, { id: ++this.#lastId, path, copy, use, candidateOf, answer: answerOfMirror })
     this.#due.set(mirror, this.#lastId)
     this.#send()
   }
 
   /** `use` must reflect each change of the mirror synchronously. Without `newest`, all of the mirror is in use. */
-  describe(mirror: Reported, use: () => MirrorUse): void {
+  describe<T>(mirror: Reported, use: () => MirrorUse, answer?: (candidate: Candidate<T>) => MirrorAnswer): void {
     const entry = this.#entries.get(mirror)
-    if (entry !== undefined) entry.use = use
+    if (entry !== undefined) Object.assign(entry, { use, answer })
     this.changed(mirror)
   }
 
@@ -109,6 +123,50 @@ export class ConsumerReports implements ClientConsumers {
   causes(): HealthCause[] {
     const refusals = [...this.#entries.values()].flatMap(entry => refusalOf(this.#consumerOf(entry)) ?? [])
     return refusals.map(refusal => warningCause('setting-refused', refusal))
+  }
+
+  /** Reads a virtual path that has a candidate in it. No span and no error gets that path. */
+  readUntraced(path: string, { signal, timeout }: CallOptions): Promise<Uint8Array> {
+    const scope = this.#session.scope(signal, timeout)
+    return this.#session.request({ kind: 'getData', path, watch: false }, undefined, scope, ({ response }) => {
+      if (response.kind === 'data') return response.data ?? new Uint8Array()
+      throw response.kind === 'error' ? replyError(response, 'get', undefined) : unexpectedReply(response.kind, 'get')
+    })
+  }
+
+  /** The peer asks again if the read of its question or the answer fails. */
+  asked(path: string): void {
+    const [consumer, question = ''] = path.slice(QUESTION_PATHS.length).split('/')
+    const ignore = () => undefined
+    const lost = () => void this.#lostAnswers++
+    if (!this.#mayReport) return
+    this.#session.sendInternal(
+      { kind: 'getData', path, watch: false },
+      ({ response }) => {
+        const entry = [...this.#entries.values()].find(({ id }) => id === Number(consumer))
+        if (response.kind !== 'data' || entry?.answer === undefined || !this.#mayReport) return
+        const answer = toPathPart({ consumer: entry.id, question, ...this.#answerOf(entry, response.data!) })
+        if (this.#mayReport)
+          this.#session.sendInternal({ kind: 'getData', path: ANSWER_PATHS + answer, watch: false }, ignore, lost)
+      },
+      ignore,
+    )
+  }
+
+  #answerOf({ path, candidateOf, answer }: Entry, data: Uint8Array): Omit<ConsumerAnswer, 'consumer' | 'question'> {
+    try {
+      const { findings, types, keys } = answer!(candidateOf(JSON.parse(new TextDecoder().decode(data))))
+      const hasDetails = this.#lostAnswers < FAILURES_MAX
+      return {
+        findings: shortened(withPaths(findings, path), hasDetails ? FINDINGS_LENGTH_MAX : BRIEF_LENGTH_MAX),
+        types,
+        keys: keys && firstOf(withPaths(keys, path), hasDetails ? KEYS_LENGTH_MAX : BRIEF_LENGTH_MAX),
+        keysTotal: keys?.length,
+      }
+    } catch {
+      // The error may quote the candidate.
+      return { findings: [{ kind: 'refused', name: '', why: 'the schema throws, or is asynchronous' }] }
+    }
   }
 
   get #mayReport(): boolean {
@@ -163,21 +221,46 @@ export class ConsumerReports implements ClientConsumers {
     if (entry === undefined) return report
     entry.wasReported = true
     const copy = { zxid: formatZxid(entry.copy.zxid), znodes: entry.copy.znodes.present.size }
-    return { ...report, consumer: this.#consumerOf(entry), ...(mirror.state === 'live' && { copy }) }
+    return {
+      ...report,
+      consumer: this.#consumerOf(entry),
+      answers: entry.answer !== undefined,
+      ...(mirror.state === 'live' && { copy }),
+    }
   }
 
   #consumerOf({ path, copy, use }: Entry): Consumer {
     const used = use()
     const searched = copy.znodes.present.size <= SEARCHED_ZNODES_MAX ? copy.znodes.present : []
-    const findings = used.findings.map(each =>
-      each.at === undefined ? each : { ...each, at: each.at === '' ? path : joinPath(path, each.at) },
-    )
+    const findings = withPaths(used.findings, path)
     return {
       ...{ kind: used.kind, path, service: this.#service(), release: RELEASE },
       newest: 'newest' in used ? used.newest : newestOf(searched, used.findings),
       findings: shortened(findings, this.#failures < FAILURES_MAX ? FINDINGS_LENGTH_MAX : 0),
     }
   }
+}
+
+/** The codec's errors are left out, because they may quote the data. */
+function answerOfMirror({ changes }: Candidate): MirrorAnswer {
+  const refused = [...changes].filter(([, znode]) => znode?.invalid !== undefined)
+  return { findings: refused.map(([name]) => ({ kind: 'refused', name, at: name, why: 'does not fit the codec' })) }
+}
+
+/** Turns the names in a mirror into server paths. */
+function withPaths<T extends Pick<Finding, 'at'>>(all: readonly T[], root: string): T[] {
+  return all.map(each =>
+    each.at === undefined ? each : { ...each, at: each.at === '' ? root : joinPath(root, each.at) },
+  )
+}
+
+/** The first items whose JSON fits into `lengthMax` characters. */
+function firstOf<T>(all: readonly T[], lengthMax: number): T[] {
+  let length = 0
+  return all.filter(each => {
+    if (length <= lengthMax) length += JSON.stringify(each).length
+    return length <= lengthMax
+  })
 }
 
 /** The znode that changed last, apart from refused ones. */
@@ -199,11 +282,7 @@ export function newestOf(
 /** One finding that concerns every change stands for those of its kind that do not fit. */
 function shortened(findings: readonly Finding[], lengthMax: number): Finding[] {
   const omitted = new Map<Finding['kind'], number>()
-  let length = 0
-  const kept = findings.filter(finding => {
-    if (length <= lengthMax) length += JSON.stringify(finding).length
-    if (length > lengthMax) omitted.set(finding.kind, (omitted.get(finding.kind) ?? 0) + 1)
-    return length <= lengthMax
-  })
+  const kept = firstOf(findings, lengthMax)
+  for (const { kind } of findings.slice(kept.length)) omitted.set(kind, (omitted.get(kind) ?? 0) + 1)
   return [...kept, ...[...omitted].map(([kind, count]) => ({ kind, name: `${count} more` }))]
 }

@@ -11,7 +11,7 @@ import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 import type { DecodedZnodes, SharedMirrors } from '../channel/shared-mirrors.js'
 import type { CommittedTransaction, FollowedZnode } from '../channel/subtree-feed.js'
 import type { Chroot } from '../values/chroot.js'
-import { bindCodec, type Codec, decodeValue } from '../values/codec.js'
+import { bindCodec, type Codec, decodeValue, tryDecode } from '../values/codec.js'
 import { deepFreeze } from '../values/frozen.js'
 import { type Stat, toStat } from '../values/stat.js'
 import { VersionedMap } from './versioned-map.js'
@@ -51,7 +51,7 @@ export class MirrorCopy<T> implements DecodedZnodes {
   }
 
   versionOf(path: string, stat: Stat): MirroredZnode<T> | undefined {
-    const znode = isWithin(path, this.#root) ? this.znodes.present.get(this.#nameOf(path)) : undefined
+    const znode = isWithin(path, this.#root) ? this.znodes.present.get(this.nameOf(path)) : undefined
     return znode !== undefined && znode.invalid === undefined && isSameVersion(znode.stat, stat) ? znode : undefined
   }
 
@@ -60,7 +60,7 @@ export class MirrorCopy<T> implements DecodedZnodes {
     const changes: Changes<T> = new Map()
     const missing = new Set(this.znodes.present.keys())
     for (const [path, { data, stat: found }] of znodes) {
-      const name = this.#nameOf(path)
+      const name = this.nameOf(path)
       const stat = toStat(found)
       missing.delete(name)
       const known = this.znodes.present.get(name)
@@ -76,13 +76,19 @@ export class MirrorCopy<T> implements DecodedZnodes {
     const changes: Changes<T> = new Map()
     for (const transaction of transactions) {
       for (const { path, data, stat } of transaction.changes) {
-        const name = this.#nameOf(path)
+        const name = this.nameOf(path)
         // No Stat means that the znode is gone after the transaction, even if this change created it.
         if (stat === undefined) changes.set(name, undefined)
         else changes.set(name, this.#decoded(name, path, data ?? null, toStat(stat), changes))
       }
     }
     return this.#apply(transactions.at(-1)?.zxid ?? this.zxid, changes)
+  }
+
+  /** Decodes data that are not in the tree, and keeps nothing of them. */
+  tryDecode(path: string, data: Uint8Array): Omit<MirroredZnode<T>, 'stat'> {
+    const decoded = tryDecode(this.#boundCodec, data, this.#chroot.toClient(path))
+    return { ...decoded, value: deepFreeze(decoded.value) }
   }
 
   #apply(zxid: Zxid, changes: Changes<T>): ReadonlySet<string> {
@@ -112,7 +118,7 @@ export class MirrorCopy<T> implements DecodedZnodes {
     }
   }
 
-  #nameOf(path: string): string {
+  nameOf(path: string): string {
     if (path === this.#root) return ''
     return path.slice(this.#root === '/' ? 1 : this.#root.length + 1)
   }

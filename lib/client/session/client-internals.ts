@@ -5,12 +5,13 @@
 
 import { ZooKeeperError } from '../../model/errors.js'
 import type { Health, HealthCause } from '../../model/health-causes.js'
-import type { Consumer } from '../../model/messages/consumers.js'
+import type { Consumer, ConsumerAnswer } from '../../model/messages/consumers.js'
 import type { DurabilityReport, LossyRestore } from '../../model/messages/durability.js'
 import type { Acl } from '../../model/tree/acl.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { ClientClock } from '../../platform/clock.js'
 import type { ClientRandom } from '../channel/retry.js'
+import type { Candidate } from '../mirror/candidate.js'
 import type { CallOptions } from '../values/client-options.js'
 import type { Codec } from '../values/codec.js'
 import type { BusMeter } from './bus-meter.js'
@@ -75,9 +76,18 @@ export interface FirstLoad {
 /** What settings or flags make of their mirror. A finding's `at` is a name in that mirror. */
 export type MirrorUse = Pick<Consumer, 'kind' | 'findings' | 'newest'>
 
+/** Their answer to a question. Each `at` is a name in their mirror. */
+export type MirrorAnswer = Pick<ConsumerAnswer, 'findings' | 'types' | 'keys'>
+
 /** mirror/consumer-reports.ts implements and documents it. */
 export interface ClientConsumers {
-  describe(mirror: { readonly state: string }, use: () => MirrorUse): void
+  describe<T>(
+    mirror: { readonly state: string },
+    use: () => MirrorUse,
+    answer?: (candidate: Candidate<T>) => MirrorAnswer,
+  ): void
+  /** Absent from a client of vivarium 0.5. */
+  readUntraced?(path: string, options: CallOptions): Promise<Uint8Array>
   causes(): HealthCause[]
 }
 

@@ -6,6 +6,7 @@
  * - When the attachment ends, the feeds become stale and all held deliveries are released.
  */
 import type { ErrorCode } from '../../model/errors.js'
+import { QUESTION_PATHS } from '../../model/messages/peer-paths.js'
 import type { ClientRequest } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
 import type { ClientClock } from '../../platform/clock.js'
@@ -62,6 +63,7 @@ export class FeedGate {
       },
       failed: (cxid, code, outcome) => this.#pass(() => receiver.failed(cxid, code, outcome), answered(cxid, code)),
       event: event => {
+        if (event.path.startsWith(QUESTION_PATHS)) return this.#pass(() => receiver.event(event))
         for (const feed of this.feeds) if (feed.covers(event.path)) feed.noticed(event)
         this.#pass(() => receiver.event(event))
       },

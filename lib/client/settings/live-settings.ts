@@ -10,6 +10,7 @@ import { distinctUntilChanged, map, Observable } from 'rxjs'
 import { ZooKeeperError } from '../../model/errors.js'
 import { causeFields } from '../../model/health-causes.js'
 import type { Finding } from '../../model/messages/consumers.js'
+import { currentContext } from '../../platform/async-context.js'
 import { newestOf } from '../mirror/consumer-reports.js'
 import type { Mirror, MirrorState } from '../mirror/mirror.js'
 import type { MirrorSnapshot } from '../mirror/mirror-snapshot.js'
@@ -21,6 +22,7 @@ import { badArguments } from '../values/client-options.js'
 import { invalidData } from '../values/codec.js'
 import { deepFreeze, type Frozen, isPlainObject, withSameParts } from '../values/frozen.js'
 import type { StandardSchema } from '../values/schema.js'
+import { answerOf } from './answers.js'
 import { putEnvironment, type Variable } from './environment.js'
 import { isUsed, overrides, refusals, refusedZnodes, unusedKeys } from './findings.js'
 import { MergedSources, type Origin, validateMerged } from './merged-sources.js'
@@ -81,7 +83,12 @@ export class Settings<T, Value = Frozen<T>> implements AsyncDisposable {
       internals.warn('secrets names settings that have no value; a misspelt name hides nothing', { secrets: unknown })
     this.#values = new Subscribers(internals.clock, () => ({ value: this.value }))
     this.#problems = new Subscribers(internals.clock, () => ({ value: this.#invalid }))
-    internals.consumers?.describe(mirror, () => this.#use())
+    const inContext = currentContext()
+    internals.consumers?.describe<Content>(
+      mirror,
+      () => this.#use(),
+      candidate => inContext(() => answerOf(candidate, this.#valid, dependencies)),
+    )
     mirror.snapshot$.subscribe({
       next: () => this.#changed(),
       error: error => this.#finish(error),

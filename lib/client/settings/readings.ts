@@ -32,6 +32,12 @@ export function readingLike(before: unknown, text: string): unknown {
   return readingsOf(text).find(isAlike) ?? text
 }
 
+/** As `typeof`, with `null` and `list`. */
+export function typeNameOf(value: unknown): string {
+  if (value === null) return 'null'
+  return Array.isArray(value) ? 'list' : typeof value
+}
+
 /** Undefined if the text is not JSON. */
 export function jsonReading(text: string): unknown {
   try {

@@ -150,7 +150,11 @@ export class LocalAttachment implements ChannelAttachment {
   }
 
   #readPeerPath(cxid: number, path: string): void {
-    this.#peerReads ??= new PeerReads(this.#dependencies.peerReads, (...held) => this.send(...held))
+    this.#peerReads ??= new PeerReads(
+      this.#dependencies.peerReads,
+      (...held) => this.send(...held),
+      path => this.deliver({ kind: 'notify', client: this.#client, event: { type: 'created', path, zxid: undefined } }),
+    )
     void this.#peerReads.begin(cxid, path, { identities: this.#identities, address: this.#caller.address })
   }
 

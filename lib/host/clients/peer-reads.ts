@@ -5,17 +5,27 @@
  */
 
 import { parseAs } from '../../model/members/member-list.js'
-import { isConsumerQuery, isConsumerReport } from '../../model/messages/consumers.js'
+import {
+  type ConsumerQuery,
+  isCheckQuery,
+  isConsumerAnswer,
+  isConsumerQuery,
+  isConsumerReport,
+  type Question,
+} from '../../model/messages/consumers.js'
 import type { DurabilityReport } from '../../model/messages/durability.js'
 import { FILTER_LENGTH_MAX, type InspectionKind } from '../../model/messages/inspection.js'
 import {
+  ANSWER_PATHS,
   BACKUP_PATHS,
+  CHECK_PATHS,
   CONSUMER_LIST_PATHS,
   CONSUMER_REPORT_PATHS,
   DURABLE_PATHS,
   HISTORY_PATHS,
   INSPECT_PATHS,
   PEER_PATHS,
+  QUESTION_PATHS,
   UPGRADE_PATH,
 } from '../../model/messages/peer-paths.js'
 import type { ClientRequest } from '../../model/messages/request.js'
@@ -23,6 +33,7 @@ import { errorResponse, type Response } from '../../model/messages/response.js'
 import { ZERO, type Zxid, zxidFromBigint } from '../../model/zxid.js'
 import type { BackupCaller, BackupService } from '../backup/backup-service.js'
 import { ClientReports } from '../consumers/attached-consumers.js'
+import { ClientQuestions } from '../consumers/client-questions.js'
 import type { FleetConsumers } from '../consumers/fleet-consumers.js'
 import type { Inspect } from '../status/peer-inspection.js'
 import { HistoryReads, type RemoteHistory } from './history-reads.js'
@@ -59,6 +70,7 @@ const historyReads = new WeakMap<PeerReadDependencies, HistoryReads>()
 export class PeerReads {
   readonly #dependencies: PeerReadDependencies
   readonly #send: (cxid: number, request: ClientRequest) => void
+  readonly #announce: (path: string) => void
   readonly #historyReads: HistoryReads
   readonly #answers = new Map<number, Response>()
   readonly #detached = new AbortController()
@@ -67,8 +79,14 @@ export class PeerReads {
   /** The requests that are queued behind a read whose data is not ready. */
   held: [cxid: number, request: ClientRequest][] | undefined
 
-  constructor(dependencies: PeerReadDependencies, send: (cxid: number, request: ClientRequest) => void) {
+  /** @param announce sends the client an event for a virtual path */
+  constructor(
+    dependencies: PeerReadDependencies,
+    send: (cxid: number, request: ClientRequest) => void,
+    announce: (path: string) => void = () => undefined,
+  ) {
     this.#dependencies = dependencies
+    this.#announce = announce
     this.#send = send
     this.#historyReads = historyReads.get(dependencies) ?? new HistoryReads()
     historyReads.set(dependencies, this.#historyReads)
@@ -104,26 +122,48 @@ export class PeerReads {
     if (path.startsWith(DURABLE_PATHS)) return this.#durability(path.slice(DURABLE_PATHS.length))
     if (path.startsWith(INSPECT_PATHS)) return this.#inspected(path.slice(INSPECT_PATHS.length), caller)
     if (path.startsWith(CONSUMER_REPORT_PATHS)) return this.#reported(path.slice(CONSUMER_REPORT_PATHS.length))
-    if (path.startsWith(CONSUMER_LIST_PATHS)) return this.#consumers(path.slice(CONSUMER_LIST_PATHS.length), caller)
+    if (path.startsWith(CONSUMER_LIST_PATHS))
+      return this.#consumers(caller, decoded(isConsumerQuery, path.slice(CONSUMER_LIST_PATHS.length)))
+    if (path.startsWith(CHECK_PATHS)) {
+      const check = decoded(isCheckQuery, path.slice(CHECK_PATHS.length))
+      return this.#consumers(caller, check?.query, check?.question)
+    }
+    if (path.startsWith(QUESTION_PATHS)) return this.#candidate(path.slice(QUESTION_PATHS.length))
+    if (path.startsWith(ANSWER_PATHS)) return this.#answered(path.slice(ANSWER_PATHS.length))
     if (path.startsWith(HISTORY_PATHS)) return this.#history(path.slice(HISTORY_PATHS.length), caller)
     if (!path.startsWith(BACKUP_PATHS)) return 'NO_NODE'
     return this.#dependencies.backups.read(this, Number(path.slice(BACKUP_PATHS.length)), caller)
   }
 
   #reported(encoded: string): Uint8Array | 'NO_NODE' {
-    const report = parseAs(isConsumerReport, Buffer.from(encoded, 'base64').toString())
+    const report = decoded(isConsumerReport, encoded)
     if (report === undefined) return 'NO_NODE'
-    this.reports ??= new ClientReports()
+    this.reports ??= new ClientReports(new ClientQuestions(this.#announce))
     this.reports.add(report)
     return new Uint8Array()
   }
 
-  async #consumers(encoded: string, caller: BackupCaller): Promise<Uint8Array | 'NO_NODE' | 'NO_AUTH'> {
-    const query = parseAs(isConsumerQuery, Buffer.from(encoded, 'base64').toString())
+  #candidate(name: string): Uint8Array | 'NO_NODE' {
+    const candidate = this.reports?.questions.candidateOf(name)
+    return candidate === undefined ? 'NO_NODE' : jsonOf(candidate)
+  }
+
+  #answered(encoded: string): Uint8Array | 'NO_NODE' {
+    const answer = decoded(isConsumerAnswer, encoded)
+    if (answer === undefined) return 'NO_NODE'
+    this.reports?.questions.answered(answer)
+    return new Uint8Array()
+  }
+
+  async #consumers(
+    caller: BackupCaller,
+    query?: ConsumerQuery,
+    question?: Question,
+  ): Promise<Uint8Array | 'NO_NODE' | 'NO_AUTH'> {
     const { signal } = this.#detached
     await nextInspectionSlot(this.#dependencies)
     if (query === undefined || signal.aborted) return 'NO_NODE'
-    const list = await this.#dependencies.consumers.list(query, caller, signal)
+    const list = await this.#dependencies.consumers.list(query, caller, signal, question)
     return list === undefined ? 'NO_AUTH' : jsonOf(list)
   }
 
@@ -161,6 +201,10 @@ function nextInspectionSlot(dependencies: PeerReadDependencies): Promise<void> {
   const slot = before.then(() => new Promise<void>(resolve => dependencies.afterLoop(resolve)))
   queues.set(dependencies, slot)
   return slot
+}
+
+function decoded<T>(fits: (value: unknown) => value is T, base64: string): T | undefined {
+  return parseAs(fits, Buffer.from(base64, 'base64').toString())
 }
 
 function jsonOf(value: unknown): Uint8Array {

@@ -16,13 +16,16 @@ import {
   type ConsumerReport,
   type Instance,
   overlaps,
+  type Question,
   refusalOf,
 } from '../../model/messages/consumers.js'
 import type { Identities } from '../../model/tree/acl.js'
 import { isWithin } from '../../model/tree/path.js'
 import type { Clock } from '../../platform/clock.js'
 import type { SteppedCore } from '../stepped-core.js'
+import type { ClientQuestions } from './client-questions.js'
 import { CopyCheck } from './copy-check.js'
+import { QuestionRound } from './question-round.js'
 
 /** A client reports its consumers within this time after it has resumed its session. */
 const REPORTS_DUE_MS = 2000
@@ -46,9 +49,14 @@ export interface ReportingClient {
 /** The last report of each consumer of one attachment. */
 export class ClientReports {
   number = 0
+  readonly questions: ClientQuestions
   readonly #reports = new Map<number, ConsumerReport>()
   #total = 0
   #length = 0
+
+  constructor(questions: ClientQuestions) {
+    this.questions = questions
+  }
 
   get all(): ConsumerReport[] {
     return [...this.#reports.values()]
@@ -64,7 +72,8 @@ export class ClientReports {
     this.number = report.number
     this.#total = report.total
     const length = this.#length + JSON.stringify(report).length
-    if (report.consumer === undefined || length > REPORTS_LENGTH_MAX) return
+    if (report.consumer === undefined || length > REPORTS_LENGTH_MAX) return this.questions.closed(report.id)
+    this.questions.reported(report.id)
     this.#reports.set(report.id, report)
     this.#length = length
   }
@@ -122,9 +131,15 @@ export class AttachedConsumers {
     this.#refused.add(session)
   }
 
-  list(query: ConsumerQuery): ConsumerList {
-    const { id, service, core, access } = this.#dependencies
+  list(query: ConsumerQuery, question?: Question): ConsumerList {
+    const { id, service, clock, core, access } = this.#dependencies
     const check = new CopyCheck(core.replica, access, query)
+    const round = question && new QuestionRound(core.replica, access, question)
+    const stateOf = (report: ConsumerReport, { identities, reports }: ReportingClient) => {
+      const state = check.stateOf(report, identities)
+      if (round === undefined || report.answers !== true) return state
+      return round.stateOf(state, identities, asked => reports!.questions.ask(report.id, asked, clock.now()))
+    }
     const clients = [...this.#dependencies.clients()].filter(({ session }) => session !== undefined)
     const silence = core.status.serving ? this.#whyIncomplete(clients, query.path) : 'it has no leader'
     const all: Instance[] = [
@@ -132,7 +147,7 @@ export class AttachedConsumers {
       ...clients.map(client => ({
         ...this.#named(client),
         number: client.reports?.number ?? 0,
-        consumers: reportsOn(client, query.path).map(report => check.stateOf(report, client.identities)),
+        consumers: reportsOn(client, query.path).map(report => stateOf(report, client)),
         silence: this.#hasReported(client) ? undefined : 'it has not reported yet',
       })),
       ...this.#stillAlive(core.replica),

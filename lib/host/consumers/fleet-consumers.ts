@@ -7,7 +7,7 @@
  */
 
 import type { Access } from '../../core/tree/access.js'
-import type { ConsumerList, ConsumerQuery, ConsumerState, Instance } from '../../model/messages/consumers.js'
+import type { ConsumerList, ConsumerQuery, ConsumerState, Instance, Question } from '../../model/messages/consumers.js'
 import { type Identities, Permission } from '../../model/tree/acl.js'
 import { parentOf } from '../../model/tree/path.js'
 import type { Clock } from '../../platform/clock.js'
@@ -18,6 +18,7 @@ import { permitsAll } from '../clients/root-access.js'
 import type { Link } from '../links/link.js'
 import type { SteppedCore } from '../stepped-core.js'
 import { sessionName } from './attached-consumers.js'
+import { QuestionRound } from './question-round.js'
 
 /** The asking client's later requests wait as long, and so do its pings. */
 const ROUND_MS = 1000
@@ -31,7 +32,7 @@ interface FleetConsumersDependencies {
   readonly access: Access
   readonly audit: Pick<Audit, 'administered'>
   readonly links: () => readonly Pick<Link, 'peer' | 'protocolHighest' | 'sendFrame'>[]
-  readonly own: (query: ConsumerQuery) => ConsumerList
+  readonly own: (query: ConsumerQuery, question?: Question) => ConsumerList
 }
 
 export class FleetConsumers {
@@ -43,18 +44,23 @@ export class FleetConsumers {
     this.#dependencies = dependencies
   }
 
-  /** Undefined unless the caller has every permission on the root, as for an inspection. Never rejects. */
+  /**
+   * Undefined unless the caller has every permission on the root, as for an inspection, and may write the candidate.
+   * Never rejects.
+   */
   async list(
     query: ConsumerQuery,
     { identities, address }: { readonly identities: Identities; readonly address: string | undefined },
     signal: AbortSignal,
+    question?: Question,
   ): Promise<ConsumerList | undefined> {
     const { core, access, audit } = this.#dependencies
-    if (!permitsAll(access, core.replica.tree.get('/')!.acl, identities))
+    const mayWrite = !question || new QuestionRound(core.replica, access, question).isWritableBy(identities)
+    if (!mayWrite || !permitsAll(access, core.replica.tree.get('/')!.acl, identities))
       return void audit.administered('inspect', 'NO_AUTH', identities, address)
     const { members } = core.status.appliedList
     const sessions = Array.from(core.replica.sessions.all(), ({ session }) => session)
-    const answers = await this.#ask(new Set(members.map(({ id }) => id)), query, signal)
+    const answers = await this.#ask(new Set(members.map(({ id }) => id)), query, question, signal)
     const silent = members.filter(({ id }) => !answers.has(id))
     const { instances, uninvolved, watchers } = merged([...answers.values()])
     const known = new Set([...uninvolved, ...instances.map(({ id }) => id)])
@@ -82,19 +88,19 @@ export class FleetConsumers {
 
   received(sender: number, frame: ConsumerFrame): void {
     const { id, own } = this.#dependencies
-    const { from, to, round, query, list } = frame
+    const { from, to, round, query, question, list } = frame
     if (to !== id) {
       if (from === sender) this.#send(to, frame)
     } else if (list !== undefined) this.#rounds.get(round)?.(from, list)
-    else if (query !== undefined) this.#send(sender, { from: id, to: from, round, list: own(query) })
+    else if (query !== undefined) this.#send(sender, { from: id, to: from, round, list: own(query, question) })
   }
 
-  async #ask(members: ReadonlySet<number>, query: ConsumerQuery, signal: AbortSignal) {
+  async #ask(members: ReadonlySet<number>, query: ConsumerQuery, question: Question | undefined, signal: AbortSignal) {
     const { id, clock, core, own } = this.#dependencies
     const round = ++this.#lastRound
-    const answers = new Map([[id, own(query)]])
+    const answers = new Map([[id, own(query, question)]])
     const asked = [...members].filter(to => {
-      const frame = { from: id, to, round, query }
+      const frame = { from: id, to, round, query, question }
       return to !== id && (this.#send(to, frame) || this.#send(core.status.leader, frame))
     })
     if (asked.length === 0) return answers
@@ -132,7 +138,8 @@ export class FleetConsumers {
     const findings = consumer.findings.map(each =>
       mayRead(path) && mayRead(each.at ?? path) ? each : { kind: each.kind, name: '' },
     )
-    return { ...consumer, path, findings, newest: mayRead(path) ? consumer.newest : undefined }
+    const keys = consumer.keys?.filter(({ at = path }) => mayRead(path) && mayRead(at))
+    return { ...consumer, path, findings, keys, newest: mayRead(path) ? consumer.newest : undefined }
   }
 }
 

@@ -6,6 +6,7 @@
  * - Only changed definitions are parsed again. The change of a znode costs the same with any number of flags.
  */
 
+import type { Candidate } from '../../client/mirror/candidate.js'
 import type { MirrorSnapshot } from '../../client/mirror/mirror-snapshot.js'
 import type { ClientInternals } from '../../client/session/client-internals.js'
 import type { Codec } from '../../client/values/codec.js'
@@ -89,6 +90,17 @@ export class FlagSet {
         }),
       )
     return [...refused, ...overridden]
+  }
+
+  /** The findings after a change that is not written. A flag that is broken already counts only in a changed znode. */
+  findingsWith({ changes, tree }: Candidate): Finding[] {
+    const trial = new FlagSet(this.#path, () => undefined)
+    trial.#document = this.#document
+    trial.#root = this.#root
+    for (const [key, entry] of this.#entries) trial.#entries.set(key, entry)
+    trial.update(tree())
+    const { invalid } = this
+    return trial.findings().filter(({ name, at }) => changes.has(at!) || !invalid.has(name))
   }
 
   /** Returns the keys of the flags whose evaluation may have changed. */

@@ -1,7 +1,7 @@
 /**
  * What instances report about the configuration that they follow, as JSON (docs/internals/format.md).
  * A consumer is one `settings()`, flag provider or mirror. Paths are the server's, and zxids are text with `0x`.
- * No report has a value, because any value may be a secret.
+ * No report or answer has a value, because any value may be a secret.
  */
 import { hasShape } from '../members/member-list.js'
 import { isWithin, validatePath } from '../tree/path.js'
@@ -41,6 +41,8 @@ export interface ConsumerReport {
   readonly consumer?: Consumer | undefined
   /** Its copy of the subtree. Absent unless that is live. */
   readonly copy?: { readonly zxid: string; readonly znodes: number } | undefined
+  /** The consumer answers questions. Absent in release 0.5. */
+  readonly answers?: boolean | undefined
 }
 
 /** Asks for the consumers at, above and below `path`. */
@@ -50,8 +52,71 @@ export interface ConsumerQuery {
   readonly since?: string | undefined
 }
 
-export interface ConsumerState extends Consumer {
+/** A value as an operator has typed it. */
+export interface TypedText {
+  /** Names it in the answer. */
+  readonly key: string
+  /** Its place in the JSON of its znode. Empty for the whole znode. */
+  readonly field: readonly string[]
+  readonly text: string
+}
+
+/** A znode of a change that is not written yet. */
+export interface CandidateZnode {
+  readonly path: string
+  /** In Base64. Null deletes the znode. */
+  readonly data?: string | null | undefined
+  /** In place of `data`: the values whose types are asked for. */
+  readonly texts?: readonly TypedText[] | undefined
+}
+
+/** What would a consumer make of this candidate? An empty one asks settings for their keys. */
+export interface Question {
+  readonly id: string
+  readonly candidate: readonly CandidateZnode[]
+}
+
+/** The question is no field of the query, because a member of 0.5 would pass that on without checking an ACL. */
+interface CheckQuery {
+  readonly query: ConsumerQuery
+  readonly question: Question
+}
+
+export interface SettingKey {
+  readonly name: string
+  /** Such as `number` or `list`. */
+  readonly type: string
+  readonly from: 'default' | 'znode' | 'environment' | 'schema'
+  /** The znode that has the value. */
+  readonly at?: string | undefined
+  readonly variable?: string | undefined
+}
+
+/** From a client to its peer. */
+export interface ConsumerAnswer {
+  readonly consumer: number
+  readonly question: string
+  readonly findings: readonly Finding[]
+  /** The type that each text is read as. It lacks the keys that the consumer does not use. */
+  readonly types?: readonly { readonly key: string; readonly type: string }[] | undefined
+  /** The first of `keysTotal`. */
+  readonly keys?: readonly SettingKey[] | undefined
+  readonly keysTotal?: number | undefined
+}
+
+/** The answers to a candidate, as lines for an operator. The change has passed if only `warnings` has any. */
+export interface Verdict {
+  readonly refusals: readonly string[]
+  readonly unanswered: readonly string[]
+  /** The paths and keys of the change that have no effect on any instance. */
+  readonly unused: readonly string[]
+  readonly warnings: readonly string[]
+}
+
+export interface ConsumerState extends Consumer, Pick<ConsumerAnswer, 'types' | 'keys' | 'keysTotal'> {
   readonly isCurrent: boolean
+  /** Absent if it was not asked, or cannot answer. Once a candidate is answered, `findings` are those of the answer. */
+  readonly question?: 'open' | 'answered' | undefined
 }
 
 /** A client with consumers, or a member or session that may have some. */
@@ -77,7 +142,8 @@ export interface ConsumerList {
 }
 
 /** A line of `vivarium settings` and of the admin page. An instance that gives no answer has no path. */
-export interface ConsumerRow extends Partial<Pick<Consumer, 'path' | 'kind' | 'service' | 'release'>> {
+export interface ConsumerRow
+  extends Partial<Pick<ConsumerState, 'path' | 'kind' | 'service' | 'release' | 'keys' | 'keysTotal'>> {
   readonly instance: string
   /** Such as `3`, or `3 of tls/port`. */
   readonly version?: string | undefined
@@ -90,9 +156,12 @@ export function overlaps(path: string, other: string): boolean {
 }
 
 /** The last part of a virtual path. */
-export function toPathPart(value: ConsumerReport | ConsumerQuery): string {
-  const bytes = new TextEncoder().encode(JSON.stringify(value))
-  return btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join('')).replaceAll('/', '_')
+export function toPathPart(value: ConsumerReport | ConsumerQuery | CheckQuery | ConsumerAnswer): string {
+  return toBase64(new TextEncoder().encode(JSON.stringify(value))).replaceAll('/', '_')
+}
+
+export function toBase64(bytes: Uint8Array): string {
+  return btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join(''))
 }
 
 /** Without the reasons, since a health probe needs no permission. Undefined if the consumer refuses nothing. */
@@ -122,9 +191,21 @@ const shaped =
     hasShape(value, required, optional)
 
 const isFinding = shaped({ kind: isString, name: isString }, { at: isPath, field: isString, why: isString })
+const answerFields = {
+  types: all(shaped({ key: isString, type: isString })),
+  keys: all(shaped({ name: isString, type: isString, from: isString }, { at: isPath, variable: isString })),
+  keysTotal: isNumber,
+}
+const isCandidateZnode = shaped(
+  { path: isPath },
+  {
+    data: value => value === null || isString(value),
+    texts: all(shaped({ key: isString, field: all(isString), text: isString })),
+  },
+)
 const isConsumer = shaped(
   { kind: isString, path: isPath, release: isString, findings: all(isFinding) },
-  { service: isString, newest: shaped({ name: isString, version: isNumber }) },
+  { service: isString, newest: shaped({ name: isString, version: isNumber }), ...answerFields },
 )
 const isInstance = shaped(
   { id: isString, name: isString, consumers: all(isConsumer) },
@@ -142,4 +223,17 @@ export function isConsumerQuery(value: unknown): value is ConsumerQuery {
 
 export function isConsumerList(value: unknown): value is ConsumerList {
   return hasShape(value, { instances: all(isInstance), uninvolved: all(isString), watchers: isNumber }, {})
+}
+
+export function isQuestion(value: unknown): value is Question {
+  const isId: Check = id => typeof id === 'string' && /^[\w-]{1,64}$/.test(id)
+  return hasShape(value, { id: isId, candidate: all(isCandidateZnode) }, {})
+}
+
+export function isCheckQuery(value: unknown): value is CheckQuery {
+  return hasShape(value, { query: isConsumerQuery, question: isQuestion }, {})
+}
+
+export function isConsumerAnswer(value: unknown): value is ConsumerAnswer {
+  return hasShape(value, { consumer: isNumber, question: isString, findings: all(isFinding) }, answerFields)
 }

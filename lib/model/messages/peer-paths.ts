@@ -15,5 +15,11 @@ export const DURABLE_PATHS = `${PEER_PATHS}durable/`
 export const CONSUMER_REPORT_PATHS = `${PEER_PATHS}consumer/`
 /** A query of consumers.ts follows. The answer is a list of the whole ensemble. */
 export const CONSUMER_LIST_PATHS = `${PEER_PATHS}consumers/`
+/** A query of consumers.ts with a question follows. The answer is a list, with the answers that have arrived. */
+export const CHECK_PATHS = `${PEER_PATHS}check/`
+/** The ids of a consumer and of a question follow. An event announces the path, whose data are the candidate. */
+export const QUESTION_PATHS = `${PEER_PATHS}question/`
+/** An answer of consumers.ts follows. */
+export const ANSWER_PATHS = `${PEER_PATHS}answer/`
 /** An offset into the answer follows, then `/` and a query of the znode history as JSON in base64url. */
 export const HISTORY_PATHS = `${PEER_PATHS}history/`

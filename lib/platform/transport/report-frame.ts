@@ -10,6 +10,8 @@ import {
   type ConsumerQuery,
   isConsumerList,
   isConsumerQuery,
+  isQuestion,
+  type Question,
 } from '../../model/messages/consumers.js'
 import type { InspectedMember } from '../../model/messages/inspection.js'
 import { isRecord } from '../option-checks.js'
@@ -33,6 +35,8 @@ export interface ConsumerFrame {
   readonly to: number
   readonly round: number
   readonly query?: ConsumerQuery
+  /** Beside a query. The member `from` has checked the right to write. Release 0.5 relays it, and asks no client. */
+  readonly question?: Question | undefined
   readonly list?: ConsumerList
 }
 
@@ -73,7 +77,7 @@ function isOptions(value: unknown): boolean {
 
 function isConsumerFrame(value: unknown): boolean {
   const required = { from: isPeerId, to: isPeerId, round: isNumber }
-  return hasShape(value, required, { query: isConsumerQuery, list: isConsumerList })
+  return hasShape(value, required, { query: isConsumerQuery, question: isQuestion, list: isConsumerList })
 }
 
 /** Checks the fields that the admin page computes with or shows as they are. */

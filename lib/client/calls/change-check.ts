@@ -1,0 +1,122 @@
+/** Asks the instances that follow a path what they would make of a change, before it is written (W18). */
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import {
+  type CandidateZnode,
+  type ConsumerList,
+  type ConsumerState,
+  type Instance,
+  type TypedText,
+  toBase64,
+  type Verdict,
+} from '../../model/messages/consumers.js'
+import { isWithin } from '../../model/tree/path.js'
+import type { Client } from '../client.js'
+import { internalsOf } from '../session/client-internals.js'
+import { awaitAnswers, type ChangedZnode, concerns, isAwaited, subjectOf, whereUnused } from './confirmation.js'
+import { askConsumers, listConsumers, noteOf, serverPathOf } from './consumer-list.js'
+
+/** In Base64, it must fit into a frame between members. */
+const CANDIDATE_KIB_MAX = 350
+
+export interface ProposedZnode extends ChangedZnode {
+  /** Null deletes the znode. */
+  readonly data?: Uint8Array | null
+  /** In place of `data`: asks only for the types of these values. */
+  readonly texts?: readonly TypedText[]
+}
+
+export interface CheckedChange extends Verdict {
+  readonly instances: readonly Instance[]
+}
+
+interface CheckOptions {
+  readonly timeoutMs: number
+  readonly signal: AbortSignal
+}
+
+/**
+ * Resolves when all instances have answered, or after `timeoutMs`. Rejects with NO_AUTH without the right to write.
+ *
+ * @param path the znodes are at or below it
+ */
+export async function checkChange(
+  zk: Client,
+  path: string,
+  proposed: readonly ProposedZnode[],
+  options: CheckOptions,
+): Promise<CheckedChange> {
+  const znodes = proposed.map(each => ({ ...each, path: serverPathOf(zk, each.path) }))
+  try {
+    const { instances, watchers } = await answersTo(zk, path, znodes, options)
+    return { instances, ...verdictOf(instances, serverPathOf(zk, path), znodes, watchers) }
+  } catch (error) {
+    if (!hasCode(error, 'UNIMPLEMENTED') && !hasCode(error, 'DATA_TOO_LARGE')) throw error
+    return { instances: [], refusals: [], unanswered: [(error as Error).message], unused: [], warnings: [] }
+  }
+}
+
+async function answersTo(zk: Client, path: string, znodes: readonly ProposedZnode[], options: CheckOptions) {
+  const { signal } = options
+  const { random } = internalsOf(zk)
+  const since = await zk.sync('/', { signal })
+  const follows = (consumer: ConsumerState) => znodes.some(znode => isWithin(znode.path, consumer.path))
+  const id = `${random.uint32()}-${random.uint32()}`
+  // This fails at Apache ZooKeeper, which could log the path that has the candidate.
+  const present = await listConsumers(zk, path, { signal })
+  const isFollowed = present.instances.some(each => each.silence !== undefined || each.consumers.some(follows))
+  if (!isFollowed) return { instances: [], watchers: present.watchers }
+  const question = { id, candidate: candidateOf(znodes) }
+  const refusing = new Map<string, Instance>()
+  const round = async (): Promise<ConsumerList> => {
+    const list = await askConsumers(zk, path, question, { since, signal })
+    const instances = list.instances.map(each => ({
+      ...each,
+      consumers: each.consumers.filter(follows).map(one => ({ ...one, isCurrent: one.question !== 'open' })),
+    }))
+    // A refusal stands if its instance stops, because the next one of that service would refuse too.
+    for (const each of instances) if (notesOf(each, 'refused', znodes).length > 0) refusing.set(each.id, each)
+    return { ...list, instances: [...instances.filter(each => !refusing.has(each.id)), ...refusing.values()] }
+  }
+  return awaitAnswers(zk, round, () => true, options)
+}
+
+function candidateOf(znodes: readonly ProposedZnode[]): CandidateZnode[] {
+  const candidate = znodes.map(({ path, data, texts }) => ({ path, data: data && toBase64(data), texts }))
+  if (new TextEncoder().encode(JSON.stringify(candidate)).length <= (CANDIDATE_KIB_MAX * 1024 * 4) / 3) return candidate
+  throw new ZooKeeperError('DATA_TOO_LARGE', `the instances can check a change of at most ${CANDIDATE_KIB_MAX} KiB`)
+}
+
+function verdictOf(
+  instances: readonly Instance[],
+  path: string,
+  znodes: readonly ChangedZnode[],
+  watchers: number,
+): Verdict {
+  const notes = (kind: string) => instances.flatMap(each => notesOf(each, kind, znodes))
+  const unanswered = [...instances.flatMap(whyUnanswered), ...notes('unreadable')]
+  const consumers = instances.flatMap(each => each.consumers)
+  // A schema never sees a value that is overridden, so that is no check of it.
+  const unused = unanswered.length > 0 ? undefined : whereUnused({ path, znodes }, consumers, ['unused', 'overridden'])
+  const warnings = [...notes('overridden'), ...(unused?.warnings ?? [])]
+  if (watchers > 0) warnings.push(`other clients watch ${path}, and cannot check a change: ${watchers}`)
+  return { refusals: notes('refused'), unanswered, unused: unused?.problems ?? [], warnings }
+}
+
+export function whyUnanswered(instance: Instance): string[] {
+  const { silence = 'it is frozen or blocked, or its check does not end', consumers } = instance
+  if (isAwaited(instance)) return [`${subjectOf(instance)} did not answer: ${silence}`]
+  const isOld = consumers.some(({ question }) => question === undefined)
+  return isOld ? [`${subjectOf(instance)} cannot answer: it or its member runs vivarium 0.5`] : []
+}
+
+/** The answered findings of one kind that concern the change. */
+function notesOf(instance: Instance, kind: string, znodes: readonly ChangedZnode[]): string[] {
+  const notes = instance.consumers
+    .flatMap(({ question, findings }) => (question === 'answered' ? findings : []))
+    .filter(finding => finding.kind === kind)
+    .filter(
+      finding =>
+        kind !== 'overridden' || znodes.some(({ path, fields }) => fields.some(one => concerns(finding, path, one))),
+    )
+  return [...new Set(notes.map(finding => `${subjectOf(instance)} ${noteOf(finding)}`))]
+}

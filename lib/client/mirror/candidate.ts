@@ -1,0 +1,38 @@
+/** A change that is not written yet, as one mirror would decode it. The mirror and its subscribers never see it. */
+import type { CandidateZnode, TypedText } from '../../model/messages/consumers.js'
+import type { Stat } from '../values/stat.js'
+import type { MirrorCopy, MirroredZnode } from './mirror-copy.js'
+import { MirrorSnapshot } from './mirror-snapshot.js'
+import { VersionedMap } from './versioned-map.js'
+
+export interface Candidate<T = unknown> {
+  /** By name in the mirror. Undefined for a deletion. */
+  readonly changes: ReadonlyMap<string, MirroredZnode<T> | undefined>
+  /** Each `field` begins at the root of the mirror. */
+  readonly texts: readonly TypedText[]
+  /** The whole subtree with the changes. It copies the mirror's map. */
+  tree(): MirrorSnapshot<T>
+}
+
+/** No check reads the Stat of a znode that is not written. */
+const NO_STAT = {} as Stat
+
+export function candidateFor<T>(copy: MirrorCopy<T>, znodes: readonly CandidateZnode[]): Candidate<T> {
+  const changes = new Map<string, MirroredZnode<T> | undefined>()
+  for (const { path, data } of znodes) {
+    if (data === undefined) continue
+    const bytes = data === null ? undefined : Uint8Array.from(atob(data), byte => byte.charCodeAt(0))
+    changes.set(copy.nameOf(path), bytes && { ...copy.tryDecode(path, bytes), stat: NO_STAT })
+  }
+  const texts = znodes.flatMap(({ path, texts = [] }) => {
+    const above = copy.nameOf(path).split('/').filter(Boolean)
+    return texts.map(each => ({ ...each, field: [...above, ...each.field] }))
+  })
+  const tree = (): MirrorSnapshot<T> => {
+    const all = new VersionedMap<MirroredZnode<T>>()
+    all.change(copy.znodes.present)
+    all.change(changes)
+    return new MirrorSnapshot(0n, all.snapshot(), { number: 0 })
+  }
+  return { changes, texts, tree }
+}
