@@ -17,7 +17,15 @@ import { answered, sleep } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import type { CronTimes } from './cron-times.js'
 import { callJob, type ScheduledJob } from './schedule-job.js'
-import { interrupted, nextStep, type RunLimits, readState, type SavedRun, type SavedState } from './schedule-state.js'
+import {
+  interrupted,
+  monitored,
+  nextStep,
+  type RunLimits,
+  readState,
+  type SavedRun,
+  type SavedState,
+} from './schedule-state.js'
 
 interface ScheduleContext {
   readonly zk: AnyClient
@@ -81,7 +89,7 @@ export class ScheduleLeader {
     const { clock } = this.#internals
     const { limits } = this.#context
     const begun = { ...(before.running?.due === due ? before : interrupted(before, began)), since: due, running }
-    await this.#save(lease, begun)
+    const saved = await this.#save(lease, begun)
     if (!limits.survivesStops || this.#isRestored) await this.#storeAttempt(lease)
     const isStopped = (): boolean => lease.signal.aborted && !hasCode(lease.signal.reason, 'LEASE_LOST')
     // A run whose job was never called uses no attempt.
@@ -101,7 +109,7 @@ export class ScheduleLeader {
       failure = { error: String(error instanceof Error ? error.message : error).slice(0, ERROR_LENGTH_MAX) }
     }
     const last = { ...running, ended: now(), outcome: failure ? 'failed' : 'done', ...failure } as const
-    return this.#save(lease, { ...begun, running: undefined, last })
+    return this.#save(lease, { ...saved, running: undefined, last })
   }
 
   /** A restore that lacks the attempt would not count it. */
@@ -139,7 +147,8 @@ export class ScheduleLeader {
   }
 
   /** Ignores the lease's signal, because the lease's znode still exists during a graceful stop. */
-  async #save(lease: Lease, state: SavedState): Promise<SavedState> {
+  async #save(lease: Lease, changed: SavedState): Promise<SavedState> {
+    const state = monitored(changed, this.#context.times, this.#context.limits)
     const zk = this.#context.zk.withCodec(text)
     const value = JSON.stringify(state)
     await answered(this.#internals, undefined, async () => {

@@ -4,6 +4,7 @@
  * - A `since` far in the future was written while a clock was ahead. The schedule then continues from the present.
  * - `running` is written before a run begins. A new leader that finds it knows that the run was interrupted.
  */
+import { type RunTally, tallyOf } from '../../model/tree/run-tally.js'
 import type { CronTimes } from './cron-times.js'
 
 /** A run, as others see it. */
@@ -51,6 +52,9 @@ export interface SavedState {
   readonly since: number
   readonly running?: SavedRun | undefined
   readonly last?: SavedEnd | undefined
+  /** `tally` and `next` are for monitoring, and decide no run. */
+  readonly tally?: RunTally
+  readonly next?: { readonly since: number; readonly due: number | undefined }
 }
 
 export interface RunLimits {
@@ -93,7 +97,24 @@ export function nextStep(state: SavedState, times: CronTimes, now: number, limit
 /** Records the current run, if any, as interrupted. */
 export function interrupted(state: SavedState, now: number): SavedState {
   const { running, last } = state
-  return { ...state, running: undefined, last: running ? { ...running, ended: now, outcome: 'interrupted' } : last }
+  // The tally is brought up to date before the run that it may lack is replaced.
+  return {
+    ...state,
+    tally: tallyOf(state),
+    running: undefined,
+    last: running ? { ...running, ended: now, outcome: 'interrupted' } : last,
+  }
+}
+
+/** Adds the fields for monitoring. With `next`, a peer needs no cron parser to see that a run is overdue. */
+export function monitored(state: SavedState, times: CronTimes, { waitForCompletion }: RunLimits): SavedState {
+  const { since, last } = state
+  const skippedUntil =
+    waitForCompletion && last?.due === since && last.outcome !== 'interrupted' ? last.ended - 1 : since
+  const due = times.next(Math.max(since, skippedUntil))
+  // The last run does not repeat after a step back of the clock.
+  const next = { since, due: due !== undefined && due === last?.due ? times.next(due) : due }
+  return { ...state, tally: tallyOf(state), next }
 }
 
 /** Undefined for missing or malformed data. */
