@@ -1,7 +1,7 @@
 /**
  * A command's output: results on standard output, everything else on standard error.
- * - Control characters are escaped, so a name can neither control a terminal nor forge a line. Only `text` keeps line
- *   feeds and tabs, and only `bytes` writes raw data.
+ * - Control characters and Unicode's direction controls are escaped, so a name cannot control a terminal, forge a
+ *   line or reorder one. Only `text` keeps line feeds and tabs, and only `bytes` writes raw data.
  * - With `--json` every line on either stream is JSON.
  * - When the reader has closed the pipe, output is dropped. A command that only prints ends at its next `drained()`.
  */
@@ -63,7 +63,7 @@ export class Output {
 
   /** A text of several lines, such as a help or a value. */
   text(text: string): void {
-    this.bytes(`${text.replace(/[^\P{Cc}\n\t]/gu, escaped)}\n`)
+    this.bytes(`${text.replace(/[^\P{Cc}\n\t]|\p{Bidi_Control}/gu, escaped)}\n`)
   }
 
   bytes(data: Uint8Array | string): void {
@@ -100,8 +100,8 @@ function printed(text: Lines): string {
   return `${[text].flat().map(visible).join('\n')}\n`
 }
 
-function visible(line: string): string {
-  return line.replace(/\p{Cc}/gu, escaped)
+export function visible(line: string): string {
+  return line.replace(/[\p{Cc}\p{Bidi_Control}]/gu, escaped)
 }
 
 /** The escape is also valid in a JSON string. */

@@ -131,7 +131,7 @@ function visible(value: unknown, outer: readonly unknown[]): unknown {
 }
 
 const BARE = /^[\w.,:/@+-]+$/
-const CONTROL = /[\p{Cc}\u2028\u2029]/gu
+const CONTROL = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu
 const CAUSES_MAX = 4
 
 /**

@@ -29,7 +29,7 @@ export async function candidatesFor(
     // Ignore errors while completing. The command reports them when it runs.
     ...(kinds.includes('znode') ? await znodes(unfinished, parent => childrenOf(parent).catch(() => [])) : []),
   ]
-  const fitting = words.filter(word => word.startsWith(unfinished) && !/\p{Cc}/u.test(word))
+  const fitting = words.filter(word => word.startsWith(unfinished) && !/[\p{Cc}\p{Bidi_Control}]/u.test(word))
   return { words: [...new Set(fitting)].sort(), takesFile: kinds.includes('file') }
 }
 

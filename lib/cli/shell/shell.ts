@@ -1,4 +1,5 @@
 /** `vivarium shell`: runs commands in one session, from a terminal or from a script. */
+
 import { posix } from 'node:path'
 import { type CompleterResult, createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
@@ -20,6 +21,7 @@ import { help } from '../commands/help.js'
 import { statOf } from '../commands/znodes/read.js'
 import { exitCodeOf } from '../exit-codes.js'
 import { isTerminal, undecodable } from '../input.js'
+import { visible } from '../output.js'
 import { report, run } from '../run.js'
 import { connectionFlags, jsonFlag, type serverFlags } from '../server-flags.js'
 import { Stop } from '../stop-signal.js'
@@ -128,7 +130,7 @@ export class Shell {
     })
     let isOpen = true
     const prompt = (): void => {
-      editor.setPrompt(`vivarium ${this.#state.workingPath}> `)
+      editor.setPrompt(`vivarium ${visible(this.#state.workingPath)}> `)
       if (isOpen) editor.prompt(true)
     }
     editor.on('close', () => (isOpen = false)).on('SIGCONT', prompt)

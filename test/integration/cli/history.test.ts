@@ -46,6 +46,27 @@ describe('vivarium history and undo', function () {
     expect(await valueAt('/config/a')).to.deep.equal({ retries: 2 })
   })
 
+  it('prints no unchanged value if a byte order mark comes, stays or goes', async () => {
+    await put('/config/marked', { password: 'hunter2', retries: 9 })
+    for (const [retries, mark] of ['\uFEFF', '\uFEFF', ''].entries()) {
+      await run(`set /config/marked ${mark}{"password":"hunter2","retries":${retries}}`)
+      const { stdout } = await run('history /config/marked --limit 1')
+      expect(stdout).to.include(`+   "retries": ${retries}`).and.not.include('hunter2')
+      expect(stdout.includes('byte order mark')).to.equal(retries !== 1)
+    }
+  })
+
+  it("escapes Unicode's direction controls, which JSON reads back", async () => {
+    const controls = '\u061c\u200e\u200f\u202a\u202b\u202c\u202d\u202e\u2066\u2067\u2068\u2069'
+    await put('/config/turned/a\u202eb', controls)
+    const { stdout } = await run('history /config/turned --limit 1')
+    expect(stdout)
+      .to.include('a\\u202eb')
+      .and.not.match(/\p{Bidi_Control}/u)
+    expect(JSON.parse((await run('get /config/turned/a\u202eb --json')).stdout).value).to.equal(`"${controls}"`)
+    expect((await run('get /config/turned/a\u202eb')).stdout).to.equal(`"${controls}"`)
+  })
+
   it('overwrites a later change only with --force, and leaves other znodes alone', async () => {
     await put('/config/b', 1)
     const zxid = await put('/config/b', 2)

@@ -40,6 +40,7 @@ describe('a line of the console', () => {
     const circle: { self?: object } = {}
     circle.self = circle
     const error = new Error('outer', { cause: new Error('inner') })
+    expect(logLine('a\u202e', { path: '\u2066' })).to.equal('a\\u202e path="\\u2066"')
     const line = logLine('/a\nvivarium error: forged', { path: '\u001b[2J\u009b\u2028', error, circle })
     expect(line).to.match(/^[ -~]+$/)
     expect(line).to.match(/Error: outer\\n +at .*caused by Error: inner.*circle="not printable/)

@@ -126,11 +126,16 @@ function linesOf({ zxid, time, kind, path, author, session, before, after }: Zno
   return [title, ...shown.filter((line, index) => line !== GAP || shown[index - 1] !== GAP)]
 }
 
-/** JSON gets a line for each field, with all digits of its numbers. A comma would make a neighbour look changed. */
+/** A byte order mark gets a line of its own, so that the text after it is compared as any other. */
 function textOf(state: State): string {
   const { value, encoding } = valueFields(state?.value)
   if (value === null) return ''
   if (encoding === 'base64') return `base64:${value}`
+  return value.startsWith('\uFEFF') ? `(byte order mark)\n${laidOut(value.slice(1))}` : laidOut(value)
+}
+
+/** JSON gets a line for each field, with all digits of its numbers. A comma would make a neighbour look changed. */
+function laidOut(value: string): string {
   try {
     JSON.parse(value)
   } catch {
