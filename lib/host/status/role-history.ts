@@ -13,8 +13,8 @@ export class RoleHistory {
   readonly #clock: Pick<Clock, 'wall'>
   readonly #logger: Logger
   readonly #changes: RoleChange[] = []
-  /** The last change that was logged. The core logs why an election starts. */
-  #logged: RoleChange | undefined
+  /** Whether the current leader was logged. The core logs why an election starts. */
+  #isLogged = false
 
   constructor(clock: Pick<Clock, 'wall'>, logger: Logger) {
     this.#clock = clock
@@ -30,11 +30,14 @@ export class RoleHistory {
     const { peer, role, epoch, serving } = status
     const leader = serving || status.confirming ? status.leader : undefined
     const last = this.#changes.at(-1)
-    if (last === undefined || last.leader !== leader || (leader !== undefined && last.epoch !== epoch))
+    const isNewLeader = last === undefined || last.leader !== leader || (leader !== undefined && last.epoch !== epoch)
+    // A member gains or loses its vote under the same leader.
+    if (isNewLeader || (leader !== undefined && last.role !== role))
       this.#changes.push({ at: this.#clock.wall(), role: leader === undefined ? 'looking' : role, leader, epoch })
+    if (isNewLeader) this.#isLogged = false
     if (this.#changes.length > CHANGES_MAX) this.#changes.shift()
-    if (!serving || this.#logged === this.#changes.at(-1)) return
-    this.#logged = this.#changes.at(-1)
+    if (!serving || this.#isLogged) return
+    this.#isLogged = true
     this.#logger.info(`serving: ${leader === peer ? 'this peer' : `peer ${leader}`} leads`, { epoch, role })
   }
 }

@@ -13,6 +13,16 @@ describe('the log', () => {
     return { lines, logger: { ...silentLogger, info } }
   }
 
+  it('has no line for a gained or lost vote, which the history of roles has', () => {
+    const lines: string[] = []
+    const history = new RoleHistory({ wall: () => 0 }, { ...silentLogger, info: line => lines.push(line) })
+    const status = { peer: 1, leader: 2, epoch: 1, serving: true, confirming: false } as Status
+    for (const role of ['observing', 'following', 'following', 'observing'] as const)
+      history.statusChanged({ ...status, role })
+    expect(history.changes.map(({ role }) => role)).to.deep.equal(['observing', 'following', 'observing'])
+    expect(lines).to.have.length(1)
+  })
+
   it('says which peer leads and that this one serves, once for each change', () => {
     const { lines, logger } = collected()
     const log = new RoleHistory({ wall: () => 0 }, logger)
