@@ -208,7 +208,7 @@ export class DataTree {
     return this.#contents.reapable
   }
 
-  /** Each znode that has children, with their number; in no promised order, not to be held across changes. */
+  /** Each znode that has children, with their number. A live view, in no promised order. */
   parents(): Iterable<readonly [path: string, childCount: number]> {
     return this.#contents.children.counts()
   }
