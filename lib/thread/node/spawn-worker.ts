@@ -2,9 +2,10 @@
  * Creates the worker thread of a peer. It loads its code, and then waits for its options (peer-worker.ts).
  * This file imports little, so that `start()` can create the thread before it loads the client.
  */
+import { totalmem } from 'node:os'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { MessageChannel, type MessagePort, Worker, type WorkerOptions } from 'node:worker_threads'
+import { MessageChannel, type MessagePort, type ResourceLimits, Worker, type WorkerOptions } from 'node:worker_threads'
 import { ZooKeeperError } from '../../model/errors.js'
 import { RELEASE } from '../../model/release.js'
 import { requireInstalled, resolveInstalled, runsFromSource } from '../../platform/installed-package.js'
@@ -25,10 +26,12 @@ interface Spawned extends WorkerPorts {
 }
 
 /**
- * By default V8 grows a worker's young generation to 48 MiB or more under any steady load, whatever the container's
- * limit. The flag `--max-semi-space-size` overrides this size.
+ * On a large machine, Node.js 24 grows a worker's young generation to 192 MiB under any steady load. A smaller one than
+ * this costs CPU time when many requests are in flight. The flag `--max-semi-space-size` overrides the size.
  */
-const YOUNG_GENERATION_MIB = 6
+const YOUNG_GENERATION_MIB = 48
+/** Up to this much memory, V8 chooses the size. It takes 3 MiB in a container of up to 512 MiB. */
+const SMALL_MEMORY_BYTES = 2 * 2 ** 30
 
 /** By the argument of `spawnAhead`. */
 const spares = new Map<boolean, Spawned>()
@@ -64,7 +67,7 @@ function spawn(byDefault: boolean): Spawned {
   const worker = newWorker(workerScript(), {
     ...(byDefault && withoutPreloads()),
     workerData,
-    resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MIB },
+    resourceLimits: heapLimits(process.constrainedMemory?.(), totalmem()),
     transferList: [messages.port2, calls.port2],
   })
   notePeerThread(worker)
@@ -81,6 +84,12 @@ function spawn(byDefault: boolean): Spawned {
       [messages, calls].map(({ port1 }) => new Promise(resolve => port1.once('close', resolve))),
     ),
   }
+}
+
+/** @param containerBytes the memory limit of this process. It is 0 or undefined without one. */
+export function heapLimits(containerBytes: number | undefined, machineBytes: number): ResourceLimits {
+  const isSmall = Math.min(containerBytes || machineBytes, machineBytes) <= SMALL_MEMORY_BYTES
+  return isSmall ? {} : { maxYoungGenerationSizeMb: YOUNG_GENERATION_MIB }
 }
 
 function newWorker(script: string, options: WorkerOptions): Worker {

@@ -1,0 +1,15 @@
+import { expect } from 'chai'
+import { heapLimits } from '../../../lib/thread/node/spawn-worker.js'
+
+const GIB = 2 ** 30
+
+describe("the young generation of a peer's thread", () => {
+  it('keeps the size that V8 chooses for a small container or machine', () => {
+    expect([heapLimits(GIB / 4, 64 * GIB), heapLimits(0, GIB), heapLimits(2 ** 64, GIB)]).to.eql([{}, {}, {}])
+  })
+
+  it('is limited on a large machine', () => {
+    for (const containerBytes of [undefined, 0, 8 * GIB])
+      expect(heapLimits(containerBytes, 64 * GIB)).to.eql({ maxYoungGenerationSizeMb: 48 })
+  })
+})
