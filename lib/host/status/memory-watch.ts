@@ -19,8 +19,14 @@ const HEAP_REFUSES = 0.8
 const RESIDENT_WARNS = 0.85
 /** A tree that has grown by this factor since the last collection may have filled the heap. */
 const TREE_GROWTH = 1.03
+/** A tree that has shrunk by this factor may have freed the heap. */
+const TREE_SHRINKAGE = 0.9
+/** The first collection requests a checkpoint, and the second frees what that has released. */
+const COLLECTIONS_AFTER_DELETES = 2
 
 const MIB = 1024 * 1024
+/** The compiled code of Node.js and of a peer can take this much, and no delete frees it. */
+const CODE_BYTES = 18 * MIB
 /** Collecting a larger heap could cost a leader its role, so the collections of V8 must have found it full first. */
 const QUICK_BYTES_MAX = 128 * MIB
 /** The share of the time for collections that can end a warning or a refusal. An idle thread has no others. */
@@ -52,6 +58,9 @@ export class MemoryWatch {
   #measuredAt = 0
   #collecting: Promise<void> | undefined
   #lastCollection = { endedAt: Number.NEGATIVE_INFINITY, tookMs: 0, znodeCount: 0 }
+  /** The most znodes since the tree last shrank. */
+  #znodeCountMax = 0
+  #earlyCollections = 0
   #collects: boolean
   #cancelPoll: (() => void) | undefined
 
@@ -67,7 +76,8 @@ export class MemoryWatch {
   get cause(): HealthCause | undefined {
     const { heap, resident } = this
     const ofHeap = this.refuses ? REFUSED : 'the heap nears its limit'
-    if (shareOf(heap) >= HEAP_WARNS) return warningCause('memory-low', `${ofHeap}: ${figures(heap!)}`)
+    if (heap !== undefined && heap.used >= warningBytes(heap.limit))
+      return warningCause('memory-low', `${ofHeap}: ${figures(heap)}`)
     if (shareOf(resident) < RESIDENT_WARNS) return undefined
     return warningCause('memory-low', `this process nears its memory limit: ${figures(resident!)}`)
   }
@@ -104,10 +114,18 @@ export class MemoryWatch {
     const heap = gauge.heap()
     if (heap === undefined || this.#collecting !== undefined) return
     this.#review(heap, false)
+    this.#noteDeletes()
     if (!this.#needsCollection(heap)) return
     this.#collecting = this.#collect(gauge).finally(() => {
       this.#collecting = undefined
     })
+  }
+
+  #noteDeletes(): void {
+    const count = this.#dependencies.znodeCount()
+    const hasShrunk = count < TREE_SHRINKAGE * this.#znodeCountMax
+    if (hasShrunk) this.#earlyCollections = COLLECTIONS_AFTER_DELETES
+    if (hasShrunk || count > this.#znodeCountMax) this.#znodeCountMax = count
   }
 
   #needsCollection({ used, kept, limit }: HeapUse): boolean {
@@ -118,12 +136,13 @@ export class MemoryWatch {
     if (kept >= HEAP_REFUSES * limit) return true
     if (used > QUICK_BYTES_MAX) return false
     if (used >= HEAP_REFUSES * limit && this.#dependencies.znodeCount() > TREE_GROWTH * znodeCount) return true
-    return this.#level === 'near' && isDue(TIME_SHARES.near)
+    return this.#level === 'near' && isDue(this.#earlyCollections > 0 ? TIME_SHARES.full : TIME_SHARES.near)
   }
 
   async #collect(gauge: MemoryGauge): Promise<void> {
     const { clock, logger, znodeCount } = this.#dependencies
     const began = clock.now()
+    if (this.#earlyCollections > 0) this.#earlyCollections--
     await gauge.collect().catch(error => {
       this.#collects = false
       logger.warn('this runtime collects no garbage on request, so a full heap only causes a warning', { error })
@@ -151,6 +170,10 @@ export class MemoryWatch {
 }
 
 const REFUSED = 'the heap is nearly full, so writes that grow the tree are refused (STORAGE_LOW)'
+
+function warningBytes(limit: number): number {
+  return Math.max(HEAP_WARNS * limit, Math.min(CODE_BYTES, HEAP_RESUMES * limit))
+}
 
 function shareOf(use: MemoryUse | undefined): number {
   return use === undefined ? 0 : use.used / use.limit

@@ -59,6 +59,26 @@ describe('memory watch', () => {
     expect(gauge.collections).to.equal(1)
   })
 
+  it('ends its warning soon after deletes, also if a checkpoint must first release their objects', async () => {
+    const { stateWith, gauge, clock } = await watched()
+    const collect = async () => {
+      await new Promise<void>(resolve => clock.schedule(100, resolve))
+      await FakeGauge.prototype.collect.call(gauge)
+    }
+    await stateWith({ live: 78, kept: 78, collect }, 10_000)
+    expect(await stateWith({ live: 62, garbage: 16 }, 2000)).to.equal('warns')
+    expect(await stateWith({ live: 58, garbage: 4 }, 7000)).to.equal('quiet')
+    await stateWith({ live: 70, kept: 70 }, 30_000)
+    expect(gauge.collections).to.equal(3)
+  })
+
+  it('does not warn of code alone in a tiny heap, but still before it refuses', async () => {
+    const { stateWith } = await watched()
+    const states: string[] = []
+    for (const live of [70, 76, 81]) states.push(await stateWith({ live, kept: live, bytesPerPercent: 200_000 }))
+    expect(states).to.eql(['quiet', 'warns', 'refuses'])
+  })
+
   it('collects a large heap only when V8 has found it full', async () => {
     const { stateWith, gauge } = await watched()
     expect(await stateWith({ bytesPerPercent: 40e6, live: 70, kept: 70, garbage: 15 })).to.equal('warns')
