@@ -18,6 +18,7 @@ export interface BenchArguments {
   readonly zookeeper: string | undefined
   readonly etcd: string | undefined
   readonly node: string | undefined
+  readonly former: string | undefined
 }
 
 /** Thrown for arguments that cannot be used. The message says what to do. */
@@ -31,7 +32,7 @@ interface Bounds {
 
 const DEFAULTS = { seconds: '1.5', rounds: '3', settle: '90', nodes: '1000000' } as const
 /** For `--quick`. These questions need only Node.js. */
-const QUICK = { names: ['everyday', 'transports'], args: ['--alone', '--seconds=1', '--rounds=1'] }
+const QUICK = { names: ['everyday', 'transports'], args: ['--alone', '--seconds=1', '--rounds=1', '--settle=8'] }
 const BOUNDS: Readonly<Record<keyof typeof DEFAULTS | 'in-flight', Bounds>> = {
   seconds: { from: 0.1, to: 3600, whole: false },
   rounds: { from: 1, to: 100, whole: true },
@@ -53,9 +54,10 @@ export function parseArguments(args: readonly string[], known: readonly string[]
   if (unknown.length > 0) {
     throw new BadArguments(`There is no question ${unknown.join(', ')}. The questions are: ${known.join(', ')}`)
   }
-  const { full, alone, out, zookeeper, etcd, node } = values
+  const { full, alone, out, zookeeper, etcd, node, former } = values
   requireFile('zookeeper', zookeeper, 'lib')
   requireFile('etcd', etcd, 'etcd')
+  requireFile('former', former, 'dist/lib/index.js')
   if (node !== undefined && !existsSync(node)) throw new BadArguments(`--node ${node}: there is no such file`)
   return {
     names: quick && positionals.length === 0 ? QUICK.names : positionals,
@@ -70,6 +72,7 @@ export function parseArguments(args: readonly string[], known: readonly string[]
     zookeeper,
     etcd,
     node,
+    former,
   }
 }
 
@@ -92,6 +95,7 @@ function parsed(args: readonly string[]) {
         zookeeper: { type: 'string' },
         etcd: { type: 'string' },
         node: { type: 'string' },
+        former: { type: 'string' },
       },
     })
   } catch (error) {

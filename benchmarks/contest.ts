@@ -39,6 +39,8 @@ export interface ContestOptions {
   readonly etcd?: string | undefined
   /** The binary of Node.js for the contestant `LTS`. */
   readonly node?: string | undefined
+  /** A built checkout of vivarium, for the contestant `former`. */
+  readonly former?: string | undefined
   /** The options of vivarium's peers. @default those of Peer.open */
   readonly peer?: Partial<PeerOptions>
   /** Only vivarium runs, on this Node.js. */

@@ -8,8 +8,11 @@
 const SERVERS = ['vivarium', 'LTS', 'embedded', 'start', 'minimal', 'ZooKeeper', 'etcd'] as const
 /** vivarium's `connect()`, and the packages `node-zookeeper-client` and `zookeeper`. */
 export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'] as const
-/** Three instances of `start()` with a store. `bare` is in memory too, and uses no recipes. */
-const SERVICES = ['in-memory', 'on-disks', 'bare'] as const
+/**
+ * Three instances of `start()` with a store. `bare` is in memory too, and uses no recipes. `former` is `in-memory` with
+ * another version of vivarium.
+ */
+const SERVICES = ['in-memory', 'former', 'on-disks', 'bare'] as const
 const TRANSPORTS = ['tcp', 'ipc', 'memory'] as const
 export const CONTESTANTS = [...SERVICES, ...SERVERS, 'PostgreSQL', 'Redis', ...LIBRARIES, ...TRANSPORTS] as const
 export type Contestant = (typeof CONTESTANTS)[number]

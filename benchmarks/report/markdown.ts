@@ -3,13 +3,13 @@
  * `<!-- end -->`. A name is that of a question, or the `id` of a figure.
  * - `figures` is a table, with the peers that are ahead in bold. `cpu` has the CPU time per operation of those figures.
  * - `sizes` is a table of vivarium's figures, with a column for each size and the growth from the first to the last.
- * - `summary` is like `figures`, with one column for vivarium: the figure that the ratio is of.
+ * - `summary` is like `figures`, with one column for vivarium, and each ratio in words, such as `7 × faster`.
  * - `run` names the command, the machine and the programs.
  */
 import type { Figure } from '../question.js'
 import { type Row, rowsOf, shown } from './comparisons.js'
 import type { Report } from './page.js'
-import { cellsOf, figureText, UNSETTLED } from './table.js'
+import { cellsOf, figureText, IN_WORDS, type RatioColumn, UNSETTLED } from './table.js'
 
 const PLACE = /^<!-- (figures|cpu|sizes|summary|run)(?:: (.*))? -->\n[\s\S]*?^<!-- end -->$/gm
 const COLUMNS = 120
@@ -18,7 +18,7 @@ const NOT_MEASURED = 'Not measured in this run.'
 /**
  * @param reports a row comes from the last one among those with the most contestants for it. So the warm-up of a run
  * with `--alone` does not hide the peers.
- * @param isPartial only the places that name a figure of the reports change
+ * @param isPartial only the places for which the reports have every name change
  */
 export function filledPage(page: string, reports: readonly Report[], isPartial = false): string {
   const ids = new Set(reports.flatMap(({ figures }) => figures.map(({ id }) => id)))
@@ -28,8 +28,9 @@ export function filledPage(page: string, reports: readonly Report[], isPartial =
       .reduce((kept, later) => (later.length >= kept.length ? later : kept)),
   )
   return page.replace(PLACE, (place, kind: keyof typeof CONTENTS, names: string | undefined) => {
-    const named = names?.split(' ').flatMap(name => all.filter(({ id, question }) => [id, question].includes(name)))
-    if (isPartial && !named?.length) return place
+    const byName = names?.split(' ').map(name => all.filter(({ id, question }) => [id, question].includes(name)))
+    if (isPartial && !byName?.every(some => some.length > 0)) return place
+    const named = byName?.flat()
     const sources = reports.filter(({ figures }) => named?.some(each => figures.includes(each)) ?? true)
     const lines = CONTENTS[kind](named ?? all, sources)
     return [place.split('\n', 1)[0], '', ...lines, '', '<!-- end -->'].join('\n')
@@ -37,7 +38,7 @@ export function filledPage(page: string, reports: readonly Report[], isPartial =
 }
 
 const CONTENTS = {
-  figures: table,
+  figures: (figures: readonly Figure[]) => table(figures),
   cpu: (figures: readonly Figure[]) =>
     table(
       figures.flatMap(({ serverCpuMs: rounds, ...figure }) =>
@@ -63,16 +64,19 @@ function wrapped([first, ...others]: readonly string[]): string[] {
   return lines
 }
 
-function table(figures: readonly Figure[]): string[] {
+function table(figures: readonly Figure[], ratios?: RatioColumn): string[] {
   if (figures.length === 0) return [NOT_MEASURED]
   const cell = (figure: Figure, { ahead }: Row) =>
     ahead.includes(figure) ? `**${figureText(figure)}**` : figureText(figure)
-  const lines = linesOf(cellsOf(rowsOf(figures), cell))
+  const lines = linesOf(cellsOf(rowsOf(figures), cell, ratios))
   return figures.some(({ isSettled }) => isSettled === false) ? [...lines, '', UNSETTLED] : lines
 }
 
 function summaryTable(figures: readonly Figure[]): string[] {
-  return table(rowsOf(figures).flatMap(({ own, peers }) => (own ? [{ ...own, who: 'vivarium' }, ...peers] : [])))
+  return table(
+    rowsOf(figures).flatMap(({ own, peers }) => (own ? [{ ...own, who: 'vivarium' }, ...peers] : [])),
+    IN_WORDS,
+  )
 }
 
 function sizesTable(figures: readonly Figure[]): string[] {

@@ -5,7 +5,7 @@ export const style = `
 :root { color-scheme: light dark; --ink: #1d2330; --soft: #5d6675; --paper: #fff; --line: #d9dde4;
   --connect: var(--vivarium); --node-zookeeper-client: #9a6fd0; --zookeeper-native: #b08a1e; --Redis: #d0506a;
   --start: #7aa82c; --minimal: var(--soft); --PostgreSQL: #9a6fd0;
-  --in-memory: var(--vivarium); --on-disks: var(--embedded); --bare: var(--soft);
+  --in-memory: var(--vivarium); --on-disks: var(--embedded); --bare: var(--soft); --former: #b08a1e;
   --tcp: var(--LTS); --ipc: var(--start); --memory: #b08a1e;
   --vivarium: #0a7f5a; --embedded: #3fb58a; --ZooKeeper: #c0562b; --etcd: #3b6fc9; --LTS: #2c8593 }
 @media (prefers-color-scheme: dark) { :root { --ink: #e6e9ef; --soft: #a0a9b8; --paper: #14171d; --line: #343a46;

@@ -20,8 +20,20 @@ export function tableOf(figures: readonly Figure[]): string {
   return [...tables, ...(figures.some(({ isSettled }) => isSettled === false) ? [UNSETTLED] : [])].join('\n\n')
 }
 
+export interface RatioColumn {
+  readonly head: string
+  text(row: Row): string
+}
+
+const AS_NUMBERS: RatioColumn = { head: 'ratio', text: ({ ratio }) => ratioText(ratio) }
+export const IN_WORDS: RatioColumn = { head: 'beside the best other', text: ratioInWords }
+
 /** The head and the rows. There is a column for each contestant that has a figure, and one for the ratios. */
-export function cellsOf(rows: readonly Row[], cell: (figure: Figure, row: Row) => string): string[][] {
+export function cellsOf(
+  rows: readonly Row[],
+  cell: (figure: Figure, row: Row) => string,
+  ratios = AS_NUMBERS,
+): string[][] {
   const contestants = CONTESTANTS.filter(who => rows.some(row => row.figures.some(figure => figure.who === who)))
   const hasRatios = rows.some(({ ratio }) => ratio !== undefined)
   const cells = rows.map(row => {
@@ -30,10 +42,10 @@ export function cellsOf(rows: readonly Row[], cell: (figure: Figure, row: Row) =
     return [
       `${what} (${unit})`,
       ...figures.map(figure => (figure === undefined ? '–' : cell(figure, row))),
-      ...(hasRatios ? [ratioText(row.ratio)] : []),
+      ...(hasRatios ? [ratios.text(row)] : []),
     ]
   })
-  return [['', ...contestants, ...(hasRatios ? ['ratio'] : [])], ...cells]
+  return [['', ...contestants, ...(hasRatios ? [ratios.head] : [])], ...cells]
 }
 
 export const figureText = (figure: Figure): string =>
@@ -45,6 +57,17 @@ function ratioText(ratio: Ratio | undefined): string {
     value >= 0.1 && value < 10 ? value.toFixed(2) : readable(Number(value.toPrecision(2)))
   const { value, low, high } = ratio
   return low === high ? text(value) : `${text(value)} (${text(low)}–${text(high)})`
+}
+
+/** The words have no range, so they claim a lead only if every round had one. */
+function ratioInWords({ own, ratio }: Row): string {
+  if (own === undefined || ratio === undefined) return '–'
+  const { value, low, high } = ratio
+  const isAhead = own.better === 'higher' ? value > 1 : value < 1
+  const factor = Number(Math.max(value, 1 / value).toPrecision(2))
+  if (factor === 1 || (isAhead && low <= 1 && high >= 1)) return 'about the same'
+  const [ahead, behind] = own.unit === 'MiB' ? ['less memory', 'more memory'] : ['faster', 'slower']
+  return `${readable(factor)} × ${isAhead ? ahead : behind}`
 }
 
 /** One sentence for each figure of a peer that is better than vivarium's. */

@@ -10,27 +10,34 @@ import { vivariumProgram } from '../../ensembles/vivarium.js'
 import { clientVersion, whyNoClients } from '../../peers/clients.js'
 import { removeFolder, temporaryFolder } from '../../processes.js'
 import type { Figure, FreshQuestion } from '../../question.js'
+import { settle } from '../../settling.js'
+import { formerInstance } from './former.js'
 import type { ProductName } from './instance.js'
 import { type Measurement, measurements } from './measurements.js'
 import { Service } from './service.js'
 
-const AT_A_CRASH: Readonly<Record<ProductName, string>> = {
+type ServiceName = ProductName | 'former'
+
+const AT_A_CRASH: Readonly<Record<ServiceName, string>> = {
   'in-memory': 'a crash of one instance loses no write; a crash of most may lose the last 5 s',
+  former: 'as in-memory, with the package of --former',
   'on-disks': 'a crash of any or all instances loses no write',
   bare: 'as in-memory, but a lock is only a create and a delete, without a wait queue or a fence',
   etcd: 'three more servers; a crash of any or all loses no write',
   PostgreSQL: 'one more server; its crash stops all calls and frees every lock, while the holders still work',
   Redis: 'one more server, nothing on disk; its crash stops all calls, and loses every lock, setting and item',
 }
-const WITH_QUEUE: readonly ProductName[] = ['in-memory', 'on-disks', 'Redis']
+const WITH_QUEUE: readonly ServiceName[] = ['in-memory', 'former', 'on-disks', 'Redis']
 /** For the last contestant's work in the background. */
 const REST_MS = 200
 
 /** A product that is ready for its instances. */
 interface Prepared {
-  readonly name: ProductName
+  readonly name: ServiceName
   readonly places: readonly string[]
   readonly programs: readonly string[]
+  /** The program of its instances, if it is not this build's. */
+  readonly instance?: string
   /** Of its servers. */
   pids?(): readonly number[]
   stop?(): PromiseLike<void>
@@ -40,7 +47,7 @@ export const everyday: FreshQuestion = {
   name: 'everyday',
   title: 'How fast are locks, settings and queues in three instances of a service?',
   askFresh: options =>
-    withServices(Object.keys(AT_A_CRASH) as ProductName[], options, async services => {
+    withServices(Object.keys(AT_A_CRASH) as ServiceName[], options, async services => {
       const figures: Figure[] = []
       for (const each of measurements) figures.push(...(await measure(each, services, options)))
       return figures
@@ -49,11 +56,11 @@ export const everyday: FreshQuestion = {
 
 /** Runs a service for each of these products that is installed, until `ask` has ended. */
 export async function withServices(
-  names: readonly ProductName[],
+  names: readonly ServiceName[],
   options: ContestOptions,
   ask: (
-    services: ReadonlyMap<ProductName, Service>,
-    serverPids: (name: ProductName) => readonly number[],
+    services: ReadonlyMap<ServiceName, Service>,
+    serverPids: (name: ServiceName) => readonly number[],
   ) => Promise<Figure[]>,
 ): Promise<Figure[]> {
   const { progress, lineUp } = options
@@ -62,14 +69,20 @@ export async function withServices(
   const own = (['in-memory', 'on-disks', 'bare'] as const)
     .filter(name => names.includes(name))
     .map((name): Prepared => ({ name, places: [join(folder, name)], programs: [vivariumProgram()] }))
+  if (options.former !== undefined) {
+    const place = join(folder, 'former')
+    const { program, version } = await formerInstance(options.former, place)
+    own.push({ name: 'former', places: [place], programs: [`former is vivarium ${version}`], instance: program })
+  }
   const peers = options.alone ? [] : await startPeers(folder, options, names.includes('PostgreSQL'))
   const products = [...own, ...peers.filter(each => typeof each !== 'string')]
   for (const each of peers) if (typeof each === 'string') lineUp?.absent.add(each)
   for (const program of products.flatMap(each => each.programs)) lineUp?.programs.add(program)
   for (const { name } of products) lineUp?.notes.add(`${name}: ${AT_A_CRASH[name]}`)
-  const services = new Map<ProductName, Service>()
+  const services = new Map<ServiceName, Service>()
   try {
-    for (const { name, places } of products) services.set(name, await Service.start(name, places))
+    for (const { name, places, instance } of products)
+      services.set(name, await Service.start(name === 'former' ? 'in-memory' : name, places, instance))
     return await ask(services, who => products.find(({ name }) => name === who)?.pids?.() ?? [])
   } finally {
     for (const service of services.values()) await service[Symbol.asyncDispose]()
@@ -120,19 +133,36 @@ async function startPeers(
 }
 
 async function measure(
-  { rows, once, warmTimes, needsQueue, run }: Measurement,
-  services: ReadonlyMap<ProductName, Service>,
-  { ms, rounds, progress, elections }: ContestOptions,
+  { rows, once, warmSpan, needsQueue, run }: Measurement,
+  services: ReadonlyMap<ServiceName, Service>,
+  { ms, rounds, settleMs, progress, elections }: ContestOptions,
 ): Promise<Figure[]> {
   const able = [...services].filter(([who]) => !needsQueue || WITH_QUEUE.includes(who))
-  const turnOf = (service: Service, forMs: number) => (step: string) =>
-    elections.during(step, services, () => pause(REST_MS).then(() => run(service, forMs)))
-  const turns = (forMs: number) => new Map(able.map(([who, service]) => [who, turnOf(service, forMs)]))
+  const turns = <T>(work: (service: Service) => Promise<T>) => {
+    const turnOf = (service: Service) => (step: string) =>
+      elections.during(step, services, () => pause(REST_MS).then(() => work(service)))
+    return new Map(able.map(([who, service]) => [who, turnOf(service)]))
+  }
   const [, title] = rows[0]!
-  if (warmTimes !== undefined) await inTurns({ progress, rounds: 1 }, `${title} · warm-up`, turns(warmTimes * ms))
-  const results = await inTurns({ progress, rounds: once ? 1 : rounds }, title, turns(ms))
+  // Without /proc the servers' CPU time is unknown. Under full load, the time of an operation falls with it.
+  const sample = async (service: Service) => {
+    const perSecond = (await run(service, ms))[0]!
+    return { perSecond, serverCpuMs: 1000 / perSecond, compiling: 0 }
+  }
+  const warmUp = async (service: Service) => {
+    if (warmSpan !== undefined) return settle(() => sample(service), { span: warmSpan, msMax: settleMs })
+    await run(service, ms)
+    return undefined
+  }
+  const settlings = once ? undefined : await inTurns({ progress, rounds: 1 }, `${title} · warm-up`, turns(warmUp))
+  const results = await inTurns(
+    { progress, rounds: once ? 1 : rounds },
+    title,
+    turns(service => run(service, ms)),
+  )
   return rows.flatMap(([id, what, unit], index) =>
     [...results].map(([who, values]): Figure => {
+      const settling = settlings?.get(who)?.[0]
       const better = unit === '/s' ? 'higher' : 'lower'
       return {
         id: `everyday-${id}`,
@@ -141,6 +171,7 @@ async function measure(
         who,
         unit,
         better,
+        ...(settling && { isSettled: settling.isSettled }),
         rounds: values.map(each => each[index]!),
       }
     }),

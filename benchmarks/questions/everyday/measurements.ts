@@ -8,10 +8,10 @@ import type { Service } from './service.js'
 
 export interface Measurement {
   readonly rows: readonly (readonly [id: string, what: string, unit: '/s' | 'ms'])[]
-  /** It changes the service, so it has one round. */
+  /** It changes the service, so it has one round and no warm-up. */
   readonly once?: true
-  /** It first runs for this many times its length, without a figure. */
-  readonly warmTimes?: number
+  /** Its first row is a rate. The warm-up lasts until this many samples gain little over as many before them. */
+  readonly warmSpan?: number
   readonly needsQueue?: true
   /** Resolves with a value for each row. */
   run(service: Service, ms: number): Promise<number[]>
@@ -33,8 +33,13 @@ export const measurements: readonly Measurement[] = [
     run: async (service, ms) => [(await service.ask(1, 'locks', { ms, pauseMs: PAUSE_MS })).medianMs],
   },
   {
+    rows: [['lock-rate-cold', `locks of new names, 3 × ${IN_FLIGHT} in flight, cold`, '/s']],
+    once: true,
+    run: async (service, ms) => [(await locksInAll(service, ms)).perSecond],
+  },
+  {
     rows: [['lock-rate', `locks of new names, 3 × ${IN_FLIGHT} in flight`, '/s']],
-    warmTimes: 4,
+    warmSpan: 5,
     run: async (service, ms) => [(await locksInAll(service, ms)).perSecond],
   },
   {
@@ -50,6 +55,7 @@ export const measurements: readonly Measurement[] = [
       ['lock-contended', 'one lock, three contenders', '/s'],
       ['lock-contended-wait', 'one lock, three contenders: longest wait', 'ms'],
     ],
+    warmSpan: 3,
     async run(service, ms) {
       const { perSecond, longestMs } = await locksInAll(service, ms, 1, 'shared')
       return [perSecond, longestMs]
@@ -58,7 +64,7 @@ export const measurements: readonly Measurement[] = [
   { rows: [['setting', 'a setting reaches all instances', 'ms']], run: settingMs },
   {
     rows: [['queue-rate', `items through a queue, 3 × ${IN_FLIGHT} in flight`, '/s']],
-    warmTimes: 3,
+    warmSpan: 4,
     needsQueue: true,
     run: itemsPerSecond,
   },

@@ -73,6 +73,19 @@ describe('a page with places for figures', () => {
     ])
   })
 
+  it('says in a summary which way each ratio goes, and claims no lead that a round lacks', () => {
+    const words = (rounds: number[], more: Partial<Figure> = {}) => {
+      const both = reportOf(figure('in-memory', rounds, more), figure('etcd', [100], more))
+      return /([^|]*) \|\n\n/.exec(filledPage('<!-- summary: set -->\n<!-- end -->', [both]))![1]!.trim()
+    }
+    const memory = { better: 'lower', unit: 'MiB' } as const
+    expect([words([700]), words([6])]).to.eql(['7 × faster', '17 × slower'])
+    expect([words([40], LESS), words([1700], LESS)]).to.eql(['2.5 × faster', '17 × slower'])
+    expect([words([50], memory), words([361], memory)]).to.eql(['2 × less memory', '3.6 × more memory'])
+    expect([words([102]), words([90, 130, 150])]).to.eql(['about the same', 'about the same'])
+    expect(words([40, 50, 110])).to.equal('2 × slower')
+  })
+
   it('keeps no figure of an earlier run', () => {
     expect(filledPage(filledPage(page, [report]), [reportOf()])).to.equal(
       page.replace('old', '\nNot measured in this run.\n'),
@@ -80,7 +93,7 @@ describe('a page with places for figures', () => {
   })
 
   it('keeps the places that a partial report lacks', () => {
-    const other = '<!-- figures: bus -->\nold\n<!-- end -->\n<!-- run -->\nold\n<!-- end -->\n'
+    const other = '<!-- figures: writes bus -->\nold\n<!-- end -->\n<!-- run -->\nold\n<!-- end -->\n'
     expect(filledPage(page + other, [report], true)).to.equal(filledPage(page, [report]) + other)
   })
 
@@ -114,7 +127,7 @@ describe('a page with places for figures', () => {
     const lock = (who: Figure['who'], value: number) => figure(who, [value], { id: 'lock', what: 'locks' })
     const locks = reportOf(lock('in-memory', 10), lock('bare', 90), lock('Redis', 50))
     expect(filledPage('<!-- summary: lock -->\n<!-- end -->', [locks])).to.include(
-      '| | vivarium | Redis | ratio |\n| --- | --- | --- | --- |\n| locks (/s) | 10 | **50** | 0.20 |',
+      '| | vivarium | Redis | beside the best other |\n| --- | --- | --- | --- |\n| locks (/s) | 10 | **50** | 5 × slower |',
     )
   })
 })
