@@ -11,6 +11,7 @@ import { isAbsolute, join, posix, relative, resolve, sep } from 'node:path'
 import { build } from 'rolldown'
 import { dts } from 'rolldown-plugin-dts'
 import { assignChunks, CHUNK_NAMES } from './chunks.mjs'
+import { RXJS_PARTS, rxjsParts } from './rxjs-parts.mjs'
 
 export const MODULES = 'dist/modules'
 const COMMONJS = 'dist/commonjs'
@@ -20,16 +21,8 @@ export const EXPORTED = Object.values(JSON.parse(readFileSync('package.json', 'u
   entry.default === undefined ? [] : [entry.default.slice('./dist/'.length, -'.js'.length)],
 )
 const PROGRAMS = ['lib/cli/process', 'lib/worker-main']
-/** Modules whose CommonJS copy works beside the ES modules. `importLate` and `loadYaml` fall back on it. */
-const WITH_COPY = [
-  'lib/client/folder/run-sync',
-  'lib/client/folder/yaml-file',
-  'lib/client/settings/open-settings',
-  'lib/recipes/bus/tcp-network',
-  'lib/zookeeper/client/fleet/open-fleet',
-  'lib/zookeeper/client/open-connection',
-  'lib/zookeeper/server/tunnel-port',
-]
+/** `loadYaml` falls back on the CommonJS copy of this module. */
+const YAML_FILE = 'lib/client/folder/yaml-file'
 
 const inputs = (names, ending) => Object.fromEntries(names.map(name => [name, `${MODULES}/${name}${ending}`]))
 const pathOf = id => relative(resolve(MODULES), id).replaceAll(sep, '/')
@@ -63,13 +56,15 @@ exports['cbor-x'] = () => {
 /** The modules that the package has in another form than the sources. */
 const REPLACED = {
   // The fallback is for an ES module of esbuild in which the dependency is external.
-  'lib/model/require-package.js': () => `
+  'lib/model/require-package.js': (_, isCommonJs) => `
     import requires from '#requires'
-    import { requireInstalled } from '../platform/installed-package.js'
-    import { requireLate } from '../platform/late-loads.js'
+    import { isBundled, requireInstalled } from '../platform/installed-package.js'
+    import { requireLate } from '../platform/loading/late-loads.js'
     export function requirePackage(name) {
       return requireLate(name, () => {
-        try { return requires[name]() } catch { return requireInstalled(name) }
+        const takesParts = ${!isCommonJs} && name === 'rxjs' && !isBundled
+        try { return takesParts ? requireInstalled('${RXJS_PARTS}') : requires[name]() }
+        catch { return requireInstalled(name) }
       })
     }`,
   'lib/storage/level/leveldb/load-level.js': code =>
@@ -78,7 +73,7 @@ const REPLACED = {
 
 const OWN_IMPORT = /\bimport\('(\.[^']+)\.js'\)/g
 
-/** Routes each `import()` of one of the package's modules through lib/platform/late-loads.ts. */
+/** Routes each `import()` of one of the package's modules through lib/platform/loading/late-loads.ts. */
 const lateLoads = {
   name: 'late-loads',
   transform: {
@@ -87,20 +82,27 @@ const lateLoads = {
       const folder = posix.dirname(pathOf(id))
       const routed = code.replaceAll(OWN_IMPORT, (call, name) => {
         const path = posix.join(folder, name)
-        return `importLate('${path}.js', () => ${call}, ${WITH_COPY.includes(path)})`
+        return `importLate('${path}.js', () => ${call})`
       })
-      return `${routed}\nimport { importLate } from './${posix.relative(folder, 'lib/platform/late-loads.js')}'`
+      return `${routed}\nimport { importLate } from './${posix.relative(folder, 'lib/platform/loading/late-loads.js')}'`
     },
   },
+  // Only now is it known which file has the module.
+  renderChunk: (code, { fileName }) =>
+    code.replaceAll(/(?<=importLate\("[^"]+", )\(\) => (import\("([^"]+)"\))/g, (_, call, name) => {
+      const file = posix.join('dist', posix.dirname(fileName), name)
+      return `(reload) => (reload ? reload("./${file}") : ${call})`
+    }),
 }
 
 async function bundleScripts(entries, output) {
+  const isCommonJs = output.format === 'cjs'
   let chunkOf
   const plugin = {
     name: 'vivarium',
     transform: {
       filter: { id: Object.keys(REPLACED).map(path => `**/${path}`) },
-      handler: (code, id) => REPLACED[pathOf(id)](code),
+      handler: (code, id) => REPLACED[pathOf(id)](code, isCommonJs),
     },
     buildEnd() {
       const importsOf = id => [pathOf(id), this.getModuleInfo(id).importedIds.map(pathOf)]
@@ -111,8 +113,8 @@ async function bundleScripts(entries, output) {
   await build({
     ...common,
     input: inputs(entries, '.js'),
-    external: isPackage,
-    plugins: [plugin, lateLoads, ascii],
+    external: (name, importer) => isPackage(name, importer) && (isCommonJs || name !== 'rxjs'),
+    plugins: [plugin, lateLoads, !isCommonJs && rxjsParts(MODULES), ascii],
     preserveEntrySignatures: 'strict',
     // As the sources do, a module runs whenever it is imported.
     treeshake: { moduleSideEffects: (_, isExternal) => !isExternal },
@@ -157,6 +159,14 @@ function bundleLevel() {
   })
 }
 
+/** CommonJS, because a shortage of file descriptors must not spoil this file too. */
+const bundleReload = () =>
+  build({
+    ...common,
+    input: `${MODULES}/lib/platform/loading/reload-chunk.js`,
+    output: { file: 'dist/lib/chunks/reload-chunk.cjs', format: 'cjs', comments: false, minify: false },
+  })
+
 const bundlePage = (page = 'lib/monitoring/admin/page/main.js') =>
   build({
     tsconfig: false,
@@ -181,12 +191,13 @@ const bundleDeclarations = () =>
 export const bundle = () =>
   Promise.all([
     bundleScripts([...EXPORTED, ...PROGRAMS], { dir: 'dist' }),
-    bundleScripts([...EXPORTED, ...WITH_COPY], {
+    bundleScripts([...EXPORTED, YAML_FILE], {
       dir: COMMONJS,
       format: 'cjs',
       dynamicImportInCjs: false, // Jest refuses it without a flag
     }),
     bundleLevel(),
+    bundleReload(),
     bundlePage(),
     bundleDeclarations(),
   ])

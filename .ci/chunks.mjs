@@ -16,7 +16,8 @@ const CHUNKS = {
   level: /^lib\/storage\/level\/level-location\./,
   record: /^lib\/(fleet\/store\/record|store\/(encrypted-store|open-store|throttle))\./,
   store: /^lib\/(fleet\/store\/|store\/peer-store\.)/,
-  adapters: /^lib\/store\/(file\/|kubernetes\/|s3-store\.)/,
+  'file-store': /^lib\/store\/file\//,
+  adapters: /^lib\/store\/(kubernetes\/|s3-store\.)/,
   start: /^lib\/start\/(instance|own-peer)\./,
   sockets: /^(transports\/(tcp|ipc|stream)\/|lib\/platform\/transport\/(listener|socket-file)\.)/,
   connection: /^lib\/(zookeeper\/client\/(open-connection|member-status)|start\/remote-ensemble)\./,
@@ -24,6 +25,7 @@ const CHUNKS = {
   'client-port': /^lib\/zookeeper\/(server\/(client|tunnel)-port|words\/admin-server)\./,
   script: /^lib\/start\/(beside-service|script-port)\./,
   thread: /^lib\/thread\//,
+  rxjs: /^rxjs\.js$/,
   settings: /^lib\/client\/settings\/open-settings\./,
   folder: /^lib\/client\/folder\/run-sync\./,
   recipes: /^lib\/recipes\/(?!bus\/(tcp-network|own-address)\.)/,
@@ -42,17 +44,24 @@ const OF_PEER = ['peer', 'joining', 'level', 'start', 'thread']
 /** These must load without the core, if that runs in a thread. What they share with it goes into the chunk `facade`. */
 const WITHOUT_CORE = ['start', 'thread']
 const OF_CORE = ['peer', 'joining', 'store']
+/** The peer's thread loads these, and what its program imports. */
+const OF_WORKER = [...OF_CORE, 'level', 'file-store', 'adapters', 'sockets', 'client-port']
+const WORKER_PROGRAM = 'lib/worker-main.js'
+/** That thread needs only a part of these chunks. Each such part is a chunk of its own, with this name. */
+const WORKER_PARTS = { client: 'common', facade: 'host', connection: 'jute', thread: 'messages' }
 
 /**
  * @param {Map<string, readonly string[]>} imports the static imports of each module, by paths such as `lib/peer.js`
  * @returns {Map<string, string>} the chunk of each module that has one
  */
 export function assignChunks(imports) {
-  const reachedBy = (...chunks) => {
-    const reached = new Set([...imports.keys()].filter(path => chunks.some(chunk => CHUNKS[chunk].test(path))))
+  const reachedFrom = paths => {
+    const reached = new Set(paths)
     for (const path of reached) for (const imported of imports.get(path) ?? []) reached.add(imported)
     return [...reached]
   }
+  const reachedBy = (...chunks) =>
+    reachedFrom([...imports.keys()].filter(path => chunks.some(chunk => CHUNKS[chunk].test(path))))
   const common = (some, others) => {
     const ofOthers = new Set(reachedBy(...others))
     return reachedBy(...some).filter(path => ofOthers.has(path))
@@ -61,7 +70,9 @@ export function assignChunks(imports) {
   const chunkOf = new Map()
   for (const chunk of Object.keys(CHUNKS))
     for (const path of [...reachedBy(chunk), ...(shared[chunk] ?? [])]) if (!chunkOf.has(path)) chunkOf.set(path, chunk)
+  for (const path of reachedFrom([WORKER_PROGRAM, ...reachedBy(...OF_WORKER)]))
+    if (chunkOf.get(path) in WORKER_PARTS) chunkOf.set(path, WORKER_PARTS[chunkOf.get(path)])
   return chunkOf
 }
 
-export const CHUNK_NAMES = Object.keys(CHUNKS)
+export const CHUNK_NAMES = Object.keys(CHUNKS).flatMap(name => [WORKER_PARTS[name] ?? [], name].flat())

@@ -7,6 +7,7 @@ writeFileSync(
   'dist/lib/traced-files.js',
   `// Never run. File tracers follow these imports.
 import './chunks/classic-level.cjs'
+import './chunks/rxjs-parts.cjs'
 import './worker-main.js'
 import './monitoring/admin/page/main.js'
 import './traced-packages.cjs'

@@ -8,7 +8,7 @@ import { healthSignals } from './host/links/health-signals.js'
 import { followListedPorts } from './host/members/listed-client-ports.js'
 import { openHost } from './host/open-peer.js'
 import { type PeerOptions, type ResolvedPeerOptions, resolvePeerOptions } from './host/options/peer-options.js'
-import { OpenedPeer } from './host/peer.js'
+import type { OpenedPeer } from './host/peer.js'
 import type { PeerHost } from './host/peer-host.js'
 import { LocalPeer } from './host/running-peer.js'
 import { healthLog } from './host/status/health-log.js'
@@ -25,10 +25,18 @@ import type { AdminServerDependencies } from './zookeeper/words/admin-server.js'
 /** Gets each reason for which `Peer.open` waits. */
 type Waiting = (cause: HealthCause) => void
 
-/** Implements `Peer.open`, which is documented in peer.ts. */
-export async function openPeer(options: PeerOptions, opener: string, waiting: Waiting): Promise<OpenedPeer> {
+/**
+ * Implements `Peer.open`, which is documented in peer.ts.
+ * @param Opened comes from the caller, because it imports the client, which a peer's own thread does not need
+ */
+export async function openPeer(
+  Opened: typeof OpenedPeer,
+  options: PeerOptions,
+  opener: string,
+  waiting: Waiting,
+): Promise<OpenedPeer> {
   const resolved = resolvePeerOptions(options)
-  return new OpenedPeer(await openLocalPeer(resolved, opener, waiting), resolved)
+  return new Opened(await openLocalPeer(resolved, opener, waiting), resolved)
 }
 
 /**

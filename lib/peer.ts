@@ -129,6 +129,6 @@ async function openPeer(
     const { openPeerInThread } = await import('./thread/node/open-thread.js')
     return openPeerInThread(options, opener, waiting, thread).catch(rethrowWithCallers)
   }
-  const composed = await import('./compose.js')
-  return composed.openPeer(options, opener, waiting).catch(rethrowWithCallers)
+  const [composed, facade] = await Promise.all([import('./compose.js'), import('./host/peer.js')])
+  return composed.openPeer(facade.OpenedPeer, options, opener, waiting).catch(rethrowWithCallers)
 }

@@ -17,8 +17,11 @@ const here = runningFile()
 /** The end of this module's path: in the sources, or in one of the two builds. */
 const OWN_PATH = /[\\/](?:dist[\\/](?:commonjs[\\/])?)?lib[\\/]platform[\\/]installed-package\.[jt]s$/
 
+/** Whether this code is a part of an application's bundle. */
+export const isBundled = !OWN_PATH.test(here)
+
 /** Whether the TypeScript sources run, as in the tests. */
-export const runsFromSource = OWN_PATH.test(here) && here.endsWith('.ts')
+export const runsFromSource = !isBundled && here.endsWith('.ts')
 
 /** What to do about a missing file of the package. It names no path, so an HTTP answer may hold it. */
 export const HOW_TO_INSTALL =
@@ -50,7 +53,7 @@ export function requireInstalled<T>(name: string): T {
 /** The package.json of the package. Undefined in a bundle that has no installed package. */
 function manifest(): string | undefined {
   // The package may be installed under another name.
-  if (OWN_PATH.test(here)) return join(here.replace(OWN_PATH, ''), 'package.json')
+  if (!isBundled) return join(here.replace(OWN_PATH, ''), 'package.json')
   try {
     return requireFrom(here).resolve('vivarium/package.json')
   } catch {

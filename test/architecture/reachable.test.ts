@@ -6,7 +6,7 @@ import { importGraph, root, sourcesIn } from './source-files.js'
 
 /** The sources behind `exports` and `bin` of package.json, and those that the admin page and a worker load. */
 /** `.ci/bundle.mjs` adds its imports. */
-const ADDED_BY_BUILD = 'lib/platform/late-loads.ts'
+const ADDED_BY_BUILD = 'lib/platform/loading/late-loads.ts'
 
 function entryPoints(): string[] {
   const { exports, bin } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))

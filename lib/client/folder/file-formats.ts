@@ -7,7 +7,7 @@
  * - The parsers of YAML and TOML load when the first such file appears.
  */
 import { loadOnce } from '../../platform/descriptors.js'
-import { requireInstalled } from '../../platform/installed-package.js'
+import { requireInstalled, resolveInstalled } from '../../platform/installed-package.js'
 import { EncodingError, textOf } from '../../platform/text-file.js'
 import { formatEnv, parseEnv, withTexts } from './env-file.js'
 import { FileFault, faultAt, type Warn } from './file-fault.js'
@@ -82,15 +82,28 @@ interface Format {
 const loaders: { readonly [K in FileFormat]: () => Promise<Format> } = {
   json: async () => ({ parse: parseJsonFile, format: value => `${JSON.stringify(value, undefined, 2)}\n` }),
   yaml: () => loadYaml().then(({ parseYaml, formatYaml }) => ({ parse: parseYaml, format: formatYaml })),
-  toml: () => import('./toml-file.js').then(({ parseToml, formatToml }) => ({ parse: parseToml, format: formatToml })),
+  toml: () => loadToml().then(({ parseToml, formatToml }) => ({ parse: parseToml, format: formatToml })),
   env: async () => ({ parse: parseEnv, format: formatEnv }),
 }
 
 /** Cached, because a bundle runs a module only once, even if it throws. */
 /** The package yaml calls `require`, which esbuild's ES modules lack. Such a bundle takes the installed copy. */
 const loadYaml = loadOnce<typeof import('./yaml-file.js')>(() =>
-  import('./yaml-file.js').catch(() => requireInstalled('./dist/commonjs/lib/client/folder/yaml-file.js')),
+  withParser('yaml', () => import('./yaml-file.js')).catch(() =>
+    requireInstalled('./dist/commonjs/lib/client/folder/yaml-file.js'),
+  ),
 )
+const loadToml = loadOnce(() => withParser('smol-toml', () => import('./toml-file.js')))
+
+/** Finds the package first: Node.js 20 takes it for missing for good, if the descriptors run out during the import. */
+async function withParser<T>(name: string, load: () => Promise<T>): Promise<T> {
+  try {
+    resolveInstalled(name)
+  } catch {
+    // A bundle has its own copy. Otherwise the import reports the failure.
+  }
+  return load()
+}
 
 /**
  * The content of a file as JSON text without white space.

@@ -5,7 +5,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { type IncomingMessage, request as plainRequest } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { Agent, type RequestOptions, request } from 'node:https'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
@@ -117,7 +117,8 @@ export class ApiServer {
     const json = { accept, 'content-type': 'application/json', 'user-agent': 'vivarium' }
     const url = `${server}/api/v1/namespaces/${namespace}/${path}`
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const send = url.startsWith('http:') ? plainRequest : request
+      // From Node.js 22 on, an import of node:http also loads its WebSocket client, which takes megabytes.
+      const send = url.startsWith('http:') ? process.getBuiltinModule('node:http').request : request
       send(url, { ...options, headers: { ...headers, ...json } }, resolve)
         .on('error', reject)
         .end(body && JSON.stringify(body))

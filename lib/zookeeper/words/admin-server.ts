@@ -7,7 +7,7 @@
  * - After `close()` there is no listener, no connection and no timer.
  * ZooKeeper: JettyAdminServer.
  */
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { Listener } from '../../platform/transport/listener.js'
 import { addressOf, type ListeningAddress, listen, type Warn } from '../server/listening.js'
 import { type Command, commands } from './commands.js'
@@ -47,6 +47,8 @@ export class AdminServer {
     this.#snapshots = dependencies.snapshots && new SnapshotCommand(dependencies.snapshots)
     const { idleTimeoutMs } = dependencies.options
     const timeouts = { headersTimeout: idleTimeoutMs, requestTimeout: idleTimeoutMs }
+    // From Node.js 22 on, an import of node:http also loads its WebSocket client, which takes megabytes.
+    const { createServer } = process.getBuiltinModule('node:http')
     this.#server = createServer(timeouts, (request, response) => void this.#handle(request, response))
     this.#server.setTimeout(idleTimeoutMs)
     this.#server.maxConnections = CONNECTIONS_MAX

@@ -2,13 +2,14 @@
  * Makes each first use of the package while few descriptors are free, and again afterwards. It prints what fails then.
  * With the argument `during`, the descriptors run out after the first uses have begun to load their modules.
  */
-import { closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { cbor, connect, Peer, settings, start, syncFolder } from 'vivarium'
 import { adminHandler } from 'vivarium/http'
 import { Bus, RateLimiter, Schedule } from 'vivarium/recipes'
+import { free, takeAll } from './descriptors-taken.mjs'
 
 const [folder, when] = process.argv.slice(2)
 const store = pathToFileURL(join(folder, 'store')).href
@@ -24,22 +25,18 @@ mkdirSync(files)
 writeFileSync(join(files, 'a.yaml'), 'a: 1')
 writeFileSync(join(files, 'b.toml'), 'b = 1')
 
-const taken = []
-function takeAll() {
-  try {
-    for (;;) taken.push(openSync('/dev/null'))
-  } catch {
-    // None is left.
-  }
-}
-function free(count = taken.length) {
-  for (const descriptor of taken.splice(0, count)) closeSync(descriptor)
-}
+/** Most calls load a part of their code later than the shortage can be timed. So this imports all of it. */
+const CHUNKS = new URL('../../../dist/lib/chunks/', import.meta.url)
+const chunks = readdirSync(CHUNKS).filter(name => name.endsWith('.js'))
+const importAll = () => chunks.map(name => import(new URL(name, CHUNKS)))
+// The package also finds a parser before it imports it.
+import.meta.resolve('smol-toml')
 
 takeAll()
+if (when === 'during') await Promise.allSettled([...importAll(), import('smol-toml')])
 const refusal = await start({ env }).catch(error => error.code)
 free()
-const zk = await start({ env, wait: true, peer: { thread: when !== 'during' } })
+const zk = await start({ env, wait: true })
 const server = createServer(adminHandler(zk))
 await new Promise(resolve => server.listen(0, '127.0.0.1', resolve))
 let limiter
@@ -51,14 +48,11 @@ async function openBus(timeout) {
   if (!names.some(name => name.includes('@'))) throw new Error('it does not listen')
 }
 
-const withCopy = {
+const all = {
   settings: async () => (await settings(zk, '/config', { defaults: {} })).close(),
   connect: async connectTimeoutMs => (await connect(store, { secret, connectTimeoutMs })).close(),
   folder: () => syncFolder(zk, files, '/files', { once: true }),
   bus: openBus,
-}
-const all = {
-  ...withCopy,
   cbor: async () => cbor.encode(1),
   schedule: () => Schedule.open(zk, '/nightly', '0 3 * * *'),
   disk: async () => (await Peer.open({ id: 1, dataDir: join(folder, 'data') })).close(),
@@ -71,14 +65,12 @@ const all = {
     if (!response.ok) throw new Error(await response.text())
   },
 }
-const uses = Object.entries(when === 'during' ? withCopy : all)
+const uses = Object.entries(all)
 
 if (when === 'during') {
   const begun = uses.map(([, use]) => use(200))
   takeAll()
-  // These two load later in their calls.
-  const chunks = ['tcp-network', 'client-port'].map(name => import(`../../../dist/lib/chunks/${name}.js`))
-  await Promise.allSettled([...begun, ...chunks])
+  await Promise.allSettled(begun)
 } else {
   takeAll()
   await Promise.allSettled(uses.map(([, use]) => use(200)))

@@ -29,6 +29,14 @@ describe('a shortage of file descriptors', function () {
       expect(JSON.parse((await promisify(execFile)('sh', command)).stdout)).to.deep.equal({ open: 64, max: 64 })
     })
 
+  if (process.platform === 'linux')
+    it('delays the socket for scripts, loses no parser, and grants no file lock that it could not take', async () => {
+      const program = fileURLToPath(new URL('descriptors-retries.mjs', import.meta.url))
+      const command = ['-c', 'ulimit -n 256 && exec "$@"', '-', process.execPath, program, testFolder()]
+      const { stdout } = await promisify(execFile)('sh', command, { timeout: 30_000, killSignal: 'SIGKILL' })
+      expect(JSON.parse(stdout)).to.deep.equal({ byCommand: ['EMFILE', 'held'], byName: ['EMFILE', 'held'], leaked: 0 })
+    })
+
   for (const when of ['before', 'during'])
     it(`that begins ${when} the first use of each part fails no later use`, async () => {
       const command = ['-c', 'ulimit -n 256 && exec "$@"', '-', process.execPath, PROGRAM, testFolder(), when]

@@ -1,5 +1,6 @@
 /** The cost of importing the package, counted in files, because time depends on the machine. Needs a build. */
 import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
@@ -38,7 +39,8 @@ function partsOf(files: readonly string[]): string[] {
   return [...new Set(names)].filter(name => !['base', 'requires', 'rolldown-runtime'].includes(name))
 }
 
-const ON_DISK = ['client', 'facade', 'peer', 'directory', 'level', 'classic-level', 'node-gyp-build']
+const IN_MEMORY = ['common', 'client', 'host', 'facade', 'peer']
+const ON_DISK = [...IN_MEMORY, 'directory', 'level', 'classic-level', 'node-gyp-build']
 const START_FILES_MAX = 20
 
 describe('importing the package', function () {
@@ -57,7 +59,23 @@ describe('importing the package', function () {
   it('loads no peer, LevelDB, wire protocol or cron with the recipes, the handlers and a transport', async () => {
     const entries = ['lib/recipes', 'lib/monitoring', 'transports/tcp'].map(folder => load(folder, 'index.js'))
     const parts = partsOf(await filesLoadedBy(entries.join('\n')))
-    expect(parts).to.have.members(['client', 'recipes', 'rxjs', 'http', 'sockets'])
+    expect(parts).to.have.members(['common', 'client', 'recipes', 'rxjs', 'rxjs-parts', 'http', 'sockets'])
+  })
+
+  it('loads less than half of RxJS with the recipes', async () => {
+    const files = await filesLoadedBy(load('lib', 'recipes', 'index.js'))
+    expect(files.filter(file => file.includes('rxjs')).length).to.be.within(20, 110)
+  })
+
+  it("loads neither the client nor a WebSocket client with the code of a peer's thread", async () => {
+    const chunks = ['peer', 'messages', 'joining', 'store', 'sockets', 'file-store', 'adapters', 'client-port', 'level']
+    const files = await filesLoadedBy(chunks.map(name => load('lib', 'chunks', `${name}.js`)).join('\n'))
+    expect(partsOf(files)).to.include('common').and.not.include('client')
+    for (const name of chunks)
+      expect(
+        readFileSync(builtFile('lib', 'chunks', `${name}.js`), 'utf8').includes('from "node:http"'),
+        name,
+      ).to.equal(false)
   })
 
   it('loads no TLS with the recipes', async () => {
@@ -68,7 +86,7 @@ describe('importing the package', function () {
 
   it('loads with the first peer what its options need', async () => {
     const files = await filesLoadedBy("await (await vivarium.Peer.open({ id: 1, dataDir: ':memory:' })).close()")
-    expect(partsOf(files)).to.have.members(['client', 'facade', 'peer'])
+    expect(partsOf(files)).to.have.members(IN_MEMORY)
   })
 
   it('loads few files until the first write of a peer on disk', async () => {
@@ -98,7 +116,18 @@ describe('importing the package', function () {
       VIVARIUM_LOG_LEVEL: 'error',
     }
     const files = await filesLoadedBy(`await (await vivarium.start({ env: ${JSON.stringify(env)} })).close()`)
-    expect(partsOf(files)).to.have.members(['spawn', 'client', 'facade', 'start', 'sockets', 'directory', 'thread'])
+    expect(partsOf(files)).to.have.members([
+      'spawn',
+      'common',
+      'client',
+      'host',
+      'facade',
+      'messages',
+      'start',
+      'sockets',
+      'directory',
+      'thread',
+    ])
   })
 
   it("loads no core in the application's thread, which holds the lock of a store", async () => {
