@@ -47,7 +47,7 @@ import {
 } from './calls/history.js'
 import { observeList, readList } from './calls/member-reads.js'
 import { createStepNames, multi, multiRead } from './calls/multi.js'
-import { IF_EXISTS } from './calls/recipe-calls.js'
+import { IF_EXISTS, type RecipeInternals } from './calls/recipe-calls.js'
 import { changeMembers, type ReconfigureOptions, readChange } from './calls/reconfigure.js'
 import { remoteHistory } from './calls/remote-history.js'
 import { type Bytes, encodeFor, Requests } from './calls/requests.js'
@@ -60,7 +60,7 @@ import { SharedMirrors } from './channel/shared-mirrors.js'
 import { ClientClass, clientMembers } from './client-base.js'
 import { ConsumerReports } from './mirror/consumer-reports.js'
 import { type Mirror, type MirrorDependencies, type MirrorOptions, openMirror } from './mirror/mirror.js'
-import { attachInternals, type ClientInternals } from './session/client-internals.js'
+import { attachInternals } from './session/client-internals.js'
 import { Session } from './session/session.js'
 import type { CallScope, ClientState, SessionInfo } from './session/session-types.js'
 import { traced, tracedSteps } from './session/traced-calls.js'
@@ -73,6 +73,7 @@ import {
   type SubtreeState,
   type ZnodeEvent,
 } from './streams/streams.js'
+import { watchDeletion } from './streams/deletion.js'
 import { Watches } from './streams/watches.js'
 import { Chroot } from './values/chroot.js'
 import {
@@ -493,7 +494,7 @@ export async function openResolved<T>(
   const updates = new Updates(session, channel, random)
   const mirrors = channel.mirrors ?? new SharedMirrors()
   const consumers = new ConsumerReports(session, () => internals.service)
-  const internals: ClientInternals = {
+  const internals: RecipeInternals = {
     clock: channel.clock,
     random,
     acl: resolved.acl,
@@ -511,6 +512,7 @@ export async function openResolved<T>(
     get session() {
       return session.held.present
     },
+    watchDeletion: (path, sink) => watchDeletion(session, watches, path, sink),
     nextSession: scope => session.held.next(scope),
   }
   const shared: Shared = { session, streams, updates, internals, mirrors, consumers }

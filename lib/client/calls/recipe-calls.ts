@@ -2,8 +2,15 @@
  * What only recipes ask of a client's calls. The keys are registered symbols, because the recipes and the client may
  * come from two copies of this package. A client of 0.4 or earlier ignores them.
  */
+import type { ClientInternals } from '../session/client-internals.js'
+import type { DeletionSink } from '../streams/deletion.js'
 import type { Stat } from '../values/stat.js'
 import { type CheckStep, op, type VersionOption } from './transaction.js'
+
+export interface RecipeInternals extends ClientInternals {
+  /** See streams/deletion.ts. `path` includes the chroot. Absent from a client of vivarium 0.5 or earlier. */
+  readonly watchDeletion?: (path: string, sink: DeletionSink) => () => void
+}
 
 /** With this key in its options, `getAcl` resolves with undefined for a missing znode. That saves an error's stack. */
 export const IF_EXISTS = Symbol.for('vivarium.getAcl.ifExists')

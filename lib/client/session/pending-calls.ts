@@ -83,6 +83,11 @@ export class PendingCalls {
     return this.#waiting.size + this.#sent.size
   }
 
+  /** Whether a request of the client itself is unanswered, such as the read of a stream. */
+  get hasInternal(): boolean {
+    return this.count > this.#calls
+  }
+
   /** Appends a call to the queue. Returns a function that abandons it. Throws OVERLOADED at a limit. */
   add(call: PendingCall): Abandon {
     const bytes = dataBytes(call.request)

@@ -8,7 +8,7 @@ import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { AuthRequest, LookUpRequest, Request } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
 import type { Acl } from '../../model/tree/acl.js'
-import type { Zxid } from '../../model/zxid.js'
+import { later, type Zxid } from '../../model/zxid.js'
 import { withCallers } from '../../platform/caller.js'
 import type { TracedCall } from '../../platform/tracing/call-spans.js'
 import type { Channel } from '../channel/channel.js'
@@ -178,6 +178,18 @@ export class Session {
    */
   authenticate(request: AuthRequest, scope: CallScope): Promise<void> {
     return this.#calls.authenticate(request, scope)
+  }
+
+  /**
+   * Whether the state that an event has brought may replace a read. If so, the session has seen its zxid.
+   * - After a stall the event may be old, and the session may have expired since.
+   * - Streams that are reading earlier changes must emit those first.
+   */
+  acceptsAsRead(zxid: Zxid): boolean {
+    const isHeld = (this.held.present?.heldUntil ?? Number.NEGATIVE_INFINITY) > this.channel.clock.now()
+    if (!isHeld || this.#reconnector.pending.hasInternal) return false
+    this.#reconnector.lastZxidSeen = later(this.lastZxidSeen, zxid)
+    return true
   }
 
   /** Updates `lastZxidSeen`, if the replica can answer synchronously. */

@@ -21,6 +21,8 @@ import type { SessionListener } from '../session/session-types.js'
 
 /** The methods must not throw. */
 export interface WatchObserver {
+  /** See `AddWatchRequest`. It counts for the first observer of a path, and until the attachment ends. */
+  readonly wantsSiblings?: boolean
   event(event: WatchEvent): void
   /** The watch is registered, or the replica is current again. The observer must read. */
   resumed(): void
@@ -64,7 +66,7 @@ export class Watches implements SessionListener {
     if (watch === undefined) {
       watch = { path, mode, observers: new Set(), retry: new RetryTimer(this.#session) }
       watches.set(path, watch)
-      this.#register(watch)
+      this.#register(watch, observer.wantsSiblings)
     }
     const observed = watch
     observed.observers.add(observer)
@@ -140,10 +142,11 @@ export class Watches implements SessionListener {
   }
 
   /** Registers a watch. A no-op while detached: the next attachment restores all watches. */
-  #register(watch: Watch): void {
+  #register(watch: Watch, wantsSiblings = false): void {
     if (!this.#session.attached) return
+    const { path, mode } = watch
     this.#session.sendInternal(
-      { kind: 'addWatch', path: watch.path, mode: watch.mode },
+      wantsSiblings ? { kind: 'addWatch', path, mode, wantsSiblings } : { kind: 'addWatch', path, mode },
       ({ response }) => {
         watch.retry.succeeded()
         if (response.kind === 'error') this.#refused(watch, replyError(response, 'addWatch', watch.path))

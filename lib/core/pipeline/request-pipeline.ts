@@ -36,7 +36,8 @@ export class RequestPipeline {
   readonly stages: RequestStages
 
   constructor(deps: AttachmentDependencies & StagesDependencies, now: Now) {
-    this.watches = new WatchRegistry((client, event) => deps.outbox.put({ kind: 'notify', client, event }))
+    this.watches = new WatchRegistry((client, event) =>
+ deps.outbox.put({ kind: 'notify', client, event: this.stages.withSiblings(client, event) }))
     this.attachments = new AttachmentLifecycle(deps, this.table, this.watches, now)
     this.stages = new RequestStages(deps, this.table, this.watches, this.attachments)
   }

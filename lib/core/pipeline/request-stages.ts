@@ -11,7 +11,8 @@ import type { Refused, Synced } from '../../model/messages/messages.js'
 import type { ForwardableRequest, LookUpRequest, ReadRequest, Request } from '../../model/messages/request.js'
 import { DONE, errorResponse, type Response } from '../../model/messages/response.js'
 import type { Proposal } from '../../model/messages/txn.js'
-import type { TreeChange } from '../../model/messages/watch-event.js'
+import { parentOf } from '../../model/tree/path.js'
+import { SHORT_LIST_MAX, type TreeChange, type WatchEvent } from '../../model/messages/watch-event.js'
 import { type Identities, Permission } from '../../model/tree/acl.js'
 import { isAfter, isAtMost, ZERO, type Zxid } from '../../model/zxid.js'
 import type { Attachment, Now } from '../input.js'
@@ -188,6 +189,17 @@ export class RequestStages {
     const { access, replica } = this.#deps
     const mayRead = eventReaders(access, replica().tree, changes, id => this.#clients.get(id)?.identities)
     this.#watches.fire(changes, zxid, mayRead)
+  }
+
+  /** Adds `siblings` if the client has asked for them, and a read of them would succeed now. */
+  withSiblings(id: ClientId, event: WatchEvent): WatchEvent {
+    const { type, path, zxid } = event
+    const client = type === 'deleted' && zxid !== undefined ? this.#clients.get(id) : undefined
+    if (client === undefined || !this.#watches.forClient(id).wantsSiblings(path)) return event
+    const parent = parentOf(path)
+    if (!this.#attachments.serves(client) || this.#deps.replica().tree.childCount(parent) > SHORT_LIST_MAX) return event
+    const list = this.#answer(client, { kind: 'getChildren', path: parent, watch: false }, client.identities)
+    return list !== 'ANSWER_TOO_LARGE' && list.kind === 'children' ? { type, path, zxid, siblings: list.children } : event
   }
 
   #sessionCreated(client: AttachedClient, now: Now): void {

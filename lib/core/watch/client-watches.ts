@@ -18,6 +18,7 @@ export class ClientWatches {
   readonly #oneShot: OneShotWatches
   readonly #persistent: PersistentWatches
   readonly #notify: (client: ClientId, event: WatchEvent) => void
+  #withSiblings: Set<string> | undefined
   #ended = false
 
   constructor(
@@ -54,11 +55,22 @@ export class ClientWatches {
     this.#persistent.add(this.#client, path, mode)
   }
 
+  /** Holds until the persistent watch on this path is removed. */
+  askForSiblings(path: string): void {
+    this.#withSiblings ??= new Set()
+    this.#withSiblings.add(path)
+  }
+
+  wantsSiblings(path: string): boolean {
+    return this.#withSiblings?.has(path) === true
+  }
+
   /**
    * Removes the watches of this type on exactly this path; other types stay (W8). False if there were none: NO_WATCHER.
    */
   remove(path: string, type: RemoveWatchType): boolean {
     const client = this.#client
+    if (type === 'persistent' || type === 'any') this.#withSiblings?.delete(path)
     switch (type) {
       case 'data':
         return this.#oneShot.data.remove(client, path)

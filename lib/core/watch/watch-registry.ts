@@ -13,7 +13,7 @@ import { ClientWatches } from './client-watches.js'
 import { PersistentWatches } from './persistent-watches.js'
 import { OneShotWatches } from './watch-table.js'
 
-/** Called synchronously, in order. It must not call back into the registry. */
+/** Called synchronously, in order. It must not add or remove a watch. */
 type Notify = (client: ClientId, event: WatchEvent) => void
 
 /** Whether this client may see an event on `path` (the changed znode, or its parent), caused by `change`. */

@@ -135,6 +135,8 @@ export interface AddWatchRequest {
   readonly kind: 'addWatch'
   readonly path: string
   readonly mode: AddWatchMode
+  /** Asks for `siblings` in the event `deleted` of a persistent watch. ZooKeeper's protocol does not carry it. */
+  readonly wantsSiblings?: boolean
 }
 export type RemoveWatchType = 'children' | 'data' | 'any' | 'persistent' | 'persistentRecursive'
 export interface RemoveWatchesRequest {

@@ -10,7 +10,12 @@ export interface WatchEvent {
   readonly path: string
   /** The transaction's zxid. Undefined for an event that setWatches made after a reconnect. */
   readonly zxid: Zxid | undefined
+  /** @internal The children of a deleted znode's parent after the transaction, if the watch has asked for them. */
+  readonly siblings?: readonly string[]
 }
+
+/** A list of so many children costs about as much as a read of one znode. An event has no more `siblings`. */
+export const SHORT_LIST_MAX = 32
 
 /** One change that a txn made to the tree. Watch events are made from these, in the order of the changes. */
 export interface TreeChange {

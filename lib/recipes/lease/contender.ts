@@ -7,6 +7,7 @@ import { type ClientInternals, type HeldSession, internalsOf } from '../../clien
 import { text } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { SHORT_LIST_MAX } from '../../model/messages/watch-event.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
 import { ConcurrencyLimit, callsAtOnce } from './concurrency-limit.js'
@@ -23,6 +24,8 @@ export interface OwnContender {
   readonly session: HeldSession
   /** It is known to have been the only child of its parent, so no contender is before it. */
   readonly isAlone: boolean
+  /** The children of its parent, if they were read right after the create. */
+  readonly siblings?: readonly string[] | undefined
   /** Deletes the znode and those created with it. Resolves when they are gone, at the latest with their session. */
   readonly leave: () => Promise<void>
 }
@@ -39,7 +42,7 @@ export interface Joining {
   readonly parentsExist?: boolean
 }
 
-type Joined = Created & { readonly isAlone?: boolean }
+type Joined = Created & Partial<Pick<OwnContender, 'isAlone' | 'siblings'>>
 
 /** A burst of contenders must not delay the other requests of their client, or its pings. */
 const JOINS_AT_ONCE = 100
@@ -71,7 +74,7 @@ export async function createContenders(zk: AnyClient, joining: Joining, signal: 
   try {
     for (const retry = new Retry(internals, signal); ; ) {
       const session = await internals.nextSession({ signal })
-      const contenders = await new ContenderZnodes(zk, joining, session).join(signal)
+      const contenders = await new ContenderZnodes(zk, joining, session, limit).join(signal)
       if (contenders !== undefined) return contenders
       await retry.after(new ZooKeeperError('NO_NODE', `${path}: the znode of this contender was deleted at once`))
     }
@@ -87,12 +90,14 @@ class ContenderZnodes {
   readonly #internals: ClientInternals
   readonly #joining: Joining
   readonly #prefix: string
+  readonly #joins: ConcurrencyLimit
   #session: HeldSession
   /** Undefined while the create is unanswered. */
   #paths: readonly string[] | undefined
   #hasWritten = false
 
-  constructor(zk: AnyClient, joining: Joining, session: HeldSession) {
+  constructor(zk: AnyClient, joining: Joining, session: HeldSession, joins: ConcurrencyLimit) {
+    this.#joins = joins
     this.#zk = zk
     this.#internals = internalsOf(zk)
     this.#joining = joining
@@ -111,12 +116,13 @@ class ContenderZnodes {
       signal.throwIfAborted()
       const session = this.#owner()
       if (isValid && created[0]!.stat.ephemeralOwner === session.id)
-        return created.map(({ path, stat, isAlone = false }) => ({
+        return created.map(({ path, stat, isAlone = false, siblings }) => ({
           name: nameOf(path),
           path,
           stat,
           session,
           isAlone,
+          siblings,
           leave,
         }))
       await this.#delete(signal)
@@ -169,15 +175,21 @@ class ContenderZnodes {
       )
     this.#hasWritten = true
     const writing = this.#zk.withCodec(text).multi(steps, { signal })
-    // These reads are answered right behind the write. If one fails, the contender lists its queue.
-    const reads = parents.map(({ path, stat }) =>
-      stat?.numChildren === 0 ? this.#zk.exists(path, { signal }).catch(() => undefined) : undefined,
-    )
-    const [created, ...after] = await Promise.all([writing, ...reads])
-    return created.slice(containers.size).map(({ path, stat }, index) => {
-      const isOnlyChild = after[index]?.numChildren === 1 && after[index].pzxid === stat.czxid
-      return { path, stat, isAlone: isOnlyChild || containers.has(parents[index]!.path) }
+    const lists = parents.map(parent => this.#listBehindWrite(parent, signal))
+    const created = await writing
+    const listed = lists.some(Boolean) ? await Promise.all(lists) : undefined
+    return parents.map((parent, index) => {
+      const { path, stat } = created[containers.size + index]!
+      const siblings = listed?.[index]
+      const isOnlyChild = siblings?.length === 1 && siblings[0] === nameOf(path)
+      return { path, stat, isAlone: isOnlyChild || containers.has(parent.path), siblings }
     })
+  }
+
+  /** The answer comes with that of the write. Without it, the contenders of this client share a later list. */
+  #listBehindWrite({ path, stat }: Parent, signal: AbortSignal): Promise<string[] | undefined> | undefined {
+    if (stat === undefined || stat.numChildren >= SHORT_LIST_MAX || this.#joins.calls > 1) return undefined
+    return this.#zk.getChildren(path, { signal }).catch(() => undefined)
   }
 
   /** The znodes that exist. After a sync, an unanswered create has taken effect, or never will. */

@@ -3,6 +3,7 @@
  * - A contender joins only at the end. So a list that has a contender has all that can ever be before it.
  * - A contender is forgotten only when it is known to be gone.
  * - A contender has the grant when it was in a list, and none that it must wait for is left.
+ * - After a wait, a new list or a read shows that its own znode still exists.
  */
 import { internalsOf } from '../../client/session/client-internals.js'
 import type { Acl } from '../../model/tree/acl.js'
@@ -11,7 +12,9 @@ import type { OwnContender } from './contender.js'
 import { type Contender, compareContenders, contendersIn, inOrderOfCreation, mayRepeat } from './contender-order.js'
 import { warnOfForeignFences } from './foreign-fences.js'
 import { sharedRead } from './per-path.js'
-import { answered, stateWhere } from './scope.js'
+import { answered } from './scope.js'
+import { untilGone } from './until-gone.js'
+import { SHORT_LIST_MAX } from '../../model/messages/watch-event.js'
 import { type AnyClient, childrenOf } from './znodes.js'
 
 export interface WaitQueue {
@@ -26,9 +29,6 @@ export interface WaitQueue {
   /** The recipe's option `acl`. */
   readonly acl?: Acl | undefined
 }
-
-/** A read of one znode costs about as much as this many names in a list. */
-const NAMES_PER_READ = 32
 
 export class KnownContenders {
   readonly #zk: AnyClient
@@ -45,10 +45,7 @@ export class KnownContenders {
     this.#queue = queue
     this.#list = sharedRead(async () => {
       const names = await childrenOf(zk, queue.path, unused)
-      this.#all = await inOrderOfCreation(zk, queue.path, contendersIn(names, queue.labels), unused)
-      this.#writers = this.#all.filter(({ label }) => !this.#reads(label))
-      this.#listed = new Set(names)
-      void warnOfForeignFences(zk, queue.path, names)
+      this.#adopt(names, await inOrderOfCreation(zk, queue.path, contendersIn(names, queue.labels), unused))
     })
   }
 
@@ -70,33 +67,52 @@ export class KnownContenders {
   /** Resolves with true when the contender has the grant, and with false if its znode or its session is gone. */
   async reachFront(own: OwnContender, signal: AbortSignal): Promise<boolean> {
     const mine = this.#contenderOf(own)
+    if (this.#all.length === 0) this.#adoptUnread(own.siblings)
     this.#add(mine)
-    let hasWaited = false
+    /** The list that was the last when a wait ended. It does not show that the own znode still exists. */
+    let outdated: ReadonlySet<string> | undefined
     for (;;) {
       const blocker = this.#blockerOf(mine)
       if (blocker !== undefined) {
-        const states$ = this.#zk.exists$(joinPath(this.#queue.path, blocker.name))
-        if ((await stateWhere(states$, ({ exists }) => !exists, signal, own.session)) === undefined) return false
-        hasWaited = true
+        const gone = await untilGone(this.#zk, joinPath(this.#queue.path, blocker.name), signal, own.session)
+        if (gone === undefined) return false
+        outdated = this.#listed
         this.#forget(blocker)
-        await this.#checkEarlier(mine, signal)
+        if (!this.#adoptUnread(gone.siblings)) await this.#checkEarlier(mine, signal)
         continue
       }
       if (!this.#listed.has(mine.name)) {
         await this.#list(signal)
-        if (this.#listed.has(mine.name)) hasWaited = false
-        else if (!(await this.#exists(mine, signal))) return false
+        if (!this.#listed.has(mine.name) && !(await this.#exists(mine, signal))) return false
         continue
       }
-      return !hasWaited || this.#exists(mine, signal)
+      // A list with numbers that repeat takes further reads, so it may be older than the wait's end.
+      const isCurrent = outdated === undefined || (outdated !== this.#listed && !this.#all.some(mayRepeat))
+      return isCurrent || this.#exists(mine, signal)
     }
+  }
+
+  /** Takes a list that came with another answer. False without one, and if its order would take reads. */
+  #adoptUnread(names: readonly string[] | undefined): boolean {
+    if (names === undefined) return false
+    const contenders = contendersIn(names, this.#queue.labels)
+    if (contenders.some(mayRepeat)) return false
+    this.#adopt(names, contenders)
+    return true
+  }
+
+  #adopt(names: readonly string[], inOrder: Contender[]): void {
+    this.#all = inOrder
+    this.#writers = inOrder.filter(({ label }) => !this.#reads(label))
+    this.#listed = new Set(names)
+    void warnOfForeignFences(this.#zk, this.#queue.path, names)
   }
 
   /** The blocker has left. If it had the grant, the contenders before it are gone too. Finds that out at least cost. */
   async #checkEarlier(mine: Contender, signal: AbortSignal): Promise<void> {
     const blocker = this.#blockerOf(mine)
     if (blocker === undefined) return
-    const readsMax = this.#all.length / NAMES_PER_READ
+    const readsMax = this.#all.length / SHORT_LIST_MAX
     if (readsMax >= 1 && (await this.#exists(blocker, signal))) return
     const rivals = this.#rivalsOf(mine.label)
     const earlier = placeIn(rivals, mine)

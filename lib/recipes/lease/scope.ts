@@ -54,8 +54,13 @@ const NO_LIMITS: AbortController = { signal: NEVER_ABORTS, abort: () => undefine
 
 /** Throws OPERATION_TIMEOUT if this is the signal of a call with `timeout: 0`. Call it before a wait for others. */
 export function beforeWaiting(signal: AbortSignal): void {
-  withoutWait.get(signal)?.()
+  endIfWithoutWait(signal)
   signal.throwIfAborted()
+}
+
+/** As `beforeWaiting`, but it only aborts the signal. */
+export function endIfWithoutWait(signal: AbortSignal): void {
+  withoutWait.get(signal)?.()
 }
 
 /** The time at which a wait that the call can do without must end: after half of what is left of its timeout. */
@@ -303,7 +308,7 @@ export function stateWhere<S>(
       states$.subscribe({
         next: state => {
           if (fits(state)) end(() => resolve(state))
-          else withoutWait.get(signal)?.()
+          else endIfWithoutWait(signal)
         },
         error: fail,
         complete: () => fail(new ZooKeeperError('CLOSED', 'the client was closed')),

@@ -5,8 +5,9 @@ import type { ReadOperation } from '../operation.js'
 
 export const addWatch: ReadOperation<AddWatchRequest> = {
   kind: 'read',
-  answer({ path, mode }, { watches }) {
+  answer({ path, mode, wantsSiblings }, { watches }) {
     watches.addPersistent(path, mode)
+    if (wantsSiblings) watches.askForSiblings(path)
     return DONE
   },
 }

@@ -1,0 +1,39 @@
+/** The wait of a contender for the one before it. */
+import type { RecipeInternals } from '../../client/calls/recipe-calls.js'
+import { chrootOf, type HeldSession, internalsOf } from '../../client/session/client-internals.js'
+import { onAbort } from '../../platform/waits.js'
+import { endIfWithoutWait, stateWhere } from './scope.js'
+import type { AnyClient } from './znodes.js'
+
+interface Gone {
+  /** The children of the znode's parent, if the event had them. */
+  readonly siblings?: readonly string[] | undefined
+}
+
+/** Resolves when the znode is gone, and with undefined when `session` ends. Rejects as `stateWhere` does. */
+export function untilGone(
+  zk: AnyClient,
+  path: string,
+  signal: AbortSignal,
+  session: HeldSession,
+): Promise<Gone | undefined> {
+  const { watchDeletion }: RecipeInternals = internalsOf(zk)
+  if (watchDeletion === undefined)
+    return stateWhere(zk.exists$(path), ({ exists }) => !exists, signal, session).then(state => state && {})
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted()
+    const end = <T>(settle: (outcome: T) => void, outcome: T): void => {
+      unwatch()
+      unlisten()
+      forget()
+      settle(outcome)
+    }
+    const unwatch = watchDeletion(chrootOf(zk) + path, {
+      present: () => endIfWithoutWait(signal),
+      gone: siblings => end(resolve, { siblings }),
+      failed: error => end(reject, error),
+    })
+    const unlisten = onAbort(signal, () => end(reject, signal.reason))
+    const forget = session.onEnd(() => end(resolve, undefined))
+  })
+}
