@@ -2,12 +2,14 @@
  * One end of the message channel between the application's thread and the peer's.
  *
  * - Each direction is one FIFO, so events, feeds and replies keep the peer's order.
- * - The messages of one event-loop turn are posted as one batch.
+ * - The messages of one event-loop turn are posted as one batch (batch/flat-messages.ts).
  * - As with a peer in the same thread, the application sees an awaited reply before a later event (W1).
  */
 import type { Clock } from '../platform/clock.js'
 import { Deliveries } from '../platform/deliveries.js'
 import { nextTick, queueMicrotask } from '../platform/timers.js'
+import { flatMessages } from './batch/flat-messages.js'
+import { ValueReader, ValueWriter } from './batch/values.js'
 import type { ToApplication, ToPeer } from './messages.js'
 
 /** Carries structured clones, in order. A `MessagePort` and a `Worker` of Node.js have this shape. */
@@ -26,7 +28,9 @@ abstract class Mailbox<Out extends Kinded, In extends Kinded> {
   readonly #handlers = new Map<string, (message: Kinded) => void>()
   /** One callback for each `barrier` that the other side has not acknowledged with `read`. */
   readonly #barriers: (() => void)[] = []
-  readonly #batches: Kinded[][] = []
+  /** The batches that `endBatch` has ended, and the one after them. */
+  readonly #ended: unknown[][] = []
+  readonly #open = new ValueWriter()
   #isDue = false
 
   constructor(port: ThreadPort) {
@@ -34,7 +38,8 @@ abstract class Mailbox<Out extends Kinded, In extends Kinded> {
     this.#handlers.set('barrier', () => this.#queue({ kind: 'read' }))
     this.#handlers.set('read', () => this.#barriers.shift()?.())
     port.on('message', batch => {
-      for (const message of batch as readonly Kinded[]) this.receive(message)
+      const values = new ValueReader(batch as unknown[])
+      while (!values.isDone) this.receive(flatMessages.read(values))
     })
   }
 
@@ -56,12 +61,13 @@ abstract class Mailbox<Out extends Kinded, In extends Kinded> {
 
   /** Later messages are posted in a later event-loop turn, so that cloning them does not block this thread. */
   endBatch(): void {
-    if (this.#batches.length > 0) this.#batches.push([])
+    if (!this.#open.isEmpty) this.#ended.push(this.#open.take())
   }
 
   /** Posts all queued messages at once. */
   flush(): void {
-    for (const batch of this.#batches.splice(0)) this.#port.postMessage(batch)
+    this.endBatch()
+    for (const batch of this.#ended.splice(0)) this.#port.postMessage(batch)
   }
 
   protected receive(message: Kinded): void {
@@ -71,16 +77,15 @@ abstract class Mailbox<Out extends Kinded, In extends Kinded> {
   protected abstract afterTurn(callback: () => void): void
 
   #queue(message: Kinded): void {
-    if (this.#batches.length === 0) this.#batches.push([])
-    this.#batches.at(-1)!.push(message)
+    flatMessages.write(this.#open, message as ToPeer | ToApplication)
     if (this.#isDue) return
     this.#isDue = true
     this.afterTurn(this.#post)
   }
 
   readonly #post = (): void => {
-    const batch = this.#batches.shift()
-    this.#isDue = this.#batches.length > 0
+    const batch = this.#ended.shift() ?? (this.#open.isEmpty ? undefined : this.#open.take())
+    this.#isDue = this.#ended.length > 0 || !this.#open.isEmpty
     if (this.#isDue) this.afterTurn(this.#post)
     if (batch !== undefined) this.#port.postMessage(batch)
   }

@@ -17,7 +17,7 @@ import type { Certificates } from '../platform/auth/client-tls.js'
 import type { LogLevel } from '../platform/logger.js'
 import type { RelayedSpan } from '../platform/tracing/leader-spans.js'
 import type { Packed, PackedStatus } from './packed.js'
-import type { PackedResponse } from './packed-response.js'
+import type { Response } from '../model/messages/response.js'
 import type { CrossingOptions } from './thread-options.js'
 import type { LastReplica } from './view/last-replica.js'
 
@@ -60,7 +60,7 @@ export type ToPeer =
 export type ToApplication =
   // The calls of a `ChannelReceiver`.
   | About<'attached', { session: Parameters<ChannelReceiver['attached']>[0] }>
-  | About<'reply', { cxid: number; zxid: Zxid; response: PackedResponse }>
+  | About<'reply', { cxid: number; zxid: Zxid; response: Response }>
   | About<'failed', { cxid: number; code: ErrorCode; outcome: Outcome }>
   | About<'event', { event: WatchEvent }>
   | About<'serving', { serving: boolean; confirming: boolean | undefined }>

@@ -11,7 +11,6 @@ import type { WatchEvent } from '../model/messages/watch-event.js'
 import { type Backlog, OVERHEAD_BYTES } from './backlog.js'
 import type { PeerMailbox } from './mailbox.js'
 import type { Of } from './messages.js'
-import { packResponse } from './packed-response.js'
 import { SharedDeadline } from './shared-deadline.js'
 
 interface ServedAttachmentDependencies {
@@ -41,7 +40,7 @@ export class ServedAttachment {
         mailbox.send({ kind: 'attached', id, session })
       },
       reply: (cxid, zxid, response) =>
-        mailbox.send({ kind: 'reply', id, cxid, zxid, response: packResponse(response) }),
+        mailbox.send({ kind: 'reply', id, cxid, zxid, response }),
       failed: (cxid, code, outcome) => mailbox.send({ kind: 'failed', id, cxid, code, outcome }),
       event: event => this.#event(event),
       serving: (serving, confirming) => mailbox.send({ kind: 'serving', id, serving, confirming }),

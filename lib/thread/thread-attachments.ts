@@ -8,11 +8,10 @@
 import type { AttachOptions, ChannelAttachment, ChannelReceiver } from '../client/channel/channel.js'
 import type { ResolvedPeerOptions } from '../host/options/peer-options.js'
 import type { ErrorCode } from '../model/errors.js'
-import type { ClientRequest, MultiStep } from '../model/messages/request.js'
+import type { ClientRequest } from '../model/messages/request.js'
 import type { ClientClock } from '../platform/clock.js'
 import type { ApplicationMailbox } from './mailbox.js'
 import type { Caller } from './messages.js'
-import { unpackResponse } from './packed-response.js'
 import { SharedDeadline } from './shared-deadline.js'
 import { BEATS_PER_TICK, SharedHeartbeat, scheduleBeat } from './shared-heartbeat.js'
 
@@ -35,7 +34,7 @@ export class ThreadAttachments {
     this.#options = options
     mailbox.on({
       attached: ({ id, session }) => this.#dispatch(id, to => to.attached(session)),
-      reply: ({ id, cxid, zxid, response }) => this.#dispatch(id, to => to.reply(cxid, zxid, unpackResponse(response))),
+      reply: ({ id, cxid, zxid, response }) => this.#dispatch(id, to => to.reply(cxid, zxid, response)),
       failed: ({ id, cxid, code, outcome }) => this.#dispatch(id, to => to.failed(cxid, code, outcome)),
       event: ({ id, event }) => this.#dispatch(id, to => to.event(event)),
       serving: ({ id, serving, confirming }) => this.#dispatch(id, to => to.serving(serving, confirming)),
@@ -77,7 +76,7 @@ export class ThreadAttachments {
 
   #send(id: number, cxid: number, request: ClientRequest): void {
     if (!this.#receivers.has(id)) return
-    this.#mailbox.send({ kind: 'request', id, cxid, request: withOwnBytes(request) })
+    this.#mailbox.send({ kind: 'request', id, cxid, request })
     if (request.kind !== 'auth') return
     // The verifier zeroes only its own copy of the secret.
     this.#mailbox.flush()
@@ -110,12 +109,4 @@ export class ThreadAttachments {
       this.#detach(id)
     }
   }
-}
-
-/** Cloning a view copies its whole buffer, which the tree would then retain. A codec may return a view of a pool. */
-function withOwnBytes<R extends ClientRequest | MultiStep>(request: R): R {
-  if (request.kind === 'multi') return { ...request, steps: request.steps.map(withOwnBytes) }
-  const data = 'data' in request ? request.data : undefined
-  const isView = data instanceof Uint8Array && data.byteLength < data.buffer.byteLength
-  return isView ? { ...request, data: new Uint8Array(data) } : request
 }

@@ -25,6 +25,12 @@ export const IDENTITY_BYTES_MAX = 16 * 1024
 export const OPEN_ACL_UNSAFE: Acl = Object.freeze([
   Object.freeze({ perms: Permission.ALL, scheme: 'world', id: 'anyone' }),
 ])
+/** Whether an ACL equals `OPEN_ACL_UNSAFE`. That one is frozen, so it can stand in for a copy. */
+export function isOpenAcl(acl: Acl): boolean {
+  if (acl === OPEN_ACL_UNSAFE) return true
+  const entry = acl[0]
+  return acl.length === 1 && entry?.perms === Permission.ALL && entry.scheme === 'world' && entry.id === 'anyone'
+}
 /** Every client may read, and none may write. */
 export const READ_ACL_UNSAFE: Acl = Object.freeze([
   Object.freeze({ perms: Permission.READ, scheme: 'world', id: 'anyone' }),

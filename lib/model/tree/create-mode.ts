@@ -21,6 +21,8 @@ export type Lifetime =
   /** When it has no children and its data was not set for `ttlMs`. The leader refuses a value out of range. */
   | { readonly kind: 'ttl'; readonly ttlMs: number }
 
+export const AS_CONTAINER: Lifetime = Object.freeze({ kind: 'container' })
+
 export const PERSISTENT: CreateMode = Object.freeze({ ephemeral: false, sequential: false })
 export const EPHEMERAL: CreateMode = Object.freeze({ ephemeral: true, sequential: false })
 export const PERSISTENT_SEQUENTIAL: CreateMode = Object.freeze({ ephemeral: false, sequential: true })

@@ -7,6 +7,8 @@ import type { LocalPeer } from '../../../lib/host/running-peer.js'
 import { type ClientOptions, type PeerOptions, text } from '../../../lib/index.js'
 import { systemRandom } from '../../../lib/platform/random.js'
 import { backlogLimits } from '../../../lib/thread/backlog.js'
+import { flatMessages } from '../../../lib/thread/batch/flat-messages.js'
+import { ValueReader } from '../../../lib/thread/batch/values.js'
 import { ChannelServer } from '../../../lib/thread/channel-server.js'
 import { ApplicationMailbox, PeerMailbox } from '../../../lib/thread/mailbox.js'
 import { ThreadChannels } from '../../../lib/thread/thread-channels.js'
@@ -57,7 +59,9 @@ export class TwoThreads {
 
   /** Messages that wait for the application. */
   get unread(): number {
-    return this.#peerPort.sent.flat().length
+    let count = 0
+    for (const values = new ValueReader(this.#peerPort.sent.flat()); !values.isDone; count++) flatMessages.read(values)
+    return count
   }
 
   /** The batches of both directions so far. */
