@@ -65,6 +65,7 @@ import { Session } from './session/session.js'
 import type { CallScope, ClientState, SessionInfo } from './session/session-types.js'
 import { traced, tracedSteps } from './session/traced-calls.js'
 import { type ChangeRecord, type ChangesOptions, positionOf } from './streams/changes.js'
+import { watchDeletion } from './streams/deletion.js'
 import {
   type ChildrenState,
   type DataState,
@@ -73,7 +74,6 @@ import {
   type SubtreeState,
   type ZnodeEvent,
 } from './streams/streams.js'
-import { watchDeletion } from './streams/deletion.js'
 import { Watches } from './streams/watches.js'
 import { Chroot } from './values/chroot.js'
 import {

@@ -134,12 +134,12 @@ export function sameStatus(a: PeerStatus, b: PeerStatus): boolean {
     sameIds(a.damagedVoters, b.damagedVoters) &&
     sameIds(a.unsyncedVoters, b.unsyncedVoters) &&
     (a.firstStartWait === b.firstStartWait || keyOf(a.firstStartWait) === keyOf(b.firstStartWait)) &&
-    `${a.listChangeWait?.missing}` === `${b.listChangeWait?.missing}`
+    (a.listChangeWait === b.listChangeWait || `${a.listChangeWait?.missing}` === `${b.listChangeWait?.missing}`)
   )
 }
 
 function sameIds(a: readonly PeerId[], b: readonly PeerId[]): boolean {
-  return a === b || (a.length === b.length && a.every((id, at) => id === b[at]))
+  return a === b || `${a}` === `${b}`
 }
 
 function keyOf(wait: FirstStartWait | undefined): string {

@@ -39,8 +39,7 @@ export class ServedAttachment {
         this.shareDeadline()
         mailbox.send({ kind: 'attached', id, session })
       },
-      reply: (cxid, zxid, response) =>
-        mailbox.send({ kind: 'reply', id, cxid, zxid, response }),
+      reply: (cxid, zxid, response) => mailbox.send({ kind: 'reply', id, cxid, zxid, response }),
       failed: (cxid, code, outcome) => mailbox.send({ kind: 'failed', id, cxid, code, outcome }),
       event: event => this.#event(event),
       serving: (serving, confirming) => mailbox.send({ kind: 'serving', id, serving, confirming }),

@@ -17,8 +17,13 @@ import {
 } from '../../model/messages/request.js'
 import { isAcl, isTooLarge, REQUEST_SLACK_BYTES, requestBytes } from '../../model/messages/request-check.js'
 import type { ClientIdentity, ErrorResponse, ReadStepResponse, Response } from '../../model/messages/response.js'
-import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
-import { CONTAINER, PERSISTENT_SEQUENTIAL_WITH_TTL, PERSISTENT_WITH_TTL } from '../../model/tree/create-mode.js'
+import { type Acl, isOpenAcl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
+import {
+  AS_CONTAINER,
+  CONTAINER,
+  PERSISTENT_SEQUENTIAL_WITH_TTL,
+  PERSISTENT_WITH_TTL,
+} from '../../model/tree/create-mode.js'
 import { validatePath, validatePathForCreate } from '../../model/tree/path.js'
 import { isTtl, TTL_MAX_MS } from '../../model/tree/znode.js'
 import { type Zxid, zxidFromBigint, zxidToBigint } from '../../model/zxid.js'
@@ -188,11 +193,13 @@ export class Requests {
         : 'a path must be a string'
     if (wrong !== undefined) throw badArguments(`create: ${wrong}`, path)
     this.#checkSize(data?.length ?? 0, path)
-    const made = { kind: 'create', path: this.chroot.toServer(path), data, acl: checkedAcl(acl, path) } as const
-    if (container) return { ...made, mode: CONTAINER, lifetime: { kind: 'container' } }
-    if (ttl === undefined) return { ...made, mode: { ephemeral, sequential } }
+    const kind = 'create'
+    const at = this.chroot.toServer(path)
+    const copy = checkedAcl(acl, path)
+    if (container) return { kind, path: at, data, acl: copy, mode: CONTAINER, lifetime: AS_CONTAINER }
+    if (ttl === undefined) return { kind, path: at, data, acl: copy, mode: { ephemeral, sequential } }
     const mode = sequential ? PERSISTENT_SEQUENTIAL_WITH_TTL : PERSISTENT_WITH_TTL
-    return { ...made, mode, lifetime: { kind: 'ttl', ttlMs: ttl } }
+    return { kind, path: at, data, acl: copy, mode, lifetime: { kind: 'ttl', ttlMs: ttl } }
   }
 
   setStep(path: string, data: Uint8Array | null, version = ANY_VERSION): MultiStep {
@@ -280,7 +287,7 @@ export function encodeFor<T>(codec: Codec<T>, path: string, value: T | undefined
 function checkedAcl(acl: Acl, path: string): Acl {
   if (!isAcl(acl) || acl.length === 0)
     throw new ZooKeeperError('INVALID_ACL', 'an ACL is a list of { perms, scheme, id }, not empty', { path })
-  return copyAcl(acl)
+  return isOpenAcl(acl) ? OPEN_ACL_UNSAFE : copyAcl(acl)
 }
 
 /** Returns a validation error if the options of a `create` contradict each other. */

@@ -89,7 +89,7 @@ export interface ApplyContext {
   readonly changes: TreeChange[]
 }
 
-export type Watches = Omit<ClientWatches, 'end'>
+export type Watches = Omit<ClientWatches, 'end' | 'wantsSiblings'>
 
 export interface ReadContext {
   readonly replica: Replica

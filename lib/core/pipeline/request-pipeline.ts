@@ -37,7 +37,8 @@ export class RequestPipeline {
 
   constructor(deps: AttachmentDependencies & StagesDependencies, now: Now) {
     this.watches = new WatchRegistry((client, event) =>
- deps.outbox.put({ kind: 'notify', client, event: this.stages.withSiblings(client, event) }))
+      deps.outbox.put({ kind: 'notify', client, event: this.stages.withSiblings(client, event) }),
+    )
     this.attachments = new AttachmentLifecycle(deps, this.table, this.watches, now)
     this.stages = new RequestStages(deps, this.table, this.watches, this.attachments)
   }

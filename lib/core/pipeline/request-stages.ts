@@ -11,9 +11,9 @@ import type { Refused, Synced } from '../../model/messages/messages.js'
 import type { ForwardableRequest, LookUpRequest, ReadRequest, Request } from '../../model/messages/request.js'
 import { DONE, errorResponse, type Response } from '../../model/messages/response.js'
 import type { Proposal } from '../../model/messages/txn.js'
-import { parentOf } from '../../model/tree/path.js'
 import { SHORT_LIST_MAX, type TreeChange, type WatchEvent } from '../../model/messages/watch-event.js'
 import { type Identities, Permission } from '../../model/tree/acl.js'
+import { parentOf } from '../../model/tree/path.js'
 import { isAfter, isAtMost, ZERO, type Zxid } from '../../model/zxid.js'
 import type { Attachment, Now } from '../input.js'
 import type { Applied } from '../operations/apply-txn.js'
@@ -199,7 +199,9 @@ export class RequestStages {
     const parent = parentOf(path)
     if (!this.#attachments.serves(client) || this.#deps.replica().tree.childCount(parent) > SHORT_LIST_MAX) return event
     const list = this.#answer(client, { kind: 'getChildren', path: parent, watch: false }, client.identities)
-    return list !== 'ANSWER_TOO_LARGE' && list.kind === 'children' ? { type, path, zxid, siblings: list.children } : event
+    return list !== 'ANSWER_TOO_LARGE' && list.kind === 'children'
+      ? { type, path, zxid, siblings: list.children }
+      : event
   }
 
   #sessionCreated(client: AttachedClient, now: Now): void {

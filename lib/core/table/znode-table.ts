@@ -64,6 +64,14 @@ export class ZnodeTable {
     return row
   }
 
+  /** Caches a znode that is not cached, and equals its record. */
+  keepRecent(path: string, row: Row, znode: StoredZnode): Recent {
+    if (this.#recent.size >= RECENT_MAX) this.packAll()
+    const recent = { row, znode, isPacked: true }
+    this.#recent.set(path, recent)
+    return recent
+  }
+
   /** @param path of a znode that exists. */
   replace(path: string, znode: StoredZnode): void {
     const recent = this.#use(path)!
@@ -110,11 +118,7 @@ export class ZnodeTable {
 
   #fetch(path: string): Recent | undefined {
     const row = this.#index.find(path)
-    if (row === NO_ROW) return undefined
-    if (this.#recent.size >= RECENT_MAX) this.packAll()
-    const recent = { row, znode: this.#unpack(row), isPacked: true }
-    this.#recent.set(path, recent)
-    return recent
+    return row === NO_ROW ? undefined : this.keepRecent(path, row, this.#unpack(row))
   }
 
   #unpack(row: Row): StoredZnode {

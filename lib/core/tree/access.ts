@@ -12,6 +12,7 @@ import {
   type Identities,
   type Identity,
   type IdScheme,
+  OPEN_ACL_UNSAFE,
   Permission,
 } from '../../model/tree/acl.js'
 
@@ -28,6 +29,7 @@ export class Access {
   /** True if any bit of `wanted` is granted. An empty ACL grants everything, and so does the scheme `super`. */
   permits(acl: Acl, identities: Identities, wanted: number): boolean {
     if (this.#skipAcl || acl.length === 0) return true
+    if (acl === OPEN_ACL_UNSAFE && (wanted & Permission.ALL) !== 0) return true
     for (const identity of identities) if (identity.scheme === 'super') return true
     for (const entry of acl) {
       if ((entry.perms & wanted) !== 0 && this.#grants(entry, identities)) return true

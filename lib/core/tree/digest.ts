@@ -3,10 +3,11 @@
  * - `statChecksum` is ZooKeeper's node digest, version 2. `aclChecksum` covers the ACLs, which that leaves out.
  * - Znodes below `/zookeeper/` count 0 in both, as in ZooKeeper. `systemChecksum` covers them, ACLs included.
  * - `/zookeeper/config` is in no sum: each peer writes its own.
+ * - A checksum is passed as a signed integer, because V8 allocates a number from 2³¹ on.
  * Digests are compared between peers: a change here is a change of format.
  */
 
-import { CRC_START, crcBytes, crcInt32, crcLatin1, crcText, crcValue, pathState } from '../../model/crc32.js'
+import { CRC_START, crcBytes, crcInt32, crcLatin1, crcText, pathState } from '../../model/crc32.js'
 import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
 import type { Digest } from '../../model/tree/digest.js'
 import type { StoredZnode, Znode } from '../../model/tree/znode.js'
@@ -35,12 +36,12 @@ function statChecksum(content: number, znode: Znode): number {
   let crc = mixZxid(content, znode.czxid)
   crc = mixZxid(crc, znode.mzxid)
   crc = mixZxid(crc, znode.pzxid)
-  crc = mixTime(crc, znode.ctime)
-  crc = mixTime(crc, znode.mtime)
+  crc = mixWords(crc, Math.floor(znode.ctime / TWO_32) | 0, znode.ctime | 0)
+  crc = mixWords(crc, Math.floor(znode.mtime / TWO_32) | 0, znode.mtime | 0)
   crc = crcInt32(crc, znode.version)
   crc = crcInt32(crc, znode.cversion)
   crc = crcInt32(crc, znode.aversion)
-  return crcValue(mixOwner(crc, znode.owner))
+  return ~mixOwner(crc, znode.owner)
 }
 
 /** Includes the path by `content`, so that two znodes that swap their ACLs do not cancel out. */
@@ -86,13 +87,13 @@ export class DigestSum {
   readonly #words = new Uint32Array(2)
 
   add(part: number): void {
-    const low = this.#words[0]! + part
+    const low = this.#words[0]! + (part >>> 0)
     this.#words[0] = low
     if (low >= TWO_32) this.#words[1]! += 1
   }
 
   subtract(part: number): void {
-    const low = this.#words[0]! - part
+    const low = this.#words[0]! - (part >>> 0)
     this.#words[0] = low
     if (low < 0) this.#words[1]! -= 1
   }
@@ -126,17 +127,26 @@ function computeListChecksum(acl: Acl): number {
   return ~crc
 }
 
-function mixZxid(state: number, zxid: Zxid): number {
-  return crcInt32(crcInt32(state, zxid.epoch), zxid.counter)
+function mixWords(state: number, high: number, low: number): number {
+  return crcInt32(crcInt32(state, high), low)
 }
 
-function mixTime(state: number, time: number): number {
-  return crcInt32(crcInt32(state, Math.floor(time / TWO_32)), time)
+function mixZxid(state: number, zxid: Zxid): number {
+  return mixWords(state, zxid.epoch | 0, zxid.counter | 0)
 }
 
 function mixOwner(state: number, owner: string | undefined): number {
-  if (owner === undefined) return crcInt32(crcInt32(state, 0), 0)
-  return crcInt32(crcInt32(state, Number.parseInt(owner.slice(0, 8), 16)), Number.parseInt(owner.slice(8), 16))
+  return owner === undefined ? mixWords(state, 0, 0) : mixWords(state, wordAt(owner, 0), wordAt(owner, 8))
+}
+
+/** Parses eight hexadecimal digits without a substring. */
+function wordAt(digits: string, start: number): number {
+  let word = 0
+  for (let at = start; at < start + 8; at++) {
+    const code = digits.charCodeAt(at)
+    word = (word << 4) | ((code & 0xf) + (code > 0x39 ? 9 : 0))
+  }
+  return word
 }
 
 /** The finalizer of MurmurHash3. Similar inputs give very different outputs, so they do not cancel out in a sum. */
@@ -144,5 +154,5 @@ function finish(value: number): number {
   let h = value
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b)
   h = Math.imul(h ^ (h >>> 13), 0xc2b2ae35)
-  return (h ^ (h >>> 16)) >>> 0
+  return h ^ (h >>> 16)
 }

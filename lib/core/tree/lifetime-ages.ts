@@ -61,7 +61,10 @@ class FirstSeen {
     const number = Math.floor(row / ROWS_PER_PAGE)
     const page = this.#pages.get(number) ?? new Float64Array(ROWS_PER_PAGE * FIELDS).fill(Number.NaN)
     this.#pages.set(number, page)
-    page.set([mzxid.epoch, mzxid.counter, time], (row % ROWS_PER_PAGE) * FIELDS)
+    const at = (row % ROWS_PER_PAGE) * FIELDS
+    page[at] = mzxid.epoch
+    page[at + 1] = mzxid.counter
+    page[at + 2] = time
   }
 
   /** Undefined if the row had other data. */

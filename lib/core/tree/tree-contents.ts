@@ -29,11 +29,12 @@ export class TreeContents {
   bytes = 0
 
   /** Returns false, and changes nothing, if the path is there already. */
-  add(path: string, given: StoredZnode, source?: ZnodeSource): boolean {
+  add(path: string, given: StoredZnode, source?: ZnodeSource, isUsedSoon = false): boolean {
     const acl = this.acls.intern(given.acl)
     const znode = acl === given.acl ? given : stored(given, acl, given.content)
     const row = this.znodes.add(path, znode, source)
     if (row === NO_ROW) return false
+    if (isUsedSoon) this.znodes.keepRecent(path, row, znode)
     if (path !== '/') this.children.add(path, row)
     this.digest.add(path, znode)
     this.bytes += sizeOf(path, znode) + (source?.dataBytes ?? 0)

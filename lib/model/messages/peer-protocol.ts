@@ -41,7 +41,7 @@ const requests: Since<ForwardableRequest> = {
   setData: 1,
   setAcl: 1,
   check: ({ read }) => (read === undefined ? 1 : 4),
-  multi: ({ steps }) => newest(steps, step => requestSince(step)),
+  multi: ({ steps }) => newest(steps, requestSince),
   createSession: 1,
   closeSession: 1,
   sync: 1,
@@ -128,5 +128,7 @@ function sinceOf<U extends { readonly kind: string }>(rows: Since<U>, value: U):
 }
 
 function newest<T>(steps: readonly T[], since: (step: T) => number): number {
-  return steps.reduce((highest, step) => Math.max(highest, since(step)), PROTOCOL_LOWEST)
+  let highest = PROTOCOL_LOWEST
+  for (const step of steps) highest = Math.max(highest, since(step))
+  return highest
 }

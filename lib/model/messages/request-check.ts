@@ -11,7 +11,7 @@
 import type { ErrorCode } from '../errors.js'
 import { isSwitch } from '../members/ensemble-config.js'
 import { isMemberChange } from '../members/member-list.js'
-import type { Acl, Identities, Identity } from '../tree/acl.js'
+import { type Acl, type Identities, type Identity, OPEN_ACL_UNSAFE } from '../tree/acl.js'
 import type { Lifetime } from '../tree/create-mode.js'
 import { isZxid } from '../zxid.js'
 import { isTraceable, type MultiStep, type ObservedState, type ReadStep, type Request, traceOf } from './request.js'
@@ -24,6 +24,7 @@ export const ACL_GROWTH_MAX = 512 * 1024
 /** Estimates for the headers, versions and flags of one step, and for one ACL entry. */
 const STEP_BYTES = 32
 const ACL_ENTRY_BYTES = 16
+const OPEN_ACL_BYTES = aclBytes(OPEN_ACL_UNSAFE)
 
 /** Returns why this request is refused, or undefined. Not for requests that the peer makes itself. */
 export function requestRefusal(request: Request, dataBytesMax: number): ErrorCode | undefined {
@@ -47,7 +48,7 @@ export function requestBytes(request: Request): number {
   let sum = STEP_BYTES
   if ('path' in request) sum += utf8Bytes(request.path)
   if ('data' in request) sum += request.data?.length ?? 0
-  if ('acl' in request) sum += aclBytes(request.acl)
+  if ('acl' in request) sum += request.acl === OPEN_ACL_UNSAFE ? OPEN_ACL_BYTES : aclBytes(request.acl)
   return sum
 }
 
@@ -73,6 +74,7 @@ export function isText(value: unknown): value is string {
 
 /** True when every entry can be stored. A list with a hole is refused. */
 export function isAcl(value: unknown): value is Acl {
+  if (value === OPEN_ACL_UNSAFE) return true
   if (!Array.isArray(value)) return false
   for (const entry of value as readonly (Partial<Acl[number]> | null | undefined)[]) {
     if (!isInt32(entry?.perms) || !isText(entry.scheme) || !isText(entry.id)) return false

@@ -2,7 +2,8 @@
  * A contender's znode: ephemeral and sequential, with a unique prefix. One transaction creates it and its parents.
  * If the answer to that is lost, the prefix identifies the znode. So it is never created twice or left behind.
  */
-import { type Created, op } from '../../client/calls/transaction.js'
+import { type Created, type CreateStep, op } from '../../client/calls/transaction.js'
+import type { Client } from '../../client/client.js'
 import { type ClientInternals, type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { text } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
@@ -73,7 +74,7 @@ export async function createContenders(zk: AnyClient, joining: Joining, signal: 
   await limit.acquire(signal)
   try {
     for (const retry = new Retry(internals, signal); ; ) {
-      const session = await internals.nextSession({ signal })
+      const session = internals.session ?? (await internals.nextSession({ signal }))
       const contenders = await new ContenderZnodes(zk, joining, session, limit).join(signal)
       if (contenders !== undefined) return contenders
       await retry.after(new ZooKeeperError('NO_NODE', `${path}: the znode of this contender was deleted at once`))
@@ -145,7 +146,7 @@ class ContenderZnodes {
   /** Creates the znodes, or finds those that an unanswered attempt created. */
   async #create(signal: AbortSignal): Promise<Joined[]> {
     const { parents: paths, acl, parentsExist } = this.#joining
-    const read = () => Promise.all(paths.map(path => readParent(this.#zk, path, signal, acl)))
+    const read = () => allOf(paths, path => readParent(this.#zk, path, signal, acl))
     let parents = parentsExist && acl ? paths.map((path): Parent => ({ path, acl, missing: [] })) : await read()
     for (const retry = new Retry(this.#internals, signal); ; ) {
       try {
@@ -166,23 +167,23 @@ class ContenderZnodes {
   }
 
   async #write(parents: readonly Parent[], signal: AbortSignal): Promise<Joined[]> {
-    const containers = new Map<string, Acl>()
-    for (const { missing, acl } of parents) for (const path of missing) if (path !== '/') containers.set(path, acl)
-    const steps = [...containers].map(([path, acl]) => op.create<string>(path, undefined, { container: true, acl }))
-    for (const { path, acl } of parents)
-      steps.push(
+    const containers = containersFor(parents)
+    const steps = containers.concat(
+      parents.map(({ path, acl }) =>
         op.create(joinPath(path, this.#prefix), this.#joining.data, { ephemeral: true, sequential: true, acl }),
-      )
+      ),
+    )
     this.#hasWritten = true
-    const writing = this.#zk.withCodec(text).multi(steps, { signal })
+    const writing = withText(this.#zk).multi(steps, { signal })
     const lists = parents.map(parent => this.#listBehindWrite(parent, signal))
     const created = await writing
     const listed = lists.some(Boolean) ? await Promise.all(lists) : undefined
     return parents.map((parent, index) => {
-      const { path, stat } = created[containers.size + index]!
+      const { path, stat } = created[containers.length + index]!
       const siblings = listed?.[index]
+      const hasNewParent = parent.missing.length > 0 && parent.path !== '/'
       const isOnlyChild = siblings?.length === 1 && siblings[0] === nameOf(path)
-      return { path, stat, isAlone: isOnlyChild || containers.has(parent.path), siblings }
+      return { path, stat, isAlone: isOnlyChild || hasNewParent, siblings }
     })
   }
 
@@ -199,8 +200,14 @@ class ContenderZnodes {
     return (await Promise.all(parents.map(path => ownPaths(this.#zk, path, this.#prefix, signal)))).flat()
   }
 
+  #delete(signal: AbortSignal): Promise<void> {
+    const paths = this.#paths
+    if (paths?.length !== 1) return this.#deleteAll(signal)
+    return answered(this.#internals, signal, () => this.#zk.delete(paths[0]!, { ifExists: true, signal }))
+  }
+
   /** Deletes in one transaction, so that `lease.check()` fails as soon as any of several locks is free. */
-  async #delete(signal: AbortSignal): Promise<void> {
+  async #deleteAll(signal: AbortSignal): Promise<void> {
     const paths = this.#paths ?? (await this.#settled(signal))
     const oneByOne = () => Promise.all(paths.map(path => this.#zk.delete(path, { ifExists: true, signal })))
     const together = () =>
@@ -215,6 +222,28 @@ class ContenderZnodes {
         })
     await answered<unknown>(this.#internals, signal, paths.length > 1 ? together : oneByOne)
   }
+}
+
+/** The steps that create the missing parents, each once. */
+function containersFor(parents: readonly Parent[]): CreateStep<string>[] {
+  const stepsOf = ({ missing, acl }: Parent) =>
+    (missing[0] === '/' ? missing.slice(1) : missing).map(path =>
+      op.create<string>(path, undefined, { container: true, acl }),
+    )
+  if (parents.length === 1) return stepsOf(parents[0]!)
+  return [...new Map(parents.flatMap(stepsOf).map(step => [step.path, step])).values()]
+}
+
+/** Most contenders have one parent, and need no `Promise.all`. */
+function allOf<T, R>(items: readonly T[], call: (item: T) => Promise<R>): Promise<R[]> {
+  return items.length === 1 ? call(items[0]!).then(result => [result]) : Promise.all(items.map(call))
+}
+
+const textViews = new WeakMap<AnyClient, Client<string>>()
+
+function withText(zk: AnyClient): Client<string> {
+  if (!textViews.has(zk)) textViews.set(zk, zk.withCodec(text))
+  return textViews.get(zk)!
 }
 
 function countMissing(parents: readonly Parent[]): number {

@@ -6,6 +6,7 @@
  * - After a wait, a new list or a read shows that its own znode still exists.
  */
 import { internalsOf } from '../../client/session/client-internals.js'
+import { SHORT_LIST_MAX } from '../../model/messages/watch-event.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath } from '../../model/tree/path.js'
 import type { OwnContender } from './contender.js'
@@ -14,7 +15,6 @@ import { warnOfForeignFences } from './foreign-fences.js'
 import { sharedRead } from './per-path.js'
 import { answered } from './scope.js'
 import { untilGone } from './until-gone.js'
-import { SHORT_LIST_MAX } from '../../model/messages/watch-event.js'
 import { type AnyClient, childrenOf } from './znodes.js'
 
 export interface WaitQueue {

@@ -5,6 +5,7 @@
  * - After a stall, the abort event fires as soon as the clock detects the stall, before the deadline's timer.
  * - The signal also aborts when the session ends, and when the znode is deleted.
  * - If a lease is lost while its session lives, its znode is deleted, so that the next contender gets the grant.
+ * - The signal and the reason of a release are made on demand, because they cost more than the rest of a lease.
  */
 import { Subscription } from 'rxjs'
 import { type CheckStep, op } from '../../client/calls/transaction.js'
@@ -17,7 +18,8 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { fenceOf } from '../../model/fence.js'
 import { parentOf } from '../../model/tree/path.js'
 import { zxidFromBigint } from '../../model/zxid.js'
-import { bindContext } from '../../platform/async-context.js'
+import { currentContext } from '../../platform/async-context.js'
+import { withoutStack } from '../../platform/caller.js'
 import { limitsIn } from '../../platform/ignored-options.js'
 import { onAbort } from '../../platform/waits.js'
 import { awaitWithin } from './once.js'
@@ -71,19 +73,30 @@ export class Lease implements AsyncDisposable {
    *
    * @example await fetch(url, { signal: lease.signal })
    */
-  readonly signal: AbortSignal
+  declare readonly signal: AbortSignal
   /** Resolves with the reason when the lease is lost, and with undefined at `release()`. Never rejects. */
   readonly lost: Promise<ZooKeeperError | undefined>
   readonly #grant: Grant
-  readonly #controller = new AbortController()
+  #controller: AbortController | undefined
   /** The listeners of `signal` run in the holder's context, whatever ends the lease. */
-  readonly #abort = bindContext((reason: ZooKeeperError) => this.#controller.abort(reason))
-  readonly #ended: (reason: ZooKeeperError | undefined) => void
-  readonly #forget: () => void
-  readonly #watch = new Subscription()
+  readonly #inContext = currentContext()
+  #ended!: (reason: ZooKeeperError | undefined) => void
+  readonly #forgetEnd: () => void
+  readonly #forgetStalls: (() => void) | undefined
+  #watch: Subscription | undefined
   #cancel: () => void
   #released: Promise<void> | undefined
+  #hasEnded = false
   #whyEnded: ZooKeeperError | undefined
+
+  /** An own property, so that `{ ...lease }` has the signal. */
+  static readonly #signalProperty: PropertyDescriptor & ThisType<Lease> = {
+    enumerable: true,
+    configurable: true,
+    get() {
+      return this.#ownController().signal
+    },
+  }
 
   /** @internal Recipes create leases. */
   constructor(grant: Grant) {
@@ -91,23 +104,16 @@ export class Lease implements AsyncDisposable {
     this.#grant = grant
     this.path = path
     this.fence = fenceOfZnode(stat, path)
-    let ended: (reason: ZooKeeperError | undefined) => void = () => undefined
     this.lost = new Promise(resolve => {
-      ended = resolve
+      this.#ended = resolve
     })
-    this.#ended = ended
-    this.signal = this.#controller.signal
-    checkOnRead(this.signal, () => this.#checkDeadline())
-    const forgetEnd = session.onEnd(error => this.#lose('session', error))
-    const forgetStalls = internalsOf(zk).clock.onStall?.(() => this.#checkDeadline())
-    this.#forget = () => {
-      forgetEnd()
-      forgetStalls?.()
-    }
+    Object.defineProperty(this, 'signal', Lease.#signalProperty)
+    this.#forgetEnd = session.onEnd(error => this.#lose('session', error))
+    this.#forgetStalls = internalsOf(zk).clock.onStall?.(() => this.#checkDeadline())
     // A watch takes three requests. A lease that is released before the next timer needs none.
     this.#cancel = internalsOf(zk).clock.schedule(0, () => {
       this.#checkDeadline()
-      if (this.#released !== undefined) return
+      if (this.#hasEnded) return
       this.#watchDeadline()
       this.#watchZnodes()
     })
@@ -131,7 +137,7 @@ export class Lease implements AsyncDisposable {
    * @example await lease.release({ timeout: 1_000 })
    */
   release(options?: WaitOptions): Promise<void> {
-    this.#released ??= this.#end(new ZooKeeperError('ABORTED', `${this.path}: released by its holder`), undefined)
+    this.#released ??= this.#end(undefined)
     const released = this.#released
     const internals = internalsOf(this.#grant.zk)
     const limits = limitsIn(internals, 'Lease.release', options)
@@ -148,7 +154,7 @@ export class Lease implements AsyncDisposable {
   /** @internal Why the lease has ended. Undefined while it is held, even after `abortWith` has aborted its signal. */
   get whyEnded(): ZooKeeperError | undefined {
     this.#checkDeadline()
-    return this.#whyEnded
+    return this.#hasEnded ? this.#reason() : undefined
   }
 
   /** @internal Makes the caller's signal abort `signal`. The grant stays. Returns a function that stops listening. */
@@ -169,28 +175,48 @@ export class Lease implements AsyncDisposable {
   }
 
   #lose(why: LeaseLoss, cause?: unknown): void {
-    if (this.#released !== undefined) return
+    if (this.#hasEnded) return
     const reason = new ZooKeeperError('LEASE_LOST', `${this.path}: ${LOSSES[why]}`, { path: this.path, cause })
     internalsOf(this.#grant.zk).leaseLost?.(why)
-    this.#released = this.#end(reason, reason)
+    this.#released = this.#end(reason)
     // `signal` and `lost` notify the holder. If the delete fails, the znode goes with the session.
     this.#released.catch(() => undefined)
   }
 
-  async #end(why: ZooKeeperError, lost: ZooKeeperError | undefined): Promise<void> {
-    this.#whyEnded = why
+  #end(lost: ZooKeeperError | undefined): Promise<void> {
+    this.#hasEnded = true
+    this.#whyEnded = lost
     this.#cancel()
-    this.#forget()
-    this.#watch.unsubscribe()
-    this.#abort(why)
+    this.#forgetEnd()
+    this.#forgetStalls?.()
+    this.#watch?.unsubscribe()
+    if (this.#controller !== undefined) this.#abort(this.#reason())
     this.#ended(lost)
-    await this.#grant.leave()
+    return this.#grant.leave()
+  }
+
+  /** Only after the end. A release is no failure, so its reason has no stack. */
+  #reason(): ZooKeeperError {
+    this.#whyEnded ??= withoutStack(() => new ZooKeeperError('ABORTED', `${this.path}: released by its holder`))
+    return this.#whyEnded
+  }
+
+  #ownController(): AbortController {
+    if (this.#controller !== undefined) return this.#controller
+    this.#controller = new AbortController()
+    if (this.#hasEnded) this.#controller.abort(this.#reason())
+    else checkOnRead(this.#controller.signal, () => this.#checkDeadline())
+    return this.#controller
+  }
+
+  #abort(reason: ZooKeeperError): void {
+    this.#inContext(() => this.#ownController().abort(reason))
   }
 
   /** Ends the lease if its deadline has passed. */
   #checkDeadline(): void {
     const { zk, session } = this.#grant
-    if (this.#released === undefined && session.heldUntil <= internalsOf(zk).clock.now()) this.#lose('deadline')
+    if (!this.#hasEnded && session.heldUntil <= internalsOf(zk).clock.now()) this.#lose('deadline')
   }
 
   #watchZnodes(): void {
@@ -199,6 +225,7 @@ export class Lease implements AsyncDisposable {
       next: ({ exists }: ExistsState) => exists || this.#lose('deleted'),
       error: (error: unknown) => this.#lose('unwatched', error),
     }
+    this.#watch = new Subscription()
     for (const znode of [path, ...others]) this.#watch.add(zk.exists$(znode).subscribe(observer))
   }
 
@@ -206,7 +233,7 @@ export class Lease implements AsyncDisposable {
     const { clock } = internalsOf(this.#grant.zk)
     this.#cancel = clock.schedule(Math.max(0, this.#grant.session.heldUntil - clock.now()), () => {
       this.#checkDeadline()
-      if (this.#released === undefined) this.#watchDeadline()
+      if (!this.#hasEnded) this.#watchDeadline()
     })
   }
 }

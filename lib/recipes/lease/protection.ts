@@ -10,13 +10,21 @@ import { type ClientInternals, internalsOf } from '../../client/session/client-i
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode } from '../../model/errors.js'
 import { RateLimit } from '../../model/rate-limit.js'
-import { type Acl, type AclEntry, CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, Permission } from '../../model/tree/acl.js'
+import {
+  type Acl,
+  type AclEntry,
+  CREATOR_ALL_ACL,
+  isOpenAcl,
+  OPEN_ACL_UNSAFE,
+  Permission,
+} from '../../model/tree/acl.js'
 import { parentOf } from '../../model/tree/path.js'
 import { answered } from './scope.js'
 
 const USE = Permission.READ | Permission.WRITE | Permission.CREATE | Permission.DELETE
 /** What a client without ADMIN sees in place of a password hash. */
 const HIDDEN = ':x'
+const NONE: readonly string[] = []
 const WARNING_INTERVAL_MS = 3_600_000
 
 /**
@@ -56,43 +64,47 @@ export async function readParent(
 ): Promise<Parent> {
   const internals = internalsOf(zk)
   const given = option ?? internals.acl
-  const missing: string[] = []
+  let missing: readonly string[] = NONE
   for (let at = path; missing[0] !== '/'; ) {
-    const paths = [at]
-    for (let ahead = lastMissing.get(internals) ?? 0; ahead > 0 && paths.at(-1) !== '/'; ahead--)
-      paths.push(parentOf(paths.at(-1)!))
-    const read = () => Promise.all(paths.map(each => readZnode(zk, each, signal, given)))
-    for (const found of await answered(internals, signal, read)) {
+    const count = 1 + (lastMissing.get(internals) ?? 0)
+    for (const found of await answered(internals, signal, () => readUpwards(zk, at, count, signal, given))) {
       if (found === undefined) {
-        missing.unshift(at)
-        if (at !== '/') at = parentOf(at)
+        missing = missing === NONE ? [at] : [at, ...missing]
+        at = parentOf(at)
         continue
       }
       lastMissing.set(internals, missing.length)
-      const acl = given ?? (await inherited(zk, at, found.acl, signal))
+      const acl =
+        given ?? (found.acl && isOpenAcl(found.acl) ? OPEN_ACL_UNSAFE : await inherited(zk, at, found.acl, signal))
       return { path, acl, missing, stat: at === path ? found.stat : undefined }
     }
   }
   return { path, acl: given ?? OPEN_ACL_UNSAFE, missing }
 }
 
-/** Undefined for a missing znode, and empty for one that the client may not read. A `given` ACL needs no copy. */
-async function readZnode(
+/** Undefined for a missing znode, and empty for one that the client may not read. */
+type Found = { readonly acl?: Acl; readonly stat?: Stat } | undefined
+
+/** Reads a znode and its ancestors, at most `count` in all. A `given` ACL needs no copy. */
+function readUpwards(
   zk: Client<unknown>,
   path: string,
+  count: number,
   signal: AbortSignal | undefined,
   given: Acl | undefined,
-): Promise<{ readonly acl?: Acl; readonly stat?: Stat } | undefined> {
-  try {
-    const options = { signal, [IF_EXISTS]: true }
-    if (given === undefined) return await zk.getAcl(path, options)
-    const stat = await zk.exists(path, { signal })
-    return stat && { stat }
-  } catch (error) {
-    if (hasCode(error, 'NO_AUTH')) return {}
-    if (hasCode(error, 'NO_NODE')) return undefined
-    throw error
+): Promise<Found[]> {
+  const options = { signal, [IF_EXISTS]: true }
+  const reads: Promise<Found>[] = []
+  for (let at = path; ; at = parentOf(at)) {
+    const read = given === undefined ? zk.getAcl(at, options) : zk.exists(at, { signal }).then(stat => stat && { stat })
+    if (reads.push(read.catch(foundDespite)) === count || at === '/') return Promise.all(reads)
   }
+}
+
+function foundDespite(error: unknown): Found {
+  if (hasCode(error, 'NO_AUTH')) return {}
+  if (hasCode(error, 'NO_NODE')) return undefined
+  throw error
 }
 
 function inherited(zk: Client<unknown>, path: string, acl: Acl | undefined, signal?: AbortSignal): Acl | Promise<Acl> {

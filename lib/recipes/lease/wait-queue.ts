@@ -28,9 +28,12 @@ export function waitForGrant(
   beforeLeaving?: () => Promise<void>,
 ): Promise<Lease> {
   return withLimits(internalsOf(zk), `waiting for ${queue.path}`, options, signal =>
-    contend(zk, queue, data, signal, async contender => {
-      if (!(await reachFront(zk, queue, contender, signal))) return undefined
-      return new Lease({ zk, ...contender, leave: () => leaveAfter(beforeLeaving, contender) })
+    contend(zk, queue, data, signal, contender => {
+      const { path, stat, session } = contender
+      const leave = beforeLeaving === undefined ? contender.leave : () => leaveAfter(beforeLeaving, contender)
+      return reachFront(zk, queue, contender, signal).then(isFirst =>
+        isFirst ? new Lease({ zk, path, stat, session, leave }) : undefined,
+      )
     }),
   )
 }
@@ -112,8 +115,8 @@ export function admits(zk: AnyClient, session: object, queue: WaitQueue, signal:
   return withKnown(zk, session, queue, known => known.admits(queue.label, signal))
 }
 
-async function leaveAfter(beforeLeaving: (() => Promise<void>) | undefined, contender: OwnContender): Promise<void> {
-  await beforeLeaving?.()
+async function leaveAfter(beforeLeaving: () => Promise<void>, contender: OwnContender): Promise<void> {
+  await beforeLeaving()
   await contender.leave()
 }
 

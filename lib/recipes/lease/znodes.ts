@@ -66,13 +66,22 @@ export async function childrenOf(zk: AnyClient, parent: string, signal: AbortSig
   }
 }
 
+const UUID_FORM = 'xxxxxxxx-xxxx-4xxx-axxx-xxxxxxxxxxxx'
+const HEX_DIGITS = '0123456789abcdef'
+const uuidText = Buffer.alloc(UUID_FORM.length, UUID_FORM)
+
 /**
  * A random UUID for a znode name, as in Curator's protected mode: `_c_<uuid>-lock-0000000007`.
  * A client finds its znode by the UUID if the answer to the create was lost.
  */
 export function uuid(random: ClientRandom): string {
-  const hex = Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join('')
-  return [hex.slice(0, 8), hex.slice(8, 12), `4${hex.slice(13, 16)}`, `a${hex.slice(17, 20)}`, hex.slice(20)].join('-')
+  let bits = 0
+  for (let at = 0, digits = 0; at < UUID_FORM.length; at++) {
+    if (UUID_FORM[at] === '-') continue
+    bits = digits++ % 8 === 0 ? random.uint32() | 0 : bits << 4
+    if (UUID_FORM[at] === 'x') uuidText[at] = HEX_DIGITS.charCodeAt(bits >>> 28)
+  }
+  return uuidText.toString('latin1')
 }
 
 /**

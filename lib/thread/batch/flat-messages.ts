@@ -111,7 +111,13 @@ export const flatMessages = new FlatUnion<ToPeer | ToApplication>({
   },
   reply: {
     write: (to, { id, cxid, zxid, response }) => responses.write(to.put(id).put(cxid).zxid(zxid), response),
-    read: from => ({ kind: 'reply', id: from.next(), cxid: from.next(), zxid: from.zxid(), response: responses.read(from) }),
+    read: from => ({
+      kind: 'reply',
+      id: from.next(),
+      cxid: from.next(),
+      zxid: from.zxid(),
+      response: responses.read(from),
+    }),
   },
   event: {
     write(to, { id, event: { type, path, zxid, siblings } }) {

@@ -1,5 +1,6 @@
 /** What many waiters cost, counted in the reads that they send and the names that they get. */
 import { expect } from 'chai'
+import { Watches } from '../../../lib/client/streams/watches.js'
 import { Client } from '../../../lib/index.js'
 import { Lock, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
@@ -32,6 +33,14 @@ describe('many waiters', () => {
           const answer = await read.apply(this, args)
           cost += READ + (Array.isArray(answer) ? answer.length : 0)
           return answer as never
+        }
+      }),
+    )
+    undo.push(
+      replaceMethod(Watches.prototype, 'event', event => {
+        return function (this: Watches, received) {
+          if (received.siblings !== undefined) cost += READ + received.siblings.length
+          event.call(this, received)
         }
       }),
     )

@@ -24,20 +24,24 @@ export const multi: AppliedOperation<MultiRequest, MultiTxn> = {
   apply: applyMulti,
 }
 
+type RemainingLimits = PrepareContext['limits'] & { dataBytesMax: number; aclGrowthMax: number }
+
 function prepareMulti({ steps }: MultiRequest, context: PrepareContext): MultiTxn {
-  const prepared: StepTxn[] = []
-  let bytesLeft = context.limits.dataBytesMax
-  let growthLeft = ACL_GROWTH_MAX
-  for (const step of steps) {
-    const limits = { ...context.limits, dataBytesMax: bytesLeft, aclGrowthMax: growthLeft }
-    const txn = readableTxn(prepareStep(step, { ...context, limits }), limits)
+  const prepared = new Array<StepTxn>(steps.length)
+  // Each step gets what the earlier ones have left. A spread with further fields would leave V8's fast path.
+  const limits = Object.assign({ aclGrowthMax: ACL_GROWTH_MAX }, context.limits) as RemainingLimits
+  const ofStep = { ...context }
+  ofStep.limits = limits
+  for (let at = 0; at < steps.length; at++) {
+    const step = steps[at]!
+    const txn = readableTxn(prepareStep(step, ofStep), limits)
     if (txn.kind === 'error') {
       context.overlay.rollback()
-      return { kind: 'multi', steps: failedSteps(steps.length, prepared.length, txn) }
+      return { kind: 'multi', steps: failedSteps(steps.length, at, txn) }
     }
-    if (step.kind === 'create' && txn.kind === 'create') growthLeft -= aclGrowth(step.acl, txn.acl)
-    if ('data' in txn) bytesLeft -= txn.data?.length ?? 0
-    prepared.push(txn)
+    if (step.kind === 'create' && txn.kind === 'create') limits.aclGrowthMax -= aclGrowth(step.acl, txn.acl)
+    if ('data' in txn) limits.dataBytesMax -= txn.data?.length ?? 0
+    prepared[at] = txn
   }
   return { kind: 'multi', steps: prepared }
 }

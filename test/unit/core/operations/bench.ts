@@ -122,6 +122,7 @@ export class RecordedWatches implements Watches {
   watchChild(path: string): void {
     this.calls.push(`child ${path}`)
   }
+  askForSiblings(): void {}
   addPersistent(path: string, mode: string): void {
     this.calls.push(`${mode} ${path}`)
   }
