@@ -71,7 +71,7 @@ export interface ClientStreams<T> {
    *   one.
    * - After its end a mirror keeps its last values and is `stale`. With `onExpiry: 'renew'` it outlives its sessions.
    * - While an ACL hides `path` itself, the log has a warning, and the mirror keeps its last values and is `stale`.
-   *   Without any it is `loading`. With `wait: true`, here or for `start()`, the call rejects with NO_AUTH at `timeout`.
+   *   Without any it is `loading`. With `wait: true`, here or for `start()`, the call times out with NO_AUTH.
    *
    * @example
    * const config = await zk.mirror('/config', { codec: json })
