@@ -18,12 +18,12 @@ const NEXT_STEP = 'Check VIVARIUM_CONNECT and the network, then whether a majori
 
 /** @param open the simulation has its own network */
 export async function openRemote(
-  { variables, client: own, logger, ended }: BackendDependencies,
+  { variables, client: own, logger, signal, ended }: BackendDependencies,
   open = openConnection,
 ): Promise<Backend> {
   const remote = remoteOptions(variables)
   variables.throwIfRefused()
-  const client = await open(remote.servers, { ...remote.options, ...own, logger })
+  const client = await open(remote.servers, { ...remote.options, ...own, logger }, { stopping: signal })
   let state: ClientState
   client.state$.subscribe(next => {
     state = next

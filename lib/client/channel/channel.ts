@@ -127,6 +127,11 @@ export interface Channel {
    */
   readonly onStopped?: ((callback: () => void) => () => void) | undefined
   /**
+   * Calls back each time that an attempt to attach finds that the whole ensemble has stopped. `mayExpire`: the session
+   * cannot outlive that stop, and the application is stopping too. @default the client waits for its session timeout
+   */
+  readonly onEnsembleStopped?: ((callback: (mayExpire: boolean) => void, isClosing: () => boolean) => void) | undefined
+  /**
    * Calls back each time that the replica has stopped and another one will follow. That one may lack transactions which
    * the client has seen. The client leaves its attachment, and its session expires.
    */

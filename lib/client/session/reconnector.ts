@@ -85,6 +85,10 @@ export class Reconnector {
       inFlight: options.inFlightMax,
     })
     channel.onReplaced?.(() => this.#onReplaced())
+    channel.onEnsembleStopped?.(
+      mayExpire => this.#onEnsembleStopped(mayExpire),
+      () => this.closing,
+    )
   }
 
   get info(): SessionInfo {
@@ -279,6 +283,13 @@ export class Reconnector {
     this.lastZxidSeen = ZERO
     this.#attempt = 0
     this.#expire()
+  }
+
+  #onEnsembleStopped(mayExpire: boolean): void {
+    if (this.#isOver) return
+    const awaitsOnlyClose = this.closing && this.pending.count === 1
+    if (awaitsOnlyClose) this.#session.ended('CLOSED')
+    else if (mayExpire && this.#exists) this.#expire()
   }
 
   #onFormerClosed(code: ErrorCode | undefined): void {

@@ -47,6 +47,10 @@ class EnsembleChannel implements Channel {
     this.#state.servers.onReplaced?.(callback)
   }
 
+  onEnsembleStopped(callback: (mayExpire: boolean) => void, isClosing: () => boolean): void {
+    this.#state.servers.onEnsembleStopped?.(callback, isClosing)
+  }
+
   attach(options: AttachOptions, receiver: ChannelReceiver): ChannelAttachment {
     return new WireAttachment(this.#state, options, receiver)
   }

@@ -6,6 +6,7 @@ import { serviceAuthor } from '../../model/author.js'
 import type { Store } from '../../store/store.js'
 import { type ConnectOptions, namesStore, resolveConnectOptions } from './connect-options.js'
 import { openEnsembleClient } from './ensemble-channel.js'
+import type { FleetDependencies } from './fleet/open-fleet.js'
 import { learnServers, ServerList } from './server-list.js'
 import { SessionLease } from './session-lease.js'
 import { systemDependencies } from './system-dependencies.js'
@@ -15,7 +16,7 @@ import type { WireDependencies } from './wire-dependencies.js'
 export async function openConnection<T = Uint8Array>(
   target: string | Store,
   options: ConnectOptions<T>,
-  given: Partial<WireDependencies> = {},
+  given: Partial<WireDependencies> & Pick<FleetDependencies, 'stopping'> = {},
 ): Promise<Client<T>> {
   if (namesStore(target))
     return (await import('./fleet/open-fleet.js')).openFleetConnection(target, options, { host: hostname(), ...given })

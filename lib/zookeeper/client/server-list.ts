@@ -27,7 +27,10 @@ interface Listed {
 
 /** What a search needs of its servers. fleet/fleet-servers.ts has those of a store. */
 export type Servers = Pick<ServerList, 'slowestStepMs' | 'size' | 'failures' | 'round' | 'failed' | 'used'> &
-  Pick<Channel, 'onReplaced'>
+  Pick<Channel, 'onReplaced' | 'onEnsembleStopped'> & {
+    /** Called at short intervals during a search, because a round of silent addresses takes seconds. */
+    checkForStop?(): void
+  }
 
 export class ServerList {
   /** How long the slowest step of the last successful handshake took. */

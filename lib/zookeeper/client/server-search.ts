@@ -42,12 +42,14 @@ const STEPS_PER_ROUND = 8
 const STEP_MS = 1000
 /** Rounds before the first warning. They take about as long as an election. */
 const ROUNDS_UNREPORTED = 7
+const STOP_CHECK_MS = 250
 
 export class ServerSearch {
   readonly #state: ClientState
   readonly #timeoutMs: number
   #handshake: Handshake | undefined
   #cancelTimer = (): void => undefined
+  #cancelStopCheck = (): void => undefined
   #timeOuts = 0
   #isStopped = false
 
@@ -63,6 +65,7 @@ export class ServerSearch {
    */
   async run<R>(attempt: (attempt: Attempt) => Promise<R>): Promise<R> {
     const { servers, deps, options } = this.#state
+    if (servers.checkForStop) this.#checkForStopLater()
     for (let round = 0; ; round++) {
       for await (const endpoint of servers.round(lookUp => this.#withTimeout(() => this.#lookUpMs(round), lookUp))) {
         try {
@@ -71,6 +74,7 @@ export class ServerSearch {
             stepped => attempt({ endpoint, round, dial: requested => this.#dial(endpoint, requested, stepped) }),
           )
           servers.slowestStepMs = this.#handshake!.slowestStepMs
+          this.#cancelStopCheck()
           return result
         } catch (error) {
           const { code, message } = error as ConnectError
@@ -94,8 +98,16 @@ export class ServerSearch {
 
   stop(): void {
     this.#isStopped = true
+    this.#cancelStopCheck()
     this.#cancelTimer()
     this.#handshake?.connection.close()
+  }
+
+  #checkForStopLater(): void {
+    this.#cancelStopCheck = this.#state.deps.clock.schedule(STOP_CHECK_MS, () => {
+      this.#checkForStopLater()
+      this.#state.servers.checkForStop?.()
+    })
   }
 
   #dial(endpoint: Endpoint, requested: AttachOptions, stepped: () => void): Handshake {

@@ -15,15 +15,20 @@ import type { Servers } from '../server-list.js'
 import type { SessionLease } from '../session-lease.js'
 import type { Endpoint } from '../wire-dependencies.js'
 
+/** @param by the incarnation of the only member that may continue from its disk */
+export type OnStopped = (list: DynamicConfig, by: string | undefined) => void
+
 interface FleetServersDependencies {
-  /** The list in the record. Rejects with CONNECTION_LOSS if no fleet runs. */
-  readList(): Promise<DynamicConfig>
+  /** The list in the record. Rejects with CONNECTION_LOSS if no fleet runs, after `stopped` if it has stopped. */
+  readList(stopped: OnStopped): Promise<DynamicConfig>
   /** Why the last list that was read may be out of date. */
   whyStale?(): string | undefined
   readonly random: ClientRandom
   readonly lease: Pick<SessionLease, 'isAlive'>
   /** The only address to try. */
   readonly member: string | undefined
+  /** Aborts when the application begins to stop. */
+  readonly stopping?: AbortSignal | undefined
 }
 
 export class FleetServers implements Servers {
@@ -37,6 +42,9 @@ export class FleetServers implements Servers {
   readonly #failures = new Map<string, string>()
   #used: string | undefined
   #replaced: (() => void) | undefined
+  #stopped: ((mayExpire: boolean) => void) | undefined
+  #isClosing = (): boolean => false
+  #connections = 0
 
   constructor(deps: FleetServersDependencies) {
     this.#deps = deps
@@ -61,15 +69,22 @@ export class FleetServers implements Servers {
     this.#replaced = callback
   }
 
+  onEnsembleStopped(callback: (mayExpire: boolean) => void, isClosing: () => boolean): void {
+    this.#stopped = callback
+    this.#isClosing = isClosing
+  }
+
+  checkForStop(): void {
+    if (this.#isClosing() || this.#deps.stopping?.aborted) this.#beginRead()
+  }
+
   learn(list: EnsembleConfig): void {
     this.#learned = list
   }
 
   /** An answer of the store counts at once, so addresses of the past cost one attempt at most. */
   async *round(): AsyncGenerator<Endpoint> {
-    this.#reading ??= this.#read().finally(() => {
-      this.#reading = undefined
-    })
+    this.#beginRead()
     if (this.#recorded === undefined) await this.#reading
     if (this.#used === undefined && hasCode(this.#storeError, 'STORE_SECRET_WRONG')) throw this.#storeError
     for (const tried = new Set<string>(); ; ) {
@@ -92,6 +107,7 @@ export class FleetServers implements Servers {
   used(endpoint: Endpoint): void {
     this.#used = formatServer(endpoint)
     this.#failures.clear()
+    this.#connections++
   }
 
   /** The later of both lists. The store lags behind the fleet, and a client that is cut off lags behind the store. */
@@ -103,10 +119,23 @@ export class FleetServers implements Servers {
     return [...new Set(members.map(({ address }) => address))]
   }
 
+  #beginRead(): void {
+    this.#reading ??= this.#read().finally(() => {
+      this.#reading = undefined
+    })
+  }
+
   /** Never rejects. */
   async #read(): Promise<void> {
+    const connections = this.#connections
+    const stopped: OnStopped = (list, by) => {
+      // A fleet that has answered since the read began runs again.
+      if (connections !== this.#connections || originOf(list) !== originOf(this.#recorded ?? list)) return
+      const keepsSessions = by !== undefined && !list.members.some(each => each.incarnation === by && each.volatile)
+      this.#stopped?.(!keepsSessions && this.#deps.stopping?.aborted === true)
+    }
     try {
-      this.#take(await this.#deps.readList())
+      this.#take(await this.#deps.readList(stopped))
     } catch (error) {
       this.#storeError = error
     }

@@ -25,7 +25,7 @@ import { SessionLease } from '../session-lease.js'
 import { tlsContexts } from '../tls-context.js'
 import type { WireDependencies } from '../wire-dependencies.js'
 import { dialMember } from './dial-member.js'
-import { FleetServers } from './fleet-servers.js'
+import { FleetServers, type OnStopped } from './fleet-servers.js'
 
 const STOPPED =
   'the fleet of this store has stopped. Start a member. If a refused setting keeps your service from starting, ' +
@@ -41,6 +41,8 @@ export interface FleetDependencies extends Pick<WireDependencies, 'clock' | 'ran
   readonly transport: Pick<Transport, 'dial' | 'close'>
   /** The name of this machine, for the author of the session. */
   readonly host?: string
+  /** Aborts when the application begins to stop. */
+  readonly stopping?: AbortSignal
 }
 
 /** For tools that ask each member, without a session. */
@@ -67,7 +69,14 @@ export async function openFleetConnection<T = Uint8Array>(
     (): string | undefined => servers.bootstrapId,
   )
   const lease = new SessionLease(deps.clock)
-  const servers = new FleetServers({ readList, whyStale, random: deps.random, lease, member: options.member })
+  const servers = new FleetServers({
+    readList,
+    whyStale,
+    random: deps.random,
+    lease,
+    member: options.member,
+    stopping: given.stopping,
+  })
   const release = () => close().catch(error => wire.logger.warn('the store did not close cleanly', { error }))
   const named = { ...client, author: client.author ?? serviceAuthor(client.service, given.host) }
   const whole = await openEnsembleClient({ options: wire, deps, servers, lease }, named).catch(async error => {
@@ -120,11 +129,12 @@ async function openAccess(
   let isRetired = false
   return {
     deps,
-    async readList(): Promise<DynamicConfig> {
+    async readList(stopped?: OnStopped): Promise<DynamicConfig> {
       const { list, end, retired = false } = await recordIn(objects, closing.signal)
       if (retired && !isRetired) wire.logger.warn(RETIRED)
       isRetired = retired
       if (end === undefined) return list
+      if (!retired) stopped?.(list, end.by)
       throw new ZooKeeperError('CONNECTION_LOSS', retired ? RETIRED : STOPPED)
     },
     whyStale: () => (isRetired ? RETIRED : undefined),

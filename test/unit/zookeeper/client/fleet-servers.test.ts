@@ -6,7 +6,7 @@ import type { DynamicConfig } from '../../../../lib/model/members/member-list.js
 import { zxidFromBigint } from '../../../../lib/model/zxid.js'
 import { encodeTunnelHello, isTunnelHello } from '../../../../lib/platform/transport/tunnel.js'
 import { formatServer } from '../../../../lib/zookeeper/client/connect-string.js'
-import { FleetServers } from '../../../../lib/zookeeper/client/fleet/fleet-servers.js'
+import { FleetServers, type OnStopped } from '../../../../lib/zookeeper/client/fleet/fleet-servers.js'
 import { turns } from '../../../support/until.js'
 
 const listOf = (bootstrapId: string, version: bigint, ...addresses: string[]): DynamicConfig => ({
@@ -42,6 +42,30 @@ describe('the servers of a client of a store', () => {
     stored = new ZooKeeperError('STORE_SECRET_WRONG', 'another secret')
     await round()
     expect(await round()).to.eql(['b', 'c', 'a'])
+  })
+
+  it('reports the stop of its own fleet, unless a member has answered since the read began', async () => {
+    const own = listOf('own', 5n, 'a')
+    const ended = (volatile: boolean) => ({ ...own, members: [{ ...own.members[0]!, incarnation: 'last', volatile }] })
+    const reports: boolean[] = []
+    let stopped!: OnStopped
+    const readList = async (callback: OnStopped) => {
+      stopped = callback
+      return own
+    }
+    const stopping = AbortSignal.abort()
+    servers = new FleetServers({ readList, lease, random: { uint32: () => 0 }, member: undefined, stopping })
+    servers.onEnsembleStopped(
+      mayExpire => reports.push(mayExpire),
+      () => false,
+    )
+    await round()
+    stopped(ended(true), 'last')
+    stopped(ended(false), 'last')
+    stopped(listOf('other', 5n, 'a'), undefined)
+    servers.used({ path: 'a', isPeer: true })
+    stopped(ended(true), 'last')
+    expect(reports).to.eql([true, false])
   })
 
   it('drops former addresses as soon as the store answers', async () => {

@@ -24,6 +24,8 @@ export class StoreClient implements Caller {
   readonly home = undefined
   readonly ready = true
   readonly process: VirtualProcess
+  /** Stands for the signal of `start()`. */
+  readonly stopping = new AbortController()
   readonly #fleet: Fleet
   readonly #random: SeededRandom
 
@@ -41,7 +43,12 @@ export class StoreClient implements Caller {
     return openFleetConnection(
       { ...store.reader(ensemble.peer(OUTSIDE), process), write: writes, delete: writes },
       { ...options, secret: SECRET, logger: this.#fleet.loggerOf(OUTSIDE) },
-      { transport: ensemble.network.transport(OUTSIDE, process), clock: process.clock, random: this.#random },
+      {
+        transport: ensemble.network.transport(OUTSIDE, process),
+        clock: process.clock,
+        random: this.#random,
+        stopping: this.stopping.signal,
+      },
     )
   }
 
