@@ -40,6 +40,7 @@ export type FlagValues<F extends Flags> = { readonly [Name in keyof F]?: ValueOf
 export interface Operand {
   readonly name: string
   readonly kind?: WordKind
+  readonly isFixed?: true
   readonly optional?: true
   readonly repeats?: true
 }
@@ -82,7 +83,7 @@ export interface Call<F extends Flags = Flags> {
 }
 
 export interface Command<F extends Flags = Flags> {
-  /** Commands with the same name differ in their number of operands. */
+  /** Commands with the same name differ in their number of operands, or by a `subcommand`. */
   readonly name: string
   /** Its names in other tools. Typing one suggests this command. */
   readonly knownAs?: readonly string[]
@@ -132,6 +133,11 @@ export function command<const F extends Flags>(described: Command<F>): Command {
 export const PATH: Operand = { name: 'PATH', kind: 'znode' }
 /** Defaults to the root, or to the working znode of the shell. */
 export const OPTIONAL_PATH: Operand = { ...PATH, optional: true }
+
+/** A first operand that is a fixed word, and selects its command: `set` in `vivarium settings set`. */
+export function subcommand(name: string): Operand {
+  return { name, kind: [name], isFixed: true }
+}
 
 /** Throws a usage error, which has exit code 64. */
 export function refuse(why: string): never {

@@ -75,8 +75,10 @@ export function parse<S extends Syntax>(
   workingPath?: string,
 ): Parsed<S> {
   const { operands, isLastLiteral, flags: given, program = [] } = split(words, forms)
-  const fitting = forms.filter(form => given.every(({ name }) => Object.hasOwn(form.flags, name)))
-  const command = fitting.find(form => operands.length <= form.operands.length) ?? forms.at(-1)!
+  // In the shell, a single word is a relative path.
+  const named = formsFor(workingPath !== undefined && operands.length === 1 ? undefined : operands[0], forms)
+  const fitting = named.filter(form => given.every(({ name }) => Object.hasOwn(form.flags, name)))
+  const command = fitting.find(form => operands.length <= form.operands.length) ?? named.at(-1)!
   if (command.runsProgram && !program[0]) refuse('the program to run is missing; write it after --')
   const flags = flagValues(given, new Map(Object.entries(command.flags)))
   const missing = command.operands[operands.length]
@@ -90,6 +92,12 @@ export function parse<S extends Syntax>(
     return oneOf(operand.name, operand, word)
   })
   return { command, operands: checked, isLastLiteral, flags, program }
+}
+
+/** The subcommand that the first operand names, or else the forms that are no subcommands. */
+export function formsFor<S extends Syntax>(word: string | undefined, forms: readonly S[]): S[] {
+  const named = forms.filter(({ operands: [first] }) => first?.isFixed && first.name === word)
+  return named.length > 0 ? named : forms.filter(({ operands: [first] }) => !first?.isFixed)
 }
 
 export function operandAt({ operands }: Syntax, index: number): Operand | undefined {

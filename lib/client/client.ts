@@ -494,6 +494,7 @@ export async function openResolved<T>(
   const updates = new Updates(session, channel, random)
   const mirrors = channel.mirrors ?? new SharedMirrors()
   const consumers = new ConsumerReports(session, () => internals.service)
+  watches.asked = path => consumers.asked(path)
   const internals: RecipeInternals = {
     clock: channel.clock,
     random,

@@ -10,6 +10,7 @@
  */
 
 import type { ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import { QUESTION_PATHS } from '../../model/messages/peer-paths.js'
 import type { AddWatchMode, Request, SetWatchesRequest } from '../../model/messages/request.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import type { Zxid } from '../../model/zxid.js'
@@ -43,6 +44,8 @@ interface Watch {
 const BATCH_PATHS_MAX = 128 * 1024
 
 export class Watches implements SessionListener {
+  /** Gets the events by which the peer announces a question. No observer gets those. */
+  asked: ((path: string) => void) | undefined
   readonly #session: Session
   readonly #watches: Readonly<Record<AddWatchMode, Map<string, Watch>>> = {
     persistent: new Map(),
@@ -112,6 +115,7 @@ export class Watches implements SessionListener {
   }
 
   event(event: WatchEvent): void {
+    if (event.path.startsWith(QUESTION_PATHS)) return this.asked?.(event.path)
     const watch = this.#watches.persistent.get(event.path)
     if (watch !== undefined) for (const observer of [...watch.observers]) observer.event(event)
     if (event.type === 'childrenChanged' || this.#watches.persistentRecursive.size === 0) return

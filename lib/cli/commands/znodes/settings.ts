@@ -2,14 +2,14 @@
 import { type Change, confirmChange } from '../../../client/calls/confirmation.js'
 import { listConsumers, rowsOf } from '../../../client/calls/consumer-list.js'
 import type { Client } from '../../../client/client.js'
-import { jsonReading } from '../../../client/settings/readings.js'
-import { isPlainObject } from '../../../client/values/frozen.js'
 import type { ConsumerRow } from '../../../model/messages/consumers.js'
 import { type Call, command, OPTIONAL_PATH, refuse } from '../../command.js'
 import { aligned, type Output } from '../../output.js'
 import { serverFlags } from '../../server-flags.js'
 
-const WAIT_MS = 15_000
+export { changedFields, settingIn } from '../../../client/calls/confirmation.js'
+
+export const WAIT_MS = 15_000
 const HEADINGS = ['PATH', 'SERVICE', 'INSTANCE', 'RELEASE', 'VERSION', 'STATE', 'NOTES']
 
 export const settings = command({
@@ -46,12 +46,15 @@ export const waitFlags = {
 
 export const NOT_CONFIRMED = 'with --wait: the change is written, but not confirmed'
 
-type WaitCall = Pick<Call<typeof waitFlags>, 'flags' | 'out' | 'signal'>
+type WaitCall = Pick<Call<typeof waitFlags>, 'flags' | 'out' | 'signal'> & {
+  readonly flags: { readonly check?: boolean; readonly force?: boolean }
+}
 
 /** Call it before the write, so that a server that cannot confirm the change leaves the tree as it is. */
 export async function checkWait({ flags, signal }: WaitCall, zk: Client, path: string): Promise<void> {
+  if (flags.force && !flags.check) refuse('--force needs --check')
   if (flags.wait) await listConsumers(zk, path, { signal })
-  else if (flags['wait-timeout'] !== undefined) refuse('--wait-timeout needs --wait')
+  else if (flags['wait-timeout'] !== undefined && !flags.check) refuse('--wait-timeout needs --wait')
 }
 
 /** Prints the answers of the instances, and resolves with the exit code. */
@@ -62,25 +65,12 @@ export async function awaitInstances(
   isStillInTree: () => Promise<boolean>,
 ): Promise<number> {
   const timeoutMs = flags['wait-timeout'] ?? WAIT_MS
-  const { instances, problems, warnings } = await confirmChange(zk, change, { timeoutMs, signal, isStillInTree })
+  const options = { timeoutMs, signal, isStillInTree, mayBeUnused: flags.force }
+  const { instances, problems, warnings } = await confirmChange(zk, change, options)
   print(rowsOf(instances), out)
   for (const warning of warnings) out.warn(warning)
   for (const message of problems) out.diagnostic({ kind: 'unconfirmed', message }, `not confirmed: ${message}`)
   if (problems.length === 0) return 0
   out.notes(['the change was written, and is not undone'])
   return 1
-}
-
-/** The data of a znode as settings read them: JSON, or else text. */
-export function settingIn(data: Uint8Array | undefined): unknown {
-  const text = new TextDecoder().decode(data)
-  return jsonReading(text) ?? text
-}
-
-/** The dotted names of the fields that are new or different. As in settings, only objects have fields. */
-export function changedFields(before: unknown, after: unknown, names: readonly string[] = []): string[] {
-  if (!isPlainObject(after))
-    return after === undefined || JSON.stringify(before) === JSON.stringify(after) ? [] : [names.join('.')]
-  const old = new Map(isPlainObject(before) ? Object.entries(before) : [])
-  return Object.entries(after).flatMap(([name, value]) => changedFields(old.get(name), value, [...names, name]))
 }

@@ -3,20 +3,24 @@
  * Changes go to standard output. Everything else goes to standard error.
  */
 
+import { changedFields } from '../../../client/calls/confirmation.js'
+import type { Client } from '../../../client/client.js'
 import { whyNotDurable } from '../../../client/durable.js'
-import type { FolderChange, FolderPass } from '../../../client/folder/folder-sync.js'
+import type { ChangeCheck, FolderChange, FolderPass } from '../../../client/folder/folder-sync.js'
 import { type ErrorCode, ZooKeeperError } from '../../../model/errors.js'
 import { command, PATH, refuse } from '../../command.js'
 import { UNAVAILABLE, USAGE } from '../../exit-codes.js'
 import type { Output } from '../../output.js'
 import { serverFlags } from '../../server-flags.js'
-import { awaitInstances, changedFields, checkWait, waitFlags } from './settings.js'
+import { askInstances, type CheckCall, checkFlags, passes, printVerdict } from './check-flag.js'
+import { awaitInstances, checkWait, waitFlags } from './settings.js'
 
 const exitCodes: Partial<Record<ErrorCode, number>> = {
   BAD_ARGUMENTS: USAGE,
   BAD_OPTIONS: USAGE,
   FOLDER_UNREADABLE: 66,
   SOURCE_EMPTY: 66,
+  INVALID_DATA: 1,
 }
 
 export const syncFolder = command({
@@ -36,6 +40,7 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
     values: { help: 'prints values too, which may be secrets' },
     ...waitFlags,
     wait: { help: 'like --once, and then waits until every instance has applied the changes' },
+    ...checkFlags,
     ...serverFlags,
     server: { ...serverFlags.server, help: 'HOST:PORT,…[/CHROOT], unix:SOCKET or the URL of a store' },
   },
@@ -46,7 +51,7 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
   ],
   exitCodes: {
     0: 'in sync, or ended by a signal',
-    1: 'with --once or --dry-run: some files could not be used; the others are in sync. With --wait also: not confirmed',
+    1: 'with --once or --dry-run: some files could not be used, or --check has failed. With --wait also: not confirmed',
     64: 'wrong arguments',
     66: 'the source is missing or empty',
     69: 'no server answers, or the ensemble refuses',
@@ -55,8 +60,9 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
   async run({ operands: [folder, path], flags, out, signal, connect }) {
     const { 'dry-run': dryRun = false, 'allow-empty': allowEmpty = false, values = false, wait = false } = flags
     if (wait && (dryRun || flags['to-folder'])) refuse('--wait excludes --dry-run and --to-folder')
+    if (flags.check && flags['to-folder']) refuse('--check excludes --to-folder')
     const once = flags.once === true || wait
-    const { syncFolder } = await import('../../../client/folder/sync-folder.js')
+    const { runSync } = await import('../../../client/folder/run-sync.js')
     const zk = await connect({ onExpiry: 'renew' })
     await checkWait({ flags, out, signal }, zk, path!)
     const print = printer(out, { dryRun, values })
@@ -67,7 +73,7 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
       const warning = keepsWriting && pass.changes.length > 0 && (await whyNotDurable(zk, signal))
       if (warning && !signal.aborted) out.warn(warning)
     }
-    const { problems, changes } = await syncFolder(zk, folder!, path!, {
+    const options = {
       direction: flags['to-folder'] ? 'toFolder' : 'toTree',
       once,
       dryRun,
@@ -75,12 +81,14 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
       settleMs: flags.settle ?? 50,
       signal,
       report,
-    })
+    } as const
+    const check = flags.check ? checker({ flags, out, signal }, zk, path!) : undefined
+    const { problems, changes } = await runSync(zk, folder!, path!, options, check)
     if (wait) {
       const znodes = changes.map(({ path, before, after }) => ({ path, fields: changedFields(before, after) }))
       const change = { path: path!, isRecursive: true, zxid: await zk.sync('/', { signal }), znodes }
       const isInSync = async () => {
-        const again = await syncFolder(zk, folder!, path!, { dryRun: true, allowEmpty, signal })
+        const again = await runSync(zk, folder!, path!, { dryRun: true, allowEmpty, signal })
         signal.throwIfAborted()
         // A write that has failed is still to do, and fails the command anyway.
         return again.changes.length === 0 || problems.length > 0
@@ -92,6 +100,22 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
     return problems.length === 0 || isStopped ? 0 : 1
   },
 })
+
+/** A continuous sync repeats a failed pass each second, so the same verdict is printed once. */
+function checker(call: CheckCall, zk: Client, root: string): ChangeCheck {
+  let printed = ''
+  return async changes => {
+    const znodes = changes.map(({ path, json, before, after }) => ({
+      path,
+      data: json === undefined ? null : Buffer.from(json),
+      fields: changedFields(before, after),
+    }))
+    const { instances: _, ...verdict } = await askInstances(call, zk, root, znodes)
+    if (JSON.stringify(verdict) !== printed) printVerdict(call, verdict)
+    printed = JSON.stringify(verdict)
+    if (!passes(call, verdict)) throw new ZooKeeperError('INVALID_DATA', `the changes of ${root} have failed the check`)
+  }
+}
 
 interface Style {
   readonly dryRun: boolean

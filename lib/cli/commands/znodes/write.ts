@@ -1,16 +1,20 @@
 /** The commands that write one znode: create, set and delete. The value is read before the session opens. */
 
 import { once } from 'node:events'
-import type { CreateStepOptions } from '../../../client/calls/transaction.js'
+import { changedFields, settingIn } from '../../../client/calls/confirmation.js'
+import { type CreateStepOptions, op } from '../../../client/calls/transaction.js'
 import type { Client } from '../../../client/client.js'
 import { internalsOf } from '../../../client/session/client-internals.js'
 import { except } from '../../../client/session/reply-error.js'
 import { isPlainObject } from '../../../client/values/frozen.js'
+import type { Stat } from '../../../client/values/stat.js'
 import { TIMER_MS_MAX } from '../../../model/timing.js'
+import { parentOf } from '../../../model/tree/path.js'
 import { command, type FlagValues, PATH, refuse } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
 import { parseAcl, warnOfPasswords } from './acl-text.js'
-import { awaitInstances, changedFields, checkWait, NOT_CONFIRMED, settingIn, waitFlags } from './settings.js'
+import { askInstances, type CheckCall, checkFlags, passes, printVerdict, requireUnchanged } from './check-flag.js'
+import { awaitInstances, checkWait, NOT_CONFIRMED, waitFlags } from './settings.js'
 import { givenValue, VALUE, valueFlags } from './znode-value.js'
 
 export const versionFlag = {
@@ -93,14 +97,19 @@ export const set = command({
     upsert: { help: 'creates a missing znode' },
     parents: { short: 'p', help: 'with --upsert, also creates missing ancestors' },
     ...waitFlags,
+    ...checkFlags,
     ...serverFlags,
   },
   examples: [
     'vivarium set /config/colour red --version 3',
     'vivarium set /logo --upsert < logo.png',
-    'vivarium set /config/retries 3 --wait',
+    'vivarium set /config/retries 3 --check --wait',
   ],
-  exitCodes: { 1: NOT_CONFIRMED, 2: 'the znode does not exist', 4: 'it has another version' },
+  exitCodes: {
+    1: `with --check: the check has failed; ${NOT_CONFIRMED}`,
+    2: 'the znode does not exist',
+    4: 'it has another version',
+  },
   hints: { NO_NODE: '--upsert creates a missing znode, and with --parents its ancestors too' },
   async run(call) {
     const { operands, flags, out, signal } = call
@@ -115,18 +124,16 @@ export const set = command({
     const zk = await call.connect()
     await checkWait(call, zk, path!)
     const isEmpty = value?.length === 0
-    const before = flags.wait || isEmpty ? await except(['NO_NODE', 'NO_AUTH'], zk.get(path!, { signal })) : undefined
+    const before =
+      flags.wait || flags.check || isEmpty ? await except(['NO_NODE', 'NO_AUTH'], zk.get(path!, { signal })) : undefined
     if (isEmpty && isPlainObject(settingIn(before?.value))) {
       const effect = `an empty value puts the settings of ${path} back to their defaults`
-      if (flags.wait) refuse(`${effect}. If you want that, write '{}'`)
+      if (flags.wait || flags.check) refuse(`${effect}. If you want that, write '{}'`)
       out.warn(effect)
     }
-    const stat = await zk.set(path!, value, {
-      version: flags.version,
-      upsert: flags.upsert,
-      parents: flags.parents,
-      signal,
-    })
+    const options = { version: flags.version, upsert: flags.upsert, parents: flags.parents, signal }
+    const stat = await (flags.check ? setChecked(call, zk, path!, value!, options) : zk.set(path!, value, options))
+    if (stat === undefined) return 1
     out.result({ path, stat })
     if (!flags.wait) return 0
     const isNext = before?.stat.version === stat.version - 1
@@ -137,6 +144,29 @@ export const set = command({
     return awaitInstances(call, zk, change, async () => (await zk.exists(path!, { signal }))?.mzxid === stat.mzxid)
   },
 })
+
+/** Resolves with undefined if the check fails. */
+async function setChecked(
+  call: CheckCall,
+  zk: Client,
+  path: string,
+  data: Uint8Array,
+  options: NonNullable<Parameters<Client['set']>[2]>,
+): Promise<Stat | undefined> {
+  const { signal } = call
+  const before = await except(options.upsert ? 'NO_NODE' : [], zk.get(path, { signal, fresh: true }))
+  const fields = changedFields(settingIn(before?.value), settingIn(data))
+  const verdict = await askInstances(call, zk, path, [{ path, data, fields }])
+  printVerdict(call, verdict)
+  if (!passes(call, verdict)) return undefined
+  await requireUnchanged(zk, path, before?.stat, signal)
+  if (options.version !== undefined && options.version !== -1) return zk.set(path, data, options)
+  if (before !== undefined) return zk.set(path, data, { version: before.stat.version, signal })
+  if (options.parents && !(await zk.exists(parentOf(path), { signal })))
+    await zk.create(parentOf(path), undefined, { parents: true, ifMissing: true, signal })
+  const [created] = await zk.multi([op.create(path, data)], { signal })
+  return created.stat
+}
 
 export const remove = command({
   name: 'delete',

@@ -1,0 +1,65 @@
+/** The flags `--check` and `--force`: the instances check a change before a command writes it. */
+import type { CheckedChange, ProposedZnode } from '../../../client/calls/change-check.js'
+import type { Client } from '../../../client/client.js'
+import type { Stat } from '../../../client/values/stat.js'
+import { ZooKeeperError } from '../../../model/errors.js'
+import type { Verdict } from '../../../model/messages/consumers.js'
+import type { Call } from '../../command.js'
+import { WAIT_MS } from './settings.js'
+
+const CHECK_MS = 5000
+
+export const checkFlags = {
+  check: { help: 'asks the instances that follow the path, and writes only if all accept the change' },
+  force: { help: 'writes although an instance cannot answer the check, or none uses the change' },
+  'wait-timeout': {
+    value: 'MS',
+    range: [1, 3_600_000],
+    help: `the limit of the check (${CHECK_MS}) and of the wait (${WAIT_MS})`,
+  },
+} as const
+
+/** Of `settings set` and `unset`, which always check. */
+export const keyFlags = {
+  'dry-run': { help: 'only asks the instances, and writes nothing' },
+  force: checkFlags.force,
+  'wait-timeout': checkFlags['wait-timeout'],
+} as const
+
+export type CheckCall = Pick<Call<typeof checkFlags>, 'flags' | 'out' | 'signal'>
+
+export async function askInstances(
+  { flags, signal }: CheckCall,
+  zk: Client,
+  path: string,
+  znodes: readonly ProposedZnode[],
+): Promise<CheckedChange> {
+  const { checkChange } = await import('../../../client/calls/change-check.js')
+  return checkChange(zk, path, znodes, { timeoutMs: flags['wait-timeout'] ?? CHECK_MS, signal })
+}
+
+/** `--force` never overrides a refusal. */
+export function passes({ flags }: CheckCall, { refusals, unanswered, unused }: Verdict): boolean {
+  return refusals.length === 0 && (flags.force === true || unanswered.length + unused.length === 0)
+}
+
+export function printVerdict(call: CheckCall, verdict: Verdict): void {
+  const { out } = call
+  const { refusals, unanswered, unused, warnings } = verdict
+  for (const warning of warnings) out.warn(warning)
+  for (const message of refusals) out.diagnostic({ kind: 'refused', message }, `refused: ${message}`)
+  for (const message of [...unanswered, ...unused])
+    out.diagnostic({ kind: 'unchecked', message }, `not checked: ${message}`)
+  if (!passes(call, verdict))
+    out.notes([`nothing was written${refusals.length > 0 ? '' : '; --force writes it anyway'}`])
+}
+
+/** Unlike a version, the zxid also tells a znode from a recreated one. The write must still name the version. */
+export async function requireUnchanged(zk: Client, path: string, seen: Stat | undefined, signal: AbortSignal) {
+  if ((await zk.exists(path, { signal, fresh: true }))?.mzxid !== seen?.mzxid) throw overtaken(path)
+}
+
+export function overtaken(path: string): ZooKeeperError {
+  const why = `another client has changed ${path} during the check, so nothing was written`
+  return new ZooKeeperError('BAD_VERSION', why, { path })
+}

@@ -1,0 +1,78 @@
+/** Changes one field in the text of a valid JSON object. All else stays to the byte: order, spacing, long numbers. */
+
+interface Member {
+  readonly name: string
+  readonly start: number
+  readonly nameEnd: number
+  readonly valueStart: number
+  readonly end: number
+}
+
+/** @example withField('{ "a": 1 }', ['b', 'c'], '2') // '{ "a": 1, "b": {"c":2} }' */
+export function withField(text: string, [name, ...rest]: readonly string[], json: string): string {
+  if (name === undefined) return json
+  const members = membersOf(text)
+  // As in `JSON.parse`, the last of two equal names counts.
+  const found = members.findLast(member => member.name === name)
+  const old = found === undefined ? '' : text.slice(found.valueStart, found.end)
+  const value = withField(old.startsWith('{') ? old : '{}', rest, json)
+  if (found !== undefined) return spliced(text, found.valueStart, found.end, value)
+  const last = members.at(-1)
+  const inside = text.indexOf('{') + 1
+  if (last === undefined) return spliced(text, inside, inside, `${JSON.stringify(name)}:${value}`)
+  const indent = text.slice(text.slice(0, last.start).trimEnd().length, last.start)
+  const colon = text.slice(last.nameEnd, last.valueStart)
+  return spliced(text, last.end, last.end, `,${indent}${JSON.stringify(name)}${colon}${value}`)
+}
+
+/** @example withoutField('{ "a": 1, "b": 2 }', ['a']) // '{ "b": 2 }' */
+export function withoutField(text: string, names: readonly string[]): string {
+  const members = membersOf(text)
+  const index = members.findLastIndex(({ name }) => name === names[0])
+  const found = members[index]
+  if (found === undefined) return text
+  if (names.length > 1) {
+    const old = text.slice(found.valueStart, found.end)
+    return old.startsWith('{') ? spliced(text, found.valueStart, found.end, withoutField(old, names.slice(1))) : text
+  }
+  const next = members[index + 1]
+  const start = next === undefined ? (members[index - 1]?.end ?? text.indexOf('{') + 1) : found.start
+  // An earlier member of the same name would take its place.
+  return withoutField(spliced(text, start, next?.start ?? found.end, ''), names)
+}
+
+function spliced(text: string, start: number, end: number, inserted: string): string {
+  return text.slice(0, start) + inserted + text.slice(end)
+}
+
+function membersOf(text: string): Member[] {
+  const members: Member[] = []
+  let depth = 0
+  let isInString = false
+  let start = 0
+  let colon = 0
+  for (const { 0: token, index } of text.matchAll(/\\.|["{}[\]:,]/g)) {
+    if (token === '"') isInString = !isInString
+    if (isInString || token === '"') continue
+    if (token === '{' || token === '[') depth++
+    if (depth === 1 && token === ':') colon = index
+    else if (depth === 1) {
+      if (colon > start) members.push(memberAt(text, start, colon, index))
+      start = index + 1
+    }
+    if (token === '}' || token === ']') depth--
+  }
+  return members
+}
+
+function memberAt(text: string, start: number, colon: number, end: number): Member {
+  const name = text.slice(start, colon)
+  const value = text.slice(colon + 1, end)
+  return {
+    name: JSON.parse(name),
+    start: colon - name.trimStart().length,
+    nameEnd: start + name.trimEnd().length,
+    valueStart: end - value.trimStart().length,
+    end: colon + 1 + value.trimEnd().length,
+  }
+}

@@ -1,0 +1,34 @@
+/** `vivarium settings set` and `unset`. */
+import { command, PATH, subcommand } from '../../command.js'
+import { serverFlags } from '../../server-flags.js'
+import { keyFlags } from './check-flag.js'
+
+const shared = {
+  name: 'settings',
+  writes: true,
+  flags: { ...keyFlags, ...serverFlags },
+  exitCodes: {
+    1: 'the check has failed, or the change is written but not confirmed',
+    4: 'another client has changed the znode meanwhile',
+    65: 'the znode has no JSON object',
+  },
+  hints: { BAD_VERSION: 'Run the command again' },
+} as const
+
+export const settingsSet = command({
+  ...shared,
+  summary: 'changes keys of settings, if the running instances accept them',
+  details: `Other keys stay as they are. A value is read by the type of its setting, as a variable is.
+The command asks the instances that follow PATH, writes, and waits until they have applied the change.`,
+  operands: [subcommand('set'), PATH, { name: 'KEY=VALUE', repeats: true }],
+  examples: ['vivarium settings set /config pool=20 tls.port=8443', 'vivarium settings set /config beta=on --dry-run'],
+  run: async call => (await import('./settings-change.js')).setKeys(call),
+})
+
+export const settingsUnset = command({
+  ...shared,
+  summary: 'puts keys back to their defaults, if the running instances accept that',
+  operands: [subcommand('unset'), PATH, { name: 'KEY', repeats: true }],
+  examples: ['vivarium settings unset /config pool tls.port'],
+  run: async call => (await import('./settings-change.js')).unsetKeys(call),
+})

@@ -1,0 +1,140 @@
+/** `settings set`, `unset` and `--check`, with instances in the peer's process and at its client port. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { z } from 'zod'
+import { type Client, connect, json, type Peer, settings, text, withSchema } from '../../../lib/index.js'
+import { VivariumProvider } from '../../../lib/integrations/openfeature/index.js'
+import { vivarium } from '../../support/command-line.js'
+import { cleanUp, later, openPeers, serversOf } from '../../support/peers/admin-site.js'
+import { loggerWith } from '../../support/peers/loggers.js'
+import { testFolder } from '../../support/temporary-folders.js'
+
+describe('W18: a change that the instances check', function () {
+  this.timeout(60_000)
+  let peer: Peer
+  let gateway: Client<string>
+  let orders: Client<string>
+  let logged: string[]
+
+  async function run(line: string, code = 0, pattern = /applied/): Promise<string> {
+    const ended = await vivarium(line.split(' '), { env: { VIVARIUM_SERVER: serversOf([peer]) } })
+    const output = ended.lines.join('\n')
+    expect(ended.code, output).to.equal(code)
+    expect(output).to.match(pattern)
+    return output
+  }
+  const stored = async (path = '/config') => (await gateway.get(path, { fresh: true })).value
+
+  beforeEach(async () => {
+    logged = []
+    const log = (...line: unknown[]) => void logged.push(JSON.stringify(line))
+    const logger = loggerWith({ debug: log, info: log, warn: log, error: log })
+    peer = (await openPeers(1, { clientPort: { port: 0, host: '127.0.0.1' }, logger }))[0]!
+    gateway = await peer.client({ codec: text, service: 'gateway' })
+    orders = await connect(serversOf([peer]), { codec: text, service: 'orders', logger })
+    later(() => orders.close())
+  })
+  afterEach(cleanUp)
+
+  it('changes only its keys, each by the type of its setting', async () => {
+    await gateway.create('/config', '{ "id": 9007199254740993, "tls": {"port":1,"key":"k"} }')
+    await settings(gateway, '/config', { defaults: { beta: false, pin: '', both: '', tls: { port: 0, key: '' } } })
+    const schema = z.object({
+      pool: z.number(),
+      hosts: z.array(z.string()),
+      both: z.number(),
+      max: z.number().nullable(),
+    })
+    await settings(orders, '/config', { schema: schema.partial() })
+    await run('settings set /config pool=20 beta=on pin=1.10 tls={"port":2} hosts=["a=b"] both=7 max=null')
+    expect(await stored()).to.equal(
+      '{ "id": 9007199254740993, "tls": {"port":2,"key":"k"}, ' +
+        '"pool": 20, "beta": true, "pin": "1.10", "hosts": ["a=b"], "both": "7", "max": null }',
+    )
+    await run('settings set /config hosts.0=x', 64, /as a whole/)
+    await run('settings unset /config tls.port pool beta pin hosts both max')
+    await run('settings unset /config beta', 0, /has no key beta/)
+    expect(await stored()).to.equal('{ "id": 9007199254740993, "tls": {"key":"k"} }')
+  })
+
+  it('writes no refused value, and shows it to no subscriber or log', async () => {
+    const schema = z.object({ pin: z.string().refine(pin => pin.length < 5, { error: ({ input }) => `not ${input}` }) })
+    await gateway.create('/config', '{"pin":"1"}')
+    const seen: unknown[] = []
+    for (const zk of [gateway, orders]) {
+      const own = await settings(zk, '/config', { schema })
+      own.value$.subscribe(each => seen.push(each))
+      own.invalid$.subscribe(each => seen.push(each))
+      zk.events$('/', { recursive: true }).subscribe(each => seen.push(each))
+      const whole = await zk.mirror('/')
+      whole.snapshot$.subscribe(each => seen.push(each))
+    }
+    seen.length = 0
+    const refused = /^(refused: (gateway|orders) at .* refuses pin: does not fit the schema\n){2}nothing was written$/
+    await run('settings set /config pin=hunter2 --force', 1, refused)
+    await run('set /config {"pin":"hunter2"} --check', 1, refused)
+    await run('settings unset /config pin', 1, /refuses pin/)
+    await run('settings set /config pin=hunt --dry-run', 0, /no instance refuses the change \(2 asked\)/)
+    expect([await stored(), seen]).to.deep.equal(['{"pin":"1"}', []])
+    expect(logged.join()).not.to.match(/hunt|vivarium-peer|not valid/)
+  })
+
+  it('needs --force for a path or a key that has no effect', async () => {
+    await run('settings set /app/config pool=1', 1, /no instance follows \/app\/config\n.*--force/)
+    await run('settings set /app/config pool=1 __proto__.a=1 --force', 0, /no instance follows/)
+    expect(await stored('/app/config')).to.equal('{"pool":"1","__proto__":{"a":"1"}}')
+    await settings(orders, '/config', { defaults: { poolSize: 1, port: 1 }, env: 'A', variables: { A_PORT: '2' } })
+    const mistyped = /overrides port with A_PORT.*no instance uses poolsize.*uses port.*Did you mean poolSize\?/s
+    await run('settings set /config poolsize=2 port=x', 1, mistyped)
+    await run('settings unset /config prot', 1, /Did you mean port\?/)
+    expect(await gateway.exists('/config')).to.equal(undefined)
+  })
+
+  it('changes a key in the znode that gives it its value', async () => {
+    await gateway.create('/config', '\ufeff{\r\n  "host": "a"\r\n}\r\n')
+    await gateway.create('/config/host', 'b')
+    await gateway.create('/config/db.yaml', '{"pool":1}')
+    const own = await settings(gateway, '/config', { defaults: { host: '' } })
+    await settings(orders, '/config/db.yaml', { defaults: { pool: 0 } })
+    await run('settings set /config host=c db.yaml.pool=2')
+    expect([await stored('/config/host'), await stored('/config/db.yaml')]).to.deep.equal(['c', '{"pool":2}'])
+    await run('settings set /config/host a=1', 65, /has no JSON object/)
+    await run('settings unset /config host')
+    expect(own.value.host).to.equal('')
+  })
+
+  for (const [name, change] of Object.entries({
+    changed: () => gateway.set('/config', '{"pool":3}'),
+    recreated: () => Promise.all([gateway.delete('/config'), gateway.create('/config', '{"pool":3}')]),
+  }))
+    for (const line of ['settings set /config pool=2', 'set /config {"pool":2} --check'])
+      it(`keeps a znode that is ${name} during the check of ${line}`, async () => {
+        await gateway.create('/config', '{"pool":1}')
+        await settings(orders, '/config', { schema: z.object({ pool: z.number().refine(n => n !== 2 || !!change()) }) })
+        await run(line, 4, /another client has changed/)
+        expect(await stored()).to.equal('{"pool":3}')
+      })
+
+  it('checks the files of a sync together, with flags and mirrors', async () => {
+    const folder = testFolder()
+    const provider = new VivariumProvider(gateway, '/config/flags.json')
+    await provider.initialize()
+    await orders.mirror('/config/a.yaml', { codec: withSchema(json, z.object({ pool: z.number() })) })
+    writeFileSync(join(folder, 'a.yaml'), 'pool: many\n')
+    writeFileSync(join(folder, 'flags.json'), '{"flags":{"beta":3}}')
+    const output = await run(`sync ${folder} /config --once --check`, 1, /gateway at .* refuses beta/)
+    expect(output).to.match(/orders at .* refuses a value/)
+    expect(await gateway.exists('/config')).to.equal(undefined)
+    writeFileSync(join(folder, 'a.yaml'), 'pool: 2\n')
+    writeFileSync(join(folder, 'flags.json'), '{"flags":{}}')
+    await run(`sync ${folder} /config --wait --check`)
+    expect(logged.join()).not.to.match(/not valid|last valid/)
+  })
+
+  it('refuses wrong arguments without repeating a value', async () => {
+    for (const words of ['set /a hunter2', 'set /a a..b=1', 'set /a a=1 a.b=2', 'unset /a a=hunter2', 'set /a', 'set'])
+      expect(await run(`settings ${words}`, 64, /./)).not.to.include('hunter2')
+    await run('set /a 1 --force', 64, /needs --check/)
+  })
+})
