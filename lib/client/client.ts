@@ -507,6 +507,7 @@ export async function openResolved<T>(
     waits: resolved.wait,
     hasZxidChecks: channel.mayLackZxidChecks !== true,
     callsMax: Math.min(resolved.pendingCallsMax, channel.outstandingMax ?? Number.POSITIVE_INFINITY),
+    dataBytesMax: channel.dataBytesMax,
     warn: (message, fields) => channel.warn?.(message, fields),
     blockingCause: () => channel.blockingCause?.(),
     onClosed: listener => session.onClosed(listener),

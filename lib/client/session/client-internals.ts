@@ -106,6 +106,8 @@ export interface ClientInternals {
   readonly hasZxidChecks?: boolean
   /** How many unanswered calls the client and its peer allow. */
   readonly callsMax?: number
+  /** The most data of one request. Absent from a client of vivarium 0.5 or earlier. */
+  readonly dataBytesMax?: number
   /** Absent from a client of vivarium 0.4 or earlier, as are `connectedPeriod` and `withoutChroot`. */
   readonly durability?: ClientDurability
   /** See `Session.connectedPeriod`. */

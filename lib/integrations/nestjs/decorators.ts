@@ -26,6 +26,8 @@ export type OnLeaderOptions = Pick<LeadOptions, 'name' | 'acl' | 'layout'>
 export interface QueueWorkerOptions<T = unknown> extends QueueOptions {
   /** How many items this instance processes at once, from 1 to 1000. @default 1 */
   readonly concurrency?: number | undefined
+  /** The longest time for one item, in ms from 1, as in `Queue.work`. @default no limit */
+  readonly runTimeoutMs?: number | undefined
   /** Decodes the items. @default the client's codec */
   readonly codec?: Codec<T> | undefined
 }

@@ -76,9 +76,9 @@ async function recipeOf(zk: Client<unknown>, { name, declaration, call }: FoundJ
       return signal => lead(zk, path, whileLeading, { ...declaration.options, signal })
     }
     case 'QueueWorker': {
-      const { concurrency, codec, ...options } = declaration.options
+      const { concurrency, runTimeoutMs, codec, ...options } = declaration.options
       const queue = new BackgroundQueue(codec === undefined ? zk : zk.withCodec(codec), path, options)
-      return signal => queue.work(logged, { concurrency, signal })
+      return signal => queue.work(logged, { concurrency, runTimeoutMs, signal })
     }
   }
 }

@@ -36,6 +36,11 @@ export class QueueFolders {
       : this.#prepare(signal)
   }
 
+  /** The last result of `acl`, for estimates. */
+  get lastAcl(): Acl | undefined {
+    return this.#known?.acl ?? this.aclOption
+  }
+
   /** Call it after a NO_NODE, since the queue may have been deleted. */
   async restore(signal: AbortSignal): Promise<void> {
     await this.#prepare(signal)

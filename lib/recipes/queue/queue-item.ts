@@ -5,6 +5,7 @@
  */
 
 import { type MultiOp, op } from '../../client/calls/transaction.js'
+import { callbackLog } from '../../client/session/callback.js'
 import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { json, raw } from '../../client/values/codec.js'
@@ -18,28 +19,44 @@ import { awaitWithin, once } from '../lease/once.js'
 import { checkNames } from '../lease/recipe-options.js'
 import { answered, untilEnd, type WaitOptions } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
+import {
+  afterFailure,
+  afterStop,
+  counted,
+  type DeliveryLimit,
+  type DeliveryRecord,
+  type EarlierDeliveries,
+  isSuspect,
+  writeRecord,
+} from './delivery-record.js'
 import type { QueueFolders } from './queue-folders.js'
 import { lengthData, priorityOf, type QueueLayout } from './queue-layout.js'
+import type { RunningItems } from './running-items.js'
+import type { SharedFinishes } from './shared-finishes.js'
 
 /** The state that the parts of one queue share. */
-export interface QueueContext {
+export interface QueueContext extends DeliveryLimit {
   readonly zk: AnyClient
   readonly layout: QueueLayout
   readonly folders: QueueFolders
   readonly time: LeaderTime
   /** The name under which others see this taker. */
   readonly name: string
-  readonly deliveriesMax: number
+  readonly finishes: SharedFinishes
 }
 
 interface Delivery<T> {
   readonly id: string
   readonly value: T | undefined
-  readonly deliveries: number
+  readonly earlier: EarlierDeliveries
   /** The znode of the lease. */
   readonly path: string
   readonly stat: Stat
   readonly session: HeldSession
+  /** The items of the worker. Undefined for `take`. */
+  readonly running: RunningItems | undefined
+  /** Called when the delivery has ended in the tree. */
+  readonly ended: (() => void) | undefined
 }
 
 /** Options of `QueueItem.retry`. */
@@ -61,11 +78,6 @@ const REASON_LENGTH_MAX = 1000
 const FIRST_RETRY_MS = 1000
 const LONGEST_RETRY_MS = 60_000
 
-/** The back-off after this many failed deliveries, in ms. */
-export function retryDelay(deliveries: number): number {
-  return backOff(deliveries - 1, FIRST_RETRY_MS, LONGEST_RETRY_MS)
-}
-
 /**
  * `done`, `retry` and `fail` reject at their limits with OPERATION_TIMEOUT or ABORTED. The write then continues, and
  * `error.outcome` is `unknown`.
@@ -85,19 +97,44 @@ export class QueueItem<T> implements AsyncDisposable {
   /** The right to work on the item. Once its signal aborts, another taker may have the item. */
   readonly lease: Lease
   readonly #context: QueueContext
-  /** Ends the delivery in the tree. */
-  #leave: (over: AbortSignal) => Promise<void>
+  readonly #delivery: Delivery<T>
+  /** Ends the delivery in the tree, if it does not simply return the item. */
+  #leave: ((over: AbortSignal) => Promise<void>) | undefined
+  /** Set once it is decided what the item's record says of this delivery. Resolves when that is written. */
+  #recorded: Promise<void> | undefined
+  #hasRecord: boolean
+  #isStopped = false
 
   /** @internal `queue.take()` returns items. */
-  constructor(context: QueueContext, { id, value, deliveries, path, stat, session }: Delivery<T>) {
+  constructor(context: QueueContext, delivery: Delivery<T>) {
+    const { id, value, earlier, path, stat, session, ended } = delivery
     this.#context = context
+    this.#delivery = delivery
+    this.#hasRecord = earlier.isStored
     this.id = id
     this.value = value
     this.priority = priorityOf(id)
-    this.deliveries = deliveries
-    this.#leave = over => giveBack(context, id, path, over, stat)
-    const leave = (): Promise<void> => untilEnd(session, over => this.#leave(over))
+    this.deliveries = earlier.deliveries + 1
+    const leave = (): Promise<void> =>
+      untilEnd(session, over => this.#leave?.(over) ?? this.#return(over)).finally(ended)
     this.lease = new Lease({ zk: context.zk, path, stat, session, leave })
+  }
+
+  /** @internal The back-off after a failure of this delivery, in ms. */
+  get retryDelay(): number {
+    return backOff(counted(this.#delivery.earlier, this.#context) - 1, FIRST_RETRY_MS, LONGEST_RETRY_MS)
+  }
+
+  /**
+   * @internal The worker stops. The record says so at once, because the client may close before the handler has ended.
+   * @param isGraceful if false, the delivery counts as lost
+   */
+  async noteStop(isGraceful: boolean): Promise<void> {
+    if (this.#recorded === undefined && this.lease.whyEnded === undefined) {
+      this.#isStopped = true
+      this.#recorded = isGraceful ? this.#record(afterStop) : Promise.resolve()
+    }
+    await this.#recorded
   }
 
   /**
@@ -116,11 +153,11 @@ export class QueueItem<T> implements AsyncDisposable {
     let refusal: unknown
     const finish = async (over: AbortSignal): Promise<void> => {
       try {
-        await this.#write(zk, [...own, ...steps], over)
+        await this.#writeLast(zk, [...own, ...steps], over, steps.length === 0 && this.#canShare)
       } catch (error) {
         if (over.aborted || hasCode(error, 'LEASE_LOST')) throw error
         refusal = ofCaller(error, own.length + 1, steps, this.#isLast)
-        await (this.#isLast ? this.#makeDeadLetter(refusal, over) : this.#delay(retryDelay(this.deliveries), over))
+        await (this.#isLast ? this.#makeDeadLetter(refusal, over) : this.#delay(this.retryDelay, over))
       }
     }
     await this.#within('finishing', this.#limitsIn('QueueItem.done', options), async () => {
@@ -165,7 +202,14 @@ export class QueueItem<T> implements AsyncDisposable {
   }
 
   get #isLast(): boolean {
-    return this.deliveries >= this.#context.deliveriesMax
+    const context = this.#context
+    return (context.countsAll || !this.#isStopped) && counted(this.#delivery.earlier, context) >= context.deliveriesMax
+  }
+
+  /** Whether other items of the worker may end in the same transaction. */
+  get #canShare(): boolean {
+    const { running, earlier } = this.#delivery
+    return running !== undefined && running.count > 1 && !isSuspect(earlier, this.#context)
   }
 
   #requireHeld(): void {
@@ -182,9 +226,30 @@ export class QueueItem<T> implements AsyncDisposable {
     return awaitWithin(internalsOf(zk), `${what} ${layout.entry(this.id)}`, options, write)
   }
 
+  /** Never rejects, because the item must come back even without its record. */
+  #record(after: (earlier: DeliveryRecord) => DeliveryRecord): Promise<void> {
+    const { id, path, earlier, session } = this.#delivery
+    const { zk, layout } = this.#context
+    this.#recorded ??= untilEnd(session, async over => {
+      await writeRecord(this.#context, { id, leasePath: path, isStored: earlier.isStored }, after(earlier), over)
+      this.#hasRecord = true
+    }).catch(error => {
+      if (hasCode(error, 'NO_NODE')) return
+      callbackLog(internalsOf(zk)).failed({ what: 'recording a returned item', path: layout.root }, error, { item: id })
+    })
+    return this.#recorded
+  }
+
+  async #return(over: AbortSignal): Promise<void> {
+    const { id, path, stat } = this.#delivery
+    if ((await this.lease.lost) === undefined) await this.#record(afterFailure)
+    await giveBack(this.#context, id, path, over, stat)
+  }
+
   async #delay(ms: number, over: AbortSignal): Promise<void> {
     const { zk, layout, folders, time } = this.#context
     const acl = await folders.acl(over)
+    await this.#record(afterFailure)
     const now = await time.now(over)
     const parked = layout.park(this.id, now, ms, acl, lengthData(now, ms))
     await this.#write(zk.withCodec(raw), [op.delete(layout.lock(this.id)), ...parked], over)
@@ -196,14 +261,35 @@ export class QueueItem<T> implements AsyncDisposable {
     const acl = await folders.acl(over)
     const lock = layout.lock(this.id)
     const parked = [op.create(lock, undefined, { acl }), op.create(layout.letter(this.id), why, { acl })]
-    await this.#write(zk.withCodec(json), [op.delete(lock), ...parked], over)
+    await this.#writeLast(zk.withCodec(json), [op.delete(lock), ...parked], over)
+    const fields = { path: layout.root, item: this.id, deliveries: this.deliveries, reason: why.reason }
+    internalsOf(zk).warn('an item of a queue has become a dead letter; put it back or discard it', fields)
+  }
+
+  /** `#write` for an item that is not delivered again, so its record goes too. */
+  async #writeLast(
+    zk: AnyClient,
+    steps: readonly MultiOp<unknown>[],
+    signal: AbortSignal,
+    shares = false,
+  ): Promise<void> {
+    if (this.#recorded !== undefined) await this.#recorded
+    if (!this.#hasRecord) return this.#write(zk, steps, signal, shares)
+    try {
+      await this.#write(zk, [...steps, op.delete(this.#context.layout.record(this.id))], signal, shares)
+    } catch (error) {
+      if ((error as ZooKeeperError).index !== steps.length + 1) throw error
+      await this.#write(zk, steps, signal)
+    }
   }
 
   /** Deletes the lease's znode and takes these steps, in one transaction. */
-  async #write(zk: AnyClient, steps: readonly MultiOp<unknown>[], signal: AbortSignal): Promise<void> {
+  async #write(zk: AnyClient, steps: readonly MultiOp<unknown>[], signal: AbortSignal, shares = false): Promise<void> {
     const { path } = this.lease
+    const all = [op.delete(path), ...steps]
+    const write = () => (shares ? this.#context.finishes.write(all, signal) : zk.multi(all, { signal }))
     try {
-      await once(internalsOf(zk), signal, 'NO_NODE', () => zk.multi([op.delete(path), ...steps], { signal }))
+      await once(internalsOf(zk), signal, 'NO_NODE', write)
     } catch (error) {
       if (!hasCode(error, 'NO_NODE') || (error as ZooKeeperError).index !== 0) throw error
       throw new ZooKeeperError('LEASE_LOST', `${path}: its znode was deleted`, { path, cause: error })
@@ -214,22 +300,21 @@ export class QueueItem<T> implements AsyncDisposable {
   async #end(write: (over: AbortSignal) => Promise<void>): Promise<void> {
     this.#requireHeld()
     const { path } = this.lease
-    const giveBack = this.#leave
-    let failure: unknown = new ZooKeeperError('LEASE_LOST', `${path}: the session ended before there was an answer`, {
-      path,
-      outcome: 'unknown',
-    })
+    let isWritten = false
+    let failure: unknown
     this.#leave = async over => {
       try {
         await write(over)
-        failure = undefined
+        isWritten = true
       } catch (error) {
         if (!over.aborted) failure = error
-        await giveBack(over)
+        await this.#return(over)
       }
     }
     await this.lease.release()
-    if (failure !== undefined) throw failure
+    if (isWritten) return
+    const unanswered = `${path}: the session ended before there was an answer`
+    throw failure ?? new ZooKeeperError('LEASE_LOST', unanswered, { path, outcome: 'unknown' })
   }
 }
 

@@ -7,6 +7,7 @@
  * | `entries/<entry>/<uuid>` | ephemeral: the lease of its taker |
  * | `taken/<entry>` | the item's lock. Ephemeral with the taker's name, or persistent while the item is parked |
  * | `delayed/<time>-<entry>`, `dead/<entry>` | why the item is parked: until that time, or as a dead letter |
+ * | `returned/<entry>` | how the earlier deliveries of the item have ended: delivery-record.ts |
  * | `takers/` | ephemeral: the wait queue of processes with idle takers |
  * | `puts/<uuid>-<count>-items-NNNNNNNNNN` | ephemeral: the room that a put in flight has reserved |
  * | `puts/<uuid>` | ephemeral: the receipt of a recent put that needed no reservation |
@@ -32,6 +33,7 @@ export class QueueLayout {
   readonly taken: string
   readonly delayed: string
   readonly dead: string
+  readonly returned: string
   readonly takers: string
   readonly puts: string
 
@@ -41,6 +43,7 @@ export class QueueLayout {
     this.taken = joinPath(root, 'taken')
     this.delayed = joinPath(root, 'delayed')
     this.dead = joinPath(root, 'dead')
+    this.returned = joinPath(root, 'returned')
     this.takers = joinPath(root, 'takers')
     this.puts = joinPath(root, 'puts')
   }
@@ -51,6 +54,10 @@ export class QueueLayout {
 
   lock(id: string): string {
     return joinPath(this.taken, id)
+  }
+
+  record(id: string): string {
+    return joinPath(this.returned, id)
   }
 
   letter(id: string): string {

@@ -1,46 +1,44 @@
 /**
  * Takes the items of a queue.
- * - Takers that find no free item wait in their order. The first of this process joins the wait queue in `takers/`.
- * - The first waiter there takes the next item. Other takers leave one free item for each waiter.
+ * - The first taker of this process claims items for all. If it finds none, it joins the wait queue in `takers/`.
+ * - The first waiter there takes its share of the free items. Other takers leave one for each waiter.
  * - A first waiter that leaves items lying may be dead. Then all takers ignore the wait queue until it has gone.
- * - Takers that collide choose among more items of the same priority, so throughput grows with the number of takers.
+ * - Each claimed item has a taker that waits for it, so a worker holds no more items than it runs.
  */
-import { merge, NEVER, type Observable, Subject } from 'rxjs'
+import { filter, merge, NEVER, type Observable } from 'rxjs'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { jitter } from '../../platform/waits.js'
-import { ConcurrencyLimit } from '../lease/concurrency-limit.js'
 import { createContender, type OwnContender } from '../lease/contender.js'
 import { READING_MS_MAX } from '../lease/leader-time.js'
 import { beforeWaiting, Retry, stateWhere, unlessAborted } from '../lease/scope.js'
-import { claim } from './queue-claim.js'
+import { afterMicrotasks } from './batches.js'
+import { ClaimPlanner } from './claim-planner.js'
+import { isSuspect } from './delivery-record.js'
+import { LocalTakers, type Take } from './local-takers.js'
+import { claim, deliver, type FreeItem } from './queue-claim.js'
 import { QueueDelays } from './queue-delays.js'
 import type { QueueContext, QueueItem } from './queue-item.js'
 import { priorityOf, TAKER } from './queue-layout.js'
 import { after, followQueue, type QueueView } from './queue-view.js'
+import type { RunningItems } from './running-items.js'
 
-/** How much `#choice` grows after a collision. It shrinks by 1 after a success, so one attempt in five fails. */
-const CHOICE_GROWS = 4
 /** How long the first waiter has to take a free item, or to end a delay. */
 const TAKE_WITHIN_MS = 1000
 
-/** A taker that has just come, the first of this process that waits, or that one with its znode in `takers/`. */
-type TakerState = 'new' | 'first' | OwnContender
+/** The first taker of this process, or that one with its znode in `takers/`. */
+type TakerState = 'first' | OwnContender
 
 export class QueueTaker<T> {
   readonly #context: QueueContext
   readonly #internals: ClientInternals
   readonly #views: Observable<QueueView>
   readonly #delays: QueueDelays
-  readonly #waiting = new ConcurrencyLimit(1)
-  /** The items that this process is claiming. */
-  readonly #trying = new Set<string>()
-  /** Emits when a claim has failed, which may leave no trace in the tree. */
-  readonly #failures = new Subject<undefined>()
+  readonly #planner: ClaimPlanner
+  readonly #local = new LocalTakers()
+  /** The suspects that are left to other processes, while this client runs another one. */
+  readonly #skipped = new Set<string>()
   /** Settles when the last waiter of this process has left `takers/`. No item must be left for that one. */
   #leaving: Promise<void> | undefined
-  /** The number of items to choose among. */
-  #choice = 1
   /** The first waiter, and when its time to take a free item is up. */
   #expected: { readonly waiter: string | undefined; readonly by: number } | undefined
 
@@ -49,35 +47,45 @@ export class QueueTaker<T> {
     this.#internals = internalsOf(context.zk)
     this.#views = followQueue(context)
     this.#delays = new QueueDelays(context)
+    this.#planner = new ClaimPlanner(context)
   }
 
   /** Rejects with the reason of `signal`, and when the client has ended. */
-  async take(signal: AbortSignal): Promise<QueueItem<T>> {
-    for (;;) {
-      try {
-        const free = await this.#takeFree('new', signal)
-        if (free !== undefined) return free
-        beforeWaiting(signal)
-        const item = await this.#waiting.run(signal, () => this.#waitAndTake(signal))
-        if (item !== undefined) return item
-      } catch (error) {
-        if (!hasCode(error, 'SESSION_EXPIRED')) throw error
-        await this.#internals.nextSession({ signal })
+  async take(signal: AbortSignal, running: RunningItems | undefined): Promise<QueueItem<T>> {
+    const take: Take = { signal, running, claim: undefined, wake: undefined }
+    this.#local.add(take)
+    try {
+      for (;;) {
+        await this.#local.turn(take)
+        try {
+          const item = await (take.claim === undefined ? this.#waitAndTake(take) : this.#deliver(take))
+          if (item !== undefined) return item
+        } catch (error) {
+          if (!hasCode(error, 'SESSION_EXPIRED')) throw error
+          await this.#internals.nextSession({ signal })
+        }
       }
+    } finally {
+      this.#local.delete(take)
+      // A claim may have come while the call was failing.
+      if (take.claim !== undefined) void deliver(this.#context, take.claim, AbortSignal.abort()).catch(() => undefined)
     }
   }
 
   /** Resolves with undefined if the session ends. */
-  async #waitAndTake(signal: AbortSignal): Promise<QueueItem<T> | undefined> {
+  async #waitAndTake(take: Take): Promise<QueueItem<T> | undefined> {
     const { zk, layout, folders, name } = this.#context
-    const free = await this.#takeFree('first', signal)
+    const { signal } = take
+    signal.throwIfAborted()
+    const free = await this.#takeFree('first', take)
     if (free !== undefined) return free
+    beforeWaiting(signal)
     const waiter = await createContender(zk, layout.takers, TAKER, name, signal, await folders.acl(signal))
     try {
       while (this.#internals.session === waiter.session) {
-        const item = await this.#takeFree(waiter, signal)
+        const item = await this.#takeFree(waiter, take)
         if (item !== undefined) return item
-        await this.#change(waiter, signal)
+        await this.#local.whileIdle(() => this.#change(waiter, take))
       }
       return undefined
     } finally {
@@ -86,7 +94,7 @@ export class QueueTaker<T> {
   }
 
   /** Resolves when there may be an item to take or a delay to end, and when the session ends. */
-  async #change(waiter: OwnContender, signal: AbortSignal): Promise<void> {
+  async #change(waiter: OwnContender, { signal, running }: Take): Promise<void> {
     const { clock } = this.#internals
     const before = await this.#view(signal)
     const [delay] = before.delayed
@@ -103,44 +111,115 @@ export class QueueTaker<T> {
       view === undefined ||
       view.delayed[0] !== delay ||
       this.#turnAt(view, waiter) !== turnAt ||
-      this.#candidates(view, waiter, 1).length > 0
-    await stateWhere(merge(this.#views, this.#failures, due), changed, signal, waiter.session)
+      this.#candidates(view, waiter, 1).length > 0 ||
+      mayRunSkipped()
+    const mayRunSkipped = (): boolean => this.#skipped.size > 0 && !running?.hasSuspect
+    const suspectEnds = running?.ends.pipe(filter(mayRunSkipped)) ?? NEVER
+    await stateWhere(merge(this.#views, suspectEnds, due), changed, signal, waiter.session)
   }
 
-  /** Takes the first free item. Resolves with undefined if there is none for this taker. */
-  async #takeFree(taker: TakerState, signal: AbortSignal): Promise<QueueItem<T> | undefined> {
+  /** Claims free items for the takers of this process. Resolves with that of `take`, or undefined if there is none. */
+  async #takeFree(taker: TakerState, take: Take): Promise<QueueItem<T> | undefined> {
+    const { signal, running } = take
+    const { folders } = this.#context
     if (this.#leaving !== undefined) await unlessAborted(signal, this.#leaving)
-    const retry = new Retry(this.#internals, signal)
-    for (let former: string | undefined; ; ) {
+    for (const retry = new Retry(this.#internals, signal); ; ) {
+      // Slots that become free together share the claim.
+      await afterMicrotasks()
+      if (running !== undefined && running.waitMs(false) > 0) await this.#holdBack(running, undefined, signal)
+      if (!running?.hasSuspect) this.#skipped.clear()
       const view = await this.#view(signal)
       if ((await this.#nextDelayInMs(view, taker, signal)) <= 0) await this.#delays.endDue(signal)
-      const candidates = this.#candidates(view, taker, this.#choice)
-      if (candidates.length === 0) return undefined
-      // Squaring favours the first items, so that none waits long.
-      const id = candidates[Math.floor(jitter(1, this.#internals.random) ** 2 * candidates.length)]!
-      const item = await this.#claim(view, id, signal)
-      if (item !== undefined) return item
-      // The view is behind the tree.
-      if (id === former) await retry.after(new ZooKeeperError('NODE_EXISTS', `${id} seems free, but cannot be taken`))
-      former = id
+      if (this.#candidates(view, taker, 1).length === 0) return undefined
+      const acl = await folders.acl(signal)
+      const { ids, free } = await this.#readBatch(view, taker, signal)
+      signal.throwIfAborted()
+      let failure: unknown
+      if (free.length === 0) this.#planner.collided()
+      else {
+        const items = running === undefined ? free : this.#mayBegin(free, running)
+        if (items.length === 0) {
+          if (!running!.hasSuspect) await this.#holdBack(running!, free[0]!.id, signal)
+          continue
+        }
+        const takes = this.#local.unserved(items.length)
+        const claims = claim(this.#context, items.slice(0, takes.length), acl, running, signal)
+        for (const [index, each] of takes.entries()) {
+          each.claim = claims[index]
+          each.wake?.()
+        }
+        const item = await this.#deliver(take)
+        failure = (await claims[0]!.written).error
+        this.#planner.answered(claims.length, failure)
+        if (item !== undefined) return item
+      }
+      if (ids.length === 0 || !ids.every(id => view.isFree(id))) continue
+      // No other taker was faster: the view is behind the tree, a folder is gone, or the ensemble has a fault.
+      if (hasCode(failure, 'NO_NODE')) await folders.restore(signal)
+      await retry.after(failure ?? new ZooKeeperError('NODE_EXISTS', `${ids[0]} seems free, but cannot be taken`))
     }
   }
 
-  async #claim(view: QueueView, id: string, signal: AbortSignal): Promise<QueueItem<T> | undefined> {
-    let item: QueueItem<T> | undefined
-    this.#trying.add(id)
+  async #deliver(take: Take): Promise<QueueItem<T> | undefined> {
     try {
-      const claimed = await claim<T>(this.#context, id, () => view.isFree(id), signal)
-      this.#choice = Math.max(1, this.#choice + (claimed === 'collision' ? CHOICE_GROWS : -1))
-      if (claimed !== 'collision') item = claimed
-    } catch (error) {
-      if (!hasCode(error, 'NO_NODE')) throw error
-      if (view.isFree(id)) await this.#context.folders.restore(signal)
+      return await deliver<T>(this.#context, take.claim!, take.signal)
     } finally {
-      this.#trying.delete(id)
-      if (item === undefined) this.#failures.next(undefined)
+      take.claim = undefined
     }
-    return item
+  }
+
+  /** Chooses items, and resolves with their ids and with those that are still free after their read. */
+  async #readBatch(
+    view: QueueView,
+    taker: TakerState,
+    signal: AbortSignal,
+  ): Promise<{ ids: string[]; free: FreeItem[] }> {
+    const size = (): number => {
+      const share = Math.ceil(view.free.length / Math.max(1, view.waiting + Number(taker === 'first')))
+      return this.#local.unserved(Math.min(share, this.#planner.sizeMax)).length
+    }
+    const choose = (count: number) => this.#planner.choose(count, most => this.#candidates(view, taker, count, most))
+    const first = size()
+    let ids = choose(first)
+    let items = await this.#planner.read(ids, signal)
+    // The events of one transaction come one by one, so a waiter wakes before it knows all new items.
+    if (first === 1 && size() > 1) {
+      ids = choose(size())
+      items = await this.#planner.read(ids, signal)
+    }
+    return { ids, free: items.filter(({ id }) => view.isFree(id)) }
+  }
+
+  /** The items that a worker may claim now: one suspect, or those before the first suspect. */
+  #mayBegin(items: readonly FreeItem[], running: RunningItems): readonly FreeItem[] {
+    if (running.waitMs(false) > 0) return []
+    const suspects = items.filter(({ earlier }) => isSuspect(earlier, this.#context))
+    if (suspects.length === 0) return items
+    if (running.hasSuspect) {
+      for (const { id } of suspects) this.#skipped.add(id)
+      return items.filter(({ id }) => !this.#skipped.has(id))
+    }
+    if (suspects[0] !== items[0]) return items.slice(0, items.indexOf(suspects[0]!))
+    return running.waitMs(true) > 0 ? [] : items.slice(0, 1)
+  }
+
+  /** Waits until this suspect may begin or is taken. Without one, waits until other items may begin. */
+  async #holdBack(running: RunningItems, suspect: string | undefined, signal: AbortSignal): Promise<void> {
+    const { clock, session } = this.#internals
+    const isTaken = (view: QueueView): boolean => suspect !== undefined && !view.isFree(suspect)
+    const waitMs = (): number => running.waitMs(suspect !== undefined)
+    const ends = running.ends.pipe(filter(() => waitMs() <= 0))
+    running.heldBackUntil = Number.POSITIVE_INFINITY
+    try {
+      await stateWhere(
+        merge(this.#views.pipe(filter(isTaken)), ends, after(clock, waitMs())),
+        () => true,
+        signal,
+        session,
+      )
+    } finally {
+      running.heldBackUntil = clock.now()
+    }
   }
 
   async #view(signal: AbortSignal): Promise<QueueView> {
@@ -164,15 +243,15 @@ export class QueueTaker<T> {
     return this.#expected?.by ?? Number.POSITIVE_INFINITY
   }
 
-  /** The first free items that this taker may take, all of one priority. */
-  #candidates(view: QueueView, taker: TakerState, most: number): string[] {
-    const inTree = this.#turnAt(view, taker) > this.#internals.clock.now() ? view.waiting : 0
-    let left = Math.max(inTree, taker === 'new' ? this.#waiting.calls : 0)
+  /** The first `most` free items that this taker may take. Beyond `size`, all have the priority of the first. */
+  #candidates(view: QueueView, taker: TakerState, size: number, most = size): string[] {
+    let left = this.#turnAt(view, taker) > this.#internals.clock.now() ? view.waiting : 0
     const candidates: string[] = []
     if (view.free.length <= left) return candidates
     for (const id of view.free) {
-      if (this.#trying.has(id) || left-- > 0) continue
-      if (candidates.length >= most || priorityOf(id) !== priorityOf(candidates[0] ?? id)) break
+      if (left-- > 0 || this.#skipped.has(id)) continue
+      if (candidates.length >= most) break
+      if (candidates.length >= size && priorityOf(id) !== priorityOf(candidates[0]!)) break
       candidates.push(id)
     }
     return candidates

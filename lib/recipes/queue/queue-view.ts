@@ -2,6 +2,7 @@
  * The names in a queue's folders, kept up to date by events, so that finding the next item needs no listing.
  * - The folders are listed once, and again after a gap in the events.
  * - All takers of one `Queue` share a view. It is kept for KEPT_MS after the last taker.
+ * - A view deletes the records in `returned/` whose item is gone, as after a taker of kazoo or of release 0.5.
  */
 
 import { defer, Observable, ReplaySubject, share } from 'rxjs'
@@ -10,11 +11,12 @@ import type { ZnodeEvent } from '../../client/streams/streams.js'
 import { hasCode } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { InUse } from '../lease/in-use.js'
-import { answered, Retry } from '../lease/scope.js'
+import { answered, Retry, sleep } from '../lease/scope.js'
 import type { QueueContext } from './queue-item.js'
 import { compareEntries, compareTakers, compareText, type QueueLayout } from './queue-layout.js'
 
 const KEPT_MS = 10_000
+const SWEEP_AFTER_MS = 100
 
 /** A set of names, in an order. */
 class SortedNames {
@@ -60,15 +62,23 @@ class SortedNames {
 export class QueueView {
   readonly #entries: Set<string>
   readonly #taken: Set<string>
+  readonly #returned: Set<string>
+  /** The records whose item is gone, until they are being deleted. */
+  readonly orphans: Set<string>
   readonly #delayed: SortedNames
   readonly #takers: SortedNames
   /** The entries that are not taken. */
   readonly #free: SortedNames
   readonly #folders: ReadonlyMap<string, Set<string> | SortedNames>
 
-  constructor(layout: QueueLayout, [entries = [], taken = [], delayed = [], takers = []]: readonly string[][]) {
+  constructor(
+    layout: QueueLayout,
+    [returned = [], entries = [], taken = [], delayed = [], takers = []]: readonly string[][],
+  ) {
     this.#entries = new Set(entries)
     this.#taken = new Set(taken)
+    this.#returned = new Set(returned)
+    this.orphans = new Set(returned.filter(name => !this.#entries.has(name)))
     this.#delayed = new SortedNames(delayed, compareText)
     this.#takers = new SortedNames(takers, compareTakers)
     this.#free = new SortedNames(
@@ -78,6 +88,7 @@ export class QueueView {
     this.#folders = new Map<string, Set<string> | SortedNames>([
       [layout.entries, this.#entries],
       [layout.taken, this.#taken],
+      [layout.returned, this.#returned],
       [layout.delayed, this.#delayed],
       [layout.takers, this.#takers],
     ])
@@ -106,15 +117,19 @@ export class QueueView {
     return this.#takers.sorted[0]
   }
 
-  apply({ type, path }: ZnodeEvent): void {
+  /** Returns false for an event that cannot change the view. */
+  apply({ type, path }: ZnodeEvent): boolean {
     const slash = path.lastIndexOf('/')
     const names = this.#folders.get(path.slice(0, slash))
-    if (names === undefined || type === 'dataChanged') return
+    if (names === undefined || type === 'dataChanged') return false
     const name = path.slice(slash + 1)
     if (type === 'created') names.add(name)
     else names.delete(name)
     if (this.#entries.has(name) && !this.#taken.has(name)) this.#free.add(name)
     else this.#free.delete(name)
+    if (this.#returned.has(name) && !this.#entries.has(name)) this.orphans.add(name)
+    else this.orphans.delete(name)
+    return true
   }
 }
 
@@ -129,6 +144,15 @@ export function followQueue(context: QueueContext): Observable<QueueView> {
     let view: QueueView | undefined
     /** Events since the current listing began. The listing may include them; applying them twice is harmless. */
     let recent: ZnodeEvent[] = []
+    let isSweeping = false
+    const publish = (changed: QueueView): void => {
+      subscriber.next(changed)
+      if (isSweeping || changed.orphans.size === 0) return
+      isSweeping = true
+      void deleteOrphans(context, changed.orphans, over.signal).then(() => {
+        isSweeping = false
+      })
+    }
     const list = async (): Promise<void> => {
       const events: ZnodeEvent[] = []
       recent = events
@@ -137,7 +161,7 @@ export function followQueue(context: QueueContext): Observable<QueueView> {
       if (recent !== events || subscriber.closed) return
       view = new QueueView(layout, lists)
       for (const event of events) view.apply(event)
-      subscriber.next(view)
+      publish(view)
     }
     const start = (): void => {
       list().catch(error => subscriber.error(error))
@@ -146,10 +170,7 @@ export function followQueue(context: QueueContext): Observable<QueueView> {
       next: event => {
         if (event.type === 'gap') start()
         else if (view === undefined) recent.push(event)
-        else {
-          view.apply(event)
-          subscriber.next(view)
-        }
+        else if (view.apply(event)) publish(view)
       },
       error: error => subscriber.error(error),
       complete: () => subscriber.complete(),
@@ -166,6 +187,16 @@ export function followQueue(context: QueueContext): Observable<QueueView> {
   return defer(() => followed.get(zk, name) ?? own)
 }
 
+/** If a deletion fails, the next listing finds the record again. */
+async function deleteOrphans({ zk, layout }: QueueContext, orphans: Set<string>, signal: AbortSignal): Promise<void> {
+  // A taker of this release deletes the record itself, and that event comes just after the item's.
+  await sleep(internalsOf(zk), SWEEP_AFTER_MS, signal)
+  for (const id of orphans) {
+    orphans.delete(id)
+    await zk.delete(layout.record(id), { ifExists: true, signal }).catch(() => undefined)
+  }
+}
+
 const followed = new InUse<Observable<QueueView>>()
 
 /** Emits once. */
@@ -179,7 +210,12 @@ async function readLists({ zk, layout, folders }: QueueContext, signal: AbortSig
   const list = (path: string) => answered(internals, signal, () => zk.getChildren(path, { signal }))
   for (const retry = new Retry(internals, signal); ; ) {
     try {
-      return await Promise.all([layout.entries, layout.taken, layout.delayed, layout.takers].map(list))
+      // The first record creates its folder.
+      const returned = list(layout.returned).catch(error => {
+        if (!hasCode(error, 'NO_NODE') && !hasCode(error, 'NO_AUTH')) throw error
+        return []
+      })
+      return await Promise.all([returned, ...[layout.entries, layout.taken, layout.delayed, layout.takers].map(list)])
     } catch (error) {
       if (!hasCode(error, 'NO_NODE')) throw error
       await retry.after(error)

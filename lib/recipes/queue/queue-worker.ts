@@ -2,18 +2,23 @@
  * `Queue.work`: takes items in a loop, and ends each by the result of its handler.
  * - An item is never done by a handler that the caller's signal may have cut short.
  * - A handler that does not use the lease's signal finishes its item, also after the caller's signal has aborted.
+ * - A graceful stop is no failure of the items in progress. A stop after an uncaught exception counts as a crash.
  */
 
-import { Callback, isInterruption, WORK_SLOW_MS } from '../../client/session/callback.js'
-import { internalsOf } from '../../client/session/client-internals.js'
+import { Callback, type CallbackSite, isInterruption, WORK_SLOW_MS } from '../../client/session/callback.js'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { hasCode } from '../../model/errors.js'
+import { TIMER_MS_MAX } from '../../model/timing.js'
 import { isWhole } from '../../platform/option-checks.js'
-import { onAbort } from '../../platform/waits.js'
+import { onAbort, waitFor } from '../../platform/waits.js'
 import type { Lease } from '../lease/lease.js'
+import { PerPath } from '../lease/per-path.js'
 import { checkNames } from '../lease/recipe-options.js'
+import { withRunTimeout } from '../lease/run-timeout.js'
 import { checkWait, type WaitOptions } from '../lease/scope.js'
-import { type QueueContext, type QueueItem, retryDelay } from './queue-item.js'
+import type { QueueContext, QueueItem } from './queue-item.js'
+import { RunningItems } from './running-items.js'
 
 /** Options of `Queue.work`. */
 export interface WorkOptions {
@@ -26,75 +31,157 @@ export interface WorkOptions {
   readonly timeout?: number | undefined
   /** How many items are processed at once, from 1 to 1000. @default 1 */
   readonly concurrency?: number | undefined
+  /**
+   * The longest time of one call of the handler, in ms from 1. `lease.signal` then aborts, and the delivery fails with
+   * OPERATION_TIMEOUT. The next item does not wait for a handler that ignores the signal. @default no limit
+   */
+  readonly runTimeoutMs?: number | undefined
+}
+
+/** With this key in its options, `take` serves a worker. A subclass of `Queue` may override that method. */
+export const RUNNING = Symbol('the running items of a worker')
+
+export interface TakeOptions extends WaitOptions {
+  readonly [RUNNING]?: RunningItems
+}
+
+interface Worker<T> {
+  readonly internals: ClientInternals
+  readonly site: CallbackSite
+  readonly handler: Callback<[QueueItem<T>], unknown>
+  readonly signal: AbortSignal | undefined
+  readonly runTimeoutMs: number | undefined
+  /** For each item in progress, the function that tells it of a stop. */
+  readonly stops: Set<() => Promise<void>>
 }
 
 type Handle<T> = (item: QueueItem<T>) => unknown
 
 const CONCURRENCY_MAX = 1000
+/** How long a stopping instance waits for the records of its items. It may have no quorum. */
+const RECORD_STOP_MS = 1000
+
+const runningItems = new PerPath<RunningItems>()
 
 /** Resolves when `signal` has aborted and no item is in progress. Rejects when the client has ended. */
 export async function workOn<T>(
   { zk, layout }: QueueContext,
-  take: (options: WaitOptions) => Promise<QueueItem<T>>,
+  take: (options: TakeOptions) => Promise<QueueItem<T>>,
   handle: Handle<T>,
   options: WorkOptions,
 ): Promise<void> {
-  checkNames('work', options, ['signal', 'timeout', 'concurrency'])
-  const { signal, timeout, concurrency = 1 } = options
+  checkNames('work', options, ['signal', 'timeout', 'concurrency', 'runTimeoutMs'])
+  const { signal, timeout, concurrency = 1, runTimeoutMs } = options
   checkWait('work', signal, timeout)
   if (typeof handle !== 'function') throw badArguments('work: handle must be a function')
   if (!isWhole(concurrency, 1, CONCURRENCY_MAX))
     throw badArguments(`work: concurrency must be a whole number from 1 to ${CONCURRENCY_MAX}`)
-  const site = { what: 'the handler of a queue', path: layout.root, slowMs: WORK_SLOW_MS }
-  const handler = new Callback(internalsOf(zk), site, handle)
+  if (runTimeoutMs !== undefined && !isWhole(runTimeoutMs, 1, TIMER_MS_MAX))
+    throw badArguments(`work: runTimeoutMs must be a whole number from 1 to ${TIMER_MS_MAX}`)
+  const internals = internalsOf(zk)
+  const site = { what: 'the handler of a queue', path: layout.root, slowMs: WORK_SLOW_MS + (runTimeoutMs ?? 0) }
+  const handler = new Callback(internals, site, handle)
+  const worker: Worker<T> = { internals, site, handler, signal, runTimeoutMs, stops: new Set() }
   const stop = new AbortController()
   const unlisten = signal && onAbort(signal, () => stop.abort())
+  const unwatch = watchStops(worker)
   if (signal?.aborted === true) stop.abort()
   let timedOut: unknown
-  const work = async (): Promise<void> => {
+  const work = async (running: RunningItems): Promise<void> => {
+    const wait = { signal: stop.signal, timeout, [RUNNING]: running }
     while (!stop.signal.aborted) {
+      const began = internals.clock.now()
       try {
-        await workOnOne(await take({ signal: stop.signal, timeout }), handler, signal)
+        await workOnOne(await take(wait), worker)
       } catch (error) {
         if (stop.signal.aborted && hasCode(error, 'ABORTED')) return
         // An item whose lease is lost is delivered again.
         if (hasCode(error, 'LEASE_LOST')) continue
         if (!hasCode(error, 'OPERATION_TIMEOUT')) throw error
+        // The slot has waited because of a suspect, so the queue may have items.
+        if (running.heldBackUntil > began) continue
         timedOut ??= error
         stop.abort()
       }
     }
   }
   try {
-    await Promise.all(Array.from({ length: concurrency }, work))
+    await runningItems.use(
+      { zk, owner: internals, path: layout.root },
+      () => new RunningItems(internals),
+      running => Promise.all(Array.from({ length: concurrency }, () => work(running))),
+    )
   } finally {
     stop.abort()
     unlisten?.()
+    unwatch()
   }
   if (timedOut !== undefined) throw timedOut
 }
 
-async function workOnOne<T>(
-  item: QueueItem<T>,
-  handler: Callback<[QueueItem<T>], unknown>,
-  signal: AbortSignal | undefined,
-): Promise<void> {
-  const { lease, deliveries } = item
+let workers = 0
+let uncaughtExceptions = 0
+
+function countException(): void {
+  uncaughtExceptions += 1
+}
+
+/** Tells the items in progress when the signal aborts, or the instance of `start()` stops. Returns the clean-up. */
+function watchStops<T>({ internals: { clock, started }, signal, stops }: Worker<T>): () => void {
+  const noteStop = () => Promise.all([...stops].map(stop => stop()))
+  const briefly = () =>
+    waitFor<unknown>(
+      clock,
+      { ms: RECORD_STOP_MS },
+      () => undefined,
+      resolve => void noteStop().then(resolve),
+    )
+  const cleanUps = [
+    signal && onAbort(signal, noteStop),
+    started?.beforeStop(briefly, () => stops.size === 0),
+    // A worker without a signal takes further items until the client closes.
+    started?.beforeStop(briefly, () => true),
+  ]
+  // Many applications stop gracefully after an uncaught exception. An item that causes one must not come for ever.
+  if (workers++ === 0) process.on('uncaughtExceptionMonitor', countException)
+  return () => {
+    for (const cleanUp of cleanUps) cleanUp?.()
+    if (--workers === 0) process.off('uncaughtExceptionMonitor', countException)
+  }
+}
+
+async function workOnOne<T>(item: QueueItem<T>, worker: Worker<T>): Promise<void> {
+  const { internals, site, handler, signal, runTimeoutMs, stops } = worker
+  const { lease } = item
   const { signal: ended } = lease
   const hasReadSignal = noteReadsOfSignal(lease)
+  const exceptionsBefore = uncaughtExceptions
+  const noteStop = () => item.noteStop(uncaughtExceptions === exceptionsBefore)
+  stops.add(noteStop)
+  if (signal?.aborted) void noteStop()
   const unlisten = lease.abortWith(signal)
+  const fields = { item: item.id, deliveries: item.deliveries }
+  const call = async (): Promise<undefined> => {
+    try {
+      await handler.call(item)
+    } catch (error) {
+      if (!isInterruption(error, ended)) handler.failed(error, fields)
+      throw error
+    }
+  }
   let failure: { readonly reason: unknown } | undefined
   try {
-    await handler.call(item)
+    const reason = await withRunTimeout(internals, { runTimeoutMs, lease, site, fields }, call)
+    failure = reason && { reason }
   } catch (reason) {
     failure = { reason }
-    if (!isInterruption(reason, ended)) handler.failed(reason, { item: item.id, deliveries })
   }
   unlisten()
+  stops.delete(noteStop)
   // The handler may have ended the item itself.
   if (lease.whyEnded !== undefined) return
   if (signal?.aborted && hasReadSignal()) await lease.release()
-  else await (failure ? item.retry({ delay: retryDelay(deliveries), ...failure }) : item.done())
+  else await (failure ? item.retry({ delay: item.retryDelay, ...failure }) : item.done())
 }
 
 /** A handler that returns after an abort does not say whether it has finished. One without the signal must have. */

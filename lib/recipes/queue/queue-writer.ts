@@ -4,6 +4,7 @@
  *   So the puts of many processes need no lock, and wait for each other only at the limit.
  * - The transaction that creates the items deletes the reservation. So a retry finds out whether it took effect.
  * - A put with no other in flight needs one write. That checks that `puts/` is unchanged, and leaves a receipt there.
+ * - Puts that share a write (shared-puts.ts) count as one put here, which does not wait for room.
  */
 import { sameChildren } from '../../client/calls/recipe-calls.js'
 import { type MultiOp, op } from '../../client/calls/transaction.js'
@@ -28,17 +29,25 @@ const PUTS_AT_ONCE = 200
 /** How long a receipt waits for the next put to delete it. A write of its own delays the client's next reads. */
 const RECEIPT_KEPT_MS = 20
 
-interface Put<T> {
+export interface Put<T> {
   readonly values: readonly T[]
   readonly priority: number
   /** In ms. */
   readonly delay: number
+  readonly signal: AbortSignal
+  /** The encoded values. Each put of a shared write has them. */
+  data?: readonly (Uint8Array | undefined)[]
+  /** Whether a transaction with its items has been sent. */
+  isSent: boolean
 }
+
+type Puts<T> = readonly Put<T>[]
 
 /** The steps that create the items of a put, and the client whose codec fits them. */
 interface Items {
   readonly zk: AnyClient
-  readonly steps: readonly MultiOp<unknown>[]
+  /** Call it just before the write. It leaves out the puts that have given up. */
+  readonly toSend: () => readonly MultiOp<unknown>[]
 }
 
 /** The queue at one moment. */
@@ -53,6 +62,7 @@ interface Listing {
 export class QueueWriter<T> {
   readonly #context: QueueContext
   readonly #sizeMax: number
+  readonly #waitsForRoom: () => void
   readonly #inFlight: ConcurrencyLimit
   /** Concurrent puts share a listing, and send their items in the order of the calls. */
   readonly #counting = new ConcurrencyLimit(1)
@@ -61,7 +71,8 @@ export class QueueWriter<T> {
   #receipt: string | undefined
   #listing: Listing = { size: 0, ahead: new Map() }
 
-  constructor(context: QueueContext, sizeMax: number) {
+  constructor(context: QueueContext, sizeMax: number, waitsForRoom: () => void) {
+    this.#waitsForRoom = waitsForRoom
     this.#context = context
     this.#sizeMax = sizeMax
     this.#fastPath = new FastPath(internalsOf(context.zk))
@@ -69,15 +80,15 @@ export class QueueWriter<T> {
   }
 
   /** Rejects with QUEUE_FULL, with the error of the write, and with the reason of `signal`. */
-  put(put: Put<T>, signal: AbortSignal): Promise<void> {
+  put(puts: Puts<T>, signal: AbortSignal): Promise<void> {
     return this.#fastPath.run(
       signal,
-      () => this.#putUncontended(put, signal),
-      () => this.#putReserved(put, signal),
+      () => this.#putUncontended(puts, signal),
+      () => this.#putReserved(puts, signal),
     )
   }
 
-  async #putUncontended(put: Put<T>, signal: AbortSignal): Promise<Attempt<void>> {
+  async #putUncontended(puts: Puts<T>, signal: AbortSignal): Promise<Attempt<void>> {
     const { layout, folders } = this.#context
     const internals = internalsOf(this.#context.zk)
     const former = this.#receipt === undefined ? [] : [this.#receipt]
@@ -87,18 +98,18 @@ export class QueueWriter<T> {
     this.#receipt = undefined
     try {
       const acl = await folders.acl(signal)
-      const { zk, steps } = await this.#items(put, acl, signal)
+      const { zk, toSend } = await this.#items(puts, acl, signal)
       const { size, ahead, stat } = await this.#list(signal)
-      if (this.#fastPath.hasWaiters || ahead.size > 0 || size + put.values.length > this.#sizeMax) return 'busy'
+      if (this.#fastPath.hasWaiters || ahead.size > 0 || size + countOf(puts) > this.#sizeMax) return 'busy'
       // The check comes first, because the receipt changes `puts/`.
       const all = [
         sameChildren(layout.puts, stat),
         op.create(receipt, undefined, { ephemeral: true, acl }),
         ...former.map(path => op.delete(path)),
-        ...steps,
+        ...toSend(),
       ]
       isSent = true
-      if (!(await this.#writeWithReceipt({ zk, steps: all }, receipt, signal))) return 'conflict'
+      if (!(await this.#writeWithReceipt(zk, all, receipt, signal))) return 'conflict'
       leftOver = []
       void this.#keep(receipt)
       return { result: undefined }
@@ -113,7 +124,12 @@ export class QueueWriter<T> {
   }
 
   /** Resolves with whether the write took effect. Rejects only if that is unknown. */
-  async #writeWithReceipt({ zk, steps }: Items, receipt: string, signal: AbortSignal): Promise<boolean> {
+  async #writeWithReceipt(
+    zk: AnyClient,
+    steps: readonly MultiOp<unknown>[],
+    receipt: string,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const internals = internalsOf(zk)
     const { session } = internals
     try {
@@ -145,12 +161,12 @@ export class QueueWriter<T> {
     answered(internalsOf(zk), undefined, () => zk.delete(receipt, { ifExists: true })).catch(() => undefined)
   }
 
-  #putReserved(put: Put<T>, signal: AbortSignal): Promise<void> {
+  #putReserved(puts: Puts<T>, signal: AbortSignal): Promise<void> {
     const { zk, folders } = this.#context
     return this.#inFlight.run(signal, async () => {
       for (const retry = new Retry(internalsOf(zk), signal); ; ) {
         try {
-          return await this.#attempt(put, await folders.acl(signal), signal)
+          return await this.#attempt(puts, await folders.acl(signal), signal)
         } catch (error) {
           // The reservation or a folder is gone.
           if (!hasCode(error, 'NO_NODE') || (error as ZooKeeperError).outcome === 'unknown') throw error
@@ -161,16 +177,16 @@ export class QueueWriter<T> {
     })
   }
 
-  async #attempt(put: Put<T>, acl: Acl, signal: AbortSignal): Promise<void> {
+  async #attempt(puts: Puts<T>, acl: Acl, signal: AbortSignal): Promise<void> {
     const { zk, layout } = this.#context
-    const count = put.values.length
+    const count = countOf(puts)
     // A full queue refuses without a write.
     if (this.#listing.size + count > this.#sizeMax) this.#checkSize(await this.#list(signal), count)
-    const items = await this.#items(put, acl, signal)
+    const items = await this.#items(puts, acl, signal)
     const joining = { parents: [layout.puts], label: reservationLabel(count), data: '', acl, parentsExist: true }
     const reservation = (await createContenders(zk, joining, signal))[0]!
     try {
-      await this.#room(reservation.name, count, signal)
+      await this.#room(reservation.name, puts, signal)
       await this.#write(reservation, items, signal)
     } catch (error) {
       // If this fails, the reservation goes with the session.
@@ -181,8 +197,9 @@ export class QueueWriter<T> {
   }
 
   /** Resolves when the items fit beside those of all earlier reservations. */
-  async #room(name: string, count: number, signal: AbortSignal): Promise<void> {
+  async #room(name: string, puts: Puts<T>, signal: AbortSignal): Promise<void> {
     const { zk, layout } = this.#context
+    const count = countOf(puts)
     let former: Listing | undefined
     for (const retry = new Retry(internalsOf(zk), signal); ; ) {
       const listing = await this.#counting.run(signal, async () =>
@@ -192,9 +209,12 @@ export class QueueWriter<T> {
       if (ahead === undefined) throw this.#lost()
       this.#checkSize(listing, count)
       if (listing.size + ahead + count <= this.#sizeMax) return
+      const full = new ZooKeeperError('QUEUE_FULL', `${layout.root}: puts in flight have reserved all room`)
+      if (puts.length > 1) throw full
       // The earlier puts may still fail.
       beforeWaiting(signal)
-      await retry.after(new ZooKeeperError('QUEUE_FULL', `${layout.root}: puts in flight have reserved all room`))
+      this.#waitsForRoom()
+      await retry.after(full)
       former = listing
     }
   }
@@ -225,32 +245,41 @@ export class QueueWriter<T> {
     return this.#listing
   }
 
-  async #items({ values, priority, delay }: Put<T>, acl: Acl, signal: AbortSignal): Promise<Items> {
+  async #items(puts: Puts<T>, acl: Acl, signal: AbortSignal): Promise<Items> {
     const { zk, layout, time } = this.#context
-    if (delay === 0) {
-      const path = layout.entry(entryPrefix(priority))
-      return { zk, steps: values.map(value => op.create(path, value, { sequential: true, acl })) }
-    }
-    const now = await time.now(signal)
-    const id = uuid(internalsOf(zk).random).slice(0, 8)
+    const now = puts.some(({ delay }) => delay > 0) ? await time.now(signal) : undefined
+    const id = now && uuid(internalsOf(zk).random).slice(0, 8)
     // A transaction has one codec, and the length of a delay is no value of it. A client of 0.2 hides its codec.
-    const codec = codecOf<T>(zk)
-    const length = codec && lengthData(now, delay)
-    const steps = values.flatMap((value, index) => {
-      const name = delayedEntry(priority, now.latest + delay, `${id}-${String(index).padStart(3, '0')}`)
-      const path = layout.entry(name)
-      const data = codec === undefined ? value : (encodeValue(codec, value, path) ?? undefined)
-      return [...layout.park(name, now, delay, acl, length), op.create(path, data, { acl })]
+    const codec = now === undefined && puts[0]!.data === undefined ? undefined : codecOf<T>(zk)
+    let number = 0
+    const steps = puts.map(({ values, data, priority, delay }): MultiOp<unknown>[] => {
+      if (now === undefined || delay === 0) {
+        const path = layout.entry(entryPrefix(priority))
+        return (data ?? values).map(value => op.create(path, value, { sequential: true, acl }))
+      }
+      const length = codec && lengthData(now, delay)
+      return values.flatMap((value, index) => {
+        const name = delayedEntry(priority, now.latest + delay, `${id}-${String(number++).padStart(3, '0')}`)
+        const path = layout.entry(name)
+        const encoded = codec === undefined ? value : (data?.[index] ?? encodeValue(codec, value, path) ?? undefined)
+        return [...layout.park(name, now, delay, acl, length), op.create(path, encoded, { acl })]
+      })
     })
-    return { zk: codec === undefined ? zk : zk.withCodec(raw), steps }
+    const toSend = (): MultiOp<unknown>[] =>
+      puts.flatMap((put, index) => {
+        if (put.signal.aborted) return []
+        put.isSent = true
+        return steps[index]!
+      })
+    return { zk: codec === undefined ? zk : zk.withCodec(raw), toSend }
   }
 
-  #write({ path, session }: OwnContender, { zk, steps }: Items, signal: AbortSignal): Promise<void> {
+  #write({ path, session }: OwnContender, { zk, toSend }: Items, signal: AbortSignal): Promise<void> {
     const internals = internalsOf(zk)
     const write = inOneSession(internals, async () => {
       // In another session, a retry would mistake the missing reservation for a success.
       if (internals.session !== session) throw this.#lost()
-      await zk.multi([op.delete(path), ...steps], { signal })
+      await zk.multi([op.delete(path), ...toSend()], { signal })
     })
     return once(internals, signal, 'NO_NODE', write)
   }
@@ -258,4 +287,8 @@ export class QueueWriter<T> {
   #lost(): ZooKeeperError {
     return new ZooKeeperError('NO_NODE', `${this.#context.layout.puts}: the reservation of a put is gone`)
   }
+}
+
+function countOf(puts: Puts<unknown>): number {
+  return puts.reduce((sum, { values }) => sum + values.length, 0)
 }

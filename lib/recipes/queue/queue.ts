@@ -19,14 +19,18 @@ import { QueueFolders } from './queue-folders.js'
 import { checkDelay, type QueueContext, type QueueItem } from './queue-item.js'
 import { priorityOf, QueueLayout } from './queue-layout.js'
 import { QueueTaker } from './queue-taker.js'
-import { type WorkOptions, workOn } from './queue-worker.js'
-import { QueueWriter } from './queue-writer.js'
+import { RUNNING, type TakeOptions, type WorkOptions, workOn } from './queue-worker.js'
+import { SharedFinishes } from './shared-finishes.js'
+import { SharedPuts } from './shared-puts.js'
 
 export type { WorkOptions }
 
 /** Options of a `Queue`. */
 export interface QueueOptions extends RecipeOptions {
-  /** After this many deliveries without `done()`, an item becomes a dead letter. At least 1. @default 10 */
+  /**
+   * After this many deliveries without `done()`, an item becomes a dead letter. At least 1.
+   * @default 10, not counting the graceful stops of `work`, or crashes that another item may have caused
+   */
   readonly deliveriesMax?: number | undefined
   /**
    * The most items in the queue, dead letters included, from 1 to 40,000. ZooKeeper's own clients cannot list more.
@@ -62,6 +66,8 @@ const VALUES_MAX = 1000
 
 /** Objects of one client with equal options take in turn and by one view, so they do not collide. */
 const takers = new PerPath<QueueTaker<unknown>>()
+/** Their puts share writes too. */
+const writers = new PerPath<SharedPuts<unknown>>()
 
 /**
  * A work queue. An item belongs to one taker at a time, and is delivered again until it is done.
@@ -71,6 +77,8 @@ const takers = new PerPath<QueueTaker<unknown>>()
  *   reservations, and those of a dead process end with its session. Puts of kazoo reserve nothing.
  * - Delays follow the leader's wall clock, which each process with a waiting taker then reads by a write every 10 s. A
  *   delay that was written while that clock was ahead ends when one taker has known it for its whole length.
+ * - Concurrent puts share a transaction, as do the claims of a worker, and the items that it finishes together.
+ *   So different items may have the same `lease.fence`. The fences of one item grow.
  * - The `timeout` of `work` limits each wait for an item.
  *
  * @example
@@ -82,9 +90,11 @@ export class Queue<T> {
   /** The znode of the queue. */
   readonly path: string
   readonly #context: QueueContext
-  readonly #taker: QueueTaker<T>
+  /** A suspect holds back only workers, so they do not wait in one line with the application's calls of `take`. */
+  readonly #takers: Partial<Record<'take' | 'work', QueueTaker<T>>> = {}
   readonly #takerKey: string
-  readonly #writer: QueueWriter<T>
+  readonly #writer: SharedPuts<unknown>
+  readonly #writerKey: string
 
   /** @param path of the queue. It is created on demand, and never deleted. */
   constructor(zk: Client<T>, path: string, options: QueueOptions = {}) {
@@ -98,10 +108,13 @@ export class Queue<T> {
     const layout = new QueueLayout(path)
     const acl = aclOption('Queue', options)
     const folders = new QueueFolders(zk, layout, acl)
-    this.#context = { zk, layout, folders, time: new LeaderTime(zk, layout.delayed), name, deliveriesMax }
-    this.#taker = new QueueTaker(this.#context)
-    this.#takerKey = JSON.stringify([path, name, deliveriesMax, acl])
-    this.#writer = new QueueWriter(this.#context, sizeMax)
+    const time = new LeaderTime(zk, layout.delayed)
+    const finishes = new SharedFinishes(zk, path)
+    const countsAll = options.deliveriesMax !== undefined
+    this.#context = { zk, layout, folders, time, finishes, name, deliveriesMax, countsAll }
+    this.#takerKey = JSON.stringify([path, name, options.deliveriesMax, acl])
+    this.#writer = new SharedPuts(this.#context, sizeMax)
+    this.#writerKey = JSON.stringify([path, sizeMax, acl])
   }
 
   /**
@@ -128,7 +141,14 @@ export class Queue<T> {
       throw badArguments(`put: priority must be a whole number from 0 to ${PRIORITY_MAX}`)
     checkDelay('put', delay)
     if (values.length === 0) return
-    await this.#withLimits('putting into', limits, signal => this.#writer.put({ values, priority, delay }, signal))
+    const { zk } = this.#context
+    await this.#withLimits('putting into', limits, signal =>
+      writers.use(
+        { zk, owner: zk, path: this.#writerKey },
+        () => this.#writer,
+        writer => writer.put(values, priority, delay, signal),
+      ),
+    )
   }
 
   /**
@@ -141,18 +161,22 @@ export class Queue<T> {
    */
   take(options: WaitOptions = {}): Promise<QueueItem<T>> {
     const { zk } = this.#context
-    return this.#withLimits('taking from', options, signal =>
-      takers.use(
-        { zk, owner: zk, path: this.#takerKey },
-        () => this.#taker,
-        taker => taker.take(signal) as Promise<QueueItem<T>>,
-      ),
-    )
+    return this.#withLimits('taking from', options, signal => {
+      const running = (options as TakeOptions)[RUNNING]
+      const caller = running === undefined ? 'take' : 'work'
+      this.#takers[caller] ??= new QueueTaker(this.#context)
+      return takers.use(
+        { zk, owner: zk, path: caller + this.#takerKey },
+        () => this.#takers[caller]!,
+        taker => taker.take(signal, running) as Promise<QueueItem<T>>,
+      )
+    })
   }
 
   /**
    * Takes items in a loop. An item is done when `handle` resolves. If `handle` rejects, the item is redelivered after a
-   * back-off that doubles from 1 s up to a minute, and finally becomes a dead letter.
+   * back-off that doubles from 1 s up to a minute, and finally becomes a dead letter. An item whose worker has
+   * crashed twice in a row runs alone, so that it takes no other item along.
    *
    * `signal` stops the taking, and aborts `lease.signal` of the items in progress. If `handle` has read `lease.signal`,
    * it may stop early: its item is delivered again at once, unless it has called `done()`. Other handlers finish as

@@ -1,9 +1,9 @@
 /** One call of a schedule's job: its limit of time, and what the log says about it. */
-import { Callback, callbackLog, isInterruption } from '../../client/session/callback.js'
+import { Callback, isInterruption } from '../../client/session/callback.js'
 import { internalsOf } from '../../client/session/client-internals.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import { waitFor } from '../../platform/waits.js'
+import type { ZooKeeperError } from '../../model/errors.js'
 import type { Lease } from '../lease/lease.js'
+import { withRunTimeout } from '../lease/run-timeout.js'
 import type { AnyClient } from '../lease/znodes.js'
 import type { CronTimes } from './cron-times.js'
 
@@ -52,17 +52,5 @@ export function callJob(
       throw error
     }
   }
-  if (runTimeoutMs === undefined) return call()
-  const atLimit = (): ZooKeeperError => {
-    const why = `the run did not end within ${runTimeoutMs} ms (runTimeoutMs)`
-    const error = new ZooKeeperError('OPERATION_TIMEOUT', why, { path })
-    callbackLog(internals).failed(site, error, fields)
-    lease.abortWith(AbortSignal.abort(error))
-    return error
-  }
-  return waitFor<ZooKeeperError | undefined>(internals.clock, { ms: runTimeoutMs }, atLimit, (resolve, reject) => {
-    call().then(resolve, reject)
-    // The timer must not outlive the client.
-    return internals.session?.onEnd(error => error.code === 'CLOSED' && reject(error))
-  })
+  return withRunTimeout(internals, { runTimeoutMs, lease, site, fields }, call)
 }

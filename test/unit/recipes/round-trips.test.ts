@@ -58,7 +58,7 @@ describe('the round trips of a recipe', () => {
     ['a permit', 2, 2, 5, () => new Semaphore(zk, '/permits', { permits: 10 }).run(nothing)],
     ['a permit of a new semaphore', 2, 2, 7, () => new Semaphore(zk, newName(), { permits: 10 }).run(nothing)],
     ['a put', 1, 1, 2, () => queue.put(1)],
-    ['a take with its done', 2, 2, 5, async () => (await queue.take()).done()],
+    ['a take with its done', 2, 2, 4, async () => (await queue.take()).done()],
     ['an addition', 1, 2, 2, () => counter.add()],
     ['a message', 1, 2, 2, () => topic.publish(1)],
   ]

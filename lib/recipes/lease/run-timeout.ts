@@ -1,0 +1,35 @@
+/** The option `runTimeoutMs` of schedules and of the workers of queues. */
+import { type CallbackSite, callbackLog } from '../../client/session/callback.js'
+import type { ClientInternals } from '../../client/session/client-internals.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import type { LogFields } from '../../platform/logger.js'
+import { waitFor } from '../../platform/waits.js'
+import type { Lease } from './lease.js'
+
+interface Run {
+  readonly runTimeoutMs: number | undefined
+  readonly lease: Lease
+  readonly site: CallbackSite
+  readonly fields: LogFields
+}
+
+/** Rejects as `call` does. After `runTimeoutMs` it aborts the lease's signal, and resolves with OPERATION_TIMEOUT. */
+export function withRunTimeout(
+  internals: ClientInternals,
+  { runTimeoutMs, lease, site, fields }: Run,
+  call: () => Promise<undefined>,
+): Promise<ZooKeeperError | undefined> {
+  if (runTimeoutMs === undefined) return call()
+  const atLimit = (): ZooKeeperError => {
+    const why = `the run did not end within ${runTimeoutMs} ms (runTimeoutMs)`
+    const error = new ZooKeeperError('OPERATION_TIMEOUT', why, { path: site.path })
+    callbackLog(internals).failed(site, error, fields)
+    lease.abortWith(AbortSignal.abort(error))
+    return error
+  }
+  return waitFor<ZooKeeperError | undefined>(internals.clock, { ms: runTimeoutMs }, atLimit, (resolve, reject) => {
+    call().then(resolve, reject)
+    // The timer must not outlive the client.
+    return internals.session?.onEnd(error => error.code === 'CLOSED' && reject(error))
+  })
+}

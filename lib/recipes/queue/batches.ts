@@ -1,0 +1,79 @@
+/**
+ * Group commit for the writes of a queue.
+ * - A call waits for no timer, only for the end of the current microtasks, and for the round that is in flight.
+ * - A transaction that calls share is bounded in bytes, far below the limit of a request at Apache ZooKeeper.
+ */
+import { chrootOf, internalsOf } from '../../client/session/client-internals.js'
+import type { Acl } from '../../model/tree/acl.js'
+import { nextTick, queueMicrotask } from '../../platform/timers.js'
+import type { AnyClient } from '../lease/znodes.js'
+
+const BATCH_BYTES_MAX = 64 * 1024
+/** The header of a step, and its path below the queue. */
+const STEP_BYTES = 100
+const ACL_ENTRY_BYTES = 12
+
+/** The most bytes of a shared transaction. The half leaves room for errors of the estimate. */
+export function batchBytesMax(zk: AnyClient): number {
+  return Math.min(BATCH_BYTES_MAX, (internalsOf(zk).dataBytesMax ?? Number.POSITIVE_INFINITY) / 2)
+}
+
+/** Estimates the bytes of one step in the queue at `root`, without its data. */
+export function stepBytes(zk: AnyClient, root: string, acl: Acl = []): number {
+  const aclBytes = acl.reduce((sum, { scheme, id }) => sum + ACL_ENTRY_BYTES + scheme.length + id.length, 0)
+  return STEP_BYTES + Buffer.byteLength((chrootOf(zk) ?? '') + root) + aclBytes
+}
+
+/** Splits calls into batches, in their order. A call above the limit is a batch of its own. */
+export function inBatches<Call>(calls: readonly Call[], bytesMax: number, bytesOf: (call: Call) => number): Call[][] {
+  const batches: Call[][] = []
+  let room = -1
+  for (const call of calls) {
+    const bytes = bytesOf(call)
+    if (bytes > room) {
+      batches.push([])
+      room = bytesMax
+    }
+    batches.at(-1)!.push(call)
+    room -= bytes
+  }
+  return batches
+}
+
+/** Resolves when the pending microtasks have run, and before any I/O or timer. */
+export function afterMicrotasks(): Promise<void> {
+  return new Promise(resolve => queueMicrotask(() => nextTick(resolve)))
+}
+
+/** Runs one round at a time, with all calls that have come since the last one began. */
+export class GroupCommit<Call> {
+  readonly #round: (calls: Call[]) => Promise<unknown>
+  readonly #waiting = new Set<Call>()
+  #isRunning = false
+
+  /** @param round must not reject */
+  constructor(round: (calls: Call[]) => Promise<unknown>) {
+    this.#round = round
+  }
+
+  add(call: Call): void {
+    this.#waiting.add(call)
+    if (!this.#isRunning) void this.#run()
+  }
+
+  /** Drops a call, unless its round has begun. */
+  delete(call: Call): void {
+    this.#waiting.delete(call)
+  }
+
+  async #run(): Promise<void> {
+    this.#isRunning = true
+    while (this.#waiting.size > 0) {
+      await afterMicrotasks()
+      const calls = [...this.#waiting]
+      this.#waiting.clear()
+      await this.#round(calls)
+    }
+    this.#isRunning = false
+  }
+}

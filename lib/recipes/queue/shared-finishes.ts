@@ -1,0 +1,43 @@
+/** Finishes the items that end together in one transaction. If that is refused, each item gets its own. */
+import type { MultiOp } from '../../client/calls/transaction.js'
+import { isUnknown } from '../lease/scope.js'
+import type { AnyClient } from '../lease/znodes.js'
+import { batchBytesMax, GroupCommit, inBatches, stepBytes } from './batches.js'
+
+interface Finish {
+  readonly steps: readonly MultiOp<unknown>[]
+  /** Aborts when the session of the item's lease ends. */
+  readonly signal: AbortSignal
+  readonly resolve: (result: Promise<unknown> | undefined) => void
+}
+
+export class SharedFinishes {
+  readonly #zk: AnyClient
+  readonly #commits: GroupCommit<Finish>
+
+  constructor(zk: AnyClient, root: string) {
+    this.#zk = zk
+    this.#commits = new GroupCommit(finishes => {
+      const bytes = stepBytes(zk, root)
+      const batches = inBatches(finishes, batchBytesMax(zk), ({ steps }) => steps.length * bytes)
+      return Promise.all(batches.map(batch => this.#writeBatch(batch)))
+    })
+  }
+
+  /** Settles as a `multi` of only these steps would. */
+  write(steps: readonly MultiOp<unknown>[], signal: AbortSignal): Promise<unknown> {
+    return new Promise(resolve => this.#commits.add({ steps, signal, resolve }))
+  }
+
+  async #writeBatch(batch: readonly Finish[]): Promise<void> {
+    const all = batch.flatMap(({ steps }) => steps)
+    const written = this.#zk.multi(all, { signal: batch[0]!.signal })
+    try {
+      await written
+      for (const { resolve } of batch) resolve(undefined)
+    } catch (error) {
+      const isOfEach = batch.length === 1 || isUnknown(error)
+      for (const { steps, signal, resolve } of batch) resolve(isOfEach ? written : this.#zk.multi(steps, { signal }))
+    }
+  }
+}
