@@ -11,6 +11,7 @@ const CHUNKS = {
   client: /^lib\/client\/(client|session\/callback)\./,
   facade: /^lib\/host\/peer\./,
   peer: /^lib\/(compose|storage\/memory\/memory-location)\./,
+  inspection: /^lib\/host\/inspection\//,
   joining: /^lib\/(fleet\/open-joining|host\/members\/autopilot)\./,
   directory: /^lib\/(storage\/level\/directory\/application-lock|store\/file\/store-locks)\./,
   level: /^lib\/storage\/level\/level-location\./,
@@ -40,12 +41,12 @@ const CHUNKS = {
 
 /** These must load without a peer. What they have in common with a peer goes into the chunk `client`. */
 const WITHOUT_PEER = ['sockets', 'connection', 'fleet', 'settings', 'folder', 'recipes', 'http', 'command']
-const OF_PEER = ['peer', 'joining', 'level', 'start', 'thread']
+const OF_PEER = ['peer', 'inspection', 'joining', 'level', 'start', 'thread']
 /** These must load without the core, if that runs in a thread. What they share with it goes into the chunk `facade`. */
 const WITHOUT_CORE = ['start', 'thread']
 const OF_CORE = ['peer', 'joining', 'store']
 /** The peer's thread loads these, and what its program imports. */
-const OF_WORKER = [...OF_CORE, 'level', 'file-store', 'adapters', 'sockets', 'client-port']
+const OF_WORKER = [...OF_CORE, 'inspection', 'level', 'file-store', 'adapters', 'sockets', 'client-port']
 const WORKER_PROGRAM = 'lib/worker-main.js'
 /** That thread needs only a part of these chunks. Each such part is a chunk of its own, with this name. */
 const WORKER_PARTS = { client: 'common', facade: 'host', connection: 'jute', thread: 'messages' }

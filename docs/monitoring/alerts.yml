@@ -151,6 +151,41 @@ groups:
           summary: "{{ $labels.instance }} or one of its clients refuses a value of its configuration."
           runbook_url: docs/troubleshooting.md#setting-refused
 
+      # Each member reports all queues and schedules, so these rules take the maximum, and fire once.
+      - alert: VivariumQueueBacklog
+        expr: max by (job, namespace, queue) (vivarium_queue_oldest_age_seconds) > 600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The oldest waiting item of the queue {{ $labels.queue }} is {{ $value | humanizeDuration }} old."
+          runbook_url: docs/troubleshooting.md#queues-and-schedules
+
+      - alert: VivariumDeadLetters
+        expr: max by (job, namespace, queue) (vivarium_queue_dead_items) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The queue {{ $labels.queue }} has {{ $value }} dead letters."
+          runbook_url: docs/troubleshooting.md#queues-and-schedules
+
+      - alert: VivariumScheduleFails
+        expr: max by (job, namespace, schedule) (vivarium_schedule_consecutive_failures) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The last {{ $value }} runs of the schedule {{ $labels.schedule }} have failed."
+          runbook_url: docs/troubleshooting.md#queues-and-schedules
+
+      - alert: VivariumScheduleNotRunning
+        expr: |
+          max by (job, namespace, schedule) (vivarium_schedule_overdue_seconds) > 600
+          or max by (job, namespace, schedule) (vivarium_schedule_processes) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The schedule {{ $labels.schedule }} has missed a run, or no process can run it."
+          runbook_url: docs/troubleshooting.md#queues-and-schedules
+
       - alert: VivariumFewDescriptorsLeft
         expr: zk_open_file_descriptor_count / zk_max_file_descriptor_count > 0.8
         for: 5m

@@ -186,10 +186,11 @@ export class PeerHost implements StatusSource, FleetHost {
   }
 
   channel(options?: ChannelOptions): Channel {
-    const { service } = this.options
-    const isNamed = options?.embedded !== false && (service !== undefined || this.parts.znodeHistory !== undefined)
-    const author = isNamed ? serviceAuthor(service, this.hostname) : undefined
-    const channel = this.parts.channels.channel(options, this.store?.process, author)
+    const authorFor = (service = this.options.service): string | undefined => {
+      const isNamed = options?.embedded !== false && (service !== undefined || this.parts.znodeHistory !== undefined)
+      return isNamed ? serviceAuthor(service, this.hostname) : undefined
+    }
+    const channel = this.parts.channels.channel(options, this.store?.process, authorFor)
     return options?.embedded === false ? (this.store?.guard(channel) ?? channel) : channel
   }
 
@@ -199,7 +200,7 @@ export class PeerHost implements StatusSource, FleetHost {
     return moving.length === 0 ? ending : Promise.all([ending, ...moving])
   }
 
-  inspect(question: Question): Inspected {
+  inspect(question: Question): Inspected | Promise<Inspected> {
     return inspect(this, this.parts, question)
   }
 

@@ -14,7 +14,7 @@ import type { Reading } from './metrics/readings.js'
 import type { ResolvedPeerOptions } from './options/peer-options.js'
 import type { PeerHost } from './peer-host.js'
 import { reportHealth } from './status/health-report.js'
-import { isQuorumAtRisk } from './status/inspector.js'
+import { isQuorumAtRisk, readWorkMetrics } from './status/inspector.js'
 import type { Inspected, Question, Reports } from './status/peer-inspection.js'
 import { reportStatus, type StatusReport } from './status/status-report.js'
 
@@ -102,6 +102,7 @@ export class LocalPeer implements RunningPeer {
       port,
       descriptors: openDescriptors,
       isQuorumAtRisk: () => isQuorumAtRisk(host),
+      work: () => readWorkMetrics(host, host.parts.access),
     })
   }
 

@@ -157,6 +157,8 @@ const SCRAPE_MS = 10_000
 export const THREAD_READINGS_MS = below(5000, SCRAPE_MS)
 /** A slow disk costs a scrape only the figures of the disk, and not all those of the thread. */
 export const DISK_READING_MS = below(500, THREAD_READINGS_MS)
+/** How long a scrape waits for the search for queues and schedules, which continues for the next scrape. */
+export const WORK_READING_MS = below(3000, THREAD_READINGS_MS)
 /** The admin page's server reads its views at this interval. */
 export const PAGE_REFRESH_MS = 1000
 /** Open pages share a round of the members' reports. Each refresh gets a new round. */

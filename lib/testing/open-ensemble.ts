@@ -11,6 +11,7 @@ import type { Client } from '../client/client.js'
 import { loadSettings } from '../client/settings/settings.js'
 import { type CallOptions, type ClientOptions, callNames, checkCallOptions } from '../client/values/client-options.js'
 import type { OpenedPeer } from '../host/peer.js'
+import { loadInspection } from '../host/status/inspector.js'
 import { ZooKeeperError } from '../model/errors.js'
 import type { PeerId } from '../model/ids.js'
 import { isObject } from '../platform/option-checks.js'
@@ -326,7 +327,7 @@ export async function startEnsemble<E extends Ensemble>(
   make: (world: VirtualEnsemble, driver: Driver) => E,
 ): Promise<E> {
   // Loading a file takes real time, so a later `settings()` would take a different virtual time in each run.
-  await loadSettings()
+  await Promise.all([loadSettings(), loadInspection()])
   const driver = clock === 'virtual' ? new VirtualDriver(new VirtualTime()) : new RealDriver(realTimeline())
   const world = new VirtualEnsemble({
     timeline: driver.timeline,

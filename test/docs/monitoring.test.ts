@@ -7,6 +7,7 @@ import { parse } from 'yaml'
 import { catalog, OWN_LABELS } from '../../lib/host/metrics/catalog.js'
 import { Peer } from '../../lib/index.js'
 import { healthCodes } from '../../lib/model/health-causes.js'
+import { Queue } from '../../lib/recipes/index.js'
 import { root } from '../support/built.js'
 import { at, listOf } from '../support/peers/movable-peers.js'
 import { fixed, joining, type Options, Pods } from '../support/peers/pods.js'
@@ -36,7 +37,7 @@ describe('the dashboard and the alert rules', () => {
     const grouped = expressions.flatMap(each =>
       [...each.matchAll(/by \(([^)]*)\)/g)].flatMap(([, all]) => all!.split(', ')),
     )
-    expect([...OWN_LABELS, 'service', 'job', 'namespace', 'instance']).to.include.members([
+    expect([...OWN_LABELS, 'service', 'queue', 'schedule', 'job', 'namespace', 'instance']).to.include.members([
       ...new Set([...matched, ...grouped]),
     ])
   })
@@ -96,9 +97,16 @@ describe('promtool', function () {
     }
   })
 
-  it('takes the exposition, with any name of an ensemble', async () => {
+  it('takes the exposition, with any name of an ensemble, a queue or a schedule', async () => {
     await using peer = await Peer.open({ id: 1, dataDir: ':memory:', clientPort: 0, ensemble: 'a"}\\\n# é' })
-    await (await peer.client()).delete('/none').catch(() => {})
+    const zk = await peer.client()
+    await zk.delete('/none').catch(() => {})
+    await new Queue(zk, '/a"}\\ é').put(Uint8Array.of(1))
+    const state = { since: 1, cron: '@daily', next: { since: 1, due: 2 } }
+    await zk.create('/b"}\\ é/state', Buffer.from(JSON.stringify(state)), { parents: true })
+    expect(await peer.metrics({ format: 'prometheus' }))
+      .to.include('{queue="/a')
+      .and.include('{schedule="/b')
     for (const zookeeperPrefix of ['zk_', ''])
       promtool(
         ['check', 'metrics'],
@@ -126,6 +134,11 @@ describe('promtool', function () {
       [`vivarium_info{instance="${instance}"}`]: '1x60',
       [`vivarium_serving{instance="${instance}"}`]: '1x60',
     })
+    /** Two members report it, and the second replaces the first just before the evaluation. */
+    const ofWork = (name: string, figure: number) => ({
+      [`vivarium_${name}{instance="a", ${name.split('_')[0]}="/a"}`]: `${figure}x48 stale`,
+      [`vivarium_${name}{instance="b", ${name.split('_')[0]}="/a"}`]: `_x49 ${figure}x10`,
+    })
     const cases: Record<string, Record<string, string>> = {
       VivariumPeerDown: { up: '1 0x60', vivarium_info: '1 stale', ...serving('b') },
       VivariumNotServing: { vivarium_healthy: '0x60' },
@@ -143,6 +156,10 @@ describe('promtool', function () {
       VivariumEventLoopLate: slow('vivarium_event_loop_delay_seconds'),
       VivariumLeaseLost: { 'vivarium_leases_lost_total{reason="deadline"}': '0x45 1x15' },
       VivariumSettingRefused: { 'vivarium_health_cause{cause="setting-refused"}': '1x60' },
+      VivariumQueueBacklog: ofWork('queue_oldest_age_seconds', 601),
+      VivariumDeadLetters: ofWork('queue_dead_items', 1),
+      VivariumScheduleFails: ofWork('schedule_consecutive_failures', 1),
+      VivariumScheduleNotRunning: ofWork('schedule_overdue_seconds', 601),
       VivariumFewDescriptorsLeft: { zk_open_file_descriptor_count: '900x60', zk_max_file_descriptor_count: '1024x60' },
     }
     expect(Object.keys(cases)).to.have.members(rules.map(({ alert }) => alert))
@@ -150,6 +167,11 @@ describe('promtool', function () {
       { up: '0x60', vivarium_healthy: '1x60', vivarium_elections_total: '1x60', vivarium_health_cause: '0x60' },
       { vivarium_elections_total: '1+1x60', 'zk_uptime{instance="b"}': '60000x60' },
       { vivarium_quorum_at_risk: '0x45 1x2 0x15' },
+      { ...ofWork('queue_oldest_age_seconds', 599), ...ofWork('queue_dead_items', 0) },
+      // A rollout interrupts one run, and leaves the schedule without a process for a moment.
+      { vivarium_schedule_consecutive_failures: '0x47 1x2', vivarium_schedule_processes: '1x47 0x2' },
+      // OpenTelemetry reports a deleted schedule in this way.
+      { vivarium_schedule_processes: 'NaN '.repeat(60).trim() },
       // With a store, two voters survive the crash of one.
       { vivarium_quorum_at_risk: '0x60', zk_synced_followers: '1x60', zk_quorum_size: '2x60' },
       ...[
@@ -174,6 +196,10 @@ describe('promtool', function () {
       ...quiet.map(input => test(input, [])),
       test({ 'vivarium_capacity_used_ratio{kind="backup"}': '0.55x60' }, ['VivariumNearLimit']),
       test({ 'vivarium_capacity_used_ratio{kind="memory"}': '0.7x60' }, []),
+      test(ofWork('schedule_processes', 0), ['VivariumScheduleNotRunning']),
+      test({ 'vivarium_queue_dead_items{instance="a"}': '1x60', 'vivarium_queue_dead_items{instance="b"}': '1x60' }, [
+        'VivariumDeadLetters',
+      ]),
       test(cause('alone'), ['VivariumSplit']),
       test(cause('repeated-elections'), ['VivariumDisturbed']),
       test({ zk_synced_followers: '1x60', zk_quorum_size: '2x60' }, ['VivariumQuorumAtRisk']),

@@ -60,12 +60,12 @@ export class LocalChannels {
 
   /**
    * @param processName the name of this process in its store
-   * @param author of a session that states none
+   * @param authorFor gives the author of a session that states none
    */
   channel(
     { identities, address, proved, atPeerPort, embedded = true, isInternal = false }: ChannelOptions = {},
     processName?: string,
-    author?: string,
+    authorFor?: (service: string | undefined) => string | undefined,
   ): Channel {
     const caller = (): Caller => ({
       address,
@@ -84,7 +84,13 @@ export class LocalChannels {
       updateLocks: this.#updateLocks,
       mirrors: this.#mirrors,
       attach: (options, receiver) =>
-        this.#attach({ author, ...options }, receiver, caller(), embedded && !isInternal, processName),
+        this.#attach(
+          { author: authorFor?.(options.service), ...options },
+          receiver,
+          caller(),
+          embedded && !isInternal,
+          processName,
+        ),
       onStopped: this.#stopListeners.add,
       expiresWithLease: true,
       followSubtree: (path, options, receiver) =>

@@ -50,8 +50,8 @@ export interface PeerReadDependencies {
 }
 
 const TOPICS: readonly InspectionKind[] = [
-  ...(['member', 'others', 'sessions', 'ephemerals', 'watches'] as const),
-  ...(['lines', 'groups', 'queues', 'schedules', 'limits'] as const),
+  ...(['member', 'others', 'sessions', 'ephemerals', 'watches', 'serviceNames', 'work'] as const),
+  ...(['lines', 'locks', 'groups', 'queues', 'schedules', 'limits'] as const),
 ]
 
 const NO_STAT = {
@@ -188,7 +188,11 @@ export class PeerReads {
     await nextInspectionSlot(this.#dependencies)
     if (this.#detached.signal.aborted) return 'NO_NODE'
     const answer = this.#dependencies.inspect({ topic, filter: Buffer.from(hex, 'hex').toString(), ...caller })
-    return answer === undefined ? 'NO_AUTH' : jsonOf(answer)
+    return Promise.resolve(answer).then(
+      list => (list === undefined ? 'NO_AUTH' : jsonOf(list)),
+      // The peer has logged why it has no list. The caller then does as with a server that has none.
+      () => 'NO_NODE',
+    )
   }
 }
 

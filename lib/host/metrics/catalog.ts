@@ -58,6 +58,30 @@ export const catalog = {
   vivarium_bus_requests_total: ['counter', 'Requests whose handler has begun in this instance.'],
   vivarium_bus_running_handlers: ['gauge', 'Handlers that have begun and not ended.'],
 
+  // `queue`
+  vivarium_queue_waiting_items: ['gauge', 'Items that wait for a worker, also those whose delay is over.'],
+  // `queue`
+  vivarium_queue_running_items: ['gauge', 'Items that a worker holds.'],
+  // `queue`
+  vivarium_queue_delayed_items: ['gauge', 'Items whose delay or back-off is not over.'],
+  // `queue`
+  vivarium_queue_dead_items: ['gauge', 'Dead letters.'],
+  // `queue`
+  vivarium_queue_oldest_age_seconds: ['gauge', 'Time since the oldest waiting item was put, or became due. 0 if none.'],
+  // `schedule`
+  vivarium_schedule_failures_total: ['counter', 'Runs that have failed or were interrupted, in any process.'],
+  // `schedule`
+  vivarium_schedule_consecutive_failures: ['gauge', 'Failed or interrupted runs since the last success.'],
+  // `schedule`
+  vivarium_schedule_last_success_timestamp_seconds: [
+    'gauge',
+    'When the last successful run ended. 0 before the first.',
+  ],
+  // `schedule`
+  vivarium_schedule_overdue_seconds: ['gauge', 'Time since the next run should have begun. 0 until then.'],
+  // `schedule`
+  vivarium_schedule_processes: ['gauge', 'Processes that can run the job.'],
+
   vivarium_log_sync_duration_seconds: ['histogram', 'Writing and syncing one group of log entries.'],
   vivarium_checkpoint_duration_seconds: ['histogram', 'Writing one checkpoint of the tree.'],
   // `part`: tree, log
@@ -135,7 +159,10 @@ export type MetricName<Type extends MetricType = MetricType> = {
   [Name in keyof typeof catalog]: (typeof catalog)[Name][0] extends Type ? Name : never
 }[keyof typeof catalog]
 
-/** The label names that vivarium uses. An application's labels must differ from them. */
+/**
+ * The label names that vivarium uses. An application's labels must differ from them.
+ * It may use `service`, `queue` and `schedule`. A metric that has one of those keeps its own value.
+ */
 export const OWN_LABELS = [
   ...(['cause', 'code', 'ensemble', 'id', 'kind', 'le', 'member', 'method'] as const),
   ...(['operation', 'part', 'quantile', 'reason', 'role', 'station', 'thread'] as const),

@@ -1,14 +1,14 @@
 /**
  * Reads the meters and the current gauges of a running peer, in the peer's thread.
  *
- * - It iterates over members, never over znodes, sessions or watches.
+ * - It iterates over members, never over znodes, sessions or watches. Queues and schedules have an index.
  * - A figure that the disk does not return within DISK_READING_MS is omitted.
  * ZooKeeper: the gauges of ZooKeeperServer and its leader.
  */
 
 import { votersOf } from '../../model/members/ensemble-config.js'
 import type { HistorySummary } from '../../model/messages/log-summary.js'
-import { DISK_READING_MS } from '../../model/timing.js'
+import { DISK_READING_MS, WORK_READING_MS } from '../../model/timing.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
@@ -27,6 +27,8 @@ interface PeerReadingsDependencies {
   readonly host: StatusSource & { readonly logger: Logger }
   readonly clock: Pick<Clock, 'now' | 'schedule'>
   readonly isQuorumAtRisk: () => boolean
+  /** The readings of queues and schedules. */
+  readonly work?: () => Promise<readonly Reading[]>
   /** Undefined without a client port. */
   readonly port: () => PortCounts | undefined
   /** Undefined if the operating system does not report them. */
@@ -37,25 +39,33 @@ export class PeerReadings {
   readonly #dependencies: PeerReadingsDependencies
   readonly #openedAt: number
   readonly #files: TimedRead<Reading[]>
+  readonly #work: TimedRead<readonly Reading[] | undefined>
 
   constructor(dependencies: PeerReadingsDependencies) {
     this.#dependencies = dependencies
     this.#openedAt = dependencies.clock.now()
     this.#files = new TimedRead(dependencies.clock, DISK_READING_MS, () => this.#measureFiles())
+    this.#work = new TimedRead(dependencies.clock, WORK_READING_MS, () => this.#readWork())
   }
 
   /** Never rejects. A peer that has ended gives no readings. */
   async read(): Promise<readonly Reading[]> {
     const { lifecycle, monitors } = this.#dependencies.host
-    const files = lifecycle.ended ? [] : await this.#files.read()
+    const [files, work] = lifecycle.ended ? [] : await Promise.all([this.#files.read(), this.#work.read()])
     if (lifecycle.ended) return []
     return [
       ...(files ?? []),
+      ...(work ?? []),
       ...this.#gauges(),
       ...this.#leadership(),
       ...this.#store(),
       ...(monitors.meters?.read() ?? []),
     ]
+  }
+
+  async #readWork(): Promise<readonly Reading[] | undefined> {
+    const { host, work } = this.#dependencies
+    return work?.().catch(error => void host.logger.warn('the metrics lack queues and schedules', { error }))
   }
 
   async #measureFiles(): Promise<Reading[]> {

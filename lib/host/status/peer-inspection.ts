@@ -16,7 +16,7 @@ export interface Question {
 /** Undefined if the caller lacks permission. */
 export type Inspected = Inspections[InspectionKind] | undefined
 
-export type Inspect = (question: Question) => Inspected
+export type Inspect = (question: Question) => Inspected | Promise<Inspected>
 
 /** Rejects with CLOSED if the peer's thread has ended, and with OPERATION_TIMEOUT if it does not respond. */
 type InspectLater = (question: Question) => Promise<Inspected>

@@ -5,6 +5,7 @@
  */
 import type { HealthCause } from '../health-causes.js'
 import type { RecipeKind } from '../tree/recipe-marks.js'
+import type { RunTally } from '../tree/run-tally.js'
 
 /** The maximum number of rows in a list. A filter finds the others. */
 export const ROWS_MAX = 200
@@ -95,6 +96,8 @@ export interface InspectedMember {
 
 export interface InspectedSession {
   readonly session: string
+  /** Such as `orders/web-1`. Absent if its client has stated none, and in earlier releases. */
+  readonly author?: string | undefined
   /** Absent for a local session, which the ensemble does not know. */
   readonly timeoutMs?: number | undefined
   readonly ephemerals: number
@@ -116,10 +119,57 @@ export type WatchKind = 'data' | 'children' | 'persistent' | 'recursive'
 export interface OwnedPath {
   readonly path: string
   readonly session: string
+  /** The bus that the path belongs to. */
+  readonly bus?: string
+}
+
+/** The rows of buses come last. */
+export interface PathRows<Row> extends Rows<Row> {
+  /** How many of `total` belong to each bus. */
+  readonly buses?: readonly { readonly path: string; readonly count: number }[]
+}
+
+/** The hosts that have a session with this option `service`. */
+export interface InspectedService {
+  readonly service: string
+  readonly hosts: Rows<string>
+}
+
+export interface InspectedQueue {
+  readonly path: string
+  readonly waiting: number
+  readonly running: number
+  readonly delayed: number
+  readonly dead: number
+  /** The age of the oldest waiting item, or 0. */
+  readonly oldestMs: number
+}
+
+export interface InspectedSchedule extends Omit<RunTally, 'due'> {
+  readonly path: string
+  /** How many can run the job. */
+  readonly processes: number
+  /** When the next run is due, or was. Undefined if there is none, or an earlier release has written the state. */
+  readonly next: number | undefined
+}
+
+export type WorkProblem = { readonly path: string } & (
+  | { readonly kind: 'backlog'; readonly count: number; readonly since: number }
+  | { readonly kind: 'dead-letters'; readonly count: number }
+  | { readonly kind: 'failing'; readonly count: number; readonly succeeded: number | undefined }
+  | { readonly kind: 'overdue'; readonly since: number }
+  | { readonly kind: 'no-process' }
+)
+
+/** The number of queues and schedules, and the items of all queues. */
+export interface InspectedWork extends Pick<InspectedQueue, 'waiting' | 'running' | 'dead'> {
+  readonly queues: number
+  readonly schedules: number
+  readonly problems: Rows<WorkProblem>
 }
 
 /**
- * A filter is a session id or a substring of a path. For `sessions` it is a substring of an id or identity.
+ * A filter is a session id or a substring of a path. For `sessions` it is a substring of an id, author or identity.
  * A kind of recipe lists the paths of those recipes.
  */
 export interface Inspections extends Readonly<Record<RecipeKind, Rows<string>>> {
@@ -127,8 +177,10 @@ export interface Inspections extends Readonly<Record<RecipeKind, Rows<string>>> 
   /** The reports of the other members. While `pending`, newer ones are about to arrive. */
   readonly others: { readonly reports: readonly InspectedMember[]; readonly pending: boolean }
   readonly sessions: Rows<InspectedSession>
-  readonly ephemerals: Rows<OwnedPath>
-  readonly watches: Rows<OwnedPath & { readonly kind: WatchKind; readonly member: number }>
+  readonly serviceNames: Rows<InspectedService>
+  readonly work: InspectedWork
+  readonly ephemerals: PathRows<OwnedPath>
+  readonly watches: PathRows<OwnedPath & { readonly kind: WatchKind; readonly member: number }>
 }
 
 export type InspectionKind = keyof Inspections

@@ -19,8 +19,28 @@ export const childMarks: Readonly<Record<'queues' | 'schedules' | 'limits', Chil
   limits: { children: ['tokens'], data: '"windowMs":' },
 }
 
-/** `lines` are the wait queues of locks, elections and semaphores. They and `groups` have ephemeral children. */
-export type RecipeKind = keyof typeof childMarks | 'lines' | 'groups'
+/**
+ * `lines` are the wait queues of locks, elections and semaphores. They and `groups` have ephemeral children.
+ * `locks` are the same, but a service of a bus has only its folder `shares` in place of a wait queue for each share.
+ */
+export type RecipeKind = keyof typeof childMarks | 'lines' | 'locks' | 'groups'
+
+/** The children that the znode of an open bus always has (recipes/bus/bus-znodes.ts). */
+export const BUS_CHILDREN = ['key', 'instances']
+const BUS_PART = /\/(?:key|instances|instances\/[\da-f]{16}[^/]*|services\/[^/]+|services\/[^/]+\/members\/[^/]+)$/
+const BUS_SHARES = /\/services\/[^/]+\/shares(?=$|\/\d+$|\/\d+\/[^/]+$)/
+
+/**
+ * The bus that has this path, if the znode `bus` turns out to have BUS_CHILDREN.
+ * `shares` is the folder with the locks of a service, for a path in it.
+ */
+export function busPartOf(path: string): { readonly bus: string; readonly shares?: string } | undefined {
+  const shares = BUS_SHARES.exec(path)
+  const part = shares ?? BUS_PART.exec(path)
+  if (part === null) return undefined
+  const bus = path.slice(0, part.index)
+  return { bus: bus || '/', ...(shares && { shares: bus + shares[0] }) }
+}
 
 const CONTENDER = /(-lock-|__lock__|-latch-|-lease-|-__READ__|__rlock__|-__WRIT__)(\d{10}|-\d{9,10})$/
 

@@ -5,7 +5,7 @@ import { createRequire } from 'node:module'
 import { hostname } from 'node:os'
 import { expect } from 'chai'
 import { type Client, op, type Peer, raw, settings, text } from '../../../lib/index.js'
-import { Group, Lock, Queue, RateLimiter } from '../../../lib/recipes/index.js'
+import { Bus, Group, Lock, Queue, RateLimiter } from '../../../lib/recipes/index.js'
 import { Browser, installedBrowser } from '../../support/browser.js'
 import type { Page } from '../../support/browser-page.js'
 import { builtFile } from '../../support/built.js'
@@ -249,7 +249,7 @@ describe('the admin page in a browser', function () {
     expect(await zk.exists('/shop/new')).to.equal(undefined)
   })
 
-  it('O3: shows hostile names and values as they were typed', async () => {
+  it('O3: shows hostile names and values as text, with direction controls escaped', async () => {
     const value = '</pre><script>alert(2)</script><img src=leak.png>\n\nevent: tree\ndata: {}\u2028\n\n'
     const names = [
       '<img src=x onerror=alert(1)>',
@@ -273,11 +273,12 @@ describe('the admin page in a browser', function () {
     await zk.create('/schedule/state', JSON.stringify(state), { parents: true })
     await open(tree('/hostile'))
     await has('pre', [value])
+    const shown = (text: string) => text.replace('\u202e', '\\u202e')
     for (const name of names) {
-      await has('.children td a', [...names].sort())
-      await page.click(name)
-      await has('pre', [JSON.stringify({ [name]: value }, undefined, 2)])
-      await has('.crumbs a', ['root', 'hostile', name])
+      await has('.children td a', [...names].sort().map(shown))
+      await page.click(shown(name))
+      await has('pre', [shown(JSON.stringify({ [name]: value }, undefined, 2))])
+      await has('.crumbs a', ['root', 'hostile', shown(name)])
       await page.click('hostile')
     }
     for (const place of ['sessions', 'locks', 'watches', 'services', 'schedules', 'queues?path=/queue', 'limits']) {
@@ -295,16 +296,17 @@ describe('the admin page in a browser', function () {
   it("shows a shop's recipes, passes the checks of axe on each screen, and puts dead letters back", async () => {
     const own = (await openPeers(1))[0]!
     const { mails } = await openShop(own)
+    await using bus = await Bus.open(await own.client({ service: 'mailer', sessionTimeoutMs: 40_000 }), '/bus')
+    await bus.serve('mails', () => undefined)
     await open('members', await serve(own))
     const screens = [
-      // On a busy machine, the peer may report a stall.
-      ['members', /(All is well|Serving, but).*This is the only member.*per second/s],
-      ['sessions', /Owner/],
+      ['members', /Serving, but.*only member.*mails has given up on 3 items.*prices has failed.*per second/s],
+      ['sessions', /mailer\/.*Owner(?!.*shares).*The bus .bus has 66 ephemeral znodes/s],
       ['watches', /\/jobs\/import/],
       ['elections', /First seen/],
       [tree('/config/checkout'), /"currency".*historyKept/s],
-      ['services', /2 of 3 up.*web-3\s+down\s+http:..127.0.0.1:8083/s],
-      ['locks', /\/jobs\/import\s+Leader or lock\s+web-\d/],
+      ['services', /mailer\s+none, only clients.*2 of 3 up.*web-3\s+down\s+http:..127.0.0.1:8083.*bus has 1 instance/s],
+      ['locks', /\/jobs\/import\s+Leader or lock\s+web-\d.*Bus service\s+mailer\//s],
       ['schedules', /failed.*answered 502.*Europe.Berlin.*none yet\s+(in|now)/s],
       ['limits', /5 per 10 min, 3 keys.*eve\s+5 of 5\s+at the limit/s],
       ['queues?filter=none', /No queues found/],

@@ -16,6 +16,10 @@ interface Exception {
 
 export const exceptions: readonly Exception[] = [
   {
+    reason: "The admin page shows Unicode's direction controls as escapes.",
+    titles: ['shows hostile names and values as they were typed'],
+  },
+  {
     reason: 'They check the text of the former manual or tests, and run no program.',
     files: [
       'docs/cfg-keys',

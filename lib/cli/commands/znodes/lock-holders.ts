@@ -1,10 +1,11 @@
 /** The implementation of `vivarium holders`. It reads the locks as the admin page does. */
 import type { Client } from '../../../client/client.js'
 import { formatId } from '../../../model/ids.js'
+import type { Rows } from '../../../model/messages/inspection.js'
 import { isWithin } from '../../../model/tree/path.js'
 import type { LockView } from '../../../monitoring/admin/page/answers.js'
 import { inspect } from '../../../monitoring/admin/remote-members.js'
-import { locksView } from '../../../monitoring/admin/views/lock-view.js'
+import { locksView, readLocks } from '../../../monitoring/admin/views/lock-view.js'
 import { RecipeSearch } from '../../../monitoring/admin/views/recipe-search.js'
 import { ChildNames, type TreeReads } from '../../../monitoring/admin/views/tree-reads.js'
 import { systemClock } from '../../../platform/clock.js'
@@ -14,13 +15,15 @@ const CONTENDERS_MAX = 100
 
 /** Resolves with the exit code. */
 export async function showHolders(zk: Client, path: string, out: Output): Promise<number> {
-  const { rows: locks, total, partial } = await locksView(readsBelow(zk, path), path, CONTENDERS_MAX)
+  const reads = readsBelow(zk, path)
+  const folded = await locksView(reads, path, CONTENDERS_MAX)
+  const { rows: locks, total, partial } = out.isJson ? await unfolded(reads, path, folded) : folded
   const rows = locks.flatMap(contendersOf)
-  const cells = rows.map(({ lock, state, mode, name, since, session }) => [
+  const cells = rows.map(({ lock, state, mode, name, process = name, since, session }) => [
     ...[lock, mode === undefined ? state : `${state} (${mode})`],
-    ...[name || '-', new Date(since).toISOString(), session === undefined ? '-' : formatId(BigInt(`0x${session}`))],
+    ...[process || '-', new Date(since).toISOString(), session === undefined ? '-' : formatId(BigInt(`0x${session}`))],
   ])
-  if (out.isJson) for (const row of rows) out.result(row)
+  if (out.isJson) for (const { process: _, ...row } of rows) out.result(row)
   else if (rows.length > 0)
     for (const line of aligned([['LOCK', 'STATE', 'NAME', 'SINCE', 'SESSION'], ...cells])) out.line(line)
   for (const { path, holders, waiters } of locks)
@@ -30,9 +33,16 @@ export async function showHolders(zk: Client, path: string, out: Output): Promis
   return rows.length > 0 ? 0 : 1
 }
 
-function contendersOf({ path: lock, holders, waiters }: LockView) {
+/** Scripts get a row for each lock of a bus, after the other locks. */
+async function unfolded(reads: TreeReads, path: string, folded: Rows<LockView>): Promise<Rows<LockView>> {
+  const own = folded.rows.filter(({ kind }) => kind !== 'Bus service')
+  const all = await readLocks(reads, 'lines', path, CONTENDERS_MAX)
+  return { ...all, rows: [...new Map([...own, ...all.rows].map(lock => [lock.path, lock])).values()] }
+}
+
+function contendersOf({ path: lock, kind, holders, waiters }: LockView) {
   return [
-    ...holders.rows.map(each => ({ lock, state: 'holds', ...each })),
+    ...holders.rows.map(each => ({ lock, state: kind === 'Bus service' ? 'serves' : 'holds', ...each })),
     ...waiters.rows.map(each => ({ lock, state: 'waits', ...each })),
   ]
 }

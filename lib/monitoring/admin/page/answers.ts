@@ -95,6 +95,8 @@ export interface Contender {
   readonly path: string
   /** The znode's data: the name of its process. */
   readonly name: string
+  /** The name of its process, if the data are the id of a partition's member. */
+  readonly process?: string
   readonly since: number
   readonly session: string | undefined
   readonly mode: 'read' | 'write' | undefined
@@ -102,7 +104,7 @@ export interface Contender {
 
 export interface LockView {
   readonly path: string
-  readonly kind: 'Lock or election' | 'Read-write lock' | 'Semaphore'
+  readonly kind: 'Lock or election' | 'Read-write lock' | 'Semaphore' | 'Bus service'
   readonly holders: Rows<Contender>
   /** The next holder first. */
   readonly waiters: Rows<Contender>
@@ -197,6 +199,8 @@ export interface InstanceView {
 export interface ServiceView {
   readonly path: string
   readonly instances: Rows<InstanceView>
+  /** The group is that of a bus's instances. */
+  readonly isBus?: boolean
 }
 
 export interface RunView {
@@ -257,7 +261,7 @@ export interface LimitView {
 }
 
 /** By the name in `-/api/NAME`. */
-export interface Answers extends Pick<Inspections, 'sessions' | 'ephemerals' | 'watches'> {
+export interface Answers extends Pick<Inspections, 'sessions' | 'ephemerals' | 'watches' | 'serviceNames' | 'work'> {
   readonly ensemble: EnsembleView
   readonly activity: ActivityView
   readonly elections: ElectionsView

@@ -69,13 +69,19 @@ function adopt(old: Element, model: Element): void {
 
 function filled<E extends Element>(element: E, attributes: Attributes, content: Content): E {
   for (const [name, value] of Object.entries(attributes))
-    if (value !== undefined && value !== false) element.setAttribute(name, value === true ? '' : `${value}`)
+    if (name === 'title' && typeof value === 'string') element.setAttribute(name, visible(value))
+    else if (value !== undefined && value !== false) element.setAttribute(name, value === true ? '' : `${value}`)
   for (const node of nodesOf(content)) element.append(node)
   return element
 }
 
+/** Escapes Unicode's direction controls, with which one name or value can look like another. */
+function visible(text: string): string {
+  return text.replace(/\p{Bidi_Control}/gu, control => `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}
+
 function nodesOf(content: Content): Node[] {
   if (content === undefined || content === false) return []
-  if (typeof content === 'string') return [document.createTextNode(content)]
+  if (typeof content === 'string') return [document.createTextNode(visible(content))]
   return content instanceof Node ? [content] : content.flatMap(nodesOf)
 }

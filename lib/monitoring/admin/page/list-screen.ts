@@ -1,9 +1,9 @@
 /** A screen with a filter and lists, and those of sessions and watches. A session id in the filter selects it. */
 
-import type { InspectedSession } from '../../../model/messages/inspection.js'
+import type { InspectedSession, OwnedPath, PathRows, Rows } from '../../../model/messages/inspection.js'
 import type { Answers } from './answers.js'
 import { type Content, h, update } from './dom.js'
-import type { Screen } from './route.js'
+import { currentRoute, hrefOf, type Screen } from './route.js'
 import {
   badge,
   card,
@@ -12,6 +12,7 @@ import {
   duration,
   filterField,
   heading,
+  NONE,
   pathLink,
   remainder,
   sessionLink,
@@ -41,7 +42,7 @@ export function listScreen(title: string, filter: string, parts: Parts): Screen 
 type Parts = { readonly [Name in keyof Answers]?: (view: Answers[Name]) => Content }
 
 export function sessionsScreen(): Screen {
-  return listScreen('Sessions', 'Filter by session, identity or path', { sessions, ephemerals })
+  return listScreen('Sessions', 'Filter by session, name or path', { sessions, ephemerals })
 }
 
 export function watchesScreen(): Screen {
@@ -58,6 +59,7 @@ export function clientOf({ client }: InspectedSession): Content {
 function sessions(list: Answers['sessions']): Content {
   const rows = list.rows.map(row => [
     sessionLink(row.session),
+    row.author === undefined ? NONE : typed(row.author),
     clientOf(row),
     row.timeoutMs === undefined ? 'local' : duration(row.timeoutMs),
     count(row.ephemerals),
@@ -65,17 +67,33 @@ function sessions(list: Answers['sessions']): Content {
   ])
   return card(
     h('h2', {}, counted(list.total, 'session')),
-    rows.length > 0 && table('Sessions', ['Session', 'Client', '#Timeout', '#Ephemerals', '#Watches'], rows),
+    rows.length > 0 &&
+      table('Sessions', ['Session', 'Service or user', 'Client', '#Timeout', '#Ephemerals', '#Watches'], rows),
     remainder(list, 'No session matches.'),
   )
 }
 
-function ephemerals(list: Answers['ephemerals']): Content {
+/** Replaces the rows of each bus by one line, unless the filter is a path. */
+function foldBuses<Row extends OwnedPath>(list: PathRows<Row>, one: string, many?: string): [Rows<Row>, Content] {
+  const { name, query } = currentRoute()
+  const { buses = [] } = list
+  if (query.get('filter')?.startsWith('/')) return [list, undefined]
+  const total = buses.reduce((left, bus) => left - bus.count, list.total)
+  const lines = buses.map(bus => {
+    const link = h('a', { href: hrefOf(name, { filter: bus.path }) }, counted(bus.count, one, many))
+    return soft('The bus ', typed(bus.path), ' has ', link, '.')
+  })
+  return [{ ...list, rows: list.rows.filter(({ bus }) => bus === undefined), total }, buses.length > 0 && lines]
+}
+
+function ephemerals(all: Answers['ephemerals']): Content {
+  const [list, buses] = foldBuses(all, 'ephemeral znode')
   const rows = list.rows.map(({ path, session }) => [pathLink(path), sessionLink(session)])
   return card(
     h('h2', {}, 'Ephemeral znodes'),
     rows.length > 0 && table('Ephemeral znodes', ['Path', 'Owner'], rows),
-    remainder(list, 'No ephemeral znode matches.'),
+    remainder(list, buses ? 'Only buses have any.' : 'No ephemeral znode matches.'),
+    buses,
   )
 }
 
@@ -84,7 +102,8 @@ function missingWatches({ members }: Answers['ensemble']): Content {
   return !isWhole && soft('Some members list their watches only on their own admin page.')
 }
 
-function watches(list: Answers['watches']): Content {
+function watches(all: Answers['watches']): Content {
+  const [list, buses] = foldBuses(all, 'watch', 'watches')
   const rows = list.rows.map(row => [
     pathLink(row.path),
     badge('info', row.kind),
@@ -93,6 +112,7 @@ function watches(list: Answers['watches']): Content {
   ])
   return card(
     rows.length > 0 && table('Watches', ['Path', 'Kind', 'Session', '#Member'], rows),
-    remainder(list, 'No watch matches.'),
+    remainder(list, buses ? 'Only buses have any.' : 'No watch matches.'),
+    buses,
   )
 }

@@ -1,22 +1,54 @@
 /** The overview: whether all is well, what one more failure would do, and the same facts about each member. */
+
+import type { InspectedWork, WorkProblem } from '../../../model/messages/inspection.js'
 import type { EnsembleView, MemberView, Problem } from './answers.js'
 import { type Content, h, update } from './dom.js'
 import { activityCharts, ensemblePicture, lookOf } from './overview-pictures.js'
-import type { Screen } from './route.js'
-import { badge, card, count, counted, facts, figures, heading, NONE, note, soft, type Tone, typed } from './widgets.js'
+import { hrefOf, type Screen } from './route.js'
+import {
+  badge,
+  card,
+  count,
+  counted,
+  facts,
+  figures,
+  heading,
+  NONE,
+  note,
+  relativeTime,
+  soft,
+  type Tone,
+  typed,
+} from './widgets.js'
 
 export function overviewScreen(): Screen {
   const [verdict, members] = [h('div', { class: 'stack' }, soft('Asking the members…')), h('div', { class: 'members' })]
   const [picture, charts] = [h('div', { class: 'stack' }), h('div', { class: 'stack' })]
   const title = heading('Overview')
   title.className = 'spoken'
+  let ensemble: EnsembleView | undefined
+  let work: InspectedWork | undefined
+  const drawVerdict = (): void => {
+    if (ensemble === undefined) return
+    const cards = h('div', { class: 'verdicts' }, stateCard(ensemble, work?.problems.total ?? 0), riskCard(ensemble))
+    update(verdict, cards, ensemble.members.map(problemNotes), ensemble.verdict !== 'down' && work && workCard(work))
+  }
   return {
     element: h('div', { class: 'stack' }, title, verdict, h('div', { class: 'pictures' }, picture, charts), members),
-    views: ['activity'],
+    views: ['activity', 'work'],
+    fail(name) {
+      if (name !== 'work') return false
+      work = undefined
+      drawVerdict()
+      // The verdict already says why the tree cannot be read.
+      return ensemble === undefined || ensemble.verdict === 'down'
+    },
     show({ name, view }) {
       if (name === 'activity') update(charts, activityCharts(view))
+      if (name === 'work') work = view
+      if (name === 'ensemble') ensemble = view
+      drawVerdict()
       if (name !== 'ensemble') return
-      update(verdict, h('div', { class: 'verdicts' }, stateCard(view), riskCard(view)), view.members.map(problemNotes))
       const totals = figures({ Members: view.members.length, Znodes: view.znodes, Sessions: view.sessions })
       update(picture, card(h('h2', {}, 'Members and links'), ensemblePicture(view.members), totals))
       update(
@@ -32,13 +64,17 @@ function verdictCard(tone: Tone, question: string, answer: string, detail: strin
   return h('section', { class: `card verdict ${tone}` }, content)
 }
 
-function stateCard({ verdict, leader, members }: EnsembleView): Content {
+function stateCard({ verdict, leader, members }: EnsembleView, workProblems: number): Content {
   if (verdict === 'down') return verdictCard('bad', 'Now', 'Not serving', 'No member that answers can take a write.')
   const leads = leader === undefined ? '' : `${leader} leads. `
   const unhealthy = members.filter(({ problems }) => problems.length > 0)
   if (unhealthy.length > 0) {
     const have = unhealthy.length === 1 ? `${unhealthy[0]!.name} has` : `${unhealthy.length} members have`
     return verdictCard('warn', 'Now', 'Serving, but needs attention', `${leads}${have} a problem.`)
+  }
+  if (workProblems > 0) {
+    const detail = `${leads}Queues and schedules have ${counted(workProblems, 'problem')}.`
+    return verdictCard('warn', 'Now', 'Serving, but needs attention', detail)
   }
   const all = members.length === 1 ? 'It reports no problem.' : `All ${members.length} members are up.`
   return verdictCard('good', 'Now', 'All is well', leads + all)
@@ -71,6 +107,48 @@ function problemNotes({ name, problems }: MemberView): Content {
       h('p', {}, h('b', {}, 'What to do: '), `${next}.`),
     )
   })
+}
+
+/** The totals of queues and schedules, and each problem with a link to its screen. */
+function workCard({ queues, schedules, waiting, running, dead, problems }: InspectedWork): Content {
+  const { rows, total, partial } = problems
+  if (queues + schedules === 0 && !partial) return undefined
+  return card(
+    h('h2', {}, 'Queues and schedules'),
+    figures({ Queues: queues, Waiting: waiting, 'In progress': running, 'Dead letters': dead, Schedules: schedules }),
+    rows.map(problem => {
+      const [href, title, detail] = describe(problem)
+      return h('p', {}, badge('warn', title), ' ', h('a', { href }, typed(problem.path)), ' ', detail)
+    }),
+    total > rows.length && soft(`And ${counted(total - rows.length, 'more problem')}.`),
+    partial && soft('The search has stopped at its limit, so it may have missed a problem.'),
+  )
+}
+
+function describe(problem: WorkProblem): readonly [href: string, title: string, detail: Content] {
+  const { path } = problem
+  const schedule = hrefOf('schedules', { filter: path })
+  switch (problem.kind) {
+    case 'dead-letters':
+      return [hrefOf('queues', { path }), 'dead letters', `has given up on ${counted(problem.count, 'item')}.`]
+    case 'backlog': {
+      const detail = [
+        `has ${counted(problem.count, 'waiting item')}. The oldest is from `,
+        relativeTime(problem.since),
+        '.',
+      ]
+      return [hrefOf('queues', { filter: path }), 'backlog', detail]
+    }
+    case 'failing': {
+      const { count, succeeded } = problem
+      const success = succeeded !== undefined && [' The last success was ', relativeTime(succeeded), '.']
+      return [schedule, 'failing', [`has failed in its last ${count === 1 ? 'run' : counted(count, 'run')}.`, success]]
+    }
+    case 'overdue':
+      return [schedule, 'overdue', ['has not begun the run that was due ', relativeTime(problem.since), '.']]
+    case 'no-process':
+      return [schedule, 'no process', 'has no process that can run it.']
+  }
 }
 
 function memberCard(member: MemberView, { members }: EnsembleView): Content {

@@ -1,9 +1,9 @@
 /** The screens of services, leaders and locks, schedules and rate limits. Each row links to its znode. */
 import type { Rows } from '../../../model/messages/inspection.js'
-import type { Contender, LimitView, LockView, RunView, ScheduleView, ServiceView } from './answers.js'
-import { type Content, h, svg } from './dom.js'
+import type { Answers, Contender, LimitView, LockView, RunView, ScheduleView, ServiceView } from './answers.js'
+import { type Content, h, svg, update } from './dom.js'
 import { listScreen } from './list-screen.js'
-import { hrefOf, type Screen } from './route.js'
+import { currentRoute, hrefOf, type Screen } from './route.js'
 import {
   badge,
   card,
@@ -11,6 +11,7 @@ import {
   counted,
   duration,
   NONE,
+  parentPath,
   pathLink,
   relativeTime,
   remainder,
@@ -31,14 +32,62 @@ export function found(list: Rows<unknown>, content: Content, things: string, exa
   return h('div', { class: 'card stack empty' }, h('h2', {}, `No ${things} found`), help || hint)
 }
 
+type Shown = Partial<Pick<Answers, 'ensemble' | 'serviceNames' | 'services'>>
+
+/** First the services that members and clients name in their option `service`, then each `Group`. */
 export function servicesScreen(): Screen {
   const example = "await new Group(zk, '/services/api').join({ address })"
-  return listScreen('Services', FILTER, {
-    services: list => found(list, list.rows.map(serviceCard), 'services', example),
-  })
+  const screen = listScreen('Services', 'Filter by name or path', {})
+  const content = screen.element.appendChild(h('div', { class: 'stack' }))
+  let shown: Shown = {}
+  const draw = (name: string, view: unknown): void => {
+    shown = { ...shown, [name]: view }
+    const filter = currentRoute().query.get('filter') ?? ''
+    const named = namedCard(shown, filter)
+    const { services: groups } = shown
+    const cards = groups?.rows.map(group => (group.isBus && group.path !== filter ? busLine(group) : groupCard(group)))
+    update(content, named, groups && found(groups, cards, named ? 'groups' : 'services', example))
+  }
+  return {
+    ...screen,
+    views: ['serviceNames', 'services'],
+    show: ({ name, view }) => draw(name, view),
+    fail: name => draw(name, undefined),
+  }
 }
 
-function serviceCard({ path, instances: { rows, total } }: ServiceView): Content {
+function namedCard({ ensemble, serviceNames }: Shown, filter: string): Content {
+  const members = ensemble?.members ?? []
+  const ofSessions = new Map(serviceNames?.rows.map(({ service, hosts }) => [service, hosts]))
+  const ofMembers = members.flatMap(({ service }) => (service?.includes(filter) ? service : []))
+  const rows = [...new Set([...ofSessions.keys(), ...ofMembers])].sort().map(service => {
+    const { rows: hosts = [], total = 0 } = ofSessions.get(service) ?? {}
+    const ids = members.filter(member => member.service === service).map(({ id }) => id)
+    return [
+      h('a', { href: hrefOf('sessions', { filter: `${service}/` }) }, typed(service)),
+      ids.join(', ') || 'none, only clients',
+      [
+        hosts.map(host => h('p', {}, typed(host))),
+        total > hosts.length && soft(`and ${count(total - hosts.length)} more`),
+        total === 0 && NONE,
+      ],
+    ]
+  })
+  if (rows.length === 0) return undefined
+  return card(
+    table('Services', ['Service', 'Members', 'Hosts with a session'], rows),
+    serviceNames?.total
+      ? remainder(serviceNames, '')
+      : serviceNames?.partial && soft('This page cannot list the services of clients.'),
+  )
+}
+
+function busLine({ path, instances }: ServiceView): Content {
+  const link = h('a', { href: hrefOf('services', { filter: path }) }, counted(instances.total, 'instance'))
+  return soft('The bus ', typed(parentPath(path)), ' has ', link, '.')
+}
+
+function groupCard({ path, instances: { rows, total } }: ServiceView): Content {
   const up = rows.filter(({ health }) => health === 'up').length
   const summary = total > rows.length ? `${up} of the first ${rows.length} up` : `${up} of ${total} up`
   const cells = rows.map(instance => [
@@ -65,7 +114,7 @@ function titleRow(path: string, summary: Content): Content {
 }
 
 const kindOf = ({ kind }: LockView) => (kind === 'Lock or election' ? 'Leader or lock' : kind)
-const nameLink = ({ path, name }: Contender) => pathLink(path, name || '(no name)')
+const nameLink = ({ path, name, process = name }: Contender) => pathLink(path, process || '(no name)')
 const modeOf = ({ mode }: Contender) => mode !== undefined && [' ', badge('plain', mode)]
 
 export function locksScreen(): Screen {
@@ -78,7 +127,9 @@ export function locksScreen(): Screen {
   ]
   const rowOf = (lock: LockView) => [
     pathLink(lock.path),
-    kindOf(lock),
+    lock.kind === 'Bus service'
+      ? h('a', { href: hrefOf('locks', { filter: `${lock.path}/shares` }) }, lock.kind)
+      : kindOf(lock),
     names(lock.holders, 10),
     lock.holders.rows[0] && relativeTime(lock.holders.rows[0].since),
     names(lock.waiters, 3),
@@ -143,7 +194,10 @@ function runOf({ began, tookMs, attempt, by, outcome, error }: RunView, state?: 
 export function limitsScreen(): Screen {
   const example = "await new RateLimiter(zk, '/limits/api', { limit: 100, windowMs: 60_000 }).take(user)"
   return listScreen('Rate limits', FILTER, {
-    limits: list => found(list, list.rows.map(limitCard), 'rate limits', example),
+    limits: list => [
+      found(list, list.rows.map(limitCard), 'rate limits', example),
+      soft('A limiter with ', h('code', {}, 'durable: false'), ' counts in memory, and is not listed.'),
+    ],
   })
 }
 

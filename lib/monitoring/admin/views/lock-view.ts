@@ -5,15 +5,19 @@
  */
 import type { Rows } from '../../../model/messages/inspection.js'
 import { joinPath, nameOf, parentOf } from '../../../model/tree/path.js'
-import { contenderOf } from '../../../model/tree/recipe-marks.js'
+import { busPartOf, contenderOf } from '../../../model/tree/recipe-marks.js'
+import { MEMBER, membersPath } from '../../../recipes/groups/partition-view.js'
 import type { Contender, LockView } from '../page/answers.js'
 import { readFound } from './recipe-search.js'
-import { ifReadable, namesAt, statView, type TreeReads } from './tree-reads.js'
+import { ifReadable, isBus, namesAt, statView, type TreeReads } from './tree-reads.js'
 
 const LOCKS_SHOWN = 100
 const CONTENDERS_SHOWN = 10
 const NAME_BYTES_MAX = 200
 const READERS = ['-__READ__', '__rlock__']
+/** A bus writes this before the name of a process. */
+const INSTANCE_ID = /^[\da-f]{16} /
+const MEMBER_ID = new RegExp(`^_c_[\\da-f-]{36}${MEMBER}-?\\d+$`)
 
 interface Entry {
   readonly path: string
@@ -21,12 +25,45 @@ interface Entry {
   readonly number: number
 }
 
-/** The locks whose paths contain `filter`, each with at most `shown` holders and as many waiters. */
+/**
+ * The locks whose paths contain `filter`, each with at most `shown` holders and as many waiters.
+ * The services of buses come last, each in place of its many locks, unless the filter is a path among those.
+ */
 export async function locksView(reads: TreeReads, filter: string, shown = CONTENDERS_SHOWN): Promise<Rows<LockView>> {
-  const { rows: queues, total, partial } = await reads.find('lines', filter)
-  const rows = [...new Set(await Promise.all(queues.map(queue => lockOf(reads, queue))))]
+  const isUnfolded = busPartOf(filter)?.shares !== undefined
+  return readLocks(reads, isUnfolded ? 'lines' : 'locks', filter, shown)
+}
+
+export async function readLocks(
+  reads: TreeReads,
+  kind: 'lines' | 'locks',
+  filter: string,
+  shown: number,
+): Promise<Rows<LockView>> {
+  const { rows: queues, total, partial } = await reads.find(kind, filter)
+  const services = new Set<string>()
+  const pathOf = async (queue: string): Promise<string> => {
+    const part = kind === 'locks' ? busPartOf(queue) : undefined
+    if (part?.shares === undefined || !(await isBus(reads.zk, part.bus))) return lockOf(reads, queue)
+    services.add(parentOf(part.shares))
+    return parentOf(part.shares)
+  }
+  const rows = [...new Set(await Promise.all(queues.map(pathOf)))]
   const found = { rows, total: total - (queues.length - rows.length), partial }
-  return readFound(found, LOCKS_SHOWN, path => lockView(reads, path, shown))
+  const read = (path: string) => (services.has(path) ? serviceView(reads, path, shown) : lockView(reads, path, shown))
+  return readFound(found, LOCKS_SHOWN, read, services)
+}
+
+/** A service of a bus, with the processes that serve it as its holders. */
+async function serviceView(reads: TreeReads, path: string, shown: number): Promise<LockView | undefined> {
+  const kind = 'Bus service'
+  const names = await namesAt(reads, membersPath(path))
+  const read = (name: string) => contenderAt(reads, { path: joinPath(membersPath(path), name), label: MEMBER }, kind)
+  const members = await Promise.all(names.slice(0, shown).map(read))
+  const rows = members.flatMap(each => (each ? { ...each, process: each.name.replace(INSTANCE_ID, '') } : []))
+  if (rows.length === 0) return undefined
+  const holders = { rows: rows.sort((a, b) => a.since - b.since), total: names.length, partial: false }
+  return { path, kind, holders, waiters: { rows: [], total: 0, partial: false } }
 }
 
 /** Undefined if this path has no contenders. */
@@ -89,11 +126,21 @@ function entriesOf(queue: string, names: readonly string[]): readonly Entry[] {
   return entries
 }
 
-async function contenderAt({ zk }: TreeReads, { path, label }: Entry, kind: string): Promise<Contender | undefined> {
+async function contenderAt(
+  { zk }: TreeReads,
+  { path, label }: Omit<Entry, 'number'>,
+  kind: string,
+): Promise<Contender | undefined> {
   const found = await ifReadable(zk.get(path))
   if (found === undefined) return undefined
   const mode = kind !== 'Read-write lock' ? undefined : READERS.includes(label) ? 'read' : 'write'
-  return { path, name: textOf(found.value), since: found.stat.ctime, session: statView(found.stat).owner, mode }
+  const name = textOf(found.value)
+  const contender = { path, name, since: found.stat.ctime, session: statView(found.stat).owner, mode } as const
+  if (!MEMBER_ID.test(name)) return contender
+  // The contender for a share of a partition names the znode of its member, which names the process.
+  const partition = parentOf(parentOf(parentOf(path)))
+  const member = await ifReadable(zk.get(joinPath(membersPath(partition), name)))
+  return member === undefined ? contender : { ...contender, process: textOf(member.value).replace(INSTANCE_ID, '') }
 }
 
 function textOf(bytes: Uint8Array | undefined): string {

@@ -8,9 +8,10 @@
  */
 import type { Client } from '../../../client/client.js'
 import { hasCode } from '../../../model/errors.js'
-import type { Rows } from '../../../model/messages/inspection.js'
+import type { Inspections, Rows } from '../../../model/messages/inspection.js'
 import { joinPath, parentOf, validatePath } from '../../../model/tree/path.js'
 import {
+  busPartOf,
   type ChildMark,
   childMarks,
   contenderOf,
@@ -19,7 +20,8 @@ import {
   type RecipeKind,
 } from '../../../model/tree/recipe-marks.js'
 import type { Clock } from '../../../platform/clock.js'
-import { ifReadable, type TreeReads } from './tree-reads.js'
+import type { ListTopic } from '../source.js'
+import { ifReadable, isBus, type TreeReads } from './tree-reads.js'
 
 const WALKED_MAX = 3000
 /** A walk does not list more children than this. */
@@ -39,12 +41,27 @@ export class RecipeSearch {
 
   /** The paths that contain `filter`. Some may turn out to be no recipes. */
   async find(reads: Pick<TreeReads, 'zk' | 'list'>, kind: RecipeKind, filter: string): Promise<Rows<string>> {
-    const found = (await this.#askPeer(reads, kind, filter)) ?? (await walk(reads.zk, kind, filter))
+    const found = (await this.askPeer(reads, kind, filter)) ?? (await this.#walk(reads, kind, filter))
     if (validatePath(filter) !== undefined || found.rows.includes(filter)) return found
     return { ...found, rows: [filter, ...found.rows], total: found.total + 1 }
   }
 
-  async #askPeer({ list }: Pick<TreeReads, 'list'>, kind: RecipeKind, filter: string) {
+  /** A peer of an earlier release knows only `lines`. Those may be what a walk cannot reach in a large tree. */
+  async #walk(reads: Pick<TreeReads, 'zk' | 'list'>, kind: RecipeKind, filter: string): Promise<Rows<string>> {
+    const lines = kind === 'locks' ? await this.askPeer(reads, 'lines', filter) : undefined
+    if (lines === undefined) return walk(reads.zk, kind, filter)
+    if (lines.rows.length === lines.total) return lines
+    const walked = await walk(reads.zk, kind, filter)
+    const rows = [...new Set([...walked.rows, ...lines.rows])]
+    return { rows, total: rows.length, partial: walked.partial }
+  }
+
+  /** Undefined if no peer gives this list to the page. */
+  async askPeer<T extends ListTopic>(
+    { list }: Pick<TreeReads, 'list'>,
+    kind: T,
+    filter: string,
+  ): Promise<Inspections[T] | undefined> {
     if (this.#clock.now() < this.#refusedUntil) return undefined
     try {
       return (await list(kind, filter))[0]
@@ -56,13 +73,18 @@ export class RecipeSearch {
   }
 }
 
-/** Reads the first `shown` of the paths that were found. `read` resolves with undefined for one that is no recipe. */
+/**
+ * Reads the first `shown` of the paths that were found. `read` resolves with undefined for one that is no recipe.
+ * @param last the paths that come after all others
+ */
 export async function readFound<Row>(
   { rows: paths, total, partial }: Rows<string>,
   shown: number,
   read: (path: string) => Promise<Row | undefined>,
+  last: ReadonlySet<string> = new Set(),
 ): Promise<Rows<Row>> {
-  const views = await Promise.all([...paths].sort().slice(0, shown).map(read))
+  const ordered = [...paths].sort().sort((a, b) => Number(last.has(a)) - Number(last.has(b)))
+  const views = await Promise.all(ordered.slice(0, shown).map(read))
   const rows = views.filter(view => view !== undefined)
   return { rows, total: total - (views.length - rows.length), partial }
 }
@@ -71,6 +93,7 @@ export async function readFound<Row>(
 async function walk(zk: Client, kind: RecipeKind, filter: string): Promise<Rows<string>> {
   const found = new Set<string>()
   const waiting: { readonly parent: string; readonly names: string[] }[] = []
+  const isOfLocks = kind === 'lines' || kind === 'locks'
   let partial = false
   const headAt = async (path: string) => headOf((await ifReadable(zk.get(path)))?.value)
   const hasMark = async (path: string, names: readonly string[], { children, data }: ChildMark) =>
@@ -80,15 +103,17 @@ async function walk(zk: Client, kind: RecipeKind, filter: string): Promise<Rows<
   const visit = async (path: string): Promise<void> => {
     const stat = await ifReadable(zk.exists(path))
     if (stat === undefined || path === '/zookeeper') return
-    if (stat.ephemeralOwner !== 0n) {
+    const part = kind === 'lines' ? undefined : busPartOf(path)
+    if (part?.shares === path && (await isBus(zk, part.bus))) {
+      if (kind === 'locks') found.add(path)
+    } else if (stat.ephemeralOwner !== 0n) {
       if (found.has(parentOf(path))) return
-      const isMember =
-        kind === 'groups' ? isGroupMember(path, await headAt(path)) : kind === 'lines' && contenderOf(path)
+      const isMember = kind === 'groups' ? isGroupMember(path, await headAt(path)) : isOfLocks && contenderOf(path)
       if (isMember) found.add(parentOf(path))
     } else if (stat.numChildren > LISTED_MAX) partial = true
     else if (stat.numChildren > 0) {
       const names = (await ifReadable(zk.getChildren(path))) ?? []
-      if (kind !== 'groups' && kind !== 'lines' && (await hasMark(path, names, childMarks[kind]))) found.add(path)
+      if (kind !== 'groups' && !isOfLocks && (await hasMark(path, names, childMarks[kind]))) found.add(path)
       else waiting.push({ parent: path, names })
     }
   }

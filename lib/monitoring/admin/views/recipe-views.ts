@@ -3,7 +3,9 @@
 import { except } from '../../../client/session/reply-error.js'
 import { hasCode } from '../../../model/errors.js'
 import type { Rows } from '../../../model/messages/inspection.js'
+import { queueFigures } from '../../../model/tree/background-work.js'
 import { joinPath } from '../../../model/tree/path.js'
+import { busPartOf } from '../../../model/tree/recipe-marks.js'
 import { memberOf } from '../../../recipes/groups/group.js'
 import { deliveriesOf, QueueLayout } from '../../../recipes/queue/queue-layout.js'
 import { countAt, spentIn, TOKENS, tokenRecord } from '../../../recipes/rate-limiter/token-record.js'
@@ -21,23 +23,44 @@ import type {
 } from '../page/answers.js'
 import { lockView } from './lock-view.js'
 import { readFound } from './recipe-search.js'
-import { ifReadable, jsonOf, namesAt, pageIn, previewOf, shortened, statView, type TreeReads } from './tree-reads.js'
+import {
+  ifReadable,
+  isBus,
+  jsonOf,
+  namesAt,
+  pageIn,
+  previewOf,
+  shortened,
+  statView,
+  type TreeReads,
+} from './tree-reads.js'
+import { contentsOfQueue } from './work-view.js'
 
 const SERVICES_SHOWN = 50
 const INSTANCES_SHOWN = 20
 /** For the service whose whole path is the filter. */
 const INSTANCES_SHOWN_ALONE = 500
 
-/** Services: each `Group` with its members, read as the recipe reads them. */
+/** Services: each `Group` with its members, read as the recipe reads them. The instances of buses come last. */
 export async function servicesView(reads: TreeReads, filter: string): Promise<Rows<ServiceView>> {
-  return readFound(await reads.find('groups', filter), SERVICES_SHOWN, async path => {
+  const found = await reads.find('groups', filter)
+  const ofBuses = new Set<string>()
+  for (const path of found.rows) {
+    const [first] = path.endsWith('/instances') ? await namesAt(reads, path) : []
+    const part = first === undefined ? undefined : busPartOf(joinPath(path, first))
+    if (part !== undefined && (await isBus(reads.zk, part.bus))) ofBuses.add(path)
+  }
+  const serviceAt = async (path: string): Promise<ServiceView | undefined> => {
     const names = await namesAt(reads, path)
     const shown = names.slice(0, path === filter ? INSTANCES_SHOWN_ALONE : INSTANCES_SHOWN)
     const read = await Promise.all(shown.map(name => instanceAt(reads, joinPath(path, name))))
     const rows = read.filter(instance => instance !== undefined)
     const total = names.length - (shown.length - rows.length)
-    return rows.length === 0 ? undefined : { path, instances: { rows, total, partial: false } }
-  })
+    return rows.length === 0
+      ? undefined
+      : { path, instances: { rows, total, partial: false }, ...(ofBuses.has(path) && { isBus: true }) }
+  }
+  return readFound(found, SERVICES_SHOWN, serviceAt, ofBuses)
 }
 
 async function instanceAt({ zk }: TreeReads, path: string): Promise<InstanceView | undefined> {
@@ -60,20 +83,16 @@ function textOfData(data: unknown): string {
 const QUEUES_SHOWN = 100
 const LETTERS_A_PAGE = 20
 
-/** Queues and their dead letters. The depth comes from the Stats of four folders, so a long queue costs no more. */
+/** Queues and their dead letters. */
 export async function queuesView(reads: TreeReads, filter: string): Promise<Rows<QueueView>> {
   return readFound(await reads.find('queues', filter), QUEUES_SHOWN, path => queueView(reads, path))
 }
 
-async function queueView({ zk }: TreeReads, path: string): Promise<QueueView | undefined> {
-  const layout = new QueueLayout(path)
-  const folders = [layout.entries, layout.taken, layout.delayed, layout.dead]
-  const stats = await Promise.all(folders.map(folder => ifReadable(zk.exists(folder))))
-  // kazoo's queue has only the first two folders.
-  const [items, locked, delayed = 0, dead = 0] = stats.map(stat => stat?.numChildren)
-  if (items === undefined || locked === undefined) return undefined
-  // Delayed items and dead letters are locked too. A write may come between the reads.
-  return { path, waiting: Math.max(0, items - locked), inProgress: Math.max(0, locked - delayed - dead), delayed, dead }
+async function queueView(reads: TreeReads, path: string): Promise<QueueView | undefined> {
+  const contents = await contentsOfQueue(reads, path)
+  if (contents === undefined) return undefined
+  const { waiting, running, delayed, dead } = queueFigures(path, contents, reads.now)
+  return { path, waiting, inProgress: running, delayed, dead }
 }
 
 export async function lettersView(reads: TreeReads, path: string, offset: number): Promise<LettersView> {

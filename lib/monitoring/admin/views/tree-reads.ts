@@ -5,7 +5,8 @@ import type { Stat } from '../../../client/values/stat.js'
 import { formatId, sessionIdFromBigint } from '../../../model/ids.js'
 import { parseAs } from '../../../model/members/member-list.js'
 import type { Rows } from '../../../model/messages/inspection.js'
-import type { RecipeKind } from '../../../model/tree/recipe-marks.js'
+import { joinPath } from '../../../model/tree/path.js'
+import { BUS_CHILDREN, type RecipeKind } from '../../../model/tree/recipe-marks.js'
 import type { Clock } from '../../../platform/clock.js'
 import { isRecord } from '../../../platform/option-checks.js'
 import type { Paged, StatView } from '../page/answers.js'
@@ -22,6 +23,12 @@ export interface TreeReads {
 
 export function ifReadable<T>(read: Promise<T>): Promise<T | undefined> {
   return except(['NO_NODE', 'NO_AUTH'], read)
+}
+
+export async function isBus(zk: Client, path: string): Promise<boolean> {
+  // A client that may only read the bus gets NO_AUTH for its key.
+  const isMissing = async (name: string) => (await zk.exists(joinPath(path, name))) === undefined
+  return !(await Promise.all(BUS_CHILDREN.map(name => ifReadable(isMissing(name))))).includes(true)
 }
 
 /** The sorted names of a znode's children. Empty if it is missing or unreadable. */

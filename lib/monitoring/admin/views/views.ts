@@ -21,6 +21,7 @@ import { lettersView, limitsView, queuesView, schedulesView, servicesView } from
 import { settingsView } from './settings-view.js'
 import { ChildNames, type TreeReads } from './tree-reads.js'
 import { branchesView, HISTORY_SHOWN, HISTORY_SHOWN_MAX, historyView, treeView, valueView } from './tree-view.js'
+import { workView } from './work-view.js'
 
 /** A live view rests this many times as long as its read took, and at most PAUSE_MS_MAX. */
 const PAUSE_FACTOR = 10
@@ -71,6 +72,10 @@ export class Views {
         return async () => electionsView(await this.#memberAnswers())
       case 'sessions':
         return async () => mergedSessions(await this.#list('sessions', filter))
+      case 'serviceNames':
+        return async () => (await this.#askPeer('serviceNames', filter)) ?? { rows: [], total: 0, partial: true }
+      case 'work':
+        return async () => (await this.#askPeer('work', '')) ?? workView(await this.#treeReads())
       case 'ephemerals':
         return async () => (await this.#list('ephemerals', filter))[0]
       case 'watches':
@@ -97,6 +102,10 @@ export class Views {
       find: (kind, filter) => this.#search.find(reads, kind, filter),
     }
     return reads
+  }
+
+  #askPeer<T extends ListTopic>(topic: T, filter: string): Promise<Inspections[T] | undefined> {
+    return this.#search.askPeer({ list: this.#list.bind(this) }, topic, filter)
   }
 
   async #list<T extends ListTopic>(topic: T, filter: string): Promise<readonly Inspections[T][]> {

@@ -1,0 +1,67 @@
+/** Queues and schedules as a client reads them. The overview uses this where no peer answers from its own tree. */
+import type { InspectedQueue, InspectedSchedule, InspectedWork } from '../../../model/messages/inspection.js'
+import {
+  dueTimeOf,
+  endOfDelay,
+  isPutBefore,
+  numberOf,
+  type QueueContents,
+  queueFigures,
+  runsIn,
+  summarizeWork,
+} from '../../../model/tree/background-work.js'
+import { joinPath } from '../../../model/tree/path.js'
+import { QueueLayout } from '../../../recipes/queue/queue-layout.js'
+import { readFound } from './recipe-search.js'
+import { ifReadable, namesAt, type TreeReads } from './tree-reads.js'
+
+const READ_MAX = 200
+/** The names of a longer folder may not fit into one answer. */
+const LISTED_MAX = 10_000
+
+export async function workView(reads: TreeReads): Promise<InspectedWork> {
+  const queues = await readFound(await reads.find('queues', ''), READ_MAX, path => queueAt(reads, path))
+  const schedules = await readFound(await reads.find('schedules', ''), READ_MAX, path => scheduleAt(reads, path))
+  const isCut = [queues, schedules].some(({ rows, total, partial }) => partial || total > rows.length)
+  const hasLong = queues.rows.some(each => each.waiting + each.running + each.delayed + each.dead > LISTED_MAX)
+  return summarizeWork(queues.rows, schedules.rows, reads.now, isCut || hasLong)
+}
+
+/** Undefined if the path is no queue. It lists no items, and so leaves out the oldest. */
+export async function contentsOfQueue(reads: TreeReads, path: string): Promise<QueueContents | undefined> {
+  const layout = new QueueLayout(path)
+  const folders = [layout.entries, layout.taken, layout.delayed, layout.dead]
+  const stats = await Promise.all(folders.map(folder => ifReadable(reads.zk.exists(folder))))
+  // kazoo's queue has only the first two folders.
+  const [entries, taken, delayed = 0, dead = 0] = stats.map(stat => stat?.numChildren)
+  if (entries === undefined || taken === undefined) return undefined
+  const delays = delayed > 0 && delayed <= LISTED_MAX ? await namesAt(reads, layout.delayed) : []
+  return { entries, taken, delayed, dead, delayEnds: delays.map(endOfDelay), oldest: Number.POSITIVE_INFINITY }
+}
+
+async function queueAt(reads: TreeReads, path: string): Promise<InspectedQueue | undefined> {
+  const contents = await contentsOfQueue(reads, path)
+  if (contents === undefined) return undefined
+  const isListed = contents.entries > contents.taken && contents.entries <= LISTED_MAX
+  const oldest = isListed ? await oldestIn(reads, new QueueLayout(path)) : contents.oldest
+  return queueFigures(path, { ...contents, oldest }, reads.now)
+}
+
+async function oldestIn(reads: TreeReads, layout: QueueLayout): Promise<number> {
+  const taken = new Set(await namesAt(reads, layout.taken))
+  let oldest = Number.POSITIVE_INFINITY
+  let first: string | undefined
+  for (const name of await namesAt(reads, layout.entries)) {
+    if (taken.has(name)) continue
+    oldest = Math.min(oldest, dueTimeOf(name) ?? oldest)
+    if (isPutBefore(numberOf(name), first === undefined ? undefined : numberOf(first))) first = name
+  }
+  const stat = first === undefined ? undefined : await ifReadable(reads.zk.exists(layout.entry(first)))
+  return Math.min(oldest, stat?.ctime ?? oldest)
+}
+
+async function scheduleAt({ zk }: TreeReads, path: string): Promise<InspectedSchedule | undefined> {
+  const runs = runsIn((await ifReadable(zk.get(joinPath(path, 'state'))))?.value)
+  const election = await ifReadable(zk.exists(joinPath(path, 'leader')))
+  return runs && { path, processes: election?.numChildren ?? 0, ...runs }
+}
