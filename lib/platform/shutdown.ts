@@ -32,11 +32,16 @@ const OPEN_RESPONSES =
   `the stop still waits for open HTTP responses after ${DEFAULT_DRAIN_MS} ms, and this instance keeps its locks. ` +
   'End streams when zk.signal aborts'
 
+/** Workers count as idle after this time without a job, which outlasts the gap between two waiting items. */
+const IDLE_MS = 250
+
 /** A piece of work. It may take `timeout` ms after stopping has begun. */
 export interface Work {
   readonly timeout: number
   /** It may go on in the next step, so it is not late at its timeout. */
   readonly isHandover?: boolean
+  /** For a worker that ends only with the client: the number of its jobs so far. Undefined during a job. */
+  idleAfter?(): number | undefined
   /** Whether it waits for this call of `close()`, which then must not wait for it. */
   awaits?(call: { readonly stack: string; readonly wasStopping: boolean }): boolean
 }
@@ -182,7 +187,11 @@ export class Shutdown {
 
   /** Call it after `begin`. Resolves when the target may close. @param workMs a further limit for the work */
   async finishWork(workMs?: number): Promise<void> {
-    if (this.#works.size > 0) await this.#waitAtMost(workMs, this.#workEnded!, () => this.#warnOfWork(workMs!))
+    if (this.#works.size > 0) {
+      const cancel = this.#whenIdle(() => this.#closeNow())
+      await this.#waitAtMost(workMs, this.#workEnded!, () => this.#warnOfWork(workMs!))
+      cancel()
+    }
     this.#closeNow()
     const warn = () => this.#log?.warn(`${LATE_RECIPE} within ${STOP_WORK_MS} ms`)
     if (this.#stops.size > 0)
@@ -236,6 +245,18 @@ export class Shutdown {
     void Promise.resolve()
       .then(act)
       .finally(() => void this.leave(work))
+  }
+
+  /** Calls back when only idle workers are left. Returns a function that cancels that. */
+  #whenIdle(callback: () => void): () => void {
+    let cancel: (() => void) | undefined
+    const check = (before?: string): void => {
+      const counts = [...this.#works].map(work => work.idleAfter?.())
+      if (!counts.includes(undefined) && counts.join() === before) callback()
+      else cancel = this.#runtime.schedule(IDLE_MS, () => check(counts.join()))
+    }
+    if ([...this.#works].some(work => work.idleAfter)) check()
+    return () => cancel?.()
   }
 
   #warnOfWork(limitMs: number): void {

@@ -9,6 +9,7 @@ import { STOP_WORK_MS } from '../model/timing.js'
 import { SHUTDOWN, Shutdown, type Work } from '../platform/shutdown.js'
 import { checkNames } from './lease/recipe-options.js'
 import { checkWait } from './lease/scope.js'
+import { activityOf } from './worker-activity.js'
 
 /** Options of `untilShutdown`. */
 export interface ShutdownOptions {
@@ -54,8 +55,14 @@ export async function untilShutdown<R>(
   const shutdown = shutdownOf(peerOrClient)
   // By this name in its stack, a call of `close()` knows that the work waits for it.
   const name = `untilShutdown<${++calls}>`
-  const run = Object.defineProperty(async () => await work(shutdown.signal), 'name', { value: name })
   const call: Work = { timeout, awaits: ({ stack }) => stack.includes(name) }
+  const run = async (): Promise<R> => {
+    const result = work(shutdown.signal)
+    const activity = activityOf(result)
+    if (activity !== undefined) call.idleAfter = () => activity.idleAfter
+    return await result
+  }
+  Object.defineProperty(run, 'name', { value: name })
   shutdown.enter(call)
   try {
     return await run()

@@ -17,6 +17,7 @@ import { PerPath } from '../lease/per-path.js'
 import { checkNames } from '../lease/recipe-options.js'
 import { withRunTimeout } from '../lease/run-timeout.js'
 import { checkWait, type WaitOptions } from '../lease/scope.js'
+import type { WorkerActivity } from '../worker-activity.js'
 import type { QueueContext, QueueItem } from './queue-item.js'
 import { RunningItems } from './running-items.js'
 
@@ -69,6 +70,7 @@ export async function workOn<T>(
   take: (options: TakeOptions) => Promise<QueueItem<T>>,
   handle: Handle<T>,
   options: WorkOptions,
+  activity: WorkerActivity,
 ): Promise<void> {
   checkNames('work', options, ['signal', 'timeout', 'concurrency', 'runTimeoutMs'])
   const { signal, timeout, concurrency = 1, runTimeoutMs } = options
@@ -92,7 +94,7 @@ export async function workOn<T>(
     while (!stop.signal.aborted) {
       const began = internals.clock.now()
       try {
-        await workOnOne(await take(wait), worker)
+        await activity.during(workOnOne(await take(wait), worker))
       } catch (error) {
         if (stop.signal.aborted && hasCode(error, 'ABORTED')) return
         // An item whose lease is lost is delivered again.

@@ -14,6 +14,7 @@ import { LeaderTime } from '../lease/leader-time.js'
 import { PerPath } from '../lease/per-path.js'
 import { aclOption, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { answered, type WaitOptions, withLimits } from '../lease/scope.js'
+import { WorkerActivity } from '../worker-activity.js'
 import { type DeadLetter, discard, idOf, putBack, readLetters } from './dead-letters.js'
 import { QueueFolders } from './queue-folders.js'
 import { checkDelay, type QueueContext, type QueueItem } from './queue-item.js'
@@ -185,7 +186,9 @@ export class Queue<T> {
    * @example await queue.work(async ({ value, lease }) => resize(value, lease.signal), { signal, concurrency: 4 })
    */
   work(handle: (item: QueueItem<T>) => unknown, options: WorkOptions = {}): Promise<void> {
-    return workOn(this.#context, wait => this.take(wait), handle, options)
+    const activity = new WorkerActivity()
+    const working = workOn(this.#context, wait => this.take(wait), handle, options, activity)
+    return activity.of(working, options?.signal)
   }
 
   /** How many items there are, dead letters included. @example if ((await queue.size()) > 1000) … */

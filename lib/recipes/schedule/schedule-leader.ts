@@ -15,6 +15,7 @@ import type { Lease } from '../lease/lease.js'
 import { aclFor } from '../lease/protection.js'
 import { answered, sleep } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
+import { WorkerActivity } from '../worker-activity.js'
 import type { CronTimes } from './cron-times.js'
 import { callJob, type ScheduledJob } from './schedule-job.js'
 import {
@@ -47,6 +48,7 @@ const ON_TIME_MS = 1000
 const ERROR_LENGTH_MAX = 1000
 
 export class ScheduleLeader {
+  readonly activity = new WorkerActivity()
   readonly #context: ScheduleContext
   readonly #internals: ClientInternals
   readonly #state: string
@@ -75,7 +77,9 @@ export class ScheduleLeader {
         const step = nextStep(state, times, now, now >= awaited ? afterWait : limits)
         awaited = ('wait' in step ? step.wait : undefined) ?? Number.POSITIVE_INFINITY
         if ('run' in step)
-          state = await this.#run(lease, job, state, { ...step.run, began: now, by: this.#context.name })
+          state = await this.activity.during(
+            this.#run(lease, job, state, { ...step.run, began: now, by: this.#context.name }),
+          )
         else if ('settle' in step) state = await this.#save(lease, step.settle)
         else await sleep(this.#internals, Math.min(RECHECK_MS, awaited - now), signal)
       }

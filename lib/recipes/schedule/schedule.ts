@@ -121,7 +121,11 @@ export class Schedule {
    *
    * @example await nightly.run(({ due }) => report(due), { signal })
    */
-  async run(job: ScheduledJob, options: WaitOptions = {}): Promise<void> {
+  run(job: ScheduledJob, options: WaitOptions = {}): Promise<void> {
+    return this.#leader.activity.of(this.#run(job, options), options?.signal)
+  }
+
+  async #run(job: ScheduledJob, options: WaitOptions): Promise<void> {
     checkNames('run', options, ['signal', 'timeout'])
     const { signal, timeout } = options
     if (typeof job !== 'function') throw badArguments('run: job must be a function', this.path)

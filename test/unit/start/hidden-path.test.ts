@@ -1,14 +1,12 @@
 /** An instance of `start()` that may not read its settings or flags, on virtual time. */
-import { EventEmitter } from 'node:events'
 import { MultiProvider, OpenFeature, ProviderStatus } from '@openfeature/server-sdk'
 import { expect } from 'chai'
 import { loadSettings, settings } from '../../../lib/client/settings/settings.js'
 import { type Client, digestOf, json, OPEN_ACL_UNSAFE, Permission } from '../../../lib/index.js'
 import { VivariumProvider } from '../../../lib/integrations/openfeature/index.js'
-import { healthOf } from '../../../lib/model/health-causes.js'
-import { type Runtime, takeInstance } from '../../../lib/start/instance.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { refused } from '../../support/refusal.js'
+import { startIn } from './virtual-start.js'
 
 const defaults = { dryRun: false }
 const ignore = (): void => undefined
@@ -32,21 +30,7 @@ describe('C28: an instance from which an ACL hides a path', () => {
     await ensemble.close()
   })
 
-  function start(wait?: boolean) {
-    const runtime: Runtime = {
-      global: {},
-      signals: new EventEmitter(),
-      now: () => ensemble.clock.now(),
-      schedule: (ms, callback) => ensemble.clock.schedule(ms, callback),
-      watchHttp: ignore,
-      exitSoon: ignore,
-      async openBackend(given) {
-        const client = await ensemble.client(1, { ...given.client, identities: [] })
-        return { client, health: () => healthOf([]), close: () => client.close() }
-      },
-    }
-    return takeInstance({ env: {}, wait }, undefined as never, runtime)
-  }
+  const start = (wait?: boolean) => startIn(ensemble, wait)
   const aclWarnings = () => warnings.filter(line => line.includes('an ACL hides'))
 
   it('goes on after 8 s, unready and with stale flags, until it may read them', async () => {

@@ -1,0 +1,22 @@
+/** `start()` on virtual time, with a client to which ACLs apply. */
+import { EventEmitter } from 'node:events'
+import { healthOf } from '../../../lib/model/health-causes.js'
+import { type Runtime, takeInstance } from '../../../lib/start/instance.js'
+import type { StartedClient } from '../../../lib/start/started-client.js'
+import type { Ensemble } from '../../../lib/testing/index.js'
+
+export function startIn(ensemble: Ensemble, wait?: boolean): Promise<StartedClient> {
+  const runtime: Runtime = {
+    global: {},
+    signals: new EventEmitter(),
+    now: () => ensemble.clock.now(),
+    schedule: (ms, callback) => ensemble.clock.schedule(ms, callback),
+    watchHttp: () => undefined,
+    exitSoon: () => undefined,
+    async openBackend(given) {
+      const client = await ensemble.client(1, { ...given.client, identities: [] })
+      return { client, health: () => healthOf([]), close: () => client.close() }
+    },
+  }
+  return takeInstance({ env: { VIVARIUM_LOG_LEVEL: 'error' }, wait }, undefined as never, runtime)
+}
