@@ -135,9 +135,17 @@ describe('docs/operating/tasks.md', function () {
   })
 
   it('changes a setting', async () => {
-    const output = await run('vivarium set ')
+    const output = await run('settings set')
     const applied = output.match(/\(member \d+\)(?=.* applied)/g)
     expect(new Set(applied).size, output).to.equal(2)
+    expect(await read('/config/shop')).to.eql({ retries: 5 })
+  })
+
+  it('refuses a wrong value as the README shows', async () => {
+    const [, command, ...shown] = /\$ (vivarium settings set .*)\n +(.*)\n +(.*)/.exec(textOf('README.md'))!
+    const output = await type(`! ${command} 2>&1`, { '/config': '/config/shop' })
+    const lines = output.replaceAll(/\S+ \(member \d+\)/g, 'web-2 (member 2)').trimEnd()
+    expect([...new Set(lines.split('\n'))]).to.eql(shown)
     expect(await read('/config/shop')).to.eql({ retries: 5 })
   })
 
