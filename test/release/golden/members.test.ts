@@ -1,6 +1,6 @@
 /** What members of 0.6 send and store about their options, their file locks and the end of their leases. */
 import { expect } from 'chai'
-import { decodeJoinRequest, decodeJoinResponse } from '../../../lib/fleet/join/message-codec.js'
+import { decodeJoinRequest, decodeJoinResponse, encodeJoinMessage } from '../../../lib/fleet/join/message-codec.js'
 import { decodeRecord, encodeRecord, hasUnsharedLocks } from '../../../lib/fleet/store/record.js'
 import { resolvePeerOptions } from '../../../lib/host/options/peer-options.js'
 import { sharedOptionsOf } from '../../../lib/host/options/shared-options.js'
@@ -42,6 +42,24 @@ describe('the messages and the record of members of 0.6', () => {
   it('report the end of the leases', () => {
     const frame = Buffer.from(`VIVA\x09\x01{"stay":"temporary","intent":"leaving","released":"${PROCESS}"}`)
     expect(decodeNotice(frame).released).to.equal(PROCESS)
+  })
+
+  it('ask for a test of the store, and keep a voter from leading', () => {
+    const from = `"ensemble":"vivarium","from":{"incarnation":"${'0'.repeat(32)}","address":"tcp://127.0.0.1:2888"}`
+    const requests = [
+      [`{"kind":"survey","testStore":true,"testBytes":65536,${from}}`, { testStore: true, testBytes: 65_536 }],
+      [`{"kind":"survey","avoidLeading":true,${from}}`, { avoidLeading: true }],
+    ] as const
+    const jsonIn = (bytes: Uint8Array) => JSON.parse(Buffer.from(bytes).toString())
+    for (const [text, fields] of requests) {
+      const request = decodeJoinRequest(Buffer.from(text))!
+      expect(request).to.include({ kind: 'query', ...fields })
+      expect(jsonIn(encodeJoinMessage(request))).to.deep.equal(JSON.parse(text))
+    }
+    const text = `{"hasStore":true,"kind":"member","id":1,"list":${LIST},"serving":true}`
+    const response = decodeJoinResponse(Buffer.from(text))!
+    expect(response.kind === 'member' && response.hasStore).to.equal(true)
+    expect(jsonIn(encodeJoinMessage(response))).to.deep.equal(JSON.parse(text))
   })
 
   it('ask about a lock', () => {

@@ -30,5 +30,7 @@ describe('the record of an ensemble that has stopped', () => {
       kept => recoveredRecord(record, listFrom(kept), 'b').lossEpoch,
     )
     expect(lossEpochs).to.eql([8, undefined])
+    const { losses } = recoveredRecord(record, listFrom('0x500000008'), 'b')
+    expect(losses).to.eql([{ kept: zxid(5, 8), epoch: 8, lacksStored: true }])
   })
 })

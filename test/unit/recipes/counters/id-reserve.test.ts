@@ -59,6 +59,23 @@ describe('the reserve of ids', () => {
     expect(warnings.join()).to.include('an allocator of release 0.4')
   })
 
+  it('A21: warns of a new counter that may replace one which a damaged backup has lost', async () => {
+    await using ensemble = await openEnsemble(1)
+    const zk = await ensemble.client()
+    const { warnings } = withStore(zk, () => [{ kept: ZERO, epoch: 1, at: 1, lacksStored: true }])
+    await new IdAllocator(zk, '/ids').next()
+    expect(warnings.join()).to.include('a damaged or outdated backup')
+  })
+
+  it('A21: warns once for each loss', async () => {
+    await using ensemble = await openEnsemble(1)
+    const zk = await ensemble.client()
+    const loss = { kept: zxid(MAX_EPOCH - 1, 0), epoch: MAX_EPOCH, at: 1, lacksStored: true }
+    const { warnings } = withStore(zk, () => [loss], zxid(MAX_EPOCH, 0))
+    for (let block = 0; block < 2; block++) await new IdAllocator(zk, '/ids').next()
+    expect(warnings).to.have.length(1)
+  })
+
   it('A21: warns after a recovery without a store', async () => {
     await using ensemble = await openEnsemble(1)
     const zk = await ensemble.client()

@@ -1,4 +1,5 @@
 /** The backups in the store: secrets, damage, trees that do not change, and trees that are too large. */
+import { decodeRecord } from '../../../../../lib/fleet/store/record.js'
 import { hasCode } from '../../../../../lib/model/errors.js'
 import { storeKeysOf } from '../../../../../lib/platform/auth/store-keys.js'
 import { decrypt } from '../../../../../lib/store/object-cipher.js'
@@ -70,6 +71,11 @@ const secrets: Story[] = [
   },
 ]
 
+function lacksStored({ store }: StoredFleet): boolean {
+  const object = decrypt(RECORD, store.objects.get(RECORD)!.data, storeKeysOf([SECRET]), [])
+  return object.kind === 'intact' && decodeRecord(object.data)!.losses?.at(-1)?.lacksStored === true
+}
+
 const damage: Story[] = [
   {
     name: 'A11: a damaged part of the latest backup gives its error, and a token restores the former backup',
@@ -81,6 +87,23 @@ const damage: Story[] = [
       await isRefused(fleet, refused!, 'STORE_DAMAGED')
       fleet.writes.mayLoseFrom = stoppedAt - BACKUP_MS
       await fleet.takeWrites('A11', fleet.add(1, { recover: refused!.token }), 5000)
+      fleet.check('A11', !lacksStored(fleet) && 'the record does not say that stored writes are lost')
+    },
+  },
+  {
+    name: 'A11: an empty start after a crash and a deleted backup is marked as a loss of stored writes',
+    async play(fleet) {
+      await beginIdle(fleet)
+      fleet.leader.kill()
+      fleet.store.objects.delete(INDEX)
+      const [waiting] = fleet.add(1)
+      await fleet.wait('A11', [waiting!], 10_000)
+      const { token } = waiting!
+      await waiting!.stop()
+      fleet.writes.mayLoseFrom = 0
+      fleet.application.isIdle = false
+      await fleet.takeWrites('A11', fleet.add(1, { recover: token }), 60_000)
+      fleet.check('A11', !lacksStored(fleet) && 'the record does not say that stored writes are lost')
     },
   },
   {
