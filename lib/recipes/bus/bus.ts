@@ -199,7 +199,8 @@ export class Bus<T> implements AsyncDisposable {
    *
    * Rejects with OPERATION_TIMEOUT or ABORTED at its limits, with HANDLER_FAILED, with CONNECTION_LOSS if the
    * connection ends before the answer, with OVERLOADED past 10,000 unanswered requests or 64 MiB, and as `publish`
-   * does. If `error.outcome` is `not-applied`, no handler has run or will run.
+   * does. If `error.outcome` is `not-applied`, no handler has run or will run. If the handler's error has a `code`,
+   * HANDLER_FAILED has it as `error.cause.code`.
    *
    * @example const length = await bus.request('rooms', roomId, 'hello', { timeout: 2_000 })
    */

@@ -25,6 +25,7 @@ export const Type = {
   RESUME: 16,
   NESTED: 17,
   SHARE: 18,
+  CAUSE: 19,
 } as const
 
 /** The number of a frame SHARE. */
@@ -41,6 +42,7 @@ export interface Frame {
 
 const VALUE_BYTES_MAX = 1024 * 1024
 const NAME_BYTES_MAX = 1024
+const CODE_LENGTH_MAX = 256
 const HEAD_BYTES = 9
 /** Set in the type of a frame with a payload, which may be empty. */
 const HAS_PAYLOAD = 0x80
@@ -62,6 +64,11 @@ export const PING = [encodeFrame(Type.REQUEST, 0, '/'), encodeFrame(Type.CALL, 0
 
 export function answersPing({ type, number }: Frame): boolean {
   return number === 0 && (type === Type.NOT_OWNER || type === Type.RESULT)
+}
+
+/** Whether the `code` of a handler's error goes to the caller. */
+export function isCauseCode(code: unknown): code is string | number {
+  return typeof code === 'string' ? code.length <= CODE_LENGTH_MAX : Number.isFinite(code)
 }
 
 /** Undefined if the bytes are too short. */

@@ -8,11 +8,12 @@ import { Subscription } from 'rxjs'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { type Codec, tryDecode } from '../../client/values/codec.js'
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import { parseAs } from '../../model/members/member-list.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { waitFor } from '../../platform/waits.js'
 import type { WaitOptions } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { encodeFrame, type Frame, ShareState, Type } from './frames.js'
+import { encodeFrame, type Frame, isCauseCode, ShareState, Type } from './frames.js'
 import { currentHandling } from './handling.js'
 import type { Link } from './link.js'
 import type { Mesh, Protocol } from './mesh.js'
@@ -24,6 +25,8 @@ interface Pending extends Routed {
   readonly route: Route
   readonly resolve: (answer: never) => void
   readonly reject: (error: unknown) => void
+  /** The `code` of what the handler has thrown. It arrives before the frame FAILED. */
+  code?: string | number | undefined
 }
 
 const TIMEOUT_MS = 30_000
@@ -84,15 +87,20 @@ export class Requests<T> implements Protocol {
 
   frame(link: Link, { type, number, name, payload }: Frame): void {
     if (type === Type.SHARE) return this.#announced(link, name, number)
-    if (type < Type.ANSWER || type > Type.FAILED) return
+    if (type !== Type.CAUSE && (type < Type.ANSWER || type > Type.FAILED)) return
     const pending = this.#pending.get(number)
     if (pending?.link !== link) return
-    const { service, route, resolve, reject } = pending
+    if (type === Type.CAUSE) {
+      pending.code = parseAs(isCauseCode, name)
+      return
+    }
+    const { service, route, resolve, reject, code } = pending
     if (type === Type.NOT_OWNER) return route.retry(pending)
     route.answered()
     if (type !== Type.ANSWER) {
       const reason = Buffer.from(payload ?? []).toString()
-      return reject(this.#error(type === Type.REFUSED ? { service } : pending, name as ErrorCode, reason))
+      const cause = code === undefined ? undefined : Object.assign(new Error(reason), { code })
+      return reject(this.#error(type === Type.REFUSED ? { service } : pending, name as ErrorCode, reason, cause))
     }
     const { value, invalid } = tryDecode(this.#codec, payload, this.#mesh.path)
     if (invalid === undefined) resolve(value as never)

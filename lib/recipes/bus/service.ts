@@ -18,7 +18,7 @@ import { awaitWithin } from '../lease/once.js'
 import { unlessAborted, type WaitOptions } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { servicePath } from './bus-znodes.js'
-import { encodeFrame, type Frame, payloadOf, ShareState, Type } from './frames.js'
+import { encodeFrame, type Frame, isCauseCode, payloadOf, ShareState, Type } from './frames.js'
 import { disableContextIfIdle, Handling } from './handling.js'
 import type { Link } from './link.js'
 import type { Mesh, Protocol } from './mesh.js'
@@ -280,8 +280,10 @@ export class Services<T> implements Protocol {
       const frame = encodeFrame(Type.ANSWER, request.number, '', payloadOf(this.#codec, answer, this.#mesh.path))
       if (!request.link.offer(frame)) fail('OVERLOADED', 'the answer does not fit into the queue for the caller')
     } catch (error) {
-      // The caller gets only the message, and may have stopped waiting.
+      // The caller gets only the message and the code, and may have stopped waiting.
       if (!hasAnswered) handler.failed(error)
+      const code = hasAnswered ? undefined : codeOf(error)
+      if (code !== undefined) request.link.send(encodeFrame(Type.CAUSE, request.number, JSON.stringify(code)))
       fail(hasAnswered ? (error as ZooKeeperError).code : 'HANDLER_FAILED', describe(error))
     } finally {
       this.#running.delete(request)
@@ -297,6 +299,16 @@ function describe(error: unknown): string {
     return `${reasonIn(error)}`
   } catch {
     return 'see the log of the owner'
+  }
+}
+
+/** A getter may throw. gRPC and some database drivers have numbers as codes. */
+function codeOf(error: unknown): string | number | undefined {
+  try {
+    const { code } = error as { readonly code?: unknown }
+    return isCauseCode(code) ? code : undefined
+  } catch {
+    return undefined
   }
 }
 
