@@ -117,7 +117,9 @@ function isSame(one: Buffer | string, other: Buffer | string | undefined): boole
 /** The listed secrets, and the one of release 0.2 if it is another. */
 function secretsOf(listed: readonly string[], bytes: Buffer): SharedSecret[] {
   const texts = new Set([...listed, bytes.toString().trim()])
-  return [...texts].filter(isLongEnough).map(text => new SharedSecret(Buffer.from(text)))
+  return [...texts]
+    .filter(isLongEnough)
+    .map(text => new SharedSecret(Buffer.from(text), listed.length === 0 || listed.includes(text)))
 }
 
 /**

@@ -35,13 +35,20 @@ export function otherRole(role: Role): Role {
 }
 
 export class SharedSecret {
+  readonly #isListed: boolean
   readonly #secret: KeyObject
   readonly #proofKey: KeyObject
 
   /** @param secret at least SECRET_BYTES_MIN bytes. They are copied. */
-  constructor(secret: Uint8Array) {
+  constructor(secret: Uint8Array, isListed = true) {
+    this.#isListed = isListed
     this.#secret = createSecretKey(secret)
     this.#proofKey = this.#derive(NONE, `${CONTEXT}: proofs`)
+  }
+
+  /** False for a whole file that is accepted beside its lines, as the secret of release 0.2. */
+  get isListed(): boolean {
+    return this.#isListed
   }
 
   equals(other: SharedSecret): boolean {

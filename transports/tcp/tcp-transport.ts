@@ -125,6 +125,10 @@ export class TcpTransport implements Transport {
     return this.#guard?.keyring.secrets.map(secret => secret.storeKey())
   }
 
+  listedKeys(): readonly Uint8Array[] | undefined {
+    return this.#guard?.keyring.secrets.filter(({ isListed }) => isListed).map(secret => secret.storeKey())
+  }
+
   get address(): string {
     return this.#options.advertise ?? formatTcpAddress(this.#options.host, this.#port)
   }

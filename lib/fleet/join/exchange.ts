@@ -150,6 +150,10 @@ export class JoinListener implements Transport {
     return this.#transport.storeKeys?.()
   }
 
+  listedKeys(): readonly Uint8Array[] | undefined {
+    return this.#transport.listedKeys?.()
+  }
+
   understands(address: string): boolean {
     return this.#transport.understands(address)
   }

@@ -126,8 +126,9 @@ export class BackupKeeper extends StoreTask {
       const action = hasCode(error, 'STORE_DAMAGED') ? 'deletes' : 'keeps'
       this.warn(warningCause('store-damaged', `${reasonIn(error)}; the leader ${action} that older backup`))
     }
-    const { secretsId, secretCount: secrets } = store.objects
+    const { secretsId } = store.objects
     if (secretsId === this.#reportedSecretsId || !store.hasCurrentSecrets) return
+    const secrets = store.secretCount
     const isChange = secrets > 1 || this.#reportedSecretsId !== undefined
     if (isChange) host.logger.info('the store is encrypted for the current secrets', { secrets })
     this.#reportedSecretsId = secretsId

@@ -136,6 +136,12 @@ export class FleetStore {
     return secretsId === this.#recordSecretsId && secretsId === this.#backupsSecretsId && !this.#hasLockedBackup
   }
 
+  /** The number of secrets that the operator has given. */
+  get secretCount(): number {
+    const { store, transport } = this.#options
+    return (store!.secrets ?? transport!.listedKeys?.() ?? transport!.storeKeys!()!).length
+  }
+
   /** For how long the oldest call on the record has had no answer, in ms. */
   get waitedMs(): number {
     const [oldest] = this.#calls

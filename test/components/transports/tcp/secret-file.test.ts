@@ -64,6 +64,12 @@ describe('a secret file', () => {
     for (const content of ['', '\n', 'only 13 bytes\n']) expect(() => opened(content)).to.throw(/BAD_OPTIONS.*16 bytes/)
   })
 
+  it('lists its lines, and not the whole text that it accepts too', () => {
+    const listed = (content: string) =>
+      new TcpTransport(resolveTcpOptions({ port: 0, secretFile: opened(content).path })).listedKeys()!.length
+    expect([OLD, `${NEW}\n${OLD}`, `# a comment\n${OLD}`].map(listed)).to.deep.equal([1, 2, 1])
+  })
+
   describe('that changes', () => {
     let file: SecretFile
     let changes: (readonly SharedSecret[])[]
