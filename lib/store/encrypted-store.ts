@@ -2,6 +2,7 @@
  * A store as the members use it: objects are encrypted, and each call has a timeout and a stable error code.
  * Any call may reject with STORE_FAILED, or with ABORTED by its signal.
  * It still reads with the secrets that it had last. So a secret that is replaced in one step loses no object.
+ * Once it has seen the record or the index with the current secrets, it refuses the withdrawn ones for that object.
  */
 import { type Outcome, ZooKeeperError } from '../model/errors.js'
 import type { Clock } from '../platform/clock.js'
@@ -10,6 +11,8 @@ import type { ProcessRegistry, Store, StoredObject } from './store.js'
 import { callStore } from './store-call.js'
 
 const SECRETS_KEPT = 8
+/** The members act on these objects. The index has the digests of the parts. */
+const DECISIVE = ['record', 'backup']
 
 export interface EncryptedStoreOptions {
   /** One to three, in any order. Each call asks again, so they may change. */
@@ -43,6 +46,8 @@ export class EncryptedStore {
   readonly #options: EncryptedStoreOptions
   /** The current secrets, and then the withdrawn ones. */
   #known: Uint8Array[] = []
+  /** For each of DECISIVE: the secrets that were withdrawn when it last had exactly the current ones. */
+  #refused = new Map<string, readonly Uint8Array[]>()
 
   constructor(store: Store, options: EncryptedStoreOptions) {
     this.#store = store
@@ -66,24 +71,30 @@ export class EncryptedStore {
     return idOfSecrets(this.#secrets())
   }
 
-  get secretCount(): number {
-    return this.#secrets().length
-  }
-
   /** The same store with another timeout. */
   withTimeout(timeoutMs: number): EncryptedStore {
     const other = new EncryptedStore(this.#store, { ...this.#options, timeoutMs })
     other.#known = this.#known
+    other.#refused = this.#refused
     return other
   }
 
   /** Rejects with STORE_SECRET_WRONG, DATA_TOO_NEW or a `DamagedObjectError`. */
   async read(name: string, signal: AbortSignal): Promise<DecryptedObject | undefined> {
+    // A read that began before this peer's write may return what that write has replaced.
+    const refused = this.#refused.get(name) ?? []
     const stored = await this.#read(name, signal)
     if (stored === undefined) return undefined
-    const object = decrypt(name, stored.data, this.#secrets(), this.#known)
+    const secrets = this.#secrets()
+    const object = decrypt(
+      name,
+      stored.data,
+      secrets,
+      this.#known.filter(each => !refused.includes(each)),
+    )
     switch (object.kind) {
       case 'intact':
+        if (!object.hasOtherSecrets) this.#refuseWithdrawn(name, this.#known.slice(secrets.length))
         return { data: object.data, version: stored.version, hasOtherSecrets: object.hasOtherSecrets }
       case 'damaged':
         throw new DamagedObjectError(name, stored.version, object.why)
@@ -118,12 +129,25 @@ export class EncryptedStore {
       const message = `"${name}" has ${data.length} bytes, and an object of the store holds ${this.maxBytes}`
       throw new ZooKeeperError('DATA_TOO_LARGE', message)
     }
-    const bytes = encrypt(name, data, this.#secrets(), format)
-    return this.#call(`write "${name}"`, signal, inner => this.#store.write(name, bytes, expected, inner), 'unknown')
+    const secrets = this.#secrets()
+    const withdrawn = this.#known.slice(secrets.length)
+    const bytes = encrypt(name, data, secrets, format)
+    const version = await this.#call(
+      `write "${name}"`,
+      signal,
+      inner => this.#store.write(name, bytes, expected, inner),
+      'unknown',
+    )
+    if (version !== undefined) this.#refuseWithdrawn(name, withdrawn)
+    return version
   }
 
   delete(name: string, signal: AbortSignal): Promise<void> {
     return this.#call(`delete "${name}"`, signal, inner => this.#store.delete(name, inner), 'unknown')
+  }
+
+  #refuseWithdrawn(name: string, withdrawn: readonly Uint8Array[]): void {
+    if (DECISIVE.includes(name)) this.#refused.set(name, withdrawn)
   }
 
   #secrets(): readonly Uint8Array[] {
