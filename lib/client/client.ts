@@ -45,7 +45,7 @@ import {
   type ZnodeDiff,
   ZnodeHistoryReader,
 } from './calls/history.js'
-import { observeList, readList } from './calls/member-reads.js'
+import { observeList, readList, readSecrets } from './calls/member-reads.js'
 import { createStepNames, multi, multiRead } from './calls/multi.js'
 import { IF_EXISTS, type RecipeInternals } from './calls/recipe-calls.js'
 import { changeMembers, type ReconfigureOptions, readChange } from './calls/reconfigure.js'
@@ -503,6 +503,7 @@ export async function openResolved<T>(
     durability,
     connectedPeriod: () => session.connectedPeriod,
     consumers,
+    fleetSecrets: async signal => readSecrets(session, signal),
     withoutChroot: () => new Client(shared, resolved.codec, new Chroot('/')),
     waits: resolved.wait,
     hasZxidChecks: channel.mayLackZxidChecks !== true,

@@ -330,6 +330,7 @@ export class PeerHost implements StatusSource, FleetHost {
 
   async #release(): Promise<void> {
     this.parts.snapshots.close()
+    this.parts.secrets.close()
     const results = await Promise.allSettled([
       ...this.#endpoints.map(endpoint => endpoint.close()),
       this.parts.space.stop(),

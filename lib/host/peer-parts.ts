@@ -26,6 +26,7 @@ import { FleetConsumers } from './consumers/fleet-consumers.js'
 import type { StoreStatus } from './contracts/store-status.js'
 import { SubtreeFeeds } from './feeds/subtree-feeds.js'
 import { ZnodeHistoryService } from './feeds/znode-history.js'
+import { FleetSecrets } from './links/fleet-secrets.js'
 import { Links } from './links/links.js'
 import { Checkpointer } from './log/checkpointer.js'
 import { CommitPoint } from './log/commit-point.js'
@@ -96,6 +97,7 @@ export class PeerParts implements EffectTargets {
   readonly recentEvents: RecentEvents
   readonly roles: RoleHistory
   readonly elections: ElectionWatch
+  readonly secrets: FleetSecrets
   readonly reports: MemberReports
   readonly consumers: AttachedConsumers
   readonly spans = new LeaderSpans()
@@ -151,6 +153,7 @@ export class PeerParts implements EffectTargets {
       permits: ({ identities, address }) => this.rootAccess.refusalOf('backup', identities, address) === undefined,
       checkpoint: () => this.checkpointer.take().then(() => storage.readSnapshot()),
     })
+    this.secrets = new FleetSecrets({ options, core, links: () => this.links.all })
     const upgrade = () => reportUpgrade(options.id, core.status, this.links)
     this.consumers = new AttachedConsumers({
       ...{ id: options.id, service: options.service, hostname: host.hostname, clock, core, access },
@@ -168,6 +171,7 @@ export class PeerParts implements EffectTargets {
         backups,
         consumers,
         upgrade,
+        secrets: () => this.secrets.report(),
         inspect: host.inspect,
         history: identities =>
           this.znodeHistory && { ...this.znodeHistory.of(identities), masked: acl => access.masked(acl, identities) },
@@ -209,6 +213,7 @@ export class PeerParts implements EffectTargets {
       links: () => this.links.all,
       own: host.ownReport,
       options: host.optionsReceived,
+      secrets: (link, frame) => this.secrets.received(link, frame),
       consumers: (sender, frame) => consumers.received(sender, frame),
     })
     this.links = new Links({

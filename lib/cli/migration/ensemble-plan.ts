@@ -7,6 +7,7 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { isWithin, parentOf } from '../../model/tree/path.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
+import { withOwnBusKeys } from './bus-keys.js'
 import { type ReadingOptions, readSubtree } from './ensemble-reader.js'
 import {
   ancestorsOf,
@@ -61,7 +62,7 @@ export async function planImport(zk: Client, whole: TreeCopy, options: PlanOptio
   await zk.sync()
   const includes = (path: string) => options.prune || whole.znodes.has(path)
   const { znodes: present } = await readSubtree(zk, whole.root, options, includes)
-  const copy = hasSystemZnodes(present) ? whole : withoutSystemZnodes(whole)
+  const copy = withOwnBusKeys(hasSystemZnodes(present) ? whole : withoutSystemZnodes(whole), present)
   const creates: Write[] = []
   const sets: Overwrite[] = []
   const setAcls: Overwrite[] = []

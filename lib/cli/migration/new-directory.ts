@@ -5,6 +5,7 @@
  *   peer that waits to join gets it by restored-data.ts.
  * - The member is the origin of its ensemble, so empty members sync from it (Z29). Its epochs follow the source's.
  */
+
 import { existsSync, readFileSync } from 'node:fs'
 import { lchown, mkdtemp, readdir, realpath, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
@@ -26,6 +27,7 @@ import { LevelStorage } from '../../storage/level/level-storage.js'
 import { chunksOf } from '../../storage/snapshot-chunks.js'
 import { type FlagValues, refuse } from '../command.js'
 import { textOrLatin1 } from '../zoo-cfg/properties.js'
+import { withOwnBusKeys } from './bus-keys.js'
 import type { directoryFlags } from './import-flags.js'
 import { ancestorsOf, differingPaths, EMPTY_ZNODE, listed, noteOn, type TreeCopy, type Znodes } from './tree-copy.js'
 
@@ -71,7 +73,7 @@ export async function writeNewDirectory(copy: TreeCopy, target: NewDirectory, si
   await makeFolder(target.dataDir)
   const dataDir = await mkdtemp(path.join(waiting ?? target.dataDir, 'importing-'))
   try {
-    const state = stateOf(copy)
+    const state = stateOf(withOwnBusKeys(copy))
     await fill(new LevelStorage({ ...target, dataDir }), state, copy.epoch)
     await check(new LevelStorage({ ...target, dataDir }), state.znodes)
     await giveToOwner(dataDir)

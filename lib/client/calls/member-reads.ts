@@ -6,6 +6,9 @@ import type { Observable } from 'rxjs'
 import { type MemberList, toMemberList } from '../../model/members/member-entries.js'
 import { type DynamicConfig, isDynamicConfig, MEMBERS_PATH, parseAs } from '../../model/members/member-list.js'
 import { readConfigText } from '../../model/members/server-lines.js'
+import type { SecretsReport } from '../../model/messages/fleet-secrets.js'
+import { SECRETS_PATH } from '../../model/messages/peer-paths.js'
+import { TIMER_MS_MAX } from '../../model/timing.js'
 import { replyError } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
 import type { CallScope } from '../session/session-types.js'
@@ -27,6 +30,15 @@ export async function readList(session: Session, scope: CallScope): Promise<Dyna
     }),
   )
   return listIn(await Promise.all(reads))
+}
+
+/** Undefined from Apache ZooKeeper, and from a member of release 0.5 or earlier. */
+export function readSecrets(session: Session, signal: AbortSignal): Promise<SecretsReport | undefined> {
+  const request = { kind: 'getData', path: SECRETS_PATH, watch: false } as const
+  return session.request(request, undefined, session.scope(signal, TIMER_MS_MAX), ({ response }) => {
+    if (response.kind === 'error' && response.code !== 'NO_NODE') throw replyError(response, 'getData', SECRETS_PATH)
+    return response.kind === 'data' ? JSON.parse(textIn(response.data)) : undefined
+  })
 }
 
 export function observeList(session: Session, streams: Streams): Observable<MemberList> {

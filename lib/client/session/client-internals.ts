@@ -7,6 +7,7 @@ import { ZooKeeperError } from '../../model/errors.js'
 import type { Health, HealthCause } from '../../model/health-causes.js'
 import type { Consumer, ConsumerAnswer } from '../../model/messages/consumers.js'
 import type { DurabilityReport, LossyRestore } from '../../model/messages/durability.js'
+import type { SecretsReport } from '../../model/messages/fleet-secrets.js'
 import type { Acl } from '../../model/tree/acl.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { ClientClock } from '../../platform/clock.js'
@@ -114,6 +115,8 @@ export interface ClientInternals {
   readonly connectedPeriod?: () => number | undefined
   /** Absent from a client of vivarium 0.4 or earlier. */
   readonly consumers?: ClientConsumers
+  /** See `readSecrets`. Absent from a client of vivarium 0.5 or earlier. */
+  fleetSecrets?(signal: AbortSignal): Promise<SecretsReport | undefined>
   /** A `Client` of the same session that sees the whole tree. */
   withoutChroot?(): object
   /** Writes a warning to the peer's logger. */

@@ -14,6 +14,7 @@ import {
   type Question,
 } from '../../model/messages/consumers.js'
 import type { DurabilityReport } from '../../model/messages/durability.js'
+import type { SecretsReport } from '../../model/messages/fleet-secrets.js'
 import { FILTER_LENGTH_MAX, type InspectionKind } from '../../model/messages/inspection.js'
 import {
   ANSWER_PATHS,
@@ -26,6 +27,7 @@ import {
   INSPECT_PATHS,
   PEER_PATHS,
   QUESTION_PATHS,
+  SECRETS_PATH,
   UPGRADE_PATH,
 } from '../../model/messages/peer-paths.js'
 import type { ClientRequest } from '../../model/messages/request.js'
@@ -42,6 +44,7 @@ export interface PeerReadDependencies {
   readonly backups: Pick<BackupService, 'read' | 'end'>
   /** `status.upgrade` */
   readonly upgrade: () => unknown
+  readonly secrets?: () => SecretsReport
   readonly inspect: Inspect
   readonly history?: (identities: BackupCaller['identities']) => RemoteHistory | undefined
   readonly consumers: Pick<FleetConsumers, 'list'>
@@ -119,6 +122,7 @@ export class PeerReads {
 
   async #dataAt(path: string, caller: BackupCaller): Promise<Uint8Array | 'NO_NODE' | 'NO_AUTH'> {
     if (path === UPGRADE_PATH) return jsonOf(this.#dependencies.upgrade())
+    if (path === SECRETS_PATH && this.#dependencies.secrets) return jsonOf(this.#dependencies.secrets())
     if (path.startsWith(DURABLE_PATHS)) return this.#durability(path.slice(DURABLE_PATHS.length))
     if (path.startsWith(INSPECT_PATHS)) return this.#inspected(path.slice(INSPECT_PATHS.length), caller)
     if (path.startsWith(CONSUMER_REPORT_PATHS)) return this.#reported(path.slice(CONSUMER_REPORT_PATHS.length))

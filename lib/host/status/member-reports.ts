@@ -14,6 +14,7 @@ import {
   encodeReportFrame,
   type OptionValues,
   REPORTS_SINCE,
+  type SecretsFrame,
 } from '../../platform/transport/report-frame.js'
 import type { Link } from '../links/link.js'
 
@@ -26,6 +27,7 @@ interface MemberReportsDependencies {
   readonly own: () => InspectedMember
   readonly consumers?: (sender: number, frame: ConsumerFrame) => void
   readonly options?: (link: ReportLink, values: OptionValues) => void
+  readonly secrets?: (link: ReportLink, frame: SecretsFrame) => void
 }
 
 export class MemberReports {
@@ -55,7 +57,8 @@ export class MemberReports {
   }
 
   received(link: ReportLink, frame: Uint8Array): void {
-    const { ask = [], report, consumers, options } = decodeReportFrame(frame) ?? {}
+    const { ask = [], report, consumers, options, secrets } = decodeReportFrame(frame) ?? {}
+    if (secrets !== undefined) this.#dependencies.secrets?.(link, secrets)
     if (options !== undefined) this.#dependencies.options?.(link, options)
     if (consumers !== undefined) this.#dependencies.consumers?.(link.peer, consumers)
     for (const id of new Set(ask)) this.#answer(link, id)

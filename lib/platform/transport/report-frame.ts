@@ -25,6 +25,15 @@ export interface ReportFrame {
   readonly consumers?: ConsumerFrame
   /** The sender's options that matter to the whole fleet. Releases up to 0.5 ignore them. */
   readonly options?: OptionValues
+  /** Releases up to 0.5 ignore it. */
+  readonly secrets?: SecretsFrame
+}
+
+/** The ids of the secrets that the sender accepts. The leader of `epoch` adds those of all members. */
+export interface SecretsFrame {
+  readonly epoch: number
+  readonly own: readonly string[]
+  readonly all?: readonly string[] | undefined
 }
 
 export type OptionValues = Readonly<Record<string, string | number | boolean>>
@@ -64,8 +73,12 @@ function hasFrameShape(value: unknown): value is ReportFrame {
   return hasShape(
     value,
     {},
-    { ask: listOf(isPeerId), report: isReport, consumers: isConsumerFrame, options: isOptions },
+    { ask: listOf(isPeerId), report: isReport, consumers: isConsumerFrame, options: isOptions, secrets: isSecrets },
   )
+}
+
+function isSecrets(value: unknown): boolean {
+  return hasShape(value, { epoch: isNumber, own: all(isText) }, { all: all(isText) })
 }
 
 function isOptions(value: unknown): boolean {

@@ -27,7 +27,8 @@ import { backOff, onLimits, pause, scheduleCheck, waitFor, within } from '../../
 import { Group, type Membership } from '../groups/group.js'
 import { type ScopeOptions, stateWhere } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { instancesPath, key$, type Listing, listings$, memberName, randomHex } from './bus-znodes.js'
+import { BusKey } from './bus-key.js'
+import { instancesPath, type Listing, listings$, memberName, randomHex } from './bus-znodes.js'
 import { answersPing, decodeFrame, encodeFrame, type Frame, Type } from './frames.js'
 import { Link, Loopback } from './link.js'
 import { TimeSlices } from './time-slices.js'
@@ -172,7 +173,9 @@ export class Mesh {
     const end$ = new Observable<ZooKeeperError>(ends => this.#internals.session?.onEnd(error => ends.next(error)))
     const ends = zk.session$.pipe(switchMap(() => end$))
     this.#subscriptions.add(ends.subscribe(({ code }) => code === 'CLOSED' && this.close()))
-    const keys = key$(zk, path, acl, signal)
+    const busKey = new BusKey(zk, path, acl, signal)
+    await busKey.check()
+    const keys = busKey.value$
     const key = (await stateWhere(keys, () => true, signal))!
     const accept = listen ? (connection: Connection) => this.#handshake(connection) : undefined
     const endpoint = await this.#openEndpoint({ id, key, accept }, options)
