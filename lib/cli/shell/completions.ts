@@ -1,6 +1,6 @@
 /** Tab completion of commands, flags, flag values and znode paths. */
 import type { Command, WordKind } from '../command.js'
-import { commandsNamed, flagsOf, operandAt, split } from '../parse.js'
+import { commandsNamed, flagsOf, formsFor, operandAt, split } from '../parse.js'
 
 /** Short, because the user is waiting. */
 export const COMPLETION_TIMEOUT_MS = 2000
@@ -44,7 +44,8 @@ function kindsAfter(before: readonly string[], word: string, commands: readonly 
   if (open?.value !== undefined) return [open.kind]
   if (name === undefined) return [word.startsWith('-') ? ['--help', '--version'] : 'command']
   if (word.startsWith('-')) return [[...flagsOf(forms).keys()].map(flag => `--${flag}`)]
-  return forms.map(form => operandAt(form, operands.length)?.kind ?? (form.runsProgram && ['--']))
+  const named = operands.length === 0 ? forms : formsFor(operands[0], forms)
+  return named.map(form => operandAt(form, operands.length)?.kind ?? (form.runsProgram && ['--']))
 }
 
 /** A single match is returned with its children, so that only a leaf znode completes the word. */

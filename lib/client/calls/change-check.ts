@@ -12,7 +12,15 @@ import {
 import { isWithin } from '../../model/tree/path.js'
 import type { Client } from '../client.js'
 import { internalsOf } from '../session/client-internals.js'
-import { awaitAnswers, type ChangedZnode, concerns, isAwaited, subjectOf, whereUnused } from './confirmation.js'
+import {
+  awaitAnswers,
+  type ChangedZnode,
+  concerns,
+  isAwaited,
+  subjectOf,
+  unusedByAll,
+  whereUnused,
+} from './confirmation.js'
 import { askConsumers, listConsumers, noteOf, serverPathOf } from './consumer-list.js'
 
 /** In Base64, it must fit into a frame between members. */
@@ -98,8 +106,15 @@ function verdictOf(
   // A schema never sees a value that is overridden, so that is no check of it.
   const unused = unanswered.length > 0 ? undefined : whereUnused({ path, znodes }, consumers, ['unused', 'overridden'])
   const warnings = [...notes('overridden'), ...(unused?.warnings ?? [])]
+  if (unused?.problems.length === 0) warnings.push(...znodes.flatMap(znode => onlyMirrored(znode, consumers)))
   if (watchers > 0) warnings.push(`other clients watch ${path}, and cannot check a change: ${watchers}`)
   return { refusals: notes('refused'), unanswered, unused: unused?.problems ?? [], warnings }
+}
+
+/** A mirror takes any key, so it would hide a mistyped setting. */
+function onlyMirrored(znode: ChangedZnode, consumers: readonly ConsumerState[]): string[] {
+  const others = consumers.filter(({ kind, path }) => kind !== 'mirror' && isWithin(znode.path, path))
+  return unusedByAll(znode, others, ['unused']).map(line => `${line} as a setting; only a mirror gets it`)
 }
 
 export function whyUnanswered(instance: Instance): string[] {

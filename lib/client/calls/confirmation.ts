@@ -39,7 +39,7 @@ export interface Confirmation {
 interface ConfirmOptions {
   readonly timeoutMs: number
   readonly signal: AbortSignal
-  /** A change that no instance follows or uses counts as confirmed. */
+  /** A change that no instance follows or uses counts as confirmed, with a warning. */
   readonly mayBeUnused?: boolean | undefined
   /** Called last, because what the instances have applied may be a later change. */
   isStillInTree(): Promise<boolean>
@@ -119,9 +119,10 @@ function verdictOf(
     return findings.map(each => `${subject} ${noteOf(each)}`)
   })
   const warnings = watchers > 0 ? [`other clients watch ${change.path}, and cannot confirm a change: ${watchers}`] : []
-  if (mayBeUnused || instances.some(isAwaited)) return { instances, problems, warnings }
+  if (instances.some(isAwaited)) return { instances, problems, warnings }
   const consumers = instances.flatMap(each => each.consumers)
   const unused = whereUnused(change, consumers, ['unused'])
+  if (mayBeUnused) return { instances, problems, warnings: [...warnings, ...unused.warnings, ...unused.problems] }
   return { instances, problems: [...problems, ...unused.problems], warnings: [...warnings, ...unused.warnings] }
 }
 
@@ -152,7 +153,7 @@ function blocks(finding: Finding, { path, isRecursive, znodes }: Change): boolea
 }
 
 /** Services share a znode, so a key is misspelt only if none of them uses it. */
-function unusedByAll(
+export function unusedByAll(
   { path, fields }: ChangedZnode,
   consumers: readonly ConsumerState[],
   kinds: readonly Finding['kind'][],

@@ -1,5 +1,5 @@
 /** `settings set`, `unset` and `--check`, with instances in the peer's process and at its client port. */
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { z } from 'zod'
@@ -36,6 +36,17 @@ describe('W18: a change that the instances check', function () {
     later(() => orders.close())
   })
   afterEach(cleanUp)
+
+  it('prints what the manual shows', async () => {
+    await settings(gateway, '/config', { defaults: { tls: { port: 443 } } })
+    await settings(orders, '/config', { defaults: { poolSize: 5 } })
+    const page = readFileSync(new URL('../../../docs/guide/confirming-changes.md', import.meta.url), 'utf8')
+    const examples = [...page.matchAll(/^\$ vivarium (settings .*)\n([^$`]*)\n/gm)]
+    const unnamed = (output: string) => output.replace(/ at .*\)/, '')
+    expect(examples).to.have.length(2)
+    for (const [, line = '', shown = ''] of examples)
+      expect(unnamed(await run(line, shown.startsWith('refused') ? 1 : 0, /./))).to.equal(unnamed(shown))
+  })
 
   it('changes only its keys, each by the type of its setting', async () => {
     await gateway.create('/config', '{ "id": 9007199254740993, "tls": {"port":1,"key":"k"} }')
@@ -88,6 +99,8 @@ describe('W18: a change that the instances check', function () {
     const mistyped = /overrides port with A_PORT.*no instance uses poolsize.*uses port.*Did you mean poolSize\?/s
     await run('settings set /config poolsize=2 port=x', 1, mistyped)
     await run('settings unset /config prot', 1, /Did you mean port\?/)
+    await gateway.mirror('/config')
+    await run('settings set /config prot=1 --dry-run', 0, /only a mirror gets it/)
     expect(await gateway.exists('/config')).to.equal(undefined)
   })
 
@@ -115,6 +128,19 @@ describe('W18: a change that the instances check', function () {
         await run(line, 4, /another client has changed/)
         expect(await stored()).to.equal('{"pool":3}')
       })
+
+  it('writes nothing after an instance has left with its first question unanswered', async () => {
+    // Only the second question has data to decode.
+    const decode = (bytes: Uint8Array) => {
+      void orders.close()
+      return json.decode(bytes)
+    }
+    await settings(gateway, '/config', { defaults: { pool: 1 }, codec: { ...json, decode } })
+    const consumer = { kind: 'settings', path: '/config', release: '0.6.0', findings: [] }
+    const report = btoa(JSON.stringify({ number: 1, total: 1, id: 1, consumer, answers: true }))
+    await orders.get(`/zookeeper/vivarium-peer/consumer/${report.replaceAll('/', '_')}`)
+    await run('settings set /config pool=2 --wait-timeout 300', 1, /did not answer/)
+  })
 
   it('checks the files of a sync together, with flags and mirrors', async () => {
     const folder = testFolder()

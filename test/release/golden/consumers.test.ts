@@ -38,3 +38,35 @@ describe('a consumer of release 0.5', () => {
     }
   })
 })
+
+describe('a question of release 0.6', () => {
+  let ensemble: Ensemble
+  afterEach(() => ensemble?.close())
+
+  it('is read and answered, and fits a frame between members', async () => {
+    ensemble = await openEnsemble(1)
+    const zk = await ensemble.client(1)
+    const read = async (path: string) => json.decode((await zk.get(path)).value!)
+    const candidate = [
+      { path: '/config', data: 'e30=' },
+      { path: '/config/a', data: null },
+      { path: '/config/b', texts: [{ key: 'b.c', field: ['c'], text: '1' }] },
+    ]
+    const check = { query: QUERY, question: { id: 'q', candidate } }
+    const answer = { findings: [{ kind: 'refused', name: 'a' }], types: [{ key: 'b.c', type: 'number' }] }
+    const state = async (asked: object) => (await read(pathOf('check', asked))).instances[0].consumers[0]
+    await zk.get(pathOf('consumer', { ...REPORT, answers: true }))
+    expect(await state(check)).to.include({ question: 'open' })
+    expect(await read('/zookeeper/vivarium-peer/question/1/q')).to.deep.equal(candidate)
+    await zk.get(pathOf('answer', { consumer: 1, question: 'q', ...answer }))
+    expect(await state(check)).to.deep.include({ question: 'answered', ...answer })
+
+    const forKeys = { query: QUERY, question: { id: 'keys', candidate: [] } }
+    const keys = { keys: [{ name: 'a', type: 'list', from: 'environment', variable: 'APP_A' }], keysTotal: 1 }
+    await state(forKeys)
+    await zk.get(pathOf('answer', { consumer: 1, question: 'keys', findings: [], ...keys }))
+    expect(await state(forKeys)).to.deep.include(keys)
+    const frame = { consumers: { from: 1, to: 2, round: 1, ...check } }
+    expect(decodeReportFrame(jsonFrames('report').encode(JSON.stringify(frame)))).to.deep.equal(frame)
+  })
+})

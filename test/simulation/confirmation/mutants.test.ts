@@ -35,3 +35,14 @@ describe('the checker of W16', function () {
       expect(violation?.row, violation?.message).to.equal(real.WRONGLY_CONFIRMED)
     })
 })
+
+describe('the checker of W18', function () {
+  this.timeout(120_000)
+
+  it('catches a mutant that takes silence for consent', async () => {
+    const change = { file: 'lib/client/calls/change-check.ts', from: "one.question !== 'open'", to: 'true' }
+    const mutated = await importMutant<typeof real>('test/simulation/confirmation/stories.ts', [change])
+    const violation = await mutated.violationOf('a blocked application', 1)
+    expect(violation?.row, violation?.message).to.equal(real.WRONGLY_ACCEPTED)
+  })
+})

@@ -1,4 +1,5 @@
 /** An operator changes settings under faults. Each verdict is compared with what the instances really have (W16). */
+import { checkChange } from '../../../lib/client/calls/change-check.js'
 import { confirmChange } from '../../../lib/client/calls/confirmation.js'
 import type { Client } from '../../../lib/client/client.js'
 import { loadSettings, settings } from '../../../lib/client/settings/settings.js'
@@ -10,6 +11,7 @@ import { storeRun } from '../fleet/store/store-run.js'
 import type { StoredFleet } from '../fleet/store/stored-fleet.js'
 
 export const WRONGLY_CONFIRMED = 'W16'
+export const WRONGLY_ACCEPTED = 'W18'
 const NOT_CONFIRMED = 'L2'
 const PATH = '/config/limit'
 const DEFAULT = 0
@@ -42,6 +44,23 @@ class Operator {
     return problems.join('\n')
   }
 
+  /** Resolves with the objections. Only the instance of `followStrictly` refuses a text. */
+  async check(value: number | string, timeoutMs = 3000): Promise<string> {
+    const znode = { path: '/config/strict', data: text.encode(`${value}`), fields: [] }
+    const { signal } = new AbortController()
+    const { refusals, unanswered } = await checkChange(this.#zk, '/config', [znode], { timeoutMs, signal })
+    const objections = [...refusals, ...unanswered].join('\n')
+    this.#fleet.check(WRONGLY_ACCEPTED, typeof value === 'string' && objections === '' && `${value} has passed`)
+    return objections
+  }
+
+  async followStrictly<T>(zk: Client<T>): Promise<void> {
+    await settings(zk, '/config', { defaults: { strict: 0 } })
+    await this.expect(/^$/, 1)
+    const verdicts = `${await this.check(1)}|${await this.check('many')}`
+    this.#fleet.check(NOT_CONFIRMED, !/^\|.* refuses strict: .*$/.test(verdicts) && `the checks gave: ${verdicts}`)
+  }
+
   async expect(pattern: RegExp, ...change: Parameters<Operator['change']>): Promise<void> {
     const problems = await this.change(...change)
     this.#fleet.check(NOT_CONFIRMED, !pattern.test(problems) && `expected ${pattern}, and got: ${problems}`)
@@ -58,7 +77,9 @@ interface Scene {
 
 export const stories = {
   async 'a blocked application'({ fleet, operator, victim }) {
+    await operator.followStrictly(victim.zk!)
     victim.block()
+    await operator.check('many', 500)
     await operator.expect(/did not answer: it has not reported this change/, undefined, 500)
     await fleet.pass(8000)
     await operator.expect(/did not answer: its application is blocked/, 2, 500)
@@ -73,12 +94,26 @@ export const stories = {
 
   async 'a client that is frozen until its session expires'({ fleet, operator, seed }) {
     const outside = new OutsideClient(fleet, seed)
-    await operator.follow(await outside.open({ service: 'worker', sessionTimeoutMs: 4000 }))
+    const worker = await outside.open({ service: 'worker', sessionTimeoutMs: 4000 })
+    await operator.follow(worker)
+    await operator.followStrictly(worker)
     await operator.expect(/worker at .* refuses limit/, 'many')
     await operator.expect(/^$/, 2)
     outside.process.pause()
+    await operator.check('many', 500)
     await operator.expect(/worker at .* did not answer: the fleet has dropped it/, 3, 20_000)
     outside.process.kill()
+  },
+
+  async 'a check during a random fault'({ fleet, operator, victim, seed }) {
+    const random = new SeededRandom(seed, 'operator')
+    const faults = [() => victim.block(), () => victim.freeze(), () => fleet.cutOff(victim)]
+    await operator.followStrictly(victim.zk!)
+    const check = operator.check('many')
+    await fleet.pass(random.uint32() % 20)
+    faults[random.uint32() % faults.length]!()
+    await check
+    fleet.heal()
   },
 
   async 'random faults'({ fleet, operator, victim, seed }) {

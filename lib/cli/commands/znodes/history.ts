@@ -1,4 +1,6 @@
 /** `vivarium history` and `vivarium undo`: the changes of a subtree as differences, and the way back from one. */
+
+import { changedFields, settingIn } from '../../../client/calls/confirmation.js'
 import {
   type PastData,
   UNDO,
@@ -13,7 +15,7 @@ import { difference } from '../../../monitoring/admin/page/line-difference.js'
 import { command, OPTIONAL_PATH, PATH, refuse } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
 import { reader, readFlags } from './read.js'
-import { awaitInstances, changedFields, checkWait, NOT_CONFIRMED, settingIn, waitFlags } from './settings.js'
+import { awaitInstances, checkWait, NOT_CONFIRMED, waitFlags } from './settings.js'
 import { valueFields } from './znode-value.js'
 
 type State = PastData<Uint8Array> | undefined

@@ -1,6 +1,6 @@
 /**
  * The znodes that `settings set` and `unset` read, with the changes that are not written yet.
- * As in client/settings/tree-source.ts, a key lies in the JSON of the path or of a znode below it, and the deepest wins.
+ * As in client/settings/tree-source.ts, a key lies in the JSON of the path or of a znode below it. The deepest wins.
  */
 import type { ProposedZnode } from '../../../client/calls/change-check.js'
 import { changedFields } from '../../../client/calls/confirmation.js'

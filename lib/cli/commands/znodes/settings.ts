@@ -7,8 +7,6 @@ import { type Call, command, OPTIONAL_PATH, refuse } from '../../command.js'
 import { aligned, type Output } from '../../output.js'
 import { serverFlags } from '../../server-flags.js'
 
-export { changedFields, settingIn } from '../../../client/calls/confirmation.js'
-
 export const WAIT_MS = 15_000
 const HEADINGS = ['PATH', 'SERVICE', 'INSTANCE', 'RELEASE', 'VERSION', 'STATE', 'NOTES']
 
