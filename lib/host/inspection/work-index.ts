@@ -77,6 +77,8 @@ class WorkIndex {
   readonly #schedules = new Map<string, Recipe & { readonly runs: ScheduleRuns }>()
   /** The paths at which a recipe may have changed. */
   #changed = new Set<string>()
+  /** The folders of items whose names come oldest first. A loaded tree has any order, and new names are appended. */
+  readonly #ordered = new WeakSet<ReadonlySet<string>>()
   #hasSearched = false
   #updating: Promise<void> | undefined
 
@@ -152,15 +154,23 @@ class WorkIndex {
     const taken = this.#tree.childrenOf(joinPath(path, 'taken'))
     let oldest = Number.POSITIVE_INFINITY
     let first: number | undefined
-    for (const name of this.#tree.childrenOf(entries)) {
+    let previous: number | undefined
+    let isOrdered = true
+    const names = this.#tree.childrenOf(entries)
+    for (const name of names) {
       const due = dueTimeOf(name)
-      const isOlder = due === undefined ? isPutBefore(numberOf(name), first) : due < oldest
+      const number = numberOf(name)
+      if (previous !== undefined && (due !== undefined || !isPutBefore(previous, number))) isOrdered = false
+      if (due === undefined) previous = number
+      const isOlder = due === undefined ? isPutBefore(number, first) : due < oldest
       if (isOlder && !taken.has(name)) {
-        if (due === undefined) first = numberOf(name)
+        if (due === undefined) first = number
         oldest = Math.min(oldest, due ?? this.#tree.get(joinPath(entries, name))?.ctime ?? oldest)
+        if (due === undefined && this.#ordered.has(names)) break
       }
       yield 1
     }
+    if (isOrdered) this.#ordered.add(names)
     return oldest
   }
 }

@@ -64,6 +64,15 @@ describe('the index of queues and schedules', () => {
     expect(pauses).to.equal(2)
   })
 
+  it('reads a long queue once, and from then on only up to its first waiting item', async () => {
+    for (let number = 0; number < 11_000; number++)
+      create(`/q0/entries/entry-100-${`${number}`.padStart(10, '0')}`, number)
+    await figuresOf('/q0')
+    create('/q0/taken/entry-100-0000000000')
+    expect(await figuresOf('/q0')).to.include({ waiting: 10_999, oldestMs: 999 })
+    expect(pauses).to.equal(0)
+  })
+
   it('finds the oldest item in any order, also after the numbers have wrapped', async () => {
     create('/q0/entries/entry-100--2147483647', 300)
     create('/q0/entries/entry-100-2147483647', 100)
