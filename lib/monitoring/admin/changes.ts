@@ -4,14 +4,19 @@
  * - A change of an existing znode names the `version` and `mzxid` that the operator has seen, or fails with
  *   BAD_VERSION. The zxid distinguishes a znode from a recreated one with the same path and version.
  * - The body is the value in base64 as `text/plain`, which every framework passes on.
+ * - `check` only asks the instances about a value. It needs the same rights as a change.
  */
 
 import type { IncomingMessage } from 'node:http'
+import { checkChange } from '../../client/calls/change-check.js'
+import { changedFields, settingIn } from '../../client/calls/confirmation.js'
 import type { Client } from '../../client/client.js'
 import { whyNotDurable } from '../../client/durable.js'
 import { except } from '../../client/session/reply-error.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { formatId } from '../../model/ids.js'
+import type { Verdict } from '../../model/messages/consumers.js'
+import { NEVER_ABORTS } from '../../platform/waits.js'
 import { aclFor } from '../../recipes/lease/protection.js'
 import { Queue } from '../../recipes/queue/queue.js'
 import { compareEntries, QueueLayout } from '../../recipes/queue/queue-layout.js'
@@ -23,6 +28,7 @@ import { CALL_TIMEOUT_MS } from './source.js'
 const BODY_BYTES_MAX = Math.ceil((4 * 1024 * 1024) / 3) * 4
 /** `put-back-all` takes this many letters, so that its request ends within seconds. The page names this number. */
 const LETTERS_MAX = 1000
+const CHECK_MS = 3000
 const CLOSE_TIMEOUT_MS = 1000
 
 interface Change {
@@ -49,19 +55,29 @@ export async function applyChange(
   query: URLSearchParams,
   request: IncomingMessage,
   body: unknown,
-): Promise<{ readonly path: string; readonly warning: string | undefined }> {
+): Promise<{ readonly path: string; readonly warning: string | undefined } | Verdict> {
   const apply = changes.get(name)
-  if (apply === undefined) throw new Refusal(404, 'NOT_FOUND', 'There is no such change.')
+  if (apply === undefined && name !== 'check') throw new Refusal(404, 'NOT_FOUND', 'There is no such change.')
   const path = pathIn(query)
   const value = bytesOf(typeof body === 'string' ? body : await bodyOf(request))
   const zk = await openClient()
   try {
+    if (apply === undefined) return await check({ zk, path, query, value })
     await apply({ zk, path, query, value })
     return { path, warning: await whyNotDurable(zk) }
   } finally {
     // A session that cannot close expires.
     await except('CONNECTION_LOSS', zk.close({ timeout: CLOSE_TIMEOUT_MS }))
   }
+}
+
+async function check({ zk, path, value }: Change): Promise<Verdict> {
+  const before = await except('NO_NODE', zk.get(path))
+  const znode = { path, data: value, fields: changedFields(settingIn(before?.value), settingIn(value)) }
+  const { instances, ...verdict } = await checkChange(zk, path, [znode], { timeoutMs: CHECK_MS, signal: NEVER_ABORTS })
+  if (instances.length > 0 || verdict.unanswered.length > 0) return verdict
+  // The editor changes any znode, and most are no settings.
+  return { ...verdict, unused: [], warnings: [...verdict.unused, ...verdict.warnings] }
 }
 
 async function seenVersion({ zk, path, query }: Change): Promise<number> {

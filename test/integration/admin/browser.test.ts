@@ -116,6 +116,39 @@ describe('the admin page in a browser', function () {
     await page.shows('No instance follows such a path')
   })
 
+  it('lists the keys of settings, and has the instances check a value before it saves', async () => {
+    const [own] = (await openPeers(1, { service: 'orders' })) as [Peer]
+    const orders = await own.client({ codec: text })
+    await orders.create('/config', '{"pool":8}')
+    const defaults = { pool: 5, tls: { key: '' }, hosts: ['hunter1'] }
+    await settings(orders, '/config', { defaults, env: 'APP', variables: { APP_TLS__KEY: 'hunter2' } })
+    await open('settings', await serve(own))
+    const keys = [
+      ['pool', 'number', 'znode /config'],
+      ['tls.key', 'string', 'variable APP_TLS__KEY'],
+      ['hosts', 'list', 'default'],
+    ]
+    await has('.keys tbody :is(th, td)', keys.flat())
+    expect(await page.evaluate('document.body.textContent')).not.to.include('hunter')
+    const save = async (opener: string, value: string) => {
+      await page.click(opener)
+      await page.fill('textarea', value)
+      await page.click('Review changes')
+      await page.click('Save')
+    }
+    await go(tree('/config'))
+    await save('Edit', '{"pool":"many"}')
+    await page.until('/orders at .* refuses pool: must be a number/.test(document.body.textContent)')
+    await checkAccessibility('a refusal')
+    await save('Keep editing', '{"pool":9}')
+    await has('pre.json', ['{\n  "pool": 9\n}'])
+    await save('Edit', '{"pol":9}')
+    await page.shows('no instance uses pol of /config')
+    expect(await orders.get('/config')).to.nested.include({ value: '{"pool":9}', 'stat.version': 1 })
+    await page.click('Save anyway')
+    await page.until(`${textsOf('pre.json')}.join().includes('"pol"')`)
+  })
+
   it('signs in and browses by keyboard, shows a value in three forms, and follows a change', async () => {
     await open('tree', site, 'not-the-token-of-these-tests')
     await page.shows('The token is wrong')

@@ -1,5 +1,6 @@
 /** The requests of the page, all to its own origin. The token stays in this tab's session storage. */
 
+import type { Verdict } from '../../../model/messages/consumers.js'
 import type { Answers, Failure } from './answers.js'
 import { showWarning } from './dialog.js'
 import type { Parameters } from './route.js'
@@ -36,7 +37,7 @@ export function takeTokenFromLink(): void {
 async function request(name: string, parameters: Parameters, init: RequestInit = {}): Promise<Response> {
   const headers = { authorization: `Bearer ${sessionStorage.getItem(KEY)}` }
   const response = await fetch(`-/api/${name}?${new URLSearchParams(parameters)}`, { ...init, headers }).catch(() => {
-    const doubt = init.method === 'POST' ? ' The change may have taken effect.' : ''
+    const doubt = init.method === 'POST' && name !== 'check' ? ' The change may have taken effect.' : ''
     throw new Failed({ code: 'NO_ANSWER', message: `The server of this page does not answer.${doubt}` })
   })
   if (response.ok) return response
@@ -54,6 +55,15 @@ type Change = 'set' | 'create' | 'delete' | 'restore' | 'put-back' | 'put-back-a
 export async function change(name: Change, parameters: Parameters, base64 = ''): Promise<void> {
   const { warning } = await (await request(name, parameters, { method: 'POST', body: base64 })).json()
   if (warning !== undefined) await showWarning('The store may lack this change', warning)
+}
+
+/** Asks the instances that follow `path` about a value. A check that fails counts as unanswered. */
+export async function check(path: string, base64: string): Promise<Verdict> {
+  try {
+    return await (await request('check', { path }, { method: 'POST', body: base64 })).json()
+  } catch (error) {
+    return { refusals: [], unanswered: [(error as Failure).message], unused: [], warnings: [] }
+  }
 }
 
 const RETRY_MS = 1500

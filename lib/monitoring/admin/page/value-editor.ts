@@ -3,13 +3,15 @@
  *
  * - A save names the version that the difference was made against, so it never overwrites an unseen change.
  * - After a conflict the draft stays. The operator sees the other client's change, and decides.
+ * - The review asks the instances. A value that fails their check is saved only after the operator has seen why.
  */
+import type { Verdict } from '../../../model/messages/consumers.js'
 import type { Failure, ValueView } from './answers.js'
-import { change, read } from './api.js'
+import { change, check, read } from './api.js'
 import { button, type Content, h, replace } from './dom.js'
 import { difference } from './line-difference.js'
 import { type Draft, draftOf, type Form, formsOf, fromBase64, toBase64 } from './value-forms.js'
-import { count, failureNote, note, soft } from './widgets.js'
+import { count, failureNote, note, soft, typed } from './widgets.js'
 
 const LINES_SHOWN_MAX = 5000
 
@@ -79,17 +81,40 @@ export class ValueEditor {
       differenceOf(origin, base, this.#form),
       h('h3', {}, 'What overwriting changes'),
     ]
-    const save = button(isConflict ? `Overwrite version ${version}` : 'Save', () => this.#save(bytes), {
-      class: 'primary',
-    })
+    const { answers, save } = isSame ? {} : this.#checked(bytes, isConflict ? `Overwrite version ${version}` : 'Save')
     this.#events.reviewing()
     this.#show(
-      [title, isConflict && theirs, differenceOf(base, bytes, this.#form)],
-      !isSame && save,
+      [title, isConflict && theirs, differenceOf(base, bytes, this.#form), answers],
+      save,
       button('Keep editing', () => this.write()),
     )
     title.tabIndex = -1
     title.focus()
+  }
+
+  /** Begins the check. A click before its end saves only if the value passes, and the review is still shown. */
+  #checked(bytes: Uint8Array, verb: string): { answers?: HTMLElement; save?: HTMLElement } {
+    const answers = h('div', { class: 'stack', role: 'status' }, soft('Asking the instances that follow this znode…'))
+    const hasPassed = check(this.#path, toBase64(bytes)).then(verdict => {
+      const objections = objectionsOf(verdict)
+      const isPassed = objections.length === 0
+      replace(
+        answers,
+        isPassed ? soft('No instance refuses this value.') : objections,
+        verdict.warnings.map(line => soft(typed(line))),
+      )
+      if (isPassed) return true
+      const anyway = button(`${verb} anyway`, () => this.#save(bytes), { class: 'push' })
+      // The other end of the row keeps a click that was meant for the first button from saving.
+      save.parentElement?.append(anyway)
+      save.setAttribute('aria-disabled', 'true')
+      save.classList.remove('primary')
+      return false
+    })
+    const save: HTMLElement = button(verb, async () => (await hasPassed) && save.isConnected && this.#save(bytes), {
+      class: 'primary',
+    })
+    return { answers, save }
   }
 
   async #save(bytes: Uint8Array): Promise<void> {
@@ -111,6 +136,15 @@ export class ValueEditor {
     this.#base = await read('value', { path: this.#path })
     this.#review()
   }
+}
+
+function objectionsOf({ refusals, unanswered, unused }: Verdict): Content[] {
+  const lines = (all: readonly string[]) => all.map(line => h('div', {}, typed(line)))
+  const unchecked = [...unanswered, ...unused]
+  return [
+    refusals.length > 0 && note('bad', 'Refused.', 'New instances may not start with this value.', lines(refusals)),
+    unchecked.length > 0 && note('warn', 'Not checked.', lines(unchecked)),
+  ].filter(each => each !== false)
 }
 
 /** In the wanted form if both values have it. Bytes that differ always show a difference. */

@@ -1,11 +1,11 @@
 /** The instances that follow a path. A list that is too long keeps the rows that need attention. */
-import { listConsumers, rowsOf } from '../../../client/calls/consumer-list.js'
+import { listWithKeys, rowsOf } from '../../../client/calls/consumer-list.js'
 import { ROWS_MAX } from '../../../model/messages/inspection.js'
 import type { Answers } from '../page/answers.js'
 import type { TreeReads } from './tree-reads.js'
 
 export async function settingsView({ zk }: TreeReads, filter: string): Promise<Answers['settings']> {
-  const { instances } = await listConsumers(zk, '/')
+  const { instances } = await listWithKeys(zk, '/')
   // An instance without an answer may follow any path.
   const rows = rowsOf(instances)
     .filter(({ path = filter, service, instance }) => [path, service, instance].some(text => text?.includes(filter)))
