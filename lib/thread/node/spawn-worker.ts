@@ -32,6 +32,8 @@ interface Spawned extends WorkerPorts {
 const YOUNG_GENERATION_MIB = 48
 /** Up to this much memory, V8 chooses the size. It takes 3 MiB in a container of up to 512 MiB. */
 const SMALL_MEMORY_BYTES = 2 * 2 ** 30
+/** One scavenge must not promote more than a small heap has left when the peer begins to refuse writes (D12). */
+const SMALL_HEAP = { oldMiBMax: 128, youngMiB: 6 }
 
 /** By the argument of `spawnAhead`. */
 const spares = new Map<boolean, Spawned>()
@@ -67,7 +69,7 @@ function spawn(byDefault: boolean): Spawned {
   const worker = newWorker(workerScript(), {
     ...(byDefault && withoutPreloads()),
     workerData,
-    resourceLimits: heapLimits(process.constrainedMemory?.(), totalmem()),
+    resourceLimits: heapLimits(process.constrainedMemory?.(), totalmem(), processFlags()),
     transferList: [messages.port2, calls.port2],
   })
   notePeerThread(worker)
@@ -87,9 +89,20 @@ function spawn(byDefault: boolean): Spawned {
 }
 
 /** @param containerBytes the memory limit of this process. It is 0 or undefined without one. */
-export function heapLimits(containerBytes: number | undefined, machineBytes: number): ResourceLimits {
+export function heapLimits(
+  containerBytes: number | undefined,
+  machineBytes: number,
+  flags: readonly string[],
+): ResourceLimits {
+  const oldMiB = Number(flags.flatMap(flag => /--max.old.space.size=(\d+)/.exec(flag)?.[1] ?? []).at(-1))
+  if (oldMiB > 0 && oldMiB <= SMALL_HEAP.oldMiBMax) return { maxYoungGenerationSizeMb: SMALL_HEAP.youngMiB }
   const isSmall = Math.min(containerBytes || machineBytes, machineBytes) <= SMALL_MEMORY_BYTES
   return isSmall ? {} : { maxYoungGenerationSizeMb: YOUNG_GENERATION_MIB }
+}
+
+function processFlags(): string[] {
+  const { NODE_OPTIONS = '' } = process.env
+  return [...NODE_OPTIONS.split(/\s+/), ...process.execArgv]
 }
 
 function newWorker(script: string, options: WorkerOptions): Worker {
@@ -110,8 +123,8 @@ const KEPT = /^--(?:tls-m(?:in|ax)-v|preserve-symlinks$|dns-result-order=|no-(?:
  * what only the main thread has. Yarn's Plug'n'Play needs its own, and new flags would end the permission model.
  */
 function withoutPreloads(): WorkerOptions {
-  const { NODE_OPTIONS = '', ...env } = process.env
-  const flags = [...NODE_OPTIONS.split(/\s+/), ...process.execArgv]
+  const { NODE_OPTIONS: _, ...env } = process.env
+  const flags = processFlags()
   if ('pnp' in process.versions || process.permission || !flags.some(flag => PRELOAD.test(flag))) return {}
   return { env, execArgv: flags.filter(flag => KEPT.test(flag)) }
 }
