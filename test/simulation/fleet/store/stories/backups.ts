@@ -154,6 +154,10 @@ const large: Story = {
     const [first] = await fleet.begin(1)
     await grow(first!, '/half')
     await fleet.until('A11', says(/more than half/), 2 * BACKUP_MS)
+    const metrics = await first!.machine.opened!.metrics({ format: 'prometheus' })
+    const share = Number(/^vivarium_capacity_used_ratio\{kind="backup"\} (.*)/m.exec(metrics)?.[1])
+    const isRight = Math.abs(share - 150_000 / (64 * 4096)) < 0.05
+    fleet.check('A11', !isRight && `the metrics give ${share} as the used share of the backup`)
     await first!.stop()
     const [second] = await fleet.begin(1)
     await grow(second!, '/too-much')
