@@ -321,6 +321,16 @@ export const storeMutants: readonly StoreMutant[] = [
       }),
   },
   {
+    name: 'a restore does not record that it lacks stored writes',
+    fails: /marked as a loss of stored writes/,
+    apply: () =>
+      replaceMethod(FleetStore.prototype, 'write', write => {
+        return function (this: FleetStore, found, content, signal) {
+          return write.call(this, found, { ...content, losses: undefined }, signal)
+        }
+      }),
+  },
+  {
     name: 'no backup is encrypted again',
     fails: /a new secret encrypts/,
     apply: () => replaceMethod(StoredBackups.prototype, 'encryptAgain', () => async () => []),
