@@ -13,7 +13,7 @@ describe('the index of queues and schedules', () => {
     afterLoop(next: () => void): void {
       pauses++
       inPause()
-      next()
+      setImmediate(next)
     },
   }
   const create = (path: string, time = 0) =>
