@@ -17,6 +17,8 @@ export class LocalTakers {
   readonly #takes = new Set<Take>()
   /** The calls that have not waited for another process yet. */
   readonly #new = new Set<Take>()
+  /** The calls that have a claim, and have not been woken for it. */
+  readonly #served: Take[] = []
   #isIdle = false
 
   add(take: Take): void {
@@ -26,6 +28,7 @@ export class LocalTakers {
   }
 
   delete(take: Take): void {
+    this.wakeServed(take)
     this.#takes.delete(take)
     this.#new.delete(take)
     this.#first?.wake?.()
@@ -39,6 +42,20 @@ export class LocalTakers {
       take.wake = resolve
     })
     unlisten()
+  }
+
+  /** The first call wakes those that have a claim when it goes on itself, so all get their items in order. */
+  wakeServed(first: Take): void {
+    if (first !== this.#first) return
+    for (const take of this.#served.splice(0)) take.wake?.()
+  }
+
+  /** Gives these claims to the first calls that need an item. */
+  serve(claims: readonly Claim[]): void {
+    for (const [index, take] of this.unserved(claims.length).entries()) {
+      take.claim = claims[index]
+      this.#served.push(take)
+    }
   }
 
   /** The first calls that need an item. */

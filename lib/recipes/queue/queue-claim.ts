@@ -37,7 +37,7 @@ interface Written {
   readonly entries?: readonly (ReadValue<Uint8Array> | ZooKeeperError)[] | undefined
 }
 
-/** One item's part of a transaction in flight. It must be passed to `deliver`. */
+/** One item's part of a transaction in flight. It must be passed to `deliver` or `abandon`. */
 export interface Claim {
   readonly item: FreeItem
   readonly index: number
@@ -189,7 +189,8 @@ async function decode<T>(
 }
 
 /** Gives the claim up at once, before the application can close the client. */
-function abandon(context: QueueContext, { item, path, written }: Claim): void {
+export function abandon(context: QueueContext, { item, path, written, ended }: Claim): void {
+  ended?.()
   const internals = internalsOf(context.zk)
   const giveUpIn = (session: HeldSession | undefined): void => {
     if (session === undefined) return

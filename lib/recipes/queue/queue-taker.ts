@@ -10,12 +10,12 @@ import { type ClientInternals, internalsOf } from '../../client/session/client-i
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { createContender, type OwnContender } from '../lease/contender.js'
 import { READING_MS_MAX } from '../lease/leader-time.js'
-import { beforeWaiting, Retry, stateWhere, unlessAborted } from '../lease/scope.js'
+import { beforeWaiting, isUnknown, Retry, stateWhere, unlessAborted } from '../lease/scope.js'
 import { afterMicrotasks } from './batches.js'
 import { ClaimPlanner } from './claim-planner.js'
 import { isSuspect } from './delivery-record.js'
 import { LocalTakers, type Take } from './local-takers.js'
-import { claim, deliver, type FreeItem } from './queue-claim.js'
+import { abandon, claim, deliver, type FreeItem } from './queue-claim.js'
 import { QueueDelays } from './queue-delays.js'
 import type { QueueContext, QueueItem } from './queue-item.js'
 import { priorityOf, TAKER } from './queue-layout.js'
@@ -58,7 +58,8 @@ export class QueueTaker<T> {
       for (;;) {
         await this.#local.turn(take)
         try {
-          const item = await (take.claim === undefined ? this.#waitAndTake(take) : this.#deliver(take))
+          if (take.claim === undefined) await this.#waitAndClaim(take)
+          const item = take.claim && (await this.#deliver(take))
           if (item !== undefined) return item
         } catch (error) {
           if (!hasCode(error, 'SESSION_EXPIRED')) throw error
@@ -67,27 +68,23 @@ export class QueueTaker<T> {
       }
     } finally {
       this.#local.delete(take)
-      // A claim may have come while the call was failing.
-      if (take.claim !== undefined) void deliver(this.#context, take.claim, AbortSignal.abort()).catch(() => undefined)
+      if (take.claim !== undefined) abandon(this.#context, take.claim)
     }
   }
 
-  /** Resolves with undefined if the session ends. */
-  async #waitAndTake(take: Take): Promise<QueueItem<T> | undefined> {
+  /** Resolves when `take` has a claim, or the session has ended. */
+  async #waitAndClaim(take: Take): Promise<void> {
     const { zk, layout, folders, name } = this.#context
     const { signal } = take
     signal.throwIfAborted()
-    const free = await this.#takeFree('first', take)
-    if (free !== undefined) return free
+    if (await this.#claimFree('first', take)) return
     beforeWaiting(signal)
     const waiter = await createContender(zk, layout.takers, TAKER, name, signal, await folders.acl(signal))
     try {
       while (this.#internals.session === waiter.session) {
-        const item = await this.#takeFree(waiter, take)
-        if (item !== undefined) return item
+        if (await this.#claimFree(waiter, take)) return
         await this.#local.whileIdle(() => this.#change(waiter, take))
       }
-      return undefined
     } finally {
       this.#leaving = waiter.leave().catch(() => undefined)
     }
@@ -118,8 +115,8 @@ export class QueueTaker<T> {
     await stateWhere(merge(this.#views, suspectEnds, due), changed, signal, waiter.session)
   }
 
-  /** Claims free items for the takers of this process. Resolves with that of `take`, or undefined if there is none. */
-  async #takeFree(taker: TakerState, take: Take): Promise<QueueItem<T> | undefined> {
+  /** Claims free items for the takers of this process. Resolves with false if there is none. */
+  async #claimFree(taker: TakerState, take: Take): Promise<boolean> {
     const { signal, running } = take
     const { folders } = this.#context
     if (this.#leaving !== undefined) await unlessAborted(signal, this.#leaving)
@@ -130,7 +127,7 @@ export class QueueTaker<T> {
       if (!running?.hasSuspect) this.#skipped.clear()
       const view = await this.#view(signal)
       if ((await this.#nextDelayInMs(view, taker, signal)) <= 0) await this.#delays.endDue(signal)
-      if (this.#candidates(view, taker, 1).length === 0) return undefined
+      if (this.#candidates(view, taker, 1).length === 0) return false
       const acl = await folders.acl(signal)
       const { ids, free } = await this.#readBatch(view, taker, signal)
       signal.throwIfAborted()
@@ -142,16 +139,14 @@ export class QueueTaker<T> {
           if (!running!.hasSuspect) await this.#holdBack(running!, free[0]!.id, signal)
           continue
         }
-        const takes = this.#local.unserved(items.length)
-        const claims = claim(this.#context, items.slice(0, takes.length), acl, running, signal)
-        for (const [index, each] of takes.entries()) {
-          each.claim = claims[index]
-          each.wake?.()
-        }
-        const item = await this.#deliver(take)
-        failure = (await claims[0]!.written).error
-        this.#planner.answered(claims.length, failure)
-        if (item !== undefined) return item
+        const { length } = this.#local.unserved(items.length)
+        const claims = claim(this.#context, items.slice(0, length), acl, running, signal)
+        this.#local.serve(claims)
+        failure = (await unlessAborted(signal, claims[0]!.written)).error
+        const isRefused = failure !== undefined && !isUnknown(failure)
+        if (isRefused) await this.#deliver(take)
+        this.#planner.answered(length, failure)
+        if (!isRefused) return true
       }
       if (ids.length === 0 || !ids.every(id => view.isFree(id))) continue
       // No other taker was faster: the view is behind the tree, a folder is gone, or the ensemble has a fault.
@@ -161,6 +156,7 @@ export class QueueTaker<T> {
   }
 
   async #deliver(take: Take): Promise<QueueItem<T> | undefined> {
+    this.#local.wakeServed(take)
     try {
       return await deliver<T>(this.#context, take.claim!, take.signal)
     } finally {

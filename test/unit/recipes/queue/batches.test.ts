@@ -1,0 +1,206 @@
+/** The transactions that the items of a queue share. */
+import { expect } from 'chai'
+import { Client, json, type MultiOp, op, READ_ACL_UNSAFE, ZooKeeperError } from '../../../../lib/index.js'
+import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
+import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
+import { resultOf } from '../../../support/peers/observations.js'
+
+type Kind = 'put' | 'claim' | 'finish'
+type Hook = (send: () => Promise<unknown>) => Promise<unknown>
+
+const STEPS: Record<Kind, RegExp> = {
+  put: /^create \/q\/entries\/[^/]+$/,
+  claim: /^create \/q\/entries\/.+\//,
+  finish: /^delete \/q\/entries\/[^/]+$/,
+}
+
+const range = (length: number): number[] => Array.from({ length }, (_, index) => index)
+
+describe('the batches of a queue', () => {
+  const { multi } = Client.prototype
+  let ensemble: Ensemble
+  let zk: Client<unknown>
+  let queue: Queue<unknown>
+  /** The number of items in each transaction. */
+  let sizes: Record<Kind, number[]>
+  /** Each replaces the next transaction of its kind. */
+  let next: Partial<Record<Kind, Hook | undefined>>
+
+  beforeEach(async () => {
+    ensemble = await openEnsemble(1, { seed: 1 })
+    zk = await ensemble.client(1, { codec: json, identities: [] })
+    queue = new Queue(zk, '/q')
+    sizes = { put: [], claim: [], finish: [] }
+    next = {}
+    Client.prototype.multi = function (this: Client, steps: MultiOp<never>[], options: never) {
+      const send = () => multi.call(this, steps, options)
+      for (const kind of ['put', 'claim', 'finish'] as const) {
+        const size = steps.filter(step => STEPS[kind].test(`${step.kind} ${step.path}`)).length
+        if (size === 0) continue
+        sizes[kind].push(size)
+        const hook = next[kind]
+        next[kind] = undefined
+        if (hook !== undefined) return hook(send)
+      }
+      return send()
+    } as unknown as typeof multi
+  })
+  afterEach(() => {
+    Client.prototype.multi = multi
+    return ensemble.close()
+  })
+
+  const drain = (concurrency: number, handle: (item: QueueItem<unknown>) => unknown = () => undefined) =>
+    ensemble.run(resultOf(queue.work(handle, { concurrency, timeout: 200 })))
+  const values = async () =>
+    Promise.all((await zk.getChildren('/q/entries')).map(async id => (await zk.get(`/q/entries/${id}`)).value))
+  const errorOf = (call: Promise<unknown>) =>
+    call.then(
+      () => '',
+      ({ code, outcome }) => `${code} ${outcome}`,
+    )
+  const loseAnswer =
+    (code: 'CONNECTION_LOSS' | 'SESSION_EXPIRED' = 'CONNECTION_LOSS'): Hook =>
+    async send => {
+      await send()
+      throw new ZooKeeperError(code, 'the answer was lost', { outcome: 'unknown' })
+    }
+
+  it('are one put for all objects, and one claim and finish for all slots, in the order of priority', async () => {
+    await Promise.all(range(20).map(n => new Queue(zk, '/q').put(n, { priority: 20 - n })))
+    const seen: unknown[] = []
+    await drain(8, ({ value }) => seen.push(value))
+    expect(sizes).to.deep.equal({ put: [20], claim: [8, 8, 4], finish: [8, 8, 4] })
+    expect(seen).to.deep.equal(range(20).reverse())
+  })
+
+  it('give idle workers equal shares, and none more than it runs', async () => {
+    for (const name of ['a', 'b'])
+      void resultOf(new Queue(zk, '/q', { name }).work(({ lease }) => lease.lost, { concurrency: 5 }))
+    await ensemble.advance(100)
+    await queue.putAll(range(6))
+    await ensemble.advance(100)
+    expect(sizes.claim[0]).to.equal(3)
+    await queue.putAll(range(20))
+    await ensemble.advance(100)
+    expect(await zk.getChildren('/q/taken')).to.have.length(10)
+  })
+
+  it('leave out a done() with steps', async () => {
+    await queue.putAll(range(4))
+    await drain(4, item => item.value === 1 && item.done([op.create('/result')]))
+    expect(sizes.finish).to.have.members([1, 3])
+  })
+
+  it('R2: are bounded in bytes', async () => {
+    await Promise.all([30, 30, 30, 400, 400, 400].map(kB => queue.put('x'.repeat(kB * 1000))))
+    await drain(6)
+    expect(sizes).to.deep.include({ put: [2, 1, 1, 1, 1], claim: [5, 1] })
+  })
+
+  it('keep the delay of each put', async () => {
+    await Promise.all([60_000, 0, 100, 100].map((delay, n) => queue.put(n, { delay })))
+    const seen: unknown[] = []
+    await drain(1, ({ value }) => seen.push(value))
+    expect([sizes.put, seen]).to.deep.equal([[4], [1, 2, 3]])
+  })
+
+  it('give each refused put its own error', async () => {
+    const small = new Queue(zk, '/q', { sizeMax: 3 })
+    expect(await Promise.all([0, 1n].map(n => errorOf(small.put(n))))).to.deep.equal(['', 'CODEC_ERROR not-applied'])
+    const ends = await Promise.all([1, 2, 3].map(n => errorOf(small.put(n))))
+    expect(ends).to.deep.equal(['', '', 'QUEUE_FULL not-applied'])
+    expect(await values()).to.deep.equal([0, 1, 2])
+  })
+
+  it('K5: keep no put behind others that wait for room', async () => {
+    const small = new Queue(zk, '/q', { sizeMax: 3 })
+    await small.put(0)
+    await zk.create('/q/puts/stalled-2-items-', undefined, { sequential: true })
+    for (const _ of range(2)) {
+      const ends = Promise.race([errorOf(small.put(1)), small.put(2, { timeout: 0 }).catch(String)])
+      expect(await ends).to.match(/after 0 ms/)
+    }
+  })
+
+  it('K7: leave out a put that gives up before the write, and report one that gives up after it', async () => {
+    const stops = range(3).map(() => new AbortController())
+    ensemble.clock.schedule(0, () => stops[0]!.abort())
+    next.put = send => send().finally(() => stops[1]!.abort())
+    const ends = await Promise.all(stops.map(({ signal }, n) => errorOf(queue.put(n, { signal }))))
+    expect(ends).to.deep.equal(['ABORTED not-applied', 'ABORTED unknown', ''])
+    expect(await values()).to.deep.equal([1, 2])
+  })
+
+  it('K7: take effect once if their answers are lost', async () => {
+    next = { put: loseAnswer(), claim: loseAnswer(), finish: loseAnswer() }
+    await Promise.all(range(3).map(n => queue.put(n)))
+    const ends: unknown[] = []
+    await drain(3, async item => ends.push([item.value, item.deliveries, await errorOf(item.done())]))
+    expect(ends).to.deep.equal(range(3).map(n => [n, 1, '']))
+    expect([sizes.claim, sizes.finish[0], await queue.size()]).to.deep.equal([[3], 3, 0])
+  })
+
+  it('K7: are not put again if their outcome stays unknown', async () => {
+    await queue.put(0)
+    await zk.create('/q/puts/other-1-items-', undefined, { sequential: true })
+    next.put = loseAnswer('SESSION_EXPIRED')
+    const ends = await Promise.all([1, 2].map(n => errorOf(queue.put(n))))
+    expect(ends).to.deep.equal(['SESSION_EXPIRED unknown', 'SESSION_EXPIRED unknown'])
+    expect(await values()).to.deep.equal([0, 1, 2])
+  })
+
+  for (const quitter of [0, 1])
+    it(`serve the other takers if taker ${quitter} gives up during the claim`, async () => {
+      await queue.putAll(range(3))
+      const stops = range(3).map(() => new AbortController())
+      next.claim = send => {
+        ensemble.clock.schedule(0, () => stops[quitter]!.abort())
+        return send()
+      }
+      const items = await Promise.all(stops.map(({ signal }) => queue.take({ signal }).catch(() => queue.take())))
+      expect(items.map(({ value, deliveries }) => [value, deliveries])).to.deep.equal(range(3).map(n => [n, 1]))
+      expect(sizes.claim).to.deep.equal([3, 1])
+    })
+
+  it('are claimed singly after a refusal', async () => {
+    await queue.putAll(range(3))
+    await zk.setAcl('/q/entries/entry-100-0000000002', READ_ACL_UNSAFE)
+    expect(await Promise.all(range(3).map(() => errorOf(queue.take())))).to.deep.equal(['', '', 'NO_AUTH not-applied'])
+  })
+
+  it('are finished singly if one lease is gone', async () => {
+    await queue.putAll(range(3))
+    const leases: string[] = []
+    const ends: string[] = []
+    next.finish = send => zk.delete(leases[0]!).then(send)
+    await drain(3, async item => {
+      leases.push(item.lease.path)
+      ends.push(`${item.value} ${await errorOf(item.done())}`.trim())
+    })
+    expect(ends).to.have.members(['0 LEASE_LOST not-applied', '1', '2', '0'])
+  })
+
+  it('K18: give up an item that has become a suspect between its read and its claim', async () => {
+    await queue.putAll(range(2))
+    const lease = '/q/entries/entry-100-0000000000/lost'
+    next.claim = send => {
+      void multi.call(
+        zk,
+        range(2).flatMap(() => [op.create(lease), op.delete(lease)]),
+      )
+      return send()
+    }
+    const seen: unknown[] = []
+    await drain(2, ({ value, deliveries }) => seen.push(`${value} ${deliveries}`))
+    expect([seen, sizes.claim]).to.deep.equal([
+      ['1 1', '0 3'],
+      [2, 1],
+    ])
+  })
+
+  it('end a take with a timeout of 0 behind one that waits', async () => {
+    void resultOf(queue.take())
+    for (const _ of range(2)) expect(await queue.take({ timeout: 0 }).catch(String)).to.match(/after 0 ms/)
+  })
+})
