@@ -22,6 +22,7 @@ import { channelLeaseMutants } from '../channels/channel-mutants.js'
 import { every } from '../host/mutants/host-mutant.js'
 import { replaceMethod } from '../mutants/mutant.js'
 import { busMutants } from './bus-mutants.js'
+import { queueMutants } from './queue-mutants.js'
 import type { RecipeMutant, RecipeScenarioChange } from './recipe-scenario.js'
 
 const lock: RecipeScenarioChange = { recipes: ['lock'] }
@@ -65,6 +66,7 @@ function replaceMembers(change: (names: readonly string[]) => string[]): () => v
 export const recipeMutants: readonly RecipeMutant[] = [
   ...channelLeaseMutants,
   ...busMutants,
+  ...queueMutants,
   {
     name: 'a fence belongs to the session and not to the grant',
     rows: ['K1'],

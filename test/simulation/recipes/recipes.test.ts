@@ -39,6 +39,12 @@ describe('simulation of leases and recipes', function () {
     expect(runs[0]!.traceHash).to.equal(runs[1]!.traceHash)
   })
 
+  it('K7, K18: holds for the workers of a queue', async () => {
+    const { violation, grants } = await recipeRun(1, { scenario: { recipes: ['queue-workers'] } })
+    expect(violation, violation?.message).to.equal(undefined)
+    expect(grants).to.be.above(20)
+  })
+
   it('K6: sweeps the keys of a limiter whose only peer restarts after the faults', async () => {
     const { violation } = await recipeRun(256505320, { scenario: { recipes: ['rate-limiter'] } })
     expect(violation, violation?.message).to.equal(undefined)

@@ -1,6 +1,6 @@
 /** The platform, the program, the workload and the events that a seed stands for. */
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
-import { trials } from '../../recipes/trials/trials.js'
+import { fleetTrials } from '../../recipes/trials/trials.js'
 import { differentOptionsOf } from './random/different-options.js'
 import { events, shortly, strikeWriters } from './random/events.js'
 import { loseAnyNode, nodesOf } from './random/lost-node.js'
@@ -47,7 +47,7 @@ function servicesOf(seed: number): Pick<Setting, 'storeClients' | 'services'> {
 /** None stands for the workload of calls. Trials with one path do not run together. */
 function recipesOf(random: SeededRandom): string[] {
   const onBus = ['bus', 'bus-owners', 'memory-limiter']
-  const others = Object.keys(trials).filter(name => !onBus.includes(name))
+  const others = fleetTrials.filter(name => !onBus.includes(name))
   const [first, second] = [random.pick(others), random.pick(random.pick([onBus, others]))]
   if (random.withProbability(0.25)) return []
   // The trial of the limiter in memory closes its clients.

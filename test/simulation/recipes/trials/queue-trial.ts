@@ -8,24 +8,26 @@ import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
 import type { Life } from '../life.js'
 import { QueueItems } from '../queue-items.js'
 import { hold, leftIn } from '../work.js'
-import type { MakeTrial } from './trial.js'
+import type { MakeTrial, TrialWorld } from './trial.js'
 
 const PATH = '/recipes/queue'
 /** The load stays below the capacity of the takers. */
 const ITEMS_MAX = 20
 
-export const queueTrial: MakeTrial = world => {
-  const { chain, grants, random } = world
-  const items = new QueueItems(chain, PATH, world.store)
-  /** Whether a restore has come since an item was asked for. */
-  const losses = new WeakMap<QueueItem<string>, () => boolean>()
-
-  const put = async (life: Life, queue: Queue<string>): Promise<void> => {
+/** Puts items at the same time, each by its own call. */
+export async function putSome(
+  { chain, random }: TrialWorld,
+  items: QueueItems,
+  life: Life,
+  queue: Queue<string>,
+  count: number,
+): Promise<void> {
+  const put = async (): Promise<void> => {
     const value = items.next()
     const wentBack = chain.watchLoss(life.zk.session.id)
     const priority = random.pick([1, 100, 100])
     const delay = random.pick([0, 0, 0, 300])
-    const timeout = random.withProbability(0.3) ? Math.ceil(random.between(0, 1000)) : undefined
+    const timeout = random.withProbability(0.3) ? Math.ceil(random.between(0, random.pick([30, 1000]))) : undefined
     let outcome: string | undefined = 'done'
     await life.call(
       'put',
@@ -37,6 +39,34 @@ export const queueTrial: MakeTrial = world => {
     )
     if (!wentBack()) items.wasPut(value, outcome)
   }
+  await Promise.all(Array.from({ length: count }, put))
+}
+
+/** @param wentBack whether a restore has come since the item was asked for */
+export async function finish(
+  items: QueueItems,
+  life: Life,
+  item: QueueItem<string>,
+  wentBack?: () => boolean,
+): Promise<void> {
+  items.ends(item)
+  let outcome: string | undefined = 'done'
+  await life.call(
+    'done',
+    () => item.done(),
+    ['LEASE_LOST', 'ABORTED'],
+    error => {
+      outcome = error.outcome
+    },
+  )
+  if (!wentBack?.()) items.ended(item, outcome)
+}
+
+export const queueTrial: MakeTrial = world => {
+  const { chain, grants, random } = world
+  const items = new QueueItems(chain, PATH, world.store)
+  /** Whether a restore has come since an item was asked for. */
+  const losses = new WeakMap<QueueItem<string>, () => boolean>()
 
   /** Ends a delivery. */
   const end = async (life: Life, item: QueueItem<string>): Promise<void> => {
@@ -48,19 +78,7 @@ export const queueTrial: MakeTrial = world => {
     else await done(life, item)
   }
 
-  const done = async (life: Life, item: QueueItem<string>): Promise<void> => {
-    items.ends(item)
-    let outcome: string | undefined = 'done'
-    await life.call(
-      'done',
-      () => item.done(),
-      ['LEASE_LOST', 'ABORTED'],
-      error => {
-        outcome = error.outcome
-      },
-    )
-    if (!losses.get(item)!()) items.ended(item, outcome)
-  }
+  const done = (life: Life, item: QueueItem<string>) => finish(items, life, item, losses.get(item))
 
   const take = async (
     life: Life,
@@ -80,7 +98,8 @@ export const queueTrial: MakeTrial = world => {
       const queue = new Queue<string>(life.zk.withCodec(text), PATH, { name: life.name, deliveriesMax: 4 })
       while (life.goesOn) {
         await life.pause(random.waiting(50))
-        if (items.left < ITEMS_MAX && random.withProbability(0.6)) await put(life, queue)
+        if (items.left < ITEMS_MAX && random.withProbability(0.6))
+          await putSome(world, items, life, queue, random.pick([1, 1, 3]))
         const item = await take(life, queue, () => !life.goesOn)
         if (item === undefined) continue
         await hold(world, { what: item.value!, lease: item.lease, life }, items.storeOf(item))

@@ -15,6 +15,7 @@ import { memoryLimiterTrial } from './memory-limiter-trial.js'
 import { multiLockTrial } from './multi-lock-trial.js'
 import { partitionTrial } from './partition-trial.js'
 import { queueTrial } from './queue-trial.js'
+import { queueWorkersTrial } from './queue-workers-trial.js'
 import { rateLimiterTrial } from './rate-limiter-trial.js'
 import { readWriteLockTrial } from './read-write-lock-trial.js'
 import { scheduleTrial } from './schedule-trial.js'
@@ -46,9 +47,13 @@ export const separateTrials: Readonly<Record<string, MakeTrial>> = {
   topic: topicTrial,
   bus: busTrial,
   'bus-owners': busOwnersTrial,
+  'queue-workers': queueWorkersTrial,
 }
 
 export const trials = { ...drawnTrials, ...separateTrials }
+
+/** A crash of a worker closes its client, which in a fleet would stop a member. */
+export const fleetTrials = Object.keys(trials).filter(name => name !== 'queue-workers')
 
 interface Run
   extends Pick<TrialWorld, 'chain' | 'grants' | 'clocksAgree' | 'mayRepeat'>,

@@ -1,6 +1,6 @@
 /** A21: every recipe's checker holds through lossy restores. Each way of keeping a promise has a mutant. */
 import { expect } from 'chai'
-import { trials } from '../../../recipes/trials/trials.js'
+import { fleetTrials } from '../../../recipes/trials/trials.js'
 import { importMutant } from '../../../store-rules/source-mutant.js'
 import type { promises } from '../stories/promises.js'
 import * as entry from './lossy-restores.js'
@@ -55,7 +55,7 @@ const mutants: readonly Mutant[] = [
 
 /** The trial of the limiter in memory closes its clients, and those of the bus share a path. */
 const ALONE = ['memory-limiter', 'bus-owners']
-const groups = [Object.keys(trials).filter(name => !ALONE.includes(name)), ...ALONE.map(name => [name])]
+const groups = [fleetTrials.filter(name => !ALONE.includes(name)), ...ALONE.map(name => [name])]
 
 describe('the recipes through lossy restores', function () {
   this.timeout(300_000)

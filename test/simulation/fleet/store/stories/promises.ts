@@ -5,6 +5,7 @@ import type { Observable } from 'rxjs'
 import type { Client } from '../../../../../lib/client/client.js'
 import { durable } from '../../../../../lib/client/durable.js'
 import { internalsOf } from '../../../../../lib/client/session/client-internals.js'
+import { json } from '../../../../../lib/client/values/codec.js'
 import { StoredWrites } from '../../../../../lib/fleet/store/stored-writes.js'
 import {
   IdAllocator,
@@ -257,6 +258,18 @@ export const promises = {
       const taken = []
       for (; taken.length < 4; await crash(fleet)) taken.push((await queue().take()).value)
       assert.deepEqual(taken, ['poison', 'poison', 'poison', 'last'])
+    },
+  },
+  stoppedWorker: {
+    name: 'K18: the stop of an instance is no failure of its item, also if the worker has no signal',
+    async play(fleet) {
+      const queue = new Queue((await next(fleet)).zk!, '/mails')
+      await queue.put('long')
+      queue.work(() => new Promise(() => undefined)).catch(() => undefined)
+      await fleet.pass(500)
+      await fleet.stop(fleet.wanted)
+      const { value } = await (await next(fleet)).zk!.withCodec(json).get('/mails/returned/entry-100-0000000000')
+      assert.deepEqual(value, { deliveries: 1, excused: 1, lost: 0 })
     },
   },
   outage: {

@@ -1,0 +1,132 @@
+/**
+ * Workers with several slots, bursts of puts, graceful stops, and items that end the client of their worker.
+ * - K1 to K3 and K7 hold for items that share their transactions.
+ * - K18: an item whose worker has crashed twice in a row runs alone, and graceful stops make no dead letter.
+ */
+import { text } from '../../../../lib/client/values/codec.js'
+import { nameOf, parentOf } from '../../../../lib/model/tree/path.js'
+import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
+import { Violation } from '../../checkers/violation.js'
+import type { Committed } from '../../host/checkers/chain.js'
+import type { Life } from '../life.js'
+import { QueueItems } from '../queue-items.js'
+import { leftIn } from '../work.js'
+import { finish, putSome } from './queue-trial.js'
+import type { MakeTrial } from './trial.js'
+
+const PATH = '/recipes/jobs'
+const ITEMS_MAX = 12
+const DELIVERIES_MAX = 10
+const CRASHES_MAX = 4
+/** The worker of a `long` item stops before its end, more often than the item may fail. */
+const KINDS = ['quick', 'quick', 'quick', 'quick', 'quick', 'slow', 'slow', 'slow', 'failing', 'long', 'fatal'] as const
+
+interface Job {
+  readonly kind: (typeof KINDS)[number]
+  /** Its claims, except those that have certainly ended by a graceful stop. */
+  charged: number
+  /** At least so many deliveries were lost since a handler last ended. */
+  crashes: number
+}
+
+interface Run {
+  readonly life: Life
+  readonly item: QueueItem<string>
+  readonly job: Job
+  readonly stop: AbortController
+}
+
+export const queueWorkersTrial: MakeTrial = world => {
+  const { chain, grants, random } = world
+  const items = new QueueItems(chain, PATH, world.store)
+  const jobs = new Map<string, Job>()
+  const runs = new Set<Run>()
+  /** The paths of the leases that a stopping worker has released. */
+  const stopped = new Set<string>()
+
+  const jobOf = (id: string): Job => {
+    if (!jobs.has(id)) jobs.set(id, { kind: random.pick(KINDS), charged: 0, crashes: 0 })
+    return jobs.get(id)!
+  }
+  const heldBy = (life: Life): Run[] => [...runs].filter(run => run.life === life && !run.item.lease.whyEnded)
+
+  const begin = (run: Run): void => {
+    const { life, item } = run
+    const held = { what: item.value!, lease: item.lease, life }
+    grants.granted(held, others => others.length > 0)
+    if (grants.asked(held)) items.storeOf(item).write(held)
+    runs.add(run)
+    const together = heldBy(life)
+    const suspect = together.find(({ job }) => job.crashes >= 2)
+    if (suspect !== undefined && together.length > 1)
+      throw new Violation('K18', `${life.name} runs the suspect ${suspect.item.value} beside other items`)
+  }
+
+  const crash = (life: Life): void => {
+    for (const { job, stop } of heldBy(life)) if (!stop.signal.aborted) job.crashes += 1
+    life.end()
+    life.zk.close().catch(() => undefined)
+  }
+
+  const handle = async (run: Run): Promise<void> => {
+    const { life, item, job, stop } = run
+    const { lease, deliveries } = item
+    await world.noting(async () => begin(run))
+    const kind = life.goesOn ? job.kind : 'quick'
+    if (kind !== 'quick') await life.pause(random.waiting(kind === 'slow' ? 200 : 20))
+    if (kind === 'fatal' && deliveries <= CRASHES_MAX && life.goesOn) crash(life)
+    if (kind === 'long' && deliveries <= DELIVERIES_MAX + 1) stop.abort()
+    runs.delete(run)
+    if (lease.whyEnded) return
+    if (lease.signal.aborted) return void stopped.add(lease.path)
+    job.crashes = 0
+    if (kind === 'failing' && deliveries === 1) throw new Error('not yet')
+    await world.noting(() => finish(items, life, item))
+  }
+
+  const count = ({ changes, proposal }: Committed): void => {
+    for (const { type, path } of changes) {
+      const parent = parentOf(path)
+      if (type === 'deleted' && stopped.delete(path) && proposal.txn.kind === 'multi')
+        jobOf(nameOf(parent)).charged -= 1
+      if (type !== 'created') continue
+      if (parent.startsWith(`${PATH}/entries/`)) jobOf(nameOf(parent)).charged += 1
+      if (parent === `${PATH}/dead` && jobOf(nameOf(path)).charged < DELIVERIES_MAX)
+        throw new Violation('K18', `graceful stops have made ${nameOf(path)} a dead letter`)
+    }
+  }
+
+  const produce = async (life: Life, queue: Queue<string>): Promise<void> => {
+    while (life.goesOn) {
+      if (items.left < ITEMS_MAX) await putSome(world, items, life, queue, 1 + random.below(6))
+      await life.pause(random.waiting(300))
+    }
+  }
+
+  const consume = async (life: Life, queue: Queue<string>): Promise<void> => {
+    const isOver = (): boolean => !life.lives || (!life.goesOn && items.left === 0)
+    while (!isOver()) {
+      const stop = new AbortController()
+      const giving = life.givingUp(isOver)
+      giving.signal.addEventListener('abort', () => stop.abort())
+      const options = { signal: stop.signal, concurrency: random.pick([2, 4, 8]) }
+      await life.call('work', () => queue.work(item => handle({ life, item, job: jobOf(item.id), stop }), options))
+      giving.cancel()
+      await life.pause(1)
+    }
+  }
+
+  const queues = new WeakMap<Life, Queue<string>>()
+  return {
+    async work(life) {
+      const queue = queues.get(life) ?? new Queue<string>(life.zk.withCodec(text), PATH, { name: life.name })
+      queues.set(life, queue)
+      await Promise.all([produce(life, queue), consume(life, queue)])
+    },
+    committed(entry) {
+      items.committed(entry)
+      count(entry)
+    },
+    unsettled: () => items.stuck() ?? leftIn(chain, `${PATH}/takers`, `${PATH}/puts`),
+  }
+}
