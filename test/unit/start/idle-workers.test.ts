@@ -37,16 +37,13 @@ describe('close() beside workers without a signal', () => {
     ).to.be.below(400)
   })
 
-  for (const [items, ms] of [
-    [2, 1000],
-    [100, 0],
-  ] as const)
-    it(`lets a worker finish ${items} items of ${ms} ms`, async () => {
-      const queue = new Queue(zk, '/queue')
-      for (let n = 0; n < items; n++) await queue.put(n)
-      expect(await closeMs(() => queue.work(() => sleep(ms)))).to.be.below(4000)
-      expect(await new Queue(await ensemble.client(1, { codec: json }), '/queue').size()).to.equal(0)
-    })
+  it('lets a worker finish long items, and short ones that follow each other', async () => {
+    const queue = new Queue<number>(zk, '/queue')
+    await queue.put(1000)
+    for (let delay = 1200; delay < 2500; delay += 100) await queue.put(0, { delay })
+    expect(await closeMs(() => queue.work(({ value }) => sleep(value!)))).to.be.below(4000)
+    expect(await new Queue(await ensemble.client(1, { codec: json }), '/queue').size()).to.equal(0)
+  })
 
   it("waits for a schedule's job", async () => {
     const schedule = await Schedule.open(zk, '/often', '* * * * * *')
