@@ -113,7 +113,8 @@ async function finish(call: KeyCall, { keys, draft, edit }: Edit, checked: Check
     const isSame = edit(again).then(() => !again.hasChanges)
     return (await except(['BAD_ARGUMENTS', 'FILE_INVALID'], isSame)) === true
   }
-  const exitCode = await except('UNIMPLEMENTED', awaitInstances(call, zk, change, isStillInTree))
+  const asChecked = { flags: { ...flags, check: true }, out, signal }
+  const exitCode = await except('UNIMPLEMENTED', awaitInstances(asChecked, zk, change, isStillInTree))
   if (exitCode === undefined) out.notes(['the change was written, and this server cannot confirm it'])
   return exitCode ?? 1
 }

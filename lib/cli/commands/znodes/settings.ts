@@ -50,7 +50,6 @@ type WaitCall = Pick<Call<typeof waitFlags>, 'flags' | 'out' | 'signal'> & {
 
 /** Call it before the write, so that a server that cannot confirm the change leaves the tree as it is. */
 export async function checkWait({ flags, signal }: WaitCall, zk: Client, path: string): Promise<void> {
-  if (flags.force && !flags.check) refuse('--force needs --check')
   if (flags.wait) await listConsumers(zk, path, { signal })
   else if (flags['wait-timeout'] !== undefined && !flags.check) refuse('--wait-timeout needs --wait')
 }
@@ -63,7 +62,8 @@ export async function awaitInstances(
   isStillInTree: () => Promise<boolean>,
 ): Promise<number> {
   const timeoutMs = flags['wait-timeout'] ?? WAIT_MS
-  const options = { timeoutMs, signal, isStillInTree, mayBeUnused: flags.force }
+  // The --force of undo has another meaning.
+  const options = { timeoutMs, signal, isStillInTree, mayBeUnused: flags.check && flags.force }
   const { instances, problems, warnings } = await confirmChange(zk, change, options)
   print(rowsOf(instances), out)
   for (const warning of warnings) out.warn(warning)

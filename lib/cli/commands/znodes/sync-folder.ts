@@ -61,6 +61,7 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
     const { 'dry-run': dryRun = false, 'allow-empty': allowEmpty = false, values = false, wait = false } = flags
     if (wait && (dryRun || flags['to-folder'])) refuse('--wait excludes --dry-run and --to-folder')
     if (flags.check && flags['to-folder']) refuse('--check excludes --to-folder')
+    if (flags.force && !flags.check) refuse('--force needs --check')
     const once = flags.once === true || wait
     const { runSync } = await import('../../../client/folder/run-sync.js')
     const zk = await connect({ onExpiry: 'renew' })

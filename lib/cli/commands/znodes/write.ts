@@ -114,6 +114,7 @@ export const set = command({
   async run(call) {
     const { operands, flags, out, signal } = call
     const [path, word] = operands
+    if (flags.force && !flags.check) refuse('--force needs --check')
     if (flags.parents && !flags.upsert) refuse('--parents needs --upsert')
     const given = await givenValue(call, word)
     const value = given ?? (await givenValue(call, '-', { flags, isLastLiteral: false }))
