@@ -64,7 +64,7 @@ try {
       await page.evaluate('scrollTo(0, 0)')
     }
     const looks = [
-      [1280, 920, 'light', ''] as const,
+      [1280, name === 'page' ? 802 : 920, 'light', ''] as const,
       [1280, 900, 'dark', '-dark'] as const,
       [390, 1400, 'light', '-narrow'] as const,
     ]

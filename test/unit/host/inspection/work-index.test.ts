@@ -4,7 +4,7 @@ import { readWork } from '../../../../lib/host/inspection/work-index.js'
 import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 
-describe('the index of queues and schedules', () => {
+describe('the index of queues and schedules (O9)', () => {
   let tree: DataTree
   let pauses: number
   let inPause: () => void
