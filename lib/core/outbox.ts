@@ -14,7 +14,7 @@ import type { Audited, Effect } from './effect.js'
 
 export class Outbox {
   readonly #forgetLink: (link: LinkId) => boolean
-  #effects: Effect[] = []
+  #effects: Effect[] | undefined
   /** The states of the last `replaced` effect, while more can be appended to it. */
   #replaced: ReplacedZnode[] | undefined
   #op = 0
@@ -28,42 +28,44 @@ export class Outbox {
   }
 
   put(effect: Effect): void {
-    this.#effects.push(effect)
+    // Most steps have one effect, and the first `push` would make room for seventeen.
+    if (this.#effects === undefined) this.#effects = [effect]
+    else this.#effects.push(effect)
   }
 
   take(): Effect[] {
-    const effects = this.#effects
-    this.#effects = []
+    const effects = this.#effects ?? []
+    this.#effects = undefined
     this.#replaced = undefined
     return effects
   }
 
   send(link: LinkId, message: PeerMessage): void {
-    this.#effects.push({ kind: 'send', link, message })
+    this.put({ kind: 'send', link, message })
   }
   /** Later messages of this link are ignored. */
   disconnect(link: LinkId, reason: string): void {
-    if (this.#forgetLink(link)) this.#effects.push({ kind: 'disconnect', link, reason })
+    if (this.#forgetLink(link)) this.put({ kind: 'disconnect', link, reason })
   }
 
   append(proposals: readonly Proposal[]): OperationNumber {
     const op = this.#next()
-    this.#effects.push({ kind: 'append', op, proposals })
+    this.put({ kind: 'append', op, proposals })
     return op
   }
   truncate(after: Zxid): OperationNumber {
     const op = this.#next()
-    this.#effects.push({ kind: 'truncate', op, after })
+    this.put({ kind: 'truncate', op, after })
     return op
   }
   saveEpochs(epochs: Epochs, endsRepair = false): OperationNumber {
     const op = this.#next()
-    this.#effects.push({ kind: 'saveEpochs', op, epochs, ...(endsRepair ? { endsRepair } : {}) })
+    this.put({ kind: 'saveEpochs', op, epochs, ...(endsRepair ? { endsRepair } : {}) })
     return op
   }
   installSnapshot(link: LinkId, begin: SnapshotBegin): OperationNumber {
     const op = this.#next()
-    this.#effects.push({ kind: 'installSnapshot', op, link, begin })
+    this.put({ kind: 'installSnapshot', op, link, begin })
     return op
   }
   /** Numbers the next checkpoint. Checkpoints run concurrently with the log, outside the ordered queue. */
@@ -72,22 +74,22 @@ export class Outbox {
     return this.#op as OperationNumber
   }
   checkpoint(op: OperationNumber, changes: ReplicaChanges): void {
-    this.#effects.push({ kind: 'checkpoint', op, changes })
+    this.put({ kind: 'checkpoint', op, changes })
     this.#replaced = undefined
   }
   /** The states of one step share an effect, unless a checkpoint comes between them. */
   replaced(state: ReplacedZnode): void {
     if (this.#replaced === undefined) {
       this.#replaced = []
-      this.#effects.push({ kind: 'replaced', states: this.#replaced })
+      this.put({ kind: 'replaced', states: this.#replaced })
     }
     this.#replaced.push(state)
   }
   audit(event: Audited): void {
-    this.#effects.push({ kind: 'audit', event })
+    this.put({ kind: 'audit', event })
   }
   report(level: 'info' | 'warn' | 'error', message: string): void {
-    this.#effects.push({ kind: 'report', level, message })
+    this.put({ kind: 'report', level, message })
   }
 
   /** An ordered operation has completed, and so have all before it. */

@@ -24,6 +24,7 @@ export class StateMachine {
   readonly checksums: StateChecksums
   readonly ages: LifetimeAges
   readonly #config: EnsembleConfig
+  readonly #digest = () => this.#replica.digest
   #replica: Replica
   #list: DynamicConfig | undefined
 
@@ -52,7 +53,7 @@ export class StateMachine {
     const applied = applyTxn(this.#replica, proposal)
     if (proposal.txn.kind === 'reconfig') this.#list = proposal.txn.list
     this.ages.applied(applied.changes, this.#replica.tree, now)
-    this.checksums.applied(proposal.zxid, () => this.#replica.digest)
+    this.checksums.applied(proposal.zxid, this.#digest)
     return applied
   }
 

@@ -10,23 +10,28 @@ const POOL_BYTES = 4096
 export function systemRandom(): Random {
   let pool: Buffer = Buffer.alloc(0)
   let offset = 0
-  const take = (length: number): Uint8Array => {
-    if (length > POOL_BYTES) return new Uint8Array(randomBytes(length))
+  /** Returns where the bytes begin. The caller zeroes them, so that no copy of a secret stays in the pool. */
+  const reserve = (length: number): number => {
     if (offset + length > pool.length) {
       pool = randomBytes(POOL_BYTES)
       offset = 0
     }
-    const bytes = new Uint8Array(pool.subarray(offset, offset + length))
-    // No copy of a secret stays in the pool.
-    pool.fill(0, offset, offset + length)
     offset += length
-    return bytes
+    return offset - length
   }
   return {
     uint32() {
-      const bytes = take(4)
-      return ((bytes[0]! << 24) | (bytes[1]! << 16) | (bytes[2]! << 8) | bytes[3]!) >>> 0
+      const start = reserve(4)
+      const value = pool.readUInt32BE(start)
+      pool.writeUInt32BE(0, start)
+      return value
     },
-    bytes: take,
+    bytes(length) {
+      if (length > POOL_BYTES) return new Uint8Array(randomBytes(length))
+      const start = reserve(length)
+      const bytes = new Uint8Array(pool.subarray(start, offset))
+      pool.fill(0, start, offset)
+      return bytes
+    },
   }
 }

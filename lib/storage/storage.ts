@@ -222,10 +222,11 @@ export function requireChained(last: Zxid, proposals: readonly Proposal[]): void
   invariant(proposals.length > 0, 'append of no entries')
   let before = last
   for (const { previous, zxid } of proposals) {
-    invariant(
-      sameZxid(previous, before) && isAfter(zxid, before),
-      () => `Z14: ${formatZxid(zxid)} follows ${formatZxid(previous)}, but the log ends at ${formatZxid(before)}`,
-    )
+    if (!sameZxid(previous, before) || !isAfter(zxid, before))
+      invariant(
+        false,
+        `Z14: ${formatZxid(zxid)} follows ${formatZxid(previous)}, but the log ends at ${formatZxid(before)}`,
+      )
     before = zxid
   }
 }

@@ -226,9 +226,9 @@ export class PendingCalls {
   #fail(entry: Entry, code: ErrorCode, message: string, outcome: Outcome, cause?: unknown): void {
     if (entry.settled) return
     entry.settled = true
-    const { path, request, failed } = entry.call
+    const { path, request } = entry.call
     const what = path === undefined ? request.kind : `${request.kind} ${path}`
-    failed(new ZooKeeperError(code, `${what}: ${message}`, { path, outcome, cause }))
+    entry.call.failed(new ZooKeeperError(code, `${what}: ${message}`, { path, outcome, cause }))
   }
 
   #forget(entry: Entry): void {

@@ -6,16 +6,30 @@
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { type AuthRequest, type ClientRequest, isLookUp } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
-import { later } from '../../model/zxid.js'
+import { later, type Zxid } from '../../model/zxid.js'
 import { rethrowWithCallers, withCallers, withCurrentStack } from '../../platform/caller.js'
 import type { ClientClock } from '../../platform/clock.js'
-import { onAbort, onSettled, waitFor } from '../../platform/waits.js'
+import { NEVER_ABORTS, onAbort, onSettled, waitFor } from '../../platform/waits.js'
 import { OwnWrites } from './own-writes.js'
-import type { PendingCalls } from './pending-calls.js'
+import type { Abandon, PendingCall, PendingCalls } from './pending-calls.js'
 import type { Reconnector } from './reconnector.js'
 import { endedBy, whyEnded } from './session-end.js'
 import { DeadlineTimer, type SessionTimers } from './session-timers.js'
 import type { CallScope } from './session-types.js'
+
+/** An unanswered call. Its state is in one object with shared methods, because closures take twice the memory. */
+interface Call extends PendingCall {
+  readonly calls: SessionCalls
+  readonly scope: CallScope
+  readonly read: (answer: ResponseAt) => unknown
+  readonly resolve: (result: never) => void
+  readonly reject: (error: unknown) => void
+  readonly seenBefore: Zxid
+  /** Its number in `OwnWrites`. */
+  write: number | undefined
+  unlisten: (() => void) | undefined
+  waited: (() => void) | undefined
+}
 
 export class SessionCalls {
   readonly writes = new OwnWrites()
@@ -59,45 +73,60 @@ export class SessionCalls {
       const refusal = this.#endOf(scope) ?? this.#limitReached(path, scope)
       if (refusal !== undefined) throw withCurrentStack(refusal)
       const { signal, deadline } = scope
-      const seenBefore = this.#reconnector.lastZxidSeen
-      let unlisten: (() => void) | undefined
-      const aborted = (): void => abandon('ABORTED', 'aborted by its signal', signal?.reason)
-      const settled = (): void => {
-        unlisten?.()
-        waited?.()
-      }
-      const abandon = this.#pending.add({
+      const call: Call = {
         request,
         path,
         deadline,
         repeat,
-        answered: answer => {
-          settled()
-          this.writes.answered(write, answer)
-          scope.span?.answered(answer.zxid)
-          try {
-            scope.accept?.(answer.zxid)
-            const result = read(answer)
-            if (this.#deferred === 0) resolve(result)
-            else this.#defer(resolve, () => resolve(result))
-          } catch (error) {
-            this.#defer(resolve, () => reject(withCurrentStack(error)))
-          }
-        },
-        failed: error => {
-          settled()
-          // A new peer under the same client sets `lastZxidSeen` back.
-          if (error.outcome === 'unknown')
-            this.writes.unanswered(write, later(seenBefore, this.#reconnector.lastZxidSeen))
-          this.#defer(resolve, () => reject(withCurrentStack(error)))
-        },
-      })
-      const write = this.writes.sent(request)
-      const waited = this.#clock.waiting?.()
-      unlisten = signal && onAbort(signal, aborted)
+        answered: SessionCalls.#answered,
+        failed: SessionCalls.#failed,
+        calls: this,
+        scope,
+        read,
+        resolve,
+        reject,
+        seenBefore: this.#reconnector.lastZxidSeen,
+        write: undefined,
+        unlisten: undefined,
+        waited: undefined,
+      }
+      const abandon = this.#pending.add(call)
+      call.write = this.writes.sent(request)
+      call.waited = this.#clock.waiting?.()
+      if (signal !== undefined && signal !== NEVER_ABORTS) call.unlisten = abandonOnAbort(signal, abandon)
       this.#deadlines.watch(deadline)
       this.#reconnector.flush()
     })
+  }
+
+  static readonly #answered = function (this: Call, answer: ResponseAt): void {
+    const { calls, scope, read, resolve } = this
+    this.unlisten?.()
+    this.waited?.()
+    calls.writes.answered(this.write, answer)
+    scope.span?.answered(answer.zxid)
+    try {
+      scope.accept?.(answer.zxid)
+      const result = read(answer) as never
+      if (calls.#deferred === 0) resolve(result)
+      else calls.#defer(resolve, resolve.bind(undefined, result))
+    } catch (error) {
+      calls.#reject(this, error)
+    }
+  }
+
+  static readonly #failed = function (this: Call, error: ZooKeeperError): void {
+    const { calls } = this
+    this.unlisten?.()
+    this.waited?.()
+    // A new peer under the same client sets `lastZxidSeen` back.
+    if (error.outcome === 'unknown')
+      calls.writes.unanswered(this.write, later(this.seenBefore, calls.#reconnector.lastZxidSeen))
+    calls.#reject(this, error)
+  }
+
+  #reject({ resolve, reject }: Call, error: unknown): void {
+    this.#defer(resolve, () => reject(withCurrentStack(error)))
   }
 
   /**
@@ -194,6 +223,10 @@ export class SessionCalls {
     })
     void settled.then(resolve as () => void)
   }
+}
+
+function abandonOnAbort(signal: AbortSignal, abandon: Abandon): () => void {
+  return onAbort(signal, () => abandon('ABORTED', 'aborted by its signal', signal.reason))
 }
 
 async function settled<R>(answer: ResponseAt, read: (answer: ResponseAt) => R): Promise<R> {

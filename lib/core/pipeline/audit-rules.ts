@@ -58,6 +58,11 @@ export function auditedWrite(
   return txn.steps.flatMap((step, at) => eventsOf(request.steps[at]!, step))
 }
 
+/** False if `auditedWrite` has an event only with `all`. */
+export function mayNeedAudit(request: WriteRequest, txn: Txn): boolean {
+  return request.kind === 'closeSession' || (txn.kind === 'multi' ? txn.steps[0] : txn)?.kind === 'error'
+}
+
 /** Requests that are not meant to change the tree: a check that holds, a createSession, an invalid request. */
 function isNoWrite({ kind }: Step, result: ReplyCode): boolean {
   return kind === 'createSession' || kind === 'invalid' || (kind === 'check' && result === 'OK')

@@ -5,6 +5,7 @@
  * - A record can have a value: an object for what does not fit into bytes.
  * - `freeze` shares the slabs with a reader. The bytes of a frozen record must not change: release it for a new one.
  */
+import { copyBytes } from '../../model/copy-bytes.js'
 import { Column, type Row } from './column.js'
 
 /** Before each record: its row and its size, so that a slab can be walked, and the index of its value. */
@@ -144,7 +145,7 @@ export class Slabs<T = never> {
       end = head + HEAD_BYTES + size
       if (this.#numbers.get(row) !== number || this.#heads.get(row) !== head) continue
       this.#append(row, size, values[view.getUint16(head + INDEX_AT)])
-      bytes.copy(this.#open.bytes, this.startOf(row), head + HEAD_BYTES, end)
+      copyBytes(bytes, head + HEAD_BYTES, end, this.#open.bytes, this.startOf(row))
     }
     this.#slabs[number] = undefined
     this.#freeNumbers.push(number)

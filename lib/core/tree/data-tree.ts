@@ -111,7 +111,8 @@ export class DataTree {
       owner: made.owner,
       content: contentState(path, made.data),
     }
-    if (!this.#contents.add(path, znode)) return undefined
+    // A container is about to get a child, and most ephemerals are deleted soon.
+    if (!this.#contents.add(path, znode, undefined, made.owner !== undefined)) return undefined
     this.#markDirty(path, znode, true)
     this.quotas.created(path, sizeOfData(data))
     return znode

@@ -1,3 +1,5 @@
+import { copyBytes } from '../copy-bytes.js'
+
 /**
  * The data of a znode in memory. Short data is a string with one code unit per byte, which V8 stores compactly.
  *
@@ -25,10 +27,14 @@ export interface ZnodeSource {
   pathState: number
 }
 
+/** A copy into it costs less than a `Buffer` on the caller's memory. */
+const scratch = Buffer.alloc(DATA_AS_STRING_MAX)
+
 /** The form that a tree keeps. The caller must not change `bytes` afterwards. */
 export function keepData(bytes: ZnodeData): ZnodeData {
   if (bytes === null || typeof bytes === 'string' || bytes.length > DATA_AS_STRING_MAX) return bytes
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
+  scratch.set(bytes)
+  return scratch.toString('latin1', 0, bytes.length)
 }
 
 /** The UTF-8 bytes of a text, in the form that a tree keeps. */
@@ -39,11 +45,10 @@ export function dataOfText(text: string): ZnodeData {
 /** Copies bytes[start, end) for a request or a txn. The copy is short-lived: a tree keeps short data as a string. */
 export function copyData(bytes: Uint8Array, start: number, end: number): Uint8Array {
   const length = end - start
-  const view = new Uint8Array(bytes.buffer, bytes.byteOffset + start, length)
   // This constructor does not zero the memory before it copies.
-  if (length > DATA_AS_STRING_MAX) return new Uint8Array(view)
+  if (length > DATA_AS_STRING_MAX) return new Uint8Array(new Uint8Array(bytes.buffer, bytes.byteOffset + start, length))
   const copy = briefBytes(length)
-  copy.set(view)
+  copyBytes(bytes, start, end, copy, 0)
   return copy
 }
 

@@ -23,7 +23,7 @@ import type { Outbox } from '../../outbox.js'
 import type { ProtocolOptions } from '../../protocol-options.js'
 import type { Replica } from '../../replica.js'
 import type { Access } from '../../tree/access.js'
-import { auditedWrite } from '../audit-rules.js'
+import { auditedWrite, mayNeedAudit } from '../audit-rules.js'
 import { TxnClock } from './txn-clock.js'
 
 export type ForwardedWrite = ForwardedRequest & { readonly request: WriteRequest }
@@ -185,8 +185,9 @@ export class PrepareStage {
     const all = this.#auditWrites
     const ephemerals = all && ending !== undefined && request.kind === 'closeSession' ? this.#ephemeralsOf(session) : []
     const txn = this.#preparation.prepare(request, requester, { zxid, time, report })
-    for (const audited of auditedWrite(request, requester, zxid, txn, { ending, ephemerals, all }))
-      this.#outbox.audit(audited)
+    if (all || mayNeedAudit(request, txn))
+      for (const audited of auditedWrite(request, requester, zxid, txn, { ending, ephemerals, all }))
+        this.#outbox.audit(audited)
     this.#proposer.propose(zxid, session, cxid, time, txn)
   }
 }
