@@ -12,8 +12,9 @@ import { SHORT_LIST_MAX } from '../../model/messages/watch-event.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
 import { ConcurrencyLimit, callsAtOnce } from './concurrency-limit.js'
+import { GroupedWrites } from './grouped-writes.js'
 import { type Parent, readParent } from './protection.js'
-import { answered, isUnknown, Retry, untilEnd } from './scope.js'
+import { answered, isUnknown, Retry, unlessAborted, untilEnd } from './scope.js'
 import { staleFenceCheck } from './stale-fence.js'
 import { type AnyClient, missingChroot, ownPaths, uuid, withStats } from './znodes.js'
 
@@ -47,7 +48,13 @@ type Joined = Created & Partial<Pick<OwnContender, 'isAlone' | 'siblings'>>
 
 /** A burst of contenders must not delay the other requests of their client, or its pings. */
 const JOINS_AT_ONCE = 100
-const joins = new WeakMap<ClientInternals, Map<string, ConcurrencyLimit>>()
+const joins = new WeakMap<ClientInternals, Map<string, Joins>>()
+
+/** The contenders of one client that are joining at one path. */
+class Joins extends ConcurrencyLimit {
+  /** A create in a group, which may be sent again. Later contenders wait for it, and so keep their order (K4). */
+  grouped: Promise<unknown> | undefined
+}
 
 /** `createContenders` for one parent. */
 export async function createContender(
@@ -68,8 +75,8 @@ export async function createContender(
 export async function createContenders(zk: AnyClient, joining: Joining, signal: AbortSignal): Promise<OwnContender[]> {
   const internals = internalsOf(zk)
   const path = joining.parents[0]!
-  const limits = joins.get(internals) ?? new Map<string, ConcurrencyLimit>()
-  const limit = limits.get(path) ?? new ConcurrencyLimit(callsAtOnce(internals, JOINS_AT_ONCE))
+  const limits = joins.get(internals) ?? new Map<string, Joins>()
+  const limit = limits.get(path) ?? new Joins(callsAtOnce(internals, JOINS_AT_ONCE))
   joins.set(internals, limits.set(path, limit))
   await limit.acquire(signal)
   try {
@@ -91,13 +98,13 @@ class ContenderZnodes {
   readonly #internals: ClientInternals
   readonly #joining: Joining
   readonly #prefix: string
-  readonly #joins: ConcurrencyLimit
+  readonly #joins: Joins
   #session: HeldSession
   /** Undefined while the create is unanswered. */
   #paths: readonly string[] | undefined
   #hasWritten = false
 
-  constructor(zk: AnyClient, joining: Joining, session: HeldSession, joins: ConcurrencyLimit) {
+  constructor(zk: AnyClient, joining: Joining, session: HeldSession, joins: Joins) {
     this.#joins = joins
     this.#zk = zk
     this.#internals = internalsOf(zk)
@@ -150,6 +157,8 @@ class ContenderZnodes {
     let parents = parentsExist && acl ? paths.map((path): Parent => ({ path, acl, missing: [] })) : await read()
     for (const retry = new Retry(this.#internals, signal); ; ) {
       try {
+        const { grouped } = this.#joins
+        if (grouped !== undefined) await unlessAborted(signal, Promise.allSettled([grouped]))
         return await this.#write(parents, signal)
       } catch (error) {
         const found = isUnknown(error) ? await this.#settled(signal) : []
@@ -174,9 +183,21 @@ class ContenderZnodes {
       ),
     )
     this.#hasWritten = true
-    const writing = withText(this.#zk).multi(steps, { signal })
-    const lists = parents.map(parent => this.#listBehindWrite(parent, signal))
-    const created = await writing
+    const { zk, creates } = writerOf(this.#zk)
+    let lists!: (Promise<string[] | undefined> | undefined)[]
+    const sent = (): void => {
+      lists = parents.map(parent => this.#listBehindWrite(parent, signal))
+    }
+    const alone = (): Promise<Created[]> => {
+      const writing = zk.multi(steps, { signal })
+      sent()
+      return writing
+    }
+    // Two contenders of one lock must not share a transaction, because its zxid is their fence (K1).
+    const mayGroup = parents.length === 1 && this.#joins.calls === 1
+    const grouped = mayGroup ? creates.offer({ steps, signal, alone, sent }) : undefined
+    if (grouped !== undefined) this.#joins.grouped = grouped
+    const created = await (grouped ?? alone())
     const listed = lists.some(Boolean) ? await Promise.all(lists) : undefined
     return parents.map((parent, index) => {
       const { path, stat } = created[containers.length + index]!
@@ -200,10 +221,13 @@ class ContenderZnodes {
     return (await Promise.all(parents.map(path => ownPaths(this.#zk, path, this.#prefix, signal)))).flat()
   }
 
-  #delete(signal: AbortSignal): Promise<void> {
+  #delete(signal: AbortSignal): Promise<unknown> {
     const paths = this.#paths
     if (paths?.length !== 1) return this.#deleteAll(signal)
-    return answered(this.#internals, signal, () => this.#zk.delete(paths[0]!, { ifExists: true, signal }))
+    const path = paths[0]!
+    const alone = () => this.#zk.delete(path, { ifExists: true, signal })
+    const write = { steps: [op.delete(path)], signal, alone }
+    return answered(this.#internals, signal, () => writerOf(this.#zk).deletes.offer(write) ?? alone())
   }
 
   /** Deletes in one transaction, so that `lease.check()` fails as soon as any of several locks is free. */
@@ -239,11 +263,21 @@ function allOf<T, R>(items: readonly T[], call: (item: T) => Promise<R>): Promis
   return items.length === 1 ? call(items[0]!).then(result => [result]) : Promise.all(items.map(call))
 }
 
-const textViews = new WeakMap<AnyClient, Client<string>>()
+/** Deletes have groups of their own, since a peer may refuse every create. */
+interface Writer {
+  readonly zk: Client<string>
+  readonly creates: GroupedWrites<Created[]>
+  readonly deletes: GroupedWrites<unknown>
+}
 
-function withText(zk: AnyClient): Client<string> {
-  if (!textViews.has(zk)) textViews.set(zk, zk.withCodec(text))
-  return textViews.get(zk)!
+const writers = new WeakMap<AnyClient, Writer>()
+
+function writerOf(client: AnyClient): Writer {
+  if (!writers.has(client)) {
+    const zk = client.withCodec(text)
+    writers.set(client, { zk, creates: new GroupedWrites(zk), deletes: new GroupedWrites(zk) })
+  }
+  return writers.get(client)!
 }
 
 function countMissing(parents: readonly Parent[]): number {

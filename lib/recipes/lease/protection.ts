@@ -67,17 +67,17 @@ export async function readParent(
   let missing: readonly string[] = NONE
   for (let at = path; missing[0] !== '/'; ) {
     const count = 1 + (lastMissing.get(internals) ?? 0)
-    for (const found of await answered(internals, signal, () => readUpwards(zk, at, count, signal, given))) {
-      if (found === undefined) {
-        missing = missing === NONE ? [at] : [at, ...missing]
-        at = parentOf(at)
-        continue
-      }
-      lastMissing.set(internals, missing.length)
-      const acl =
-        given ?? (found.acl && isOpenAcl(found.acl) ? OPEN_ACL_UNSAFE : await inherited(zk, at, found.acl, signal))
-      return { path, acl, missing, stat: at === path ? found.stat : undefined }
+    const answers = await answered(internals, signal, () => readUpwards(zk, at, count, signal, given))
+    for (let index = 0; index < answers.length && answers[index] === undefined; index++) {
+      missing = missing === NONE ? [at] : [at, ...missing]
+      at = parentOf(at)
     }
+    const found = answers.find(Boolean)
+    if (found === undefined) continue
+    lastMissing.set(internals, missing.length)
+    const isOpen = found.acl !== undefined && isOpenAcl(found.acl)
+    const acl = given ?? (isOpen ? OPEN_ACL_UNSAFE : await inherited(zk, at, found.acl, signal))
+    return { path, acl, missing, stat: at === path ? found.stat : undefined }
   }
   return { path, acl: given ?? OPEN_ACL_UNSAFE, missing }
 }
@@ -93,12 +93,34 @@ function readUpwards(
   signal: AbortSignal | undefined,
   given: Acl | undefined,
 ): Promise<Found[]> {
-  const options = { signal, [IF_EXISTS]: true }
-  const reads: Promise<Found>[] = []
-  for (let at = path; ; at = parentOf(at)) {
-    const read = given === undefined ? zk.getAcl(at, options) : zk.exists(at, { signal }).then(stat => stat && { stat })
-    if (reads.push(read.catch(foundDespite)) === count || at === '/') return Promise.all(reads)
+  const reads = [readZnode(zk, path, signal, given).catch(foundDespite)]
+  for (let at = path; reads.length < count && at !== '/'; ) {
+    at = parentOf(at)
+    reads.push(readAncestor(zk, at, signal, given))
   }
+  return Promise.all(reads)
+}
+
+function readZnode(zk: Client<unknown>, path: string, signal?: AbortSignal, given?: Acl): Promise<Found> {
+  if (given !== undefined) return zk.exists(path, { signal }).then(stat => stat && { stat })
+  const options = { signal, [IF_EXISTS]: true }
+  return zk.getAcl(path, options)
+}
+
+/** The reads of ACLs that each client has sent at this moment, which ends with the next microtask. */
+const justSent = new WeakMap<object, Map<string, Promise<Found>>>()
+
+/** Locks that begin together mostly have one folder, and share its read. */
+function readAncestor(zk: Client<unknown>, path: string, signal?: AbortSignal, given?: Acl): Promise<Found> {
+  const shared = justSent.get(zk)?.get(path)
+  // The failure may be the first caller's own, such as an abort.
+  if (shared !== undefined) return shared.catch(() => readZnode(zk, path, signal, given).catch(foundDespite))
+  const read = readZnode(zk, path, signal, given)
+  if (given === undefined) {
+    if (!justSent.has(zk)) void Promise.resolve().then(() => justSent.delete(zk))
+    justSent.set(zk, (justSent.get(zk) ?? new Map()).set(path, read))
+  }
+  return read.catch(foundDespite)
 }
 
 function foundDespite(error: unknown): Found {

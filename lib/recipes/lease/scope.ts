@@ -50,7 +50,7 @@ const deadlines = new WeakMap<AbortSignal, number>()
 /** How long the requests of a call with `timeout: 0` may take. It allows for twenty round trips between regions. */
 const REQUESTS_MS = 5000
 
-const NO_LIMITS: AbortController = { signal: NEVER_ABORTS, abort: () => undefined }
+const LIMIT_NAMES = ['signal', 'timeout', 'background']
 
 /** Throws OPERATION_TIMEOUT if this is the signal of a call with `timeout: 0`. Call it before a wait for others. */
 export function beforeWaiting(signal: AbortSignal): void {
@@ -82,30 +82,43 @@ export async function withLimits<R>(
   work: (signal: AbortSignal) => Promise<R>,
   own: readonly string[] = [],
 ): Promise<R> {
-  checkNames(what, options, ['signal', 'timeout', 'background', ...own])
+  checkNames(what, options, own.length === 0 ? LIMIT_NAMES : [...LIMIT_NAMES, ...own])
   const { signal, timeout, background } = options
   checkWait(what, signal, timeout)
   // A signal is expensive to create and to listen to.
-  const limits = signal === undefined && timeout === undefined ? NO_LIMITS : new AbortController()
+  const limits = signal === undefined && timeout === undefined ? undefined : new AbortController()
+  const inner = limits?.signal ?? NEVER_ABORTS
+  const cleanUp = limits && abortAtLimits(clock, what, options, limits)
+  const waited = background ? undefined : clock.waiting?.()
+  try {
+    inner.throwIfAborted()
+    return await work(inner)
+  } catch (error) {
+    const { aborted, reason } = inner
+    throw withCallers(!aborted ? error : isUnknown(error) ? inDoubt(reason) : reason)
+  } finally {
+    cleanUp?.()
+    waited?.()
+  }
+}
+
+/** Returns the clean-up. */
+function abortAtLimits(
+  clock: ClientInternals['clock'],
+  what: string,
+  { signal, timeout }: WaitOptions,
+  limits: AbortController,
+): () => void {
   const end = (code: 'ABORTED' | 'OPERATION_TIMEOUT', message: string, cause?: unknown): void =>
     limits.abort(new ZooKeeperError(code, `${what}: ${message}`, { cause }))
   const ms = timeout === 0 ? REQUESTS_MS : timeout
   if (ms !== undefined) deadlines.set(limits.signal, clock.now() + ms)
   if (timeout === 0) withoutWait.set(limits.signal, () => end('OPERATION_TIMEOUT', 'after 0 ms'))
-  const cleanUp = onLimits(clock, { ms, signal, isAwaited: !background }, limit =>
+  return onLimits(clock, { ms, signal }, limit =>
     limit === 'signal'
       ? end('ABORTED', 'aborted by its signal', signal?.reason)
       : end('OPERATION_TIMEOUT', `after ${ms} ms`, failures.get(limits.signal)),
   )
-  try {
-    limits.signal.throwIfAborted()
-    return await work(limits.signal)
-  } catch (error) {
-    const { aborted, reason } = limits.signal
-    throw withCallers(!aborted ? error : isUnknown(error) ? inDoubt(reason) : reason)
-  } finally {
-    cleanUp()
-  }
 }
 
 export function isUnknown(error: unknown): boolean {
@@ -263,7 +276,7 @@ export function unlessAborted<R>(signal: AbortSignal, work: Promise<R>): Promise
 }
 
 /** Runs `work` with a signal that aborts when the session ends. Errors after that are ignored. */
-export async function untilEnd(session: HeldSession, work: (over: AbortSignal) => Promise<void>): Promise<void> {
+export async function untilEnd(session: HeldSession, work: (over: AbortSignal) => Promise<unknown>): Promise<void> {
   const over = endOf(session)
   try {
     await work(over)

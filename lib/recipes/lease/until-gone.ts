@@ -23,7 +23,8 @@ export function untilGone(
   return new Promise((resolve, reject) => {
     signal.throwIfAborted()
     const end = <T>(settle: (outcome: T) => void, outcome: T): void => {
-      unwatch()
+      // From a microtask, the removal crosses to the peer's thread after the grant, together with the holder's calls.
+      void Promise.resolve().then(unwatch)
       unlisten()
       forget()
       settle(outcome)

@@ -31,9 +31,9 @@ export function waitForGrant(
     contend(zk, queue, data, signal, contender => {
       const { path, stat, session } = contender
       const leave = beforeLeaving === undefined ? contender.leave : () => leaveAfter(beforeLeaving, contender)
-      return reachFront(zk, queue, contender, signal).then(isFirst =>
-        isFirst ? new Lease({ zk, path, stat, session, leave }) : undefined,
-      )
+      const grant = { zk, path, stat, session, leave }
+      if (contender.isAlone) return Promise.resolve(new Lease(grant))
+      return reachFront(zk, queue, contender, signal).then(isFirst => (isFirst ? new Lease(grant) : undefined))
     }),
   )
 }
@@ -49,8 +49,8 @@ export async function contend(
   const joining = { parents: [queue.path], label: queue.label, data, acl: queue.acl }
   for (const retry = new Retry(internalsOf(zk), signal); ; ) {
     try {
-      const [contender] = await createContenders(zk, joining, signal)
-      const lease = await leaseOrLeave(contender!, signal, wait)
+      const contenders = await createContenders(zk, joining, signal)
+      const lease = await leaseOrLeave(contenders[0]!, signal, wait)
       if (lease !== undefined) return lease
       await retry.after(new ZooKeeperError('NO_NODE', `${queue.path}: the znode of this contender was deleted`))
     } catch (error) {

@@ -91,6 +91,7 @@ export const KAZOO_LOCK = '__lock__'
  *
  * - A release wakes only the next waiter. Each client reads the list of all contenders, so thousands of clients at one
  *   lock are costly, and so are `holders$` and `waiters$` there. The waiters of one client share their reads.
+ * - The locks that one client takes or releases at the same moment share a write. So compare only fences of one lock.
  * - A waiter whose process has died keeps its place until its session ends. Once it is first, the others wait for that.
  *
  * @example

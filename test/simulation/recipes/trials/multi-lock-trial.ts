@@ -1,5 +1,6 @@
 /**
  * Callers that take some of four locks at once, in any order, or one of them with a plain `Lock`.
+ * Some ask for several separate locks at one moment, so that those share their writes.
  * K14: two holders never share a path. A deadlock violates K5, and each path has a store that checks the fences (K1).
  */
 import { Lock, MultiLock } from '../../../../lib/recipes/index.js'
@@ -9,15 +10,31 @@ import { hold, leftIn } from '../work.js'
 import type { MakeTrial } from './trial.js'
 
 const PATHS = ['a', 'b', 'c', 'd'].map(name => `/recipes/locks/${name}`)
+const BURST_PATHS = Array.from({ length: 24 }, (_, n) => `/recipes/bursts/${n % 3}/${n}`)
+const BURST = 6
 
 export const multiLockTrial: MakeTrial = world => {
   const { chain, grants, random } = world
-  const stores = new Map(PATHS.map(path => [path, world.store()]))
+  const stores = new Map([...PATHS, ...BURST_PATHS].map(path => [path, world.store()]))
   const pathsOf = new WeakMap<Held['lease'], readonly string[]>()
+  const useInBurst = async (life: Held['life'], path: string): Promise<void> => {
+    const lease = await life.wait('acquire', limits => new Lock(life.zk, path, { name: life.name }).acquire(limits))
+    if (lease === undefined) return
+    const held: Held = { what: path, lease, life }
+    grants.granted(held, others => others.length > 0)
+    grants.inOrder(held, path)
+    // The others are released together.
+    if (random.withProbability(0.3)) await hold(world, held, stores.get(path))
+    await life.call('release', () => lease.release())
+  }
   return {
     async work(life) {
       while (life.goesOn) {
         await life.pause(random.waiting(50))
+        if (random.withProbability(0.3)) {
+          await Promise.all(Array.from({ length: BURST }, () => useInBurst(life, random.pick(BURST_PATHS))))
+          continue
+        }
         const paths = Array.from({ length: 1 + random.below(4) }, () => random.pick(PATHS))
         const { zk, name } = life
         const lock = paths.length === 1 ? new Lock(zk, paths[0]!, { name }) : new MultiLock(zk, paths, { name })
@@ -37,6 +54,6 @@ export const multiLockTrial: MakeTrial = world => {
         await life.call('release', () => lease.release())
       }
     },
-    unsettled: () => leftIn(chain, ...PATHS),
+    unsettled: () => leftIn(chain, ...PATHS, ...BURST_PATHS),
   }
 }
