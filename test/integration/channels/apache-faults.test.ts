@@ -71,6 +71,24 @@ describe('recipes on Apache ZooKeeper', function () {
     await durable(zk)
   })
 
+  for (const [what, path, count, bytes, frameBytesMax] of [
+    ['large values', '/large', 12, 300_000, undefined],
+    ['many values', '/many', 60, 20_000, undefined],
+    ['long paths', `/${'p'.repeat(10_000)}`, 60, 1, undefined],
+    ['a low limit', '/low', 60, 100, 4096],
+  ] as const)
+    it(`K7: the batches of a queue stay below the size limit of a request, with ${what}`, async () => {
+      const zk = await connect(`127.0.0.1:${ensemble.server(followers[0]!).port}`, { codec: json, frameBytesMax })
+      opened.push(zk)
+      const queue = new Queue(zk, path)
+      await Promise.all(upTo(count).map(n => queue.put(String(n).padEnd(bytes))))
+      const seen: number[] = []
+      const stop = new AbortController()
+      const options = { concurrency: count, signal: stop.signal }
+      await queue.work(({ value }) => seen.push(Number(value)) === count && stop.abort(), options)
+      expect([seen, await queue.size()]).to.deep.equal([upTo(count), 0])
+    })
+
   it('K2: a lease ends in time, although a follower that is cut off still answers its client', async () => {
     const holder = await clientOf([followers[0]!], 8000)
     const rival = await clientOf([leader])

@@ -4,6 +4,7 @@ import { expect } from 'chai'
 import { filter, firstValueFrom, type Observable } from 'rxjs'
 import { type Client, text } from '../../../lib/index.js'
 import { type LineMember, Lock, leader$, Queue, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
+import { resultOf } from '../../support/peers/observations.js'
 import type { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { Fleet } from './fleet.js'
@@ -137,6 +138,25 @@ describe('kazoo, Curator and vivarium', function () {
     const waiters = await lined(semaphore.waiters$, NAMES.length - PERMITS)
     expect([...holders, ...waiters.map(({ name }) => name)]).to.have.members(NAMES)
     expect(await semaphore.tryAcquire()).to.equal(undefined)
+  })
+
+  it('share a queue whose worker takes batches and returns items', async () => {
+    const queue = new Queue(zk.withCodec(text), '/queues/batches')
+    const items = Array.from({ length: 4 * ROUNDS }, (_, index) => `item-${index}`)
+    await Promise.all(items.map(item => queue.put(item)))
+    await Promise.all(items.map(() => queue.take())).then(taken => Promise.all(taken.map(item => item.retry())))
+    start({ kind: 'queue', path: queue.path }, ['kazoo'])
+    await running.get('kazoo')!.line(/^ready$/)
+    const own: unknown[] = []
+    const stop = new AbortController()
+    // The worker leaves enough for kazoo's rounds.
+    const handle = ({ value }: { value: unknown }) => own.push(value) >= 2 * ROUNDS && stop.abort()
+    await queue.work(handle, { concurrency: 4, signal: stop.signal })
+    await served()
+    await zk.sync()
+    await resultOf(queue.work(handle, { concurrency: 4, timeout: 0 }))
+    expect([...own, ...turnsIn(ledger).map(({ aim }) => aim)]).to.have.members(items)
+    await firstValueFrom(zk.children$(`${queue.path}/returned`).pipe(filter(({ children }) => children.length === 0)))
   })
 
   it('take each item of a queue once', async () => {

@@ -158,10 +158,39 @@ describe('the batches of a queue', () => {
         ensemble.clock.schedule(0, () => stops[quitter]!.abort())
         return send()
       }
-      const items = await Promise.all(stops.map(({ signal }) => queue.take({ signal }).catch(() => queue.take())))
+      const items = await Promise.all(
+        stops.map(({ signal }) => queue.take({ signal }).catch(() => queue.take({ timeout: 1000 }))),
+      )
       expect(items.map(({ value, deliveries }) => [value, deliveries])).to.deep.equal(range(3).map(n => [n, 1]))
       expect(sizes.claim).to.deep.equal([3, 1])
     })
+
+  it('K6: give up the part of a taker that has left, if the claim takes effect in the next session', async () => {
+    await using fleet = await openEnsemble(1, { seed: 1, observers: 1, peer: { tickMs: 200 } })
+    const renewing = await fleet.client(2, { codec: json, onExpiry: 'renew', sessionTimeoutMs: 1000 })
+    const { id } = renewing.session
+    const own = new Queue(renewing, '/q')
+    await own.putAll(range(2))
+    const stop = new AbortController()
+    next.claim = send => new Promise<void>(resolve => fleet.clock.schedule(10_000, resolve)).then(send)
+    const takes = Promise.all([own.take(), errorOf(own.take({ signal: stop.signal }))])
+    await fleet.advance(100)
+    stop.abort()
+    fleet.partition([[1], [2]])
+    await fleet.advance(4000)
+    fleet.heal()
+    await fleet.run(takes)
+    expect([renewing.session.id === id, sizes.claim]).to.deep.equal([false, [2]])
+    expect(await own.take({ timeout: 1000 })).to.include({ value: 1, deliveries: 1 })
+  })
+
+  it('are read singly if their values do not fit into one answer', async () => {
+    await using small = await openEnsemble(1, { seed: 1, peer: { answerBytesMax: 4 * 2 ** 20 } })
+    const own = new Queue(await small.client(1), '/q')
+    await Promise.all(range(7).map(n => own.put(new Uint8Array(n === 0 ? 1 : 900_000))))
+    await Promise.all(range(7).map(() => own.take()))
+    expect(sizes.claim).to.deep.equal(Array(7).fill(1))
+  })
 
   it('are claimed singly after a refusal', async () => {
     await queue.putAll(range(3))
