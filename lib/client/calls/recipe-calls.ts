@@ -2,6 +2,7 @@
  * What only recipes ask of a client's calls. The keys are registered symbols, because the recipes and the client may
  * come from two copies of this package. A client of 0.4 or earlier ignores them.
  */
+import { callChannel } from '../../platform/tracing/spans.js'
 import type { ClientInternals } from '../session/client-internals.js'
 import type { DeletionSink } from '../streams/deletion.js'
 import type { Stat } from '../values/stat.js'
@@ -10,6 +11,10 @@ import { type CheckStep, op, type VersionOption } from './transaction.js'
 export interface RecipeInternals extends ClientInternals {
   /** See streams/deletion.ts. `path` includes the chroot. Absent from a client of vivarium 0.5 or earlier. */
   readonly watchDeletion?: (path: string, sink: DeletionSink) => () => void
+}
+
+export function areCallsTraced(): boolean {
+  return callChannel.hasSubscribers
 }
 
 /** With this key in its options, `getAcl` resolves with undefined for a missing znode. That saves an error's stack. */

@@ -3,11 +3,11 @@
  * - The first write is sent at once. Those that follow it before the next microtask go together.
  * - If that transaction is refused, each write is sent alone, and gets its own result.
  */
+import { areCallsTraced } from '../../client/calls/recipe-calls.js'
 import type { MultiOp } from '../../client/calls/transaction.js'
 import { isTransient } from '../../client/channel/retry.js'
 import type { Client } from '../../client/client.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import { callChannel } from '../../platform/tracing/spans.js'
 import { onAbort } from '../../platform/waits.js'
 import { isUnknown } from './scope.js'
 
@@ -46,7 +46,7 @@ export class GroupedWrites<R> {
     const group = this.#group
     if (group === undefined) {
       // A trace shows the calls of its own lock.
-      if (callChannel.hasSubscribers) return undefined
+      if (areCallsTraced()) return undefined
       this.#group = []
       void Promise.resolve().then(this.#flush)
       return undefined
