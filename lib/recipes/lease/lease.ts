@@ -89,12 +89,15 @@ export class Lease implements AsyncDisposable {
   #hasEnded = false
   #whyEnded: ZooKeeperError | undefined
 
-  /** An own property, so that `{ ...lease }` has the signal. */
+  /** An own property, so that `{ ...lease }` has the signal. An application's test may replace it. */
   static readonly #signalProperty: PropertyDescriptor & ThisType<Lease> = {
     enumerable: true,
     configurable: true,
     get() {
       return this.#ownController().signal
+    },
+    set(value: AbortSignal) {
+      Object.defineProperty(this, 'signal', { value, writable: true })
     },
   }
 

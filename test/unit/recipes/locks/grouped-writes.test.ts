@@ -123,6 +123,11 @@ describe('locks that one client takes at the same moment', () => {
     expect(await Promise.all([acquire('a', giving.signal), acquire('b')].map(codeOf))).to.eql(['ABORTED', 'OK'])
   })
 
+  it('have a signal that a test may replace', async () => {
+    const { signal } = new AbortController()
+    expect(Object.assign(await acquire('a'), { signal }).signal).to.equal(signal)
+  })
+
   it('have a signal that may be read late, or from a copy of the lease', async () => {
     const [late, copied] = await Promise.all([acquire('a'), acquire('b')])
     const { signal } = { ...copied }
