@@ -5,7 +5,7 @@
  * - A view deletes the records in `returned/` whose item is gone, as after a taker of kazoo or of release 0.5.
  */
 
-import { defer, Observable, ReplaySubject, share } from 'rxjs'
+import { defer, NEVER, Observable, ReplaySubject, share } from 'rxjs'
 import { internalsOf } from '../../client/session/client-internals.js'
 import type { ZnodeEvent } from '../../client/streams/streams.js'
 import { hasCode } from '../../model/errors.js'
@@ -138,8 +138,14 @@ export function followQueue(context: QueueContext): Observable<QueueView> {
   const { zk, layout } = context
   const { clock } = internalsOf(zk)
   const name = `${layout.root}\0${JSON.stringify(context.folders.aclOption)}`
+  let hasEnded = false
   const views = new Observable<QueueView>(subscriber => {
     subscriber.add(followed.offer(zk, name, own))
+    hasEnded = false
+    const fail = (error: unknown): void => {
+      hasEnded ||= !subscriber.closed
+      subscriber.error(error)
+    }
     const over = new AbortController()
     let view: QueueView | undefined
     /** Events since the current listing began. The listing may include them; applying them twice is harmless. */
@@ -164,7 +170,7 @@ export function followQueue(context: QueueContext): Observable<QueueView> {
       publish(view)
     }
     const start = (): void => {
-      list().catch(error => subscriber.error(error))
+      list().catch(fail)
     }
     const events = zk.events$(layout.root, { recursive: true }).subscribe({
       next: event => {
@@ -172,8 +178,11 @@ export function followQueue(context: QueueContext): Observable<QueueView> {
         else if (view === undefined) recent.push(event)
         else if (view.apply(event)) publish(view)
       },
-      error: error => subscriber.error(error),
-      complete: () => subscriber.complete(),
+      error: fail,
+      complete: () => {
+        hasEnded = true
+        subscriber.complete()
+      },
     })
     start()
     return () => {
@@ -181,8 +190,10 @@ export function followQueue(context: QueueContext): Observable<QueueView> {
       events.unsubscribe()
     }
   })
+  // RxJS also asks after the view has ended, and that timer would outlive the client.
+  const kept = () => (hasEnded ? NEVER : after(clock, KEPT_MS))
   const own: Observable<QueueView> = views.pipe(
-    share({ connector: () => new ReplaySubject(1), resetOnRefCountZero: () => after(clock, KEPT_MS) }),
+    share({ connector: () => new ReplaySubject(1), resetOnRefCountZero: kept }),
   )
   return defer(() => followed.get(zk, name) ?? own)
 }

@@ -1,5 +1,6 @@
 /** The transactions that the items of a queue share. */
 import { expect } from 'chai'
+import { internalsOf } from '../../../../lib/client/session/client-internals.js'
 import { Client, json, type MultiOp, op, READ_ACL_UNSAFE, ZooKeeperError } from '../../../../lib/index.js'
 import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
@@ -226,6 +227,18 @@ describe('the batches of a queue', () => {
       ['1 1', '0 3'],
       [2, 1],
     ])
+  })
+
+  it('K6: leave no timer when the client closes under idle takers', async () => {
+    const { clock } = internalsOf(zk)
+    const { schedule } = clock
+    let fired = 0
+    const ends = Promise.all(range(3).map(() => resultOf(queue.take())))
+    await ensemble.advance(100)
+    clock.schedule = (ms, callback) => schedule.call(clock, ms, ms === 10_000 ? () => fired++ : callback)
+    await zk.close()
+    await ensemble.advance(11_000)
+    expect([await ends, fired]).to.deep.equal([['CLOSED', 'CLOSED', 'CLOSED'], 0])
   })
 
   it('end a take with a timeout of 0 behind one that waits', async () => {
