@@ -2,7 +2,7 @@
  * `Queue.work`: takes items in a loop, and ends each by the result of its handler.
  * - An item is never done by a handler that the caller's signal may have cut short.
  * - A handler that does not use the lease's signal finishes its item, also after the caller's signal has aborted.
- * - A graceful stop is no failure of the items in progress. A stop after an uncaught exception counts as a crash.
+ * - A graceful stop is no failure of the items in progress. A stop after an uncaught error counts as a crash.
  */
 
 import { Callback, type CallbackSite, isInterruption, WORK_SLOW_MS } from '../../client/session/callback.js'
@@ -20,6 +20,7 @@ import { checkWait, type WaitOptions } from '../lease/scope.js'
 import type { WorkerActivity } from '../worker-activity.js'
 import type { QueueContext, QueueItem } from './queue-item.js'
 import { RunningItems } from './running-items.js'
+import { noteUncaughtErrors, watchUncaughtErrors } from './uncaught-errors.js'
 
 /** Options of `Queue.work`. */
 export interface WorkOptions {
@@ -121,13 +122,6 @@ export async function workOn<T>(
   if (timedOut !== undefined) throw timedOut
 }
 
-let workers = 0
-let uncaughtExceptions = 0
-
-function countException(): void {
-  uncaughtExceptions += 1
-}
-
 /** Tells the items in progress when the signal aborts, or the instance of `start()` stops. Returns the clean-up. */
 function watchStops<T>({ internals: { clock, started }, signal, stops }: Worker<T>): () => void {
   const noteStop = () => Promise.all([...stops].map(stop => stop()))
@@ -143,12 +137,10 @@ function watchStops<T>({ internals: { clock, started }, signal, stops }: Worker<
     started?.beforeStop(briefly, () => stops.size === 0),
     // A worker without a signal takes further items until the client closes.
     started?.beforeStop(briefly, () => true),
+    watchUncaughtErrors(),
   ]
-  // Many applications stop gracefully after an uncaught exception. An item that causes one must not come for ever.
-  if (workers++ === 0) process.on('uncaughtExceptionMonitor', countException)
   return () => {
     for (const cleanUp of cleanUps) cleanUp?.()
-    if (--workers === 0) process.off('uncaughtExceptionMonitor', countException)
   }
 }
 
@@ -157,8 +149,8 @@ async function workOnOne<T>(item: QueueItem<T>, worker: Worker<T>): Promise<void
   const { lease } = item
   const { signal: ended } = lease
   const hasReadSignal = noteReadsOfSignal(lease)
-  const exceptionsBefore = uncaughtExceptions
-  const noteStop = () => item.noteStop(uncaughtExceptions === exceptionsBefore)
+  const hadUncaughtError = noteUncaughtErrors()
+  const noteStop = () => item.noteStop(!hadUncaughtError())
   stops.add(noteStop)
   if (signal?.aborted) void noteStop()
   const unlisten = lease.abortWith(signal)

@@ -13,7 +13,7 @@ import { allCalls, type Call, clientCalls, endOf, localCalls, loops, recipeCalls
 /** They wait for nothing but this process, or their argument is their duration. */
 const WITHOUT_LIMITS = [
   ...['at', 'withCodec', 'chroot'].map(name => `Client.${name}`),
-  ...['get', 'has', 'znode', 'entries', 'snapshot', 'close'].map(name => `Mirror.${name}`),
+  ...['get', 'has', 'znode', 'entries', 'snapshot', 'refusal', 'close'].map(name => `Mirror.${name}`),
   ...['select', 'explain', 'close'].map(name => `Settings.${name}`),
   ...['health', 'metrics', 'replaceCertificates'].map(name => `Peer.${name}`),
   ...['clockOf', 'leader', 'kill', 'restart', 'partition', 'heal', 'pause', 'resume', 'advance', 'close'].map(
