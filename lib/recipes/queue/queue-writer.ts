@@ -36,7 +36,7 @@ export interface Put<T> {
   readonly delay: number
   readonly signal: AbortSignal
   /** The encoded values. Each put of a shared write has them. */
-  data?: readonly (Uint8Array | undefined)[]
+  readonly data: readonly (Uint8Array | undefined)[] | undefined
   /** Whether a transaction with its items has been sent. */
   isSent: boolean
 }

@@ -40,7 +40,18 @@ export class SharedPuts<T> {
         reject(call.isSent ? inDoubt(signal.reason) : signal.reason)
       })
       const inContext = currentContext()
-      const call: PutCall<T> = { values, priority, delay, signal, isSent: false, inContext, resolve, unlisten }
+      const data = this.#encode(values)
+      const call: PutCall<T> = {
+        values: [...values],
+        data,
+        priority,
+        delay,
+        signal,
+        isSent: false,
+        inContext,
+        resolve,
+        unlisten,
+      }
       this.#commits.add(call)
     })
   }
@@ -48,8 +59,7 @@ export class SharedPuts<T> {
   #round(calls: PutCall<T>[]): Promise<void> {
     const { zk, layout, folders } = this.#context
     const bytes = stepBytes(zk, layout.root, folders.lastAcl)
-    const encode = (call: PutCall<T>): number => call.inContext(() => this.#encode(call, bytes))
-    const batches = calls.length === 1 ? [calls] : inBatches(calls, batchBytesMax(zk), encode)
+    const batches = calls.length === 1 ? [calls] : inBatches(calls, batchBytesMax(zk), call => bytesOf(call, bytes))
     return new Promise(resolve => {
       this.#endRound = resolve
       const writes = batches.map(batch => (batch.length === 1 ? this.#putSingly(batch) : this.#putTogether(batch)))
@@ -57,23 +67,21 @@ export class SharedPuts<T> {
     })
   }
 
-  /** Returns the bytes of the put's steps. They are infinite if it must go alone. */
-  #encode(call: PutCall<T>, bytesOfStep: number): number {
+  /** At the call, because the caller may change a value afterwards. Undefined if the put must go alone. */
+  #encode(values: readonly T[]): Put<T>['data'] {
     const { zk, layout } = this.#context
     const codec = codecOf<T>(zk)
-    if (codec === undefined) return Number.POSITIVE_INFINITY
+    if (codec === undefined) return undefined
     try {
       // A codec may reuse its buffer, so each result is copied.
-      call.data = call.values.map(value => {
+      return values.map(value => {
         const data = encodeValue(codec, value, layout.entries)
         return data === null ? undefined : new Uint8Array(data)
       })
     } catch {
       // The put's own write reports the error.
-      return Number.POSITIVE_INFINITY
+      return undefined
     }
-    const steps = call.delay === 0 ? 1 : 3
-    return call.data.reduce((sum, data) => sum + steps * bytesOfStep + (data?.length ?? 0), 0)
   }
 
   async #putTogether(calls: readonly PutCall<T>[]): Promise<void> {
@@ -95,6 +103,12 @@ export class SharedPuts<T> {
     }
     await Promise.allSettled(calls.filter(({ signal }) => !signal.aborted).map(call => call.inContext(put, call)))
   }
+}
+
+/** The bytes of a put's steps. They are infinite if it must go alone. */
+function bytesOf({ data, delay }: Put<unknown>, bytesOfStep: number): number {
+  const steps = delay === 0 ? 1 : 3
+  return data?.reduce((sum, each) => sum + steps * bytesOfStep + (each?.length ?? 0), 0) ?? Number.POSITIVE_INFINITY
 }
 
 /** Each signal belongs to one call, so its listener goes with that call. */

@@ -67,6 +67,13 @@ describe('the batches of a queue', () => {
       throw new ZooKeeperError(code, 'the answer was lost', { outcome: 'unknown' })
     }
 
+  it('hold each value as it was at the call', async () => {
+    const reused = new Queue(zk, '/reused')
+    const value = { n: 0 }
+    await Promise.all([1, 2, 3].map(n => reused.put(Object.assign(value, { n }))))
+    for (const n of [1, 2, 3]) expect((await reused.take()).value).to.deep.equal({ n })
+  })
+
   it('are one put for all objects, and one claim and finish for all slots, in the order of priority', async () => {
     await Promise.all(range(20).map(n => new Queue(zk, '/q').put(n, { priority: 20 - n })))
     const seen: unknown[] = []
