@@ -2,11 +2,13 @@
  * Finds out which secrets any member accepts, so that a bus can replace its key when the last member has removed one.
  * - Members tell the leader, and the leader tells all. So members with different files give the same answer.
  * - A member without a link to the leader does not count, because it cannot pass on a new key.
+ * - Releases up to 0.5 tell nothing. Beside one, a report is partial. Under such a leader, it has only the own secrets.
  * - Nothing runs until a bus of the fleet asks. After that, a link carries only changes.
  */
 import type { PeerStatus } from '../../core/peer-status.js'
 import { originOf } from '../../model/members/lineage.js'
 import type { SecretsReport } from '../../model/messages/fleet-secrets.js'
+import { zxidToBigint } from '../../model/zxid.js'
 import { fleetIdOf, secretIdOf, storeKeysOf } from '../../platform/auth/store-keys.js'
 import { encodeReportFrame, REPORTS_SINCE, type SecretsFrame } from '../../platform/transport/report-frame.js'
 import { scheduleCheck } from '../../platform/waits.js'
@@ -16,12 +18,16 @@ import type { Link } from './link.js'
 const CHECK_MS = 1000
 /** The members have this many checks to tell a new leader their secrets, or to come back after a broken link. */
 const SETTLE_CHECKS = 3
+/** In a list of ids, it stands for the secrets of the members that do not answer. */
+const UNKNOWN = 'unknown'
 
 type SecretsLink = Pick<Link, 'peer' | 'protocolHighest' | 'sendFrame'>
 
 interface FleetSecretsDependencies {
   readonly options: Pick<ResolvedPeerOptions, 'ensemble' | 'clock' | 'transport' | 'store'>
-  readonly core: { readonly status: Pick<PeerStatus, 'role' | 'serving' | 'leader' | 'epoch' | 'appliedList'> }
+  readonly core: {
+    readonly status: Pick<PeerStatus, 'role' | 'serving' | 'leader' | 'epoch' | 'appliedList' | 'applied'>
+  }
   readonly links: () => readonly SecretsLink[]
 }
 
@@ -29,9 +35,11 @@ export class FleetSecrets {
   readonly #dependencies: FleetSecretsDependencies
   readonly #received = new WeakMap<SecretsLink, SecretsFrame>()
   readonly #sent = new WeakMap<SecretsLink, string>()
-  /** For a leader: the ids of all members at each of its last checks. */
+  readonly #asked = new WeakSet<SecretsLink>()
+  /** The known ids at each of the last checks, if this member leads or its leader does not answer. */
   #recent: (readonly string[])[] = []
   #own: SecretsFrame | undefined
+  #partial: Pick<SecretsReport, 'secrets' | 'partialSince'> | undefined
   #cancel: (() => void) | undefined
   #isClosed = false
 
@@ -40,17 +48,12 @@ export class FleetSecrets {
   }
 
   report(): SecretsReport {
-    const { options, core, links } = this.#dependencies
-    const { role, leader, epoch, appliedList } = core.status
+    const { options, core } = this.#dependencies
     this.#begin()
-    const link = links().find(({ peer }) => peer === leader)
-    const ofLeader = role === 'leading' ? this.#own : link && this.#received.get(link)
-    const all = ofLeader?.epoch === epoch ? ofLeader.all : undefined
-    return {
-      fleet: fleetIdOf(options.ensemble, originOf(appliedList)),
-      secrets: all ?? this.#ownIds(),
-      isComplete: all !== undefined,
-    }
+    const fleet = fleetIdOf(options.ensemble, originOf(core.status.appliedList))
+    const all = this.#allIds()
+    if (all?.includes(UNKNOWN)) return { fleet, ...this.#notePartial(all), isComplete: false }
+    return { fleet, secrets: all ?? this.#ownIds(), isComplete: all !== undefined }
   }
 
   received(link: SecretsLink, frame: SecretsFrame): void {
@@ -73,19 +76,36 @@ export class FleetSecrets {
     this.#cancel = scheduleCheck(options.clock, CHECK_MS, () => this.#check())
     const own = this.#ownIds()
     const leads = role === 'leading' && serving
-    if (!leads || epoch !== this.#own?.epoch) this.#recent = []
-    if (leads) {
-      const others = links().flatMap(link => this.#received.get(link)?.own ?? [])
-      this.#recent = [[...own, ...others], ...this.#recent].slice(0, SETTLE_CHECKS)
-    }
+    const concerned = links().filter(({ peer }) => leads || peer === leader)
+    const others = concerned.flatMap(link => this.#received.get(link)?.own ?? (this.#asked.has(link) ? UNKNOWN : []))
+    const collects = leads || (serving && others.includes(UNKNOWN))
+    if (!collects || epoch !== this.#own?.epoch) this.#recent = []
+    if (collects) this.#recent = [[...own, ...others], ...this.#recent].slice(0, SETTLE_CHECKS)
     this.#own = { epoch, own, all: this.#recent.length < SETTLE_CHECKS ? undefined : sorted(this.#recent.flat()) }
     const text = JSON.stringify(this.#own)
-    for (const link of links()) {
-      const isConcerned = link.protocolHighest >= REPORTS_SINCE && (leads || link.peer === leader)
-      if (!isConcerned || this.#sent.get(link) === text) continue
+    for (const link of concerned) {
+      this.#asked.add(link)
+      if (link.protocolHighest < REPORTS_SINCE || this.#sent.get(link) === text) continue
       this.#sent.set(link, text)
       link.sendFrame(encodeReportFrame({ secrets: this.#own }))
     }
+    const all = this.#allIds()
+    if (all?.includes(UNKNOWN)) this.#notePartial(all)
+  }
+
+  #allIds(): readonly string[] | undefined {
+    const { core, links } = this.#dependencies
+    const { role, leader, epoch } = core.status
+    const link = links().find(({ peer }) => peer === leader)
+    const frame = role === 'leading' ? this.#own : link && (this.#received.get(link) ?? this.#own)
+    return frame?.epoch === epoch ? frame.all : undefined
+  }
+
+  #notePartial(all: readonly string[]) {
+    const secrets = all.filter(id => id !== UNKNOWN)
+    if (this.#partial?.secrets.join() !== secrets.join())
+      this.#partial = { secrets, partialSince: `${zxidToBigint(this.#dependencies.core.status.applied)}` }
+    return this.#partial
   }
 
   /** The secret of a store counts too, because it opens the backups. */

@@ -3,6 +3,8 @@
  * - The instances replace a key that is deleted, is from another fleet, or was readable with a secret that is removed.
  * - One transaction writes both znodes, so only one instance replaces the key.
  * - Releases up to 0.5 ignore `key-access`, and follow the key.
+ * - A member of those releases may still accept a removed secret. Beside one, each member's change replaces the key at
+ *   most once, and the secret stays in `key-access`. So the first complete report replaces the key again.
  */
 import { createHash } from 'node:crypto'
 import { concatMap, filter, type Observable } from 'rxjs'
@@ -46,6 +48,8 @@ export class BusKey {
   #cancelCheck: (() => void) | undefined
   #isPolling = false
   #hasWarned = false
+  /** The removed secrets of the last warning about an earlier release. */
+  #warnedOf = ''
 
   constructor(zk: AnyClient, path: string, acl: Acl | undefined, signal: AbortSignal) {
     this.#zk = zk.withCodec(raw)
@@ -131,10 +135,15 @@ export class BusKey {
       return
     }
     const noted = parseAs(isKeyAccess, new TextDecoder().decode(access?.value))
-    const kept = key?.value !== undefined && mayKeep(key.value, noted, report) ? key.value : undefined
+    const valid = key?.value !== undefined && mayKeep(key.value, noted, report) ? key : undefined
+    const isPartial = valid !== undefined && report.partialSince !== undefined
+    const removed = isPartial ? (noted?.secrets.filter(id => !report.secrets.includes(id)) ?? []) : []
+    const isDue = removed.length > 0 && valid!.stat.mzxid <= BigInt(report.partialSince!)
+    const kept = isDue ? undefined : valid?.value
+    const secrets = [...report.secrets, ...removed].sort()
     const value = kept ?? this.#newKey()
-    const next: KeyAccess = { keySha256: sha256(value), fleet: report.fleet, secrets: report.secrets }
-    const hasNewSecret = report.isComplete && report.secrets.some(id => !noted?.secrets.includes(id))
+    const next: KeyAccess = { keySha256: sha256(value), fleet: report.fleet, secrets }
+    const hasNewSecret = (report.isComplete || isPartial) && report.secrets.some(id => !noted?.secrets.includes(id))
     if (next.keySha256 !== noted?.keySha256 || hasNewSecret)
       await this.#withAcl(acl => {
         const write = (path: string, data: Uint8Array, version: number | undefined) =>
@@ -151,6 +160,17 @@ export class BusKey {
         })
       })
     this.#checked = { report, keySha256: next.keySha256 }
+    if (removed.length > 0) this.#warnOfEarlierRelease(removed.join())
+  }
+
+  #warnOfEarlierRelease(removed: string): void {
+    if (removed === this.#warnedOf) return
+    this.#warnedOf = removed
+    this.#internals.warn(
+      `the secrets have changed beside a member of release 0.5 or earlier, so the old secret may still open the bus. ` +
+        `When every member has removed the old secret, delete ${this.#keyPath}, or finish the upgrade`,
+      { path: this.#keyPath },
+    )
   }
 
   async #read(path: string) {
