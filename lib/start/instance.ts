@@ -18,12 +18,13 @@ import { blockingCause, failure, type Health, healthOf, isOfEnsemble, withCause 
 import { FIRST_LOAD_MS, GRACE_PERIOD_MS } from '../model/timing.js'
 import { systemClock } from '../platform/clock.js'
 import { limitsIn } from '../platform/ignored-options.js'
-import { consoleLogger, guardLogger, type Logger, type LogLevel, logLevels } from '../platform/logger.js'
+import { guardLogger, type Logger, type LogLevel, logLevels } from '../platform/logger.js'
 import { oneOf, wholeNumber } from '../platform/option-checks.js'
 import { exitSoon, SHUTDOWN, Shutdown, type ShutdownRuntime, systemShutdownRuntime } from '../platform/shutdown.js'
 import { stopNextServer } from '../platform/stopping/next-server.js'
 import { waitFor } from '../platform/waits.js'
 import type { Backend, BackendDependencies, OpenPeer } from './backend.js'
+import { defaultLogger } from './default-logger.js'
 import { StartedFirstLoad } from './first-load.js'
 import { checkStartOptions, clientOptionsOf, type StartOptions, WHY_ALONE } from './start-options.js'
 import { REMOTE, type StartedClient } from './started-client.js'
@@ -98,7 +99,7 @@ class Instance {
   constructor(options: StartOptions, variables: Variables, openPeer: OpenPeer, runtime: Runtime, forget: () => void) {
     const { mode } = variables
     const level = variables.text('VIVARIUM_LOG_LEVEL', oneOf(logLevels)) as LogLevel | undefined
-    const logger = options.logger ?? consoleLogger({ level: level ?? (mode === 'member' ? 'info' : 'warn') })
+    const logger = options.logger ?? defaultLogger(mode, level)
     this.#variables = variables
     this.#env = options.env ?? process.env
     this.#logger = guardLogger(logger, {}, () => undefined)

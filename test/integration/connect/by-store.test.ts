@@ -74,6 +74,30 @@ describe('a client of a store', function () {
     return zk
   }
 
+  describe('with the default log level of start()', () => {
+    const folder = testFolder()
+    const { warn } = console
+    afterEach(() => {
+      console.warn = warn
+    })
+
+    it('logs a changed secret file, and a start with two secrets', async () => {
+      const counts: string[] = []
+      console.warn = line => counts.push(...(/read the secret file .*secrets=(\d)/.exec(line)?.slice(1) ?? []))
+      const file = join(folder, 'secret')
+      const url = pathToFileURL(join(folder, 'store')).href
+      const env = { VIVARIUM_CONNECT: url, VIVARIUM_SECRET_FILE: file }
+      await member({ store: url })
+      writeFileSync(file, secret)
+      await (await start({ env })).close()
+      writeFileSync(file, `${OTHER}\n${secret}`)
+      opened.unshift(await start({ env }))
+      expect(counts).to.eql(['2'])
+      writeFileSync(file, secret)
+      await eventually(async () => expect(counts).to.eql(['2', '1']), 30_000)
+    })
+  })
+
   /** A slow machine may not get as far as the cause within one timeout. */
   const failsWith = (why: RegExp, options: ConnectOptions<unknown> = {}, target?: Store) =>
     eventually(async () => {
