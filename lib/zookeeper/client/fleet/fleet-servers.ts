@@ -40,6 +40,8 @@ export class FleetServers implements Servers {
   /** Why the last read has given no list. */
   #storeError: unknown = 'the store has not answered yet'
   readonly #failures = new Map<string, string>()
+  /** The addresses at which no process has listened since the application began to stop. */
+  readonly #refusing = new Set<string>()
   #used: string | undefined
   #replaced: (() => void) | undefined
   #stopped: ((mayExpire: boolean) => void) | undefined
@@ -101,12 +103,16 @@ export class FleetServers implements Servers {
   }
 
   failed(server: Server, why: string): void {
-    this.#failures.set(formatServer(server), why)
+    const address = formatServer(server)
+    this.#failures.set(address, why)
+    if (this.#deps.stopping?.aborted && why.includes('ECONNREFUSED')) this.#refusing.add(address)
+    else this.#refusing.delete(address)
   }
 
   used(endpoint: Endpoint): void {
     this.#used = formatServer(endpoint)
     this.#failures.clear()
+    this.#refusing.clear()
     this.#connections++
   }
 
@@ -136,6 +142,8 @@ export class FleetServers implements Servers {
     }
     try {
       this.#take(await this.#deps.readList(stopped))
+      // A crashed fleet may return with its sessions, so calls that wait keep their chance.
+      if (this.#addresses.every(address => this.#refusing.has(address))) this.#stopped?.(false)
     } catch (error) {
       this.#storeError = error
     }

@@ -68,6 +68,35 @@ describe('the servers of a client of a store', () => {
     expect(reports).to.eql([true, false])
   })
 
+  it('reports a crash only while all members refuse the connections of an application that stops', async () => {
+    const stop = new AbortController()
+    const reports: boolean[] = []
+    const readList = async () => listOf('own', 5n, 'a', 'b')
+    servers = new FleetServers({
+      readList,
+      lease,
+      random: { uint32: () => 0 },
+      member: undefined,
+      stopping: stop.signal,
+    })
+    servers.onEnsembleStopped(
+      mayExpire => reports.push(mayExpire),
+      () => true,
+    )
+    async function reportsAfter(failures: Record<string, string>) {
+      for (const [path, why] of Object.entries(failures)) servers.failed({ path, isPeer: true }, why)
+      await round()
+      return reports.splice(0)
+    }
+    expect(await reportsAfter({ a: 'ECONNREFUSED', b: 'ECONNREFUSED' })).to.eql([])
+    stop.abort()
+    expect(await reportsAfter({ a: 'ECONNREFUSED', b: 'no answer' })).to.eql([])
+    expect(await reportsAfter({ a: 'no leader', b: 'ECONNREFUSED' })).to.eql([])
+    expect(await reportsAfter({ a: 'ECONNREFUSED' })).to.eql([false])
+    servers.used({ path: 'a', isPeer: true })
+    expect(await reportsAfter({})).to.eql([])
+  })
+
   it('drops former addresses as soon as the store answers', async () => {
     stored = listOf('own', 6n, 'd')
     expect(await round()).to.eql(['b', 'd'])
