@@ -13,11 +13,15 @@ import { onAbort, waitFor } from '../platform/waits.js'
 
 const PATHS_SHOWN = 5
 
+function aclStep(path: string): string {
+  return `An ACL hides ${path}. Give this instance a login that may read it`
+}
+
 export class StartedFirstLoad implements FirstLoad {
   readonly #internals: ClientInternals
   readonly #deadline: number
   readonly #stopping: AbortSignal
-  readonly #missing = new Set<{ readonly path: string }>()
+  readonly #missing = new Set<{ readonly path: string; readonly mirror: LoadingMirror | undefined }>()
 
   /** @param deadline on the client's clock */
   constructor(internals: ClientInternals, deadline: number, stopping: AbortSignal) {
@@ -36,13 +40,14 @@ export class StartedFirstLoad implements FirstLoad {
     if (this.#stopping.aborted && !hasCode(this.#stopping.reason, 'ABORTED')) throw this.#stopping.reason
     if (mirror.state !== 'loading') return
     const message = `${path} is not loaded, so its defaults apply. This instance is unready until it has the fleet's values`
-    if (!this.#paths.includes(path)) this.#internals.warn(message, causeFields('not-loaded'))
-    const release = this.keepUnready(path)
+    const fields = { ...causeFields('not-loaded'), ...(mirror.refusal?.() && { next: aclStep(path) }) }
+    if (!this.#paths.includes(path)) this.#internals.warn(message, fields)
+    const release = this.keepUnready(path, mirror)
     mirror.ready.then(release, release)
   }
 
-  keepUnready(path: string): () => void {
-    const entry = { path }
+  keepUnready(path: string, mirror?: LoadingMirror): () => void {
+    const entry = { path, mirror }
     this.#missing.add(entry)
     return () => void this.#missing.delete(entry)
   }
@@ -50,7 +55,9 @@ export class StartedFirstLoad implements FirstLoad {
   addTo(health: Health): Health {
     if (this.#missing.size === 0 || this.#stopping.aborted) return health
     const paths = this.#paths.slice(0, PATHS_SHOWN).join(', ')
-    const cause = blockingCause('not-loaded', `this instance has no valid values of the fleet for ${paths}`)
+    const hidden = [...this.#missing].find(({ mirror }) => mirror?.refusal?.())
+    const next = hidden && aclStep(hidden.path)
+    const cause = blockingCause('not-loaded', `this instance has no valid values of the fleet for ${paths}`, next)
     // Why the peer does not serve stays the first cause.
     return withCause(health, { ...cause, blocking: health.ok })
   }

@@ -35,6 +35,8 @@ export interface ProposedZnode extends ChangedZnode {
 
 export interface CheckedChange extends Verdict {
   readonly instances: readonly Instance[]
+  /** The server of this session knows no checks. */
+  readonly cannotAsk?: true
 }
 
 interface CheckOptions {
@@ -59,7 +61,8 @@ export async function checkChange(
     return { instances, ...verdictOf(instances, serverPathOf(zk, path), znodes, watchers) }
   } catch (error) {
     if (!hasCode(error, 'UNIMPLEMENTED') && !hasCode(error, 'DATA_TOO_LARGE')) throw error
-    return { instances: [], refusals: [], unanswered: [(error as Error).message], unused: [], warnings: [] }
+    const unchecked = { instances: [], refusals: [], unanswered: [(error as Error).message], unused: [], warnings: [] }
+    return hasCode(error, 'UNIMPLEMENTED') ? { ...unchecked, cannotAsk: true } : unchecked
   }
 }
 
@@ -108,7 +111,12 @@ function verdictOf(
   const warnings = [...notes('overridden'), ...(unused?.warnings ?? [])]
   if (unused?.problems.length === 0) warnings.push(...znodes.flatMap(znode => onlyMirrored(znode, consumers)))
   if (watchers > 0) warnings.push(`other clients watch ${path}, and cannot check a change: ${watchers}`)
-  return { refusals: notes('refused'), unanswered, unused: unused?.problems ?? [], warnings }
+  return {
+    refusals: notes('refused'),
+    unanswered,
+    unused: [...(unused?.problems ?? []), ...notes('mistyped')],
+    warnings,
+  }
 }
 
 /** A mirror takes any key, so it would hide a mistyped setting. */
@@ -126,12 +134,12 @@ export function whyUnanswered(instance: Instance): string[] {
 
 /** The answered findings of one kind that concern the change. */
 function notesOf(instance: Instance, kind: string, znodes: readonly ChangedZnode[]): string[] {
+  const isOfField = kind === 'overridden' || kind === 'mistyped'
   const notes = instance.consumers
     .flatMap(({ question, findings }) => (question === 'answered' ? findings : []))
     .filter(finding => finding.kind === kind)
     .filter(
-      finding =>
-        kind !== 'overridden' || znodes.some(({ path, fields }) => fields.some(one => concerns(finding, path, one))),
+      finding => !isOfField || znodes.some(({ path, fields }) => fields.some(one => concerns(finding, path, one))),
     )
   return [...new Set(notes.map(finding => `${subjectOf(instance)} ${noteOf(finding)}`))]
 }

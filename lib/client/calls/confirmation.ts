@@ -163,7 +163,11 @@ export function unusedByAll(
       findings.some(each => kinds.includes(each.kind) && each.at === path && concerns(each, path, field)),
     )
   const unused = consumers.length === 0 ? [] : fields.filter(isUnused)
-  return unused.map(field => `no instance uses ${field || 'the value'} of ${path}`)
+  const explained = consumers.flatMap(({ findings }) => findings.filter(({ kind, why }) => kind === 'unused' && why))
+  return unused.map(field => {
+    const why = explained.find(each => concerns(each, path, field))?.why
+    return `no instance uses ${field || 'the value'} of ${path}${why ? `: ${why}` : ''}`
+  })
 }
 
 export function concerns({ at, field = '' }: Finding, path: string, changed: string): boolean {

@@ -88,7 +88,7 @@ function rowOf(consumer: ConsumerState): Omit<ConsumerRow, 'instance'> {
   return {
     ...{ path, kind, release },
     version: newest && `${newest.version}${newest.name && ` of ${newest.name}`}`,
-    state: !isCurrent ? 'behind' : isRefused ? 'refused' : 'applied',
+    state: consumer.isHidden ? 'no access' : !isCurrent ? 'behind' : isRefused ? 'refused' : 'applied',
     notes: [...findings.filter(each => each.kind !== 'unused').map(noteOf), ...unusedNote(findings)],
     ...(keys && { keys, keysTotal }),
   }
@@ -104,5 +104,7 @@ function unusedNote(findings: readonly Finding[]): string[] {
 export function noteOf({ kind, name, why }: Finding): string {
   const what = name || 'a value'
   if (kind === 'overridden') return `overrides ${what}${why ? ` with ${why}` : ''}`
-  return kind === 'unreadable' ? `may not read ${what}` : `refuses ${what}${why ? `: ${why}` : ''}`
+  if (kind === 'mistyped') return `expects other items in ${what}: their type differs from that of its default`
+  if (kind === 'unreadable') return `may not read ${name || 'a znode that an ACL hides'}`
+  return `refuses ${what}${why ? `: ${why}` : ''}`
 }

@@ -1,7 +1,7 @@
 /**
  * One pass of a sync: reads both sides, plans, and brings the target to the state of the source.
  *
- * - A file or znode that cannot be used changes nothing. The others are synced.
+ * - A file or znode that cannot be used changes nothing. The others are synced, unless there is a check.
  * - If the target changes between reading and writing, the pass restarts.
  * - An empty source changes nothing unless that is allowed: it may be a volume that is not mounted.
  */
@@ -153,7 +153,10 @@ export class FolderSync {
       source.set(name, undefined)
       problems.set(name, this.#problem(name, error, isToTree))
     }
-    const plan = isToTree ? await this.#writeTree(source, tree, refuse) : await this.#writeFiles(source, folder, refuse)
+    const mayWrite = () => this.#options.check === undefined || problems.size === 0
+    const plan = isToTree
+      ? await this.#writeTree(source, tree, refuse, mayWrite)
+      : await this.#writeFiles(source, folder, refuse)
     return {
       changes: this.#changesOf(plan).map(change => this.#reported(change)),
       problems: [...problems.values()],
@@ -173,9 +176,15 @@ export class FolderSync {
     throw new ZooKeeperError('SOURCE_EMPTY', `${why}; allowEmpty (--allow-empty) would delete them`)
   }
 
-  async #writeTree(source: Contents, tree: TreeContent, refuse: (name: string, error: unknown) => void) {
+  async #writeTree(
+    source: Contents,
+    tree: TreeContent,
+    refuse: (name: string, error: unknown) => void,
+    mayWrite: () => boolean,
+  ) {
     for (let refusals = 0; ; refusals++) {
       const plan = planSync(source, tree.contents, this.#agreed)
+      if (!mayWrite()) return { ...plan, changes: [] }
       if (plan.changes.length > 0)
         await this.#options.check?.(plan.changes.map(each => ({ ...this.#reported(each), json: each.json })))
       if (this.#options.dryRun) return plan

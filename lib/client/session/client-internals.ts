@@ -60,6 +60,8 @@ export interface LoadingMirror {
   readonly path: string
   readonly state: string
   readonly ready: Promise<void>
+  /** An error while an ACL hides its root. */
+  refusal?(): Error | undefined
 }
 
 /** start/first-load.ts implements it. */

@@ -5,7 +5,9 @@ import type { Finding } from '../../model/messages/consumers.js'
 import { isPlainObject } from '../values/frozen.js'
 import type { StandardSchema } from '../values/schema.js'
 import { placeVariables } from './environment.js'
+import { isAlike } from './list-items.js'
 import type { MergedSources, Origin } from './merged-sources.js'
+import { isChangedNumber } from './readings.js'
 import { type Secrets, textsOf } from './secrets.js'
 
 interface Context {
@@ -37,7 +39,13 @@ export function refusals(
       return textsOf(value).some(text => (isPrivate ? sharesText(why, text) : hasText(why, text)))
     }
     const isSafe = schema['~standard'].vendor === 'vivarium' || !(secrets.has(path) || parts.some(isQuoted))
-    return { kind: 'refused', name: secrets.shown(path).join('.'), why: isSafe ? why : 'does not fit the schema' }
+    const isInexact = !secrets.has(path) && isChangedNumber(given.part(path.map(String))?.text ?? '')
+    const cause = isInexact ? 'JavaScript cannot hold this number exactly, so it stays text; ' : ''
+    return {
+      kind: 'refused',
+      name: secrets.shown(path).join('.'),
+      why: cause + (isSafe ? why : 'does not fit the schema'),
+    }
   })
 }
 
@@ -81,7 +89,21 @@ export function unusedKeys(settings: unknown, given: MergedSources, context: Con
   const placed = placeVariables(keys, given, context.schema)
   return dropped
     .filter((_, index) => !placed[index]!.isAsked)
-    .map(([path, { origin }]) => ({ kind: 'unused', ...located(path, origin, context) }))
+    .map(([path, { origin }]) => {
+      const finding = { kind: 'unused', ...located(path, origin, context) } as const
+      const names = path.flatMap(name => name.split('.'))
+      const isMeantNested = names.length > path.length && isUsed(settings, names)
+      return isMeantNested ? { ...finding, why: 'a dot is part of that name. Write nested objects instead' } : finding
+    })
+}
+
+/** The lists of znodes whose items are unlike those of their defaults. */
+export function mistypedItems(defaults: MergedSources, given: MergedSources, context: Context): Finding[] {
+  return defaults.parts().flatMap(([path, { value }]) => {
+    const part = given.part(path)
+    if (!Array.isArray(value) || part?.origin.from !== 'znode' || isAlike(value, part.value)) return []
+    return { kind: 'mistyped', ...located(path, part.origin, context) }
+  })
 }
 
 /** Whether the settings have the field at `path`, or a leaf value above it. */

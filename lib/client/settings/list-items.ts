@@ -1,12 +1,12 @@
 /** Without a schema, a list may have any items. The log warns of those that are unlike the items of its default. */
+import type { Observable } from 'rxjs'
 import type { ClientInternals } from '../session/client-internals.js'
 import { isPlainObject } from '../values/frozen.js'
-import type { Settings } from './live-settings.js'
 import { fieldOf } from './merged-sources.js'
 
 /** Warns of a list once, for as long as it has such items. The warning has no value. */
 export function warnOfListItems(
-  { path, value$ }: Pick<Settings<unknown, unknown>, 'path' | 'value$'>,
+  { path, value$ }: { readonly path: string; readonly value$: Observable<unknown> },
   defaults: unknown,
   warn: ClientInternals['warn'],
 ): void {
@@ -29,7 +29,7 @@ function mistypedLists(like: unknown, value: unknown, path: readonly string[]): 
 }
 
 /** A default of null, or an empty list, allows any type. An item may lack fields, or have further ones. */
-function isAlike(like: unknown, value: unknown): boolean {
+export function isAlike(like: unknown, value: unknown): boolean {
   if (like === undefined || like === null || value === undefined) return true
   if (Array.isArray(like))
     return Array.isArray(value) && (like.length === 0 || value.every(item => like.some(each => isAlike(each, item))))

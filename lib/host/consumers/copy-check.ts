@@ -49,6 +49,7 @@ export class CopyCheck {
         ...consumer,
         findings: [...consumer.findings, { kind: 'unreadable', name: consumer.path }],
         isCurrent: true,
+        isHidden: true,
       }
     const { path } = this.#query
     const asked = this.#subtree(isWithin(path, consumer.path) ? path : consumer.path, identities)
@@ -60,7 +61,8 @@ export class CopyCheck {
         : hidden.flat().map(at => ({ kind: 'unreadable', name: at, at }))
     const whole = () => (isWithin(consumer.path, path) ? asked : this.#subtree(consumer.path, identities))
     const isCurrent = asked !== undefined && this.#isCurrent(report, whole)
-    return { ...consumer, findings: [...consumer.findings, ...unreadable], isCurrent }
+    const isHidden = count > 0 && asked?.znodes === 0
+    return { ...consumer, findings: [...consumer.findings, ...unreadable], isCurrent, ...(isHidden && { isHidden }) }
   }
 
   #isCurrent({ copy }: ConsumerReport, walk: () => Subtree | undefined): boolean {

@@ -100,7 +100,8 @@ export class FlagSet {
     for (const [key, entry] of this.#entries) trial.#entries.set(key, entry)
     trial.update(tree())
     const { invalid } = this
-    return trial.findings().filter(({ name, at }) => changes.has(at!) || !invalid.has(name))
+    const unused = [...changes].flatMap(([at, znode]) => unusedKeys(at, znode?.value))
+    return [...trial.findings().filter(({ name, at }) => changes.has(at!) || !invalid.has(name)), ...unused]
   }
 
   /** Returns the keys of the flags whose evaluation may have changed. */
@@ -171,6 +172,22 @@ function readDocument(root: unknown = {}): Document {
   if (unknown !== undefined && !Object.hasOwn(root, 'flags'))
     throw new Error(`it has ${JSON.stringify(unknown)}, but no flags`)
   return { flags, evaluators, metadata }
+}
+
+const DOCUMENT_KEYS = ['flags', '$evaluators', 'metadata', '$schema']
+const FLAG_KEYS = ['state', 'variants', 'defaultVariant', 'targeting', 'metadata']
+
+/** The keys of one znode that the evaluator ignores. */
+function unusedKeys(at: string, value: unknown): Finding[] {
+  const unknownIn = (object: unknown, known: readonly string[], prefix = ''): Finding[] =>
+    Object.keys(isPlainObject(object) ? object : {})
+      .filter(key => !known.includes(key))
+      .map(key => ({ kind: 'unused', name: key, at, field: prefix + key }))
+  if (at !== '') return unknownIn(value, FLAG_KEYS)
+  const { flags } = isPlainObject(value) ? value : {}
+  const entries = isPlainObject(flags) ? Object.entries(flags) : []
+  const ofFlags = entries.flatMap(([key, flag]) => unknownIn(flag, FLAG_KEYS, `flags.${key}.`))
+  return [...unknownIn(value, DOCUMENT_KEYS), ...ofFlags]
 }
 
 function setOrDelete<V>(map: Map<string, V>, key: string, value: V | undefined): void {

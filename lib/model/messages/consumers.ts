@@ -8,14 +8,15 @@ import { isWithin, validatePath } from '../tree/path.js'
 
 /** Something in the tree that has no effect on a consumer. */
 export interface Finding {
-  readonly kind: 'refused' | 'overridden' | 'unused' | 'unreadable'
+  /** Only an answer has `mistyped`: a list whose items are unlike those of its default. The consumer would use it. */
+  readonly kind: 'refused' | 'overridden' | 'unused' | 'unreadable' | 'mistyped'
   /** The name of the setting or flag, such as `tls.port`. Empty for the whole. */
   readonly name: string
   /** It concerns only changes of this znode. Absent if it concerns all. */
   readonly at?: string | undefined
   /** It concerns only this field of that znode's JSON, such as `tls.port`. */
   readonly field?: string | undefined
-  /** Why the value is refused, or what overrides it. */
+  /** Why the value is refused or unused, or what overrides it. */
   readonly why?: string | undefined
 }
 
@@ -108,13 +109,15 @@ export interface ConsumerAnswer {
 export interface Verdict {
   readonly refusals: readonly string[]
   readonly unanswered: readonly string[]
-  /** The paths and keys of the change that have no effect on any instance. */
+  /** The paths and keys of the change that have no effect on any instance, and its mistyped lists. */
   readonly unused: readonly string[]
   readonly warnings: readonly string[]
 }
 
 export interface ConsumerState extends Consumer, Pick<ConsumerAnswer, 'types' | 'keys' | 'keysTotal'> {
   readonly isCurrent: boolean
+  /** An ACL hides all of the queried subtree from it. */
+  readonly isHidden?: true | undefined
   /** Absent if it was not asked, or cannot answer. Once a candidate is answered, `findings` are those of the answer. */
   readonly question?: 'open' | 'answered' | undefined
 }
@@ -147,7 +150,7 @@ export interface ConsumerRow
   readonly instance: string
   /** Such as `3`, or `3 of tls/port`. */
   readonly version?: string | undefined
-  readonly state: 'applied' | 'refused' | 'behind' | 'no answer'
+  readonly state: 'applied' | 'refused' | 'behind' | 'no access' | 'no answer'
   readonly notes: readonly string[]
 }
 

@@ -1,9 +1,20 @@
 /** `settings set`, `unset` and `--check`, with instances in the peer's process and at its client port. */
 import { readFileSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createConnection, createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { z } from 'zod'
-import { type Client, connect, json, type Peer, settings, text, withSchema } from '../../../lib/index.js'
+import {
+  type Client,
+  connect,
+  digestOf,
+  json,
+  type Peer,
+  Permission,
+  settings,
+  text,
+  withSchema,
+} from '../../../lib/index.js'
 import { VivariumProvider } from '../../../lib/integrations/openfeature/index.js'
 import { vivarium } from '../../support/command-line.js'
 import { cleanUp, later, openPeers, serversOf } from '../../support/peers/admin-site.js'
@@ -157,6 +168,86 @@ describe('W18: a change that the instances check', function () {
     await run(`sync ${folder} /config --wait --check`)
     expect(logged.join()).not.to.match(/not valid|last valid/)
   })
+
+  /** Like a member of 0.5, it does not know the path of a check. */
+  async function formerMember(): Promise<string> {
+    const server = createServer(client => {
+      const upstream = createConnection(peer.clientPort!.port!, '127.0.0.1')
+      client.on('data', bytes => upstream.write(bytes.toString('latin1').replace('/check/', '/other/'), 'latin1'))
+      client.on('error', () => undefined).on('close', () => upstream.destroy())
+      upstream.on('error', () => client.destroy()).pipe(client)
+    })
+    await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
+    later(async () => void server.close())
+    return `127.0.0.1:${(server.address() as AddressInfo).port}`
+  }
+
+  it('finds the server that can ask, also below a chroot', async () => {
+    await gateway.create('/app')
+    await settings(orders.chroot('/app'), '/config', { defaults: { pool: 1 } })
+    const former = await formerMember()
+    // The first server is a random one.
+    const servers = `${serversOf([peer])}${`,${former}`.repeat(200)}/app`
+    await run(`settings set /config pool=many --force -s ${servers}`, 1, /refuses pool.*\nnothing was written/)
+    await run(`settings set /config pool=2 -s ${servers}`)
+    await run(`settings set /config pool=3 -s ${former}/app`, 1, /cannot ask/)
+    expect(await stored('/app/config')).to.equal('{"pool":2}')
+  })
+
+  it('lists an instance from which an ACL hides the path as without access', async () => {
+    const acl = [{ perms: Permission.ALL, scheme: 'digest', id: digestOf('alice:secret') }]
+    await gateway.create('/config', '{}', { acl })
+    await settings(orders, '/config', { defaults: { pool: 1 } })
+    await run('settings /config', 1, /no access +may not read .*ACL/)
+  })
+
+  it('needs --force for a key that no flag has', async () => {
+    const flag = '{"state":"ENABLED","variants":{"on":true,"off":false},"defaultVariant":"on"}'
+    await gateway.create('/flags', `{"flags":{"g":${flag}}}`)
+    await gateway.create('/flags/f', flag)
+    await new VivariumProvider(gateway, '/flags').initialize()
+    await run('settings set /flags flags.g.stat=x flag=1', 1, /uses flags.g.stat .*uses flag /s)
+    await run('settings set /flags/f defaultVarient=off --force', 0, /no instance uses defaultVarient/)
+    await run('settings set /flags/f defaultVariant=off')
+  })
+
+  it('reads a value whose default has no type', async () => {
+    await gateway.create('/config', '{"limits":{"a":5},"tags":{"a":"x"}}')
+    await settings(orders, '/config', { defaults: { limits: {}, tags: {}, opt: null, name: '' } })
+    await run('settings set /config limits.b=7 tags.b=7 opt=null name=null')
+    expect(await stored()).to.equal('{"limits":{"a":5,"b":7},"tags":{"a":"x","b":"7"},"opt":null,"name":"null"}')
+  })
+
+  it('needs --force for a changed list with items unlike its default', async () => {
+    await settings(orders, '/config', { defaults: { ports: [80], pool: 1 } })
+    await run('settings set /config ports=["a"]', 1, /expects other items in ports.*--force/s)
+    await run('settings set /config ports=["a"] --force')
+    await run('settings set /config pool=2 --dry-run', 0, /^no instance refuses/)
+  })
+
+  it('writes no file beside an invalid one, and names the unused keys of a .env file', async () => {
+    const folder = testFolder()
+    await settings(orders, '/config/b.env', { defaults: { retries: 1 } })
+    writeFileSync(join(folder, 'b.env'), 'RETRIES=2')
+    await run(`sync ${folder} /config --once --check`, 1, /no instance uses RETRIES/)
+    writeFileSync(join(folder, 'a.yaml'), 'retries: [')
+    await run(`sync ${folder} /config --wait --check --force`, 1, /a\.yaml: line.*\n.*until all are valid$/)
+    expect(await gateway.exists('/config')).to.equal(undefined)
+    await run(`sync ${folder} /config --once`, 1, /b\.env created/)
+  })
+
+  for (const [cause, content] of Object.entries({
+    'UTF-16': Buffer.from('\ufeff{}', 'utf16le'),
+    'For YAML': 'pool: 2',
+    'cannot hold this number exactly': '{"pool":9007199254740993}',
+    'Write nested objects': '{"tls.port":2}',
+  }))
+    it(`names the cause: ${cause}`, async () => {
+      const file = join(testFolder(), 'a.yaml')
+      writeFileSync(file, content)
+      await settings(orders, '/config', { defaults: { pool: 1, tls: { port: 1 } } })
+      await run(`set /config --upsert --check --file ${file}`, 1, new RegExp(cause))
+    })
 
   it('refuses wrong arguments without repeating a value', async () => {
     for (const words of ['set /a hunter2', 'set /a a..b=1', 'set /a a=1 a.b=2', 'unset /a a=hunter2', 'set /a', 'set'])

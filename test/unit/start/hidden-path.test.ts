@@ -42,6 +42,7 @@ describe('C28: an instance from which an ACL hides a path', () => {
     const config = await settings(zk, '/config', { defaults })
     expect(ensemble.clock.now() - began).to.be.within(7990, 8100)
     expect(zk.health().causes[0]!.message).to.include('/flags, /config')
+    expect(zk.health().causes[0]!.next).to.include('An ACL hides /flags')
     expect(aclWarnings()).to.have.length(2)
     for (const path of ['/config', '/flags']) await owner.setAcl(path, OPEN_ACL_UNSAFE)
     await ensemble.advance(10)

@@ -26,16 +26,25 @@ export const keyFlags = {
   'wait-timeout': checkFlags['wait-timeout'],
 } as const
 
-export type CheckCall = Pick<Call<typeof checkFlags>, 'flags' | 'out' | 'signal'>
+export type CheckCall = Pick<Call<typeof checkFlags>, 'flags' | 'out' | 'signal' | 'connection'>
 
 export async function askInstances(
-  { flags, signal }: CheckCall,
+  { flags, signal, connection }: CheckCall,
   zk: Client,
   path: string,
   znodes: readonly ProposedZnode[],
 ): Promise<CheckedChange> {
   const { checkChange } = await import('../../../client/calls/change-check.js')
-  return checkChange(zk, path, znodes, { timeoutMs: flags['wait-timeout'] ?? CHECK_MS, signal })
+  const ask = (at: Client) => checkChange(at, path, znodes, { timeoutMs: flags['wait-timeout'] ?? CHECK_MS, signal })
+  const first = await ask(zk)
+  if (!first.cannotAsk) return first
+  // During a rollout another member may be able to ask. Without its answer, --force would write a refused value.
+  const { sessionAtEachServer } = await import('../../each-server.js')
+  for await (const other of sessionAtEachServer(await connection(), signal)) {
+    const checked = await ask(other)
+    if (!checked.cannotAsk) return checked
+  }
+  return first
 }
 
 /** `--force` never overrides a refusal. */

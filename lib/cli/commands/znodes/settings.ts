@@ -17,7 +17,7 @@ export const settings = command({
   operands: [OPTIONAL_PATH],
   flags: serverFlags,
   examples: ['vivarium settings /config'],
-  exitCodes: { 1: 'an instance refuses a value, is behind, or does not answer' },
+  exitCodes: { 1: 'an instance refuses a value, is behind, has no access, or does not answer' },
   async run({ operands, workingPath = '/', connect, out, signal }) {
     const [path = workingPath] = operands
     const zk = await connect()

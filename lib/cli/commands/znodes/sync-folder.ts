@@ -57,7 +57,7 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
     69: 'no server answers, or the ensemble refuses',
   },
   exitCodeOf: error => (error instanceof ZooKeeperError && exitCodes[error.code]) || UNAVAILABLE,
-  async run({ operands: [folder, path], flags, out, signal, connect }) {
+  async run({ operands: [folder, path], flags, out, signal, connect, connection }) {
     const { 'dry-run': dryRun = false, 'allow-empty': allowEmpty = false, values = false, wait = false } = flags
     if (wait && (dryRun || flags['to-folder'])) refuse('--wait excludes --dry-run and --to-folder')
     if (flags.check && flags['to-folder']) refuse('--check excludes --to-folder')
@@ -71,6 +71,8 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
     const keepsWriting = !once && !dryRun && !flags['to-folder']
     const report = async (pass: FolderPass): Promise<void> => {
       print(pass)
+      if (flags.check && pass.problems.some(({ code }) => code === 'FILE_INVALID'))
+        out.notes(['with --check, no file is written until all are valid'])
       const warning = keepsWriting && pass.changes.length > 0 && (await whyNotDurable(zk, signal))
       if (warning && !signal.aborted) out.warn(warning)
     }
@@ -83,9 +85,9 @@ Runs until SIGINT or SIGTERM. It needs a server or VIVARIUM_STORE, and has no de
       signal,
       report,
     } as const
-    const check = flags.check ? checker({ flags, out, signal }, zk, path!) : undefined
+    const check = flags.check ? checker({ flags, out, signal, connection }, zk, path!) : undefined
     const { problems, changes } = await runSync(zk, folder!, path!, options, check)
-    if (wait) {
+    if (wait && !(flags.check && problems.length > 0)) {
       const znodes = changes.map(({ path, before, after }) => ({ path, fields: changedFields(before, after) }))
       const change = { path: path!, isRecursive: true, zxid: await zk.sync('/', { signal }), znodes }
       const isInSync = async () => {

@@ -6,6 +6,7 @@ import { type CreateStepOptions, op } from '../../../client/calls/transaction.js
 import type { Client } from '../../../client/client.js'
 import { internalsOf } from '../../../client/session/client-internals.js'
 import { except } from '../../../client/session/reply-error.js'
+import { jsonReading } from '../../../client/settings/readings.js'
 import { isPlainObject } from '../../../client/values/frozen.js'
 import type { Stat } from '../../../client/values/stat.js'
 import { TIMER_MS_MAX } from '../../../model/timing.js'
@@ -148,7 +149,7 @@ export const set = command({
 
 /** Resolves with undefined if the check fails. */
 async function setChecked(
-  call: CheckCall,
+  call: CheckCall & { readonly flags: FlagValues<typeof valueFlags> },
   zk: Client,
   path: string,
   data: Uint8Array,
@@ -159,6 +160,7 @@ async function setChecked(
   const fields = changedFields(settingIn(before?.value), settingIn(data))
   const verdict = await askInstances(call, zk, path, [{ path, data, fields }])
   printVerdict(call, verdict)
+  if (verdict.refusals.length > 0) call.out.notes(formatAdvice(data, before?.value, call.flags.file))
   if (!passes(call, verdict)) return undefined
   await requireUnchanged(zk, path, before?.stat, signal)
   if (options.version !== undefined && options.version !== -1) return zk.set(path, data, options)
@@ -167,6 +169,16 @@ async function setChecked(
     await zk.create(parentOf(path), undefined, { parents: true, ifMissing: true, signal })
   const [created] = await zk.multi([op.create(path, data)], { signal })
   return created.stat
+}
+
+/** `set` stores bytes as they are, so the instances refuse a file that `sync` would convert. */
+function formatAdvice(data: Uint8Array, before: Uint8Array | undefined, file = ''): string[] {
+  const start = Buffer.from(data.subarray(0, 4)).toString('hex')
+  if (/^(?:fffe|feff|[^0].00..00|00[^0].00)/.test(start))
+    return ['the value is UTF-16, and set does not convert it. Save it as UTF-8']
+  const needsJson = /\.(?:ya?ml|toml|env|json)$/i.test(file) || isPlainObject(settingIn(before))
+  if (!needsJson || jsonReading(new TextDecoder().decode(data)) !== undefined) return []
+  return ['the value is not JSON, and set does not convert it. For YAML, TOML and .env files, use sync --check']
 }
 
 export const remove = command({

@@ -10,6 +10,7 @@ const HEADINGS = ['Service', 'Instance', 'Release', 'Version', 'State', 'Notes']
 const tones: Record<ConsumerRow['state'], Tone> = {
   applied: 'good',
   refused: 'bad',
+  'no access': 'bad',
   behind: 'warn',
   'no answer': 'warn',
 }
