@@ -4,6 +4,7 @@
  * - Autopilot removes its member, if that was in memory.
  * - Only a proof that needs no wait counts, and none while the members may have different stores.
  */
+import { silentAfterMs } from '../../core/liveness/liveness.js'
 import { processOf } from '../../core/session/session-password.js'
 import { judgeEnd } from '../../host/process-end.js'
 import { END_CHECK_MS, STORE_RETRY_MS } from '../../model/timing.js'
@@ -65,7 +66,11 @@ export class EndedProcesses extends StoreTask {
     const now = options.clock.now()
     const liveness = host.core.liveness(now)
     const linked = new Set(host.links.all.map(({ peer }) => peer))
-    const heard = host.core.status.list.members.filter(({ id }) => linked.has(id) && !liveness.get(id)?.isSilent)
+    // Only a proof has an effect, so the question need not wait until the member counts as silent.
+    const askAfterMs = silentAfterMs(host.options.protocol) / 2
+    const heard = host.core.status.list.members.filter(
+      ({ id }) => linked.has(id) && (liveness.get(id)?.silentMs ?? 0) < askAfterMs,
+    )
     const present = new Set([store.process, ...heard.map(({ process }) => process)])
     const absenceOf = (process: string) => this.#absent.get(process) ?? { questions: 0, dueAt: now, hasEnded: false }
     this.#absent = new Map(processes.filter(each => !present.has(each)).map(each => [each, absenceOf(each)]))
