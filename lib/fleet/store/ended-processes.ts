@@ -67,7 +67,7 @@ export class EndedProcesses extends StoreTask {
     const liveness = host.core.liveness(now)
     const linked = new Set(host.links.all.map(({ peer }) => peer))
     // Only a proof has an effect, so the question need not wait until the member counts as silent.
-    const askAfterMs = silentAfterMs(host.options.protocol) / 2
+    const askAfterMs = silentAfterMs(options.protocol) / 2
     const heard = host.core.status.list.members.filter(
       ({ id }) => linked.has(id) && (liveness.get(id)?.silentMs ?? 0) < askAfterMs,
     )
