@@ -20,7 +20,8 @@ async function endsWith(stores: 'one' | 'two'): Promise<boolean> {
       return 'ended'
     },
   }
-  const context = { host: { core, links: { all: [] }, publish() {} }, options: { clock: new VirtualClock() }, store }
+  const options = { clock: new VirtualClock(), protocol: { tickMs: 2000 } }
+  const context = { host: { core, links: { all: [] }, publish() {} }, options, store }
   const task = new OneRound(context as unknown as StoreContext, () => hasOneStore)
   await task.round()
   return task.hasEnded('absent')
