@@ -63,9 +63,11 @@ describe('a process with a store', function () {
   })
 
   it('warns if the upload at its exit fails', async () => {
+    // The store creates a missing folder again, so a file replaces a link to the folder in one step.
+    await symlink(testFolder(), join(folder, 'var'))
     const program = await holder({ VIVARIUM_STORE: url })
-    await rename(join(folder, 'var'), join(folder, 'gone'))
-    await writeFile(join(folder, 'var'), '')
+    await writeFile(join(folder, 'file'), '')
+    await rename(join(folder, 'file'), join(folder, 'var'))
     program.type('exit')
     await program.line(/the last writes may be missing from the store/)
   })

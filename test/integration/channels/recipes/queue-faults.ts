@@ -1,7 +1,7 @@
 /** The queue when takers die, sessions expire and answers are lost. */
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
-import { json, op, ZooKeeperError } from '../../../../lib/index.js'
+import { json, op, raw, ZooKeeperError } from '../../../../lib/index.js'
 import { Queue } from '../../../../lib/recipes/index.js'
 import { resultOf } from '../../../support/peers/observations.js'
 import { suite } from '../suite.js'
@@ -179,10 +179,14 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
 
   simulated('reports that a put may have taken effect', async () => {
     const zk = await bench.client(1, { codec: json })
-    const multi = zk.multi.bind(zk)
-    Object.assign(zk, {
+    // A put writes encoded values.
+    const withCodec = zk.withCodec.bind(zk)
+    const writer = withCodec(raw)
+    const multi = writer.multi.bind(writer)
+    Object.assign(zk, { withCodec: (codec: typeof raw) => (codec === raw ? writer : withCodec(codec)) })
+    Object.assign(writer, {
       multi: (...given: Parameters<typeof multi>) => {
-        bench.clock.schedule(0, () => bench.cut(1))
+        if (given[0].some(({ path }) => path.includes('/entries/'))) bench.clock.schedule(0, () => bench.cut(1))
         return multi(...given)
       },
     })
