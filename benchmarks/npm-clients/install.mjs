@@ -3,7 +3,7 @@
  * `zookeeper` compiles C, with make, g++ and Python. If that fails, `node-zookeeper-client` is still installed.
  */
 import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 // Without `nodedir`, node-gyp downloads Node's headers. Most installations have them already.
@@ -17,5 +17,11 @@ function npm(...args) {
   if (status !== 0) process.exit(status ?? 1)
 }
 
-npm('ci', '--ignore-scripts', '--no-audit', '--no-fund')
-npm('rebuild', 'zookeeper')
+// The compiler takes minutes, so a finished installation stays until Node.js or the lock file changes.
+const stamp = path.join(import.meta.dirname, 'node_modules/.installed')
+const wanted = `${process.version}\n${readFileSync(path.join(import.meta.dirname, 'package-lock.json'))}`
+if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== wanted) {
+  npm('ci', '--ignore-scripts', '--no-audit', '--no-fund')
+  npm('rebuild', 'zookeeper')
+  writeFileSync(stamp, wanted)
+}
