@@ -18,8 +18,7 @@ describe('the lists of the admin page', () => {
   for (const [topic, list] of Object.entries(LISTS))
     it(`have ${topic} as release 0.6 reads it`, async () => {
       await using ensemble = await openEnsemble(1, { seed: 1 })
-      // A simulated peer has no host name to add.
-      const zk = await ensemble.client(1, { codec: json, service: 'orders/web-1' })
+      const zk = await ensemble.client(1, { codec: json, author: 'orders/web-1' })
       const queue = new Queue(zk, '/jobs')
       await queue.putAll([1, 2, 3, 4])
       await (await queue.take()).fail('broken')
