@@ -368,5 +368,7 @@ function choose(index: Index | undefined, which: BackupChoice): Entry {
   const timeOf = (entry: Entry) => summaryOf(entry).time
   const all = index?.latest ? [index.latest, ...olderIn(index)] : []
   const [newest] = all.filter(each => timeOf(each) <= which.before).sort((one, other) => timeOf(other) - timeOf(one))
-  return newest ?? missing(`backup from before ${new Date(which.before).toISOString()}`)
+  if (newest !== undefined) return newest
+  const oldest = all.length > 0 ? `. The oldest is from ${new Date(Math.min(...all.map(timeOf))).toISOString()}` : ''
+  return missing(`backup from before ${new Date(which.before).toISOString()}${oldest}`)
 }

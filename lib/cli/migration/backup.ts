@@ -21,7 +21,8 @@ type BackupCall = Call<typeof keyFlag>
 export async function backup(call: Call<typeof backupFlags>): Promise<void> {
   const { out, signal } = call
   const file = call.operands[0]!
-  if (file === '-' && isTerminal(out.stdout)) refuse('a backup is binary. Name a file, or redirect the output')
+  if (file === '-' && isTerminal(out.stdout))
+    refuse('a backup is binary. Name a file, or redirect the output. Run kubectl exec or docker exec without -t')
   const secret = await secretFor(call)
   const wantsStored = Object.keys(storedFlags).some(name => name in call.flags)
   const store = call.flags.store ?? (wantsStored ? storeIn(call.env) : undefined)

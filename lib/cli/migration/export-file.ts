@@ -80,7 +80,8 @@ class ExportParser {
   result(): TreeCopy {
     const [root] = this.#znodes.keys()
     const zxid = this.#zxid
-    if (root === undefined || zxid === undefined) throw new SyntaxError('the export has no znode')
+    if (zxid === undefined) throw new SyntaxError('the input is empty. The command that wrote it may have failed')
+    if (root === undefined) throw new SyntaxError('the export has no znode')
     if (!this.#hasEnded) throw new SyntaxError('the export is cut off: {"end":true} is missing')
     return { root, znodes: this.#znodes, zxid, epoch: zxid.epoch, notes: [] }
   }

@@ -4,6 +4,7 @@ import { type EnsembleHealth, nodesOf, without } from './voter-safety.js'
 import { keepsZones, votesInService, votesInZone, votesOnNode, withMore, withSuccessors } from './voter-selection.js'
 
 const TWO_NODES = 'the members run on two nodes, and one of those would have the majority of 3 voters'
+const NO_THIRD_NODE = 'a third voter needs a third node. On two nodes, each has one vote, and the store breaks a tie'
 
 /** A move is never worse for the zones or a permanent quorum, so no other rule takes it back. */
 export function spreadNodes(ensemble: EnsembleHealth) {
@@ -36,7 +37,7 @@ export function spreadNodes(ensemble: EnsembleHealth) {
 export function shrinkToTwo(ensemble: EnsembleHealth) {
   const { voters, leader } = ensemble
   if (!ensemble.keepsTwoVoters) return undefined
-  if (voters.length < 3) return nodesOf([...voters, ...ensemble.standbys]).size === 2 ? TWO_NODES : undefined
+  if (voters.length < 3) return nodesOf([...voters, ...ensemble.standbys]).size === 2 ? NO_THIRD_NODE : undefined
   if (!voters.every(voter => ensemble.isUp(voter) && ensemble.isSteady(voter))) return undefined
   const [third] = voters
     .filter(voter => voter.id !== leader && votesOnNode(voters, voter) === 2)

@@ -80,7 +80,10 @@ describe('the golden stores of 0.5 with changes and copies', function () {
     for (const time of ['1', 'yesterday', '2026-03-01T14:30', '2026-13-01T14:30Z'])
       expect((await backup('--before', time)).code, time).to.equal(64)
     expect((await backup('--before', '1h', '--former')).code).to.equal(64)
-    expect((await backup('--before', '99999d')).stderr).to.include('has no backup from before')
+    const { stderr } = await backup('--before', '99999d')
+    const oldest = Date.parse(/has no backup from before .* The oldest is from (\S+Z)/.exec(stderr)![1]!)
+    expect((await backup('--before', new Date(oldest - 1).toISOString())).code).to.equal(2)
+    expect((await backup('--before', new Date(oldest).toISOString())).code).to.equal(0)
     expect((await run('store', `${url()}-absent`)).code).to.equal(2)
   })
 

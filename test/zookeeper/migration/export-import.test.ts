@@ -227,7 +227,8 @@ describe('vivarium export and import', function () {
   it('name the line of a bad file, and write nothing', async () => {
     const bad = (fields: object) => exportOf({ path: '/a' }, { path: '/a/b', ...fields })
     for (const [file, message] of [
-      ['', 'line 1: the export has no znode'],
+      ['', 'line 1: the input is empty'],
+      [HEADER, 'the export has no znode'],
       ['{"path":"/a"}', 'line 1: not the header'],
       [HEADER.replace('1', '2'), 'DATA_TOO_NEW'],
       [bad({}).replace(END, ''), 'cut off'],

@@ -74,6 +74,10 @@ describe('P17: autopilot, on several nodes', () => {
   ]
   for (const [name, from, to, more] of rows) it(name, () => expect(lettersOf(settle(fleetOf(from, more)))).to.equal(to))
 
+  it('says what a third voter needs', () => {
+    expect(decide(fleetOf(sketches('ABa'))).waiting.join()).to.include('a third voter needs a third node')
+  })
+
   it('names no successor that would give a node the majority', () => {
     const { step } = decide(fleetOf(sketches('ABCa', { 2: { leaving: true } })))
     expect(step?.reason).to.equal('removes member 3: voter 3 asked to leave')
