@@ -1,4 +1,5 @@
 # A service with a store, for any number of replicas. See docs/operating/production.md.
+# To uninstall, delete the Deployment first, with --cascade=foreground. The pods need their Role to save the last writes.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,5 +1,6 @@
 # Three services in one fleet. See docs/guide/microservices.md.
 # Create the Secret "shop" apart from this file: it decrypts the store, which "kubectl delete -f" leaves.
+# To uninstall, delete the Deployments first, with --cascade=foreground. The pods need their Role to save the last writes.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -50,6 +51,7 @@ spec:
   template:
     metadata:
       labels: { app: gateway }
+      annotations: { prometheus.io/scrape: "true", prometheus.io/port: "8080" }
     spec:
       serviceAccountName: shop-member
       terminationGracePeriodSeconds: 35
@@ -94,6 +96,7 @@ spec:
   template:
     metadata:
       labels: { app: orders }
+      annotations: { prometheus.io/scrape: "true", prometheus.io/port: "8080" }
     spec:
       serviceAccountName: shop-member
       terminationGracePeriodSeconds: 35
@@ -120,6 +123,8 @@ spec:
             requests: { cpu: 250m, memory: 384Mi }
           readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 2 }
           livenessProbe: { httpGet: { path: /livez, port: http }, timeoutSeconds: 5, failureThreshold: 6 }
+          # The port opens when the settings are loaded, which can take two minutes after a crash of the fleet.
+          startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, failureThreshold: 70 }
           volumeMounts: [{ name: secret, mountPath: /etc/shop, readOnly: true }]
       volumes:
         - name: secret
@@ -136,6 +141,7 @@ spec:
   template:
     metadata:
       labels: { app: worker }
+      annotations: { prometheus.io/scrape: "true", prometheus.io/port: "8080" }
     spec:
       serviceAccountName: shop-client
       terminationGracePeriodSeconds: 35
@@ -154,6 +160,8 @@ spec:
             requests: { cpu: 250m, memory: 192Mi }
           readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 2 }
           livenessProbe: { httpGet: { path: /livez, port: http }, timeoutSeconds: 5, failureThreshold: 6 }
+          # The port opens when the settings are loaded, which can take two minutes after a crash of the fleet.
+          startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, failureThreshold: 70 }
           volumeMounts: [{ name: secret, mountPath: /etc/shop, readOnly: true }]
       volumes:
         - name: secret

@@ -4,7 +4,7 @@ import { Bus, IdAllocator, Queue } from 'vivarium/recipes'
 import { listen, zk } from './service.mjs'
 
 // The bus does not ask the readiness probe, so this service must not begin with the defaults.
-const config = await settings(zk, '/config/orders', { defaults: { quantityMax: 10 }, wait: true })
+const config = await settings(zk, '/config/orders', { defaults: { quantityMax: 10 }, wait: true, timeout: 120_000 })
 const ids = new IdAllocator(zk, '/ids/orders')
 const shipments = new Queue(zk, '/queues/shipments')
 const bus = await Bus.open(zk, '/bus')

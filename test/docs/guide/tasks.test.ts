@@ -177,6 +177,13 @@ describe('docs/operating/tasks.md', function () {
     await withClient(zk => zk.create('/tenants/ada', { name: 'Ada' }))
   })
 
+  it('runs a migration in the pod of a client', async () => {
+    const asClient = 'export VIVARIUM_CONNECT="$VIVARIUM_STORE"; unset VIVARIUM_STORE; vivarium lock'
+    await run('migrate.mjs', { 'vivarium lock': asClient })
+    expect(await read('/tenants/ada')).to.eql({ name: 'Ada', plan: 'free' })
+    await withClient(zk => zk.set('/tenants/ada', { name: 'Ada' }))
+  })
+
   it('runs a migration', async () => {
     await run('migrate.mjs')
     expect(await read('/tenants/ada')).to.eql({ name: 'Ada', plan: 'free' })

@@ -1,6 +1,7 @@
 /** What happens to the manifest of the manual. The fleet must go on after each fault, also without a node (P17). */
 import { deepEqual, doesNotMatch, equal, match } from 'node:assert/strict'
 import { setTimeout as pause } from 'node:timers/promises'
+import { textOf } from '../../../docs/page-list.js'
 import { eventually } from '../../../support/until.js'
 import { type Cluster, LIMIT_MS, NODES, type Pod } from './cluster.js'
 import { ask, type Load } from './load.js'
@@ -46,6 +47,7 @@ export const trials: Readonly<Record<string, Trial>> = {
     fault: (cluster, { holder }) => cluster.kubectl(`delete pod ${holder.name} --force --grace-period=0`),
   },
   'delete-all': { replicas: 2, fault: deleteAll },
+  reinstall: { replicas: 2, fault: reinstall },
   'lose-node': { replicas: 2, fault: (cluster, { holder }) => cluster.powerOff([holder.node!]) },
   'reboot-all': { replicas: 2, mayLose: true, fault: cluster => cluster.powerOff(NODES).then(() => cluster.boot()) },
   'rollout-of-three': { replicas: 3, fault: rollOut },
@@ -102,6 +104,12 @@ async function recreate(cluster: Cluster): Promise<void> {
   await use('Recreate')
   await cluster.rollOut()
   await use('RollingUpdate')
+}
+
+/** By the commands of the manual. `kubectl delete -f` alone takes the Role from pods that still take writes. */
+function reinstall(cluster: Cluster): Promise<string> {
+  const [, uninstall] = /```sh\n(kubectl delete [^`]+)```/.exec(textOf('docs/operating/production.md'))!
+  return cluster.shell(`cd app/node_modules/vivarium/examples/deploy\n${uninstall}kubectl apply -f kubernetes.yaml`)
 }
 
 async function refuseStore(cluster: Cluster): Promise<void> {
