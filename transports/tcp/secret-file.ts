@@ -18,6 +18,9 @@ const POLL_MS = 1_000
 /** The pause before the read that confirms a change. */
 const CONFIRM_MS = 250
 const FORMAT = `one or two secrets of at least ${SECRET_BYTES_MIN} bytes, each on a line, and no comment`
+const ALL_REPLACED =
+  'the secret file has lost all its former secrets. Members with the former file cannot link to this one. ' +
+  'A store will open only with the new secret, so keep a copy of it. After a mistake, list both secrets in the file'
 const EMPTY_LINE = /\n\s*\n/
 const BINARY = /(?!\s)\p{Cc}|\ufffd/u
 const COMMENT = /^#(?:#|.*\s)/
@@ -30,6 +33,7 @@ export class SecretFile {
   readonly #piped: Uint8Array | undefined
   /** The content that was last applied or reported, or why there was none. */
   #current: Buffer | string
+  #applied: readonly SharedSecret[]
   #unconfirmed: Buffer | string | undefined
   #timer: NodeJS.Timeout | undefined
   #closed = false
@@ -48,6 +52,7 @@ export class SecretFile {
     }
     const listed = listedIn(this.#current)
     this.secrets = secretsOf(listed, this.#current)
+    this.#applied = this.secrets
     if (this.secrets.length === 0)
       throw new ZooKeeperError('BAD_OPTIONS', `tcp(): secretFile ${path} must have ${FORMAT}`)
     this.warnings =
@@ -82,7 +87,11 @@ export class SecretFile {
       const why = typeof content === 'string' ? `it ${content}` : `it must have ${FORMAT}`
       return logger.warn('the secret file is not usable: this peer keeps its secrets', { file: this.path, why })
     }
-    changed(secretsOf(listed, content))
+    const secrets = secretsOf(listed, content)
+    if (!secrets.some(secret => this.#applied.some(former => former.equals(secret))))
+      logger.warn(ALL_REPLACED, { file: this.path })
+    this.#applied = secrets
+    changed(secrets)
     this.#logRead(listed.length, logger)
   }
 

@@ -99,7 +99,18 @@ describe('a secret file', () => {
       rmSync(join(folder, '..1'), { recursive: true })
       await poll(4)
       expect(changes.map(secrets => areThese(secrets, [NEW]))).to.deep.equal([true])
-      expect(logged.join('\n')).to.match(/^info read the secret file .*secrets: 1 }$/)
+      expect(logged.join('\n')).to.match(/^warn .* lost all its former .*\ninfo read the secret file .*secrets: 1 }$/)
+    })
+
+    it('gets a warning only if it keeps none of the secrets that were in use last', async () => {
+      file = opened(OLD)
+      const warned: boolean[] = []
+      for (const content of [`${NEW}\n${OLD}`, NEW, OLD]) {
+        writeFileSync(path, content)
+        await poll(2)
+        warned.push(logged.splice(0).some(line => line.startsWith('warn')))
+      }
+      expect([warned, changes.length]).to.deep.equal([[false, false, true], 3])
     })
 
     it('counts for nothing while it is being written', async () => {
