@@ -11,8 +11,9 @@ export const zk = await start({ stopOnSignal: true })
 
 /** Answers the probes and /metrics, and passes on the rest. At SIGTERM, the requests in flight finish first. */
 export function listen(handle = (_request, response) => response.writeHead(404).end()) {
-  const probes = healthHandler(zk, { stayReadyWithoutQuorum: true, details: false })
-  const metrics = metricsHandler(zk) // Keep this route out of a public ingress.
+  // The probes and /metrics name addresses, so keep their routes out of a public ingress.
+  const probes = healthHandler(zk, { stayReadyWithoutQuorum: true })
+  const metrics = metricsHandler(zk)
   const route = (request, response) => (request.url === '/metrics' ? metrics : handle)(request, response)
   const server = createServer((request, response) => probes(request, response, () => route(request, response)))
   server.on('listening', () => console.log(`${VIVARIUM_SERVICE} listens at http://${HOST}:${server.address().port}`))

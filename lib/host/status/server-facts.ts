@@ -107,7 +107,7 @@ function autopilotLines(report: AutopilotReport | undefined): string[] {
   if (report?.failuresSurvived === undefined) return []
   const { voters, failuresSurvived, waiting, decisions } = report
   return [
-    `voters wanted: ${voters}, further failures survived: ${failuresSurvived}`,
+    `voters configured: ${voters}, further failures survived: ${failuresSurvived}`,
     ...decisions.map(({ at, reason }) => `${new Date(at).toISOString()} ${reason}`),
     ...waiting.map(reason => `waits: ${reason}`),
   ]

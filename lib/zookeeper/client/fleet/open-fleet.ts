@@ -32,7 +32,8 @@ const STOPPED =
   `run this with its variables: node -e "import('vivarium').then(v => v.start({ stopOnSignal: true }))"`
 
 const RETIRED =
-  'the record in this store is retired: the fleet may have moved to another store. If so, use the new URL after the move'
+  'the record in this store is retired: the fleet may have moved to another store. ' +
+  'If so, use the new URL after the move. A move ends when the members of all services have the new VIVARIUM_STORE'
 const ARRIVING = 'a fleet is moving to this store, and has not arrived yet. Use the URL of the old store until then'
 const EMPTY = 'no fleet has started in this store. Check its URL, or start a member'
 
