@@ -29,6 +29,7 @@ spec:
           command: [node, /app/service.js]
           env:
             - { name: VIVARIUM_STORE, value: "kubernetes://shop" }
+            - { name: VIVARIUM_NODE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } } # needed with a store on S3
             - { name: VIVARIUM_SECRET_FILE, value: /etc/shop/secret }
             - { name: VIVARIUM_HISTORY_PATHS, value: /config }
           ports: [{ name: http, containerPort: 8080 }]

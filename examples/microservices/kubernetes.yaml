@@ -70,6 +70,7 @@ spec:
           env:
             - { name: VIVARIUM_SERVICE, value: gateway }
             - { name: VIVARIUM_STORE, value: "kubernetes://shop" }
+            - { name: VIVARIUM_NODE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } } # needed with a store on S3
             - { name: VIVARIUM_HISTORY_PATHS, value: /config }
             - { name: VIVARIUM_SECRET_FILE, value: /etc/shop/secret }
             - { name: HOST, value: 0.0.0.0 }
@@ -115,6 +116,7 @@ spec:
           env:
             - { name: VIVARIUM_SERVICE, value: orders }
             - { name: VIVARIUM_STORE, value: "kubernetes://shop" }
+            - { name: VIVARIUM_NODE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } } # needed with a store on S3
             - { name: VIVARIUM_HISTORY_PATHS, value: /config }
             - { name: VIVARIUM_SECRET_FILE, value: /etc/shop/secret }
             - { name: HOST, value: 0.0.0.0 }
@@ -135,7 +137,7 @@ kind: Deployment
 metadata:
   name: worker
 spec:
-  replicas: 1
+  replicas: 2
   selector:
     matchLabels: { app: worker }
   template:
@@ -146,6 +148,13 @@ spec:
       serviceAccountName: shop-client
       terminationGracePeriodSeconds: 35
       securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
+      topologySpreadConstraints: # the loss of one node leaves a worker
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          matchLabelKeys: [pod-template-hash]
+          labelSelector:
+            matchLabels: { app: worker }
       containers:
         - name: worker
           image: registry.example/shop:1

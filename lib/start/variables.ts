@@ -47,6 +47,7 @@ const OF_STORE_CLIENT: readonly string[] = [
 const OF_CLIENT = [
   'VIVARIUM_CONNECT',
   'VIVARIUM_SERVICE',
+  'VIVARIUM_NODE',
   'VIVARIUM_HISTORY_PATHS',
   'VIVARIUM_ALONE',
   'VIVARIUM_BUS_PORT',
@@ -182,6 +183,8 @@ export class Variables {
         this.warnings.push(`the variable ${name} has no effect. Remove the blanks or other text around its name`)
       }
     }
+    if (this.has('VIVARIUM_NODE') && this.mode === 'member' && this.store === undefined)
+      this.warnings.push('VIVARIUM_NODE has no effect without VIVARIUM_STORE. Use VIVARIUM_ZONE to spread the voters')
   }
 
   get mode(): Mode {
@@ -285,7 +288,7 @@ export class Variables {
     if (NEVER_EMPTY.includes(name) && unquoted(text) === '') return
     const value = VERBATIM.includes(name) ? text : PATH.test(name) ? this.#path(name, text.trim()) : unquoted(text)
     // A process runs as well without this name, so a wrong one does not stop it.
-    const wrong = name === 'VIVARIUM_SERVICE' && value !== '' && shortLine(value)
+    const wrong = (name === 'VIVARIUM_SERVICE' || name === 'VIVARIUM_NODE') && value !== '' && shortLine(value)
     if (wrong) return void this.warnings.push(`${name} has no effect: it ${wrong}`)
     if (value !== '') this.#values.set(name, value)
     if (VERBATIM.includes(name) && unquoted(text) !== text.trim())

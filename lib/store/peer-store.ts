@@ -9,13 +9,14 @@ import { warnOfStrayCharacter } from './store-url.js'
 interface PeerStoreOptions {
   readonly store: string | Store
   readonly leaseMs: number | undefined
+  readonly node?: string | undefined
   /** Set if another thread holds the lock of this process. */
   readonly lock?: OwnLock | undefined
   readonly logger: Pick<Logger, 'warn'>
 }
 
 /** Rejects as `openStore` does. */
-export async function openPeerStore({ store, leaseMs, lock, logger }: PeerStoreOptions): Promise<Store> {
+export async function openPeerStore({ store, leaseMs, node, lock, logger }: PeerStoreOptions): Promise<Store> {
   const adapter = typeof store === 'string' ? await openStore(store) : store
   const locks = locksOf(store)
   if (typeof store === 'string') warnOfStrayCharacter(store, 'VIVARIUM_STORE', logger)
@@ -27,5 +28,11 @@ export async function openPeerStore({ store, leaseMs, lock, logger }: PeerStoreO
         'voters, the fleet may wait for an operator. Set VIVARIUM_STORE_LEASE_MS or the option storeLeaseMs',
     )
   }
+  const isPod = 'KUBERNETES_SERVICE_HOST' in process.env
+  if (isPod && node === undefined && typeof store === 'string' && store.startsWith('s3:'))
+    logger.warn(
+      'this pod does not know its node, so the loss of one node may take most voters. ' +
+        'Set VIVARIUM_NODE from the field spec.nodeName, or the option node',
+    )
   return locks === undefined ? adapter : withLocks(adapter, locks, lock ?? locks, logger)
 }

@@ -131,9 +131,11 @@ export class EndedVoters {
     const address = platform === 'missing' && entry !== undefined ? await this.#ask(entry, signal) : 'silent'
     const end = judgeEnd({ address, isInMemory: entry?.volatile, store: { platform, hasLease: leaseMs > 0 } })
     if (platform !== 'running') return { end, runs: false }
+    const { store, logger } = this.#context
+    // The node in the entry may be that of the option `node`, which reports nothing.
+    if (store.objects.processes?.nodeOf === undefined) return { end, runs: true }
     // The entry of an earlier release has no node, and a member with a disk may have returned on another.
     const listed = entry?.process === process ? entry.node : undefined
-    const { store, logger } = this.#context
     return { end, runs: true, node: listed ?? (await nodeOf(store.objects, process, logger, signal)) }
   }
 

@@ -257,7 +257,7 @@ export class FleetStore {
 
   async #open(signal: AbortSignal) {
     const { clock } = this.#options
-    const { store } = this.#options.store!
+    const { store, node } = this.#options.store!
     this.#adapter ??= new CountedStore(typeof store === 'string' ? await this.#openStore(store) : store)
     this.#unchecked ??= this.#objectsIn(this.#adapter)
     const { objects, backups } = this.#unchecked
@@ -265,7 +265,7 @@ export class FleetStore {
     // The store may have come back empty, and a fleet that runs then needs time to write its record again.
     if (this.#adapter.wasUnavailable()) this.failedAt = clock.now()
     this.process ??= processName(await objects.processes?.register(signal), this.leaseMs)
-    this.node ??= await nodeOf(objects, this.process, this.#options.logger, signal)
+    this.node ??= (await nodeOf(objects, this.process, this.#options.logger, signal)) ?? node
     const nonces = new Nonces(this.#adapter, this.#options, (...given) => backups.makeRoom(...given))
     return { objects, backups, nonces }
   }

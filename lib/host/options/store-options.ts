@@ -1,7 +1,15 @@
 /** The options with which a fleet uses a store. */
 import { reasonIn } from '../../model/errors.js'
 import { DAY_MS } from '../../model/timing.js'
-import { type Checks, isRecord, methods, must, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
+import {
+  type Checks,
+  isRecord,
+  methods,
+  must,
+  shortLine,
+  trueOrFalse,
+  wholeNumber,
+} from '../../platform/option-checks.js'
 import type { Transport } from '../../platform/transport/transport.js'
 import type { Store } from '../../store/store.js'
 import { checkStoreUrl } from '../../store/store-url.js'
@@ -39,6 +47,14 @@ export interface StoreOptions {
    * @default none
    */
   readonly storeLeaseMs?: number | undefined
+  /**
+   * The machine on which this member runs, for a store that does not report it. Autopilot spreads the voters over
+   * machines, so that the fleet survives the loss of one.
+   *
+   * @example { store: 's3://bucket/shop', node: os.hostname() }
+   * @default the pod's node with `kubernetes://`, and otherwise none
+   */
+  readonly node?: string | undefined
   /** @internal From `start()`: `closeTimeoutMs` is its default, and `signal` aborts when stopping begins. */
   readonly stopsAtSignal?: boolean | undefined
   /** @internal From `start()`: the store's names of earlier peers of this process, whose leases have ended. */
@@ -52,6 +68,7 @@ export interface ResolvedStore {
   readonly backupMs: number
   readonly keepsCopies: boolean
   readonly leaseMs: number | undefined
+  readonly node?: string | undefined
   /** From when the grace period for the last upload counts. Undefined if the program has set `closeTimeoutMs`. */
   readonly gracePeriodFrom?: 'signal' | 'close' | undefined
   readonly formerProcesses?: readonly string[] | undefined
@@ -81,6 +98,7 @@ export const storeChecks: Checks<StoreOptions> = {
   storeBackupMs: wholeNumber({ min: 100, max: DAY_MS }),
   storeCopies: trueOrFalse,
   storeLeaseMs: wholeNumber({ min: 1000, max: DAY_MS }),
+  node: shortLine,
   stopsAtSignal: trueOrFalse,
   formerProcesses: must(Array.isArray, 'a list'),
 }
@@ -95,7 +113,7 @@ type Given = StoreOptions & {
 export function resolveStore(options: Given, errors: string[]): ResolvedStore | undefined {
   const { store, storeSecret, storeBackupMs = 5000, storeLeaseMs, formerProcesses, transport } = options
   if (store === undefined) {
-    for (const name of ['storeSecret', 'storeBackupMs', 'storeCopies', 'storeLeaseMs'] as const)
+    for (const name of ['storeSecret', 'storeBackupMs', 'storeCopies', 'storeLeaseMs', 'node'] as const)
       if (options[name] !== undefined) errors.push(`${name} needs store`)
     return undefined
   }
@@ -110,6 +128,7 @@ export function resolveStore(options: Given, errors: string[]): ResolvedStore | 
     backupMs: storeBackupMs,
     keepsCopies: options.storeCopies ?? true,
     leaseMs: storeLeaseMs,
+    node: options.node,
     gracePeriodFrom,
     formerProcesses,
   }

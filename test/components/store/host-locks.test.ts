@@ -95,9 +95,9 @@ describe('the locks of a host', function () {
 })
 
 describe('a peer that opens its store', () => {
-  async function warningsOf(store: string | Store, leaseMs?: number): Promise<string> {
+  async function warningsOf(store: string | Store, leaseMs?: number, node?: string): Promise<string> {
     const logger = new Heard()
-    await (await openPeerStore({ store, leaseMs, logger })).close?.()
+    await (await openPeerStore({ store, leaseMs, node, logger })).close?.()
     return logger.lines.join()
   }
 
@@ -106,6 +106,20 @@ describe('a peer that opens its store', () => {
     const without = { ...withProof, processes: undefined }
     expect(await warningsOf(without)).to.include('VIVARIUM_STORE_LEASE_MS')
     expect([await warningsOf(without, 20_000), await warningsOf(withProof)]).to.deep.equal(['', ''])
+  })
+
+  it('warns in a pod if nothing names its node', async () => {
+    const { env } = process
+    const onS3 = (node?: string) => warningsOf('s3://bucket/shop', 20_000, node)
+    try {
+      process.env = { AWS_REGION: 'us-east-1', AWS_ENDPOINT_URL: 'http://127.0.0.1:1' }
+      expect(await onS3()).to.equal('')
+      process.env = { ...process.env, KUBERNETES_SERVICE_HOST: '127.0.0.1' }
+      expect(await onS3()).to.include('VIVARIUM_NODE')
+      expect([await onS3('web-1'), await warningsOf(pathToFileURL(testFolder()).href)]).to.deep.equal(['', ''])
+    } finally {
+      process.env = env
+    }
   })
 
   it('warns of a stray character in the URL, unless it is percent-encoded', async () => {

@@ -53,6 +53,30 @@ describe('VIVARIUM_STORE', () => {
     })
 })
 
+describe('VIVARIUM_NODE', () => {
+  const warningsOf = (env: Record<string, string>) => new Variables(env).warnings.join()
+
+  it('names the node of a member with a store', () => {
+    const env = { VIVARIUM_STORE: 's3://bucket/shop', VIVARIUM_NODE: ' "web-1"\r' }
+    expect([member(env).peer.node, warningsOf(env)]).to.deep.equal(['web-1', ''])
+  })
+
+  it('stops no process in which it has no effect, as in release 0.5', () => {
+    for (const [env, warning] of [
+      [{ VIVARIUM_JOIN: 'shop:2888', VIVARIUM_DATA_DIR: '/data', VIVARIUM_NODE: 'web-1' }, 'without VIVARIUM_STORE'],
+      [{ VIVARIUM_STORE: 's3://bucket/shop', VIVARIUM_NODE: 'n'.repeat(256) }, '255 characters'],
+    ] as const) {
+      expect(member(env).peer).not.to.have.property('node')
+      expect(warningsOf(env)).to.include('VIVARIUM_NODE has no effect').and.include(warning)
+    }
+    for (const env of [{}, { VIVARIUM_CONNECT: 's3://bucket/shop' }]) {
+      const variables = new Variables({ ...env, VIVARIUM_NODE: 'web-1' })
+      variables.checkMode()
+      expect(() => variables.throwIfRefused()).not.to.throw()
+    }
+  })
+})
+
 describe('the option peer.store of start', () => {
   it('makes a member, which takes the other variables of a store', () => {
     const { mode, peer } = member({ VIVARIUM_STORE_LEASE_MS: '20000' }, new MemoryStore().open())

@@ -3,6 +3,7 @@
 export interface ApiObject {
   readonly metadata: {
     readonly name: string
+    readonly namespace: string
     readonly uid: string
     readonly resourceVersion: string
     readonly labels?: Readonly<Record<string, string>>

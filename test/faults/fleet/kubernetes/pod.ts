@@ -153,9 +153,10 @@ export class Pod {
   #valueOf({ name: variable, value = '', valueFrom }: Variable): string {
     const isFile = value.startsWith('/') && variable !== 'VIVARIUM_HISTORY_PATHS'
     if (valueFrom === undefined) return isFile ? join(this.volumes.root, value) : value
-    const { name, labels = {} } = this.#object.metadata
+    const { name, namespace, labels = {} } = this.#object.metadata
     const fields = new Map([
       ['metadata.name', name],
+      ['spec.nodeName', namespace], // the name of the kubelet's one node
       ['status.podIP', this.machine.address],
       ...Object.entries(labels).map(([key, label]) => [`metadata.labels['${key}']`, label] as const),
     ])

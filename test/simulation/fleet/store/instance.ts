@@ -180,6 +180,7 @@ export class Instance extends Supervised {
       VIVARIUM_SECRET: SECRET,
       VIVARIUM_ADDRESS: `10.0.0.${this.machine.addressNumber}`,
       VIVARIUM_SERVICE: services?.[this.machine.id % services.length],
+      VIVARIUM_NODE: proof === 'kubelet' ? undefined : this.#fleet.store.nodes.get(this.machine),
       VIVARIUM_STORE_LEASE_MS: storeLeaseMs?.toString(),
       VIVARIUM_SESSION_TIMEOUT: sessionTimeoutMs?.toString(),
       ...(hasDisks && { VIVARIUM_DATA_DIR: '/virtual' }),

@@ -16,7 +16,7 @@ export interface Setting extends PlatformSetting {
   readonly storeClients?: number
   /** The machines get these as `VIVARIUM_SERVICE`, in turn. */
   readonly services?: readonly string[]
-  /** The machines run on these nodes, in turn. Only a kubelet tells the peers. */
+  /** The machines run on these nodes, in turn. A kubelet tells the peers, or else `VIVARIUM_NODE`. */
   readonly nodes?: readonly string[]
   /** The machines get these options, in turn. */
   readonly memberOptions?: readonly Partial<PeerOptions>[]

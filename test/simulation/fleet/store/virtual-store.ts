@@ -88,6 +88,8 @@ export class VirtualStore {
   readonly nodes = new Map<VirtualPeer, string>()
   /** Their kubelets report no end. */
   readonly lostNodes = new Set<string | undefined>()
+  /** File locks report a process, but not its node. */
+  namesNodes = true
   readonly #time: Timeline
   readonly #random: SeededRandom
   readonly #options: { readonly proof: Proof; readonly storeMs: number }
@@ -115,7 +117,7 @@ export class VirtualStore {
         return call('register', '', () => String(id))
       },
       stateOf: (id: string) => call('stateOf', id, () => this.#stateOf(this.#processes[Number(id)]!)),
-      nodeOf: async (id: string) => this.nodes.get(this.#processes[Number(id)]!.machine),
+      ...(this.namesNodes && { nodeOf: async (id: string) => this.nodes.get(this.#processes[Number(id)]!.machine) }),
     }
     return {
       maxBytes: this.maxBytes,

@@ -26,8 +26,8 @@ const notExchanged = {
   'the link or the store refuses a difference, and health() says so': `
     ensemble members transport storeSecret VIVARIUM_ENSEMBLE VIVARIUM_SECRET VIVARIUM_SECRET_FILE`,
   "every leader reads it in the member's entry or notice": `
-    id dataDir storage service zone autopilot.stay autopilot.leaveOnClose
-    VIVARIUM_DATA_DIR VIVARIUM_SERVICE VIVARIUM_ZONE VIVARIUM_INDEX VIVARIUM_ADDRESS VIVARIUM_PEER_PORT`,
+    id dataDir storage service zone node autopilot.stay autopilot.leaveOnClose
+    VIVARIUM_DATA_DIR VIVARIUM_SERVICE VIVARIUM_ZONE VIVARIUM_NODE VIVARIUM_INDEX VIVARIUM_ADDRESS VIVARIUM_PEER_PORT`,
   'the session has it, and sessionTimeoutMaxMs bounds it': 'VIVARIUM_SESSION_TIMEOUT',
   'it acts only while this peer starts or stops': `
     join bootstrap joinTimeoutMs signal recover closeTimeoutMs stopsAtSignal formerProcesses

@@ -81,6 +81,16 @@ export const nodeStories: readonly ProgressStory[] = [
       await survives(fleet, lost)
     },
   })),
+  ...[undefined, 20_000].map(storeLeaseMs => ({
+    name: `P17: on S3 ${storeLeaseMs ? 'with' : 'without'} a lease, VIVARIUM_NODE lets a fleet survive a lost node`,
+    setting: { proof: 'none' as const, storeLeaseMs },
+    mutants: [{ file: 'lib/fleet/store/fleet-store.ts', from: 'signal)) ?? node', to: 'signal))' }],
+    isLong: storeLeaseMs === undefined,
+    async play(fleet: StoredFleet) {
+      await startOn(fleet, 'aba')
+      await survives(fleet, 'a')
+    },
+  })),
   {
     name: 'P17: with disks on three nodes, the node of the first three instances keeps one vote',
     setting: { ...setting, hasDisks: true },
@@ -153,6 +163,19 @@ export const nodeStories: readonly ProgressStory[] = [
       await fleet.wait(ROW, [survivor!], 60_000)
       for (const { machine } of lost) fleet.store.deleteByForce(machine)
       await fleet.until(ROW, () => !survivor!.serves && 'the deletion of the node does not end the wait', 60_000)
+    },
+  },
+  {
+    name: 'P17: a fleet that waits for hung voters does not blame the node of their VIVARIUM_NODE',
+    setting: { proof: 'locks' },
+    mutants: [{ file: 'lib/fleet/store/ended-voters.ts', from: 'processes?.nodeOf ===', to: 'processes ===' }],
+    async play(fleet) {
+      fleet.store.namesNodes = false
+      const [survivor, ...hung] = await startOn(fleet, 'abc')
+      await fleet.until(ROW, votesOn(fleet, 'abc'), 10_000)
+      for (const each of hung) each.freeze()
+      await fleet.reports(ROW, survivor!, 'fleet-unreachable', 60_000)
+      fleet.check(ROW, survivor!.causes.some(({ message }) => /their node/.test(message)) && 'the wait names a node')
     },
   },
   {
