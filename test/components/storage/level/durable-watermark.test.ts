@@ -79,13 +79,15 @@ describe('durable mark', () => {
   it('D11: gets the commit point on an idle store too, in one write for many marks', async () => {
     await data.with(storage => storage.append(proposals(ZERO, 1, 700)))
     const sequence = async () => decodeWatermark(await readFile(file))!.sequence
-    const before = await sequence()
     const storage = data.store()
     await storage.open()
-    for (let counter = 1; counter <= 600; counter++) storage.markCommitted(zxid(1, counter))
+    // A slow start has writes of its own. The first mark follows them.
+    storage.markCommitted(zxid(1, 1))
+    await until('the first is on disk', async () => (await read()).committed?.counter === 1)
+    const before = await sequence()
+    for (let counter = 2; counter <= 600; counter++) storage.markCommitted(zxid(1, counter))
     await until('it is on disk', async () => (await read()).committed?.counter === 600)
-    // The start may have had a write of its own.
-    expect(await sequence()).to.be.at.most(before + 2)
+    expect(await sequence()).to.equal(before + 1)
   })
 
   it('D11: has the commit point behind the bytes that earlier releases read, and does without it', async () => {
