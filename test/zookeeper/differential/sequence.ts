@@ -6,7 +6,7 @@
 
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { Xid } from '../../../lib/zookeeper/jute/op-codes.js'
-import type { Acl, Asked, CreateAsked, ReadStepAsked, StepAsked, WatchLists } from './asked.js'
+import type { Acl, AclEntry, Asked, CreateAsked, ReadStepAsked, StepAsked, WatchLists } from './asked.js'
 import { OPEN, Values } from './values.js'
 import { hasChange } from './version.js'
 
@@ -356,8 +356,9 @@ class Author {
 
   #acl(): Acl {
     const random = this.#random
+    const always: AclEntry[] = this.#mood === 'both' && !this.#discreet ? [[1, 'world', 'anyone']] : []
     if (this.#mood === 'watches' || this.#mood === 'quotas' || random.withProbability(0.6))
-      return random.withProbability(0.96) ? OPEN : this.#values.wrongAcl()
-    return this.#values.acl(this.#mood === 'both' && !this.#discreet ? [[1, 'world', 'anyone']] : [])
+      return random.withProbability(0.96) ? OPEN : this.#values.wrongAcl(always)
+    return this.#values.acl(always)
   }
 }

@@ -86,7 +86,8 @@ export class Values {
     return [...always, ...Array.from({ length: 1 + random.below(4) }, () => random.pick(entries))]
   }
 
-  wrongAcl(): Acl {
+  /** @param always is added to the ACL that is wrong only for a client without a login */
+  wrongAcl(always: readonly AclEntry[]): Acl {
     return this.#random.pick<Acl>([
       [],
       [[31, 'world', 'everyone']],
@@ -96,7 +97,7 @@ export class Values {
       [[31, 'ip', '1.2.3']],
       [[31, 'ip', '1.2.3.4/33']],
       [[31, 'ip', '::ffff:127.0.0.1']],
-      [[31, 'auth', '']],
+      [...always, [31, 'auth', '']],
       [[31, null, null]],
       [
         [31, 'world', 'anyone'],
