@@ -63,13 +63,13 @@ export class Load {
     this.withoutWrite.end()
   }
 
-  /** Resolves after a write and a holder that come later than all answers in flight. */
+  /** Resolves after a write that comes later than all answers in flight, and a holder after that write. */
   async goesOn(): Promise<void> {
     const since = performance.now() + 3000
-    await eventually(() => {
-      ok(this.withoutWrite.lastAt > since, 'no pod takes a write')
-      ok(this.withoutHolder.lastAt > since, 'no pod holds the lock')
-    }, LIMIT_MS)
+    await eventually(() => ok(this.withoutWrite.lastAt > since, 'no pod takes a write'), LIMIT_MS)
+    // A survivor keeps its lock for some seconds without a leader, so an earlier report shows nothing.
+    const written = this.withoutWrite.lastAt
+    await eventually(() => ok(this.withoutHolder.lastAt > written, 'no pod holds the lock'), LIMIT_MS)
   }
 
   /** When each of the writes was acknowledged that were lost since the last call. */
