@@ -16,6 +16,7 @@ describe('a deployed fleet', function () {
     [256505307, 'S12: may end a session without ephemeral znodes at once, in a restore after a graceful stop'],
     [256505545, 'A4: goes on after a cut of two instances, once a dead third voter in memory is removed'],
     [256505638, 'A4: goes on after a cut of two instances, once a dead third voter with a disk is removed'],
+    [75020025, 'S14: leaves the sessions of a process with keepSessionTimeout to their timeout after its restart'],
   ] as const)
     it(name, async () => {
       const { violation } = await runSeed(seed)
