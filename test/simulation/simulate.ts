@@ -177,7 +177,8 @@ function* jobs(): Generator<Job> {
   const endsAt = values.minutes === undefined ? undefined : performance.now() + Number(values.minutes) * 60_000
   let fleetSeed = first
   for (let seed = first; goesOn(seed - first, endsAt); seed++) {
-    while (values.budget && fleetMinutes() < FLEET_SHARE * spentMinutes()) yield jobFor(fleetSeed++, 'fleet')
+    while (values.budget && fleetMinutes() < FLEET_SHARE * Math.min(spentMinutes(), CPU_MINUTES))
+      yield jobFor(fleetSeed++, 'fleet')
     if (depth === 'fleet') yield jobFor(seed, depth)
     const lacking = values.budget && shortOf(totals()).length === 0 ? campaign.emptyCells : []
     // Looks for the cells that are still empty, in turn.

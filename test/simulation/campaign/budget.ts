@@ -18,7 +18,7 @@ export const BUDGET = {
 export const FLEET_SHARE = 0.7
 /** This is processor time, because wall time depends on the load of a shared machine. */
 export const CPU_MINUTES = 44
-/** A campaign that has not seen enough goes on until this, and then fails. */
+/** A campaign that has not seen enough goes on until this, without further fleets, and then fails. */
 export const CPU_MINUTES_MAX = 75
 
 /** The events and faults are without those of deployed fleets. */
