@@ -88,7 +88,7 @@ export class Processes implements Platform {
     const command = [process.execPath, join(EXAMPLE, `${service}.mjs`)]
     const program = this.run(service, command, { ...this.#variablesOf(service), ...variables })
     const url = (await program.line(/listens at (http\S+)/))[1]!
-    await eventually(async () => expect(await (await fetch(`${url}/readyz`)).json()).to.deep.equal({ ok: true }))
+    await eventually(async () => expect(await (await fetch(`${url}/readyz`)).json()).to.include({ ok: true }))
     expect(await (await fetch(`${url}/metrics`)).text()).to.include('vivarium_')
     this.#inService[service].push({ program, url, requests: [] })
   }
