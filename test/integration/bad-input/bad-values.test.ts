@@ -106,7 +106,7 @@ describe('bad input: values', () => {
       expect(contents(again)).to.deep.equal(written)
     })
 
-    it('R3: let the process exit by itself, whatever was refused', async () => {
+    it('R3: let the process exit by itself, whatever was refused', async function () {
       const program = `
         import { createServer } from 'node:net'
         import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -143,7 +143,7 @@ describe('bad input: values', () => {
       const { stdout } = await promisify(execFile)(
         process.execPath,
         ['--import', 'tsx', '--input-type=module', '--eval', program],
-        { cwd: root, timeout: 15_000 },
+        { cwd: root, timeout: this.timeout() * 0.75 },
       )
       expect(stdout.trim().split(' ')).to.deep.equal([
         'BAD_OPTIONS',
