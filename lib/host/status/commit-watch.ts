@@ -42,6 +42,8 @@ const WARN_EVERY_MS = 60_000
 
 /** A commit that is still in flight after this time is reported at once, since it may never finish. */
 const STUCK_MS = 3000
+/** Such commits may be too slow to fill the window, so this many in a row count too. One may be a stall. */
+const STUCK_COMMITS = 2
 
 const codes = { pool: 'pool-busy', loop: 'event-loop-blocked', disk: 'disk-slow' } as const
 
@@ -49,6 +51,7 @@ export class CommitWatch {
   readonly #dependencies: CommitWatchDependencies
   #measured: Measured[] = []
   #measuring = false
+  #stuckInARow = 0
   /** When the write in flight began. Writes do not overlap. */
   #writingSince: number | undefined
   #awaitsPool = false
@@ -103,7 +106,7 @@ export class CommitWatch {
   /** The diagnosis and the remedy. Undefined while commits are fast enough. */
   get cause(): HealthCause | undefined {
     const slow = this.#recent().filter(({ totalMs }) => totalMs >= SLOW_COMMIT_MS)
-    if (slow.length < SLOW_COMMITS) return undefined
+    if (slow.length < (this.#stuckInARow < STUCK_COMMITS ? SLOW_COMMITS : 1)) return undefined
     const count = (cause: Cause) => slow.filter(each => each.cause === cause).length
     const cause = (['pool', 'loop', 'disk'] as const).reduce((a, b) => (count(b) > count(a) ? b : a))
     const longest = Math.round(Math.max(...slow.map(({ totalMs }) => totalMs)))
@@ -126,6 +129,7 @@ export class CommitWatch {
 
   #record(totalMs: number, poolWaitMs: number, busyMs: number): void {
     this.#measuring = false
+    this.#stuckInARow = totalMs < STUCK_MS ? 0 : this.#stuckInARow + 1
     const cause = busyMs >= totalMs / 2 ? 'loop' : poolWaitMs >= totalMs / 2 ? 'pool' : 'disk'
     const at = this.#dependencies.clock.now()
     this.#measured = [...this.#recent(), { at, totalMs, poolWaitMs, syncMs: totalMs - poolWaitMs, cause }]

@@ -60,6 +60,17 @@ describe('commit watch', () => {
     expect(watch.stuck(3000)).to.equal(undefined)
   })
 
+  it('names the cause of commits that are too slow for three to fit into 10 s, but not after one stall', () => {
+    const codeAfter = (waitMs: number) => {
+      commit(waitMs, 5)
+      return watch.cause?.code
+    }
+    expect([12_000, 1, 12_000, 12_000].map(codeAfter)).to.deep.equal([undefined, undefined, undefined, 'pool-busy'])
+    expect(warnings).to.have.length(1)
+    clock.advanceSync(10_000)
+    expect(watch.cause).to.equal(undefined)
+  })
+
   it('distinguishes the wait in the pool from the sync', () => {
     commit(30, 5)
     expect(watch.times).to.deep.equal({ poolWaitMs: 30, syncMs: 5 })
