@@ -107,7 +107,7 @@ export class EncryptedStore {
         throw new ZooKeeperError(
           'STORE_SECRET_WRONG',
           `"${name}" in the store is encrypted with another secret. ` +
-            'Add the former secret to the secret file, or give this fleet a store of its own',
+            'If the secret has changed, put the old and the new one into the secret file. Otherwise check VIVARIUM_STORE',
         )
     }
   }

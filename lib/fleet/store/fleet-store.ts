@@ -46,6 +46,7 @@ export interface Found {
 
 const RECORD = 'record'
 const MOVED = 'moved'
+const SAME_SECRETS = 'Give all instances the same secret file. While you change the secret, keep both in it'
 
 /** Calls reject with STORE_FAILED, STORE_SECRET_WRONG, STORE_DAMAGED, DATA_TOO_NEW or ABORTED. */
 export class FleetStore {
@@ -309,8 +310,9 @@ export class FleetStore {
 export function causeOfFailure(error: unknown): HealthCause {
   if (hasCode(error, 'DATA_TOO_LARGE')) return blockingCause('backup-late', reasonIn(error))
   if (hasCode(error, 'STORE_DAMAGED')) return blockingCause('store-damaged', reasonIn(error))
-  const isOthers = hasCode(error, 'STORE_SECRET_WRONG') || hasCode(error, 'DATA_TOO_NEW')
-  return blockingCause(isOthers ? 'store-conflict' : 'store-unavailable', reasonIn(error))
+  if (hasCode(error, 'STORE_SECRET_WRONG')) return blockingCause('store-conflict', reasonIn(error), SAME_SECRETS)
+  if (hasCode(error, 'DATA_TOO_NEW')) return blockingCause('store-conflict', reasonIn(error), 'Upgrade vivarium')
+  return blockingCause('store-unavailable', reasonIn(error))
 }
 
 /** For a peer that opens. It waits for a store that fails, and throws any error that no wait removes. */
