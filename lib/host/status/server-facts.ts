@@ -67,6 +67,8 @@ export function serverLists(peer: StatusSource) {
     whyNotSafeToStop: () => reportHealth(peer).whyNotSafeToStop,
     stay: () => peer.options.autopilot?.stay,
     service: () => peer.options.service,
+    /** Only the codes, because `srvr` needs no login, and a message may quote the store. */
+    storeProblems: () => [...new Set(peer.store?.causes.map(({ code }) => code))],
     descriptors: openDescriptors,
     environment: () => [['zookeeper.version', VERSION] as const, ...processEnvironment()],
     configuration: (ports: Listening, sizes: StorageSizes) => configuration(peer, ports, sizes),

@@ -32,6 +32,8 @@ export interface MemberStatus {
   readonly stay?: string
   /** The member's option `service`. */
   readonly service?: string
+  /** The codes of `health()` that are about the member's store. Absent if there is none, and before release 0.6. */
+  readonly storeProblems?: readonly string[]
 }
 
 export interface QueryOptions {
@@ -129,6 +131,7 @@ function statusIn(answer: string): Omit<MemberStatus, 'server'> {
   const [, verdict, whyNotSafeToStop] = /^Safe to stop: (yes|no)(?:, (\P{Cc}+))?/mu.exec(answer) ?? []
   const stay = field(/^Stay: (\w+)/m)
   const service = field(/^Service: (\P{Cc}+)/mu)
+  const storeProblems = answer.match(/(?<=^Store problem: )[a-z-]+$/gm)
   return {
     role,
     epoch: Number(BigInt(zxid) >> 32n),
@@ -140,6 +143,7 @@ function statusIn(answer: string): Omit<MemberStatus, 'server'> {
     ...(verdict && { safeToStop: verdict === 'yes' }),
     ...(stay && { stay }),
     ...(service && { service }),
+    ...(storeProblems && { storeProblems }),
     ...(whyNotSafeToStop && { whyNotSafeToStop }),
   }
 }

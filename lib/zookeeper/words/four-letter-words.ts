@@ -119,6 +119,7 @@ function stopLines({ lists }: ServerView, argument: Buffer): string {
     `Safe to stop: ${why === undefined ? 'yes' : `no, ${why}`}`,
     ...(stay ? [`Stay: ${stay}`] : []),
     ...(service ? [`Service: ${service}`] : []),
+    ...lists.storeProblems().map(code => `Store problem: ${code}`),
   ])
 }
 

@@ -1,5 +1,6 @@
 /** The command with the variables of a service: a store and a secret, and no client port. */
 import { mkdirSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
@@ -172,6 +173,25 @@ describe('the command with the variables of a service', function () {
       expect(await run(line, { VIVARIUM_STORE: 'shop' })).to.include({ code: 64 })
     }
     expect(await run('status', { VIVARIUM_STORE: urlOf('empty') })).to.include({ code: 69 })
+  })
+
+  it('shows in status that a move to another store is not finished', async () => {
+    const [from, to] = [urlOf('moved-from'), urlOf('moved-to')]
+    const old = await open({ store: from, clientPort })
+    await old.serving()
+    const { address } = old.memberList.members[old.status.id]!
+    await (await open({ store: to, join: [address] })).serving()
+    await eventually(() => expect(old.health().causes.map(({ code }) => code)).to.include('store-conflict'))
+    const table = await run('status', { VIVARIUM_STORE: from })
+    expect(table.lines.at(-1)).to.match(/^store: store-conflict at tcp:.*troubleshooting\.md#store-conflict$/)
+    const { lines } = await run('status --json', { VIVARIUM_STORE: from })
+    expect(lines.flatMap(line => JSON.parse(line).storeProblems)).to.include('store-conflict')
+    // The commands of other releases read this line.
+    const socket = connect(old.clientPort!.port, '127.0.0.1')
+    socket.write('srvr stop')
+    expect((await socket.toArray()).join('').split('\n')).to.include('Store problem: store-conflict')
+    await old.leave()
+    await eventually(async () => expect(await output('status', { VIVARIUM_STORE: to })).not.to.match(/^store:/m))
   })
 
   describe('beside a client port', () => {

@@ -45,6 +45,7 @@ A last line on standard error names the members that may run an older release.`,
     else for (const line of aligned(table(rows))) call.out.line(line)
     await showUpgrade({ ...call, connection: async () => connection }, members)
     if (!call.out.isJson) for (const line of leader?.autopilot ?? []) call.out.line(`autopilot: ${line}`)
+    if (!call.out.isJson) for (const line of storeLines(members)) call.out.line(line)
     if (members.every(serves)) return 0
     return members.some(serves) ? 1 : UNAVAILABLE
   },
@@ -62,6 +63,13 @@ function table(rows: readonly (MemberStatus & { readonly lag: number | undefined
   ])
   const texts = cells.map(row => row.map(cell => (typeof cell === 'bigint' ? formatId(cell) : `${cell ?? '-'}`)))
   return [[...HEADINGS, ...(hasStay ? ['STAY'] : []), ...(hasService ? ['SERVICE'] : []), ''], ...texts]
+}
+
+function storeLines(members: readonly MemberStatus[]): string[] {
+  return [...new Set(members.flatMap(({ storeProblems = [] }) => storeProblems))].map(code => {
+    const servers = members.filter(({ storeProblems }) => storeProblems?.includes(code)).map(({ server }) => server)
+    return `store: ${code} at ${servers.join(', ')}. See docs/troubleshooting.md#${code}`
+  })
 }
 
 /** Also returns the connection that reaches these members. */
