@@ -2,7 +2,7 @@
 import { doesNotMatch, match } from 'node:assert/strict'
 import { programsOf } from '../../../docs/markdown.js'
 import { textOf } from '../../../docs/page-list.js'
-import type { Cluster } from './cluster.js'
+import { type Cluster, LIMIT_MS } from './cluster.js'
 
 const page = textOf('docs/operating/tasks.md')
 const [definition, ...tasks] = [...page.matchAll(/^```sh\n([^`]+)```/gm)].map(found => found[1]!)
@@ -26,6 +26,9 @@ export async function runTasks(cluster: Cluster): Promise<void> {
 
   await type(`vivarium create /tenants/ada '{}' --parents`)
   doesNotMatch(await type(task('migrate.mjs')), /ENOENT/)
+  match(await type('vivarium get /tenants/ada'), /free/)
+  await type(`vivarium set /tenants/ada '{}'`)
+  await migrateAsJob(cluster)
   // No backup is ten minutes old yet, so the delete comes between the two commands.
   await type(task('--before').replace('10m', '0s').replace('\n', '\nvivarium delete /tenants --recursive\n'))
   match(await type('vivarium get /tenants/ada'), /free/)
@@ -35,4 +38,17 @@ export async function runTasks(cluster: Cluster): Promise<void> {
   await type(task('staging'))
   match(await cluster.shell(`${definition!.replace('-i', '-n staging')}vivarium get /tenants/ada`), /free/)
   await cluster.kubectl('delete -n staging deploy/shop --cascade=foreground')
+}
+
+/** The Job has the variables, the secret and the service account of the Deployment. */
+async function migrateAsJob(cluster: Cluster): Promise<void> {
+  const pod = JSON.parse(await cluster.kubectl('get deploy/shop -o json')).spec.template.spec
+  const [{ name, image, env, volumeMounts }] = pod.containers
+  const [vivarium] = /node \S+main\.js/.exec(definition!)!
+  const command = task('migrate.mjs').trim().replace('vivarium', vivarium).split(' ')
+  const spec = { ...pod, restartPolicy: 'Never', containers: [{ name, image, env, volumeMounts, command }] }
+  const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name }, spec: { backoffLimit: 0, template: { spec } } }
+  await cluster.shell(`echo '${JSON.stringify(job)}' | kubectl create -f -`)
+  await cluster.kubectl(`wait job/${name} --for=condition=complete --timeout=${LIMIT_MS}ms`)
+  await cluster.kubectl(`delete job/${name} --cascade=foreground`)
 }

@@ -59,7 +59,18 @@ export const trials: Readonly<Record<string, Trial>> = {
     mayLose: true,
     fault: async cluster => cluster.signal(await votersOf(cluster), 'SIGKILL'),
   },
-  'wait-for-node': { replicas: 3, variable: 'VIVARIUM_VOTERS=3', mayLose: true, fault: waitForNode },
+  'wait-for-node': {
+    replicas: 3,
+    variable: 'VIVARIUM_VOTERS=3',
+    mayLose: true,
+    fault: cluster => loseMostVotes(cluster).then(() => cluster.boot()),
+  },
+  'delete-node': {
+    replicas: 3,
+    variable: 'VIVARIUM_VOTERS=3',
+    mayLose: true,
+    fault: async cluster => cluster.kubectl(`delete node ${await loseMostVotes(cluster)}`),
+  },
   'lose-node-with-lease': {
     replicas: 3,
     variable: 'VIVARIUM_VOTERS=3 VIVARIUM_STORE_LEASE_MS=20000',
@@ -121,7 +132,8 @@ async function refuseStore(cluster: Cluster): Promise<void> {
   await haveVotes(cluster, 2)
 }
 
-async function waitForNode(cluster: Cluster): Promise<void> {
+/** Resolves with the lost node, once the remaining pod has named it. */
+async function loseMostVotes(cluster: Cluster): Promise<string> {
   const node = nodeWithTwo(cluster)
   const survivor = cluster.pods.find(pod => pod.node !== node)!
   await cluster.powerOff([node])
@@ -132,7 +144,7 @@ async function waitForNode(cluster: Cluster): Promise<void> {
     doesNotMatch(health, /\bruns\b/)
   }
   await eventually(check, LIMIT_MS, 1000)
-  await cluster.boot()
+  return node
 }
 
 async function deleteHung(cluster: Cluster): Promise<void> {
