@@ -31,7 +31,6 @@ const costs = [
 export const fleet: Question = {
   name: 'fleet',
   title: 'What does it cost to start a fleet, and to roll it?',
-  onlyFull: true,
   async ask(contest) {
     const figures: Figure[] = []
     for (const [network, where] of networks)
