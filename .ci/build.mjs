@@ -24,7 +24,8 @@ const stamp = hash.digest('hex')
 if (!existsSync(STAMP) || readFileSync(STAMP, 'utf8') !== stamp) {
   rmSync('dist', { recursive: true, force: true })
   try {
-    execSync('tsc -p tsconfig.build.json && tsc -p tsconfig.page.json', { stdio: 'inherit' })
+    // `npm run typecheck` checks the types.
+    execSync('tsc -p tsconfig.build.json --noCheck && tsc -p tsconfig.page.json', { stdio: 'inherit' })
   } catch {
     // The compiler has printed its errors.
     process.exit(1)

@@ -22,9 +22,11 @@ describe('the lanes', () => {
     expect(laneOf('elsewhere/new.test.ts')).to.equal(undefined)
   })
 
-  it('leave the mutants of the simulations to the lane long, and those of npm test where they are', () => {
+  it('leave tests with a tag to the lane long, except those of npm test', () => {
     expect(laneOfTest('simulation/seeds.test.ts', 'holds')).to.equal('simulated')
     expect(laneOfTest('simulation/seeds.test.ts', 'fails @mutant')).to.equal('long')
+    expect(laneOfTest('release/api/report.test.ts', 'of 0.1 @long compile')).to.equal('long')
+    expect(laneOfTest('release/api/report.test.ts', 'of @longer/package')).to.equal('extended')
     expect(laneOfTest('simulation/scripted/rows.test.ts', 'fails @mutant')).to.equal('basic')
   })
 

@@ -39,7 +39,7 @@ describe('malformed input', function () {
     })
   }
 
-  it('finds nothing wrong with a decoder that is right', () => {
+  it('finds nothing wrong with a decoder that is right @mutant', () => {
     const right = mutantDecoder(bytes => {
       if (bytes.length < 4 || bytes.readUInt32BE(0) !== bytes.length - 4) malformed()
       return bytes.subarray(4)
@@ -47,7 +47,7 @@ describe('malformed input', function () {
     expect(found(right)).to.equal('')
   })
 
-  it('finds a decoder that trusts a length', () => {
+  it('finds a decoder that trusts a length @mutant', () => {
     const trusting = mutantDecoder(bytes => {
       if (bytes.length < 4) malformed()
       const body = new Uint8Array(Math.min(bytes.readUInt32BE(0), 2 ** 30))
@@ -57,7 +57,7 @@ describe('malformed input', function () {
     expect(found(trusting)).to.match(/allocates \d+ bytes|takes [\d.]+ ms/)
   })
 
-  it('finds a decoder whose time grows with the square of its input', () => {
+  it('finds a decoder whose time grows with the square of its input @mutant', () => {
     const slow = mutantDecoder(bytes => {
       let sum = 0
       for (let i = 0; i < bytes.length; i++) for (let j = 0; j < bytes.length; j++) sum += bytes[j]!
@@ -68,7 +68,7 @@ describe('malformed input', function () {
     expect(found(slow, 100_000)).to.match(/takes [\d.]+ ms/)
   })
 
-  it('finds an error that is not the decoder’s own, also behind one that is', () => {
+  it('finds an error that is not the decoder’s own, also behind one that is @mutant', () => {
     const careless = mutantDecoder(bytes =>
       bytes.readUInt32BE(0) === bytes.length - 4 ? bytes.subarray(4) : malformed(),
     )
@@ -83,7 +83,7 @@ describe('malformed input', function () {
     expect(found({ ...hiding, isTyped: codes('PROTOCOL_ERROR') })).to.match(/cause: RangeError/)
   })
 
-  it('finds a mutant of a real decoder: one that ignores bytes after its last item', () => {
+  it('finds a mutant of a real decoder: one that ignores bytes after its last item @mutant', () => {
     const { prototype } = CborReader
     const { finish } = prototype
     prototype.finish = () => {}
@@ -95,7 +95,7 @@ describe('malformed input', function () {
     }
   })
 
-  it('finds a second form of one value', () => {
+  it('finds a second form of one value @mutant', () => {
     const lax = mutantDecoder(bytes => {
       if (bytes.length < 4 || bytes.readUInt32BE(0) > bytes.length - 4) malformed()
       return bytes.subarray(4, 4 + bytes.readUInt32BE(0))
@@ -103,7 +103,7 @@ describe('malformed input', function () {
     expect(found(lax)).to.match(/is accepted and comes back as/)
   })
 
-  it('finds a state that a bad input leaves behind, and memory that is kept', () => {
+  it('finds a state that a bad input leaves behind, and memory that is kept @mutant', () => {
     let broken = false
     const spoilt = mutantDecoder(bytes => {
       if (broken) malformed()

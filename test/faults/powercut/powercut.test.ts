@@ -25,7 +25,7 @@ describe('power cut', () => {
     expect(acknowledged).to.be.greaterThan(100)
   })
 
-  it('shows a store that does not sync', async function () {
+  it('shows a store that does not sync @mutant', async function () {
     this.timeout(60_000)
     // LevelDB's threads order each recording differently, and a third of the cuts lose something. So few cuts may miss.
     const rounds = { cuts: 90, cutsPerRound: 45, turnsPerRound: 60 }

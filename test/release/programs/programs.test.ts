@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { builtFile, root } from '../../support/built.js'
 import { testFolder } from '../../support/temporary-folders.js'
+import { FORMER_RELEASE } from '../former/exceptions.js'
 import { hasCommit } from '../upgrade/releases.js'
 import { apiBreaks, type EntryPoints } from './api-breaks.js'
 
@@ -46,8 +47,9 @@ function compile(folder: string, compilerOptions: object, include: readonly stri
   return status === 0 ? '' : `tsc failed: ${stdout}${stderr}`
 }
 
+// The gate takes the former release, which has what the earlier ones offered.
 for (const [release, commit] of Object.entries(RELEASES))
-  describe(`programs of release ${release}`, function () {
+  describe(`programs of release ${release}${commit === FORMER_RELEASE ? '' : ' @long'}`, function () {
     this.timeout(300_000)
     const folder = testFolder()
     const against = (entries: EntryPoints, include: readonly string[]) => {

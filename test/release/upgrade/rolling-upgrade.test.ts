@@ -42,25 +42,24 @@ function membersOf(object: object | null): string[] {
 
 describe('a rolling upgrade', function () {
   this.timeout(120_000)
-  const releases = new Map<string, Release>()
+  const releases = new Map<string, Promise<Release>>()
   const folder = testFolder()
   let ensemble: MixedEnsemble
-  before(async () => {
-    for (const commit of [RELEASE_0_6, RELEASE_0_5, RELEASE_0_3, RELEASE_0_2, PROTOCOL_4, RELEASE_0_1].filter(
-      hasCommit,
-    ))
-      releases.set(commit, await buildRelease(commit, join(folder, commit)))
-  })
   beforeEach(async () => {
     ensemble = new MixedEnsemble(testFolder(), await freePorts(3))
   })
   afterEach(() => ensemble.close())
 
   function from(commit: string, title: string, test: (old: Release) => Promise<void>): void {
-    it(`from ${commit} ${title}`, function () {
-      if (releases.has(commit)) return test(releases.get(commit)!)
-      console.log(`      skipped: this copy of the repository does not have the commit ${commit}`)
-      this.skip()
+    // The gate has the former release, and the last one that a confirmed upgrade shuts out.
+    const isInGate = commit === RELEASE_0_6 || title.endsWith('(B6)')
+    it(`from ${commit} ${title}${isInGate ? '' : ' @long'}`, async function () {
+      if (!hasCommit(commit)) {
+        console.log(`      skipped: this copy of the repository does not have the commit ${commit}`)
+        this.skip()
+      }
+      if (!releases.has(commit)) releases.set(commit, buildRelease(commit, join(folder, commit)))
+      await test(await releases.get(commit)!)
     })
   }
   const startAll = (release: Release) => Promise.all(IDS.map(id => ensemble.start(id, release)))

@@ -165,7 +165,7 @@ describe(`a store beside ${RELEASE_0_4}`, function () {
     expect(leader.status.role).to.equal('leading')
   })
 
-  it('A21: gives no id twice, and a topic its gap, although each restore by 0.4 drops the list of losses', async () => {
+  it('A21: gives no id twice, and a topic its gap, although each restore by 0.4 drops the list of losses @long', async () => {
     const ids = new Set<number>()
     const options = { storeBackupMs: 1000, sessionTimeoutMaxMs: 4000 }
     let since: string | undefined

@@ -21,50 +21,24 @@ import {
 describe('simulation of hosts and clients', function () {
   this.timeout(120_000)
 
-  const violationsOf = async (first: number, last: number, scenario?: HostScenarioChange): Promise<string[]> => {
-    const violations = []
-    for (let seed = first; seed <= last; seed++) {
-      const { violation } = await hostRun(seed, { scenario })
-      if (violation !== undefined) violations.push(`seed ${seed}: ${violation.row}: ${violation.message}`)
-    }
-    return violations
+  /** The gate runs the first half of the seeds. */
+  function holds(title: string, seeds: readonly number[], scenario?: HostScenarioChange): void {
+    for (const [index, seed] of seeds.entries())
+      it(`${title}: seed ${seed}${index < seeds.length / 2 ? '' : ' @long'}`, async () => {
+        const { violation } = await hostRun(seed, { scenario })
+        expect(violation && `${violation.row}: ${violation.message}`).to.equal(undefined)
+      })
   }
 
-  it('holds for seeds 1 to 5', async () => {
-    expect(await violationsOf(1, 5)).to.deep.equal([])
-  })
-
-  it('holds for seeds 1 and 2 when members come back to snapshots', async () => {
-    expect(await violationsOf(1, 2, snapshots)).to.deep.equal([])
-  })
-
-  it('C1, C5, W7: holds for seeds 1 and 2 with authenticated applications', async () => {
-    expect(await violationsOf(1, 2, somebodies)).to.deep.equal([])
-  })
-
-  it('C15: holds for seeds 1 and 2 with local sessions and read-only applications', async () => {
-    expect(await violationsOf(1, 2, leaderless)).to.deep.equal([])
-  })
-
-  it('S11, S12: holds for seeds 1 and 2 with clients that renew their sessions', async () => {
-    expect(await violationsOf(1, 2, renewing)).to.deep.equal([])
-  })
-
-  it('C27: holds for seeds 1 and 2 with clients that start without a quorum', async () => {
-    expect(await violationsOf(1, 2, starting)).to.deep.equal([])
-  })
-
-  it('C10, L2: holds for seeds 1 and 2 with containers and TTL znodes', async () => {
-    expect(await violationsOf(1, 2, { ...asBefore, lifetimes: true })).to.deep.equal([])
-  })
-
-  it('C18: holds for seeds 1 and 2 with transactions', async () => {
-    expect(await violationsOf(1, 2, { ...asBefore, transfers: true })).to.deep.equal([])
-  })
-
-  it('O4, O5: holds for seeds 1 and 2 with traced calls', async () => {
-    expect(await violationsOf(1, 2, { traced: true })).to.deep.equal([])
-  })
+  holds('holds', [1, 2, 4, 3, 5])
+  holds('holds when members come back to snapshots', [1, 2], snapshots)
+  holds('C1, C5, W7: holds with authenticated applications', [1, 2], somebodies)
+  holds('C15: holds with local sessions and read-only applications', [1, 2], leaderless)
+  holds('S11, S12: holds with clients that renew their sessions', [1, 2], renewing)
+  holds('C27: holds with clients that start without a quorum', [1, 2], starting)
+  holds('C10, L2: holds with containers and TTL znodes', [1, 2], { ...asBefore, lifetimes: true })
+  holds('C18: holds with transactions', [1, 2], { ...asBefore, transfers: true })
+  holds('O4, O5: holds with traced calls', [1, 2], { traced: true })
 
   it('R4: runs the same way in another process', async () => {
     const { traceHash } = await hostRun(7)

@@ -38,11 +38,18 @@ export const lanes = {
     'components/storage/level/leveldb/crash-',
   ],
   /** `npm run test:simulated`: these only compute, and no clock decides their result. */
-  simulated: ['simulation/host/', 'simulation/fleet/store/', 'simulation/fleet/', 'simulation/'],
+  simulated: [
+    'integration/channels/virtual-time',
+    'simulation/host/',
+    'simulation/fleet/store/',
+    'simulation/fleet/',
+    'simulation/',
+  ],
   /** `npm run test:extended`: whole suites, examples, and tests that need other programs or Git. */
   extended: [
     // First, because it collects the garbage of its worker 200 times.
     'faults/fuzz/',
+    'release/package/',
     'docs/main-job',
     'docs/pages',
     'docs/examples',
@@ -128,13 +135,16 @@ export function laneOf(path: string): Lane | undefined {
   return entryOf(path)?.lane
 }
 
-/** Ends the title of a test that runs a mutant, and so tests a checker. */
-export const MUTANT_TAG = '@mutant'
+/** The lanes whose files can have tests of the lane `long`. */
+export const MIXED_LANES: readonly (Lane | undefined)[] = ['simulated', 'extended']
 
-/** A test is in the lane of its file, except that the mutants of `simulated` are in `long`. */
+/** `@mutant` marks a test of a checker. `@long` marks further seeds, releases or variants of a test in the gate. */
+const LONG_TAGS = / @(mutant|long)\b/
+
+/** A test is in the lane of its file, unless a tag in its full title moves it from a mixed lane to `long`. */
 export function laneOfTest(path: string, title: string): Lane | undefined {
   const lane = laneOf(path)
-  return lane === 'simulated' && title.endsWith(MUTANT_TAG) ? 'long' : lane
+  return MIXED_LANES.includes(lane) && LONG_TAGS.test(title) ? 'long' : lane
 }
 
 /** The path of a file below test/, with slashes. */

@@ -13,7 +13,7 @@ import { join } from 'node:path'
 import { root } from '../built.js'
 import { temporaryFolder } from '../temporary-folders.js'
 import { slowestFiles } from './file-times.js'
-import { laneOf, laneOfTest, MUTANT_TAG, pathInTests, testFiles } from './lanes.js'
+import { laneOf, MIXED_LANES, pathInTests, testFiles } from './lanes.js'
 
 const MOCHA = createRequire(import.meta.url).resolve('mocha/bin/mocha.js')
 /** The objects of a simulation die young. A large young generation avoids copying them. */
@@ -25,7 +25,8 @@ const firstOption = rest.findIndex(word => word.startsWith('-'))
 const options = firstOption < 0 ? [] : rest.splice(firstOption)
 const paths = rest.map(pathInTests)
 
-const isChosen = (file: string) => [laneOf(file), laneOfTest(file, MUTANT_TAG)].some(lane => chosen.includes(lane!))
+const isChosen = (file: string) =>
+  chosen.includes(laneOf(file)!) || (chosen.includes('long') && MIXED_LANES.includes(laneOf(file)))
 const named = testFiles().filter(file => paths.some(path => file.startsWith(path)))
 const files = paths.length === 0 ? testFiles().filter(isChosen) : names === 'unit' ? named.filter(isChosen) : named
 if (files.length === 0) {

@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import Mocha from 'mocha'
 import { removeTestFolders } from '../temporary-folders.js'
 import { recordTime } from './file-times.js'
-import { laneOf, laneOfTest, pathInTests } from './lanes.js'
+import { laneOf, laneOfTest, MIXED_LANES, pathInTests } from './lanes.js'
 
 const { TEST_SEED = '1', TEST_TIMEOUT_FACTOR = '4', TEST_LANES, TEST_TIMES } = process.env
 
@@ -30,11 +30,10 @@ AsyncLocalStorage.prototype.run = function (this: AsyncLocalStorage<unknown>, ..
   return Reflect.apply(run, this, given)
 }
 
-/** Only the files of `simulated` have tests of two lanes. */
 function keepOnly(lanes: readonly string[], suite: Mocha.Suite): void {
-  suite.tests = suite.tests.filter(({ file = '', title }) => {
-    const path = pathInTests(file)
-    return laneOf(path) !== 'simulated' || lanes.includes(laneOfTest(path, title)!)
+  suite.tests = suite.tests.filter(test => {
+    const path = pathInTests(test.file ?? '')
+    return !MIXED_LANES.includes(laneOf(path)) || lanes.includes(laneOfTest(path, test.fullTitle())!)
   })
   for (const inner of suite.suites) keepOnly(lanes, inner)
 }

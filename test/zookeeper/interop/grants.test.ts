@@ -78,10 +78,10 @@ describe('kazoo, Curator and vivarium', function () {
 
   it('K3, K4: take turns at one lock, in request order', () => takeTurnsAt('/locks/a', 'lock', NAMES))
 
-  it('share a lock whose znodes in Python have their usual names, without Java', () =>
+  it('share a lock whose znodes in Python have their usual names, without Java @long', () =>
     takeTurnsAt('/locks/b', 'kazoo-lock', ['kazoo', 'vivarium']))
 
-  it('get the lock of a holder that is killed', async () => {
+  it('get the lock of a holder that is killed @long', async () => {
     start({ kind: 'lock', path: '/locks/c', holdMs: FOR_GOOD, sessionMs: 6_000 })
     for (let killed = 1; killed <= NAMES.length; killed++) {
       const holder = (await untilEntered(ledger, killed)).at(-1)!
@@ -93,9 +93,9 @@ describe('kazoo, Curator and vivarium', function () {
     expect(turnsIn(ledger).map(({ name }) => name)).to.have.members(NAMES)
   })
 
-  it('lead in turn, in request order', () => takeTurnsAt('/jobs/a', 'election', NAMES))
+  it('lead in turn, in request order @long', () => takeTurnsAt('/jobs/a', 'election', NAMES))
 
-  it('lead under their names', async () => {
+  it('lead under their names @long', async () => {
     start({ kind: 'election', path: '/jobs/b', holdMs: FOR_GOOD })
     const [leader] = await untilEntered(ledger, 1)
     const seen = await firstValueFrom(leader$(zk, '/jobs/b'))
@@ -111,7 +111,7 @@ describe('kazoo, Curator and vivarium', function () {
     await served(2 * ROUNDS, inside => inside.length === 1 || inside.every(({ aim }) => aim === 'read'))
   })
 
-  it('all read at once, and block a writer', async () => {
+  it('all read at once, and block a writer @long', async () => {
     const { read, write } = new ReadWriteLock(zk, '/locks/e')
     const writer = await write.acquire()
     start({ kind: 'read-write', path: '/locks/e', holdMs: FOR_GOOD })
@@ -131,7 +131,7 @@ describe('kazoo, Curator and vivarium', function () {
     await served(ROUNDS, inside => inside.length <= PERMITS)
   })
 
-  it('hold all permits at once, and the last one waits', async () => {
+  it('hold all permits at once, and the last one waits @long', async () => {
     start({ kind: 'semaphore', path: '/limits/b', holdMs: FOR_GOOD })
     const semaphore = new Semaphore(zk, '/limits/b', { permits: PERMITS })
     const holders = await untilEntered(ledger, PERMITS)
@@ -159,7 +159,7 @@ describe('kazoo, Curator and vivarium', function () {
     await firstValueFrom(zk.children$(`${queue.path}/returned`).pipe(filter(({ children }) => children.length === 0)))
   })
 
-  it('take each item of a queue once', async () => {
+  it('take each item of a queue once @long', async () => {
     const queue = new Queue(zk.withCodec(text), '/queues/a')
     const items = Array.from({ length: 2 * ROUNDS }, (_, index) => `item-${index}`)
     start({ kind: 'queue', path: '/queues/a' }, ['kazoo', 'vivarium'])

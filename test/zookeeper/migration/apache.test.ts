@@ -91,7 +91,7 @@ describe('a move from and to Apache ZooKeeper', function () {
       expect(await treeOf((await peerWith({ dataDir })).zk)).to.deep.equal(expected)
     })
 
-    it(`reaches the same tree from each older snapshot of server ${id}, when the newer ones are damaged`, async () => {
+    it(`reaches the same tree from each older snapshot of server ${id}, when the newer ones are damaged${id === 1 ? '' : ' @long'}`, async () => {
       const source = copyOfServer(id)
       const { znodes } = await readDataDir(source, { logDir: logs() })
       const newer = filesOf(source, 'snapshot').slice(1).reverse()

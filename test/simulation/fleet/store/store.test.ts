@@ -11,7 +11,7 @@ describe('simulated fleets with a store', function () {
   for (const story of stories.filter(each => !isLong(each)))
     it(story.name, async () => expect((await storeRun(story, 1)).violation).to.equal(undefined))
 
-  it('run the same again from the same seed', async () => {
+  it('run the same again from the same seed @long', async () => {
     const run = () => storeRun(randomStory(2), 2)
     const first = await run()
     expect(first.violation).to.equal(undefined)

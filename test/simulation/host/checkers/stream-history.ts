@@ -33,8 +33,6 @@ export class StreamHistory {
   readonly #session: SessionHistory
   readonly #subscription: Subscription
   #last: State | undefined
-  /** The text of the last state's znodes. */
-  #lastSaid: string | undefined
   readonly #beganAt: bigint
   /** What the session had seen when the first subscriber of the shared source arrived. */
   readonly #sharedSince: bigint
@@ -44,7 +42,7 @@ export class StreamHistory {
 
   /** The root of the view through which the path is observed. Empty for the client's own. */
   readonly root: string
-  readonly #known = new WeakMap<SubtreeZnode<string>, string>()
+  readonly #known = new WeakMap<SubtreeZnode<string>, { readonly path: string; readonly parent: string }>()
 
   constructor(
     kind: StreamKind,
@@ -103,7 +101,7 @@ export class StreamHistory {
     if (this.#last.stale) return `it is stale since ${this.#last.zxid}`
     // A subtree is read whole only at first, so it may lack any hidden change since the first subscription.
     if (this.#mayHaveMissed(this.kind === 'subtree$' ? this.#sharedSince : this.#last.zxid)) return undefined
-    const said = this.#lastSaid
+    const said = this.#saidBy(this.#last)
     const now = this.#inChain(path => this.#chain.now(path))
     return said === now ? undefined : `it shows ${said}, but the tree has ${now}`
   }
@@ -117,13 +115,13 @@ export class StreamHistory {
       throw new Violation('W10', `${where()} goes back, from ${this.#last.zxid}`)
     this.#session.saw(zxid)
     if (this.#last === undefined) this.#beginsWith(state)
-    const said = this.#saidBy(state)
-    const was = this.#inChain(path => this.#chain.before(path, zxid))
+    const said = () => this.#saidBy(state)
+    const was = () => this.#inChain(path => this.#chain.before(path, zxid))
     if ('znodes' in state) {
-      if (said !== was && !stale && !this.#mayHaveMissed(this.#sharedSince))
-        throw new Violation('W20', `${where()} shows ${said}, but the tree had ${was}`)
+      if (!this.#isWhole(state) && !stale && !this.#mayHaveMissed(this.#sharedSince))
+        throw new Violation('W20', `${where()} shows ${said()}, but the tree had ${was()}`)
     } else {
-      if (said !== was) throw new Violation('C5', `${where()} shows ${said}, but the tree had ${was}`)
+      if (said() !== was()) throw new Violation('C5', `${where()} shows ${said()}, but the tree had ${was()}`)
       if (state.exists && !this.#mayRead(this.#chain.before(this.path, zxid)!.acl))
         throw new Violation('C5', `${where()} emits a znode without read permission`)
       if ('value' in state && state.exists) {
@@ -132,10 +130,22 @@ export class StreamHistory {
       }
     }
     const last = this.#last
-    if (last?.stale === stale && last.zxid === zxid && this.#lastSaid === said)
+    if (last?.stale === stale && last.zxid === zxid && this.#saidBy(last) === said())
       throw new Violation('W10', `${where()} emits the same state twice`)
     this.#last = state
-    this.#lastSaid = said
+  }
+
+  /** Checks each znode, and tells whether they are the subtree at that zxid. A comparison of texts takes far longer. */
+  #isWhole({ znodes, zxid }: SubtreeState<string>): boolean {
+    let isPart = true
+    let expected = this.#chain.before(this.path, zxid) === undefined ? 0 : 1
+    for (const [shown, znode] of znodes) {
+      const { path, parent } = this.#checked(shown, znode)
+      const then = this.#chain.before(path, zxid)
+      isPart &&= then?.mzxid === znode.stat.mzxid && (path === this.path || znodes.has(parent))
+      expected += then?.children.length ?? 0
+    }
+    return isPart && znodes.size === expected
   }
 
   /**
@@ -219,11 +229,15 @@ export class StreamHistory {
     return `@${state.stat.mzxid}`
   }
 
-  /**
-   * The text of one znode of a subtree. Even in a stale state, each must have existed.
-   * Unchanged znodes are the same objects again, so their texts are cached.
-   */
   #saidOf(shown: string, znode: SubtreeZnode<string>): string {
+    return `${this.#checked(shown, znode).path}@${znode.stat.mzxid}`
+  }
+
+  /**
+   * The whole path of one znode of a subtree, and its parent as shown. Even in a stale state, each must have existed.
+   * Unchanged znodes are the same objects again, so each is checked once.
+   */
+  #checked(shown: string, znode: SubtreeZnode<string>): { readonly path: string; readonly parent: string } {
     const known = this.#known.get(znode)
     if (known !== undefined) return known
     const { value, stat } = znode
@@ -232,9 +246,9 @@ export class StreamHistory {
     if (wrong !== undefined) throw new Violation('C5', `${this}: ${path}: ${wrong}`)
     if (!this.#chain.wasSince(path, stat.mzxid, state => state !== undefined && this.#mayRead(state.acl)))
       throw new Violation('C5', `${this}: ${path} is emitted without read permission`)
-    const said = `${path}@${stat.mzxid}`
-    this.#known.set(znode, said)
-    return said
+    const checked = { path, parent: shown === '/' ? '' : parentOf(shown) }
+    this.#known.set(znode, checked)
+    return checked
   }
 
   /** The text that the stream's state should have by the chain. */

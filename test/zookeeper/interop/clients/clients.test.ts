@@ -12,9 +12,10 @@ import { PROGRAMS } from './programs.js'
 import { ZkCli, zkCliAbsence } from './zk-cli.js'
 import { afterTheKill, beforeTheKill, type Step } from './zk-cli-dialogue.js'
 
-const CASES = [
-  { title: 'work', kill: false },
-  { title: 'work while the leader is killed', kill: true },
+/** Both cases make the same calls, so the gate has one of them for each access. */
+const casesOf = (access: Access) => [
+  { title: `work${access === 'plain' ? ' @long' : ''}`, kill: false },
+  { title: `work while the leader is killed${access === 'plain' ? '' : ' @long'}`, kill: true },
 ]
 
 describe("ZooKeeper's clients and three peers", function () {
@@ -46,7 +47,7 @@ describe("ZooKeeper's clients and three peers", function () {
           command = program.command(access)
         })
 
-        for (const { title, kill } of CASES) {
+        for (const { title, kill } of casesOf(access)) {
           it(title, async () => {
             const args = [...command.slice(1), hostsOf(ensemble, access), root, access, secrets()]
             client = new RunningProgram(command[0]!, args, { cwd: '.', input: true, lineWaitMs: 90_000 })
@@ -69,7 +70,7 @@ describe("ZooKeeper's clients and three peers", function () {
     })
 
     for (const access of ['plain', 'tls', 'sasl'] as const) {
-      for (const { title, kill } of CASES) {
+      for (const { title, kill } of casesOf(access)) {
         it(`${access}: all its commands ${title}`, async () => {
           const shell = open(access, 'alice')
           await shell.connected()
