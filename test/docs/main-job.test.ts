@@ -86,7 +86,7 @@ describe('npm start', function () {
     expect(program.lines.at(-1)).to.match(/ended$/)
   })
 
-  it('survives a paused leader: another leads, every member opens a session again', async () => {
+  it('survives a paused leader: another leads, every member opens a session again @long', async () => {
     const program = start('--for', '110s')
     await everyMember(program, 'members: 1, 2, 3')
     const { leader, pid, namedAt, survivors } = await lastLeader(program)
@@ -130,7 +130,7 @@ describe('npm start', function () {
     await program.ended
   })
 
-  it('works again on the data it left', async () => {
+  it('works again on the data it left @long', async () => {
     const program = start('--for', '110s')
     const loaded = await everyMember(program, 'configuration: (\\d+) values')
     expect(loaded.map(([, count]) => count)).to.deep.equal(['5', '5', '5'])

@@ -431,7 +431,7 @@ describe('the admin page in a browser', function () {
     await page.shows('this member cannot read the tree')
   })
 
-  it('pages and filters 100,000 children, with a hundred rows in the document', async () => {
+  it('pages and filters 100,000 children, with a hundred rows in the document @long', async () => {
     const big = (await openPeers(1))[0]!
     const writer = await big.client({ sessionTimeoutMs: 40_000, timeout: 100_000 })
     later(() => writer.close())

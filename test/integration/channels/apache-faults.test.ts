@@ -132,7 +132,7 @@ describe('recipes on Apache ZooKeeper', function () {
     expect(await movedDuring('/moved-node', open, node => node.close())).to.deep.equal([])
   })
 
-  it('K3, C19: grants stay exclusive and work counts once, through lost connections and a killed leader', async () => {
+  it('K3, C19: grants stay exclusive and work counts once, through lost connections and a killed leader @long', async () => {
     // Without relays between the servers, which delay elections, and without TTL znodes, as by default.
     await ensemble.stop()
     ensemble = await ApacheEnsemble.start({ lines: ['extendedTypesEnabled=false'] })

@@ -79,7 +79,7 @@ describe('vivarium bench', function () {
     expect([code, results[0].p50Ms >= 20]).to.deep.equal([1, true])
   })
 
-  it('takes the transport of a module, and adds a round trip to it', async () => {
+  it('takes the transport of a module, and adds a round trip to it @long', async () => {
     const transport = `import { tcp } from ${urlOf('transports', 'tcp', 'index.js')}
       export default () => tcp({ port: 0 })`
     const line = 'write --transport own.mjs --round-trip 40ms --voters 2 --for 200ms --json --p99 1m'

@@ -1,7 +1,6 @@
 /**
- * Tests the package as npm would publish it: packed from sources without a build, as in a fresh clone, and installed
- * into an empty project. Uses it from there in every way that users do. Needs npm's registry or cache for the package's
- * own dependencies.
+ * Tests the package as npm would publish it: packed in a copy of the checkout, and installed into an empty project.
+ * Uses it from there in every way that users do. Needs npm's registry or cache for the package's own dependencies.
  */
 import { execFile } from 'node:child_process'
 import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -10,7 +9,7 @@ import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { build } from 'esbuild'
 import { importsOf } from '../../architecture/source-text.js'
-import { root } from '../../support/built.js'
+import { builtFile, root } from '../../support/built.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
@@ -86,6 +85,18 @@ export async function use(): Promise<bigint> {
 }
 `
 
+/** Packs a copy of the checkout in `folder`/clone. Other tests write to dist/ meanwhile, but not to these parts of it. */
+async function packCopy(folder: string, { isBuilt }: { readonly isBuilt: boolean }) {
+  const clone = join(folder, 'clone')
+  const unversioned = ['.git', 'node_modules', 'dist', 'data', 'coverage', join('.ci', 'tools', 'node_modules')]
+  cpSync(root, clone, { recursive: true, filter: source => !unversioned.includes(relative(root, source)) })
+  for (const name of isBuilt ? ['lib', 'transports', 'commonjs', 'examples', 'sources.sha256'] : [])
+    cpSync(builtFile(name), join(clone, 'dist', name), { recursive: true })
+  symlinkSync(join(root, 'node_modules'), join(clone, 'node_modules'), 'junction')
+  const { stdout } = await run('npm', ['pack', '--json', '--pack-destination', folder], { cwd: clone })
+  return JSON.parse(stdout)[0]
+}
+
 describe('the packed package', function () {
   this.timeout(600_000)
   const folder = testFolder()
@@ -99,13 +110,7 @@ describe('the packed package', function () {
   }
 
   before(async () => {
-    const clone = join(folder, 'clone')
-    const unversioned = ['.git', 'node_modules', 'dist', 'data', 'coverage', join('.ci', 'tools', 'node_modules')]
-    cpSync(root, clone, { recursive: true, filter: source => !unversioned.includes(relative(root, source)) })
-    symlinkSync(join(root, 'node_modules'), join(clone, 'node_modules'), 'junction')
-    const [packed] = JSON.parse(
-      (await run('npm', ['pack', '--json', '--pack-destination', folder], { cwd: clone })).stdout,
-    )
+    const packed = await packCopy(folder, { isBuilt: true })
     tarball = join(folder, packed.filename)
     files = packed.files.map((file: { path: string }) => file.path)
     bytes = packed.unpackedSize
@@ -131,6 +136,12 @@ describe('the packed package', function () {
       .filter(file => !/^(examples\/|dist\/examples\/deploy\/|benchmarks\/README\.md$)/.test(file))
       .filter(file => /(?<!\.d)\.ts$/.test(file) || /^(dist\/)?(test|examples|benchmarks)\//.test(file))
     expect(unexpected).to.deep.equal([])
+  })
+
+  it('is the same from a fresh clone, which npm pack builds first @long', async () => {
+    const packed = await packCopy(testFolder(), { isBuilt: false })
+    expect(packed.files.map((file: { path: string }) => file.path)).to.deep.equal(files)
+    expect(packed.unpackedSize).to.equal(bytes)
   })
 
   it('has no large folder by mistake', () => {
@@ -278,7 +289,7 @@ describe('the packed package', function () {
     { module: 'esnext', moduleResolution: 'bundler' },
   ] as const
   for (const setting of settings) {
-    it(`has types that strict programs compile against, its own declarations checked too: ${setting.module}`, async () => {
+    it(`has types that strict programs compile against, its own declarations checked too: ${setting.module}${setting.module === 'nodenext' ? '' : ' @long'}`, async () => {
       for (const file of ['main.mts', 'main.cts']) write(file, typed)
       const compilerOptions = {
         ...setting,

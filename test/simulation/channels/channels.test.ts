@@ -8,7 +8,7 @@ describe('simulation of channels', function () {
 
   for (const channel of channelKinds)
     for (const depth of ['host', 'recipes'] as const)
-      it(`R4: ${channel} holds at the depth ${depth}, and runs the same way every time`, async () => {
+      it(`R4: ${channel} holds at the depth ${depth}, and runs the same way every time${depth === 'host' ? '' : ' @long'}`, async () => {
         const run = (seed: number) => runJob({ seed, depth, channel, change: { voters: 3, durationMs: 3000 } })
         const runs = [await run(1), await run(2), await run(1)] as const
         expect(runs.flatMap(({ violation }) => violation ?? [])).to.deep.equal([])

@@ -27,7 +27,7 @@ describe('small scope', () => {
     expect(status, said).to.equal(0)
   })
 
-  it('finds nothing from three voters to four and back, with elections in the middle of a change', function () {
+  it('finds nothing from three voters to four and back, with elections in the middle of a change @long', function () {
     this.timeout(120_000)
     const { status, said } = search('--changes', '3', '--states', '4000')
     expect(status, said).to.equal(0)

@@ -102,7 +102,7 @@ describe('kazoo, Curator and vivarium', function () {
     expect(seen?.name).to.equal(leader)
   })
 
-  it('read together and write alone', async () => {
+  it('read together and write alone @long', async () => {
     const { read, write } = new ReadWriteLock(zk, '/locks/d')
     const writer = await write.acquire()
     start({ kind: 'read-write', path: '/locks/d', holdMs: 50 })

@@ -188,7 +188,7 @@ describe('a move from and to Apache ZooKeeper', function () {
     expect(await refusal(64, copyOfServer(2))).to.include('--log-dir')
   })
 
-  it('K1: goes back to three servers by a snapshot, copies later writes, and returns, with growing fences', async () => {
+  it('K1: goes back to three servers by a snapshot, copies later writes, and returns, with growing fences @long', async () => {
     const [adminServer] = await freePorts(1)
     const { dataDir } = await imported(copyOfServer())
     const { zk, server } = await peerWith({

@@ -149,7 +149,7 @@ describe('key stores and trust stores', function () {
     }
 
     for (const flags of ['', '-J-Dkeystore.pkcs12.legacy'])
-      it(`keytool ${flags}`, () => {
+      it(`keytool ${flags}${flags.includes('legacy') ? ' @long' : ''}`, () => {
         expect(readTrustStore(keytool(`${flags} -importcert -alias ca -file ca`), 'changeit')).to.deep.equal([
           authority.cert,
         ])

@@ -22,7 +22,7 @@ describe('the snapshot of a peer, taken to Apache ZooKeeper', function () {
   })
 
   for (const kind of ['LevelDB', ':memory:']) {
-    it(`is the same tree there with keepZxids, from ${kind}`, async () => {
+    it(`is the same tree there with keepZxids, from ${kind}${kind === 'LevelDB' ? '' : ' @long'}`, async () => {
       await using peer = await Peer.open({
         id: 1,
         dataDir: kind === 'LevelDB' ? directory : kind,

@@ -12,9 +12,9 @@ import { PROGRAMS } from './programs.js'
 import { ZkCli, zkCliAbsence } from './zk-cli.js'
 import { afterTheKill, beforeTheKill, type Step } from './zk-cli-dialogue.js'
 
-/** Both cases make the same calls, so the gate has one of them for each access. */
-const casesOf = (access: Access) => [
-  { title: `work${access === 'plain' ? ' @long' : ''}`, kill: false },
+/** Both cases make the same calls. The gate has the kill over a plain connection, and the other case with kazoo. */
+const casesOf = (access: Access, client = 'zkCli') => [
+  { title: `work${client.startsWith('kazoo') ? '' : ' @long'}`, kill: false },
   { title: `work while the leader is killed${access === 'plain' ? '' : ' @long'}`, kill: true },
 ]
 
@@ -47,7 +47,7 @@ describe("ZooKeeper's clients and three peers", function () {
           command = program.command(access)
         })
 
-        for (const { title, kill } of casesOf(access)) {
+        for (const { title, kill } of casesOf(access, program.name)) {
           it(title, async () => {
             const args = [...command.slice(1), hostsOf(ensemble, access), root, access, secrets()]
             client = new RunningProgram(command[0]!, args, { cwd: '.', input: true, lineWaitMs: 90_000 })
