@@ -100,7 +100,8 @@ describe('shrinking', function () {
       let shrunk: Shrunk | undefined
       // The recorded seeds come first. After a change of the core, another seed may kill the mutant.
       for (const seed of [...readKills().get(mutant!)!.seeds, ...Array.from({ length: 30 }, (_, index) => index + 1)]) {
-        shrunk = await shrink({ seed, mutant, depth }, here, 60_000)
+        // Without a limit of real time, because this lane may get no processor for minutes.
+        shrunk = await shrink({ seed, mutant, depth }, here, Number.POSITIVE_INFINITY)
         if (shrunk !== undefined && shrunk.before.caused.size > (depth === 'host' ? 0 : 5)) break
       }
       const { before, after } = shrunk!
