@@ -1,3 +1,4 @@
+import { deepStrictEqual } from 'node:assert'
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { withField, withoutField } from '../../../lib/cli/commands/znodes/json-edit.js'
@@ -11,10 +12,12 @@ describe('an edit of JSON text', () => {
         const text = JSON.stringify({ outer: fields }, undefined, indent)
         const expected = new Map(Object.entries(JSON.parse(text).outer))
         const fieldsIn = (edited: string) => new Map(Object.entries(JSON.parse(edited).outer))
-        expect(fieldsIn(withField(text, ['outer', key], json))).to.deep.equal(expected.set(key, JSON.parse(json)))
+        // Chai sorts the entries of a Map as strings, which throws for a value with the field `toString`.
+        deepStrictEqual(fieldsIn(withField(text, ['outer', key], json)), expected.set(key, JSON.parse(json)))
         expected.delete(key)
-        expect(fieldsIn(withoutField(text, ['outer', key]))).to.deep.equal(expected)
+        deepStrictEqual(fieldsIn(withoutField(text, ['outer', key])), expected)
       }),
+      { examples: [[{ a: 0 }, '', '{"toString":null}', '']] },
     )
   })
 
