@@ -146,7 +146,7 @@ export const clientMutants: readonly HostMutant[] = [
   },
   {
     name: 'a recursive watch hears of every third event only',
-    rows: ['W6'],
+    rows: ['W6', 'W20'],
     apply: () => {
       const now = every(3)
       return replaceMethod(Watches.prototype, 'event', event => {

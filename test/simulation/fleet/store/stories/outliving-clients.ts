@@ -154,6 +154,7 @@ export const outlivingClients = {
       await fleet.pass(200)
       const afterwards = request(() => finished.then(() => zk.create('/afterwards')))
       await restore(fleet, zk)
+      assert.equal(await request(() => zk.create('/unaffected')), '/unaffected')
       await assert.rejects(durable(zk), { code: 'WRITES_LOST' })
       await zk.create('/other')
       await durable(zk)
@@ -161,8 +162,16 @@ export const outlivingClients = {
       const lost = await Promise.all([working, waiting, repeated, reading, looking])
       assert.deepEqual(lost, Array(5).fill('WRITES_LOST unknown'))
       assert.equal(await afterwards, '/afterwards')
+      // No read follows, so only the refused write shows that this request relies on a lost znode.
+      fleet.failStore(storeFaults.refusing)
+      await zk.create('/again')
+      const restored = new Promise<void>(resolve => (finish = resolve))
+      const refused = request(() => zk.create('/again').catch(() => restored))
+      await fleet.pass(200)
       await restore(fleet, zk)
       assert.ok(await zk.exists('/afterwards'), 'a durable write is lost')
+      finish()
+      assert.equal(await refused, 'WRITES_LOST unknown')
       // What the store is known to have needs no further confirmation.
       fleet.application.isIdle = true
       await fleet.pass(1000)
