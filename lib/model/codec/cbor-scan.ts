@@ -97,6 +97,7 @@ export function scanCbor(bytes: Buffer): void {
       case SIMPLE:
         // false true null undefined, and floats of 16, 32 and 64 bits
         if (info < 20 || info === 24) refuse('unknown simple value', at)
+        if (tag === DATE_SECONDS && info === 27) checkDateSeconds(bytes.readDoubleBE(at - 8), at)
         break
       case TAG:
         // The tagged item follows, in the place of this one.
@@ -124,6 +125,12 @@ function checkTagged(tag: number, first: number, content: Buffer, at: number): v
   else if (tag === DATE_SECONDS) demand(major === SIMPLE ? info > 24 : major <= NEGATIVE && info < 27)
   else if (tag === DATE_TEXT) demand(major === TEXT && isDateTime(content.toString('latin1')))
   else refuse(`a tag that is not of a date, map, set or typed array: ${tag}`, at)
+}
+
+/** From 2⁴² s on, the steps of a float are almost 1 ms wide, and cbor-x can round to the wrong millisecond. */
+function checkDateSeconds(seconds: number, at: number): void {
+  if (Math.abs(seconds) > 2 ** 42 && !Number.isInteger(seconds))
+    refuse('a date with a fraction of a second, over 139,000 years from 1970', at)
 }
 
 function isDateTime(text: string): boolean {

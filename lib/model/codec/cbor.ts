@@ -26,7 +26,7 @@ let decoder: Decoder | undefined
  * - An object with `toJSON` is stored as its result, as in JSON: a URL becomes its text.
  * - An object of a class is read back as a plain object with its fields.
  * - A RegExp, Promise, function, cycle or key `__proto__` throws CODEC_ERROR, because it could not be read back
- *   unchanged. So does a Date, Map or Set with fields of its own.
+ *   unchanged. So does a Date, Map or Set with fields of its own, and a Date with milliseconds over 2⁴² s from 1970.
  * - So does a lone surrogate in a string of under 64 characters. In a longer one, cbor-x writes U+FFFD.
  *
  * @example decodeCborValue(encodeCborValue({ dark: true, sizes: [1, 2.5] })) // { dark: true, sizes: [1, 2.5] }

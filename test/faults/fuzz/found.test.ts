@@ -47,6 +47,7 @@ const found: readonly (readonly [what: string, decoder: string, hex: string])[] 
       '6507951a39fc1a9b1901001af666c3d2e896a64c',
   ],
   ['an integer that no codec could write again was read', 'CBOR of an application', '3bffffffffffffffff'],
+  ['a distant date changed by 1 ms at each round trip', 'CBOR of an application', 'c1fbc29002a75c79b490'],
 ]
 
 function resealed(bytes: Buffer): Buffer {

@@ -119,6 +119,19 @@ describe('cbor value codec', () => {
     expect(decodeCborValue(encodeCborValue(view))).to.deep.equal(Int16Array.of(2, 3))
   })
 
+  it('keeps each millisecond of a date within 2⁴² s of 1970, and each whole second beyond', () => {
+    const limit = 2 ** 42 * 1000
+    const near = Array.from({ length: 2001 }, (_, back) => limit - back)
+    const dates = [...near, limit + 1000, 8.64e15].flatMap(ms => [new Date(ms), new Date(-ms)])
+    expect(decodeCborValue(encodeCborValue(dates))).to.deep.equal(dates)
+    for (const ms of [limit + 1, -limit - 1])
+      expect(() => encodeCborValue(new Date(ms))).to.throw(/fraction of a second, over 139,000 years from 1970/)
+  })
+
+  it('does not take a large number for a date', () => {
+    expect(decodeCborValue(encodeCborValue([new Date(1), 2 ** 42 + 0.5]))).to.deep.equal([new Date(1), 2 ** 42 + 0.5])
+  })
+
   it('reads dates as text, and typed arrays in either byte order', () => {
     const date = `c07819${Buffer.from('2027-01-01T01:00:00+01:00').toString('hex')}`
     expect(decodeCborValue(hex(date))).to.deep.equal(new Date(Date.UTC(2027, 0)))
