@@ -89,6 +89,14 @@ describe('W18: a change that the instances check', function () {
     expect(await run('settings set /config free.beta=on')).not.to.include('has the type')
   })
 
+  it('does not call null a change of type', async () => {
+    await gateway.create('/config', '{"most":1}')
+    const most = z.nullable(z.number()).transform(count => count ?? 'unlimited')
+    await settings(orders, '/config', { schema: z.object({ most }) })
+    expect(await run('settings set /config most=null')).not.to.include('has the type')
+    expect(await stored()).to.equal('{"most":null}')
+  })
+
   it('stores no text that a coercion would misread, even if another service needs text', async () => {
     const own = await settings(orders, '/config', { schema: z.object({ pay: z.coerce.boolean().default(true) }) })
     const other = await settings(gateway, '/config', { defaults: { pay: '' } })

@@ -51,5 +51,12 @@ describe('VersionedMap', () => {
     expect(copies).to.equal(0)
     for (const value of [1, 2, 3]) map.change(all(value))
     expect([copies, snapshots[7]!.get('key 0'), snapshots[7]!.get('key 1')]).to.deep.equal([1, 7, 0])
+    const later = map.snapshot()
+    map.change(new Map([['key 0', 4]]))
+    expect([copies, later.get('key 0')]).to.deep.equal([1, 3])
+    // Many look-ups through many undo records cost more than a copy.
+    for (let n = 0; n < 100; n++) map.change(new Map([['key 0', n]]))
+    for (let n = 0; n < 100; n++) expect(later.get('key 1')).to.equal(3)
+    expect(copies).to.equal(2)
   })
 })

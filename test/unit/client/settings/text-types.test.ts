@@ -28,7 +28,7 @@ function set(declared: StandardSchema<unknown> | Fields, tree: Fields, typed: Re
   const types = typesOf(texts, { ...context, defaults: isSchema ? undefined : merge() })
   const after = merge(tree)
   for (const [at, { field, text }] of texts.entries()) {
-    const [stored = text] = readingsOf(text).filter(each => typeNameOf(each) === types[at]!.type)
+    const [stored = text] = readingsOf(text).filter(each => typeNameOf(each) === types[at]?.type)
     after.put(field, stored, { from: 'znode', at: '/config' })
   }
   return { types, settings: settingsOf(after) }
@@ -52,6 +52,7 @@ const rows: Record<string, Row> = {
   'a coerced boolean of valibot':        [valibot(v.optional(truthy, true)), undefined, 'no', false],
   'a coerced boolean of arktype':        [type({ 'a?': type('unknown').pipe(Boolean) }), undefined, 'false', false],
   'a coerced text':                      [zod(z.coerce.string()), 5, '1.10', '1.10'],
+  'a coerced text that is converted':    [zod(z.coerce.string().transform(each => `v${each}`)), '1', '1.10', 'v1.10'],
   'a coerced date':                      [zod(z.coerce.date()), '2020', '2030', new Date('2030')],
   'a boolean with a fallback':           [zod(z.boolean().catch(true)), undefined, 'false', false],
   'a boolean with a fallback, mistyped': [zod(z.boolean().catch(true)), undefined, 'flase', true, 'boolean'],
@@ -94,6 +95,15 @@ describe('the type of a text that an operator has typed', () => {
   it('fits a key that the schema renames', () => {
     const schema = zod(z.coerce.boolean().default(true)).transform(({ a }) => ({ b: a }))
     expect(set(schema, {}, { a: 'off' }).settings).to.deep.equal({ b: false })
+  })
+
+  it('is the one that the schema takes, before it converts the value', () => {
+    expect(set(zod(z.number().transform(seconds)), { a: 1 }, { a: '2' }).types[0]!.type).to.equal('number')
+  })
+
+  it('is left out for a key that the schema does not use', () => {
+    const { types } = set(zod(z.number()), { a: 1 }, { a: '2', other: '3' })
+    expect(types.map(({ key }) => key)).to.deep.equal(['a'])
   })
 
   it('does not evade a refusal by a coercion', () => {

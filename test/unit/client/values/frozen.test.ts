@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { deepFreeze } from '../../../../lib/client/values/frozen.js'
+import { deepFreeze, isSameValue } from '../../../../lib/client/values/frozen.js'
 
 describe('deepFreeze', () => {
   it('protects everything that data consist of, also below what was frozen before', () => {
@@ -39,4 +39,20 @@ describe('deepFreeze', () => {
     circle.self = circle
     expect(deepFreeze(circle).self).to.equal(circle)
   })
+})
+
+describe('isSameValue', () => {
+  const cycle = () => {
+    const list: unknown[] = []
+    list.push(list)
+    return list
+  }
+  const view = (byte: number) => new DataView(Uint8Array.of(byte).buffer)
+  for (const [name, a, b] of [
+    ['a list and a set of its items', [1], new Set([1])],
+    ['a list and a longer one', [1], [1, 2]],
+    ['two cycles, which it cannot compare', cycle(), cycle()],
+    ['two views that cannot be iterated', view(1), view(2)],
+  ] as const)
+    it(`is false for ${name}`, () => expect([isSameValue(a, b), isSameValue(b, a)]).to.deep.equal([false, false]))
 })

@@ -119,6 +119,10 @@ describe('cbor value codec', () => {
     expect(decodeCborValue(encodeCborValue(view))).to.deep.equal(Int16Array.of(2, 3))
   })
 
+  it('stores a DataView as its bytes', () => {
+    expect(decodeCborValue(encodeCborValue(new DataView(Uint8Array.of(1).buffer)))).to.deep.equal(Buffer.of(1))
+  })
+
   it('keeps each millisecond of a date within 2⁴² s of 1970, and each whole second beyond', () => {
     const limit = 2 ** 42 * 1000
     const near = Array.from({ length: 2001 }, (_, back) => limit - back)
