@@ -11,7 +11,7 @@ const retries = zk.data$('/config/gateway').pipe(
   map(({ value }) => value.retries),
   distinctUntilChanged(),
 )
-retries.subscribe(count => console.log(`retries: ${count}`))
+retries.subscribe({ next: count => console.log(`retries: ${count}`), error: console.error })
 
 zk.subtree$('/config').subscribe(({ znodes }) => {
   const entries = [...znodes].map(([path, { stat }]) => `${path} v${stat.version}`)

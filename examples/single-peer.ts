@@ -1,7 +1,7 @@
 import { settings, start } from 'vivarium'
 import { Lock } from 'vivarium/recipes'
 
-const zk = await start({ stopOnSignal: true }) // alone on a laptop; in production, variables name the others
+const zk = await start({ stopOnSignal: true }) // alone by default; with a store, it joins the other instances
 
 const config = await settings(zk, '/config', { defaults: { retries: 2 } })
 config.value$.subscribe({ next: ({ retries }) => console.log(`retries: ${retries}`), error: console.error })

@@ -33,7 +33,7 @@ export interface StoreOptions {
    * @default the secret of the transport
    */
   readonly storeSecret?: string | Uint8Array | readonly (string | Uint8Array)[] | undefined
-  /** A crash of all voters loses the writes of at most this many ms, while the store keeps up. @default 5000 */
+  /** The time between uploads in ms. A crash of most voters can lose the writes since the last one. @default 5000 */
   readonly storeBackupMs?: number | undefined
   /**
    * Whether the store keeps hourly and daily copies of the tree, with which you can undo a mistake.
