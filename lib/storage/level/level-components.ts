@@ -20,7 +20,15 @@ import { restoreOwner } from './directory/file-owner.js'
 import { readIdentity } from './directory/identity.js'
 import { ownDirectory } from './directory/own-directory.js'
 import { deleteZnodeHistory, LevelZnodeHistory } from './history/level-znode-history.js'
-import { type Database, dataLost, labelOf, openDatabase, requireLabel, writeBatch } from './leveldb/database.js'
+import {
+  type Database,
+  dataLost,
+  labelOf,
+  openDatabase,
+  requireLabel,
+  withoutAdvice,
+  writeBatch,
+} from './leveldb/database.js'
 import type { FailStop } from './leveldb/fail-stop.js'
 import { DurableWatermark } from './log/durable-watermark.js'
 import { epochsRecords, loadEpochs } from './log/epoch-store.js'
@@ -147,7 +155,7 @@ export class ComponentOpener {
         identity: { ...identity, place: await directoryIdOf(directory.location, identity.incarnation) },
         ...{ epochs, image, suffix, history, committed: mark.value.committed },
         lockId: await lockIdOf(location),
-        ...(damaged === undefined ? {} : { damage: { reason: damaged.reason } }),
+        ...(damaged === undefined ? {} : { damage: { reason: withoutAdvice(damaged.reason) } }),
         ...(lostHistory === undefined ? {} : { lostHistory }),
         ...(warnings.length === 0 ? {} : { warnings }),
       }

@@ -118,6 +118,11 @@ export function dataLost(why: string, cause?: unknown): ZooKeeperError {
   return new ZooKeeperError('DATA_CORRUPT', `${why}. ${WHAT_TO_DO}`, { cause })
 }
 
+/** The message of `dataLost` for a peer that repairs itself, and so needs no new directory. */
+export function withoutAdvice(message: string): string {
+  return message.replaceAll(`. ${WHAT_TO_DO}`, '')
+}
+
 /** The label ties a database to its data directory, so a foreign or emptied database is detected (D8). */
 export function labelOf(incarnation: string, name: 'log' | 'tree'): Put {
   const digits = Buffer.from(incarnation, 'hex')

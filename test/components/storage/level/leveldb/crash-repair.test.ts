@@ -61,6 +61,7 @@ describe('a crash while a member is repaired', function () {
   }
   function expectNew({ damage, epochs, image, suffix, history }: Recovered): void {
     expect(damage?.reason).to.match(/label is missing|no reason was recorded/)
+    expect(damage?.reason, 'advice to replace a directory that is under repair').not.to.include('directory away')
     expect({ ...epochs }).to.deep.equal(EPOCHS)
     expect([...image.nodes]).to.deep.equal([])
     expect({ suffix, history }).to.deep.equal({ suffix: [], history: { base: ZERO, ranges: [] } })
