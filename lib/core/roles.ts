@@ -205,11 +205,14 @@ export class Roles {
   /** Ends any role. The election begins when the storage queue is empty. */
   look(reason: string, now: number): void {
     const wasEstablished = this.#established
+    const lackedLease = this.#leader?.lackedLease
     this.#leader?.end(reason)
     this.#learner?.end(reason)
     this.#leader = undefined
     this.#learner = undefined
     this.#elector.look(wasEstablished)
+    // It would win the same election again, although another voter may have the store (A32).
+    if (lackedLease) this.handoverPause.avoidLeading(now + 2 * this.#deps.options.tickMs)
     this.liveness.look(now)
   }
 

@@ -59,6 +59,8 @@ export class Leader implements Leadership {
   caughtUp = false
   /** Monotonic time of the step in which this leader was established. */
   establishedAt: number | undefined
+  /** This leader has stepped down because the store gave it no lease. */
+  lackedLease = false
 
   readonly #deps: LeaderDependencies
   readonly #discovery: LeaderDiscovery
@@ -257,7 +259,7 @@ export class Leader implements Leadership {
     const { tickMs, syncLimitTicks, initLimitTicks } = this.#deps.options
     this.timeouts.step(now)
     if (this.#deps.options.needsLease) this.#establish()
-    if (this.established && !this.#hasLease) return this.stepDown('it could not renew its lease in the store')
+    if (this.established && !this.#hasLease) return this.#stepDownForLease('it could not renew its lease in the store')
     // Checked in every step, because the pings for syncs keep postponing the next heartbeat (Z24).
     if (this.established && this.#heartbeat.silentMs(now) > syncLimitTicks * tickMs)
       return this.stepDown(silenceReasons.quorum)
@@ -269,7 +271,9 @@ export class Leader implements Leadership {
     if (now < this.nextAt) return
     if (!this.established && this.#synchronization.streaming) this.#establishBy = now + initLimitTicks * tickMs
     if (!this.established && now >= this.#establishBy)
-      return this.stepDown('no quorum was synchronised within initLimit')
+      return this.#synchronization.quorumSynced && !this.#hasLease
+        ? this.#stepDownForLease('it could not get a lease in the store within initLimit')
+        : this.stepDown('no quorum was synchronised within initLimit')
     this.timeouts.dropSilent(now)
     this.#heartbeat.tick(now)
     if (this.established && !this.quorum.isQuorum(this.#present()) && this.#heartbeat.silentMs(now) > tickMs) {
@@ -285,6 +289,11 @@ export class Leader implements Leadership {
     if (this.#ended) return
     this.#ended = true
     this.events.roleEnded(reason)
+  }
+
+  #stepDownForLease(reason: string): void {
+    this.lackedLease = true
+    this.stepDown(reason)
   }
 
   /** Dismisses all learners. Called by roles.ts when the role ends. */

@@ -9,6 +9,7 @@ import { limited, objects } from './store-faults.js'
 
 const CHECK = 'lib/fleet/store/outages/outage-check.ts'
 const TEST = 'lib/fleet/store/outages/access-test.ts'
+const LEADER = 'lib/core/zab/leader.ts'
 const KEEPS_LEADING = { file: CHECK, from: 'this.avoidLeading()', to: '' }
 const { refusing, down } = storeFaults
 
@@ -98,6 +99,50 @@ export const oneMemberStories: readonly ProgressStory[] = [
     },
   },
   {
+    name: 'A32: a leader is not elected again if its lease ends before it can hand over',
+    setting: { storeLeaseMs: 3000 },
+    mutants: [{ file: LEADER, from: 'return this.#stepDownForLease(', to: 'return this.stepDown(' }],
+    async play(fleet) {
+      const instances = await beginIdle(fleet, 2)
+      // Among equal logs, the largest id wins. That member leads in the second round at the latest.
+      for (let round = 0; round < 2; round++) {
+        const hasHadElections = countElections(fleet)
+        fleet.failStore(refusing, fleet.leader)
+        await fleet.pass(3000)
+        await makesProgress(fleet, 'A32', { instances, isDurable: true, withinMs: 5000 })
+        hasHadElections(1)
+        fleet.heal()
+      }
+    },
+  },
+  {
+    name: 'A32: a new leader that gets no lease is not elected again',
+    setting: { storeLeaseMs: 20_000 },
+    mutants: [{ file: LEADER, from: '? this.#stepDownForLease(', to: '? this.stepDown(' }],
+    async play(fleet) {
+      await beginIdle(fleet, 3)
+      const instances = fleet.followers.toSorted((a, b) => b.machine.opened!.id - a.machine.opened!.id)
+      fleet.failStore(refusing, instances[0])
+      await fleet.stop([fleet.leader])
+      await makesProgress(fleet, 'A32', { instances, isDurable: true })
+    },
+  },
+  ...[1, 2, 3].map(size => ({
+    name: `A32: with a lease, a fleet of ${size} goes on soon after an outage for all`,
+    setting: { storeLeaseMs: 3000 },
+    isLong: true,
+    mutants: [],
+    async play(fleet: StoredFleet) {
+      const instances = await beginIdle(fleet, size)
+      for (const ms of [3000, 23_000, 70_000]) {
+        fleet.failStore(refusing)
+        await fleet.pass(ms)
+        fleet.heal()
+        await makesProgress(fleet, 'A32', { instances, isDurable: true, withinMs: 5000 })
+      }
+    },
+  })),
+  {
     name: 'A32: an outage that ends a little later for the leader causes no election',
     mutants: [{ file: CHECK, from: 'ROUNDS_MIN = 2', to: 'ROUNDS_MIN = 1' }],
     async play(fleet) {
@@ -119,6 +164,16 @@ export const oneMemberStories: readonly ProgressStory[] = [
     name: 'A32: a fleet comes through a series of the random event storeOfOneMember',
     isLong: true,
     mutants: [KEEPS_LEADING],
+    async play(fleet) {
+      await fleet.begin(2)
+      for (let count = 0; count < 12; count++) await playPartialFault(fleet, 'storeOfOneMember')
+    },
+  },
+  {
+    name: 'A32: a busy fleet with a short lease comes through such a series too',
+    setting: { storeLeaseMs: 3000 },
+    isLong: true,
+    mutants: [{ file: 'lib/core/roles.ts', from: 'if (lackedLease)', to: 'if (false)' }],
     async play(fleet) {
       await fleet.begin(2)
       for (let count = 0; count < 12; count++) await playPartialFault(fleet, 'storeOfOneMember')
