@@ -1,5 +1,5 @@
 /** Runs `npm start` as a user without a terminal would: plain lines, signals, an exit code. */
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { builtFile, root } from '../support/built.js'
@@ -131,11 +131,23 @@ describe('npm start', function () {
   })
 
   it('works again on the data it left @long', async () => {
-    const program = start('--for', '110s')
-    const loaded = await everyMember(program, 'configuration: (\\d+) values')
-    expect(loaded.map(([, count]) => count)).to.deep.equal(['5', '5', '5'])
-    const [, epoch] = await program.line(/leading +epoch (\d+)/)
-    expect(Number(epoch)).to.be.above(1)
+    const data = join(folder, 'data')
+    const identities = () => readdirSync(data).map(member => readFileSync(join(data, member, 'identity'), 'utf8'))
+    const runOnce = async () => {
+      const program = start('--for', '110s')
+      const loaded = await everyMember(program, 'configuration: (\\d+) values')
+      const [, epoch] = await program.line(/leading +epoch (\d+)/)
+      const [, supervisor] = await program.line(/restart from elsewhere: kill -USR2 (\d+)/)
+      process.kill(Number(supervisor), 'SIGINT')
+      await program.ended
+      return { counts: loaded.map(([, count]) => count), epoch: Number(epoch), identities: identities() }
+    }
+    cpSync(join(root, 'examples', 'config'), config, { recursive: true })
+    const first = await runOnce()
+    const second = await runOnce()
+    expect(second.counts).to.deep.equal(['6', '6', '6'])
+    expect(second.epoch).to.be.above(first.epoch)
+    expect(second.identities).to.have.length(3).and.deep.equal(first.identities)
   })
 
   it('ends by itself', async () => {
