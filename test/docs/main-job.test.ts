@@ -142,11 +142,13 @@ describe('npm start', function () {
       await program.ended
       return { counts: loaded.map(([, count]) => count), epoch: Number(epoch), identities: identities() }
     }
+    rmSync(data, { recursive: true, force: true })
     cpSync(join(root, 'examples', 'config'), config, { recursive: true })
     const first = await runOnce()
     const second = await runOnce()
     expect(second.counts).to.deep.equal(['6', '6', '6'])
-    expect(second.epoch).to.be.above(first.epoch)
+    // A leader shows its stored epoch until a quorum has accepted the next one.
+    expect(second.epoch).to.be.at.least(first.epoch)
     expect(second.identities).to.have.length(3).and.deep.equal(first.identities)
   })
 
