@@ -1,7 +1,7 @@
 /** The former release, and those of its tests that do not run on the present package. Renew both at each release. */
 
-/** Release 0.6. */
-export const FORMER_RELEASE = '9cf9bc8c'
+/** Release 0.7. */
+export const FORMER_RELEASE = '4a5103c8'
 
 /** The suites of the client and the recipes run over the channel of `start()`. Each further one costs as much. */
 export const CHANNELS = 'thread'
@@ -62,7 +62,7 @@ export const exceptions: readonly Exception[] = [
   },
   {
     reason:
-      "It injects its fault into the installed LevelDB's class. The package has its own copy, as that of 0.6 had.",
+      "It injects its fault into the installed LevelDB's class. The package has its own copy, as that of 0.7 had.",
     titles: ['is found when it is read for a lagging member'],
   },
   {
