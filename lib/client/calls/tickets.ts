@@ -15,7 +15,7 @@ import { OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
 import { PERSISTENT_SEQUENTIAL_WITH_TTL, PERSISTENT_WITH_TTL } from '../../model/tree/create-mode.js'
 import { joinPath, nameOf, parentOf } from '../../model/tree/path.js'
 import { queueOf } from '../../model/tree/ticket-paths.js'
-import { ZERO } from '../../model/zxid.js'
+import { formatZxid, ZERO } from '../../model/zxid.js'
 import { waitFor } from '../../platform/waits.js'
 import { except, replyError } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
@@ -30,11 +30,15 @@ const FIRST_MS_MIN = 400
 const FIRST_MS_MAX = 2000
 /** How often a waiting call looks whether its queue moves. */
 const CHECK_MS = 100
+/** For how many queues a client remembers the first ticket. */
+const REMEMBERED_MAX = 1000
 
 /** What the tickets of one client share. */
 export interface TicketDependencies {
   readonly session: Session
   readonly watches: Watches
+  /** By queue. It outlasts a call, whose timeout may be shorter than the turn of a dead process. */
+  readonly firstTickets: Map<string, { readonly id: string; readonly since: number; askedMs?: number }>
   /** The ensemble has refused a TTL znode, as it does with `extendedTypesEnabled: false`. */
   lacksTtl?: boolean
 }
@@ -65,13 +69,13 @@ export class Tickets {
   /**
    * Takes the tickets, and resolves when each is first in its queue. If a request fails, it resolves with that error.
    * @param attemptMs the duration of the call's last attempt
-   * @param hadTurn whether that attempt has lost in spite of its tickets
+   * @param asksForTime whether to ask for a turn that is long enough for such an attempt
    */
-  async awaitTurn(attemptMs: number, hadTurn: boolean): Promise<ZooKeeperError | undefined> {
+  async awaitTurn(attemptMs: number, asksForTime: boolean): Promise<ZooKeeperError | undefined> {
     const firstMs = Math.min(Math.max(2 * attemptMs, FIRST_MS_MIN), FIRST_MS_MAX)
     const neededMs = Math.ceil(1.5 * attemptMs)
     // A function that needs more than the longest turn would only delay the others.
-    if (hadTurn && neededMs > FIRST_MS_MIN && neededMs <= FIRST_MS_MAX) this.#askedFor = text.encode(`${neededMs}`)
+    if (asksForTime && neededMs > FIRST_MS_MIN && neededMs <= FIRST_MS_MAX) this.#askedFor = text.encode(`${neededMs}`)
     // The deletes of a client that closes must precede the end of its session.
     this.#unlisten = this.#session.held.present?.onEnd(() => this.leave())
     try {
@@ -125,24 +129,26 @@ export class Tickets {
 
   /** Resolves with false if another call has deleted a ticket. */
   async #awaitAll(firstMs: number): Promise<boolean> {
-    for (const ticket of this.#tickets) if (!(await this.#awaitFirst(ticket, firstMs))) return false
-    return true
+    for (let waiting = this.#tickets; ; ) {
+      const lists = await Promise.all(waiting.map(ticket => this.#earlierThan(ticket)))
+      if (!lists.every(earlier => earlier !== undefined)) return false
+      waiting = waiting.filter((_, at) => lists[at]!.length > 0)
+      if (waiting.length === 0) return true
+      const ahead = lists.filter(earlier => earlier.length > 0)
+      const deleted = await Promise.all(ahead.map(earlier => this.#deleteIfStalled(earlier, firstMs)))
+      if (!deleted.includes(true)) await this.#awaitDeletion(ahead[0]!.at(-1)!)
+    }
   }
 
-  async #awaitFirst(ticket: string, firstMs: number): Promise<boolean> {
-    const { clock } = this.#session.channel
-    let first: { readonly ticket: string; readonly since: number; askedMs?: number } | undefined
-    for (;;) {
-      const earlier = await this.#earlierThan(ticket)
-      if (earlier === undefined || earlier.length === 0) return earlier !== undefined
-      if (first?.ticket !== earlier[0]) first = { ticket: earlier[0]!, since: clock.now() }
-      // The next call in the queue acts first. If it is dead too, a later one deletes all earlier tickets at once.
-      const factor = earlier.length === 1 ? 1 : 1.5
-      const lastsMs = (clock.now() - first!.since) / factor
-      if (lastsMs >= firstMs) first!.askedMs ??= await this.#askedMs(first!.ticket)
-      if (lastsMs < Math.max(firstMs, first!.askedMs ?? 0)) await this.#awaitDeletion(earlier.at(-1)!)
-      else await Promise.all(earlier.map(path => except('NO_NODE', this.#send(deleteOf(path)))))
-    }
+  async #deleteIfStalled(earlier: readonly string[], firstMs: number): Promise<boolean> {
+    const first = this.#dependencies.firstTickets.get(parentOf(earlier[0]!))
+    if (first === undefined) return false
+    // The next call in the queue acts first. If it is dead too, a later one deletes all earlier tickets at once.
+    const lastsMs = (this.#session.channel.clock.now() - first.since) / (earlier.length === 1 ? 1 : 1.5)
+    if (lastsMs >= firstMs) first.askedMs ??= await this.#askedMs(earlier[0]!)
+    if (lastsMs < Math.max(firstMs, first.askedMs ?? 0)) return false
+    await Promise.all(earlier.map(path => except('NO_NODE', this.#send(deleteOf(path)))))
+    return true
   }
 
   /** The turn for which a ticket asks, in ms. 0 if it asks for none. */
@@ -157,14 +163,22 @@ export class Tickets {
   async #earlierThan(ticket: string): Promise<string[] | undefined> {
     const queue = parentOf(ticket)
     const reply = await except('NO_NODE', this.#send({ kind: 'getChildren', path: queue, watch: false }))
-    const names = reply?.kind === 'children' ? reply.children : []
+    const { children: names = [], stat = undefined } = reply?.kind === 'children' ? reply : {}
     // Sequence numbers wrap at 2³¹.
     const distance = (name: string): number => (Number(name) - Number(nameOf(ticket))) | 0
     if (names.some(name => distance(name) > 0)) this.#followed.add(queue)
     else this.#followed.delete(queue)
     if (!names.includes(nameOf(ticket))) return undefined
     const earlier = names.filter(name => distance(name) < 0).sort((a, b) => distance(a) - distance(b))
+    // The names repeat in a queue that was deleted and created again.
+    if (earlier.length > 0) this.#rememberFirst(queue, `${earlier[0]} ${formatZxid(stat!.czxid)}`)
     return earlier.map(name => joinPath(queue, name))
+  }
+
+  #rememberFirst(queue: string, id: string): void {
+    const { firstTickets } = this.#dependencies
+    if (firstTickets.get(queue)?.id !== id) firstTickets.set(queue, { id, since: this.#session.channel.clock.now() })
+    if (firstTickets.size > REMEMBERED_MAX) firstTickets.delete(firstTickets.keys().next().value!)
   }
 
   /** Resolves after CHECK_MS at the latest. */

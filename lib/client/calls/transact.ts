@@ -54,6 +54,7 @@ async function run<R>(
   scope: CallScope,
 ): Promise<Attempt<R>> {
   let result: R
+  turn.beginChange()
   try {
     result = await decide()
   } catch (error) {

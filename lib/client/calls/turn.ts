@@ -2,7 +2,7 @@
  * The attempts of one `update` or `transact`: when each begins, and how it commits.
  *
  * - Calls of one process take a lock per znode (update-locks.ts). A slow function loses that lock.
- * - After a loss, a call backs off for a random time. After the second, it takes tickets (tickets.ts).
+ * - After a conflict, a call backs off for a random time, or takes tickets (tickets.ts). retry-plan.ts decides.
  * - A commit checks that no queue of tickets exists for a znode that it changes. So other calls learn of a queue
  *   without a further request, and join it. The last attempt does not yield to anything.
  * - Every wait ends with the call: at its deadline, by its signal, or with the session.
@@ -18,6 +18,7 @@ import type { UpdateLocks } from '../channel/update-locks.js'
 import type { Session } from '../session/session.js'
 import type { CallScope } from '../session/session-types.js'
 import type { Requests, StepResult } from './requests.js'
+import { planRetry, type RetryFacts, type TurnState } from './retry-plan.js'
 import { noQueueStep, type TicketDependencies, Tickets } from './tickets.js'
 import type { Step } from './transaction-view.js'
 
@@ -30,6 +31,8 @@ const LOCK_HOLD_MS = 100
 const BACK_OFF_FACTOR_MAX = 16
 /** For this long after a call has joined a queue, the next call of its client joins it after one loss. */
 const CONTENDED_MS = 1000
+/** A ticket costs several writes. So a call with more znodes takes tickets only where it has had a conflict. */
+const TICKETS_AT_ONCE_MAX = 32
 
 /** Why an attempt has written nothing. */
 export interface Conflict {
@@ -47,6 +50,8 @@ export type Attempt<R> = { readonly result: R } | Conflict
 export interface TurnDependencies extends TicketDependencies {
   readonly locks: UpdateLocks
   readonly random: ClientRandom
+  /** The tickets of the calls whose functions run. */
+  readonly running: Set<Tickets>
   /** The `connectedPeriod` in which the server has refused a check by zxid, as Apache ZooKeeper does. */
   versionsOnlyIn?: number | undefined
   /** The queue that a call has last joined, and when. */
@@ -59,26 +64,30 @@ export class Turn {
   /** The znode of an `update`. Undefined for `transact`. */
   readonly #path: string | undefined
   readonly #scope: CallScope
+  /** The tickets of the functions that ran when this call began. */
+  readonly #outer: readonly Tickets[]
+  #state: TurnState
   #attempts = 0
-  #losses = 0
-  #needsTickets = false
-  /** The queues of the znodes on which an attempt has had a conflict. */
-  readonly #queues = new Set<string>()
-  #lock: { readonly path: string; readonly release: () => void } | undefined
+  #isLast = false
+  readonly #counts = { lock: 0, tickets: 0, changed: 0, read: 0 }
+  /** The server paths at which an attempt has had a conflict. */
+  readonly #conflicts = new Set<string>()
+  /** The steps of the last commit. */
+  #checks: readonly Step[] = []
+  #changed: readonly Step[] = []
+  #lock: { readonly name: string; readonly release: () => void } | undefined
   #tickets: Tickets | undefined
-  /** False for the last attempt, and for one whose tickets have failed. */
-  #yields = true
   /** Only a server that checks by zxid gets tickets, so Apache ZooKeeper gets none. */
-  #mayQueue: boolean
-  /** The ensemble refuses tickets, as by an ACL or a quota. */
-  #isRefused = false
+  #serverHasTickets: boolean
 
   constructor(dependencies: TurnDependencies, path: string | undefined, scope: CallScope) {
     this.#dependencies = dependencies
     this.#session = dependencies.session
     this.#path = path
     this.#scope = scope
-    this.#mayQueue = this.#session.channel.mayLackZxidChecks !== true
+    this.#outer = [...dependencies.running]
+    this.#state = this.#outer.length > 0 ? 'nested' : 'racing'
+    this.#serverHasTickets = this.#session.channel.mayLackZxidChecks !== true
   }
 
   /** False if the server is known to lack checks by zxid. */
@@ -98,19 +107,24 @@ export class Turn {
       const acquired = lockPath === undefined ? undefined : this.#requestLock(lockPath)
       if (acquired !== undefined) await acquired
       for (;;) {
-        if (++this.#attempts === attemptsMax) this.#yields = false
+        this.#isLast = ++this.#attempts === attemptsMax
         const began = clock.now()
         const ended = await attempt()
         if ('result' in ended) return ended.result
-        if (this.#attempts === attemptsMax) throw tooManyAttempts(attemptsMax, ended.path)
-        this.#tickets?.leave()
+        if (this.#isLast) throw tooManyAttempts(attemptsMax, ended.path)
+        this.#leaveQueues()
         await this.#awaitRetry(ended, clock.now() - began, this.#attempts + 1 === attemptsMax)
         this.#throwIfEnded()
       }
     } finally {
-      this.#tickets?.leave()
+      this.#leaveQueues()
       this.#releaseLock()
     }
+  }
+
+  /** Must precede each run of the application's function, which may begin further calls. */
+  beginChange(): void {
+    if (this.#tickets !== undefined) this.#dependencies.running.add(this.#tickets)
   }
 
   /** Awaits the application's promise, and releases the lock if that takes too long. */
@@ -120,7 +134,10 @@ export class Turn {
 
   /** Sends `checks` and `writes` as one transaction. The result has an entry for each write. */
   async commit(requests: Requests, checks: readonly Step[], writes: readonly Step[]): Promise<Attempt<StepResult[]>> {
-    const changed = this.#yields ? changedBy(writes, checks) : []
+    this.#checks = checks
+    this.#changed = changedBy(writes, checks)
+    const yields = !this.#isLast && this.#state !== 'withoutTickets' && this.#state !== 'refused'
+    const changed = yields ? this.#changed.filter(({ step }) => !this.#isNestedAt(step.path)) : []
     // The first attempt of a transaction has no lock, because its znodes are unknown until here.
     const isUnlocked = this.#attempts === 1 && this.#path === undefined
     const locked = isUnlocked && changed.find(({ step }) => this.#dependencies.locks.has(step.path))
@@ -149,14 +166,14 @@ export class Turn {
       const paths = all.map(({ path }) => path)
       const sent = requests.multi(steps, paths, this.#scope, this.#path)
       // The session keeps its order, so the next call in the queue reads this write without a further round trip.
-      this.#tickets?.leave()
+      this.#leaveQueues()
       return { result: (await sent).slice(all.length - writes.length) }
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error
       const { code, index, outcome, path } = error
       if (index === undefined && code === 'UNIMPLEMENTED') this.#dependencies.versionsOnlyIn = period
       if (index === undefined) throw error
-      this.#mayQueue ||= steps.some(step => 'read' in step)
+      this.#serverHasTickets ||= steps.some(step => 'read' in step)
       const failed = all[index]!
       const isConflict = code === 'BAD_VERSION' || code === 'NO_NODE' || code === 'NODE_EXISTS'
       if (isConflict && index < guarded.length) return { ...conflictIn(requests, failed.path), yieldsTo: 'tickets' }
@@ -167,31 +184,67 @@ export class Turn {
     }
   }
 
-  async #awaitRetry({ conflictAt, yieldsTo }: Conflict, attemptMs: number, isLast: boolean): Promise<void> {
-    const queue = queueOf(conflictAt)
-    this.#queues.add(queue)
-    if (yieldsTo !== 'lock') this.#losses++
-    this.#needsTickets ||= isLast || yieldsTo === 'tickets' || this.#losses >= this.#lossesBeforeTickets(queue)
-    const takesTickets = this.#needsTickets && this.#mayQueue && !this.#isRefused
-    // A call that has lost in spite of its ticket is slow, or competes with plain writes. So other calls go first.
-    const hadTurn = yieldsTo === undefined && this.#tickets?.has(queue) === true
-    const backsOff = hadTurn || (yieldsTo === undefined && !takesTickets)
-    if (backsOff) await this.#backOff(attemptMs)
-    if (backsOff && this.#losses > 1) this.#releaseLock()
-    if (this.#lock?.path !== conflictAt) await this.#requestLock(conflictAt)
-    if (!takesTickets) return
-    this.#dependencies.lastJoined = { queue, at: this.#session.channel.clock.now() }
-    this.#tickets = new Tickets(this.#dependencies, [...this.#queues])
-    const failure = await this.#session.within(this.#tickets.awaitTurn(attemptMs, hadTurn), this.#path, this.#scope)
-    this.#yields = failure === undefined
-    this.#isRefused = failure !== undefined && !isTransient(failure.code)
-    if (failure !== undefined && !backsOff) await this.#backOff(attemptMs)
+  async #awaitRetry(conflict: Conflict, attemptMs: number, isNextLast: boolean): Promise<void> {
+    const { conflictAt } = conflict
+    if (this.#state === 'nested' && !this.#isNestedAt(conflictAt)) this.#state = 'racing'
+    const facts = this.#recordConflict(conflict, isNextLast)
+    const plan = planRetry(this.#state, facts)
+    this.#state = plan.state
+    this.#tickets = undefined
+    if (plan.backsOff) await this.#backOff(attemptMs)
+    if (plan.releasesLock) this.#releaseLock()
+    await this.#requestLock(conflictAt)
+    const queues = plan.tickets === 'none' ? [] : this.#queuesFor(plan.tickets)
+    if (queues.length === 0) return
+    this.#dependencies.lastJoined = { queue: queueOf(conflictAt), at: this.#session.channel.clock.now() }
+    this.#tickets = new Tickets(this.#dependencies, queues)
+    const turn = this.#tickets.awaitTurn(attemptMs, facts.hadTicket || plan.tickets === 'all')
+    const failure = await this.#session.within(turn, this.#path, this.#scope)
+    if (failure === undefined) return
+    this.#state = isTransient(failure.code) ? 'withoutTickets' : 'refused'
+    this.#tickets = undefined
+    if (!plan.backsOff) await this.#backOff(attemptMs)
   }
 
-  /** A loop at the leader goes on writing during each loss. So under lasting contention, one loss is enough. */
-  #lossesBeforeTickets(queue: string): number {
+  #recordConflict({ conflictAt, yieldsTo }: Conflict, isNextLast: boolean): RetryFacts {
     const { lastJoined } = this.#dependencies
-    return lastJoined?.queue === queue && this.#session.channel.clock.now() < lastJoined.at + CONTENDED_MS ? 1 : 2
+    const queue = queueOf(conflictAt)
+    const cause = yieldsTo ?? (this.#changes(conflictAt) ? 'changed' : 'read')
+    this.#conflicts.add(conflictAt)
+    return {
+      cause,
+      count: ++this.#counts[cause],
+      hadTicket: this.#tickets?.has(queue) === true,
+      isContended: lastJoined?.queue === queue && this.#session.channel.clock.now() < lastJoined.at + CONTENDED_MS,
+      isNextLast,
+      serverHasTickets: this.#serverHasTickets,
+    }
+  }
+
+  #changes(path: string): boolean {
+    return this.#path !== undefined || this.#changed.some(({ step }) => step.path === path)
+  }
+
+  /** A call takes all its tickets at once. Otherwise it would spend its turn at one znode to learn of the next queue. */
+  #queuesFor(tickets: 'changed' | 'all'): string[] {
+    const steps = tickets === 'all' ? [...this.#changed, ...this.#checks] : this.#changed
+    const paths = new Set(steps.flatMap(({ step }) => (step.kind === 'create' ? [] : step.path)))
+    if (paths.size > TICKETS_AT_ONCE_MAX) paths.clear()
+    for (const path of this.#conflicts) if (tickets === 'all' || this.#changes(path)) paths.add(path)
+    return [...new Set([...paths].map(queueOf))]
+  }
+
+  /** A function that has ended awaits no call, and a write to one of its own znodes would only make it run again. */
+  #isNestedAt(path: string): boolean {
+    if (this.#state !== 'nested') return false
+    const outer = this.#outer.filter(tickets => this.#dependencies.running.has(tickets))
+    return outer.length > 0 && !outer.some(tickets => tickets.has(queueOf(path)))
+  }
+
+  #leaveQueues(): void {
+    if (this.#tickets === undefined) return
+    this.#dependencies.running.delete(this.#tickets)
+    this.#tickets.leave()
   }
 
   async #backOff(attemptMs: number): Promise<void> {
@@ -208,11 +261,14 @@ export class Turn {
     }
   }
 
-  /** Undefined if the lock was free. */
+  /** Undefined if the lock was free, or the call has it. */
   #requestLock(path: string): Promise<void> | undefined {
+    // Nested calls have a lock of their own, because the holder of the usual one may wait for its turn.
+    const name = this.#isNestedAt(path) ? `nested ${path}` : path
+    if (this.#lock?.name === name) return undefined
     this.#releaseLock()
-    const { acquired, release } = this.#dependencies.locks.request(path)
-    this.#lock = { path, release }
+    const { acquired, release } = this.#dependencies.locks.request(name)
+    this.#lock = { name, release }
     return acquired && this.#session.within(acquired, this.#path, this.#scope)
   }
 

@@ -27,7 +27,8 @@ export class Updates {
   #hasWarned = false
 
   constructor(session: Session, watches: Watches, random: ClientRandom) {
-    this.#dependencies = { session, watches, random, locks: session.channel.updateLocks ?? new UpdateLocks() }
+    const locks = session.channel.updateLocks ?? new UpdateLocks()
+    this.#dependencies = { session, watches, random, locks, running: new Set(), firstTickets: new Map() }
   }
 
   /** @param path the znode of an `update`. Undefined for `transact`. */
@@ -59,6 +60,7 @@ export class Updates {
         value = made
         return encodeFor(codec, path, made)
       }
+      turn.beginChange()
       const changed = change(given, current?.stat)
       const made = isThenable(changed) ? changed.then(encoded) : encoded(changed)
       const data = isThenable(made) ? await turn.awaitChange(made) : made

@@ -27,6 +27,10 @@ const transact =
   (zk: Numbers, path = '/a') =>
   () =>
     zk.transact(async view => view.set(path, plusOne(await view.get(path))), { attemptsMax: 3 })
+const setBoth = (zk: Numbers) => () =>
+  zk.transact(view => {
+    for (const path of ['/b', '/a']) view.set(path, 1)
+  })
 
 describe('L19: calls that compete for a znode', function () {
   this.timeout(60_000)
@@ -217,6 +221,63 @@ describe('L19: calls that compete for a znode', function () {
     expect(await zk.getChildren(queueOf('/a'))).to.have.length(4)
     expect(await durationOf(update(clients[1]!))).to.be.within(400, 800)
     expect(await durationOf(update(clients[2]!))).to.be.below(10)
+  })
+
+  it('calls with a short timeout add up their waits for a dead caller', async () => {
+    await open()
+    await inTurn(clients[1]!, never)
+    ensemble.kill(ids[1]!)
+    await refused(zk.update('/a', plusOne, { timeout: 300 }), 'CONNECTION_LOSS', 'not-applied')
+    await zk.update('/a', plusOne, { timeout: 300 })
+  })
+
+  it('a ticket does not get the age of an earlier one with its name', async () => {
+    await open()
+    for (const expected of [11, 22]) {
+      await inTurn(clients[1]!, value => sleep(50).then(() => value + 10))
+      expect((await zk.update('/a', plusOne)).value).to.equal(expected)
+      await ensemble.advance(1100)
+    }
+  })
+
+  it('a transaction waits once for the dead callers at all its znodes', async () => {
+    await open()
+    for (const path of ['/a', '/b']) await zk.create(`${queueOf(path)}/0000000000`, undefined, { parents: true })
+    expect(await durationOf(setBoth(clients[1]!))).to.be.within(400, 600)
+  })
+
+  it('a slow transaction that only reads delays the writers once, and then succeeds', async () => {
+    await open()
+    let hasEnded = false
+    const report = clients[1]!.transact(view => Promise.all([view.get('/a'), view.get('/b'), sleep(100)]))
+    const ended = report.finally(() => (hasEnded = true))
+    const durations: number[] = []
+    while (!hasEnded) {
+      durations.push(await durationOf(() => Promise.all([update(zk)(), update(zk, '/b')()])))
+      await ensemble.advance(30)
+    }
+    await ended
+    expect(durations.filter(ms => ms > 40)).to.have.length(1)
+    expect(durations.length, 'writes before its turn').to.be.above(20)
+  })
+
+  it('a call inside a function passes the tickets and the lock of calls that wait for this function', async () => {
+    await open()
+    const neighbour = await ensemble.client<number>(ids[1]!, { codec: json })
+    const { result } = await inTurn(clients[1]!, async value => {
+      await sleep(60)
+      await clients[1]!.update('/b', plusOne)
+      return value + 10
+    })
+    const waiting = Promise.all([setBoth(zk)(), sleep(30).then(update(neighbour, '/b'))])
+    expect(await durationOf(() => result)).to.be.below(100)
+    await ensemble.run(waiting)
+  })
+
+  it('a new call of the same client waits at the znode of a function that has its turn', async () => {
+    await open()
+    await inTurn(clients[1]!, value => sleep(200).then(() => value + 10))
+    expect((await clients[1]!.update('/a', plusOne)).value).to.equal(11)
   })
 
   it('the leader deletes the ticket of a dead caller if no other call comes', async () => {

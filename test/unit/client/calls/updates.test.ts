@@ -252,6 +252,7 @@ describe('an update whose function returns nothing', () => {
 describe('the tickets of an update', () => {
   failOnUnhandledRejections()
   const QUEUE = '/zookeeper/vivarium-tickets-61d20090'
+  const createsTicket = (request: Request) => request.kind === 'multi' && request.steps[0]!.kind === 'create'
   let w: World
   beforeEach(async () => {
     w = await world()
@@ -297,7 +298,6 @@ describe('the tickets of an update', () => {
   })
 
   it('are asked for once if they are refused, and the call then passes every queue', async () => {
-    const createsTicket = (request: Request) => request.kind === 'multi' && request.steps[0]!.kind === 'create'
     w.channel.script = request => (createsTicket(request) ? errorResponse('NO_AUTH') : undefined)
     for (const path of ['/m', queueOf('/m'), `${QUEUE}/other`]) w.ensemble.create(path)
     let runs = 0
@@ -308,6 +308,32 @@ describe('the tickets of an update', () => {
     })
     expect([runs, w.channel.sent.filter(createsTicket).length]).to.deep.equal([4, 1])
   })
+
+  it('are asked for again after a transient error', async () => {
+    let [asked, runs] = [0, 0]
+    w.channel.script = request =>
+      createsTicket(request) && ++asked === 1 ? errorResponse('CONNECTION_LOSS') : undefined
+    await w.zk.update('/n', value => {
+      if (++runs < 3) w.ensemble.set('/n', '0')
+      return value
+    })
+    expect([runs, asked]).to.deep.equal([3, 2])
+  })
+
+  for (const [others, tickets] of [
+    [2, 3],
+    [40, 1],
+  ] as const)
+    it(`are ${tickets} in one write, for a transaction that sets ${others} more znodes, reads one and creates one`, async () => {
+      const paths = Array.from({ length: others }, (_, at) => `/other-${at}`)
+      for (const path of [...paths, '/read']) w.ensemble.create(path, '0')
+      await w.zk.transact(async view => {
+        for (const path of ['/n', ...paths]) view.set(path, await view.get('/read'))
+        view.create('/new')
+      })
+      const sizes = w.channel.sent.filter(createsTicket).map(each => each.kind === 'multi' && each.steps.length)
+      expect(sizes).to.deep.equal([tickets])
+    })
 
   it('join an existing queue without the permission to create one', async () => {
     w.channel.script = ({ kind }) => (kind === 'create' ? errorResponse('NO_AUTH') : undefined)
