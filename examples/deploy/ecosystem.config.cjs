@@ -1,4 +1,4 @@
-// Three members on one host, under PM2. See docs/operating/deploy-pm2.md.
+// Three members on one host, under PM2. See docs/operating/deploy.md.
 module.exports = {
   apps: [
     {

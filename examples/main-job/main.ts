@@ -1,5 +1,5 @@
 /**
- * The main job, `npm start`: supervises an ensemble of three processes on this machine, with live configuration.
+ * The demo, `npm start`: supervises an ensemble of three processes on this machine, with live configuration.
  * On a terminal, k kills the leader, f freezes it, r restarts or wakes the stopped members, and q or Ctrl-C ends.
  * Without a terminal, the printed commands do the same.
  * Each member calls `sync()` ten times a second, because a member that waits notices a silent leader soonest.

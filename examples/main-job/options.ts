@@ -1,4 +1,4 @@
-/** The command line of the main job. */
+/** The command line of the demo. */
 import { statSync } from 'node:fs'
 
 export interface JobOptions {

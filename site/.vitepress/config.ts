@@ -10,7 +10,8 @@ const { version, description } = JSON.parse(readFileSync(join(root, 'package.jso
 /** The sections of the index, docs/README.md, each with the pages of its table. */
 function sections(): DefaultTheme.SidebarItem[] {
   const [, ...parts] = readFileSync(join(pages, 'docs/index.md'), 'utf8').split(/^## /m)
-  return parts.map(part => ({
+  const withPages = parts.filter(part => /^\| \[/m.test(part))
+  return withPages.map(part => ({
     text: part.split('\n', 1)[0]!,
     collapsed: false,
     items: [...part.matchAll(/^\| \[(.+?)\]\((.+?)\)/gm)].map(([, text, link]) => ({

@@ -27,6 +27,22 @@ describe('examples', function () {
     ])
   })
 
+  it('config-subscription gets the present values, and then each change', async () => {
+    const lines = await run('config-subscription')
+    expect(lines.filter(line => /^(retries|\/config)/.test(line))).to.deep.equal([
+      'retries: 2',
+      '/config/gateway v0, /config/logging v0',
+      'retries: 3',
+      '/config/gateway v1, /config/logging v0',
+      '/config/gateway v1, /config/logging v1',
+      '/config/gateway v1',
+    ])
+  })
+
+  it('cluster-workers take turns under a lock', async () => {
+    expect(await run('cluster-workers')).to.deep.equal(['total: 30'])
+  })
+
   it('tcp-cluster: every process sees all three', async () => {
     const lines = await run('tcp-cluster', String(await freeBasePort(3)))
     expect(lines.sort()).to.deep.equal(['member 1 sees 1, 2, 3', 'member 2 sees 1, 2, 3', 'member 3 sees 1, 2, 3'])

@@ -11,7 +11,13 @@ import { rowsUnder } from './tables.js'
 const NAMED_BY_RELEASES = [
   'docs/troubleshooting.md#the-peer-does-not-serve',
   'docs/troubleshooting.md#by-symptom',
+  'docs/troubleshooting.md#queues-and-schedules',
+  'docs/guide/other-libraries.md#fences-in-java-and-python',
   'docs/operating/backup.md#a-lost-majority',
+  'docs/operating/moving-a-store.md',
+  'docs/operating/store-backups.md#a-lost-index',
+  'docs/operating/store-backups.md#damage',
+  'docs/reference/systems.md',
 ]
 
 /** The links of a page to files, as `PATH` or `PATH#ANCHOR` from the root of the repository. */

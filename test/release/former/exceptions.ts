@@ -1,7 +1,7 @@
 /** The former release, and those of its tests that do not run on the present package. Renew both at each release. */
 
 /** Release 0.7. */
-export const FORMER_RELEASE = '4a5103c8'
+export const FORMER_RELEASE = '5444456a'
 
 /** The suites of the client and the recipes run over the channel of `start()`. Each further one costs as much. */
 export const CHANNELS = 'thread'

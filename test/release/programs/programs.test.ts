@@ -16,7 +16,7 @@ const RELEASES = {
   '0.4': 'eaa06d90',
   '0.5': '30cae504',
   '0.6': '9cf9bc8c',
-  '0.7': '4a5103c8',
+  '0.7': '5444456a',
 }
 
 /** Differences that no working program notices. */

@@ -17,7 +17,7 @@ export const RELEASE_0_3 = '243639ad'
 export const RELEASE_0_4 = 'eaa06d90'
 export const RELEASE_0_5 = '30cae504'
 export const RELEASE_0_6 = '9cf9bc8c'
-export const RELEASE_0_7 = '4a5103c8'
+export const RELEASE_0_7 = '5444456a'
 export const present = { Peer, text, tcp, connect, Lock }
 export type Release = typeof present
 

@@ -222,7 +222,7 @@ describe('on Windows', function () {
       }
     })
 
-    it('run the main job', async () => {
+    it('run the demo', async () => {
       const [port] = await freePorts(4)
       const config = join(root, 'examples', 'config')
       const job = node(builtFile('examples', 'main-job', 'main.js'), '--port', `${port}`, '--config', config)
