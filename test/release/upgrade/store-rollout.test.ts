@@ -142,7 +142,7 @@ for (const commit of [RELEASE_0_7, RELEASE_0_6, RELEASE_0_5, RELEASE_0_4])
 
       if (commit === RELEASE_0_4) {
         await spawn(old).line(/DATA_TOO_NEW/)
-        expect(textOf('docs/operating/upgrades.md')).to.include('npx vivarium store "$VIVARIUM_STORE" --compact')
+        expect(textOf('docs/reference/early-releases.md')).to.include('npx vivarium store "$VIVARIUM_STORE" --compact')
         expect(await vivarium(['store', env.VIVARIUM_STORE, '--compact'], { env })).to.include({ code: 0 })
       }
       await stop(await start(old, saved))
