@@ -1,7 +1,7 @@
 /**
  * Group commit for the writes of a queue.
  * - A call waits for no timer, only for the end of the current microtasks, and for the round that is in flight.
- * - A transaction that calls share is bounded in bytes, far below the limit of a request at Apache ZooKeeper.
+ * - A transaction that calls share is bounded in bytes, well below the limit of a request at Apache ZooKeeper.
  */
 import { chrootOf, internalsOf } from '../../client/session/client-internals.js'
 import type { Acl } from '../../model/tree/acl.js'

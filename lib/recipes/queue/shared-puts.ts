@@ -1,6 +1,8 @@
 /**
  * Lets concurrent puts share a write. They take effect as if each had waited for the one before it.
  * - One write is in flight at a time, so neither a refusal nor a retry changes the order.
+ * - In every second write of a backlog, puts of other priorities may overtake it. They do so only if the queue has
+ *   space for all, so `sizeMax` refuses the same puts.
  * - If a shared write is refused, its halves are written, down to single puts. So each put gets its own error.
  * - A put that gives up does not affect the others. Its items are left out, or else its outcome is `unknown`.
  */
@@ -11,12 +13,15 @@ import { currentContext, type InContext } from '../../platform/async-context.js'
 import { NEVER_ABORTS, onAbort } from '../../platform/waits.js'
 import { endIfWithoutWait, inDoubt, isUnknown } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { batchBytesMax, GroupCommit, inBatches, stepBytes } from './batches.js'
+import { batchBytesMax, GroupCommit, stepBytes } from './batches.js'
 import type { QueueContext } from './queue-item.js'
-import { countOf, type Put, QueueWriter } from './queue-writer.js'
+import { type Put, QueueWriter } from './queue-writer.js'
+import { WaitingPuts } from './waiting-puts.js'
 
 /** A quota does not add up the steps of a transaction, so a shared write can pass it by this many items. */
 const ITEMS_MAX_UNDER_QUOTA = 32
+/** The most bytes of the values in a shared write, where the client knows the limit of its peer. */
+const DATA_BYTES_MAX = 512 * 1024
 const QUOTAS = '/zookeeper/quota'
 /** At the same moment, a put of the same size would be refused too. */
 const REFUSALS_OF_ALL: readonly ErrorCode[] = ['QUEUE_FULL', 'QUOTA_EXCEEDED', 'STORAGE_LOW', 'NO_AUTH']
@@ -34,7 +39,7 @@ export class SharedPuts<T> {
   readonly #writer: QueueWriter<T>
   readonly #commits = new GroupCommit<PutCall<T>>(calls => this.#round(calls))
   /** The calls that have no result, and no write of their own. */
-  readonly #waiting = new Set<PutCall<T>>()
+  readonly #waiting = new WaitingPuts<PutCall<T>>()
   #waitsForRoom = false
 
   constructor(context: QueueContext, sizeMax: number) {
@@ -42,7 +47,7 @@ export class SharedPuts<T> {
     this.#writer = new QueueWriter(context, sizeMax, () => {
       // That wait is for other processes, so it ends the puts behind it that have `timeout: 0`.
       this.#waitsForRoom = true
-      for (const { signal } of this.#waiting) endIfWithoutWait(signal)
+      for (const { signal } of this.#waiting.all) endIfWithoutWait(signal)
     })
   }
 
@@ -50,8 +55,7 @@ export class SharedPuts<T> {
   put(values: readonly T[], priority: number, delay: number, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       const unlisten = onAbort(signal, () => {
-        this.#commits.delete(call)
-        this.#waiting.delete(call)
+        this.#remove(call)
         reject(call.isSent ? inDoubt(signal.reason) : signal.reason)
       })
       const inContext = currentContext()
@@ -73,14 +77,31 @@ export class SharedPuts<T> {
     })
   }
 
+  /** Ends when these calls have their results. Later calls may join its writes. */
   async #round(calls: PutCall<T>[]): Promise<void> {
+    const shareOf = await this.#measure(calls)
+    let overtakes = false
+    for (const call of calls)
+      while (this.#waiting.all.has(call)) {
+        await this.#write(this.#waiting.nextBatch(shareOf, overtakes), calls)
+        overtakes = !overtakes && this.#waiting.items <= this.#writer.freeSpace
+      }
+  }
+
+  /** Resolves with a function for the part of a write that a put fills. */
+  async #measure(calls: readonly PutCall<T>[]): Promise<(put: Put<T>) => number> {
     const { zk, layout, folders } = this.#context
     const bytes = stepBytes(zk, layout.root, folders.lastAcl)
     const bytesMax = batchBytesMax(zk)
-    const isLarge = calls.length > 1 && countOf(calls) > ITEMS_MAX_UNDER_QUOTA
-    const leastItemBytes = isLarge && (await mayHaveQuota(zk)) ? bytesMax / ITEMS_MAX_UNDER_QUOTA : 0
-    const weigh = (call: PutCall<T>): number => Math.max(bytesOf(call, bytes), call.values.length * leastItemBytes)
-    for (const batch of inBatches(calls, bytesMax, weigh)) await this.#write(batch, calls)
+    const underQuota = (put: Put<T>) =>
+      Math.max(bytesOf(put, bytes) / bytesMax, put.values.length / ITEMS_MAX_UNDER_QUOTA)
+    const isOneWrite = calls.length === 1 || calls.reduce((sum, call) => sum + underQuota(call), 0) <= 1
+    if (isOneWrite || (await mayHaveQuota(zk))) return underQuota
+    // A client of `connect()` does not know its server's limit, and Apache ZooKeeper closes the connection above it.
+    const { hasZxidChecks: isOfPeer, dataBytesMax } = internalsOf(zk)
+    const dataMax = isOfPeer && dataBytesMax !== undefined ? Math.min(DATA_BYTES_MAX, dataBytesMax / 2) : bytesMax
+    // Only the values get the larger limit, so a write has no more steps.
+    return put => bytesOf(put, (bytes * dataMax) / bytesMax) / dataMax
   }
 
   /** At the call, because the caller may change a value afterwards. Undefined if the put must go alone. */
@@ -101,7 +122,7 @@ export class SharedPuts<T> {
   }
 
   async #write(batch: readonly PutCall<T>[], round: readonly PutCall<T>[]): Promise<void> {
-    const calls = batch.filter(call => this.#waiting.has(call))
+    const calls = batch.filter(call => this.#waiting.all.has(call))
     if (calls.length === 0) return
     if (calls.length === 1) return this.#writeAlone(calls[0]!, round)
     const written = calls[0]!.inContext(() => this.#writer.put(calls, whenAllAbort(calls)))
@@ -120,7 +141,7 @@ export class SharedPuts<T> {
 
   async #writeAlone(call: PutCall<T>, round: readonly PutCall<T>[]): Promise<void> {
     call.unlisten()
-    this.#waiting.delete(call)
+    this.#remove(call)
     const written = call.inContext(() => this.#writer.put([call], call.signal))
     call.resolve(written)
     try {
@@ -128,14 +149,20 @@ export class SharedPuts<T> {
     } catch (error) {
       // Otherwise a full queue would take a round trip for each of them.
       if (isUnknown(error) || !REFUSALS_OF_ALL.some(code => hasCode(error, code))) return
-      for (const other of round) if (this.#waiting.has(other) && needsAsMuch(other, call)) this.#settle(other, written)
+      for (const other of round)
+        if (this.#waiting.all.has(other) && needsAsMuch(other, call)) this.#settle(other, written)
     } finally {
       this.#waitsForRoom = false
     }
   }
 
-  #settle(call: PutCall<T>, result: Promise<void>): void {
+  #remove(call: PutCall<T>): void {
+    this.#commits.delete(call)
     this.#waiting.delete(call)
+  }
+
+  #settle(call: PutCall<T>, result: Promise<void>): void {
+    this.#remove(call)
     call.resolve(result)
   }
 }

@@ -13,7 +13,7 @@ const put = fc.record({
   priority: fc.constantFrom(100, 100, 5),
   delay: fc.constantFrom(0, 0, 0, 0, HOUR_MS),
   /** The last one is too large. */
-  length: fc.constantFrom(1, 1, 1, 1, 9000, 9000, 40_000, 1_100_000),
+  length: fc.constantFrom(1, 1, 1, 1, 9000, 9000, 40_000, 300_000, 1_100_000),
   isEncodable: fc.constantFrom(true, true, true, true, true, true, false),
   /** In the concurrent run, the pause before the call. */
   afterMs: fc.constantFrom(0, 0, 0, 0, 1),

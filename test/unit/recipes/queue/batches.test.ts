@@ -1,4 +1,5 @@
 /** The transactions that the items of a queue share. */
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { expect } from 'chai'
 import { internalsOf } from '../../../../lib/client/session/client-internals.js'
 import { Client, json, type MultiOp, op, READ_ACL_UNSAFE, text, ZooKeeperError } from '../../../../lib/index.js'
@@ -14,6 +15,9 @@ const STEPS: Record<Kind, RegExp> = {
   claim: /^create \/q\/entries\/.+\//,
   finish: /^delete \/q\/entries\/[^/]+$/,
 }
+
+/** Two of these do not fit into one write. */
+const LARGE = 'x'.repeat(300_000)
 
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index)
 
@@ -106,8 +110,83 @@ describe('the batches of a queue', () => {
   it('R2: are bounded in bytes', async () => {
     await Promise.all([30, 30, 30, 400, 400, 400].map(kB => queue.put('x'.repeat(kB * 1000))))
     await drain(6)
-    expect(sizes).to.deep.include({ put: [2, 1, 1, 1, 1], finish: [5, 1] })
+    expect(sizes).to.deep.include({ put: [4, 1, 1], finish: [5, 1] })
   })
+
+  it('R2: are smaller if the limit of the server is unknown', async () => {
+    Object.assign(internalsOf(zk), { hasZxidChecks: false })
+    await Promise.all([30, 30, 30, 400].map(kB => queue.put('x'.repeat(kB * 1000))))
+    expect(sizes.put).to.deep.equal([2, 1, 1])
+  })
+
+  it('R2: are bounded in steps', async () => {
+    await Promise.all(range(700).map(n => queue.put(n)))
+    expect(sizes.put).to.have.length(2)
+  })
+
+  for (const priority of [1, 200])
+    it(`let a later put of priority ${priority} overtake a bulk, which keeps its order`, async () => {
+      const ended: unknown[] = []
+      const put = (name: unknown, priority = 100) => queue.put(LARGE, { priority }).then(() => ended.push(name))
+      next.put = send => {
+        void put('other', priority)
+        return send()
+      }
+      await Promise.all(range(4).map(n => put(n)))
+      expect(ended).to.deep.equal([0, 'other', 1, 2, 3])
+    })
+
+  it('give a bulk every second write while other puts overtake it', async () => {
+    const ended: number[] = []
+    const priorities = [9, 9, 9, 9, 9, 3, 2, 1]
+    await Promise.all(priorities.map(priority => queue.put(LARGE, { priority }).then(() => ended.push(priority))))
+    expect(ended).to.deep.equal([9, 1, 9, 2, 9, 3, 9, 9])
+  })
+
+  it('K7: let no put take the space of an earlier one', async () => {
+    const small = new Queue(zk, '/q', { sizeMax: 3 })
+    const ends = await Promise.all([9, 9, 9, 1].map(priority => errorOf(small.put(LARGE, { priority }))))
+    expect(ends).to.deep.equal(['', '', '', 'QUEUE_FULL not-applied'])
+  })
+
+  it('K7: let no put overtake by the free space of an earlier round', async () => {
+    const small = new Queue(zk, '/q', { sizeMax: 3 })
+    await small.put(0)
+    await queue.put(1)
+    const ends = await Promise.all([small.put(1n), small.put(2), small.put(3, { priority: 1 })].map(errorOf))
+    expect(ends).to.deep.equal(['CODEC_ERROR not-applied', '', 'QUEUE_FULL not-applied'])
+  })
+
+  it('decode each item in the async context of its own take', async () => {
+    const callers = new AsyncLocalStorage<number>()
+    const own = new Queue(zk.withCodec({ ...json, decode: () => callers.getStore() }), '/q')
+    await queue.putAll(range(4))
+    const items = await Promise.all(range(4).map(n => callers.run(n, () => own.take())))
+    callers.disable()
+    expect(items.map(({ value }) => value)).to.deep.equal(range(4))
+  })
+
+  it('end a take that gives up behind one that waits, and serve the others in order', async () => {
+    const [first, second, third] = [queue.take(), queue.take({ timeout: 100 }), queue.take()]
+    expect(await resultOf(second)).to.equal('OPERATION_TIMEOUT')
+    await queue.putAll(range(2))
+    expect([(await first).value, (await third).value]).to.deep.equal([0, 1])
+  })
+
+  for (const quitter of [0, 1])
+    it(`count no delivery if taker ${quitter} gives up during the claim and closes its client`, async () => {
+      await queue.putAll(range(3))
+      const client = await ensemble.client(1, { codec: json })
+      const own = new Queue(client, '/q')
+      await (await own.take()).done()
+      const stops = range(2).map(() => new AbortController())
+      next.claim = send => {
+        queueMicrotask(() => stops[quitter]!.abort())
+        return send()
+      }
+      await Promise.all(stops.map(({ signal }) => own.take({ signal }).catch(() => client.close())))
+      for (const value of [1, 2]) expect(await queue.take()).to.include({ value, deliveries: 1 })
+    })
 
   it('keep the delay of each put', async () => {
     await Promise.all([60_000, 0, 100, 100].map((delay, n) => queue.put(n, { delay })))
