@@ -28,6 +28,7 @@ const CHUNKS = {
   thread: /^lib\/thread\//,
   rxjs: /^rxjs\.js$/,
   settings: /^lib\/client\/settings\/open-settings\./,
+  shared: /^lib\/client\/shared\/open-shared\./,
   folder: /^lib\/client\/folder\/run-sync\./,
   recipes: /^lib\/recipes\/(?!bus\/(tcp-network|own-address)\.)/,
   http: /^lib\/monitoring\/index\./,
@@ -40,7 +41,7 @@ const CHUNKS = {
 }
 
 /** These must load without a peer. What they have in common with a peer goes into the chunk `client`. */
-const WITHOUT_PEER = ['sockets', 'connection', 'fleet', 'settings', 'folder', 'recipes', 'http', 'command']
+const WITHOUT_PEER = ['sockets', 'connection', 'fleet', 'settings', 'shared', 'folder', 'recipes', 'http', 'command']
 const OF_PEER = ['peer', 'inspection', 'joining', 'level', 'start', 'thread']
 /** These must load without the core, if that runs in a thread. What they share with it goes into the chunk `facade`. */
 const WITHOUT_CORE = ['start', 'thread']

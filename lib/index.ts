@@ -52,6 +52,11 @@ export type { MirrorSnapshot } from './client/mirror/mirror-snapshot.js'
 export type { ClientState, SessionInfo } from './client/session/session-types.js'
 export type { Explanation, Settings } from './client/settings/live-settings.js'
 export { type Defaults, type SettingsOptions, settings } from './client/settings/settings.js'
+export type { SharedOptions } from './client/shared/open-shared.js'
+export { type SchemaWithInput, sharedMap, sharedValue } from './client/shared/shared.js'
+export type { SharedMap, SharedMapView } from './client/shared/shared-map.js'
+export type { SharedValue, SharedValueView } from './client/shared/shared-value.js'
+export type { SharedZnodes } from './client/shared/shared-znodes.js'
 export type {
   ChangeRecord,
   ChangesOptions,

@@ -257,7 +257,7 @@ export class Client<T = Uint8Array>
   mirror<U = T>(path: string, options: MirrorOptions<U> = {}): Promise<Mirror<U>> {
     return this.#call('mirror', path, options, mirrorNames, scope => {
       const at = { path, server: this.#requests.path(path), chroot: this.#chroot }
-      return openMirror(this.#shared, at, options.codec ?? (this.#codec as unknown as Codec<U>), options.wait, scope)
+      return openMirror(this.#shared, at, options.codec ?? (this.#codec as unknown as Codec<U>), options, scope)
     })
   }
 
@@ -492,6 +492,7 @@ export async function openResolved<T>(
   const mirrors = channel.mirrors ?? new SharedMirrors()
   const consumers = new ConsumerReports(session, () => internals.service)
   watches.asked = path => consumers.asked(path)
+  const { timeoutMs, pendingCallsMax, pendingBytesMax } = resolved
   const internals: RecipeInternals = {
     clock: channel.clock,
     random,
@@ -510,6 +511,7 @@ export async function openResolved<T>(
     blockingCause: () => channel.blockingCause?.(),
     onClosed: listener => session.onClosed(listener),
     beforeClose: listener => session.beforeClose(listener),
+    queuedCalls: { timeoutMs, pendingCallsMax, pendingBytesMax, delayClose: () => session.delayClose() },
     get session() {
       return session.held.present
     },

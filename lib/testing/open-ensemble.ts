@@ -9,6 +9,7 @@
 
 import type { Client } from '../client/client.js'
 import { loadSettings } from '../client/settings/settings.js'
+import { loadShared } from '../client/shared/shared.js'
 import { type CallOptions, type ClientOptions, callNames, checkCallOptions } from '../client/values/client-options.js'
 import type { OpenedPeer } from '../host/peer.js'
 import { loadInspection } from '../host/status/inspector.js'
@@ -327,7 +328,7 @@ export async function startEnsemble<E extends Ensemble>(
   make: (world: VirtualEnsemble, driver: Driver) => E,
 ): Promise<E> {
   // Loading a file takes real time, so a later `settings()` would take a different virtual time in each run.
-  await Promise.all([loadSettings(), loadInspection()])
+  await Promise.all([loadSettings(), loadShared(), loadInspection()])
   const driver = clock === 'virtual' ? new VirtualDriver(new VirtualTime()) : new RealDriver(realTimeline())
   const world = new VirtualEnsemble({
     timeline: driver.timeline,

@@ -8,10 +8,12 @@
 
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { CheckRequest } from '../../model/messages/request.js'
+import { parentOf } from '../../model/tree/path.js'
 import { isTransient } from '../channel/retry.js'
 import type { CallScope } from '../session/session-types.js'
 import { badArguments, type CallOptions } from '../values/client-options.js'
 import type { Codec } from '../values/codec.js'
+import { createMissing } from './missing-znodes.js'
 import type { Requests } from './requests.js'
 import { ReadsAndWrites, type Step, TransactionView } from './transaction-view.js'
 import { type Attempt, conflictIn, type Turn } from './turn.js'
@@ -41,7 +43,7 @@ export function transact<T, R>(
     throw badArguments('transact: attemptsMax must be a whole number from 1')
   const turn = updates.turn(undefined, scope)
   return turn.run(undefined, attemptsMax, () => {
-    const recorded = new ReadsAndWrites(requests, scope)
+    const recorded = new ReadsAndWrites(requests, scope, updates.warnOnce)
     const decided = () => turn.awaitChange(Promise.resolve(decide(new TransactionView(recorded, codec))))
     return run(turn, recorded, decided, scope)
   })
@@ -57,6 +59,7 @@ async function run<R>(
   turn.beginChange()
   try {
     result = await decide()
+    if (recorded.lastStep !== undefined) await recorded.finishSteps()
   } catch (error) {
     recorded.isClosed = true
     if (error instanceof ZooKeeperError && isTransient(error.code)) throw error
@@ -65,8 +68,18 @@ async function run<R>(
     return checked
   }
   recorded.isClosed = true
-  const committed = await commit(turn, recorded, recorded.writes, scope)
-  return 'result' in committed ? { result } : committed
+  for (;;) {
+    try {
+      const committed = await commit(turn, recorded, recorded.writes, scope)
+      return 'result' in committed ? { result } : committed
+    } catch (error) {
+      const { path = '' } = error as ZooKeeperError
+      if (!hasCode(error, 'NO_NODE') || !recorded.mayLackParents.delete(path)) throw error
+      // As a step of the transaction, the parent would be a conflict between all first keys of a shared map.
+      const { requests } = recorded
+      await createMissing(requests.whole, parentOf(requests.path(path)), null, true, scope)
+    }
+  }
 }
 
 async function commit(

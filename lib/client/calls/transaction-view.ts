@@ -12,7 +12,8 @@ import { except } from '../session/reply-error.js'
 import type { CallScope } from '../session/session-types.js'
 import { badArguments, checkCallOptions, checkCodec } from '../values/client-options.js'
 import { type Codec, decodeValue } from '../values/codec.js'
-import { encodeFor, type Requests } from './requests.js'
+import type { Requests } from './requests.js'
+import { encodeRewrite, type WarnOnce } from './rewrites.js'
 import type { CreateStepOptions, VersionOption } from './transaction.js'
 
 /** The options of `view.create`. `sequential` is excluded, because the path would be unknown until the commit. */
@@ -22,7 +23,7 @@ const createNames = new Set(['ephemeral', 'container', 'ttl', 'acl'])
 const versionNames = new Set(['version'])
 
 /** A value as bytes. Undefined if there is no znode. */
-type Data = { readonly bytes: Uint8Array | null } | undefined
+export type Data = { readonly bytes: Uint8Array | null } | undefined
 export interface Step {
   readonly path: string
   readonly step: MultiStep
@@ -35,13 +36,23 @@ export class ReadsAndWrites {
   readonly writes: Step[] = []
   /** The function has returned. Later reads and writes would have no effect. */
   isClosed = false
+  /** The new znodes of `replace`. */
+  readonly mayLackParents = new Set<string>()
+  /** Resolves when all steps of `inOrder` have ended. Undefined if there are none. */
+  lastStep: Promise<unknown> | undefined
+  #stepFailure: { readonly error: unknown } | undefined
+  #hasReturned = false
+  /** The data behind each result of `view.get`, by its path and by the object. */
+  readonly #sources = new Map<unknown, { readonly codec: object; readonly bytes: Uint8Array | null }>()
+  readonly #warn: WarnOnce
   readonly #scope: CallScope
   readonly #data = new Map<string, Promise<Data>>()
   readonly #present = new Map<string, Promise<boolean>>()
   readonly #children = new Map<string, Promise<readonly string[]>>()
   readonly #written = new Map<string, Data>()
 
-  constructor(requests: Requests, scope: CallScope) {
+  constructor(requests: Requests, scope: CallScope, warn: WarnOnce) {
+    this.#warn = warn
     this.requests = requests
     this.#scope = scope
   }
@@ -81,7 +92,54 @@ export class ReadsAndWrites {
     return [...now].sort()
   }
 
+  decode<T>(codec: Codec<T>, path: string, bytes: Uint8Array | null): T | undefined {
+    const value = decodeValue(codec, bytes, path)
+    this.#sources.set(path, { codec, bytes })
+    if (typeof value === 'object' && value !== null) this.#sources.set(value, { codec, bytes })
+    return value
+  }
+
+  encode<T>(codec: Codec<T>, path: string, value: T | undefined): Uint8Array | null {
+    const source = (typeof value === 'object' ? this.#sources.get(value) : undefined) ?? this.#sources.get(path)
+    return encodeRewrite(codec, path, value, source?.codec === codec ? source.bytes : undefined, this.#warn)
+  }
+
   write(path: string, step: MultiStep, data: Data): void {
+    if (this.lastStep === undefined) this.#record(path, step, data)
+    else void this.inOrder(async () => this.#record(path, step, data), true)
+  }
+
+  /** Creates, sets or deletes a znode that has the data `read`. The commit creates missing parents. */
+  replace(path: string, read: Data, data: Data): void {
+    const { requests } = this
+    if (data === undefined) return this.#record(path, requests.deleteStep(path), data)
+    if (read === undefined) this.mayLackParents.add(path)
+    this.#record(path, read ? requests.setStep(path, data.bytes) : requests.createStep(path, data.bytes, {}), data)
+  }
+
+  /**
+   * Runs a step of a shared value or map, which reads before it writes, after the earlier steps.
+   * Its failure fails the transaction if the function cannot catch it: the step `isRequired`, or ends too late.
+   */
+  inOrder<R>(step: () => Promise<R>, isRequired: boolean): Promise<R> {
+    const ended = Promise.resolve(this.lastStep).then(step)
+    // Unless it is handled below, a failure that the function ignores is an unhandled rejection.
+    const result = ended.then()
+    this.lastStep = ended.catch((error: unknown) => {
+      if (!isRequired && !this.#hasReturned && !this.isClosed) return
+      this.#stepFailure ??= { error }
+      result.catch(() => undefined)
+    })
+    return result
+  }
+
+  async finishSteps(): Promise<void> {
+    this.#hasReturned = true
+    for (let last: unknown; last !== this.lastStep; await last) last = this.lastStep
+    if (this.#stepFailure !== undefined) throw this.#stepFailure.error
+  }
+
+  #record(path: string, step: MultiStep, data: Data): void {
     this.writes.push({ path, step })
     this.#written.set(path, data)
   }
@@ -109,22 +167,22 @@ export class TransactionView<T> {
   get(path: string): Promise<T | undefined>
   async get(path: string, ignored?: unknown): Promise<T | undefined> {
     this.#recorded.requests.warnOfIgnored('view.get', ignored)
-    const data = await this.#open().data(path)
-    return data && decodeValue(this.#codec, data.bytes, path)
+    const data = await this.#read(recorded => recorded.data(path))
+    return data && this.#recorded.decode(this.#codec, path, data.bytes)
   }
 
   /** Whether there is a znode. @example if (!(await view.exists('/stock'))) view.create('/stock', 0) */
   exists(path: string): Promise<boolean>
   async exists(path: string, ignored?: unknown): Promise<boolean> {
     this.#recorded.requests.warnOfIgnored('view.exists', ignored)
-    return this.#open().exists(path)
+    return this.#read(recorded => recorded.exists(path))
   }
 
   /** The sorted names of a znode's children. None for a missing znode. @example await view.getChildren('/jobs') */
   getChildren(path: string): Promise<string[]>
   async getChildren(path: string, ignored?: unknown): Promise<string[]> {
     this.#recorded.requests.warnOfIgnored('view.getChildren', ignored)
-    return this.#open().children(path)
+    return this.#read(recorded => recorded.children(path))
   }
 
   /**
@@ -134,7 +192,7 @@ export class TransactionView<T> {
    */
   create(path: string, value?: T, options: CreateInTransaction = {}): void {
     checkCallOptions(options, createNames)
-    const bytes = encodeFor(this.#codec, path, value)
+    const bytes = this.#recorded.encode(this.#codec, path, value)
     this.#open().write(path, this.#recorded.requests.createStep(path, bytes, options), { bytes })
   }
 
@@ -146,7 +204,7 @@ export class TransactionView<T> {
    */
   set(path: string, value: T | undefined, options?: VersionOption): void {
     const version = this.#versionIn('view.set', options)
-    const bytes = encodeFor(this.#codec, path, value)
+    const bytes = this.#recorded.encode(this.#codec, path, value)
     this.#open().write(path, this.#recorded.requests.setStep(path, bytes, version), { bytes })
   }
 
@@ -166,6 +224,16 @@ export class TransactionView<T> {
     return new TransactionView(this.#recorded, codec)
   }
 
+  /** @internal See `recordedBy`. */
+  get recorded(): ReadsAndWrites {
+    return this.#open()
+  }
+
+  #read<R>(read: (recorded: ReadsAndWrites) => Promise<R>): Promise<R> {
+    const recorded = this.#open()
+    return recorded.lastStep?.then(() => read(recorded)) ?? read(recorded)
+  }
+
   #versionIn(call: string, options: VersionOption | undefined): number | undefined {
     this.#recorded.requests.warnOfIgnored(call, options, { names: ['version'] })
     const version = options?.version
@@ -178,6 +246,13 @@ export class TransactionView<T> {
       throw badArguments('transact: the view was used after its function returned; is an await missing?')
     return this.#recorded
   }
+}
+
+/** For shared values and maps. Throws BAD_ARGUMENTS unless the argument is the view of a running function. */
+export function recordedBy(view: object): ReadsAndWrites {
+  const recorded = (view as Partial<TransactionView<unknown>> | undefined)?.recorded
+  if (recorded === undefined) throw badArguments('in: takes the view that transact gives to its function')
+  return recorded
 }
 
 /** All reads of a path in one transaction get the same answer. */

@@ -16,15 +16,18 @@ import { type Codec, decodeValue, isThenable } from '../values/codec.js'
 import type { Stat } from '../values/stat.js'
 import { lacksReturn } from './missing-return.js'
 import { createMissing, type UpsertChoices, upserts } from './missing-znodes.js'
-import { encodeFor, type Requests } from './requests.js'
+import type { Requests } from './requests.js'
+import { encodeRewrite, type WarnOnce } from './rewrites.js'
 import { type Attempt, conflictIn, needsOtherChecks, Turn, type TurnDependencies } from './turn.js'
 
 /** `stat` is undefined only with `upsert`. */
 export type Change<T> = (value: T | undefined, stat: Stat | undefined) => T | undefined | Promise<T | undefined>
 
+const CLEARS = 'the function of an update returned nothing, which clears the value. Return the new value'
+
 export class Updates {
   readonly #dependencies: TurnDependencies
-  #hasWarned = false
+  readonly #warnings = new Set<string>()
 
   constructor(session: Session, watches: Watches, random: ClientRandom) {
     const locks = session.channel.updateLocks ?? new UpdateLocks()
@@ -56,9 +59,9 @@ export class Updates {
       const given = current && decodeValue(codec, current.data, path)
       const encoded = (made: T | undefined): Uint8Array | null => {
         if (made === undefined && given !== undefined && lacksReturn(codec, path, current!.data, given, change))
-          this.#warnOfClearing(path)
+          this.warnOnce(CLEARS, { path })
         value = made
-        return encodeFor(codec, path, made)
+        return encodeRewrite(codec, path, made, current?.data, this.warnOnce)
       }
       turn.beginChange()
       const changed = change(given, current?.stat)
@@ -73,11 +76,9 @@ export class Updates {
     return { value, stat }
   }
 
-  #warnOfClearing(path: string): void {
-    if (this.#hasWarned) return
-    this.#hasWarned = true
-    const message = 'the function of an update returned nothing, which clears the value. Return the new value'
-    this.#dependencies.session.channel.warn?.(message, { path })
+  readonly warnOnce: WarnOnce = (message, fields) => {
+    if (!this.#warnings.has(message)) this.#dependencies.session.channel.warn?.(message, fields)
+    this.#warnings.add(message)
   }
 }
 

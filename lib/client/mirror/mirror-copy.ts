@@ -41,11 +41,16 @@ export class MirrorCopy<T> implements DecodedZnodes {
   readonly #boundCodec: Codec<T>
   readonly #chroot: Chroot
   readonly #others: SharedMirrors
+  readonly #decodes: (name: string) => boolean
   /** Stops sharing values with other mirrors. */
   readonly leave: () => void
 
-  /** @param root the server path of the root znode. */
-  constructor(root: string, codec: Codec<T>, chroot: Chroot, others: SharedMirrors) {
+  /**
+   * @param root the server path of the root znode.
+   * @param decodes false for a znode that gets no value
+   */
+  constructor(root: string, codec: Codec<T>, chroot: Chroot, others: SharedMirrors, decodes = (_name: string) => true) {
+    this.#decodes = decodes
     this.#root = root
     this.#codec = codec
     this.#boundCodec = bindCodec(codec)
@@ -56,7 +61,9 @@ export class MirrorCopy<T> implements DecodedZnodes {
 
   versionOf(path: string, stat: Stat): MirroredZnode<T> | undefined {
     const znode = isWithin(path, this.#root) ? this.znodes.present.get(this.nameOf(path)) : undefined
-    return znode !== undefined && znode.invalid === undefined && isSameVersion(znode.stat, stat) ? znode : undefined
+    return znode?.value !== undefined && znode.invalid === undefined && isSameVersion(znode.stat, stat)
+      ? znode
+      : undefined
   }
 
   /** Applies a snapshot. Returns the names of the changed znodes. */
@@ -94,6 +101,7 @@ export class MirrorCopy<T> implements DecodedZnodes {
 
   /** Decodes data that are not in the tree, and keeps nothing of them. */
   tryDecode(path: string, data: Uint8Array): Omit<MirroredZnode<T>, 'stat'> {
+    if (!this.#decodes(this.nameOf(path))) return { value: undefined }
     const decoded = tryDecode(this.#boundCodec, data, this.#chroot.toClient(path))
     return { ...decoded, value: deepFreeze(decoded.value) }
   }
@@ -121,6 +129,7 @@ export class MirrorCopy<T> implements DecodedZnodes {
   }
 
   #decoded(name: string, path: string, data: Uint8Array | null, stat: Stat, changes: Changes<T>): MirroredZnode<T> {
+    if (!this.#decodes(name)) return { value: undefined, stat }
     const shared = this.#others.find(this.#codec, path, stat)
     if (shared !== undefined) return { value: shared.value as T | undefined, stat }
     try {

@@ -46,7 +46,7 @@ export type MirrorState = 'loading' | 'live' | 'stale'
  * server.on('request', () => config.get('gateway').retries)
  * config.value$('gateway').subscribe(gateway => console.log(gateway))
  */
-export class Mirror<T> implements AsyncDisposable {
+export class Mirror<T> implements ReadonlyMap<string, T | undefined>, AsyncDisposable {
   /** The path of the root znode, as the client sees it. */
   readonly path: string
   /**
@@ -70,6 +70,7 @@ export class Mirror<T> implements AsyncDisposable {
   readonly #invalids: Subscribers<ReadonlyMap<string, ZooKeeperError>>
   #snapshot: MirrorSnapshot<T> | undefined
   #change: MirrorChange = { number: 0 }
+  #onNames: ((names: Iterable<string>) => void) | undefined
   #isLoaded = false
   #isStale = false
   #isHidden = false
@@ -166,6 +167,36 @@ export class Mirror<T> implements AsyncDisposable {
     return this.snapshot().entries()
   }
 
+  /** The number of descendants. @example console.log(`${tenants.size} tenants`) */
+  get size(): number {
+    return this.#znodes.size - (this.has('') ? 1 : 0)
+  }
+
+  /** The names of `entries`. @example const names = [...tenants.keys()] */
+  keys(): Generator<string, undefined> {
+    return this.snapshot().keys()
+  }
+
+  /** The values of `entries`. @example const all = [...tenants.values()] */
+  values(): Generator<T | undefined, undefined> {
+    return this.snapshot().values()
+  }
+
+  /** Calls back for each of `entries`. @example tenants.forEach((tenant, name) => console.log(name, tenant)) */
+  forEach(callback: (value: T | undefined, name: string, mirror: this) => void, thisArg?: unknown): void {
+    for (const [name, value] of this) callback.call(thisArg, value, name, this)
+  }
+
+  [Symbol.iterator](): Generator<[string, T | undefined], undefined> {
+    return this.entries()
+  }
+
+  /** @internal Gives one listener all names, and then those of each change, before any subscriber hears of it. */
+  followNames(listener: (names: Iterable<string>) => void): void {
+    this.#onNames = listener
+    listener(this.#znodes.keys())
+  }
+
   /** The current state as an immutable map. Copies nothing. @example const flags = config.snapshot() */
   snapshot(): MirrorSnapshot<T> {
     this.#snapshot ??= new MirrorSnapshot(zxidToBigint(this.#copy.zxid), this.#copy.znodes.snapshot(), this.#change)
@@ -242,6 +273,7 @@ export class Mirror<T> implements AsyncDisposable {
   #changed(names: ReadonlySet<string>, isLoad = false): void {
     this.#change = { number: this.#change.number + 1, names: isLoad ? undefined : names }
     this.#snapshot = undefined
+    this.#onNames?.(names)
     const { invalid } = this.#copy
     for (const name of names) {
       const error = invalid.get(name)
@@ -314,6 +346,14 @@ export interface MirrorOptions<T> extends CallOptions {
   readonly wait?: boolean | undefined
 }
 
+/** A registered symbol, because a shared value and its client may come from two copies of this package. */
+export const SHARED_NAMES = Symbol.for('vivarium.mirror.sharedNames')
+
+export interface SharedMirrorOptions<T> extends MirrorOptions<T> {
+  /** The znodes of a shared value or map. The mirror decodes no others, and its feed has `precedesAll`. */
+  readonly [SHARED_NAMES]?: (name: string) => boolean
+}
+
 export interface MirrorDependencies {
   readonly session: Session
   readonly streams: Streams
@@ -327,14 +367,14 @@ export async function openMirror<T>(
   { session, streams, internals, mirrors, consumers }: MirrorDependencies,
   at: { readonly path: string; readonly server: string; readonly chroot: Chroot },
   codec: Codec<T>,
-  wait: boolean | undefined,
+  { wait, [SHARED_NAMES]: sharedNames }: SharedMirrorOptions<T>,
   scope: CallScope,
 ): Promise<Mirror<T>> {
   checkCodec('mirror', codec, at.path)
   if (wait !== undefined && typeof wait !== 'boolean') throw badArguments('mirror: wait must be true or false', at.path)
   if (session.end !== undefined) throw withCurrentStack(session.end)
   const follow = (receiver: SubtreeFeedReceiver): (() => void) => {
-    const stop = followWithLogins(session, streams, at.server, receiver)
+    const stop = followWithLogins(session, streams, at.server, sharedNames !== undefined, receiver)
     const ended = (): void => receiver.ended(session.end?.code === 'CLOSED' ? undefined : session.end)
     const client = session.held.session$.subscribe({ complete: ended })
     return () => {
@@ -342,7 +382,7 @@ export async function openMirror<T>(
       stop()
     }
   }
-  const copy = new MirrorCopy(at.server, codec, at.chroot, mirrors)
+  const copy = new MirrorCopy(at.server, codec, at.chroot, mirrors, sharedNames)
   const mirror = new Mirror(at.path, copy, internals, follow, consumers)
   const ended = () => consumers.remove(mirror)
   consumers.add(mirror, at.server, copy)

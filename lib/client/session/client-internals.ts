@@ -94,6 +94,15 @@ export interface ClientConsumers {
   causes(): HealthCause[]
 }
 
+/** What calls need that wait outside the session, as the writes of shared values do. The numbers are client options. */
+export interface QueuedCalls {
+  readonly timeoutMs: number
+  readonly pendingCallsMax: number
+  readonly pendingBytesMax: number
+  /** See `Session.delayClose`. */
+  delayClose(): () => void
+}
+
 export type BusVariable = 'VIVARIUM_ADDRESS' | 'VIVARIUM_LISTEN' | 'VIVARIUM_BUS_PORT' | 'NODE_APP_INSTANCE'
 
 export interface ClientInternals {
@@ -132,6 +141,8 @@ export interface ClientInternals {
    * throw. Returns a function that stops listening. Absent from a client of vivarium 0.6 or earlier.
    */
   beforeClose?(listener: () => void): () => void
+  /** Absent from a client of vivarium 0.7 or earlier. */
+  readonly queuedCalls?: QueuedCalls
   /** Counts a lost lease. Set by the peer that opened the client. */
   leaseLost?: (reason: LeaseLoss) => void
   /** Read it with `busMeterOf`. */

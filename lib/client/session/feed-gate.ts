@@ -1,6 +1,7 @@
 /**
  * Holds back the reply to a write or a `sync` until the client's watch-based feeds have caught up with it (W14).
  *
+ * - The feed of a shared value or map also holds back all that is about other znodes, so it is current inside a lock.
  * - Feeds get events, and the replies to their own reads, at once.
  * - The session gets everything in channel order, so whatever follows a held reply waits too (C2, W1).
  * - When the attachment ends, the feeds become stale and all held deliveries are released.
@@ -9,11 +10,14 @@ import type { ErrorCode } from '../../model/errors.js'
 import { QUESTION_PATHS } from '../../model/messages/peer-paths.js'
 import type { ClientRequest } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
+import { isTicketPath } from '../../model/tree/ticket-paths.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { nextTick, queueMicrotask } from '../../platform/timers.js'
 import type { AttachOptions, Channel, ChannelAttachment, ChannelEvent, ChannelReceiver } from '../channel/channel.js'
 
 export interface GatedFeed {
+  /** See `FollowOptions`. */
+  readonly precedesAll?: boolean
   covers(path: string): boolean
   noticed(event: ChannelEvent): void
   /** Returns a predicate that is true once the receiver has every change that the feed has noticed so far. */
@@ -64,8 +68,12 @@ export class FeedGate {
       failed: (cxid, code, outcome) => this.#pass(() => receiver.failed(cxid, code, outcome), answered(cxid, code)),
       event: event => {
         if (event.path.startsWith(QUESTION_PATHS)) return this.#pass(() => receiver.event(event))
-        for (const feed of this.feeds) if (feed.covers(event.path)) feed.noticed(event)
-        this.#pass(() => receiver.event(event))
+        const marks: (() => boolean)[] = []
+        for (const feed of this.feeds) {
+          if (feed.covers(event.path)) feed.noticed(event)
+          if (feed.precedesAll && mayGrant(event)) marks.push(feed.mark())
+        }
+        this.#pass(() => receiver.event(event), marks)
       },
       serving: serving => this.#pass(() => receiver.serving(serving)),
       closing: () => this.#pass(() => receiver.closing?.()),
@@ -123,7 +131,18 @@ export class FeedGate {
   }
 }
 
+/** A waiter may take a lock on such an event, without a further request. */
+function mayGrant({ type, path }: ChannelEvent): boolean {
+  return (type === 'deleted' || type === 'childrenChanged') && !isTicketPath(path)
+}
+
+/** To hold these replies back would lengthen each turn at a busy znode. */
+function preparesUpdate(request: ClientRequest, feed: GatedFeed): boolean {
+  return 'path' in request && (isTicketPath(request.path) || (request.kind === 'getData' && feed.covers(request.path)))
+}
+
 function concerns(request: ClientRequest, feed: GatedFeed): boolean {
+  if (feed.precedesAll) return !preparesUpdate(request, feed)
   switch (request.kind) {
     case 'multi':
       return request.steps.some(step => concerns(step, feed))

@@ -43,6 +43,10 @@ export class Session {
   #listener: SessionListener | undefined
   #end: ZooKeeperError | undefined
   #closed: Promise<void> | undefined
+  #closeDelays = 0
+  /** Set by a `close()` that has found calls of `delayClose`. */
+  #delayedClose: Promise<void> | undefined
+  #resumeClose: (() => void) | undefined
 
   constructor(channel: Channel, options: ResolvedOptions<unknown>, random: ClientRandom) {
     this.channel = channel
@@ -109,6 +113,16 @@ export class Session {
   beforeClose(listener: () => void): () => void {
     this.#beforeClose.add(listener)
     return () => this.#beforeClose.delete(listener)
+  }
+
+  /** `close()` waits, within its time limit, until the returned function is called once. Throws after `close()`. */
+  delayClose(): () => void {
+    const end = this.end ?? (this.#delayedClose && endedBy('CLOSED'))
+    if (end !== undefined) throw end
+    this.#closeDelays++
+    return () => {
+      if (--this.#closeDelays === 0) this.#resumeClose?.()
+    }
   }
 
   /** The current session, or the last one while there is none. */
@@ -270,6 +284,21 @@ export class Session {
    * session expires there. Before the first session, the calls that wait for it fail at once.
    */
   close(): Promise<void> {
+    const { clock } = this.channel
+    const limitMs = Math.min(this.#options.timeoutMs, this.info.timeoutMs)
+    if (this.#closeDelays === 0 || this.isStarting) return this.#delayedClose ?? this.#close(limitMs)
+    this.#delayedClose ??= new Promise(resolve => {
+      const deadline = clock.now() + limitMs
+      this.#resumeClose = () => {
+        cancel()
+        resolve(this.#close(Math.max(0, deadline - clock.now())))
+      }
+      const cancel = clock.schedule(limitMs, this.#resumeClose)
+    })
+    return this.#delayedClose
+  }
+
+  #close(limitMs: number): Promise<void> {
     for (const listener of this.#beforeClose) if (this.#beforeClose.delete(listener)) listener()
     this.#reconnector.closing = true
     for (const listener of this.#onCloseCalled.splice(0)) listener()
@@ -295,7 +324,7 @@ export class Session {
         internal: true,
         repeat: true,
       }
-      const cancel = this.#timers.schedule(Math.min(this.#options.timeoutMs, this.info.timeoutMs), finish)
+      const cancel = this.#timers.schedule(limitMs, finish)
       this.#reconnector.pending.add(call)
       this.#reconnector.flush()
     })

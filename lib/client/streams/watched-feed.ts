@@ -73,6 +73,10 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     this.#unwatch()
   }
 
+  get precedesAll(): boolean {
+    return this.#options.precedesAll === true
+  }
+
   covers(path: string): boolean {
     return this.#options.recursive === false ? path === this.#root : isWithin(path, this.#root)
   }

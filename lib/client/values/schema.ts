@@ -41,6 +41,8 @@ export interface StandardIssue {
  *   date, because JSON has strings; `z.coerce.date()` accepts them.
  * - The znode has the value as it was given. Defaults, coercions and transformations happen when it is read.
  * - A schema that does not accept its own output, such as `z.string().transform(Number)`, is for reading only.
+ * - `update` and `transact` keep the stored form of a converted field that they leave alone. They warn if a changed
+ *   field is converted again, or if they drop fields that the schema does not know.
  * - A znode without data has the value `undefined`, whatever the schema.
  *
  * @example const limits = zk.at('/limits', withSchema(json, z.object({ requests: z.number().int() })))
@@ -82,6 +84,12 @@ interface CodecParts {
 /** The arguments of `withSchema`. Undefined for any other codec. */
 export function schemaPartsOf(codec: object): CodecParts | undefined {
   return (codec as { readonly [PARTS]?: CodecParts })[PARTS]
+}
+
+/** The codec of the stored form. */
+export function withoutSchema(codec: Codec<unknown>): Codec<unknown> {
+  const parts = schemaPartsOf(codec)
+  return parts === undefined ? codec : withoutSchema(parts.codec)
 }
 
 /** @throws BAD_OPTIONS if `schema` is not a Standard Schema */

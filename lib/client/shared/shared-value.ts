@@ -1,0 +1,103 @@
+/** One typed value in one znode. It reads from a mirror, and writes by transactions. */
+import type { Observable } from 'rxjs'
+import type { TransactionView } from '../calls/transaction-view.js'
+import type { Mirror } from '../mirror/mirror.js'
+import { rxjs } from '../streams/rxjs.js'
+import type { CallOptions } from '../values/client-options.js'
+import type { Frozen } from '../values/frozen.js'
+import { SharedZnodes } from './shared-znodes.js'
+import type { ZnodeWriter } from './znode-writer.js'
+
+/** A shared value as one transaction sees it. Its writes take effect at the commit. */
+export interface SharedValueView<T, Input = T> {
+  /** A copy of the value, with the transaction's own writes. Rejects with INVALID_DATA or CODEC_ERROR. */
+  get(): Promise<T>
+  /** Needs no `await`. Throws for a value that `SharedValue.set` refuses. */
+  set(value: Exclude<Input, undefined>): void
+  /** As `SharedValue.update`. */
+  update(change: (value: T) => Exclude<T, undefined>): Promise<Frozen<Exclude<T, undefined>>>
+}
+
+/**
+ * A value that all instances share. `T` is what readers get, and `Input` is what its schema takes.
+ *
+ * @example
+ * const seats = await sharedValue(zk, '/seats', { initial: 20 })
+ * await seats.update(left => left - 1)
+ * console.log(seats.value)
+ */
+export class SharedValue<T, Input = T> extends SharedZnodes {
+  readonly #mirror: Mirror<unknown>
+  readonly #writer: ZnodeWriter
+  readonly #initial: unknown
+
+  /** @internal It comes from `sharedValue(…)`. */
+  constructor(mirror: Mirror<unknown>, writer: ZnodeWriter, initial: unknown) {
+    super(mirror, writer)
+    this.#mirror = mirror
+    this.#writer = writer
+    this.#initial = initial
+  }
+
+  /** The frozen value, or `initial` while there is none. It works in an outage. @example if (seats.value > 0) … */
+  get value(): Frozen<T> {
+    const value = this.#mirror.get()
+    return (value === undefined ? this.#initial : value) as Frozen<T>
+  }
+
+  /** The value once it is loaded, and whenever it changes. @example seats.value$.subscribe(console.log) */
+  get value$(): Observable<Frozen<T>> {
+    const { distinctUntilChanged, map } = rxjs()
+    return this.#mirror.value$().pipe(
+      map(() => this.value),
+      distinctUntilChanged(),
+    )
+  }
+
+  /**
+   * Replaces the whole value, and creates the znode if it is missing. Calls take effect in their order.
+   *
+   * Rejects with INVALID_DATA if the schema refuses the value, with CODEC_ERROR if the codec would not keep it, and
+   * with DATA_TOO_LARGE. After CONNECTION_LOSS or ABORTED, `error.outcome` says whether it may have been written.
+   *
+   * @example await seats.set(20, { timeout: 2000 })
+   */
+  async set(value: Exclude<Input, undefined>, options: CallOptions = {}): Promise<void> {
+    return await this.#writer.set(this.path, value, options)
+  }
+
+  /**
+   * Changes the value atomically across all instances, and resolves with the new value. `change` is synchronous, gets
+   * its own copy, and may run again. Fields that it leaves alone stay as they are stored, also unknown ones.
+   *
+   * Rejects with what `change` throws for the current value, with BAD_ARGUMENTS if it returns nothing or a promise, and
+   * as `set` does. An invalid znode, or a changed field that the schema would convert again, is INVALID_DATA.
+   *
+   * @example const left = await seats.update(left => left - 1)
+   */
+  async update(
+    change: (value: T) => Exclude<T, undefined>,
+    options: CallOptions = {},
+  ): Promise<Frozen<Exclude<T, undefined>>> {
+    return await this.#writer.update(this.path, change, options)
+  }
+
+  /**
+   * The value as part of a transaction. Throws BAD_ARGUMENTS if the view has another chroot, or has ended.
+   *
+   * @example await zk.transact(async view => { await seats.in(view).update(left => left - 1) })
+   */
+  in<U>(view: TransactionView<U>): SharedValueView<T, Input> {
+    const znodes = this.#writer.in(view)
+    return {
+      get: () => znodes.get(this.path),
+      set: value => znodes.set(this.path, value),
+      update: change => znodes.update(this.path, change),
+    }
+  }
+
+  /** The value, for `JSON.stringify`. @example response.json({ seats }) */
+  toJSON(): Frozen<T> {
+    return this.value
+  }
+}

@@ -1,0 +1,78 @@
+/** `sharedValue` and `sharedMap`, with the types that they infer. They load their implementation on the first call. */
+import { loadOnce } from '../../platform/descriptors.js'
+import type { Client } from '../client.js'
+import type { StandardSchema } from '../values/schema.js'
+import type { AllOptions, SharedOptions } from './open-shared.js'
+import type { SharedMap } from './shared-map.js'
+import type { SharedValue } from './shared-value.js'
+
+export const loadShared = loadOnce(() => import('./open-shared.js'))
+
+/** A Standard Schema with the type of its input, in which fields with defaults are optional. */
+export type SchemaWithInput<Output, Input> = StandardSchema<Output> & {
+  readonly '~standard': { readonly types?: { readonly input: Input } | undefined }
+}
+
+/**
+ * A typed value that all instances share, in the znode at `path`. `initial` stands for a missing znode, and is the
+ * schema's input if there is a schema. Without a schema, nothing checks the type of what others have written.
+ *
+ * Opening writes nothing, and waits as `Client.mirror` does. Rejects with BAD_ARGUMENTS, with CONNECTION_LOSS after
+ * `timeout`, and with INVALID_DATA or CODEC_ERROR for an `initial` that `set` would refuse.
+ *
+ * @example
+ * const seats = await sharedValue(zk, '/seats', { initial: 20 })
+ * seats.value$.subscribe(left => console.log(left))
+ * await seats.update(left => left - 1)
+ */
+export function sharedValue<T, Input = T>(
+  zk: Client<unknown>,
+  path: string,
+  // The tuple keeps `initial` out of the inference, as `NoInfer` does from TypeScript 5.4 on.
+  options: SharedOptions & {
+    readonly schema: SchemaWithInput<T, Input>
+    readonly initial: [Input][Input extends unknown ? 0 : never]
+  },
+): Promise<SharedValue<T, Input>>
+export function sharedValue<T, Input = T>(
+  zk: Client<unknown>,
+  path: string,
+  options: SharedOptions & { readonly schema: SchemaWithInput<T, Input>; readonly initial?: undefined },
+): Promise<SharedValue<T | undefined, Input>>
+export function sharedValue<T>(
+  zk: Client<unknown>,
+  path: string,
+  options: SharedOptions & { readonly schema?: undefined; readonly initial: T },
+): Promise<SharedValue<T>>
+export function sharedValue<T>(
+  zk: Client<unknown>,
+  path: string,
+  options?: SharedOptions<T> | SharedOptions,
+): Promise<SharedValue<T | undefined>>
+export async function sharedValue(zk: Client<unknown>, path: string, options: AllOptions = {}): Promise<unknown> {
+  return (await loadShared()).openValue(zk, path, options)
+}
+
+/**
+ * A typed map that all instances share. Each entry is a child znode of `path`, and each instance holds all of them.
+ * It opens and rejects as `sharedValue` does.
+ *
+ * @example
+ * const shows = await sharedMap(zk, '/shows', { schema: z.object({ free: z.number() }) })
+ * await shows.set('late', { free: 9 })
+ * shows.get('late')?.free
+ * @example const visits = await sharedMap<number>(zk, '/visits')
+ */
+export function sharedMap<T, Input = T>(
+  zk: Client<unknown>,
+  path: string,
+  options: SharedOptions & { readonly schema: SchemaWithInput<T, Input> },
+): Promise<SharedMap<T, Input>>
+export function sharedMap<T>(
+  zk: Client<unknown>,
+  path: string,
+  options?: SharedOptions<T> | SharedOptions,
+): Promise<SharedMap<T>>
+export async function sharedMap(zk: Client<unknown>, path: string, options: AllOptions = {}): Promise<unknown> {
+  return (await loadShared()).openMap(zk, path, options)
+}

@@ -1,0 +1,134 @@
+/**
+ * The writes of all shared values and maps of one client. The calls that wait for a znode share one `transact`.
+ *
+ * - A znode has one transaction at a time, and each attempt applies all waiting calls in their order.
+ * - A call settles only after its transaction has checked the read, also if the call has thrown.
+ * - Only a conflict repeats a call. Any other failure rejects the calls of that attempt.
+ */
+import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
+import { TIMER_MS_MAX } from '../../model/timing.js'
+import { withoutStack } from '../../platform/caller.js'
+import { onLimits } from '../../platform/waits.js'
+import { type Data, type ReadsAndWrites, recordedBy } from '../calls/transaction-view.js'
+import type { Client } from '../client.js'
+import { withBlockingCause } from '../session/blocking-cause.js'
+import { type ClientInternals, chrootOf, type QueuedCalls } from '../session/client-internals.js'
+import type { CallOptions } from '../values/client-options.js'
+
+/** Makes the new data of a znode, and the result of the call. It may run several times. */
+export type Write<R> = (data: Data) => { readonly data: Data; readonly result: R }
+
+interface Call {
+  readonly write: Write<unknown>
+  /** Of the last attempt. Undefined before the first. */
+  ended?: { readonly result: unknown } | { readonly error: unknown }
+  resolve(result: unknown): void
+  reject(error: unknown): void
+}
+
+interface Batch {
+  readonly calls: Set<Call>
+  /** Ends the transaction when all its calls have given up. */
+  readonly emptied: AbortController
+}
+
+export class WriteBatches {
+  readonly #internals: ClientInternals
+  readonly #queued: QueuedCalls
+  /** By server path. */
+  readonly #batches = new Map<string, Batch>()
+  #calls = 0
+  #bytes = 0
+
+  constructor(internals: ClientInternals, queued: QueuedCalls) {
+    this.#internals = internals
+    this.#queued = queued
+  }
+
+  /** @param bytes the size of the value that the call holds while it waits */
+  add<R>(zk: Client<unknown>, path: string, write: Write<R>, bytes: number, options: CallOptions): Promise<R> {
+    const { signal, timeout = this.#queued.timeoutMs } = options
+    const failure = (code: ErrorCode, why: string, call?: Call) =>
+      new ZooKeeperError(code, `${path}: ${why}`, { path, outcome: outcomeOf(call), cause: signal?.reason })
+    if (signal?.aborted) throw failure('ABORTED', 'aborted by its signal')
+    if (this.#calls >= this.#queued.pendingCallsMax || this.#bytes + bytes > this.#queued.pendingBytesMax) {
+      const waiting = `${this.#calls} writes with ${this.#bytes} bytes already wait (pendingCallsMax, pendingBytesMax)`
+      throw failure('OVERLOADED', `${waiting}: await some before you make more`)
+    }
+    const allowClose = this.#queued.delayClose()
+    const key = chrootOf(zk) + path
+    const running = this.#batches.get(key)
+    const batch = running ?? { calls: new Set(), emptied: new AbortController() }
+    return new Promise<R>((resolve, reject) => {
+      const settling = (settle: (outcome: never) => void) => (outcome: unknown) => {
+        if (!batch.calls.delete(call)) return
+        if (batch.calls.size === 0) this.#batches.delete(key)
+        this.#calls--
+        this.#bytes -= bytes
+        cancelLimits()
+        settle(outcome as never)
+        allowClose()
+      }
+      const call: Call = { write, resolve: settling(resolve), reject: settling(reject) }
+      const cancelLimits = onLimits(this.#internals.clock, { ms: timeout, signal }, limit => {
+        const late = () =>
+          failure('CONNECTION_LOSS', withBlockingCause('no answer within its timeout', this.#internals), call)
+        call.reject(limit === 'signal' ? failure('ABORTED', 'aborted by its signal', call) : late())
+        if (batch.calls.size === 0) batch.emptied.abort()
+      })
+      this.#calls++
+      this.#bytes += bytes
+      batch.calls.add(call)
+      this.#batches.set(key, batch)
+      if (running === undefined) void this.#commitAll(zk, path, batch)
+    })
+  }
+
+  async #commitAll(zk: Client<unknown>, path: string, { calls, emptied }: Batch): Promise<void> {
+    // Each call has its own timeout.
+    const limits = { signal: emptied.signal, timeout: TIMER_MS_MAX, attemptsMax: Number.MAX_SAFE_INTEGER }
+    while (calls.size > 0) {
+      let included = [...calls]
+      const attempt = async (recorded: ReadsAndWrites): Promise<void> => {
+        const read = await recorded.data(path)
+        included = [...calls]
+        const data = included.reduce((data, call) => (calls.has(call) ? apply(call, data) : data), read)
+        if (data !== read) recorded.replace(path, read, data)
+      }
+      try {
+        await zk.transact(view => attempt(recordedBy(view)), limits)
+        for (const { ended, resolve, reject } of included) {
+          if (ended && 'result' in ended) resolve(ended.result)
+          else reject(ended?.error)
+        }
+      } catch (error) {
+        // No call goes on in the next session, where its caller holds no lock (C16).
+        for (const call of hasCode(error, 'SESSION_EXPIRED') ? [...calls] : included)
+          call.reject(errorFor(call, path, error))
+      }
+    }
+  }
+}
+
+function apply(call: Call, data: Data): Data {
+  // The function may abort its own call.
+  call.ended = { result: undefined }
+  try {
+    const { data: next, result } = call.write(data)
+    call.ended = { result }
+    return next
+  } catch (error) {
+    call.ended = { error }
+    return data
+  }
+}
+
+function outcomeOf(call: Call | undefined): 'unknown' | 'not-applied' {
+  return call?.ended !== undefined && 'result' in call.ended ? 'unknown' : 'not-applied'
+}
+
+function errorFor(call: Call, path: string, cause: unknown): unknown {
+  if (!(cause instanceof ZooKeeperError)) return cause
+  const outcome = cause.outcome === 'unknown' ? outcomeOf(call) : cause.outcome
+  return withoutStack(() => new ZooKeeperError(cause.code, `${path}: ${cause.reason}`, { path, outcome, cause }))
+}

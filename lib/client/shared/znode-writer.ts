@@ -1,0 +1,119 @@
+/** The writes of one shared value or map, on their own or as part of an application's transaction. */
+import { ZooKeeperError } from '../../model/errors.js'
+import { bindContext } from '../../platform/async-context.js'
+import { withCallers } from '../../platform/caller.js'
+import { type ReadsAndWrites, recordedBy } from '../calls/transaction-view.js'
+import type { Client } from '../client.js'
+import { chrootOf } from '../session/client-internals.js'
+import { badArguments, type CallOptions, callNames, checkCallOptions } from '../values/client-options.js'
+import type { ValueFormat } from './value-format.js'
+import type { Write, WriteBatches } from './write-batches.js'
+
+type Change = (value: never) => unknown
+
+const deleting: Write<boolean> = data => ({ data: undefined, result: data !== undefined })
+const setting =
+  (bytes: Uint8Array): Write<void> =>
+  () => ({ data: { bytes }, result: undefined })
+
+function updating<R>(format: ValueFormat, path: string, change: Change): Write<R> {
+  if (typeof change !== 'function') throw badArguments('update: the change must be a function', path)
+  return data => {
+    const { bytes, value } = format.update(path, data?.bytes ?? null, change)
+    return { data: { bytes }, result: value as R }
+  }
+}
+
+export class ZnodeWriter {
+  readonly #zk: Client<unknown>
+  readonly #format: ValueFormat
+  readonly #batches: WriteBatches
+  readonly #pending = new Set<Promise<unknown>>()
+  #isClosed = false
+
+  constructor(zk: Client<unknown>, format: ValueFormat, batches: WriteBatches) {
+    this.#zk = zk
+    this.#format = format
+    this.#batches = batches
+  }
+
+  set(path: string, value: unknown, options: CallOptions): Promise<void> {
+    const { bytes } = this.#format.encode(path, value)
+    return this.#send(path, setting(bytes), bytes.length, options)
+  }
+
+  update<R>(path: string, change: Change, options: CallOptions): Promise<R> {
+    return this.#send(path, bindContext(updating<R>(this.#format, path, change)), 0, options)
+  }
+
+  delete(path: string, options: CallOptions): Promise<boolean> {
+    return this.#send(path, deleting, 0, options)
+  }
+
+  in(view: object): ZnodesInTransaction {
+    const recorded = recordedBy(view)
+    if (recorded.requests.chroot.prefix !== chrootOf(this.#zk))
+      throw badArguments('in: the transaction has another chroot. Call transact on the client of this value or map')
+    return new ZnodesInTransaction(view, this.#format)
+  }
+
+  /** Refuses further writes. Resolves when the earlier ones have settled. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.allSettled(this.#pending)
+  }
+
+  async #send<R>(path: string, write: Write<R>, bytes: number, options: CallOptions): Promise<R> {
+    checkCallOptions(options, callNames)
+    if (this.#isClosed) throw new ZooKeeperError('CLOSED', `${path}: the shared value or map is closed`, { path })
+    const sent = this.#batches.add(this.#zk, path, write, bytes, options)
+    this.#pending.add(sent)
+    try {
+      return await sent
+    } catch (error) {
+      throw withCallers(error)
+    } finally {
+      this.#pending.delete(sent)
+    }
+  }
+}
+
+/** The calls take effect in their order, and the transaction waits for those that its function has not awaited. */
+export class ZnodesInTransaction {
+  readonly #view: object
+  readonly #format: ValueFormat
+
+  constructor(view: object, format: ValueFormat) {
+    this.#view = view
+    this.#format = format
+  }
+
+  get<R>(path: string): Promise<R> {
+    return this.#run(path, data => ({ data, result: this.#format.decode(path, data?.bytes ?? null) as R }), false)
+  }
+
+  set(path: string, value: unknown): void {
+    void this.#run(path, setting(this.#format.encode(path, value).bytes), true)
+  }
+
+  update<R>(path: string, change: Change): Promise<R> {
+    return this.#run(path, updating<R>(this.#format, path, change), false)
+  }
+
+  delete(path: string): void {
+    void this.#run(path, deleting, true)
+  }
+
+  #run<R>(path: string, write: Write<R>, isRequired: boolean): Promise<R> {
+    const recorded: ReadsAndWrites = recordedBy(this.#view)
+    // The reads of several calls share a round trip. The step below reports a failure.
+    recorded.data(path).catch(() => undefined)
+    const step = async (): Promise<R> => {
+      const read = await recorded.data(path)
+      const { data, result } = write(read)
+      if (data !== read) recorded.replace(path, read, data)
+      return result
+    }
+    return recorded.inOrder(step, isRequired)
+  }
+}
