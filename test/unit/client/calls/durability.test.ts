@@ -26,7 +26,7 @@ function scripted(...reports: DurabilityReport[]) {
     within: (work: Promise<unknown>) => work,
     request: async () => Buffer.from(JSON.stringify(reports.length > 1 ? reports.shift() : reports[0])),
   }
-  return { clock, writes, durability: new Durability(session as unknown as Session) }
+  return { clock, session, writes, durability: new Durability(session as unknown as Session) }
 }
 
 describe('the durability of the writes of a client', () => {
@@ -65,6 +65,21 @@ describe('the durability of the writes of a client', () => {
     await durability.ofWork(read('/kept', 4), {})
     await assert.rejects(durability.ofWork(read('/lost', 5), {}), { code: 'WRITES_LOST' })
     await durability.ofWork(read(`${DURABLE_PATHS}0`, 5), {})
+  })
+
+  it('A20: covers what a mirror has shown to the work, although the client has seen a recovery since', async () => {
+    const afterSeeing = (counter: number) => {
+      const { session, durability } = scripted(AFTER)
+      const { request, lastZxidSeen } = session
+      session.lastZxidSeen = zxid(1, counter)
+      session.request = () => {
+        session.lastZxidSeen = lastZxidSeen
+        return request()
+      }
+      return durability.ofWork(() => undefined, {})
+    }
+    await afterSeeing(4)
+    await assert.rejects(afterSeeing(5), { code: 'WRITES_LOST' })
   })
 
   it('A20: is withdrawn if a damaged backup has lost a confirmed write', async () => {
