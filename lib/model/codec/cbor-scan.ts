@@ -8,6 +8,7 @@
  *   cbor-x would build regular expressions and shared references, and big integers in quadratic time.
  * - One loop takes linear time. Counts are checked against the remaining bytes, so decoding takes memory in proportion.
  * - Long forms are allowed, because cbor-x writes small bigints that way.
+ * - `readableCbor` also accepts indefinite lengths and keys of any type, which other encoders write.
  */
 import { isUtf8 } from 'node:buffer'
 import { ZooKeeperError } from '../errors.js'
@@ -41,12 +42,45 @@ const TYPED_ARRAYS = [
 const DATE_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?(Z|[+-]\d\d:\d\d)$/
 
 const PROTO = Buffer.from('__proto__')
+const INDEFINITE = 31
+const BREAK = 0xff
+/** The type of a string, and its length in 32 bits. */
+const JOINED_HEAD_BYTES = 5
+const MAP_TAG = Buffer.of(0xd9, 0x01, 0x03)
+/** Tag 55799, which only says that CBOR follows. */
+const SELF_DESCRIBED = 0xd9d9f7
 
-/** Throws CODEC_ERROR unless `bytes` is exactly one allowed item. */
-export function scanCbor(bytes: Buffer): void {
-  /** The number of items left at each depth. In an object, an even number means that a key is next. */
+/** Replaces the bytes [from, to). */
+interface Edit {
+  readonly from: number
+  readonly to: number
+  readonly bytes: Buffer
+}
+
+/**
+ * Validates a value of any encoder, and returns it in a form that cbor-x reads without loss. Throws CODEC_ERROR.
+ * The chunks of a string are joined. A map with a key that is no text gets the tag of a `Map`.
+ */
+export function readableCbor(given: Buffer): Buffer {
+  const bytes = given.length > 3 && bigEndian(given, 0, 3) === SELF_DESCRIBED ? given.subarray(3) : given
+  const edits: Edit[] = []
+  scanCbor(bytes, edits)
+  if (edits.length === 0) return bytes
+  edits.sort((a, b) => a.from - b.from)
+  const parts = edits.flatMap((edit, index) => [bytes.subarray(edits[index - 1]?.to ?? 0, edit.from), edit.bytes])
+  return Buffer.concat([...parts, bytes.subarray(edits.at(-1)!.to)])
+}
+
+/**
+ * Throws CODEC_ERROR unless `bytes` is exactly one allowed item.
+ * @param edits allows the forms of other encoders, and gets the changes that cbor-x needs for them
+ */
+export function scanCbor(bytes: Buffer, edits?: Edit[]): void {
+  /** The items left at each depth; negative for an indefinite length. In a map, a key is next if that is even. */
   const left = [1]
-  const inObject = [false]
+  const inMap = [false]
+  /** Where the map at each depth begins, as long as it can be an object. */
+  const objectAt: (number | undefined)[] = [undefined]
   let depth = 0
   let at = 0
   /** The tag of the next item. */
@@ -56,20 +90,38 @@ export function scanCbor(bytes: Buffer): void {
       depth--
       continue
     }
-    const key = inObject[depth]! && left[depth]! % 2 === 0
+    const isEven = (left[depth]! & 1) === 0
+    if (left[depth]! < 0 && bytes[at] === BREAK) {
+      if (tag !== undefined || (inMap[depth] && !isEven)) refuse('a break in place of a value', at)
+      left[depth] = 0
+      at++
+      continue
+    }
+    const key = objectAt[depth] !== undefined && isEven
+    const start = at
     left[depth]!--
     if (at >= bytes.length) refuse('ends too early', at)
     const first = bytes[at]!
     const major = first >>> 5
     const info = first & 0x1f
-    if (info > 27) refuse('indefinite or reserved length', at)
-    const argumentBytes = info < 24 ? 0 : 1 << (info - 24)
-    if (argumentBytes >= bytes.length - at) refuse('ends too early', at)
+    const isIndefinite = info === INDEFINITE && edits !== undefined && major >= BYTES && major <= MAP
+    const argumentBytes = isIndefinite ? 0 : argumentBytesAt(bytes, at)
     const argument = argumentBytes === 0 ? info : bigEndian(bytes, at + 1, argumentBytes)
-    if (key && major !== TEXT) refuse('a key that is not text', at)
+    if (key && major !== TEXT) {
+      if (edits === undefined) refuse('a key that is not text', at)
+      edits.push({ from: objectAt[depth]!, to: objectAt[depth]!, bytes: MAP_TAG })
+      objectAt[depth] = undefined
+    }
     at += 1 + argumentBytes
     const remain = bytes.length - at
-    if (tag !== undefined) checkTagged(tag, first, bytes.subarray(at, at + Math.min(argument, remain)), at)
+    const joined = isIndefinite && major <= TEXT ? joinChunks(bytes, start, key) : undefined
+    if (tag !== undefined)
+      checkTagged(
+        tag,
+        first,
+        joined?.bytes.subarray(JOINED_HEAD_BYTES) ?? bytes.subarray(at, at + Math.min(argument, remain)),
+        at,
+      )
     switch (major) {
       case UINT:
         break
@@ -80,18 +132,24 @@ export function scanCbor(bytes: Buffer): void {
         break
       case BYTES:
       case TEXT:
+        if (joined !== undefined) {
+          edits!.push(joined)
+          at = joined.to
+          break
+        }
         if (argument > remain) refuse('string longer than its input', at)
         if (major === TEXT) checkText(bytes, at, at + argument, key)
         at += argument
         break
       case ARRAY:
       case MAP: {
-        const items = major === MAP ? 2 * argument : argument
+        const items = isIndefinite ? -2 : major === MAP ? 2 * argument : argument
         if (items > remain) refuse('more items than bytes', at)
         depth++
         if (depth > CBOR_DEPTH_MAX) refuse('nested too deep', at)
         left[depth] = items
-        inObject[depth] = major === MAP && tag !== MAP_WITH_ANY_KEYS
+        inMap[depth] = major === MAP
+        objectAt[depth] = major === MAP && tag !== MAP_WITH_ANY_KEYS ? start : undefined
         break
       }
       case SIMPLE:
@@ -106,6 +164,35 @@ export function scanCbor(bytes: Buffer): void {
     tag = major === TAG ? argument : undefined
   }
   if (at !== bytes.length) refuse('trailing bytes after the value', at)
+}
+
+function argumentBytesAt(bytes: Buffer, at: number): number {
+  const info = bytes[at]! & 0x1f
+  if (info > 27) refuse('indefinite or reserved length', at)
+  const count = info < 24 ? 0 : 1 << (info - 24)
+  if (count >= bytes.length - at) refuse('ends too early', at)
+  return count
+}
+
+/** Validates the string of indefinite length at `from`, and returns the edit that gives it a definite one. */
+function joinChunks(bytes: Buffer, from: number, key: boolean): Edit {
+  const major = bytes[from]! >>> 5
+  const chunks: Buffer[] = [Buffer.of((major << 5) | 26, 0, 0, 0, 0)]
+  let at = from + 1
+  while (bytes[at] !== BREAK) {
+    const count = argumentBytesAt(bytes, at)
+    if (bytes[at]! >>> 5 !== major) refuse('a chunk of another type than its string', at)
+    const length = count === 0 ? bytes[at]! & 0x1f : bigEndian(bytes, at + 1, count)
+    at += 1 + count
+    if (length > bytes.length - at) refuse('string longer than its input', at)
+    if (major === TEXT) checkText(bytes, at, at + length, false)
+    if (length > 0) chunks.push(bytes.subarray(at, at + length))
+    at += length
+  }
+  const joined = Buffer.concat(chunks)
+  joined.writeUInt32BE(joined.length - JOINED_HEAD_BYTES, 1)
+  if (key && major === TEXT && PROTO.equals(joined.subarray(JOINED_HEAD_BYTES))) refuse('a key __proto__', from)
+  return { from, to: at + 1, bytes: joined }
 }
 
 /**

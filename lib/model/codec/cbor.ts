@@ -1,7 +1,7 @@
 /**
  * Encodes an application's values as CBOR. Only this file calls cbor-x. Peer messages and the log do not use it.
  *
- * - cbor-x decodes only what `scanCbor` has accepted. Encoded values pass the same scan, so stored values can be read.
+ * - cbor-x decodes only what the scan has accepted. Encoded values pass its strict form, so release 0.7 reads them.
  * - Every error is CODEC_ERROR.
  * - cbor-x keeps state between calls. So calls are synchronous, and a failure replaces the encoder and decoder.
  * client/ may not import this file. It is injected by `makeCodec('cbor', encodeCborValue, decodeCborValue)`.
@@ -10,7 +10,7 @@
 import type { Decoder, Encoder } from 'cbor-x'
 import { hasCode, ZooKeeperError } from '../errors.js'
 import { requirePackage } from '../require-package.js'
-import { CBOR_DEPTH_MAX, scanCbor } from './cbor-scan.js'
+import { CBOR_DEPTH_MAX, readableCbor, scanCbor } from './cbor-scan.js'
 
 /** No records, which cbor-x would compile. No tag on byte strings, which are read as copies. */
 const options = { useRecords: false, mapsAsObjects: true, tagUint8Array: false, copyBuffers: true }
@@ -44,11 +44,13 @@ export function encodeCborValue(value: unknown): Uint8Array {
   }
 }
 
-/** Decodes a value. Its byte strings are copies. If a map has equal keys, the last one counts. Throws CODEC_ERROR. */
+/**
+ * Decodes a value. Its byte strings are copies. A map with a key that is no text becomes a `Map`. If a map has equal
+ * keys, the last one counts. Throws CODEC_ERROR.
+ */
 export function decodeCborValue(bytes: Uint8Array): unknown {
   try {
-    const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-    scanCbor(buffer)
+    const buffer = readableCbor(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))
     decoder ??= new (requirePackage('cbor-x').Decoder)(options)
     return decoder.decode(buffer)
   } catch (error) {
@@ -65,6 +67,8 @@ function asCodecError(error: unknown, what: string): unknown {
 
 /** As in json-form.ts, which an import of the package does not load. */
 const JSON_FORM = Symbol.for('vivarium.jsonForm')
+/** The content of these is in no field, and CBOR cannot hold both. */
+const WITH_CONTENT = [Date, Map, Set, RegExp, URLSearchParams]
 
 /**
  * Prepares a value for cbor-x, and copies the parts that it replaces. Throws TypeError where information would be lost.
@@ -103,7 +107,10 @@ function storableItems(items: readonly unknown[], depth: number): readonly unkno
 
 function storableFields(value: object, depth: number): object {
   const fields = Object.entries(value)
-  if (fields.length === 0 && tagOf(value) !== 'Object') return storableCollection(value, depth)
+  const tag = tagOf(value)
+  if (fields.length === 0 && tag !== 'Object') return storableCollection(value, depth)
+  if (tag !== 'Object' && WITH_CONTENT.some(type => value instanceof type || tag === type.name))
+    throw new TypeError(`${nameOf(value)} has fields of its own, which would be lost`)
   let copy: Record<string, unknown> | undefined
   for (const [name, field] of fields) {
     const stored = storable(field, name, depth)
@@ -113,8 +120,6 @@ function storableFields(value: object, depth: number): object {
       copy[name] = stored
     }
   }
-  if (copy === undefined && (value instanceof Date || value instanceof Map || value instanceof Set))
-    throw new TypeError(`${nameOf(value)} has fields of its own, which would be lost`)
   return copy ?? value
 }
 

@@ -57,6 +57,7 @@ import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
 import { SecretExchange } from '../../../transports/tcp/secret-exchange.js'
 import { SharedSecret } from '../../../transports/tcp/shared-secret.js'
 import * as arbitrary from '../../support/arbitraries.js'
+import { foreignCbor } from '../../support/foreign-cbor.js'
 import { juteRequests, juteValues } from '../../support/zookeeper/jute-values.js'
 import { decodeTxn, encodeTxn } from '../../unit/model/codec/txn-bytes.js'
 import { authDecoders } from './auth-decoders.js'
@@ -525,6 +526,14 @@ export const decoders: readonly Decoder[] = [
         return encodeCborValue([1, 'a', { b: 2.5 }])
       }
     }),
+    decode: decodeCborValue,
+    encode: encodeCborValue,
+    loose: true,
+    isTyped: codes('CODEC_ERROR'),
+  }),
+  row({
+    name: 'CBOR of another language',
+    samples: sampled(foreignCbor, ({ bytes }) => bytes),
     decode: decodeCborValue,
     encode: encodeCborValue,
     loose: true,

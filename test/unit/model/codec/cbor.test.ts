@@ -1,9 +1,11 @@
+import assert from 'node:assert/strict'
 import { runInNewContext } from 'node:vm'
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { decodeCborValue, encodeCborValue } from '../../../../lib/model/codec/cbor.js'
-import { scanCbor } from '../../../../lib/model/codec/cbor-scan.js'
+import { readableCbor, scanCbor } from '../../../../lib/model/codec/cbor-scan.js'
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
+import { foreignCbor } from '../../../support/foreign-cbor.js'
 
 const refuses = (act: () => unknown) => expect(act).to.throw(ZooKeeperError).with.property('code', 'CODEC_ERROR')
 const hex = (digits: string) => Uint8Array.from(Buffer.from(digits, 'hex'))
@@ -149,6 +151,42 @@ describe('cbor value codec', () => {
     expect(() => encodeCborValue({ a: Promise.resolve(1) })).to.throw(/class Promise has no fields/)
   })
 
+  // biome-ignore format: a table
+  const ofOthers: [string, string, unknown][] = [
+    ['an object of Jackson', 'bf61619f01bfffffff', { a: [1, {}] }],
+    ['integer keys of cbor2', 'a107657065617273', new Map([[7, 'pears']])],
+    ['indefinite containers of cbor2', 'bf019fbf6161d901029f02ffffffff', new Map([[1, [{ a: new Set([2]) }]]])],
+    ['byte keys of CBOR::XS', 'a1446e616d65457065617273', new Map([[Buffer.from('name'), Buffer.from('pears')]])],
+    ['a self-described value of CBOR::XS', 'd9d9f78101', [1]],
+    ['a text in chunks', '7f61616062c3a4ff', 'aä'],
+    ['a typed array in chunks', 'd8455f41024101ff', Uint16Array.of(258)],
+    ['a date as a key', 'a1c10101', new Map([[new Date(1000), 1]])],
+    ['the keys "1" and 1', 'a26131a1020301f6', new Map<unknown, unknown>([['1', new Map([[2, 3]])], [1, null]])],
+    ['a map without a tag in one with it', 'd90103a101a10101', new Map([[1, new Map([[1, 1]])]])],
+  ]
+  for (const [what, digits, value] of ofOthers)
+    it(`reads ${what}, and never writes that form`, () => {
+      expect(decodeCborValue(hex(digits))).to.deep.equal(value)
+      refuses(() => scanCbor(Buffer.from(digits, 'hex')))
+    })
+
+  it('R5: reads a value in any mix of definite and indefinite lengths', () => {
+    fc.assert(
+      fc.property(foreignCbor, ({ bytes, value }) => void assert.deepEqual(decodeCborValue(bytes), value)),
+      { numRuns: 500 },
+    )
+  })
+
+  class Stock extends Map<number, number> {
+    override readonly [Symbol.toStringTag] = 'Stock'
+    readonly counted = new Date(0)
+  }
+  class Pages {
+    readonly size = 1;
+    *[Symbol.iterator]() {
+      yield this.size
+    }
+  }
   const cycle: unknown[] = []
   cycle.push(cycle)
   const circularMap = new Map()
@@ -156,6 +194,13 @@ describe('cbor value codec', () => {
   const unencodable: [string, unknown][] = [
     ['a Date with a field', Object.assign(new Date(0), { zone: 'UTC' })],
     ['a Map with a field', Object.assign(new Map([[1, 2]]), { max: 1 })],
+    ['a Map with a Date as a field', Object.assign(new Map([[1, 2]]), { at: new Date(0) })],
+    ['a Set with a Set as a field', Object.assign(new Set([1]), { removed: new Set() })],
+    ['a Date with a URL as a field', Object.assign(new Date(0), { source: new URL('http://a') })],
+    ['a RegExp with a Date as a field', Object.assign(/a/, { at: new Date(0) })],
+    ['a Map of another realm with a field', runInNewContext('Object.assign(new Map([[1, 2]]), { at: new Date(0) })')],
+    ['a Map with its own tag and a field', new Stock([[1, 2]])],
+    ['an iterable with a field, which release 0.7 could not read', new Pages()],
     ['a Promise in a Set', new Set([Promise.resolve(1)])],
     ['a Promise as the key of a Map', new Map([[Promise.resolve(1), 1]])],
     ['a Map that holds itself', circularMap],
@@ -201,10 +246,21 @@ describe('cbor value codec', () => {
     ['a count above the bytes that remain', '9affffffff'],
     ['a 64-bit count', '9bffffffffffffffff'],
     ['a map count above the bytes that remain', 'bb8000000000000000'],
-    ['an indefinite array', '9f01ff'],
-    ['an indefinite map', 'bf616101ff'],
-    ['an indefinite text', '7f6161ff'],
-    ['an indefinite byte string', '5f4101ff'],
+    ['an indefinite array without a break', '9f01'],
+    ['an indefinite integer', '1f'],
+    ['an indefinite tag', 'df01'],
+    ['a break after a key', 'bf6161ff'],
+    ['a break after the key of a Map', 'bf01ff'],
+    ['a break after a tag', '829fc1ff01'],
+    ['a break in a definite array', '9f81ffff'],
+    ['indefinite arrays over 64 deep', '9f'.repeat(65) + 'ff'.repeat(65)],
+    ['chunks without a break', '7f6161'],
+    ['a chunk of another type', '7f4161ff'],
+    ['a chunk of chunks', '7f7f6161ffff'],
+    ['a chunk cut short', '7f7affffffffff'],
+    ['a character across chunks', '7f61c361a4ff'],
+    ['a key __proto__ in chunks', 'a17f625f5f6770726f746f5f5fff01'],
+    ['half an element in chunks', 'd8455f4101420203ff'],
     ['a lone break', 'ff'],
     ['a date of bytes', 'c14101'],
     ['a date of true', 'c1f5'],
@@ -218,16 +274,12 @@ describe('cbor value codec', () => {
     ['a typed array of 128-bit floats', 'd85740'],
     ['a tag on a tag', 'c1c101'],
     ['a tag without a value', 'c1'],
-    ['a key with a tag', 'a1c10101'],
-    ['a key that is a number, in an object in a Map', 'd90103a101a10101'],
     ['a big integer', 'c24101'],
     ['a regular expression', 'd81b8366526567457870616160'],
     ['a record definition', 'd9dfff831901004161'],
     ['a shared reference', 'd81c80'],
     ['a packed value', 'e0'],
     ['a simple value in two bytes', 'f8ff'],
-    ['a key that is a number', 'a10101'],
-    ['a key that is bytes', 'a1416101'],
     ['a key __proto__', 'a1695f5f70726f746f5f5f01'],
     ['text that is not UTF-8', '61ff'],
     ['a surrogate', '63eda080'],
@@ -236,6 +288,7 @@ describe('cbor value codec', () => {
     it(`refuses to decode ${what}, and goes on working`, () => {
       // The scan must refuse it, whatever cbor-x would throw.
       refuses(() => scanCbor(Buffer.from(digits, 'hex')))
+      refuses(() => readableCbor(Buffer.from(digits, 'hex')))
       refuses(() => decodeCborValue(hex(digits)))
       expect(decodeCborValue(hex('a1616101'))).to.deep.equal({ a: 1 })
     })
