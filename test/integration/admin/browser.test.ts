@@ -290,6 +290,17 @@ describe('the admin page in a browser', function () {
     await page.until("document.querySelector('textarea').value.startsWith('b9 00 02')")
   })
 
+  it('shows earlier values of CBOR and their difference decoded', async () => {
+    const stock = zk.at('/past-stock', cbor)
+    await stock.create({ pears: 1 })
+    await stock.set({ pears: 2 })
+    await open(tree('/past-stock'))
+    await has('.history .name', ['{ pears: 2 }', '{ pears: 1 }'])
+    await page.click('Changes')
+    await has('del, ins', ['- { pears: 1 }', '+ { pears: 2 }'])
+    await stock.delete()
+  })
+
   it('O3: shows hostile names and values as text, with direction controls escaped', async () => {
     const value = '</pre><script>alert(2)</script><img src=leak.png>\n\nevent: tree\ndata: {}\u2028\n\n'
     const names = [

@@ -1,10 +1,10 @@
 /** The earlier values of a znode: what each write changed, and a way back to it. A deleted znode has them too. */
-import type { Failure, HistoryRow, HistoryView, StatView } from './answers.js'
+import type { Failure, HistoryRow, HistoryView, StatView, ValueView } from './answers.js'
 import { change, read } from './api.js'
 import { showDialog } from './dialog.js'
 import { action, button, type Content, h, onAction, replace, update } from './dom.js'
-import { differenceOf } from './value-editor.js'
-import { fromBase64 } from './value-forms.js'
+import { differenceOf, linesOf } from './value-editor.js'
+import { fromBase64, textOf } from './value-forms.js'
 import { announce, badge, card, failureNote, soft, table, time, typed } from './widgets.js'
 
 const [SHOWN_FIRST, SHOWN_MAX] = [10, 200]
@@ -89,15 +89,15 @@ export class HistoryPanel {
     return table('Earlier values', ['Version', 'Written', 'Value', 'Author', 'Actions'], cells)
   }
 
-  async #bytesAt({ zxid }: HistoryRow): Promise<Uint8Array> {
-    return fromBase64((await read('value', { path: this.#path, zxid })).base64)
+  #valueAt({ zxid }: HistoryRow): Promise<ValueView> {
+    return read('value', { path: this.#path, zxid })
   }
 
   async #compare(index: number): Promise<void> {
     const [row, former] = [this.#rows[index]!, this.#rows[index + 1]!]
-    const [before, after] = await Promise.all([this.#bytesAt(former), this.#bytesAt(row)])
+    const [before, after] = await Promise.all([this.#valueAt(former), this.#valueAt(row)])
     const title = h('h3', { tabindex: -1 }, `From version ${former.state!.version} to ${row.state!.version}`)
-    replace(this.#compared, title, differenceOf(before, after))
+    replace(this.#compared, title, changesOf(before, after))
     title.focus()
   }
 
@@ -107,10 +107,7 @@ export class HistoryPanel {
     const { version } = row.state!
     const current = this.#newest === 'deleted' ? undefined : await read('value', { path })
     const effect = current === undefined ? 'creates the znode again' : `replaces version ${current.version}`
-    const content = [
-      h('p', {}, `This ${effect}, with these changes.`),
-      differenceOf(fromBase64(current?.base64 ?? null), await this.#bytesAt(row)),
-    ]
+    const content = [h('p', {}, `This ${effect}, with these changes.`), changesOf(current, await this.#valueAt(row))]
     const seen = current && { version: `${current.version}`, mzxid: current.mzxid }
     const act = () => change('restore', { path, zxid: row.zxid, ...seen })
     showDialog(`Go back to the value of version ${version}?`, content, 'Write this value', act, () => {
@@ -119,4 +116,13 @@ export class HistoryPanel {
       this.#title.focus()
     })
   }
+}
+
+/** As in the value's panel, decoded CBOR comes after text and before hex. */
+function changesOf(before: ValueView | undefined, after: ValueView): Content {
+  const [old, next] = [fromBase64(before?.base64 ?? null), fromBase64(after.base64)]
+  const [oldCbor, nextCbor] = [old.length === 0 ? '' : before?.cbor, next.length === 0 ? '' : after.cbor]
+  const isText = textOf(old) !== undefined && textOf(next) !== undefined
+  if (isText || oldCbor === undefined || nextCbor === undefined || oldCbor === nextCbor) return differenceOf(old, next)
+  return linesOf(oldCbor, nextCbor)
 }

@@ -157,7 +157,7 @@ export function differenceOf(before: Uint8Array, after: Uint8Array, wanted: Form
   return soft('The values are the same.')
 }
 
-function linesOf(before: string, after: string): Content {
+export function linesOf(before: string, after: string): Content {
   const lines = difference(before, after)
   const drawn = lines.slice(0, LINES_SHOWN_MAX).map(({ kind, text }) => {
     if (kind === 'gap') return h('span', { class: 'soft' }, `  … ${text} unchanged`)

@@ -1,7 +1,11 @@
 /** The reads that the tree's views share. They skip a znode that is deleted or unreadable. */
+import { isUtf8 } from 'node:buffer'
+import { type InspectOptions, inspect } from 'node:util'
 import type { Client } from '../../../client/client.js'
 import { except } from '../../../client/session/reply-error.js'
 import type { Stat } from '../../../client/values/stat.js'
+import { decodeCborValue } from '../../../model/codec/cbor.js'
+import { hasCode } from '../../../model/errors.js'
 import { formatId, sessionIdFromBigint } from '../../../model/ids.js'
 import { parseAs } from '../../../model/members/member-list.js'
 import type { Rows } from '../../../model/messages/inspection.js'
@@ -44,6 +48,8 @@ export function pageIn(names: readonly string[], wanted: number, pageSize: numbe
 }
 
 const TEXT_LENGTH_MAX = 300
+const CBOR_BYTES_MAX = 64 * 1024
+const ONE_LINE = { depth: 4, maxArrayLength: 20, maxStringLength: 100, compact: true, breakLength: Infinity }
 
 /** A field that any client may have written, as a short text. Empty if it is no string. */
 export function shortened(text: unknown): string {
@@ -51,10 +57,23 @@ export function shortened(text: unknown): string {
   return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}…` : text
 }
 
-/** The start of a value, as text. */
-export function previewOf(bytes: Uint8Array | undefined): string {
+/** The start of a value, as text. CBOR is decoded, unless it is readable text too, as a short word can be by chance. */
+export function previewOf(bytes: Uint8Array = new Uint8Array()): string {
   // A character takes at most four bytes.
-  return shortened(new TextDecoder().decode(bytes?.subarray(0, 4 * TEXT_LENGTH_MAX + 4)))
+  const text = new TextDecoder().decode(bytes.subarray(0, 4 * TEXT_LENGTH_MAX + 4))
+  const isReadable = isUtf8(bytes) && text.trim() !== '' && !/[^\P{Cc}\t\n\r]/u.test(text)
+  return shortened(isReadable ? text : (cborText(bytes, ONE_LINE) ?? text))
+}
+
+/** Undefined unless the bytes are CBOR of at most 64 KiB. */
+export function cborText(bytes: Uint8Array, options: InspectOptions): string | undefined {
+  if (bytes.length > CBOR_BYTES_MAX) return undefined
+  try {
+    return inspect(decodeCborValue(bytes), options)
+  } catch (error) {
+    if (hasCode(error, 'CODEC_ERROR')) return undefined
+    throw error
+  }
 }
 
 /** The fields of a JSON object. There are none in other data. */

@@ -3,12 +3,10 @@
  * The value and the unfolded branches are views of their own. The page fetches the value when `mzxid` changes.
  */
 
-import { inspect } from 'node:util'
 import type { PastData } from '../../../client/calls/history.js'
 import type { Client } from '../../../client/client.js'
 import { except } from '../../../client/session/reply-error.js'
-import { decodeCborValue } from '../../../model/codec/cbor.js'
-import { hasCode, ZooKeeperError } from '../../../model/errors.js'
+import { ZooKeeperError } from '../../../model/errors.js'
 import { formatId } from '../../../model/ids.js'
 import type { InspectedSession } from '../../../model/messages/inspection.js'
 import { PEER_PATHS } from '../../../model/messages/peer-paths.js'
@@ -26,12 +24,11 @@ import type {
 } from '../page/answers.js'
 import { lockView } from './lock-view.js'
 import { mergedSessions } from './merged-lists.js'
-import { ifReadable, namesAt, pageIn, previewOf, statView, type TreeReads } from './tree-reads.js'
+import { cborText, ifReadable, namesAt, pageIn, previewOf, statView, type TreeReads } from './tree-reads.js'
 
 const PAGE_SIZE = 100
 const BRANCH_SIZE = 50
 const CONTENDERS_SHOWN = 100
-const CBOR_BYTES_MAX = 64 * 1024
 const letters = [
   ['c', Permission.CREATE],
   ['d', Permission.DELETE],
@@ -89,18 +86,8 @@ export async function valueView(zk: Client, path: string, zxid: bigint | undefin
   if (found === undefined) throw new ZooKeeperError('NO_NODE', `there is no znode ${path}`, { path })
   const { value, stat } = found
   const base64 = value === undefined ? null : Buffer.from(value).toString('base64')
-  const cbor = value && cborText(value)
+  const cbor = value && cborText(value, { depth: null, maxArrayLength: null, maxStringLength: null })
   return { base64, ...(cbor && { cbor }), version: stat.version, mzxid: formatId(stat.mzxid) }
-}
-
-function cborText(bytes: Uint8Array): string | undefined {
-  if (bytes.length > CBOR_BYTES_MAX) return undefined
-  try {
-    return inspect(decodeCborValue(bytes), { depth: null, maxArrayLength: null, maxStringLength: null })
-  } catch (error) {
-    if (hasCode(error, 'CODEC_ERROR')) return undefined
-    throw error
-  }
 }
 
 async function withStats(zk: Client, parent: string, page: Paged<string>): Promise<ChildrenView> {
