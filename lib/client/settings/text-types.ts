@@ -115,7 +115,11 @@ function chooseReading(text: string, asVariable: unknown, preferred: readonly un
 function usualType(text: string, stored: unknown, now: unknown, made: unknown, trial: Trial): string | undefined {
   if (made === undefined || made === null) return undefined
   const usual = now ?? made
-  if (typeNameOf(usual) !== typeNameOf(made)) return typeNameOf(usual)
+  if (stored !== null && typeNameOf(usual) !== typeNameOf(made)) return typeNameOf(usual)
+  // `off` is stored as false if the schema refuses the text, and a coercion makes 0 of that.
+  const countsAsNumber = typeof stored === 'boolean' || stored === null || isSameValue(stored, [])
+  if (countsAsNumber && typeNameOf(stored) !== typeNameOf(made) && isSameValue(trial(Number(stored)), made))
+    return typeNameOf(made)
   const isSimple = typeof made === 'boolean' || typeof made === 'number'
   const isCoerced = isSimple && stored === text && !readingsOf(text).includes(made)
   // A schema that takes only text, such as a duration, is meant to convert it.

@@ -89,6 +89,17 @@ describe('W18: a change that the instances check', function () {
     expect(await run('settings set /config free.beta=on')).not.to.include('has the type')
   })
 
+  it('warns of a word that a coercion turns into a number', async () => {
+    const limit = z.coerce.number().default(100)
+    await settings(orders, '/config', { schema: z.object({ a: limit, b: limit }) })
+    await run(
+      'settings set /config a=off b=null',
+      0,
+      /a has the type number.*boolean.*JSON.*b has the type number.*null/s,
+    )
+    expect(await run('settings set /config a=0 b=1')).not.to.include('has the type')
+  })
+
   it('does not call null a change of type', async () => {
     await gateway.create('/config', '{"most":1}')
     const most = z.nullable(z.number()).transform(count => count ?? 'unlimited')

@@ -47,8 +47,11 @@ export async function setKeys(call: KeyCall): Promise<number> {
     const answers = consumers.flatMap(({ types = [] }) => types.filter(each => each.key === key))
     const value = answers.length > 0 ? readAsAnswered(text, answers) : readUndeclared(text, before, consumers)
     const usual = answers.length > 0 ? answers.find(each => each.usual)?.usual : typeNameOf(before ?? value)
-    if (usual !== undefined && value !== null && usual !== typeNameOf(value))
-      call.out.warn(`${key} has the type ${usual}, and its new value has the type ${typeNameOf(value)}`)
+    if (usual !== undefined && (value !== null || answers.length > 0) && usual !== typeNameOf(value))
+      call.out.warn(
+        `${key} has the type ${usual}, and its new value has the type ${typeNameOf(value)}. ` +
+          'If that is not intended, set it again, in JSON: a number as 20, a boolean as false',
+      )
     return { names, value }
   })
   const edit = async (target: SettingsDraft): Promise<void> => {
