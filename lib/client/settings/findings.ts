@@ -6,7 +6,7 @@ import { isPlainObject } from '../values/frozen.js'
 import type { StandardSchema } from '../values/schema.js'
 import { placeVariables } from './environment.js'
 import { isAlike } from './list-items.js'
-import type { MergedSources, Origin } from './merged-sources.js'
+import { type MergedSources, type Origin, valueAt } from './merged-sources.js'
 import { isChangedNumber } from './readings.js'
 import { type Secrets, textsOf } from './secrets.js'
 
@@ -103,6 +103,14 @@ export function mistypedItems(defaults: MergedSources, given: MergedSources, con
     const part = given.part(path)
     if (!Array.isArray(value) || part?.origin.from !== 'znode' || isAlike(value, part.value)) return []
     return { kind: 'mistyped', ...located(path, part.origin, context) }
+  })
+}
+
+/** The keys whose text was read as a boolean or null, of which the schema has made 0 or 1. */
+export function wordsAsNumbers(settings: unknown, given: MergedSources, { secrets }: Context): string[] {
+  return given.parts().flatMap(([path, { text, value }]) => {
+    const isWord = text !== undefined && (typeof value === 'boolean' || value === null)
+    return isWord && valueAt(settings, path) === Number(value) ? secrets.shown(path).join('.') : []
   })
 }
 

@@ -24,7 +24,7 @@ import { deepFreeze, type Frozen, isPlainObject, isSameValue, withSameParts } fr
 import type { StandardSchema } from '../values/schema.js'
 import { answerOf } from './answers.js'
 import { putEnvironment, type Variable } from './environment.js'
-import { isUsed, overrides, refusals, refusedZnodes, unusedKeys } from './findings.js'
+import { isUsed, overrides, refusals, refusedZnodes, unusedKeys, wordsAsNumbers } from './findings.js'
 import { MergedSources, type Origin, validateMerged } from './merged-sources.js'
 import { isChangedNumber } from './readings.js'
 import { HIDDEN, type Secrets } from './secrets.js'
@@ -68,6 +68,7 @@ export class Settings<T, Value = Frozen<T>> implements AsyncDisposable {
   /** The same for an operator, without values. */
   #refusals: () => Finding[] = () => []
   #unused: Finding[] = []
+  #wordsAsNumbers = new Set<string>()
   #end: { readonly error: ZooKeeperError | undefined } | undefined
 
   /** @internal Call `settings(…)`. Throws INVALID_DATA if the initial sources do not fit the schema. */
@@ -171,6 +172,7 @@ export class Settings<T, Value = Frozen<T>> implements AsyncDisposable {
       this.#valid = { ...made, value: deepFreeze(withSameParts(this.#valid.value, made.value) as T) }
       this.#invalid = undefined
       this.#warnOfUnused()
+      this.#warnOfWords()
     } catch (error) {
       this.#invalid = error as ZooKeeperError
       const { message } = this.#invalid
@@ -192,6 +194,14 @@ export class Settings<T, Value = Frozen<T>> implements AsyncDisposable {
     const keys = this.#unused.map(({ name }) => name).filter(name => !known.has(name))
     if (keys.length > 0)
       this.#dependencies.internals.warn('keys in the tree match no setting, and set nothing', { path: this.path, keys })
+  }
+
+  #warnOfWords(): void {
+    const all = wordsAsNumbers(this.#valid.value, this.#valid.given, this.#dependencies)
+    const keys = all.filter(key => !this.#wordsAsNumbers.has(key))
+    this.#wordsAsNumbers = new Set(all)
+    const message = 'the schema of settings turns a word such as off or null into 0 or 1. Write a number'
+    if (keys.length > 0) this.#dependencies.internals.warn(message, { path: this.path, keys })
   }
 
   #use(): MirrorUse {

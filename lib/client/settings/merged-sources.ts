@@ -202,6 +202,10 @@ export function fieldOf(value: unknown, name: string): unknown {
   return Object.hasOwn(value as object, name) ? (value as Record<string, unknown>)[name] : undefined
 }
 
+export function valueAt(value: unknown, field: readonly string[]): unknown {
+  return field.reduce((at, name) => (isPlainObject(at) ? fieldOf(at, name) : undefined), value)
+}
+
 function kindOf(value: unknown): string {
   if (value === undefined) return 'missing'
   if (value === null) return 'null'

@@ -9,7 +9,7 @@ import { isPlainObject, isSameValue } from '../values/frozen.js'
 import type { StandardSchema } from '../values/schema.js'
 import { placeVariables } from './environment.js'
 import { isUsed } from './findings.js'
-import { fieldOf, type MergedSources, validateMerged } from './merged-sources.js'
+import { type MergedSources, validateMerged, valueAt } from './merged-sources.js'
 import { bareBoolean, readingsOf, typeNameOf } from './readings.js'
 
 interface Context {
@@ -124,8 +124,4 @@ function usualType(text: string, stored: unknown, now: unknown, made: unknown, t
   const isCoerced = isSimple && stored === text && !readingsOf(text).includes(made)
   // A schema that takes only text, such as a duration, is meant to convert it.
   return isCoerced && trial(usual) === usual ? typeof made : undefined
-}
-
-function valueAt(value: unknown, field: readonly string[]): unknown {
-  return field.reduce((at, name) => (isPlainObject(at) ? fieldOf(at, name) : undefined), value)
 }
