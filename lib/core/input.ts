@@ -38,6 +38,9 @@ export interface Attachment {
   readonly author?: string | undefined
 }
 
+/** While a heap or a container is `full`, the peer refuses writes that grow the tree. */
+export type MemoryLevel = 'ample' | 'near' | 'full'
+
 export type Input =
   /** The time of the last `wakeAt` has come. An extra tick is harmless. */
   | { readonly kind: 'tick' }
@@ -100,8 +103,10 @@ export type Input =
   | { readonly kind: 'storageFailed'; readonly code: ErrorCode; readonly reason: string }
   /** Free disk space has fallen below its minimum, or has recovered. While it is low, writes that need space fail. */
   | { readonly kind: 'storageSpace'; readonly low: boolean }
-  /** How near the peer's own heap or its container is to its limit. While one is full, growth is refused. */
-  | { readonly kind: 'heapSpace'; readonly level: 'ample' | 'near' | 'full' }
+  /** How near the peer's own heap is to its limit. */
+  | { readonly kind: 'heapSpace'; readonly level: MemoryLevel }
+  /** The room for the tree in the container of this peer, or of the linked member `of`. A link begins as `ample`. */
+  | { readonly kind: 'containerSpace'; readonly level: MemoryLevel; readonly of?: PeerId }
   | { readonly kind: 'clientAttached'; readonly client: ClientId; readonly attachment: Attachment }
   /** The client is gone without closing its session. */
   | { readonly kind: 'clientDetached'; readonly client: ClientId }

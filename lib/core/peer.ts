@@ -346,8 +346,9 @@ export class PeerCore {
         this.#roles.health.diskLow = input.low
         return
       case 'heapSpace':
-        this.#service.heapFull = input.level === 'full'
-        this.#roles.health.heap = input.level
+      case 'containerSpace':
+        this.#roles.health.onMemory(input)
+        this.#service.heapFull = this.#roles.health.isMemoryFull
         return
       case 'clientAttached':
         return this.#service.clients.attach(input.client, input.attachment, now)

@@ -115,6 +115,7 @@ export class Roles {
 
   onLinked(peer: PeerId, link: LinkId, now: number): void {
     this.liveness.onLinked(peer, now)
+    this.health.onLinked(peer)
     if (this.#elector.isLooking) this.#elector.onLinked(peer, now)
     else this.#notify(link)
   }

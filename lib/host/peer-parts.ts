@@ -217,6 +217,7 @@ export class PeerParts implements EffectTargets {
       links: () => this.links.all,
       own: host.ownReport,
       options: host.optionsReceived,
+      container: ({ peer }, level) => push({ kind: 'containerSpace', level, of: peer }),
       keepsLog: () => feedNotice.spread(),
       secrets: (link, frame) => this.secrets.received(link, frame),
       consumers: (sender, frame) => consumers.received(sender, frame),
@@ -231,6 +232,8 @@ export class PeerParts implements EffectTargets {
       linked: (peer, link, protocol) => {
         push({ kind: 'linked', peer, link, protocol })
         feedNotice.linked(link)
+        const { container } = this.memory.levels
+        if (container !== 'ample') this.reports.sendContainer(peer, container)
       },
       unlinked: (peer, link) => {
         this.snapshots.linkClosed(link)
@@ -302,6 +305,9 @@ export class PeerParts implements EffectTargets {
       znodeCount: () => core.replica.tree.size,
       treeBytes: () => budget.treeBytes,
       input: push,
+      announce: container => {
+        for (const { peer } of this.links.all) this.reports.sendContainer(peer, container)
+      },
       checkpoint: () => {
         if (storage.logBytesSinceCheckpoint() > 0) push({ kind: 'checkpointDue' })
       },

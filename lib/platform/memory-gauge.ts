@@ -18,7 +18,7 @@ export interface HeapUse extends MemoryUse {
 export interface MemoryGauge {
   /** The old generation, whose limit ends a thread. Undefined if the runtime does not report it. */
   heap(): HeapUse | undefined
-  /** Resident memory, and the limit of the container or the machine. Undefined if they cannot be read. */
+  /** Resident memory without mapped files, and the limit of the container or the machine. Undefined if unreadable. */
   resident(): MemoryUse | undefined
   /** Runs a full collection, which blocks the thread. Rejects if the runtime does not allow it. */
   collect(): Promise<void>
@@ -50,7 +50,7 @@ export class SystemMemoryGauge implements MemoryGauge {
 
   resident(): MemoryUse | undefined {
     try {
-      const used = process.memoryUsage.rss()
+      const used = ownBytesIn('') ?? process.memoryUsage.rss()
       if (this.#reads++ % READS_PER_LIMIT === 0)
         this.#residentLimit = Math.min(containerLimit() || Number.POSITIVE_INFINITY, totalmem())
       return this.#residentLimit > 0 ? { used, limit: this.#residentLimit } : undefined
@@ -78,6 +78,22 @@ export class SystemMemoryGauge implements MemoryGauge {
   #collected(): void {
     this.#kept = oldBytes()
     this.#collections.register({}, undefined)
+  }
+}
+
+/**
+ * Resident memory without the mapped files that the kernel can drop, such as LevelDB's tables. Those of a tmpfs count.
+ * Undefined where the system does not report it, or the permission model hides it.
+ * @param root the folder that has `proc`
+ */
+export function ownBytesIn(root: string): number | undefined {
+  if (process.platform !== 'linux') return undefined
+  try {
+    const status = readFileSync(`${root}/proc/self/status`, 'utf8')
+    const kib = Number(/^RssAnon:\s*(\d+)/m.exec(status)?.[1]) + Number(/^RssShmem:\s*(\d+)/m.exec(status)?.[1])
+    return kib * 1024 || undefined
+  } catch {
+    return undefined
   }
 }
 

@@ -2,7 +2,7 @@
  * Leadership transfer. A leader whose log is slow, whose disk is low, or whose process stalls again and again finishes
  * the proposals in flight, leaves new requests to the next leader, steps down and stays ineligible for a while.
  * - A quorum of the others must be much better off, so a leader never hands over when all have the same trouble.
- * - A full heap counts as a low disk.
+ * - A full heap or container counts as a low disk.
  * - It steps down when a quorum of the others has its whole log, or after one tick.
  * - A leader that a reconfig has removed from the voters also hands over, once the others have that change (Z28).
  * - So does one that has lost its fleet's store. The host has then found a voter that has it.
@@ -119,7 +119,7 @@ export class Handover {
   #quorumReports(isBetterOff: (health: ProbeAck) => boolean): boolean {
     const { learners, quorum } = this.#leadership
     const those = [...learners.values()].filter(each => each.couldLead && each.health && isBetterOff(each.health))
-    return quorum.isQuorum(those.map(each => each.peer))
+    return quorum.isQuorum(those.map(each => each.peer).filter(peer => this.#health.mayHandOverTo(peer)))
   }
 
   #compareLogs(now: number): void {

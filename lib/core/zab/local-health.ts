@@ -1,5 +1,7 @@
 /** What would make this peer a bad leader. It reports that in each PROBEACK, and a leader compares (handover.ts). */
+import type { PeerId } from '../../model/ids.js'
 import type { ProbeAck } from '../../model/messages/messages.js'
+import type { Input, MemoryLevel } from '../input.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import { DecayingTime } from './decaying-time.js'
 
@@ -9,7 +11,10 @@ const STALL_MS_MAX = 500
 export class LocalHealth {
   /** Free disk space is below its minimum. */
   diskLow = false
-  heap: 'ample' | 'near' | 'full' = 'ample'
+  #heap: MemoryLevel = 'ample'
+  #container: MemoryLevel = 'ample'
+  /** The hosts exchange these. In the one flag of PROBEACK, a large tree would look like a low disk. */
+  readonly #otherContainers = new Map<PeerId, MemoryLevel>()
   readonly #stalled: DecayingTime
 
   constructor({ tickMs }: Pick<ProtocolOptions, 'tickMs'>) {
@@ -20,12 +25,35 @@ export class LocalHealth {
     this.#stalled.set(this.#stalled.at(now) + Math.min(ms, STALL_MS_MAX), now)
   }
 
+  onMemory(input: Extract<Input, { level: MemoryLevel }>): void {
+    if (input.kind === 'heapSpace') this.#heap = input.level
+    else if (input.of === undefined) this.#container = input.level
+    else this.#otherContainers.set(input.of, input.level)
+  }
+
+  onLinked(peer: PeerId): void {
+    this.#otherContainers.delete(peer)
+  }
+
+  get isMemoryFull(): boolean {
+    return this.#heap === 'full' || this.#container === 'full'
+  }
+
   get refusesWrites(): boolean {
-    return this.diskLow || this.heap === 'full'
+    return this.diskLow || this.isMemoryFull
+  }
+
+  /** Whether the container of that member allows a handover to it. */
+  mayHandOverTo(peer: PeerId): boolean {
+    // A low disk stops more writes than a full container does.
+    if (this.diskLow) return true
+    const other = this.#otherContainers.get(peer) ?? 'ample'
+    // A successor with the same limit would let the tree outgrow both containers.
+    return this.#container === 'full' ? other === 'ample' : other !== 'full'
   }
 
   /** A heap near its limit counts as a low disk: members with equal heaps would gain nothing by a handover. */
   report(now: number): ProbeAck {
-    return { kind: 'probeAck', stalledMs: this.#stalled.at(now), diskLow: this.diskLow || this.heap !== 'ample' }
+    return { kind: 'probeAck', stalledMs: this.#stalled.at(now), diskLow: this.diskLow || this.#heap !== 'ample' }
   }
 }

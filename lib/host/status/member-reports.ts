@@ -1,10 +1,11 @@
 /**
  * Fetches the reports of the other members over the links, so that every member's admin page has the same facts.
  *
- * - Nothing is sent unless a page asks. It gets a new round after REPORT_ASK_MS, or after a change of leader or links.
+ * - No report is sent unless a page asks. It gets a new round after REPORT_ASK_MS, or a change of leader or links.
  * - A member without a link, such as another observer, is asked through the leader. A request is relayed once.
  * - A report is dropped when its link ends, or after REPORT_KEPT_MS. So a frozen member does not look healthy.
  */
+import type { MemoryLevel } from '../../core/input.js'
 import type { InspectedMember, Inspections } from '../../model/messages/inspection.js'
 import { REPORT_ASK_MS, REPORT_KEPT_MS, REPORT_WAIT_MS } from '../../model/timing.js'
 import type { Clock } from '../../platform/clock.js'
@@ -27,6 +28,7 @@ interface MemberReportsDependencies {
   readonly own: () => InspectedMember
   readonly consumers?: (sender: number, frame: ConsumerFrame) => void
   readonly options?: (link: ReportLink, values: OptionValues) => void
+  readonly container?: (link: ReportLink, level: MemoryLevel) => void
   readonly keepsLog?: () => void
   readonly secrets?: (link: ReportLink, frame: SecretsFrame) => void
 }
@@ -57,8 +59,14 @@ export class MemberReports {
     return { reports, pending: this.#awaited.size > 0 && now - this.#askedAt < REPORT_WAIT_MS }
   }
 
+  /** Tells a linked member how much room this member's container has. A leader needs that for a handover. */
+  sendContainer(to: number, container: MemoryLevel): void {
+    this.#linkTo(to)?.sendFrame(encodeReportFrame({ container }))
+  }
+
   received(link: ReportLink, frame: Uint8Array): void {
-    const { ask = [], report, consumers, options, secrets, keepsLog } = decodeReportFrame(frame) ?? {}
+    const { ask = [], report, consumers, options, secrets, keepsLog, container } = decodeReportFrame(frame) ?? {}
+    if (container !== undefined) this.#dependencies.container?.(link, container)
     if (keepsLog === true) this.#dependencies.keepsLog?.()
     if (secrets !== undefined) this.#dependencies.secrets?.(link, secrets)
     if (options !== undefined) this.#dependencies.options?.(link, options)

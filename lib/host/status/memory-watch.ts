@@ -4,13 +4,13 @@
  * - Garbage causes no refusal: only the figure after a collection that this class has asked for begins one.
  * - It never collects in the application's thread, and refuses nothing for that heap.
  */
-import type { Input } from '../../core/input.js'
+import type { Input, MemoryLevel } from '../../core/input.js'
 import { causeFields, type HealthCause, warningCause } from '../../model/health-causes.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 import type { HeapUse, MemoryGauge, MemoryUse } from '../../platform/memory-gauge.js'
 import { scheduleCheck } from '../../platform/waits.js'
-import { type MemoryLevel, RESIDENT_REFUSES, ResidentLimit } from './resident-limit.js'
+import { RESIDENT_REFUSES, ResidentLimit } from './resident-limit.js'
 
 // Shares of the heap. V8 collects at the latest halfway to the limit, so the warning comes before the refusal.
 const HEAP_WARNS = 0.6
@@ -50,6 +50,8 @@ interface MemoryWatchDependencies {
   readonly input: (input: Input) => void
   /** Requests a checkpoint, which releases the objects of changed znodes. */
   readonly checkpoint: () => void
+  /** Tells the linked members of a new level of the container. */
+  readonly announce: (container: MemoryLevel) => void
   readonly changed: () => void
 }
 
@@ -57,12 +59,12 @@ export class MemoryWatch {
   /** After the last full collection. Undefined if it is not measured. */
   heap: MemoryUse | undefined
   resident: MemoryUse | undefined
+  /** As the core knows them. */
+  levels: { readonly heap: MemoryLevel; readonly container: MemoryLevel } = { heap: 'ample', container: 'ample' }
   readonly #dependencies: MemoryWatchDependencies
   #gauge: MemoryGauge | undefined
   readonly #residentLimit = new ResidentLimit()
   #heapLevel: MemoryLevel = 'ample'
-  /** The worse of the two levels, as the core knows it. */
-  #level: MemoryLevel = 'ample'
   #measuredAt = 0
   #collecting: Promise<void> | undefined
   #lastCollection = { endedAt: Number.NEGATIVE_INFINITY, tookMs: 0, znodeCount: 0 }
@@ -78,7 +80,7 @@ export class MemoryWatch {
   }
 
   get refuses(): boolean {
-    return this.#level === 'full'
+    return this.levels.heap === 'full' || this.levels.container === 'full'
   }
 
   get cause(): HealthCause | undefined {
@@ -189,14 +191,18 @@ export class MemoryWatch {
   }
 
   #report(): void {
-    const { logger, input, changed } = this.#dependencies
-    const levels = [this.#heapLevel, this.#residentLimit.level]
-    const level = levels.includes('full') ? 'full' : levels.includes('near') ? 'near' : 'ample'
-    if (level === this.#level) return
-    if (level === 'full') logger.error(this.#refusal, causeFields('memory-low'))
-    else if (this.refuses) logger.info('memory has room again: all writes are taken')
-    this.#level = level
-    input({ kind: 'heapSpace', level })
+    const { logger, input, announce, changed } = this.#dependencies
+    const { levels: before, refuses: refused } = this
+    const [heap, container] = [this.#heapLevel, this.#residentLimit.level]
+    if (heap === before.heap && container === before.container) return
+    this.levels = { heap, container }
+    if (this.refuses && !refused) logger.error(this.#refusal, causeFields('memory-low'))
+    else if (refused && !this.refuses) logger.info('memory has room again: all writes are taken')
+    if (heap !== before.heap) input({ kind: 'heapSpace', level: heap })
+    if (container !== before.container) {
+      input({ kind: 'containerSpace', level: container })
+      announce(container)
+    }
     changed()
   }
 }

@@ -4,10 +4,8 @@
  * - A process keeps the memory of deleted znodes, and uses it again. So deletes end a refusal although the resident
  *   memory does not fall, and the tree may grow back to a little below its former size.
  */
-import type { Input } from '../../core/input.js'
+import type { MemoryLevel } from '../../core/input.js'
 import type { MemoryUse } from '../../platform/memory-gauge.js'
-
-export type MemoryLevel = Extract<Input, { kind: 'heapSpace' }>['level']
 
 // Shares of the limit.
 export const RESIDENT_REFUSES = 0.85
@@ -36,7 +34,7 @@ export class ResidentLimit {
       this.level = 'full'
       this.#refusedAt = treeBytes
     } else {
-      // A leader must not hand over to a member with the same limit, which would let the tree outgrow both.
+      // A leader whose container is full hands over only to members with ample room (core/zab/local-health.ts).
       this.level = treeBytes > TREE_RESUMES * largeTreeBytes(limit) ? 'near' : 'ample'
     }
   }

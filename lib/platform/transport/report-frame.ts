@@ -29,6 +29,8 @@ export interface ReportFrame {
   readonly secrets?: SecretsFrame
   /** A member has served `changes$`. Any other value means nothing. Releases up to 0.6 ignore it. */
   readonly keepsLog?: true
+  /** The room for the tree in the sender's container. A link begins as `ample`. Releases up to 0.7 ignore it. */
+  readonly container?: 'ample' | 'near' | 'full'
 }
 
 /** The ids of the secrets that the sender accepts. The leader of `epoch` adds those of all members. */
@@ -72,11 +74,9 @@ const isZxid = (value: unknown) => typeof value === 'string' && /^0x[\da-f]{1,16
 const all = (fits: (item: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(fits)
 
 function hasFrameShape(value: unknown): value is ReportFrame {
-  return hasShape(
-    value,
-    {},
-    { ask: listOf(isPeerId), report: isReport, consumers: isConsumerFrame, options: isOptions, secrets: isSecrets },
-  )
+  const container = (level: unknown) => level === 'ample' || level === 'near' || level === 'full'
+  const ofSender = { options: isOptions, secrets: isSecrets, container }
+  return hasShape(value, {}, { ask: listOf(isPeerId), report: isReport, consumers: isConsumerFrame, ...ofSender })
 }
 
 function isSecrets(value: unknown): boolean {

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect } from 'chai'
-import { hardLimitIn } from '../../../lib/platform/memory-gauge.js'
+import { hardLimitIn, ownBytesIn, SystemMemoryGauge } from '../../../lib/platform/memory-gauge.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
 function limitWith(groups: string, files: Record<string, number>): number | undefined {
@@ -25,5 +25,28 @@ describe("the limit of a container's memory", () => {
 
   it('is left to Node.js on other systems', () => {
     expect([limitWith('0::/shop\n', {}), limitWith(V1, {}), hardLimitIn(testFolder())]).to.eql(Array(3).fill(undefined))
+  })
+})
+
+describe('the memory of a process', () => {
+  const isLinux = process.platform === 'linux'
+
+  function bytesWith(status: string): number | undefined {
+    const root = testFolder()
+    mkdirSync(join(root, 'proc/self'), { recursive: true })
+    writeFileSync(join(root, 'proc/self/status'), status)
+    return ownBytesIn(root)
+  }
+
+  it('D13: includes no file that Linux can drop', () => {
+    const status = 'VmRSS:\t 700 kB\nRssAnon:\t 100 kB\nRssFile:\t 400 kB\nRssShmem:\t 200 kB\n'
+    expect(bytesWith(status)).to.equal(isLinux ? 300 * 1024 : undefined)
+    // The program of Node.js is such a file.
+    const mappedBytes = process.memoryUsage.rss() - new SystemMemoryGauge().resident()!.used
+    expect(mappedBytes > 5 * 2 ** 20).to.equal(isLinux)
+  })
+
+  it('is left to Node.js where the system has no such figures', () => {
+    expect([bytesWith('VmRSS:\t 700 kB\n'), ownBytesIn(testFolder())]).to.eql([undefined, undefined])
   })
 })

@@ -21,11 +21,11 @@ async function fill(world: MemoryWorld, ...percents: number[]): Promise<FakeGaug
 }
 
 /** Each member has a container of 100 KiB, and its process has filled this percentage of it. */
-async function contain(world: MemoryWorld, ...percents: number[]): Promise<void> {
-  for (const [at, { host }] of [world.leader, ...world.followers].entries()) {
-    const gauge = Object.assign(new FakeGauge(), { process: percents[at], bytesPerPercent: 1024 })
-    await host!.openEndpoint(host!.parts.memory.watching(gauge))
-  }
+async function contain(world: MemoryWorld, ...percents: number[]): Promise<FakeGauge[]> {
+  const gauges = percents.map(process => Object.assign(new FakeGauge(), { process, bytesPerPercent: 1024 }))
+  for (const [at, { host }] of [world.leader, ...world.followers].entries())
+    await host!.openEndpoint(host!.parts.memory.watching(gauges[at]!))
+  return gauges
 }
 
 async function refusesGrowth(world: MemoryWorld): Promise<void> {
@@ -127,4 +127,62 @@ describe('a container that is nearly full', () => {
       await world.pass(2000)
       await zk.create('/d')
     }))
+})
+
+describe('a leader with a large tree', () => {
+  type Trouble = (world: MemoryWorld, gauges: FakeGauge[]) => unknown
+
+  /** @param percent of the followers' containers that is used */
+  async function handsOver(percent: number, trouble: Trouble): Promise<boolean> {
+    let hasChanged = false
+    await new MemoryWorld({}).run(async world => {
+      const { leader } = world
+      await (await world.client()).create('/large', 'x'.repeat(15_000))
+      const gauges = await contain(world, 50, percent, percent)
+      await world.pass(2000)
+      await trouble(world, gauges)
+      await world.pass(5000)
+      hasChanged = world.leader !== leader
+    })
+    return hasChanged
+  }
+
+  it('L13: hands over for a low disk, however full the other containers are', async () => {
+    const lowDisk: Trouble = ({ leader }) => leader.host!.push({ kind: 'storageSpace', low: true })
+    expect([await handsOver(50, lowDisk), await handsOver(90, lowDisk)]).to.eql([true, true])
+  })
+
+  it('L13: hands over for stalls, unless the others refuse writes', async () => {
+    const stalls: Trouble = ({ leader }) => {
+      for (let count = 0; count < 10; count++) leader.host!.push({ kind: 'shortStall', ms: 400 })
+    }
+    expect([await handsOver(50, stalls), await handsOver(90, stalls)]).to.eql([true, false])
+  })
+
+  it('D13: knows of equal containers after its links were lost', async () => {
+    const relinked: Trouble = async (world, [own]) => {
+      const { links } = world.leader.host!
+      for (const { id } of [...links.all]) {
+        links.disconnect(id, 'a test')
+        await world.pass(3000)
+      }
+      own!.process = 90
+    }
+    expect(await handsOver(50, relinked)).to.equal(false)
+  })
+
+  it('D13: hands over for a full container to members that were resized, or restarted with more room', async () => {
+    const resized: Trouble = (_, [own, ...others]) => {
+      own!.process = 90
+      for (const gauge of others) gauge.bytesPerPercent *= 4
+    }
+    const restarted: Trouble = async (world, [own]) => {
+      for (const follower of world.followers) {
+        follower.crash(false)
+        await world.start(follower)
+      }
+      own!.process = 90
+    }
+    expect([await handsOver(50, resized), await handsOver(50, restarted)]).to.eql([true, true])
+  })
 })

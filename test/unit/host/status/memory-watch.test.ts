@@ -18,6 +18,7 @@ async function watched(ownThread = true) {
     treeBytes: () => tree.percent * gauge.bytesPerPercent,
     input: input => events.push('level' in input ? input.level : input.kind),
     checkpoint: () => events.push('checkpoint'),
+    announce() {},
     changed() {},
   })
   const { open, close } = watch.watching(gauge)
