@@ -30,6 +30,10 @@ export class Checkpoints {
     return op
   }
 
+  get isDue(): boolean {
+    return this.#due !== undefined
+  }
+
   /** Takes the due checkpoint once every applied txn is durable in the log. */
   take(): void {
     if (this.#due === undefined || isAfter(this.#log.applied, this.#log.durable)) return

@@ -37,6 +37,7 @@ import type { Replica } from './replica.js'
 import { Roles } from './roles.js'
 import { Service } from './service.js'
 import { DIGEST_MISMATCH, StateMachine } from './state-machine.js'
+import { SteadyState } from './steady-state.js'
 import { type TieBreakClaim, tieBreakClaim, tieBreakList } from './tie-break.js'
 import type { Access } from './tree/access.js'
 import { TreeReports } from './tree-reports.js'
@@ -82,6 +83,7 @@ export class PeerCore {
   readonly #roles: Roles
   readonly #service: Service
   readonly #statusParts: StatusParts
+  readonly #steady: SteadyState
   /** The commit point at the start. This peer applies its log that far without a leader. */
   readonly #replayTo: Zxid
   #now: Now
@@ -97,6 +99,8 @@ export class PeerCore {
   #ending: string | undefined
   #closing: GracefulClose | undefined
   #wakeAt = Number.POSITIVE_INFINITY
+  /** `service.nextAt`. In a steady peer, only a request or an applied txn moves it. */
+  #serviceAt: number | undefined
   /** The last status sent to the host. */
   #status: PeerStatus | undefined
   /** The current status, computed lazily and valid until the next step. */
@@ -132,6 +136,7 @@ export class PeerCore {
       ...parts,
     })
     this.#statusParts = { ...parts, roles: this.#roles, service: this.#service }
+    this.#steady = new SteadyState(this.#roles, this.#checkpoints)
   }
 
   step(input: Input, now: Now): Effect[] {
@@ -145,6 +150,11 @@ export class PeerCore {
       // leaves nothing to expire or settle.
       if (input.kind === 'request' && isRead(input.request) && now.monotonic < this.#wakeAt) {
         this.#route(input)
+        return this.#outbox.take()
+      }
+      const mayBeSteady = now.monotonic < this.#wakeAt && this.#closing === undefined
+      if (mayBeSteady && this.#steady.covers(input, this.#status, now.monotonic)) {
+        this.#stepSteadily(input)
         return this.#outbox.take()
       }
       if (input.kind === 'stalled') {
@@ -174,6 +184,16 @@ export class PeerCore {
     if (this.#stepping) return this.#makeStatus()
     this.#statusNow ??= this.#makeStatus()
     return this.#statusNow
+  }
+
+  /** As in `status`, which costs much more. */
+  get commitPoint(): Zxid {
+    return this.#log.commitPoint
+  }
+
+  /** A step has gone without housekeeping, and none has had it since. The simulation then checks R8. */
+  get isSteady(): boolean {
+    return !this.#steady.hasEnded
   }
 
   #makeStatus(): PeerStatus {
@@ -355,6 +375,7 @@ export class PeerCore {
       case 'clientDetached':
         return this.#service.clients.detach(input.client)
       case 'request':
+        this.#serviceAt = undefined
         return this.#service.clients.request(input.client, input.cxid, input.request, now)
       case 'follow':
         return this.#reports.follow(input.follow)
@@ -366,8 +387,26 @@ export class PeerCore {
     }
   }
 
-  /** Ends a step: applies committed txns, runs the due timers, and requests the next wake-up. */
+  /** A step of a steady peer (steady-state.ts). It has the same effects as one that ends with `#settle`. */
+  #stepSteadily(input: Input): void {
+    const now = this.#now.monotonic
+    if (input.kind === 'request') this.#roles.recordStep(now)
+    this.#route(input)
+    // Applying waits for a log that is far behind (Z22).
+    if (input.kind === 'logged') this.#apply()
+    if (this.#ending !== undefined || this.#log.lists.length > 0 || this.#steady.hasEnded) return this.#settle()
+    this.#roles.recordStep(now)
+    this.#service.leaderRequests?.recordStep(now)
+    if (input.kind === 'logged' && this.#serviceAt !== undefined) return
+    this.#serviceAt ??= this.#service.nextAt
+    const at = Math.min(this.#roles.nextAt, this.#serviceAt, this.#nextBatchAt)
+    if (at <= now) this.#settle()
+    else this.#wake(at)
+  }
+
+  /** The housekeeping that ends a step: applies committed txns, runs the due timers, and requests the next wake-up. */
   #settle(): void {
+    this.#steady.end()
     if (this.#stopped) return
     const now = this.#now
     this.#checkpoints.take()
@@ -383,7 +422,8 @@ export class PeerCore {
     this.#reportStatus()
     if (this.#nextToApply() !== undefined) this.#nextBatchAt = Math.min(this.#nextBatchAt, now.monotonic + 1)
     const closesAt = this.#closing?.nextAt ?? Number.POSITIVE_INFINITY
-    this.#wake(Math.min(this.#roles.nextAt, this.#service.nextAt, this.#nextBatchAt, closesAt))
+    this.#serviceAt = this.#service.nextAt
+    this.#wake(Math.min(this.#roles.nextAt, this.#serviceAt, this.#nextBatchAt, closesAt))
   }
 
   /**
@@ -457,6 +497,8 @@ export class PeerCore {
       const before = this.#reports.before(proposal, this.replica)
       const applied = this.#state.apply(proposal, this.#now.monotonic)
       this.#log.markApplied(proposal)
+      this.#serviceAt = undefined
+      if (proposal.txn.kind === 'reconfig') this.#steady.end()
       // Feeds are notified before the client gets its reply.
       if (before !== undefined) this.#reports.after(proposal, before, this.replica)
       this.#service.applied(proposal, applied)
@@ -505,6 +547,7 @@ export class PeerCore {
   }
 
   #forgetLink(link: LinkId): boolean {
+    this.#steady.end()
     const peer = this.#links.remove(link)
     if (peer !== undefined) this.#roles.forget(peer)
     return peer !== undefined
@@ -536,7 +579,10 @@ export class PeerCore {
       },
       needsCheckpoint: () => this.#checkpoints.request(),
       handsOver: () => service.leaderRequests?.drain(),
-      forwarded: (from, request) => service.leaderRequests?.take(from, request, this.#now),
+      forwarded: (from, request) => {
+        this.#serviceAt = undefined
+        service.leaderRequests?.take(from, request, this.#now)
+      },
       revalidate: (from, request) => service.leaderRequests?.revalidateFor(from, request, this.#now),
       touched: sessions => {
         for (const session of sessions) service.leaderRequests?.touch(session, this.#now)

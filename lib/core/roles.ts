@@ -199,6 +199,17 @@ export class Roles {
     if (leader !== undefined) this.#admit(leader, now)
   }
 
+  /** Before this time and `nextAt`, the broadcast gives `tick` no work but `recordStep`. `now` if it may give some. */
+  steadyUntil(now: number): number {
+    return Math.min(this.#leader?.steadyUntil(now) ?? Number.POSITIVE_INFINITY, this.liveness.steadyUntil(now))
+  }
+
+  /** The part of `tick` that only records times. */
+  recordStep(now: number): void {
+    if (this.#leader === undefined) this.liveness.recordStep(now)
+    else this.#leader.recordStep(now)
+  }
+
   get nextAt(): number {
     return Math.min((this.#leader ?? this.#learner ?? this.#elector).nextAt, this.liveness.nextAt)
   }

@@ -127,11 +127,20 @@ export class FailureDetector {
     if (this.#probe !== undefined) this.#probe = { ...this.#probe, silentMs: 0, stuckMs: 0, checkedAt: now }
   }
 
-  /** Called at the end of every step. */
+  get isProbing(): boolean {
+    return this.#probe !== undefined
+  }
+
+  recordStep(now: number): void {
+    const waits = this.#deps.requests.outstanding > 0 || !this.#learner.established
+    this.#waitsSince = waits ? (this.#waitsSince ?? now) : undefined
+  }
+
+  /** Called in each housekeeping. */
   tick(now: number): void {
     if (!this.#isOn || this.#learner.ended) return
     const { established } = this.#learner
-    this.#waitsSince = this.#deps.requests.outstanding > 0 || !established ? (this.#waitsSince ?? now) : undefined
+    this.recordStep(now)
     // The first probe measures the round trip.
     if (established && !this.#wasEstablished) this.#isProbeWanted = true
     this.#wasEstablished = established

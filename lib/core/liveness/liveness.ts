@@ -174,7 +174,19 @@ export class Liveness {
     for (const contact of this.#contacts.values()) contact.silentSince = now
   }
 
-  /** Called at the end of every step of a role. */
+  /** A learner is steady while it has no doubt about its leader. */
+  steadyUntil(now: number): number {
+    if (this.#leading !== undefined) return this.#leading.check.steadyUntil(now)
+    const { learner, detector } = this.#learning!
+    const hasDoubt = detector.isProbing || this.#deps.heard.get(learner.leader)?.role === 'looking'
+    return hasDoubt ? now : Number.POSITIVE_INFINITY
+  }
+
+  recordStep(now: number): void {
+    this.#learning?.detector.recordStep(now)
+  }
+
+  /** Called in each housekeeping of a role. */
   tick(now: number): void {
     if (this.#leading === undefined) return this.#reviewLeader(now)
     const { leader, check } = this.#leading

@@ -42,7 +42,12 @@ export class QuorumCheck {
     return this.#confirmAt ?? (this.#leadership.established ? Number.POSITIVE_INFINITY : this.#checkAt)
   }
 
-  /** Called at the end of every step. Returns true if `suspects` has changed. */
+  /** Any message may end a silence that was seen once. */
+  steadyUntil(now: number): number {
+    return this.#confirmAt === undefined ? this.#checkAt : now
+  }
+
+  /** Called in each housekeeping. Returns true if `suspects` has changed. */
   tick(now: number): boolean {
     if (this.#confirmAt === undefined && now < this.#checkAt) return false
     const { tickMs, probeTimeoutMs } = this.#deps.options

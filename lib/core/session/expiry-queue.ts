@@ -22,7 +22,7 @@ export class ExpiryQueue {
   readonly #buckets = new Map<number, Set<SessionId>>()
   /** The deadline of the first bucket; undefined when it has to be computed. */
   #earliest: number | undefined
-  /** When `expired` was last called; at first, when the first session was tracked. */
+  /** The time of the last step; at first, when the first session was tracked. */
   #checkedAt: number | undefined
   /** Nothing expires before this. */
   #graceUntil = Number.NEGATIVE_INFINITY
@@ -63,13 +63,17 @@ export class ExpiryQueue {
   }
 
   /**
-   * Sessions whose deadline has passed, earliest bucket first. Each is returned once.
    * If the last call was more than a tick ago, the leader's event loop was blocked and touches may be unread. Nothing
    * expires for one more tick then (S2).
    */
-  expired(now: number): SessionId[] {
+  recordStep(now: number): void {
     if (now - (this.#checkedAt ?? now) > this.#tickMs) this.#graceUntil = now + this.#tickMs
     this.#checkedAt = now
+  }
+
+  /** Sessions whose deadline has passed, earliest bucket first. Each is returned once. */
+  expired(now: number): SessionId[] {
+    this.recordStep(now)
     if (now < this.#graceUntil || (this.#first() ?? Number.POSITIVE_INFINITY) > now) return []
     const due = [...this.#buckets.keys()].filter(deadline => deadline <= now).sort((a, b) => a - b)
     const sessions = due.flatMap(deadline => [...(this.#buckets.get(deadline) ?? [])])

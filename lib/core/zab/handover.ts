@@ -51,16 +51,25 @@ export class Handover {
     return voters.every(each => !quorum.voters.has(each.peer) || sameZxid(each.acked, log.last))
   }
 
-  /** Called at the end of every step of an established leader. */
+  /** Called in the housekeeping of an established leader. */
   tick(now: number): void {
     if (!this.#leadership.quorum.voters.has(this.#leadership.self)) return this.#retire(now)
     this.#beganAt ??= now
-    if (this.#options.slowLeaderMs > 0) this.#race.tick(now)
+    this.recordStep(now)
     if (this.#inProgress === undefined && now >= this.#considerAt) this.#consider(now)
     if (this.#inProgress === undefined) return
     const { reason, giveUpAt, needsAll } = this.#inProgress
     if ((needsAll ? this.isFullyReplicated : this.#race.othersHaveAll) || now >= giveUpAt)
       this.#leadership.stepDown(reason)
+  }
+
+  /** A handover in progress may end with any acknowledgement. */
+  steadyUntil(now: number): number {
+    return this.#inProgress === undefined && this.#retireBy === undefined ? this.#considerAt : now
+  }
+
+  recordStep(now: number): void {
+    if (this.#options.slowLeaderMs > 0) this.#race.tick(now)
   }
 
   /** Every voter needs the whole log, because only one of them may have the store. */

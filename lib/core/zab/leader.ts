@@ -281,6 +281,20 @@ export class Leader implements Leadership {
     }
   }
 
+  /** The limits that `tick` checks without a wake-up. A learner that synchronises may wait for any commit. */
+  steadyUntil(now: number): number {
+    for (const { stage } of this.learners.values()) if (stage !== 'active') return now
+    if (this.#heartbeat.number + 1 >= PING_NUMBER_MAX) return now
+    const { options, leadsUntil } = this.#deps
+    const silentAt = now + options.syncLimitTicks * options.tickMs - this.#heartbeat.silentMs(now)
+    return Math.min(silentAt, leadsUntil?.() ?? silentAt, this.#handover.steadyUntil(now))
+  }
+
+  recordStep(now: number): void {
+    this.timeouts.step(now)
+    this.#handover.recordStep(now)
+  }
+
   get nextAt(): number {
     return this.#ended ? Number.POSITIVE_INFINITY : this.#heartbeat.nextAt
   }

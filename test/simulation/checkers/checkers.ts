@@ -22,6 +22,7 @@ import { SessionChecker } from './sessions.js'
 import { Silences } from './silences.js'
 import { StallChecker } from './stalls.js'
 import { StateChecker } from './state.js'
+import { checkSteadyStep } from './steady-steps.js'
 
 export interface Check {
   atEnd?(): void
@@ -58,5 +59,6 @@ export function makeCheckers(world: World): { readonly all: readonly Check[]; re
     // The tree of the search starts its versions at 0.
     ...(world.options.seed % SEARCHED_EVERY === 0 && !world.options.nearEnds ? [new CallHistory(world)] : []),
   ] as Check[]
+  world.observe({ stepped: ({ id, core }, input, now) => core && checkSteadyStep(id, core, input, now) })
   return { all, ledger }
 }

@@ -5,6 +5,7 @@ import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble, type VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { PeerObserver, VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
+import { checkSteadyStep } from '../checkers/steady-steps.js'
 import { Verdict } from '../host/checkers/verdict.js'
 import { machineLogger } from './machine-logger.js'
 
@@ -72,6 +73,7 @@ export class Platform {
         },
         stepped: (id, core, input, now, effects) => {
           for (const each of this.#observers.get(id)!) each.stepped?.(id, core, input, now, effects)
+          this.verdict.guard(() => checkSteadyStep(id, core, input, now))
         },
       },
       logger: id => this.loggerOf(id),

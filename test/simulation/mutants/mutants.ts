@@ -15,6 +15,7 @@ import { requestMutants } from './requests.js'
 import { sessionMutants } from './sessions.js'
 import { slownessMutants } from './slowness.js'
 import { stateMutants } from './states.js'
+import { steadyStateMutants } from './steady-state.js'
 import { synchronizationMutants } from './synchronization.js'
 import { treeMutants } from './tree.js'
 import { watchMutants } from './watches.js'
@@ -40,4 +41,5 @@ export const mutants: readonly Mutant[] = [
   ...quotaMutants,
   ...weightMutants,
   ...memberMutants,
+  ...steadyStateMutants,
 ]

@@ -179,7 +179,11 @@ export class LeaderRequests implements Submission {
     this.#leader.ageRelay.touch(session)
   }
 
-  /** Called in every step, so at least once per heartbeat, as the expiry queue requires. */
+  recordStep(now: number): void {
+    this.#expiry.recordStep(now)
+  }
+
+  /** Called in each housekeeping, so at least once per heartbeat, as the expiry queue requires. */
   expire(now: Now): void {
     if (this.#draining) return
     for (const session of this.#expiry.expired(now.monotonic)) this.#prepare.close(session, now)

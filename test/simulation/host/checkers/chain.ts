@@ -23,6 +23,7 @@ import { isSentinel, type LifetimeSentinel, sessionOf } from '../../../../lib/mo
 import { bytesOfData } from '../../../../lib/model/tree/znode-data.js'
 import { formatZxid, sameZxid, ZERO, type Zxid, zxidToBigint } from '../../../../lib/model/zxid.js'
 import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.js'
+import { checkSteadyStep } from '../../checkers/steady-steps.js'
 import { Violation } from '../../checkers/violation.js'
 import { ChainRules } from './chain-rules.js'
 import { Deliveries } from './deliveries.js'
@@ -153,8 +154,9 @@ export class Chain implements PeerObserver {
     this.#deliveries.started(peer, initial)
   }
 
-  stepped(peer: PeerId, core: SteppedCore, input: Input, _now: Now, effects: readonly Effect[]): void {
+  stepped(peer: PeerId, core: SteppedCore, input: Input, now: Now, effects: readonly Effect[]): void {
     this.#deliveries.stepped(peer, core, input, effects)
+    checkSteadyStep(peer, core, input, now)
   }
 
   /** The sequence goes on in an ensemble that has this state after this proposal. Only sessions may be lost (A5). */

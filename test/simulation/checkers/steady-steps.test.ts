@@ -1,0 +1,42 @@
+import { expect } from 'chai'
+import { PeerCore } from '../../../lib/core/peer.js'
+import { SteadyState } from '../../../lib/core/steady-state.js'
+import { replaceGetter, replaceMethod } from '../mutants/mutant.js'
+import { run } from '../run.js'
+import { modes, type ScenarioChange } from '../scenario.js'
+
+/** Compares a run without the checker's extra steps with one in which every step has its housekeeping. */
+function expectEqualRuns(seed: number, scenario?: ScenarioChange): number {
+  const hashUntil = (undo: () => void) => {
+    try {
+      return run(seed, { scenario }).traceHash
+    } finally {
+      undo()
+    }
+  }
+  let steadySteps = 0
+  const unchecked = hashUntil(
+    replaceGetter(PeerCore.prototype, 'isSteady', isSteady => {
+      return function () {
+        if (isSteady.call(this)) steadySteps++
+        return false
+      }
+    }),
+  )
+  const neverSteady = hashUntil(replaceMethod(SteadyState.prototype, 'covers', () => () => false))
+  expect(unchecked, `seed ${seed}`).to.equal(neverSteady)
+  return steadySteps
+}
+
+describe('steps without housekeeping', function () {
+  this.timeout(60_000)
+
+  it('R8: change no effect of a run, and no time of one', () => {
+    for (const seed of [1, 2, 3]) expect(expectEqualRuns(seed)).to.be.above(100)
+  })
+
+  for (const [mode, scenario] of Object.entries(modes))
+    it(`R8: change none in the mode ${mode} @long`, () => {
+      for (const seed of [1, 2]) expectEqualRuns(seed, scenario)
+    })
+})
