@@ -26,6 +26,7 @@ import { WriteBatch } from './write-batch.js'
 
 /** The high-water mark: above it `send` returns false. At or below it `drained` is called. */
 const HIGH_WATER_BYTES = 1024 * 1024
+const SHORT_WRITE_BYTES = 4096
 /** How long `close` waits for the other side to receive the rest. */
 const LINGER_MS = 5_000
 /** A frozen member or a broken network causes these errors, although their codes are those of a refusal. */
@@ -184,7 +185,9 @@ export class StreamLink implements Connection {
     if (last < 0 || !socket.writable) return // nothing to send, or the other side has ended
     if (last > 0) socket.cork()
     for (let i = 0; i < last; i++) socket.write(slices[i]!)
-    socket.write(slices[last]!, this.#onWritten)
+    // A callback costs a `nextTick`. A short write to an empty socket frees too little room to need one.
+    const isShort = !this.#awaitsDrain && socket.writableLength + slices[last]!.length < SHORT_WRITE_BYTES
+    socket.write(slices[last]!, isShort ? undefined : this.#onWritten)
     if (last > 0) socket.uncork()
     // A socket has copied the bytes that it has written. Another stream may still refer to them.
     if (socket instanceof Socket && socket.writableLength === 0) this.#batch.reuse()

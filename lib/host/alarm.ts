@@ -7,7 +7,9 @@ export class Alarm {
   readonly #fire: () => void
   /** Each timer sets the next one, so they would retain the context of one request for good. */
   readonly #schedule = bindContext((afterMs: number, callback: () => void) => this.#clock.schedule(afterMs, callback))
-  #disarm: (() => void) | undefined
+  #at = Number.POSITIVE_INFINITY
+  /** It is never later than `#at`. */
+  #timer: { readonly at: number; readonly wasBroughtForward: boolean; readonly cancel: () => void } | undefined
 
   constructor(clock: Pick<Clock, 'now' | 'schedule'>, fire: () => void) {
     this.#clock = clock
@@ -16,17 +18,23 @@ export class Alarm {
 
   /** Replaces the previous deadline. `at` is in monotonic milliseconds. */
   set(at: number): void {
-    this.#disarm?.()
+    this.#at = at
+    // Each write of a learner brings the deadline forward, and its commit postpones it again. So such a timer stays.
+    // Any other is replaced, or an idle peer would wake up once more for each heartbeat.
+    if (this.#timer?.wasBroughtForward && at >= this.#timer.at) return
+    const wasBroughtForward = this.#timer !== undefined && at < this.#timer.at
+    this.cancel()
     // Rounded up: a timer of 0.4 ms would fire at once, and spin until the deadline.
-    this.#disarm = this.#schedule(Math.max(0, Math.ceil(at - this.#clock.now())), () => {
-      this.#disarm = undefined
-      if (this.#clock.now() < at) this.set(at)
+    const cancel = this.#schedule(Math.max(0, Math.ceil(at - this.#clock.now())), () => {
+      this.#timer = undefined
+      if (this.#clock.now() < this.#at) this.set(this.#at)
       else this.#fire()
     })
+    this.#timer = { at, wasBroughtForward, cancel }
   }
 
   cancel(): void {
-    this.#disarm?.()
-    this.#disarm = undefined
+    this.#timer?.cancel()
+    this.#timer = undefined
   }
 }

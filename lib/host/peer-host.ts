@@ -11,7 +11,7 @@ import { serviceAuthor } from '../model/author.js'
 import type { ErrorCode } from '../model/errors.js'
 import { causeFields, failure } from '../model/health-causes.js'
 import type { SessionId } from '../model/ids.js'
-import { sameZxid, ZERO } from '../model/zxid.js'
+import { sameZxid, ZERO, type Zxid } from '../model/zxid.js'
 import { guardLogger, type Logger } from '../platform/logger.js'
 import { queueMicrotask } from '../platform/timers.js'
 import type { SnapshotHeader, SnapshotReader, Storage, StorageSizes } from '../storage/storage.js'
@@ -58,6 +58,8 @@ export class PeerHost implements StatusSource, FleetHost {
   readonly #stepper: Stepper
   #batchEnded: (() => void) | undefined
   #fleet: Readonly<FleetStatus> | undefined
+  /** As of the last batch. */
+  #flushed: { readonly replica: object; readonly zxid: Zxid } | undefined
   #changed = false
   #teardown: Promise<void> = Promise.resolve()
   #closing: Promise<void> | undefined
@@ -242,7 +244,7 @@ export class PeerHost implements StatusSource, FleetHost {
     return () => this.#changeListeners.delete(listener)
   }
 
-  /** Sets the one listener for the end of each batch. It is called before clients get the batch's results. */
+  /** Sets the one listener for the end of a batch that has changed the replica, before clients get its results. */
   onBatchEnd(listener: () => void): void {
     this.#batchEnded = listener
   }
@@ -274,10 +276,18 @@ export class PeerHost implements StatusSource, FleetHost {
 
   #flush(): void {
     const { log, commitPoint, feeds, links } = this.parts
-    this.#batchEnded?.()
+    const { replica } = this.core
+    const { zxid } = replica
+    // Most batches only log or acknowledge.
+    const hasApplied = zxid !== this.#flushed?.zxid || replica !== this.#flushed.replica
+    if (hasApplied) {
+      this.#flushed = { replica, zxid }
+      this.#batchEnded?.()
+    }
     log.flush()
-    commitPoint.review()
-    feeds.deliver()
+    // A log in memory outlives no crash, and gets its last commit point when the peer stops.
+    if (hasApplied || !this.options.inMemory) commitPoint.review()
+    feeds.deliver(hasApplied)
     const paused = this.#stepper.congested || log.congested
     if (links.setPaused(paused)) this.push({ kind: 'linksPaused', paused })
     if (this.#changed) this.publish()

@@ -61,7 +61,7 @@ interface PartsDependencies extends Pick<LocalChannelDependencies, 'push' | 'off
   readonly options: ResolvedPeerOptions
   readonly storage: Storage
   readonly logger: Logger
-  readonly core: Pick<SteppedCore, 'replica' | 'log' | 'status' | 'attached'>
+  readonly core: Pick<SteppedCore, 'replica' | 'log' | 'status' | 'commitPoint' | 'attached'>
   readonly inspect: Inspect
   readonly hostname: () => string | undefined
   readonly store: () => StoreStatus | undefined
@@ -268,7 +268,7 @@ export class PeerParts implements EffectTargets {
       input: push,
     })
     const sampler = options.poolSampler ?? systemPoolSampler()
-    this.commits = new CommitWatch({ clock, sampler, logger })
+    this.commits = new CommitWatch({ clock, sampler, logger, inMemory: options.inMemory })
     this.stalls = new StallWatch({ clock, logger, sampler, protocol: options.protocol })
     this.log = new LogWriter({
       storage,
@@ -278,6 +278,7 @@ export class PeerParts implements EffectTargets {
         return () => {
           durable()
           this.proposalSizes.logged(group)
+          this.memory.logged(group)
         }
       },
       installSnapshot: effect => this.snapshots.install(effect),
@@ -285,7 +286,6 @@ export class PeerParts implements EffectTargets {
         push(input)
         if (input.kind !== 'logged') return
         meters?.log.logged(input.op)
-        this.memory.logged()
         this.checkpointer.review()
       },
     })

@@ -3,7 +3,7 @@ import type { Effect } from '../core/effect.js'
 import type { Input, Now } from '../core/input.js'
 import type { PeerCore } from '../core/peer.js'
 
-type Getters = 'status' | 'replica' | 'log' | 'counts' | 'leadership' | 'marks'
+type Getters = 'status' | 'commitPoint' | 'replica' | 'log' | 'counts' | 'leadership' | 'marks'
 
 export interface SteppedCore extends Pick<PeerCore, Getters | 'liveness' | 'heldUntil' | 'lookUp' | 'watched'> {
   step(input: Input, now: Now): readonly Effect[]

@@ -75,9 +75,17 @@ export function crcText(state: number, text: string): number {
   return crc
 }
 
+/** A create or a delete looks its path up several times, and that of a lock is long. */
+const last = { path: '', state: CRC_START }
+
 /** The CRC state after a znode's path, which begins its checksum. The root counts as empty (core/tree/digest.ts). */
 export function pathState(path: string): number {
-  return path === '/' ? CRC_START : crcText(CRC_START, path)
+  if (path === '/') return CRC_START
+  if (path !== last.path) {
+    last.path = path
+    last.state = crcText(CRC_START, path)
+  }
+  return last.state
 }
 
 /** The CRC-32 as a uint32, in its usual form. */

@@ -46,10 +46,11 @@ export class LeaderBroadcast {
     const proposal: Proposal = { zxid: at, previous: log.last, session, cxid, time, txn }
     log.append(proposal)
     outbox.append([proposal])
+    const message = { kind: 'proposal', proposal } as const
     for (const learner of learners.values()) {
       if (!learner.votes || !learner.has('streamed')) continue
       learner.sent = at
-      outbox.send(learner.link, { kind: 'proposal', proposal })
+      outbox.send(learner.link, message)
     }
   }
 
@@ -84,10 +85,11 @@ export class LeaderBroadcast {
     const reached = committedBy(quorum, this.#acked, before)
     if (reached === undefined) return
     log.commit(reached)
+    const commit = { kind: 'commit', zxid: reached } as const
     let informs: readonly Proposal[] | undefined
     for (const learner of learners.values()) {
       if (learner.votes) {
-        if (learner.stage === 'active') outbox.send(learner.link, { kind: 'commit', zxid: reached })
+        if (learner.stage === 'active') outbox.send(learner.link, commit)
       } else if (learner.has('streamed')) {
         informs ??= this.#between(before, reached)
         for (const proposal of informs) outbox.send(learner.link, { kind: 'inform', proposal })

@@ -106,7 +106,7 @@ export class SubtreeFeeds {
 
   applied(txn: AppliedTxn): void {
     this.#recent?.push(txn)
-    if (this.#live.size > 0) this.#distribute(txn)
+    if (this.#live.size > 0 && txn.touched.some(this.#isFollowed)) this.#distribute(txn)
     for (const subscription of this.#restricted) {
       const covered = txn.touched.filter(({ path }) => subscription.covers(path))
       subscription.isSnapshotDue ||= covered.some(each => subscription.changesAccess(each))
@@ -118,8 +118,8 @@ export class SubtreeFeeds {
   // --- after a batch of steps
 
   /** Delivers the changes of the batch. The replica has applied exactly the txns that were reported. */
-  deliver(): void {
-    const hasLoss = this.#subscriptions.size > 0 && this.#advanceEpoch()
+  deliver(hasApplied: boolean): void {
+    const hasLoss = (hasApplied || this.#waiting.size > 0) && this.#subscriptions.size > 0 && this.#advanceEpoch()
     if (this.#replaced || hasLoss) {
       this.#replaced = false
       this.#recent = undefined
@@ -267,6 +267,12 @@ export class SubtreeFeeds {
   }
 
   /** Visits only the subscriptions to a changed path and to its ancestors. */
+  /** Most writes, such as those of locks, concern no feed. Their data and Stat need no copy. */
+  readonly #isFollowed = ({ path }: { readonly path: string }): boolean => {
+    for (let at = path; !this.#live.has(at); at = parentOf(at)) if (at === '/') return false
+    return true
+  }
+
   #distribute(txn: AppliedTxn): void {
     for (const change of appliedChanges(txn.proposal.txn, txn.touched)) {
       for (let path = change.path; ; path = parentOf(path)) {

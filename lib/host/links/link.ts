@@ -30,6 +30,9 @@ type PauseReason = 'congestion' | 'snapshot'
 /** Fewer bytes are no transfer: a small message that came in two parts, or heartbeats behind a wrong length. */
 const TRANSFER_BYTES_MIN = 1024
 
+/** A leader sends the same proposal or commit on one link after the other, and encodes it once. */
+let lastSent: { message: PeerMessage; protocol: number; parts: readonly Uint8Array[] | undefined } | undefined
+
 export class Link {
   readonly id: LinkId
   readonly peer: PeerId
@@ -97,7 +100,10 @@ export class Link {
   send(message: PeerMessage): boolean {
     if (!this.#open) return true
     if (message.kind === 'notification') this.#notification = message
-    const parts = encodeMessage(message, this.#protocol)
+    const protocol = this.#protocol
+    if (lastSent?.message !== message || lastSent.protocol !== protocol)
+      lastSent = { message, protocol, parts: encodeMessage(message, protocol) }
+    const { parts } = lastSent
     return parts === undefined || this.#connection.send(parts)
   }
 

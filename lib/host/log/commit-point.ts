@@ -9,12 +9,12 @@ import type { SteppedCore } from '../stepped-core.js'
 export class CommitPoint {
   /** Resolves when the replica has everything that was known to be committed at the start, or the peer stops. */
   readonly replayed: Promise<void>
-  readonly #core: Pick<SteppedCore, 'status'>
+  readonly #core: Pick<SteppedCore, 'status' | 'commitPoint'>
   readonly #storage: Pick<Storage, 'markCommitted'>
   #marked: Zxid = ZERO
   #resolveReplayed: (() => void) | undefined
 
-  constructor(core: Pick<SteppedCore, 'status'>, storage: Pick<Storage, 'markCommitted'>) {
+  constructor(core: Pick<SteppedCore, 'status' | 'commitPoint'>, storage: Pick<Storage, 'markCommitted'>) {
     this.#core = core
     this.#storage = storage
     this.replayed = new Promise(resolve => {
@@ -24,8 +24,8 @@ export class CommitPoint {
 
   /** Called after each batch of steps. */
   review(): void {
-    const { commitPoint, replaying } = this.#core.status
-    if (!replaying) this.#endReplay()
+    if (this.#resolveReplayed !== undefined && !this.#core.status.replaying) this.#endReplay()
+    const { commitPoint } = this.#core
     if (sameZxid(commitPoint, this.#marked)) return
     this.#marked = commitPoint
     this.#storage.markCommitted?.(commitPoint)

@@ -31,6 +31,8 @@ interface CommitWatchDependencies {
   readonly clock: Pick<Clock, 'now'>
   readonly sampler: PoolSampler
   readonly logger: Logger
+  /** A log in memory waits for neither pool nor disk, so its writes are not measured. */
+  readonly inMemory?: boolean
 }
 
 export const MEASURE_EVERY_MS = 100
@@ -64,7 +66,8 @@ export class CommitWatch {
 
   /** Call this before a write, and the returned function when the write is durable. */
   begin(): () => void {
-    const { clock, sampler } = this.#dependencies
+    const { clock, sampler, inMemory } = this.#dependencies
+    if (inMemory) return this.#written
     const at = clock.now()
     this.#writingSince = at
     if (this.#measuring || at - this.#beganAt < MEASURE_EVERY_MS) return this.#written

@@ -6,6 +6,7 @@
  */
 import type { Input, MemoryLevel } from '../../core/input.js'
 import { causeFields, type HealthCause, warningCause } from '../../model/health-causes.js'
+import type { Proposal } from '../../model/messages/txn.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 import type { HeapUse, MemoryGauge, MemoryUse } from '../../platform/memory-gauge.js'
@@ -39,6 +40,8 @@ const TIME_SHARES = { near: 0.001, full: 0.02 }
 const POLL_MS = 1000
 /** Writes can fill the memory between two polls. A heap near its limit is measured after each group commit. */
 const WRITING_POLL_MS = 20
+/** Less log than this cannot fill memory that has ample room: it takes about ten times its size at most. */
+const UNMEASURED_BYTES_MAX = 16 * 1024
 
 interface MemoryWatchDependencies {
   readonly clock: Pick<Clock, 'now' | 'schedule' | 'scheduleCoarse'>
@@ -66,6 +69,7 @@ export class MemoryWatch {
   readonly #residentLimit = new ResidentLimit()
   #heapLevel: MemoryLevel = 'ample'
   #measuredAt = 0
+  #unmeasuredBytes = 0
   #collecting: Promise<void> | undefined
   #lastCollection = { endedAt: Number.NEGATIVE_INFINITY, tookMs: 0, znodeCount: 0 }
   /** The most znodes since the tree last shrank. */
@@ -108,8 +112,12 @@ export class MemoryWatch {
   }
 
   /** Called after each group commit. */
-  logged(): void {
+  logged(group: readonly Pick<Proposal, 'record'>[]): void {
     if (this.#gauge === undefined) return
+    // A standalone peer with its log in memory encodes no records, so their size is unknown.
+    for (const { record } of group) this.#unmeasuredBytes += record?.length ?? UNMEASURED_BYTES_MAX
+    const isAmple = this.levels.heap === 'ample' && this.levels.container === 'ample'
+    if (isAmple && this.#unmeasuredBytes < UNMEASURED_BYTES_MAX) return
     if (this.#dependencies.clock.now() - this.#measuredAt >= WRITING_POLL_MS) this.#measure(this.#gauge)
     else if (this.#heapLevel === 'near') this.#measureHeap(this.#gauge)
   }
@@ -128,6 +136,7 @@ export class MemoryWatch {
   #measure(gauge: MemoryGauge): void {
     const { clock, treeBytes } = this.#dependencies
     this.#measuredAt = clock.now()
+    this.#unmeasuredBytes = 0
     // The last figure stands in during a shortage of file descriptors.
     this.resident = gauge.resident() ?? this.resident
     if (this.resident !== undefined) this.#residentLimit.review(this.resident, treeBytes())

@@ -49,14 +49,15 @@ function readDigest(reader: CborReader): Digest {
 
 /** Parses eight of the sixteen hexadecimal digits of a session id. */
 export function sessionWord(session: SessionId, from: 0 | 8): number {
-  invariant(session.length === 16, 'not a session id')
   let word = 0
+  let allDigits = 0
   for (let i = from; i < from + 8; i++) {
     const code = session.charCodeAt(i)
     const digit = code < 58 ? code - 48 : code - 87
-    invariant(digit >= 0 && digit <= 15, 'not a session id')
+    allDigits |= digit
     word = (word << 4) | digit
   }
+  invariant(session.length === 16 && allDigits >= 0 && allDigits <= 15, 'not a session id')
   return word >>> 0
 }
 

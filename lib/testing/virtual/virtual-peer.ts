@@ -278,6 +278,9 @@ function boundToProcess(core: PeerCore, peer: PeerId, process: VirtualProcess, o
     get status() {
       return core.status
     },
+    get commitPoint() {
+      return core.commitPoint
+    },
     get replica() {
       return core.replica
     },

@@ -39,6 +39,36 @@ describe('alarm', () => {
     expect(rings).to.deep.equal([])
   })
 
+  it('arms one timer for many writes of a learner, and does not wake up for the heartbeats after them', () => {
+    const counts = { armed: 0, woken: 0 }
+    const schedule = clock.schedule.bind(clock)
+    alarm.set(1050)
+    clock.schedule = (afterMs, callback) => {
+      counts.armed++
+      return schedule(afterMs, () => {
+        counts.woken++
+        callback()
+      })
+    }
+    for (let write = 0; write < 40; write++) {
+      alarm.set(clock.now() + 50)
+      clock.advanceSync(1)
+      alarm.set(clock.now() + 1050)
+    }
+    expect(counts).to.deep.equal({ armed: 1, woken: 0 })
+    for (let heartbeat = 0; heartbeat < 5; heartbeat++) {
+      clock.advanceSync(1000)
+      alarm.set(clock.now() + 1050)
+    }
+    expect([counts.woken, rings]).to.deep.equal([1, []])
+  })
+
+  it('can be brought forward twice', () => {
+    for (const at of [100, 50, 20]) alarm.set(at)
+    clock.advanceSync(200)
+    expect(rings).to.deep.equal([20])
+  })
+
   it('does not fire before its deadline when a timer is early', () => {
     const schedule = clock.schedule.bind(clock)
     clock.schedule = (afterMs, callback) => {

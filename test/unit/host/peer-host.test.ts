@@ -32,6 +32,7 @@ class ScriptedCore implements SteppedCore {
   heldUntil = () => undefined
   lookUp = () => undefined
   readonly marks = []
+  readonly commitPoint = ZERO
   readonly log = { base: ZERO, ranges: [] }
   readonly inputs: Input[] = []
   readonly replica = Replica.empty()

@@ -33,6 +33,12 @@ describe('commit watch', () => {
     clock.advanceSync(MEASURE_EVERY_MS)
   }
 
+  it('gives the pool no job for a log in memory', () => {
+    const sampler = { ask: (done: () => void) => asked.push(done), loopBusyMs: () => 0, threads: 4 }
+    new CommitWatch({ clock, sampler, logger: silentLogger, inMemory: true }).begin()()
+    expect(asked).to.deep.equal([])
+  })
+
   it('gives each of the three causes its code', () => {
     const codeAfter = (...times: Parameters<typeof commit>) => {
       clock.advanceSync(10_000)

@@ -41,6 +41,8 @@ async function watched(ownThread = true) {
   return { clock, gauge, tree, events, watch, close, stateWith, statesInContainer }
 }
 
+const groupOf = (bytes: number) => [{ record: new Uint8Array(bytes) }]
+
 describe('memory watch', () => {
   it('D12: warns first, then refuses, and resumes with some room', async () => {
     const { stateWith, events } = await watched()
@@ -74,7 +76,7 @@ describe('memory watch', () => {
     const { stateWith, watch } = await watched()
     await stateWith({ live: 70, kept: 70 })
     await stateWith({ live: 81 }, 0)
-    watch.logged()
+    watch.logged(groupOf(100))
     expect(await stateWith({}, 0)).to.equal('refuses')
   })
 
@@ -84,7 +86,7 @@ describe('memory watch', () => {
       expect(await statesInContainer([84, 60], [99, 12], [80, 26])).to.eql(['quiet', 'warns', 'quiet'])
       tree.percent = 30
       await stateWith({ process: 86 }, 20)
-      watch.logged()
+      watch.logged(groupOf(100))
       expect(watch.cause?.message).to.match(/are refused \(STORAGE_LOW\): 86 of 100 MiB, and the tree takes 30 MiB$/)
     })
 
@@ -114,8 +116,19 @@ describe('memory watch', () => {
   it('notices fast writes between two polls', async () => {
     const { stateWith, watch } = await watched()
     await stateWith({ live: 81 }, 20)
-    watch.logged()
+    watch.logged(groupOf(100_000))
     expect(await stateWith({}, 0)).to.equal('refuses')
+  })
+
+  it('measures ample memory between two polls only after 16 KiB of log, or after an entry of unknown size', async () => {
+    const { stateWith, watch, gauge } = await watched()
+    const measured: boolean[] = []
+    for (const group of [groupOf(8000), groupOf(8000), groupOf(400), groupOf(400), [{}]]) {
+      await stateWith({ process: gauge.process + 1 }, 20)
+      watch.logged(group)
+      measured.push(watch.resident!.used === gauge.resident().used)
+    }
+    expect(measured).to.eql([false, false, true, false, true])
   })
 
   it('leaves the garbage of a tree that does not grow to V8', async () => {
