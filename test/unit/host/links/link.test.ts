@@ -4,6 +4,9 @@ import type { LinkId, PeerId } from '../../../../lib/model/ids.js'
 import { PROTOCOL_HIGHEST, PROTOCOL_LOWEST } from '../../../../lib/model/messages/peer-protocol.js'
 import type { Connection } from '../../../../lib/platform/transport/transport.js'
 
+/** One object for all links, as in a broadcast. */
+const MESSAGE = { kind: 'snapshotEnd' } as const
+
 /** The number of frames that a link of this version sends for one message introduced with the lowest version. */
 function framesOver(protocol: number): number {
   let frames = 0
@@ -12,7 +15,7 @@ function framesOver(protocol: number): number {
     return true
   }
   const about = { id: 1 as LinkId, peer: 2 as PeerId, incarnation: '', openedAt: 0, queueBytesMax: 1 }
-  new Link({ send } as Partial<Connection> as Connection, { ...about, protocol }).send({ kind: 'snapshotEnd' })
+  new Link({ send } as Partial<Connection> as Connection, { ...about, protocol }).send(MESSAGE)
   return frames
 }
 
