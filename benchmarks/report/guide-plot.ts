@@ -10,7 +10,7 @@ import { hardware } from '../machine.js'
 import { ROOT } from '../root.js'
 
 const FILE = 'docs/images/bench.svg'
-const WORDS = ['bench', 'write', '--rate', '300', '--kill-leader']
+const WORDS = ['bench', 'write', '--store', '--rate', '300', '--kill-leader']
 
 const line = execFileSync(process.execPath, [join(ROOT, 'dist/lib/cli/main.js'), ...WORDS, '--json'])
 // JSON has null for the times of an interval without calls.

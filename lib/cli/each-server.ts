@@ -4,6 +4,7 @@ import { except } from '../client/session/reply-error.js'
 import { formatServer, isStoreUrl, parseConnectString } from '../zookeeper/client/connect-string.js'
 import { openConnection } from '../zookeeper/client/open-connection.js'
 import { systemDependencies } from '../zookeeper/client/system-dependencies.js'
+import type { Endpoint } from '../zookeeper/client/wire-dependencies.js'
 import type { Connection } from './command.js'
 import { withMembers } from './fleet-connection.js'
 
@@ -33,6 +34,16 @@ export function eachServer(connection: Connection, signal: AbortSignal): Promise
   const { server, options } = connection.fleet ?? connection
   const pinned = { server, options: { ...options, learnServers: false, signal } }
   return isStoreUrl(server) ? ofStore(pinned, signal) : ofConnectString(pinned)
+}
+
+/** Opens a session at the server that `eachServer` has named so. From then on it moves as any session does. */
+export async function connectFirstAt(name: string, { server, options }: Connection): Promise<Client> {
+  let isOpen = false
+  const mayTry = (at: Endpoint) =>
+    isOpen || name === formatServer('path' in at ? at : { host: at.address, port: at.port })
+  const zk = await openConnection(server, options, { mayTry })
+  isOpen = true
+  return zk
 }
 
 /** The last member comes first, because it is the likeliest to have a new release. */

@@ -22,6 +22,10 @@ export class Latencies {
     this.#histogram.record(Math.max(1, Math.round(ms * NS_PER_MS)))
   }
 
+  add(other: Latencies): void {
+    this.#histogram.add(other.#histogram)
+  }
+
   /** The time in ms that this share of the calls has not exceeded. NaN without calls. */
   at(quantile: number): number {
     if (this.count === 0) return Number.NaN

@@ -2,15 +2,17 @@
  * The loads of `vivarium bench`: the built-in ones, and the user's module.
  * The built-in ones create only ephemeral znodes and containers, so that even a killed run leaves nothing.
  */
-import { statSync } from 'node:fs'
-import { pathToFileURL } from 'node:url'
-import { inspect } from 'node:util'
+import { randomBytes } from 'node:crypto'
+import { setTimeout as pause } from 'node:timers/promises'
+import { isGeneratorObject } from 'node:util/types'
+import type { Subscribable } from 'rxjs'
 import type { Client } from '../../client/client.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { hasCode } from '../../model/errors.js'
 import { Lock } from '../../recipes/index.js'
 import { monotonicMs } from './loops.js'
+import { failure, importModule } from './modules.js'
 import type { BUILT_IN_LOADS } from './plan.js'
-import { BenchFailed, type Seen } from './protocol.js'
+import type { LoadConfig, Seen } from './protocol.js'
 
 export interface Load {
   /** It may resolve with the time of its end by `monotonicMs`, if that was earlier. */
@@ -18,26 +20,30 @@ export interface Load {
   /** Whether `call` resolves with that time. */
   readonly timesItself?: true
   seen?(seen: Seen): void
+  tearDown?(): Promise<void>
   readonly warning?: string
 }
 
-export interface Place {
+export interface Place extends LoadConfig {
   readonly zk: Client<unknown>
   readonly member: number
-  readonly members: number
   /** Sends the message to its writer. */
   tell(seen: Seen): void
 }
 
-/** About 100 bytes as JSON. */
-const sample = (n: number) => ({ n, text: 'x'.repeat(80) })
+/** A value is a text that begins with its number, and has this size as JSON. The rest is random, against compression. */
+function samplesOf(bytes: number): (n: number) => string {
+  const filler = ` ${randomBytes(bytes).toString('base64')}`
+  return n => `${n}`.padEnd(bytes - 2, filler)
+}
 
 const builtIn: Record<(typeof BUILT_IN_LOADS)[number], (place: Place) => Promise<Load>> = {
-  async read({ zk, member }) {
-    const path = await zk.create(`/read-${member}`, sample(0), { ephemeral: true })
+  async read({ zk, member, valueBytes }) {
+    const path = await zk.create(`/read-${member}`, samplesOf(valueBytes)(0), { ephemeral: true })
     return { call: () => zk.get(path) }
   },
-  async write({ zk, member }) {
+  async write({ zk, member, valueBytes }) {
+    const sample = samplesOf(valueBytes)
     const path = await zk.create(`/write-${member}`, sample(0), { ephemeral: true })
     return { call: n => zk.set(path, sample(n)) }
   },
@@ -56,14 +62,15 @@ const builtIn: Record<(typeof BUILT_IN_LOADS)[number], (place: Place) => Promise
 }
 
 /** Each member writes one znode, and subscribes to those of all. A call ends when the last subscriber has its write. */
-async function subscribers({ zk, member, members, tell }: Place): Promise<Load> {
+async function subscribers({ zk, member, members, valueBytes, tell }: Place): Promise<Load> {
+  const sample = samplesOf(valueBytes)
   const all = Array.from({ length: members }, (_, index) => index + 1)
   const path = await zk.create(`/subscribers-${member}`, sample(-1), { ephemeral: true })
   const subscribe = (writer: number) =>
     new Promise<void>(subscribed =>
       zk.data$(`/subscribers-${writer}`).subscribe(({ value }) => {
         subscribed()
-        const n = (value as { n: number } | undefined)?.n ?? -1
+        const n = Number.parseInt(`${value}`, 10)
         if (n >= 0) tell({ kind: 'seen', writer, subscriber: member, n, at: monotonicMs() })
       }),
     )
@@ -95,12 +102,26 @@ async function subscribers({ zk, member, members, tell }: Place): Promise<Load> 
 
 export async function setUpLoad(name: string, place: Place): Promise<Load> {
   if (Object.hasOwn(builtIn, name)) return builtIn[name as keyof typeof builtIn](place)
-  const { zk, member } = place
-  const { run, setup } = await importModule(name, member, 'async (zk, n) => {}')
-  const load = { call: async (n: number) => run(zk, n) }
+  const { zk, member, callMsMax } = place
+  const { run, setup, teardown } = await importModule(name, member, 'async (zk, n) => {}')
+  const load: Load = {
+    call: async n => runToEnd(await run(zk, n)),
+    async tearDown() {
+      if (teardown === undefined) return
+      // It must see the writes of all members. Without a quorum, it can still clean up.
+      await Promise.race([Promise.allSettled([zk.sync('/')]), pause(callMsMax / 2)])
+      try {
+        await runToEnd(await teardown(zk, member))
+      } catch (error) {
+        throw failure(`the teardown of ${name} has thrown in member ${member}`, error)
+      }
+    },
+  }
   try {
-    await setup?.(zk, member)
-    return load
+    // An arrow function that only assigns a stream returns it too.
+    const endless = { ...load, warning: 'setup has returned an observable that has not ended. The run goes on' }
+    const running = runToEnd(await setup?.(zk, member))
+    return running === undefined ? load : await Promise.race([running.then(() => load), pause(callMsMax / 2, endless)])
   } catch (error) {
     if (member === 1 || !hasCode(error, 'NODE_EXISTS')) throw failure(`the setup of ${name} has thrown`, error)
     const warning = `setup runs in each member, and has ended early with ${(error as Error).message}. Use ifMissing`
@@ -108,24 +129,14 @@ export async function setUpLoad(name: string, place: Place): Promise<Load> {
   }
 }
 
-type Exported = (...given: unknown[]) => unknown
-
-/** Each member gets its own instance of the module, also if several share a process. */
-export async function importModule(file: string, member: number, shape: string) {
-  if (statSync(file).isDirectory())
-    throw new BenchFailed(`${file} is a folder, and not a module. For the members' data, write --disk=${file}`)
-  const module = await import(`${pathToFileURL(file).href}?member=${member}`).catch(error => {
-    throw failure(`${file} does not load`, error)
-  })
-  if (typeof module.default !== 'function') throw new BenchFailed(`${file} needs a default export like ${shape}`)
-  return { run: module.default as Exported, setup: (module.setup ?? module.default.setup) as Exported | undefined }
+/** An observable or a generator does nothing by itself. Undefined for any other value. */
+function runToEnd(result: unknown): Promise<void> | undefined {
+  if (typeof result !== 'object' || result === null) return undefined
+  if (isGeneratorObject(result)) return exhaust(result)
+  if (!('subscribe' in result && (Symbol.observable in result || '@@observable' in result))) return undefined
+  return new Promise((complete, error) => (result as Subscribable<unknown>).subscribe({ complete, error }))
 }
 
-/** Of the stack, it keeps the frames of the user's code. */
-export function failure(what: string, error: unknown): BenchFailed {
-  if (!(error instanceof Error)) return new BenchFailed(`${what}: ${inspect(error)}`)
-  const isUsers = (line: string) => /^ +at .*[\\/]/.test(line) && !/node:|[\\/]lib[\\/](chunks|cli)[\\/]/.test(line)
-  const frames = `${error.stack}`.split('\n').filter(isUsers)
-  const first = `${what}: ${error instanceof ZooKeeperError ? error.message : error}`
-  return new BenchFailed([first, ...frames].join('\n').replaceAll(/\?member=\d+/g, ''))
+async function exhaust(generator: Iterable<unknown> | AsyncIterable<unknown>): Promise<void> {
+  for await (const _ of generator);
 }

@@ -4,28 +4,35 @@
  */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
 import type { Client } from '../../client/client.js'
 import { except } from '../../client/session/reply-error.js'
 import { json } from '../../client/values/codec.js'
-import { Peer } from '../../peer.js'
+import { Peer, start } from '../../peer.js'
 import type { Transport } from '../../platform/transport/transport.js'
 import { connect } from '../../zookeeper/client/connect.js'
-import { eachServer } from '../each-server.js'
+import { connectFirstAt, eachServer } from '../each-server.js'
 import { Generator } from './generator.js'
-import { failure, setUpLoad } from './loads.js'
+import { setUpLoad } from './loads.js'
+import { failure } from './modules.js'
 import { BenchFailed, type FromProcess, type PeerConfig, type Steps, type ToProcess } from './protocol.js'
 import { transportOf } from './transports.js'
 
 /** Each subscriber reads each write, so more sessions would multiply the load on a large fleet. */
 const SERVERS_MAX = 5
+const CLOSE_MS = 2000
+const POLL_MS = 20
 
 const listeners = new Map<number, { readonly config: PeerConfig; readonly transport: Transport }>()
-const peers = new Map<number, Peer>()
+const peers = new Map<number, Pick<Peer, 'status'>>()
 const clients = new Map<number, Client<unknown>>()
 const generators = new Map<number, Generator>()
+let temporaryFolder: string | undefined
 
 const steps: Steps = {
   async listen(member, config) {
+    temporaryFolder = config.folder
     const transport = await transportOf(member, config)
     listeners.set(member, { config, transport })
     return transport.address
@@ -41,30 +48,53 @@ const steps: Steps = {
     peers.set(id, peer)
     clients.set(id, await peer.client({ codec: json, onExpiry: 'renew', sessionTimeoutMs }))
   },
+  async start(member, { voters, disk, folder, secret, sessionTimeoutMs }) {
+    temporaryFolder = folder
+    const env = {
+      VIVARIUM_STORE: pathToFileURL(join(folder!, 'store')).href,
+      VIVARIUM_SECRET: secret,
+      VIVARIUM_ADDRESS: '127.0.0.1',
+      VIVARIUM_DATA_DIR: disk && join(folder!, `${member}`),
+      VIVARIUM_VOTERS: voters > 3 ? `${voters}` : undefined,
+      VIVARIUM_LOG_LEVEL: 'error',
+    }
+    const zk = await start({ env, sessionTimeoutMs, wait: true })
+    peers.set(member, zk.peer!)
+    clients.set(member, zk)
+  },
+  async awaitVoters(member, count) {
+    const peer = peers.get(member)!
+    while (peer.status.members.filter(({ role }) => role === 'participant').length < count) await pause(POLL_MS)
+  },
   async connect({ server, options: given }, chroot) {
     const options = { ...given, codec: json, chroot, onExpiry: 'renew' } as const
     const servers = await eachServer({ server, options }, new AbortController().signal)
     const tried = servers.length > 1 ? servers.slice(-SERVERS_MAX) : []
-    const opened = await Promise.all(tried.map(({ open }) => except('CONNECTION_LOSS', open())))
+    const opened = await Promise.all(
+      tried.map(({ name }) => except('CONNECTION_LOSS', connectFirstAt(name, { server, options }))),
+    )
     const names = tried.filter((_, at) => opened[at] !== undefined).map(({ name }) => name)
     for (const zk of opened) if (zk !== undefined) clients.set(clients.size + 1, zk)
     if (names.length > 0) return { names, servers: servers.length }
     clients.set(1, await connect(server, options))
     return { names: [servers[0]?.name ?? server], servers: Math.max(1, servers.length) }
   },
-  async setUp(member, name, members) {
-    const load = await setUpLoad(name, { zk: clients.get(member)!, member, members, tell: send })
-    generators.set(member, new Generator(name, load, member, members))
+  async setUp(member, name, config) {
+    const load = await setUpLoad(name, { ...config, zk: clients.get(member)!, member, tell: send })
+    generators.set(member, new Generator(name, load, member, config.members, send))
     return load.warning
   },
   sync: async member => void (await clients.get(member)!.sync('/')),
-  run: (member, run) => generators.get(member)!.run(run, send),
+  run: (member, run) => generators.get(member)!.run(run),
+  stop: async member => generators.get(member)?.stop(),
+  tearDown: async member => generators.get(member)?.load.tearDown?.(),
   async status(member) {
     const status = peers.get(member)?.status
     return status && { role: status.role, epoch: status.epoch }
   },
   async close() {
-    await Promise.all([...clients.values()].map(zk => zk.close()))
+    const atFleet = peers.size === 0 ? [...clients.values()] : []
+    await Promise.race([Promise.allSettled(atFleet.map(zk => zk.close())), pause(CLOSE_MS)])
     process.exit()
   },
 }
@@ -74,8 +104,8 @@ function send(message: FromProcess): void {
   process.send!(message, () => undefined)
 }
 
-function fail(what: string, error: unknown): void {
-  send({ kind: 'failed', message: (error instanceof BenchFailed ? error : failure(what, error)).message })
+function fail(what: string, error: unknown, id?: number): void {
+  send({ kind: 'failed', id, message: (error instanceof BenchFailed ? error : failure(what, error)).message })
 }
 
 process.on('message', (message: ToProcess) => {
@@ -83,18 +113,20 @@ process.on('message', (message: ToProcess) => {
   const answer: Promise<unknown> = Reflect.apply(steps[message.step], undefined, message.given)
   answer.then(
     result => send({ kind: 'result', id: message.id, result }),
-    error => fail(`a member has failed at its step ${message.step}`, error),
+    error => fail(`a member has failed at its step ${message.step}`, error, message.id),
   )
 })
 process.on('uncaughtException', error => fail('a member has an uncaught error', error))
-// Ctrl-C reaches all processes of the terminal, and the command ends this one.
-process.on('SIGINT', () => undefined)
-// The command was killed, so it cannot clean up.
+// These reach all processes of a group. The command decides whether the run ends.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined)
+// The command was killed, so it cannot clean up. The user's handlers run first, and no thread may write afterwards.
 process.on('disconnect', () => {
-  try {
-    for (const { config } of listeners.values())
-      if (config.folder !== undefined) rmSync(config.folder, { recursive: true, force: true, maxRetries: 5 })
-  } finally {
-    process.kill(process.pid, 'SIGKILL')
-  }
+  process.on('exit', () => {
+    try {
+      if (temporaryFolder !== undefined) rmSync(temporaryFolder, { recursive: true, force: true, maxRetries: 5 })
+    } finally {
+      process.kill(process.pid, 'SIGKILL')
+    }
+  })
+  process.exit()
 })

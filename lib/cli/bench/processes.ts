@@ -1,6 +1,6 @@
 /**
  * The processes of one ensemble of `vivarium bench`, as the command sees them.
- * The first failure of any process, or a signal, rejects every step that waits and every later one.
+ * The first failure of any process, or a signal, rejects every `ask` that waits and every later one.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -19,9 +19,13 @@ interface Waiting {
   readonly child: ChildProcess
   readonly timer: NodeJS.Timeout
   resolve(result: unknown): void
+  reject(error: BenchFailed): void
 }
 
 type Result<Step extends keyof Steps> = Awaited<ReturnType<Steps[Step]>>
+
+/** A process that has not exited in this time gets SIGKILL. */
+const EXIT_MS = 5000
 
 export class Processes {
   onCalls: (calls: Calls) => void = () => undefined
@@ -41,6 +45,7 @@ export class Processes {
       child.on('error', error => this.fail(`the process of member ${index + 1} has failed: ${error.message}`))
       child.on('exit', (code, signal) => {
         if (!child.killed) this.fail(`the process of member ${index + 1} has ended with ${signal ?? `code ${code}`}`)
+        for (const waiting of this.#waiting.values()) if (waiting.child === child) waiting.resolve(undefined)
       })
       return child
     })
@@ -57,18 +62,30 @@ export class Processes {
     step: Step,
     ...given: Parameters<Steps[Step]>
   ): Promise<Result<Step> | undefined> {
-    const child = this.#childOf(member)
     if (this.signal.aborted) return Promise.reject(this.signal.reason)
-    if (child.killed) return Promise.resolve(undefined)
-    const id = ++this.#steps
-    const timer = setTimeout(() => this.fail(limit.message), limit.ms)
     let stopListening: () => void
     return new Promise<Result<Step> | undefined>((resolve, reject) => {
       stopListening = onAbort(this.signal, () => reject(this.signal.reason))
-      this.#waiting.set(id, { child, timer, resolve })
+      this.askAnyway(member, limit, step, ...given).then(resolve, error => this.fail(error.message))
+    }).finally(() => stopListening())
+  }
+
+  /** Also works after a failure or a signal, and fails no other step. Resolves with undefined if the member has ended. */
+  askAnyway<Step extends keyof Steps>(
+    member: number,
+    limit: Limit,
+    step: Step,
+    ...given: Parameters<Steps[Step]>
+  ): Promise<Result<Step> | undefined> {
+    const child = this.#childOf(member)
+    if (child.killed || !isRunning(child)) return Promise.resolve(undefined)
+    const id = ++this.#steps
+    let timer: NodeJS.Timeout
+    return new Promise<Result<Step> | undefined>((resolve, reject) => {
+      timer = setTimeout(() => reject(new BenchFailed(limit.message)), limit.ms).unref()
+      this.#waiting.set(id, { child, timer, resolve, reject })
       send(child, { kind: 'step', id, step, given })
     }).finally(() => {
-      stopListening()
       clearTimeout(timer)
       this.#waiting.delete(id)
     })
@@ -80,23 +97,21 @@ export class Processes {
 
   /** Sends SIGKILL. The writes of the others do not wait for its subscriber. */
   kill(member: number): void {
-    const killed = this.#childOf(member)
-    killed.kill('SIGKILL')
-    for (const { child, resolve } of this.#waiting.values()) if (child === killed) resolve(undefined)
+    this.#childOf(member).kill('SIGKILL')
     for (const [index, child] of this.#children.entries())
       send(child, { kind: 'seen', writer: index + 1, subscriber: member, n: Infinity, at: monotonicMs() })
   }
 
-  /** @param closeMs the time that the processes get to close their sessions */
-  async end(closeMs = 0): Promise<void> {
+  /** The processes exit normally, so the handlers of the user's code run. */
+  async end(): Promise<void> {
     this.fail('the members have ended')
-    const running = this.#children.filter(({ pid, exitCode, signalCode }) => pid && (exitCode ?? signalCode) === null)
+    const running = this.#children.filter(isRunning)
     const exits = running.map(child => once(child, 'exit'))
     const kill = () => {
       for (const child of running) child.kill('SIGKILL')
     }
-    for (const child of closeMs > 0 ? running : []) send(child, { kind: 'step', id: 0, step: 'close', given: [] })
-    const timer = setTimeout(kill, closeMs)
+    for (const child of running) send(child, { kind: 'step', id: 0, step: 'close', given: [] })
+    const timer = setTimeout(kill, EXIT_MS)
     await Promise.all(exits)
     clearTimeout(timer)
   }
@@ -106,7 +121,8 @@ export class Processes {
   }
 
   #receive(child: ChildProcess, message: FromProcess): void {
-    if (message.kind === 'failed') this.fail(message.message)
+    if (message.kind === 'failed' && message.id === undefined) this.fail(message.message)
+    else if (message.kind === 'failed') this.#waiting.get(message.id!)?.reject(new BenchFailed(message.message))
     else if (message.kind === 'seen') send(this.#childOf(message.writer), message)
     else if (message.kind === 'result') this.#waiting.get(message.id)?.resolve(message.result)
     else if (message.kind === 'calls') {
@@ -114,6 +130,10 @@ export class Processes {
       this.onCalls(message)
     }
   }
+}
+
+function isRunning({ pid, exitCode, signalCode }: ChildProcess): boolean {
+  return pid !== undefined && (exitCode ?? signalCode) === null
 }
 
 /** The output of the user's code goes to standard error, so that it cannot spoil `--json`. */

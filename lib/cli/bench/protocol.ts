@@ -8,10 +8,15 @@ export class BenchFailed extends Error {}
 export interface PeerConfig extends Settings {
   readonly hasThread: boolean
   readonly sessionTimeoutMs: number
-  /** A temporary folder of the ensemble, for sockets and data. */
+  /** A temporary folder of the ensemble, for sockets, data and the store. */
   readonly folder: string | undefined
   readonly secret: string
   readonly port: number
+}
+
+export interface LoadConfig extends Pick<Settings, 'valueBytes'> {
+  readonly members: number
+  readonly callMsMax: number
 }
 
 export interface Run extends Pick<Settings, 'inFlight' | 'rate'> {
@@ -22,6 +27,8 @@ export interface Run extends Pick<Settings, 'inFlight' | 'rate'> {
 export interface RunEnd {
   /** Calls that were due, and found no free place in flight until the end. */
   readonly notStarted: number
+  /** Calls that were still in flight when the member gave up waiting. */
+  readonly unfinished: number
   /** Of the member's process. */
   readonly cpuMs: number
   /** The share of the time in which the thread of the load was busy. */
@@ -34,15 +41,22 @@ export interface Steps {
   listen(member: number, config: PeerConfig): Promise<string>
   /** Resolves when the member has a session. */
   open(member: number, addresses: readonly string[]): Promise<void>
-  /** Opens sessions at a running fleet, one as each member. Resolves with the names of their servers. */
+  /** In place of `listen` and `open`: calls `start()` with the store, and resolves when the member has a session. */
+  start(member: number, config: PeerConfig): Promise<void>
+  /** Resolves when the member knows of so many voters. */
+  awaitVoters(member: number, count: number): Promise<void>
+  /** Opens sessions at a running fleet, one as each member. Resolves with the names of their first servers. */
   connect(connection: Connection, chroot: string): Promise<{ readonly names: string[]; readonly servers: number }>
   /** Resolves with a warning, if there is one. */
-  setUp(member: number, load: string, members: number): Promise<string | undefined>
+  setUp(member: number, load: string, config: LoadConfig): Promise<string | undefined>
   sync(member: number): Promise<void>
   run(member: number, run: Run): Promise<RunEnd>
+  /** Ends the last run early, if there is one. */
+  stop(member: number): Promise<RunEnd | undefined>
+  tearDown(member: number): Promise<void>
   /** Undefined for a running fleet. */
   status(member: number): Promise<{ readonly role: string; readonly epoch: number } | undefined>
-  /** Closes the sessions, and ends the process. */
+  /** Closes the sessions at a running fleet, and ends the process. */
   close(): Promise<void>
 }
 
@@ -61,8 +75,12 @@ export interface Calls {
   readonly member: number
   /** Two numbers for each call that has succeeded: its end by `monotonicMs`, and its latency. */
   readonly times: Float64Array
-  /** The message of each call that an outage has failed. */
-  readonly errors: readonly string[]
+  /** The calls that an outage has failed. */
+  readonly errors: readonly { readonly at: number; readonly message: string }[]
+  /** Of the calls in flight. */
+  readonly oldest?: { readonly n: number; readonly startedAt: number } | undefined
+  /** The most resident memory that the member's process is known to have had in this time. */
+  readonly rssBytes: number
 }
 
 export type ToProcess =
@@ -71,6 +89,6 @@ export type ToProcess =
 
 export type FromProcess =
   | { readonly kind: 'result'; readonly id: number; readonly result: unknown }
-  | { readonly kind: 'failed'; readonly message: string }
+  | { readonly kind: 'failed'; readonly id?: number | undefined; readonly message: string }
   | Calls
   | Seen

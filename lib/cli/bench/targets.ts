@@ -26,7 +26,6 @@ type Use = (target: Target) => Promise<void>
 
 const START = { ms: 60_000, message: 'the members have not started within a minute' }
 const FLEET_ERRORS_MAX = 10
-const CLOSE_MS = 2000
 const DELETE_ATTEMPTS = 3
 /** The `type` of statfs(2) on Linux. */
 const TMPFS = 0x01021994
@@ -35,15 +34,20 @@ export async function withOwnMembers(call: BenchCall, plan: Plan, settings: Sett
   const { voters, observers, transport, disk } = settings
   const ids = Array.from({ length: voters + observers }, (_, index) => index + 1)
   const ports = await freePorts(ids.length)
-  const needsFolder = disk !== undefined || transport === 'ipc'
+  const needsFolder = disk !== undefined || transport === 'ipc' || plan.hasStore
   const folder = needsFolder ? await mkdtemp(join(resolve(disk ?? tmpdir()), 'vivarium-bench-')) : undefined
   const processes = new Processes(transport === 'memory' ? 1 : ids.length, call.env, call.signal)
   try {
     const { hasThreads: hasThread, sessionTimeoutMs } = plan
     const config = { ...settings, hasThread, sessionTimeoutMs, folder, secret: randomBytes(32).toString('base64') }
-    const listen = (id: number) => processes.ask(id, START, 'listen', id, { ...config, port: ports[id - 1]! })
-    const addresses = (await Promise.all(ids.map(listen))) as string[]
-    await Promise.all(ids.map(id => processes.ask(id, START, 'open', id, addresses)))
+    const configOf = (id: number) => ({ ...config, port: ports[id - 1]! })
+    if (plan.hasStore) {
+      for (const id of ids) await processes.ask(id, START, 'start', id, configOf(id))
+      await Promise.all(ids.map(id => processes.ask(id, START, 'awaitVoters', id, voters)))
+    } else {
+      const addresses = await Promise.all(ids.map(id => processes.ask(id, START, 'listen', id, configOf(id))))
+      await Promise.all(ids.map(id => processes.ask(id, START, 'open', id, addresses as string[])))
+    }
     const isInMemory = disk !== undefined && statfsSync(disk).type === TMPFS
     const notes = isInMemory ? [`${disk} is in memory, so an fsync costs nothing. --disk=FOLDER names a disk`] : []
     await use({ processes, names: ids.map(id => `member ${id}`), errorsMax: Infinity, notes })
@@ -68,7 +72,7 @@ export async function withRunningFleet(call: BenchCall, plan: Plan, use: Use): P
     const notes = names.length < servers ? [`the load went to ${names.length} of the ${servers} servers`] : []
     await use({ processes, names, errorsMax: FLEET_ERRORS_MAX, notes })
   } finally {
-    await processes.end(CLOSE_MS)
+    await processes.end()
     await deleteTree(zk, chroot).catch(error =>
       call.out.warn(`${chroot} may be left: ${error.message}. vivarium delete ${chroot} --recursive removes it`),
     )

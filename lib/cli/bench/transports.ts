@@ -4,8 +4,8 @@ import { ipc } from '../../../transports/ipc/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import type { Connection, Transport } from '../../platform/transport/transport.js'
-import { failure, importModule } from './loads.js'
 import { monotonicMs } from './loops.js'
+import { failure, importModule } from './modules.js'
 import { BenchFailed, type PeerConfig } from './protocol.js'
 
 const network = memoryNetwork()

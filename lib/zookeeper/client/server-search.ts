@@ -68,6 +68,7 @@ export class ServerSearch {
     if (servers.checkForStop) this.#checkForStopLater()
     for (let round = 0; ; round++) {
       for await (const endpoint of servers.round(lookUp => this.#withTimeout(() => this.#lookUpMs(round), lookUp))) {
+        if (deps.mayTry?.(endpoint) === false) continue
         try {
           const result = await this.#withTimeout(
             () => this.#stepMs(),

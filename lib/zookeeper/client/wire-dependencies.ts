@@ -31,6 +31,8 @@ export interface WireDependencies {
   dial(endpoint: Endpoint, handlers: SocketHandlers): WireSocket
   /** Every address of a host. An address resolves to itself. */
   resolve(host: string): Promise<readonly string[]>
+  /** A search passes over the addresses for which this is false. @default all are tried */
+  readonly mayTry?: ((endpoint: Endpoint) => boolean) | undefined
   readonly clock: ClientClock
   readonly random: ClientRandom
 }

@@ -1,9 +1,10 @@
 /** `vivarium bench` as the built program. The runs are short, and no test depends on a speed. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
 import { connect, Peer } from '../../../lib/index.js'
+import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { builtFile, root } from '../../support/built.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
@@ -36,12 +37,12 @@ describe('vivarium bench', function () {
     return program
   }
   /** The members share the program's standard error, so it ends only after the last of them. */
-  async function run(...given: Parameters<typeof start>) {
-    const program = start(...given)
+  async function outcome(program: RunningProgram) {
     const { code } = await program.ended
     const records = program.lines.filter(line => line.startsWith('{')).map(line => JSON.parse(line))
     return { code, text: program.lines.join('\n'), results: records.filter(({ kind }) => kind === 'result') }
   }
+  const run = (...given: Parameters<typeof start>) => outcome(start(...given))
 
   it('measures the four loads on members of its own, whatever the variables say, and leaves nothing', async () => {
     const env = { VIVARIUM_SERVER: 'no server', VIVARIUM_STORE: 'no store', VIVARIUM_DATA_DIR: cwd }
@@ -94,8 +95,75 @@ describe('vivarium bench', function () {
     expect(code, text).to.equal(0)
     const [{ killed, timeline, members }] = results
     expect(members.find(({ name }: { name: string }) => name === killed.member)).to.not.have.property('cpuMs')
+    expect(text).to.match(/longest time without an answer was \d+ ms.*without --store/)
     expect(timeline.at(-1).atMs).to.be.above(killed.atMs)
     expect(readdirSync(temporary)).to.deep.equal([])
+  })
+
+  it('frees the locks of a killed leader before its session expires, with --store @long', async () => {
+    const load = `import { Lock } from ${urlOf('lib', 'recipes', 'index.js')}
+      let lease
+      export async function setup(zk) {
+        if (zk.peer.status.role === 'leading') lease = await new Lock(zk, '/held').acquire()
+      }
+      export default zk => zk.exists('/')
+      export async function teardown(zk) {
+        await (lease ?? (await new Lock(zk, '/held').acquire({ timeout: 15_000 }))).release()
+      }`
+    const line = 'load.mjs --store --kill-leader --rate 10 --for 2s --session-timeout 40s --json'
+    const { code, text, results } = await run(line, { 'load.mjs': load })
+    expect(code, text).to.equal(0)
+    expect(text).to.not.include('without --store')
+    for (const { peakRssBytes } of results[0].members) expect(peakRssBytes).to.be.within(2e7, 1e9)
+    expect(readdirSync(temporary)).to.deep.equal([])
+  })
+
+  it('takes a rate above the capacity as one point of the curve @long', async () => {
+    const load = `let last = Promise.resolve()
+      export default () => (last = last.then(() => new Promise(resolve => setTimeout(resolve, 100))))`
+    const line = `load.mjs ${SMALL} --voters 1 --rate 2000,5 --timeout 2s --json`
+    const { code, text, results } = await run(line, { 'load.mjs': load })
+    expect(code, text).to.equal(0)
+    expect(results.map(({ unfinished }) => unfinished > 0)).to.deep.equal([true, false])
+    expect(results[0].perSecond).to.be.within(1, 16)
+  })
+
+  it('runs TypeScript, compiled CommonJS and observables, with an instance for each member', async () => {
+    symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'))
+    const body = `let own, made = 0
+      const setup = zk => defer(async () => { own = zk })
+      const call = zk => defer(async () => { if (zk === own) made++ })
+      const teardown = (zk, member) => console.log('member', member, 'made', made)`
+    const { code, text } = await run(`a.ts b.cjs ${SMALL} --voters 2 --rate 20`, {
+      'a.ts': `import { defer } from 'rxjs'; enum Kind { A }; ${body}; export { setup, teardown, call as default }`,
+      'b.cjs': `const { defer } = require('rxjs'); ${body}; Object.assign(exports, { setup, teardown, default: call })`,
+    })
+    expect(code, text).to.equal(0)
+    expect(text.match(/^member [12] made 3$/gm), text).to.have.length(4)
+  })
+
+  it('fails by a teardown, after all points of the curve', async () => {
+    const load = "export default () => {}; export function teardown() { throw new Error('oversold') }"
+    const { code, text, results } = await run(`load.mjs ${SMALL} --voters 1 --rate 5,10 --json`, { 'load.mjs': load })
+    expect(text).to.include('the teardown of load.mjs has thrown in member 1: Error: oversold')
+    expect([code, results.length]).to.deep.equal([1, 2])
+  })
+
+  it('outlives a hangup, and after Ctrl-C has its figures, a teardown and a normal exit', async () => {
+    const load = `process.on('exit', () => console.log('has exited'))
+      export default (zk, n) => console.log('call', n)
+      export const teardown = () => console.log('torn down')`
+    const line = 'load.mjs --transport memory --voters 1 --rate 20 --for 1h --json --out page.html'
+    const program = start(line, { 'load.mjs': load })
+    await program.line(/^call 0$/)
+    program.signalAll('SIGHUP')
+    await program.line(/^call 10$/)
+    program.signalAll('SIGINT')
+    const { code, text, results } = await outcome(program)
+    expect(code, text).to.equal(130)
+    expect(results[0]).to.include({ stoppedIn: 'warm-up', notStarted: 0, calls: text.match(/^call /gm)!.length })
+    expect(text).to.include('torn down').and.include('has exited')
+    expect(readdirSync(cwd)).to.include('page.html')
   })
 
   it('measures nothing if the file of a later load is missing', async () => {
@@ -155,7 +223,28 @@ describe('vivarium bench', function () {
         export default () => { throw new ZooKeeperError('THROTTLED_OP', 'busy') }`
       const { code, text } = await run(`load.mjs -s ${server} --for 1h`, { 'load.mjs': load })
       expect(text).to.match(/has stopped after \d\d failed calls, the first with THROTTLED_OP/)
+      expect(text).to.match(/^load.mjs +0( +–){3} +\d\d /m)
       expect([code, topLevel()]).to.deep.equal([1, ['zookeeper']])
+    })
+
+    it('begins with a session at each server, and moves on when one stops', async () => {
+      const network = memoryNetwork()
+      const members = { 1: 'memory://1', 2: { address: 'memory://2', role: 'observer' } } as const
+      const open = (id: number) =>
+        Peer.open({ id, members, transport: memory({ network, name: `${id}` }), dataDir: ':memory:', clientPort: 0 })
+      await using staying = await open(1)
+      await using stopping = await open(2)
+      await stopping.serving()
+      const servers = [staying, stopping].map(({ clientPort }) => `127.0.0.1:${clientPort!.port}`)
+      const program = start(`load.mjs -s ${servers} --rate 10 --for 2s --json`, {
+        'load.mjs': `export default zk => zk.exists('/')
+          export const setup = (zk, member) => console.log('member', member, 'at', BigInt(zk.session.id) >> 56n)`,
+      })
+      await program.line(/^member 2 at/)
+      await stopping.close()
+      const { code, text, results } = await outcome(program)
+      expect(text).to.include('member 1 at 1n').and.include('member 2 at 2n')
+      expect([code, results[0].errors], text).to.deep.equal([0, 0])
     })
 
     it('removes the znodes of a module after Ctrl-C', async () => {

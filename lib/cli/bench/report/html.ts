@@ -8,6 +8,7 @@ svg { font: 12px system-ui, sans-serif; background: var(--paper) }
 svg text { fill: var(--soft) }
 svg .grid { stroke: var(--line) }
 svg .event { stroke: var(--soft); stroke-dasharray: 4 3 }
+svg .band { fill: var(--colour); opacity: .25 }
 svg polyline { fill: none; stroke: var(--colour); stroke-width: 2 }
 svg circle { fill: var(--colour) }
 ${COLOURS.map((colour, at) => `.colour${at} { --colour: ${colour} }`).join('\n')}

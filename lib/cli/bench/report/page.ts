@@ -2,6 +2,7 @@
 import type { Result } from '../measure.js'
 import type { Plan } from '../plan.js'
 import { documentOf, paragraph, section, table } from './html.js'
+import { readable } from './numbers.js'
 import { type Axis, lines, percentiles, type Series } from './plots.js'
 import { cellsOf, labelOf, notesOf } from './text.js'
 
@@ -29,11 +30,17 @@ function plotsOf(plan: Plan, results: readonly Result[]): string[] {
     // The last interval is cut short.
     points: result.timeline.slice(0, -1).map(({ atMs, perSecond }) => [atMs / 1000, perSecond] as const),
   }))
+  const errors = results.map(result => ({
+    name: labelOf(plan, result),
+    points: result.timeline.map(({ atMs, errors }) => [atMs / 1000, errors] as const),
+  }))
+  const hasErrors = results.some(result => result.errors > 0)
   return [
     ...(results.length > 1 ? curveOf(`--${plan.varied}`, results) : []),
     ...overTime,
     percentiles('Percentiles', distributions),
     lines('Rate over time', timeAxis(results[0]!), { title: 'calls/s' }, rates),
+    ...(hasErrors ? [lines('Errors over time', timeAxis(results[0]!), { title: 'failed calls' }, errors)] : []),
   ]
 }
 
@@ -46,9 +53,27 @@ function curveOf(flag: string, results: readonly Result[]): string[] {
   ]
 }
 
-export function latencyOverTime(title: string, result: Pick<Result, 'timeline' | 'killed'>): string {
-  const points = result.timeline.map(interval => [interval.atMs / 1000, interval] as const)
-  return lines(title, timeAxis(result), LATENCY, latenciesOf(points))
+export function latencyOverTime(title: string, result: Result): string {
+  const { timeline, killed, errors, longestGap: gap } = result
+  const intervalMs = timeline[1]?.atMs ?? 0
+  // A gap that is shorter than two intervals may leave none of them empty.
+  const gaps = killed !== undefined || gap.ms > intervalMs ? [gap] : []
+  const range = (atMs: number, ms: number) => [atMs / 1000, (atMs + ms) / 1000] as const
+  const failing = timeline.filter(interval => interval.errors > 0)
+  const bands = [
+    {
+      name: `no answer for ${readable(gap.ms)} ms`,
+      colour: 'colour7',
+      ranges: gaps.map(({ atMs, ms }) => range(atMs, ms)),
+    },
+    {
+      name: `errors: ${readable(errors)}`,
+      colour: 'colour5',
+      ranges: failing.map(({ atMs }) => range(atMs, intervalMs)),
+    },
+  ]
+  const points = timeline.map(interval => [(interval.atMs + intervalMs / 2) / 1000, interval] as const)
+  return lines(title, { ...timeAxis(result), bands }, LATENCY, latenciesOf(points))
 }
 
 function timeAxis({ killed }: Pick<Result, 'killed'>): Axis {

@@ -6,7 +6,7 @@ export interface Series {
   readonly name: string
   /** The class that gives the colour. @default by its position */
   readonly colour?: string
-  /** A point whose value is NaN is left out. */
+  /** A point whose value is NaN leaves a gap in the line. */
   readonly points: readonly (readonly [x: number, y: number])[]
 }
 
@@ -20,6 +20,14 @@ export interface Axis {
   readonly marks?: readonly Mark[]
   /** On the horizontal axis: a vertical line with a text. */
   readonly event?: Mark | undefined
+  /** On the horizontal axis: shaded ranges. Each name has an entry in the legend. */
+  readonly bands?: readonly Band[]
+}
+
+interface Band {
+  readonly name: string
+  readonly colour: string
+  readonly ranges: readonly (readonly [from: number, to: number])[]
 }
 
 export const FRAME = { width: 520, height: 260, left: 64, right: 24, top: 20, bottom: 44 }
@@ -34,11 +42,11 @@ export function lines(title: string, x: Axis, y: Axis, given: readonly Series[])
   const series = given.map(({ name, colour, points }, at) => ({
     name,
     colour: colour ?? `colour${at % COLOURS.length}`,
-    points: points.filter(([, value]) => !Number.isNaN(value)),
+    pieces: piecesOf(points),
   }))
-  const points = series.flatMap(each => each.points)
-  if (points.length === 0) return ''
-  const [xs, ys] = [0, 1].map(axis => points.map(point => point[axis]!)) as [number[], number[]]
+  const ys = series.flatMap(({ pieces }) => pieces.flat().map(([, value]) => value))
+  if (ys.length === 0) return ''
+  const xs = given.flatMap(({ points }) => points.map(([value]) => value))
   const across = scale(x, xs, left, width - right)
   const up = scale(y, ys, height - bottom, top)
   const marksBelow = across.marks.map(([value, mark]) => text(across.at(value), height - bottom + 16, 'middle', mark))
@@ -50,15 +58,24 @@ export function lines(title: string, x: Axis, y: Axis, given: readonly Series[])
     `<path class="event" d="M${across.at(x.event[0])} ${top - 4}V${height - bottom}"/>`,
     text(across.at(x.event[0]), top - 8, 'middle', x.event[1]),
   ]
-  const curves = series.map(({ name, colour, points: own }) => {
-    const drawn = own.map(([px, py]) => `${across.at(px)},${up.at(py)}`)
+  const bands = x.bands?.filter(({ ranges }) => ranges.length > 0) ?? []
+  const shades = bands.flatMap(({ colour, ranges }) =>
+    ranges.map(range => {
+      const [from, to] = range.map(value => Math.min(across.at(value), width - right))
+      return `<path class="band ${colour}" d="M${from} ${top}H${to}V${height - bottom}H${from}z"/>`
+    }),
+  )
+  const curves = series.map(({ name, colour, pieces }) => {
+    const drawn = pieces.map(piece => piece.map(([px, py]) => `${across.at(px)},${up.at(py)}`).join(' '))
     const dot = ([px, py]: readonly [number, number]) =>
       `<circle cx="${across.at(px)}" cy="${up.at(py)}" r="2.5"><title>${asText(name)}: ${readable(py)}</title></circle>`
-    const dots = own.length > DOTS_MAX ? [] : own.map(dot)
-    return `<g class="${colour}"><polyline points="${drawn.join(' ')}"/>${dots.join('')}</g>`
+    const dotted = pieces.flat().length > DOTS_MAX ? pieces.filter(piece => piece.length === 1) : pieces
+    const parts = [...drawn.map(points => `<polyline points="${points}"/>`), ...dotted.flat().map(dot)]
+    return `<g class="${colour}">${parts.join('')}</g>`
   })
-  const legend = legendOf(series.length > 1 ? series : [])
+  const legend = legendOf([...(series.length > 1 ? series : []), ...bands])
   const content = [
+    ...shades,
     ...marksLeft,
     ...marksBelow,
     ...(event ?? []),
@@ -68,6 +85,12 @@ export function lines(title: string, x: Axis, y: Axis, given: readonly Series[])
     ...legend.content,
   ]
   return figure(title, content, height + legend.height)
+}
+
+/** The runs of points between those without a value. */
+function piecesOf(points: Series['points']): Series['points'][] {
+  const breaks = [-1, ...points.flatMap(([, value], at) => (Number.isNaN(value) ? at : []))]
+  return breaks.map((after, at) => points.slice(after + 1, breaks[at + 1])).filter(piece => piece.length > 0)
 }
 
 /** @param series each has the latencies at `QUANTILES` */

@@ -5,15 +5,8 @@ import type { Result } from '../measure.js'
 import type { Plan, Settings } from '../plan.js'
 import { inColumns, readable } from './numbers.js'
 
-const MEANINGS = new Map([
-  ['read', 'get of 100 bytes'],
-  ['write', 'set of 100 bytes'],
-  ['lock', 'acquire and release of a free lock'],
-  ['subscribers', "a write until every member's subscriber has it"],
-])
-
 /** What is measured, and where. */
-export function introOf({ points, loads, hasThreads }: Plan, isFleet: boolean): string[] {
+export function introOf({ points, loads, hasThreads, hasStore, isFleet }: Plan): string[] {
   const of = (text: (settings: Settings) => unknown) =>
     [...new Set(points.map(({ settings }) => text(settings)))].join(' / ')
   const any = (has: (settings: Settings) => unknown) => points.some(({ settings }) => has(settings))
@@ -24,19 +17,27 @@ export function introOf({ points, loads, hasThreads }: Plan, isFleet: boolean): 
     of(each => (each.transport === 'tcp' ? 'tcp with TLS' : each.transport)),
     any(each => each.roundTripMs) && `a round trip of ${of(each => each.roundTripMs)} ms`,
     `data in ${of(each => each.disk ?? 'memory')}`,
-    hasThreads ? 'each peer in a thread, as under start()' : 'each peer in the thread of its load',
+    hasStore && 'members of start() with a store',
+    !hasStore && (hasThreads ? 'each peer in a thread, as under start()' : 'each peer in the thread of its load'),
   )
   const inFlight = `${of(each => each.inFlight)} in flight ${isFleet ? 'at each server' : 'in each member'}`
   const pace = sentence(
     any(each => each.rate) ? `${of(each => each.rate)} calls a second, at most ${inFlight}` : inFlight,
     `for ${of(each => each.forMs / 1000)} s after a warm-up of ${of(each => each.warmUpMs / 1000)} s`,
   )
+  const size = `${of(each => each.valueBytes)} bytes`
+  const meanings = new Map([
+    ['read', `get of ${size}`],
+    ['write', `set of ${size}`],
+    ['lock', 'acquire and release of a free lock'],
+    ['subscribers', "a write until every member's subscriber has it"],
+  ])
   const cores = `${availableParallelism()} cores (${cpus()[0]?.model.trim() ?? process.arch})`
   return [
     `vivarium ${RELEASE}, Node.js ${process.version}, ${cores}`,
     isFleet ? 'a running fleet, loaded from this machine in a chroot /vivarium-bench-…' : members,
     pace,
-    ...loads.filter(load => MEANINGS.has(load)).map(load => `${load}: ${MEANINGS.get(load)}`),
+    ...loads.filter(load => meanings.has(load)).map(load => `${load}: ${meanings.get(load)}`),
   ]
 }
 
@@ -50,16 +51,17 @@ export function cellsOf(plan: Plan, results: readonly Result[]): string[][] {
   const rows = plan.loads
     .flatMap(load => results.filter(result => result.load === load))
     .map(result => {
-      const { perSecond, p50Ms, p99Ms, maxMs, errors, members } = result
+      const { perSecond, p50Ms, p99Ms, maxMs, errors, members, longestGap, peakRssBytes = Number.NaN } = result
       const slowest = members.find(({ name }) => name === result.slowest)!
       return [
         labelOf(plan, result),
         ...[perSecond, p50Ms, p99Ms, maxMs, errors].map(readable),
         slowest.name,
-        ...[slowest.perSecond, slowest.p99Ms].map(readable),
+        ...[slowest.perSecond, slowest.p99Ms, longestGap.ms, peakRssBytes / 2 ** 20].map(readable),
       ]
     })
-  return [['', 'calls/s', 'p50 ms', 'p99 ms', 'max ms', 'errors', 'slowest', 'its calls/s', 'its p99 ms'], ...rows]
+  const ofSlowest = ['slowest', 'its calls/s', 'its p99 ms']
+  return [['', 'calls/s', 'p50 ms', 'p99 ms', 'max ms', 'errors', ...ofSlowest, 'gap ms', 'peak MiB'], ...rows]
 }
 
 /** Each note once, with the measurements that have it. */

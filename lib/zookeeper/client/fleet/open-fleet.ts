@@ -38,7 +38,7 @@ const ARRIVING = 'a fleet is moving to this store, and has not arrived yet. Use 
 const EMPTY = 'no fleet has started in this store. Check its URL, or start a member'
 
 /** The simulation supplies its own. */
-export interface FleetDependencies extends Pick<WireDependencies, 'clock' | 'random'> {
+export interface FleetDependencies extends Pick<WireDependencies, 'clock' | 'random' | 'mayTry'> {
   readonly transport: Pick<Transport, 'dial' | 'close'>
   /** The name of this machine, for the author of the session. */
   readonly host?: string
@@ -124,6 +124,7 @@ async function openAccess(
     dial: (endpoint, handlers) =>
       dialMember(transport, { address: formatServer(endpoint), bootstrapId: bootstrapId() }, handlers),
     resolve: async host => [host],
+    mayTry: given.mayTry,
     clock,
     random,
   }
