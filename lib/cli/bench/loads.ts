@@ -7,6 +7,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { isGeneratorObject } from 'node:util/types'
 import type { Subscribable } from 'rxjs'
 import type { Client } from '../../client/client.js'
+import { sharedValue } from '../../client/shared/shared.js'
 import { hasCode } from '../../model/errors.js'
 import { Lock } from '../../recipes/index.js'
 import { monotonicMs } from './loops.js'
@@ -59,6 +60,13 @@ const builtIn: Record<(typeof BUILT_IN_LOADS)[number], (place: Place) => Promise
     }
   },
   subscribers,
+  async update({ zk, member, valueBytes }) {
+    const sample = samplesOf(valueBytes)
+    await zk.create('/update', sample(0), { container: true, ifMissing: true })
+    await zk.create(`/update/member-${member}`, '', { ephemeral: true })
+    const shared = await sharedValue(zk, '/update', { initial: sample(0) })
+    return { call: () => shared.update(value => sample(Number.parseInt(value, 10) + 1)) }
+  },
 }
 
 /** Each member writes one znode, and subscribes to those of all. A call ends when the last subscriber has its write. */

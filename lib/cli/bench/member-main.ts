@@ -84,7 +84,11 @@ const steps: Steps = {
     generators.set(member, new Generator(name, load, member, config.members, send))
     return load.warning
   },
-  sync: async member => void (await clients.get(member)!.sync('/')),
+  async sync(member) {
+    const zk = clients.get(member)!
+    // The session's server may be stopping.
+    await zk.sync('/').catch(() => zk.sync('/'))
+  },
   run: (member, run) => generators.get(member)!.run(run),
   stop: async member => generators.get(member)?.stop(),
   tearDown: async member => generators.get(member)?.load.tearDown?.(),

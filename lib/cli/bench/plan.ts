@@ -6,7 +6,8 @@ import { refuse } from '../command.js'
 import { connectionFlags } from '../server-flags.js'
 import type { BenchCall } from './flags.js'
 
-export const BUILT_IN_LOADS = ['read', 'write', 'lock', 'subscribers'] as const
+const DEFAULT_LOADS = ['read', 'write', 'lock', 'subscribers'] as const
+export const BUILT_IN_LOADS = [...DEFAULT_LOADS, 'update'] as const
 const BUILT_IN_TRANSPORTS = ['tcp', 'ipc', 'memory'] as const
 
 /** One point of a curve. */
@@ -92,7 +93,7 @@ export function planOf({ operands, flags }: Pick<BenchCall, 'operands' | 'flags'
   }
   const { timeout = 10_000, 'session-timeout': sessionTimeoutMs = 10_000 } = flags
   return {
-    loads: operands.length > 0 ? [...new Set(operands)] : BUILT_IN_LOADS,
+    loads: operands.length > 0 ? [...new Set(operands)] : DEFAULT_LOADS,
     varied,
     points,
     // A thread can make only tcp() and ipc() themselves, and no wrapper around them.

@@ -244,7 +244,7 @@ describe('vivarium bench', function () {
       await stopping.close()
       const { code, text, results } = await outcome(program)
       expect(text).to.include('member 1 at 1n').and.include('member 2 at 2n')
-      expect([code, results[0].errors], text).to.deep.equal([0, 0])
+      expect([code, results[0]?.errors], text).to.deep.equal([0, 0])
     })
 
     it('removes the znodes of a module after Ctrl-C', async () => {

@@ -72,7 +72,9 @@ export function latencyOverTime(title: string, result: Result): string {
       ranges: failing.map(({ atMs }) => range(atMs, intervalMs)),
     },
   ]
-  const points = timeline.map(interval => [(interval.atMs + intervalMs / 2) / 1000, interval] as const)
+  // The last interval is cut short.
+  const middleOf = (atMs: number) => Math.min(atMs + intervalMs / 2, timeline.at(-1)!.atMs)
+  const points = timeline.map(interval => [middleOf(interval.atMs) / 1000, interval] as const)
   return lines(title, { ...timeAxis(result), bands }, LATENCY, latenciesOf(points))
 }
 

@@ -31,6 +31,7 @@ export function introOf({ points, loads, hasThreads, hasStore, isFleet }: Plan):
     ['write', `set of ${size}`],
     ['lock', 'acquire and release of a free lock'],
     ['subscribers', "a write until every member's subscriber has it"],
+    ['update', `update of one sharedValue of ${size}, by all members`],
   ])
   const cores = `${availableParallelism()} cores (${cpus()[0]?.model.trim() ?? process.arch})`
   return [

@@ -6,7 +6,7 @@ export const bench = command({
   name: 'bench',
   knownAs: ['benchmark'],
   summary: 'measures rates and latencies, on members that it starts or on a running fleet',
-  details: `A LOAD is read, write, lock, subscribers (all four), or a module like this:
+  details: `A LOAD is read, write, lock, subscribers (these four), update, or a module like this:
 
   export async function setup(zk) {}     // optional; runs in each member, one after the other
   export default async (zk, n) => {}     // one call; each has another n

@@ -123,6 +123,19 @@ describe('the load subscribers', () => {
   })
 })
 
+describe('the load update', () => {
+  it('counts the calls of all members in one value of the given size', async () => {
+    await using peer = await Peer.open({ id: 1, dataDir: ':memory:' })
+    await using zk = await peer.client({ codec: json })
+    for (const member of [1, 2]) {
+      const load = await setUpLoad('update', { zk, member, members: 2, valueBytes: 500, callMsMax: 1000, tell() {} })
+      await Promise.all([0, 1, 2].map(load.call))
+    }
+    const { value, stat } = await zk.get('/update')
+    expect([Number.parseInt(value, 10), stat.dataLength]).to.deep.equal([6, 500])
+  })
+})
+
 describe('the figures of vivarium bench', () => {
   const every = (ms: number, count: number) => Array.from({ length: count }, (_, at) => (at + 1) * ms)
   function tallyOf(ms: number, ends: readonly number[]): Tally {
