@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { ROWS } from './questions/everyday/measurements.js'
 
 export interface BenchArguments {
   /** The questions to run. Empty: the default ones. */
@@ -11,6 +12,7 @@ export interface BenchArguments {
   /** In seconds. */
   readonly settle: number
   readonly inFlight: readonly number[] | undefined
+  readonly rows: readonly string[] | undefined
   readonly nodes: number
   readonly full: boolean
   readonly alone: boolean
@@ -54,6 +56,10 @@ export function parseArguments(args: readonly string[], known: readonly string[]
   if (unknown.length > 0) {
     throw new BadArguments(`There is no question ${unknown.join(', ')}. The questions are: ${known.join(', ')}`)
   }
+  const rows = values.rows?.split(',')
+  const unknownRow = rows?.find(row => !ROWS.includes(row))
+  if (unknownRow !== undefined)
+    throw new BadArguments(`There is no row ${unknownRow}. The rows are: ${ROWS.join(', ')}`)
   const { full, alone, out, zookeeper, etcd, node, former } = values
   requireFile('zookeeper', zookeeper, 'lib')
   requireFile('etcd', etcd, 'etcd')
@@ -65,6 +71,7 @@ export function parseArguments(args: readonly string[], known: readonly string[]
     rounds: numberIn('rounds', values.rounds),
     settle: numberIn('settle', values.settle),
     inFlight: values['in-flight']?.split(',').map(each => numberIn('in-flight', each)),
+    rows,
     nodes: numberIn('nodes', values.nodes),
     full,
     alone,
@@ -88,6 +95,7 @@ function parsed(args: readonly string[]) {
         settle: text('settle'),
         nodes: text('nodes'),
         'in-flight': { type: 'string' },
+        rows: { type: 'string' },
         full: { type: 'boolean', default: false },
         quick: { type: 'boolean', default: false },
         alone: { type: 'boolean', default: false },

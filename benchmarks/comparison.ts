@@ -47,8 +47,11 @@ export async function compare(
     figures.push(...(answer ?? []).map(figure => ({ ...figure, question })))
     const [programs, absent, notes] = [[...lineUp.programs], [...lineUp.absent], [...lineUp.notes]]
     // An interrupted run keeps what it has measured.
-    const { isBrief = false } = options
-    await save({ machine, programs, absent, notes, at, command, isBrief, figures, elections: elected }, options.out)
+    const { isBrief = false, rows } = options
+    await save(
+      { machine, programs, absent, notes, at, command, isBrief, rows, figures, elections: elected },
+      options.out,
+    )
   }
   try {
     let contest: Contest | undefined

@@ -30,6 +30,8 @@ export interface ContestOptions {
   readonly settleMs: number
   /** Calls in flight, instead of those that a question chooses. */
   readonly inFlight?: readonly number[] | undefined
+  /** `everyday` and `round-trip` take only the measurements that have one of these rows. */
+  readonly rows?: readonly string[] | undefined
   /** Znodes of the largest tree. */
   readonly nodes: number
   /** The whole programme, which takes longer. */

@@ -7,7 +7,7 @@ import { questions } from './questions/all.js'
 
 endAllAtExit()
 const given = argumentsOrExit()
-const isBrief = given.names.length === 0 && !given.full
+const isBrief = (given.names.length === 0 || given.rows !== undefined) && !given.full
 const asked = questions.filter(({ name, byDefault }) =>
   given.names.length === 0 ? given.full || byDefault : given.names.includes(name),
 )

@@ -18,7 +18,8 @@ const NOT_MEASURED = 'Not measured in this run.'
 /**
  * @param reports a row comes from the last one among those with the most contestants for it. So the warm-up of a run
  * with `--alone` does not hide the peers.
- * @param isPartial only the places for which the reports have every name change
+ * @param isPartial only the places for which the reports have every name change. The figures of a run with
+ * `--rows` join the rows that a table has.
  */
 export function filledPage(page: string, reports: readonly Report[], isPartial = false): string {
   const ids = new Set(reports.flatMap(({ figures }) => figures.map(({ id }) => id)))
@@ -29,12 +30,32 @@ export function filledPage(page: string, reports: readonly Report[], isPartial =
   )
   return page.replace(PLACE, (place, kind: keyof typeof CONTENTS, names: string) => {
     const byName = names.split(' ').map(name => all.filter(({ id, question }) => [id, question].includes(name)))
-    if (isPartial && !byName.every(some => some.length > 0)) return place
     const named = byName.flat()
     const sources = reports.filter(({ figures }) => named.some(each => figures.includes(each)))
-    const lines = CONTENTS[kind](named, sources)
+    const addsRows = ['figures', 'summary'].includes(kind) && sources.some(({ rows }) => rows !== undefined)
+    if (isPartial && !addsRows && !byName.every(some => some.length > 0)) return place
+    const measured = CONTENTS[kind](named, sources)
+    const lines = addsRows ? joinedTables(place.split('\n'), measured) : measured
     return [place.split('\n', 1)[0], '', ...lines, '', '<!-- end -->'].join('\n')
   })
+}
+
+/** A later row replaces the one with its label, or comes last. The columns are those of the earlier table. */
+function joinedTables(earlier: readonly string[], later: readonly string[]): string[] {
+  const cellsIn = (lines: readonly string[]) =>
+    lines
+      .filter(line => line.startsWith('|'))
+      .map(line =>
+        line
+          .slice(1, -1)
+          .split('|')
+          .map(cell => cell.trim()),
+      )
+  const [laterHead, , ...laterRows] = cellsIn(later)
+  const [head = laterHead!, , ...rows] = cellsIn(earlier)
+  const added = laterRows.map(row => head.map(column => row[laterHead!.indexOf(column)] ?? '–'))
+  const lines = linesOf([head, ...new Map([...rows, ...added].map(row => [row[0], row])).values()])
+  return lines.some(line => line.includes('†')) ? [...lines, '', UNSETTLED] : lines
 }
 
 const CONTENTS = {

@@ -24,6 +24,8 @@ export interface Report {
   readonly command: string
   /** It is of the default run. */
   readonly isBrief?: boolean
+  /** Those of `--rows`. The other rows of their tables were not measured. */
+  readonly rows?: readonly string[] | undefined
   readonly figures: readonly Figure[]
   /** One sentence for each election that no question caused on purpose. */
   readonly elections: readonly string[]

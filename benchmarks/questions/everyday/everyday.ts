@@ -28,6 +28,7 @@ const AT_A_CRASH: Readonly<Record<ServiceName, string>> = {
   Redis: 'one more server, nothing on disk; its crash stops all calls, and loses every lock, setting and item',
 }
 const WITH_QUEUE: readonly ServiceName[] = ['in-memory', 'former', 'on-disks', 'Redis']
+const WITHOUT_SHARED_VALUE: readonly ServiceName[] = ['former', 'bare']
 /** For the last contestant's work in the background. */
 const REST_MS = 200
 
@@ -58,7 +59,8 @@ export function measureServices(
 ): Promise<Figure[]> {
   return withServices(Object.keys(AT_A_CRASH) as ServiceName[], options, async services => {
     const figures: Figure[] = []
-    for (const each of all) figures.push(...(await measure(table, each, services, options)))
+    const chosen = all.filter(({ rows }) => rows.some(([id]) => options.rows?.includes(id) ?? true))
+    for (const each of chosen) figures.push(...(await measure(table, each, services, options)))
     return figures
   })
 }
@@ -143,11 +145,13 @@ async function startPeers(
 
 async function measure(
   table: string,
-  { rows, once, warmSpan, needsQueue, run }: Measurement,
+  { rows, once, warmSpan, warmRate, needsQueue, needsSharedValue, run }: Measurement,
   services: ReadonlyMap<ServiceName, Service>,
   { ms, rounds, settleMs, progress, elections }: ContestOptions,
 ): Promise<Figure[]> {
-  const able = [...services].filter(([who]) => !needsQueue || WITH_QUEUE.includes(who))
+  const able = [...services]
+    .filter(([who]) => !needsQueue || WITH_QUEUE.includes(who))
+    .filter(([who]) => !needsSharedValue || !WITHOUT_SHARED_VALUE.includes(who))
   const turns = <T>(work: (service: Service) => Promise<T>) => {
     const turnOf = (service: Service) => (step: string) =>
       elections.during(step, services, () => pause(REST_MS).then(() => work(service)))
@@ -156,7 +160,7 @@ async function measure(
   const [, title] = rows[0]!
   // Without /proc the servers' CPU time is unknown. Under full load, the time of an operation falls with it.
   const sample = async (service: Service) => {
-    const perSecond = (await run(service, ms))[0]!
+    const perSecond = (await warmRate?.(service, ms)) ?? (await run(service, ms))[0]!
     return { perSecond, serverCpuMs: 1000 / perSecond, compiling: 0 }
   }
   const warmUp = async (service: Service) => {
@@ -170,7 +174,7 @@ async function measure(
     title,
     turns(service => run(service, ms)),
   )
-  return rows.flatMap(([id, what, unit], index) =>
+  const figures = rows.flatMap(([id, what, unit], index) =>
     [...results].map(([who, values]): Figure => {
       const settling = settlings?.get(who)?.[0]
       const better = unit === '/s' ? 'higher' : 'lower'
@@ -186,4 +190,5 @@ async function measure(
       }
     }),
   )
+  return figures.filter(figure => !figure.rounds.every(Number.isNaN))
 }

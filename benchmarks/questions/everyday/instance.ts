@@ -1,10 +1,10 @@
 /** One instance of a service, as a process. service.ts starts it, and calls its steps. A failed call ends it. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { Latencies } from '../../../lib/cli/bench/latencies.js'
-import { closedLoop, monotonicMs } from '../../../lib/cli/bench/loops.js'
+import { closedLoop, monotonicMs, openLoop } from '../../../lib/cli/bench/loops.js'
 import type { ownProducts } from './own-products.js'
 import { peerProducts } from './peer-products.js'
-import type { OpenProduct } from './product.js'
+import type { OpenProduct, Shared, UpdateKind } from './product.js'
 
 export type ProductName = keyof typeof ownProducts | keyof typeof peerProducts
 export type Steps = typeof steps
@@ -33,7 +33,10 @@ const products: Partial<Record<ProductName, OpenProduct>> =
   productName in peerProducts ? peerProducts : (await import('./own-products.js')).ownProducts
 const product = await products[productName]!(place, arrived)
 let put: (value: number) => Promise<unknown>
+let shared: Shared | undefined
 let names = 0
+
+const newLock = async () => (await product.lock(`order-${process.pid}-${++names}`))()
 
 async function repeat({ ms, inFlight = 1, pauseMs, callsMax = Infinity }: Pace, call: () => Promise<unknown>) {
   const [began, cpu] = [monotonicMs(), process.cpuUsage()]
@@ -58,19 +61,50 @@ async function repeat({ ms, inFlight = 1, pauseMs, callsMax = Infinity }: Pace, 
 async function steady({ steps: count, stepMs }: { readonly steps: number; readonly stepMs: number }) {
   const began = monotonicMs()
   const failures: string[] = []
-  const lock = async () => (await product.lock(`order-${process.pid}-${++names}`))()
   const write = (_: unknown, at: number) =>
     product.write!(`value-${position}-${at}`, ''.padEnd(1024, `${Math.random()}`))
   for (let step = 1; step <= count; step++) {
-    const calls = [...Array.from({ length: 5 }, lock), ...Array.from({ length: 20 }, write), put?.(0)]
+    const calls = [...Array.from({ length: 5 }, newLock), ...Array.from({ length: 20 }, write), put?.(0)]
     for (const call of await Promise.allSettled(calls)) if (call.status === 'rejected') failures.push(`${call.reason}`)
     await pause(Math.max(0, began + step * stepMs - monotonicMs()))
   }
   return failures
 }
 
+/**
+ * Resolves with the mean time of a read. The reads have a schedule, because reads in a row would mostly fall between
+ * the locks.
+ */
+async function readsBesideLocks(ms: number, readsPerSecond: number, locksPerSecond: number): Promise<number> {
+  const atRate = (perSecond: number, call: () => Promise<unknown>) =>
+    openLoop({ perSecond, count: Math.ceil((perSecond * ms) / 1000) }, (_, done) => void call().then(done))
+  const times: number[] = []
+  const read = async () => {
+    const began = monotonicMs()
+    await product.read()
+    times.push(monotonicMs() - began)
+  }
+  await Promise.all([atRate(readsPerSecond, read), atRate(locksPerSecond, newLock)])
+  return times.reduce((sum, each) => sum + each) / times.length
+}
+
 const steps = {
   steady,
+  readsBesideLocks,
+  /** One call is `count` reads, because one is shorter than a look at the clock. Each is awaited, as other reads are. */
+  async sharedReads(pace: Pace, count: number) {
+    shared ??= await product.share!()
+    const { read } = shared
+    return repeat(pace, async () => {
+      for (let done = 0; done < count; done++) await read()
+    })
+  },
+  /** Resolves with the kinds that the product has. */
+  async share(): Promise<UpdateKind[]> {
+    shared ??= await product.share!()
+    return (['update', 'batchedUpdate', 'increment'] as const).filter(kind => kind in shared!)
+  },
+  sharedUpdates: (pace: Pace, kind: UpdateKind) => repeat(pace, shared![kind]!),
   close: () => product.close?.(),
   /** Takes and releases locks. Without `name`, each has a new one. */
   locks: (pace: Pace, name?: string) =>

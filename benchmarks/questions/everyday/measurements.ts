@@ -4,20 +4,28 @@ import { eventually } from '../../ensembles/ensemble.js'
 import { monotonicMs } from '../../machine.js'
 import { median } from '../../statistics.js'
 import type { Arrival } from './instance.js'
+import type { UpdateKind } from './product.js'
 import type { Service } from './service.js'
 
 export interface Measurement {
-  readonly rows: readonly (readonly [id: string, what: string, unit: '/s' | 'ms'])[]
+  readonly rows: readonly (readonly [id: string, what: string, unit: '/s' | 'ms' | 'µs'])[]
   /** It changes the service, so it has one round and no warm-up. */
   readonly once?: true
-  /** Its first row is a rate. The warm-up lasts until this many samples gain little over as many before them. */
+  /** The warm-up lasts until this many samples of a rate gain little over as many before them. */
   readonly warmSpan?: number
+  /** Takes such a sample. @default the first row */
+  warmRate?(service: Service, ms: number): Promise<number>
   readonly needsQueue?: true
-  /** Resolves with a value for each row. */
+  readonly needsSharedValue?: true
+  /** Resolves with a value for each row, or NaN if the product has none. */
   run(service: Service, ms: number): Promise<number[]>
 }
 
 const IN_FLIGHT = 16
+const UPDATES_IN_FLIGHT = 64
+const LOCKS_PER_SECOND = 200
+/** A prime, so the reads meet the locks in each of their stages. */
+const READS_PER_SECOND = 173
 const PAUSE_MS = 20
 /** Each instance puts this many items, and the workers finish them before the next batch. */
 const BATCH = 300
@@ -65,6 +73,15 @@ export const measurements: readonly Measurement[] = [
     rows: [['read', 'a read of a value', 'ms']],
     run: async (service, ms) => [(await service.ask(1, 'reads', { ms: ms / 2 })).medianMs],
   },
+  {
+    rows: [['read-busy', `a read while the instance takes ${LOCKS_PER_SECOND} locks a second, mean`, 'ms']],
+    warmSpan: 4,
+    async warmRate(service, ms) {
+      await service.ask(1, 'reads', { ms: ms / 5 })
+      return (await locksInAll(service, ms)).perSecond
+    },
+    run: async (service, ms) => [await service.ask(1, 'readsBesideLocks', ms, READS_PER_SECOND, LOCKS_PER_SECOND)],
+  },
   { rows: [['setting', 'a setting reaches all instances', 'ms']], run: settingMs },
   {
     rows: [['queue-rate', `items through a queue, 3 × ${IN_FLIGHT} in flight`, '/s']],
@@ -76,9 +93,30 @@ export const measurements: readonly Measurement[] = [
     rows: [['queue-item', 'an item reaches an idle worker', 'ms']],
     needsQueue: true,
     async run(service, ms) {
+      await service.askAll('work', IN_FLIGHT)
       const { calls } = await service.ask(1, 'puts', { ms: ms / 2, pauseMs: PAUSE_MS })
       return [median((await arrivals(service, calls)).map(({ sentAt, at }) => at - sentAt))]
     },
+  },
+  {
+    rows: [['read-shared', "a read of a shared value, from the instance's copy", 'µs']],
+    needsSharedValue: true,
+    run: async (service, ms) => [(await service.ask(1, 'sharedReads', { ms: ms / 4 }, 1000)).medianMs],
+  },
+  {
+    rows: [
+      ['shared-updates', `updates of one key, 3 × ${UPDATES_IN_FLIGHT} in flight`, '/s'],
+      ['shared-batches', 'those updates, if the application batches them for the others', '/s'],
+      ['shared-increments', "those updates, beside increments inside the others' servers", '/s'],
+    ],
+    needsSharedValue: true,
+    warmSpan: 3,
+    async warmRate(service, ms) {
+      const [kinds] = await service.askAll('share')
+      if (kinds!.includes('increment')) await updatesPerSecond(service, ms / 5, 'increment')
+      return updatesPerSecond(service, ms, kinds!.includes('batchedUpdate') ? 'batchedUpdate' : 'update')
+    },
+    run: sharedUpdates,
   },
   { rows: [['killed-holder', 'a lock passes on after its holder is killed', 'ms']], once: true, run: killedHolderMs },
 ]
@@ -97,6 +135,9 @@ export const updates: Measurement = {
   },
 }
 
+/** The names that `--rows` takes. */
+export const ROWS = [...measurements, updates].flatMap(({ rows }) => rows.map(([id]) => id))
+
 /** `cpuMs` is that of all instances for one lock. */
 export async function locksInAll(service: Service, ms: number, inFlight = IN_FLIGHT, name?: string) {
   const all = await service.askAll('locks', { ms, inFlight }, name)
@@ -106,6 +147,20 @@ export async function locksInAll(service: Service, ms: number, inFlight = IN_FLI
     longestMs: Math.max(...all.map(each => each.longestMs)),
     cpuMs: sum(all.map(each => each.cpuMs)) / calls,
   }
+}
+
+/** vivarium has only `sharedValue`, so one figure stands in all three rows. etcd has no increment. */
+async function sharedUpdates(service: Service, ms: number): Promise<number[]> {
+  const [kinds] = await service.askAll('share')
+  const rates: number[] = []
+  for (const kind of kinds!) rates.push(await updatesPerSecond(service, ms, kind))
+  const [single, batched, increments = Number.NaN] = rates as [number, number?, number?]
+  return batched === undefined ? [single, single, single] : [single, batched, increments]
+}
+
+async function updatesPerSecond(service: Service, ms: number, kind: UpdateKind): Promise<number> {
+  const all = await service.askAll('sharedUpdates', { ms, inFlight: UPDATES_IN_FLIGHT }, kind)
+  return (1000 * sum(all.map(each => each.calls))) / Math.max(...all.map(each => each.tookMs))
 }
 
 /** One change at a time, because a listener may skip a value that is already outdated. */

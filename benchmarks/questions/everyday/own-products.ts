@@ -43,6 +43,16 @@ async function withRecipes(folder: string, changed: Listener, dataDir?: string):
     },
     set: value => zk.set('/config', { value }, { upsert: true }),
     write: (key, value) => zk.set(`/${key}`, value, { upsert: true }),
+    async share() {
+      // The package of `former` may lack this export.
+      const { sharedValue } = await import('../../../lib/index.js')
+      const setting = await sharedValue(zk, '/config', { initial: { value: 0 } })
+      const count = await sharedValue(zk, '/shared-count', { initial: 0 })
+      return {
+        read: () => setting.value.value,
+        update: () => count.update(value => value + 1),
+      }
+    },
     close: () => zk.close(),
     async queue(handle, concurrency) {
       const queue = new Queue(zk, '/queue')

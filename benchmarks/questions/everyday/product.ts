@@ -9,6 +9,8 @@ export interface Product {
   read(): Promise<unknown>
   /** Reads a count, adds 1 in the instance, and writes it back. No concurrent update is lost. */
   update(): Promise<unknown>
+  /** Called at most once, and only by the measurements that need it. */
+  share?(): Promise<Shared>
   /** Stores a value that no instance listens to. */
   write?(key: string, value: string): Promise<unknown>
   /** Of vivarium: stops the member gracefully. */
@@ -17,6 +19,20 @@ export interface Product {
   queue?(handle: Listener, concurrency: number): Promise<(value: number) => Promise<unknown>>
   /** Of vivarium: the members that vote, and the epoch of their leader. */
   ensemble?(): { readonly voters: number; readonly epoch: number }
+}
+
+/** The ways to add 1 to a count from many calls at once. */
+export type UpdateKind = 'update' | 'batchedUpdate' | 'increment'
+
+export interface Shared {
+  /** Reads the instance's copy of the setting, which the product's notifications keep current. */
+  read(): unknown
+  /** As `Product.update`, for many calls at once. */
+  update(): Promise<unknown>
+  /** The same, with code of the application that joins the waiting calls. Absent if `update` does that itself. */
+  batchedUpdate?(): Promise<unknown>
+  /** The server adds 1, and runs no function of the application. */
+  increment?(): Promise<unknown>
 }
 
 export type Listener = (value: number) => void

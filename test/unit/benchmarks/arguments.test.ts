@@ -34,6 +34,7 @@ describe('arguments of the benchmarks', () => {
 
   it('name the questions when one is unknown', () => {
     expect(refusal('write')).to.equal('There is no question write. The questions are: writes, reads')
+    expect(refusal('--rows', 'read,reed')).to.match(/^There is no row reed. The rows are: .*read-busy/)
   })
 
   it('name the range when a value is not a number, or out of range', () => {

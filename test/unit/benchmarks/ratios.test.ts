@@ -97,6 +97,16 @@ describe('a page with places for figures', () => {
     expect(filledPage(page + other, [report], true)).to.equal(filledPage(page, [report]) + other)
   })
 
+  it('adds or replaces the rows of a run with --rows, and keeps the others', () => {
+    const later = (rate: number): Report => ({
+      ...reportOf(figure('etcd', [rate], { id: 'new', what: 'new', question: 'writes' })),
+      rows: ['new'],
+    })
+    const before = filledPage(page, [report])
+    const after = filledPage(filledPage(before, [later(1)], true), [later(2)], true)
+    expect(after).to.equal(before.replace('|\n\n', '|\n| new (/s) | – | 2 | – |\n\n'))
+  })
+
   it('keeps a program that the tests of the manual run', () => {
     const program = '<!-- run -->\nawait start()\n'
     expect(filledPage(program + page, [report])).to.equal(program + filledPage(page, [report]))
