@@ -91,7 +91,7 @@ async function readsBesideLocks(ms: number, readsPerSecond: number, locksPerSeco
 const steps = {
   steady,
   readsBesideLocks,
-  /** One call is `count` reads, because one is shorter than a look at the clock. Each is awaited, as other reads are. */
+  /** One call is `count` reads, because one is shorter than a look at the clock. Each is awaited. */
   async sharedReads(pace: Pace, count: number) {
     shared ??= await product.share!()
     const { read } = shared

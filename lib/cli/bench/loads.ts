@@ -32,7 +32,7 @@ export interface Place extends LoadConfig {
   tell(seen: Seen): void
 }
 
-/** A value is a text that begins with its number, and has this size as JSON. The rest is random, against compression. */
+/** A value is a text that begins with its number, and has this size as JSON. Its rest is random. */
 function samplesOf(bytes: number): (n: number) => string {
   const filler = ` ${randomBytes(bytes).toString('base64')}`
   return n => `${n}`.padEnd(bytes - 2, filler)

@@ -70,7 +70,7 @@ export class Processes {
     }).finally(() => stopListening())
   }
 
-  /** Also works after a failure or a signal, and fails no other step. Resolves with undefined if the member has ended. */
+  /** Also works after a failure or a signal, and fails no other step. A member that has ended gives undefined. */
   askAnyway<Step extends keyof Steps>(
     member: number,
     limit: Limit,
