@@ -16,6 +16,8 @@ export interface RetryFacts {
   /** How many attempts of the call have had this cause, with this one. */
   readonly count: number
   readonly hadTicket: boolean
+  /** The attempt was short, and read few znodes. Its turn at them delays the others no more than that of a writer. */
+  readonly isBrief: boolean
   /** A call of this client has joined the znode's queue a short time ago. */
   readonly isContended: boolean
   readonly isNextLast: boolean
@@ -34,16 +36,16 @@ export interface RetryPlan {
 const STARVED_LOSSES = 6
 
 export function planRetry(state: TurnState, facts: RetryFacts): RetryPlan {
-  const { cause, count, hadTicket, isContended, isNextLast, serverHasTickets } = facts
+  const { cause, count, hadTicket, isBrief, isContended, isNextLast, serverHasTickets } = facts
   const hasLost = cause === 'changed' || cause === 'read'
   const isStarved = isNextLast || (hasLost && count % STARVED_LOSSES === 0)
+  const mayTakeTicket = cause !== 'read' || isBrief || isStarved
   // A loop at the leader goes on writing during each loss. So under lasting contention, one loss is enough.
-  const losesRace = state === 'racing' && cause === 'changed' && count >= (isContended ? 1 : 2)
+  const losesRace = state === 'racing' && hasLost && mayTakeTicket && count >= (isContended ? 1 : 2)
   const wasQueued = state === 'queued' || state === 'withoutTickets'
   const queues = serverHasTickets && state !== 'refused' && (wasQueued || cause === 'tickets' || losesRace || isStarved)
-  const tickets = !queues ? 'none' : cause === 'read' && isStarved ? 'all' : 'changed'
-  const getsTicket = cause === 'read' ? tickets === 'all' : queues
+  const tickets = !queues ? 'none' : cause === 'read' && mayTakeTicket ? 'all' : 'changed'
   // A call that has lost in spite of its ticket is slow, or competes with plain writes. So other calls go first.
-  const backsOff = hasLost && (hadTicket || !getsTicket)
+  const backsOff = hasLost && (hadTicket || !queues || !mayTakeTicket)
   return { state: queues ? 'queued' : state, backsOff, releasesLock: backsOff && (hadTicket || count > 1), tickets }
 }

@@ -33,6 +33,7 @@ const BACK_OFF_FACTOR_MAX = 16
 const CONTENDED_MS = 1000
 /** A ticket costs several writes. So a call with more znodes takes tickets only where it has had a conflict. */
 const TICKETS_AT_ONCE_MAX = 32
+const BRIEF = { ms: 50, reads: 4 }
 
 /** Why an attempt has written nothing. */
 export interface Conflict {
@@ -187,7 +188,7 @@ export class Turn {
   async #awaitRetry(conflict: Conflict, attemptMs: number, isNextLast: boolean): Promise<void> {
     const { conflictAt } = conflict
     if (this.#state === 'nested' && !this.#isNestedAt(conflictAt)) this.#state = 'racing'
-    const facts = this.#recordConflict(conflict, isNextLast)
+    const facts = this.#recordConflict(conflict, attemptMs, isNextLast)
     const plan = planRetry(this.#state, facts)
     this.#state = plan.state
     this.#tickets = undefined
@@ -206,7 +207,7 @@ export class Turn {
     if (!plan.backsOff) await this.#backOff(attemptMs)
   }
 
-  #recordConflict({ conflictAt, yieldsTo }: Conflict, isNextLast: boolean): RetryFacts {
+  #recordConflict({ conflictAt, yieldsTo }: Conflict, attemptMs: number, isNextLast: boolean): RetryFacts {
     const { lastJoined } = this.#dependencies
     const queue = queueOf(conflictAt)
     const cause = yieldsTo ?? (this.#changes(conflictAt) ? 'changed' : 'read')
@@ -215,6 +216,7 @@ export class Turn {
       cause,
       count: ++this.#counts[cause],
       hadTicket: this.#tickets?.has(queue) === true,
+      isBrief: attemptMs <= BRIEF.ms && this.#checks.length <= BRIEF.reads,
       isContended: lastJoined?.queue === queue && this.#session.channel.clock.now() < lastJoined.at + CONTENDED_MS,
       isNextLast,
       serverHasTickets: this.#serverHasTickets,

@@ -335,6 +335,20 @@ describe('the tickets of an update', () => {
       expect(sizes).to.deep.equal([tickets])
     })
 
+  for (const [reads, losses] of [
+    [4, 2],
+    [5, 6],
+  ] as const)
+    it(`are taken after ${losses} losses by a quick transaction that only reads ${reads} znodes`, async () => {
+      let runs = 0
+      await w.zk.transact(async view => {
+        await Promise.all(['/n', '/a', '/b', '/c', '/d'].slice(0, reads).map(path => view.get(path)))
+        runs++
+        if (!w.channel.sent.some(createsTicket)) w.ensemble.set('/n', '0')
+      })
+      expect(runs).to.equal(losses + 1)
+    })
+
   it('join an existing queue without the permission to create one', async () => {
     w.channel.script = ({ kind }) => (kind === 'create' ? errorResponse('NO_AUTH') : undefined)
     await w.zk.update('/n', plusOne)
