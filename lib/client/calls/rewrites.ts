@@ -6,7 +6,15 @@
  * - All else is written as the function has returned it, with a warning if that changes or drops data.
  */
 import { type Codec, decodeValue, tryDecode } from '../values/codec.js'
-import { describe, differences, fieldsOf, nameOfPart, partOf, withFields } from '../values/differences.js'
+import {
+  type Description,
+  describe,
+  differences,
+  nameOfPart,
+  partAt,
+  partOf,
+  withFields,
+} from '../values/differences.js'
 import { withoutSchema } from '../values/schema.js'
 import { encodeFor } from './requests.js'
 
@@ -37,8 +45,12 @@ export function encodeRewrite<T>(
     let written: unknown = made
     const { value: read } = tryDecode(codec, data, path)
     if (differences(made, read).length > 0) {
-      written = withStoredForms(stored, before(), made, read)
-      data = encodeFor(plain, path, written)
+      const kept = withStoredForms(stored, before(), made, read)
+      const keptData = encodeFor(plain, path, kept.value)
+      const { value: keptRead } = tryDecode(codec, keptData, path)
+      // If the schema sorts a list, a stored item is not the one that the function has got at its position.
+      const isKept = kept.paths.every(at => differences(partAt(made, at), partAt(keptRead, at)).length === 0)
+      if (isKept) [written, data] = [kept.value, keptData]
       const [converted] = differences(made, decodeValue(codec, data, path))
       if (converted !== undefined) warn(CONVERTS, { path, part: nameOfPart(converted.path) })
     }
@@ -52,15 +64,33 @@ export function encodeRewrite<T>(
   }
 }
 
-function withStoredForms(stored: unknown, before: unknown, made: unknown, read: unknown): unknown {
-  if (differences(made, read).length === 0) return made
-  if (describe(before).text === describe(made).text) return stored
-  const inPart = (key: unknown, part: unknown, from = key) =>
-    withStoredForms(partOf(stored, from), partOf(before, from), part, partOf(read, key))
-  if (Array.isArray(made) && Array.isArray(before) && Array.isArray(stored) && stored.length === before.length) {
-    const positions = new Map(before.map((item, at) => [describe(item).text, at]))
-    return made.map((item, at) => inPart(at, item, positions.get(describe(item).text)))
+/** `made`, with the stored form of each untouched part that differs in `read`, and the paths of those parts. */
+function withStoredForms(stored: unknown, before: unknown, made: unknown, read: unknown) {
+  const paths: unknown[][] = []
+  const visit = (stored: unknown, before: Description | undefined, made: Description, path: unknown[]): unknown => {
+    if (before === undefined || differences(made.value, partAt(read, path)).length === 0) return made.value
+    if (before.text === made.text) {
+      paths.push(path)
+      return stored
+    }
+    if (made.items && before.items && Array.isArray(stored))
+      return originsOf(made.items, before.items).map((from, at) =>
+        visit(stored[from], before.items![from], made.items![at]!, [...path, at]),
+      )
+    if (!made.fields || !before.fields) return made.value
+    const fields = [...made.fields].map(
+      ([key, part]) => [key, visit(partOf(stored, key), before.fields!.get(key), part, [...path, key])] as const,
+    )
+    return withFields(stored ?? made.value, fields)
   }
-  const fields = fieldsOf(stored) && fieldsOf(made)?.map(([key, part]) => [key, inPart(key, part)] as const)
-  return fields === undefined ? made : withFields(stored, fields)
+  return { value: visit(stored, describe(before), describe(made), []), paths }
+}
+
+/** The former position of each item: that of an equal item, or of the only one with an equal field, or its own. */
+function originsOf(items: readonly Description[], before: readonly Description[]): number[] {
+  const fieldsIn = ({ fields }: Description) => [...(fields ?? [])].map(([key, { text }]) => `${key}=${text}`)
+  const positions = new Map<string, number | undefined>(before.map(({ text }, at) => [text, at]))
+  for (const [at, item] of before.entries())
+    for (const field of fieldsIn(item)) positions.set(field, positions.has(field) ? undefined : at)
+  return items.map((item, at) => [item.text, ...fieldsIn(item)].flatMap(each => positions.get(each) ?? [])[0] ?? at)
 }

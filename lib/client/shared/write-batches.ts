@@ -5,7 +5,7 @@
  * - A call settles only after its transaction has checked the read, also if the call has thrown.
  * - Only a conflict repeats a call. Any other failure rejects the calls of that attempt.
  */
-import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { TIMER_MS_MAX } from '../../model/timing.js'
 import { withoutStack } from '../../platform/caller.js'
 import { onLimits } from '../../platform/waits.js'
@@ -66,16 +66,21 @@ export class WriteBatches {
         this.#calls--
         this.#bytes -= bytes
         cancelLimits()
+        forgetSession?.()
         settle(outcome as never)
         allowClose()
       }
       const call: Call = { write, resolve: settling(resolve), reject: settling(reject) }
-      const cancelLimits = onLimits(this.#internals.clock, { ms: timeout, signal }, limit => {
-        const late = () =>
-          failure('CONNECTION_LOSS', withBlockingCause('no answer within its timeout', this.#internals), call)
-        call.reject(limit === 'signal' ? failure('ABORTED', 'aborted by its signal', call) : late())
+      const giveUp = (code: ErrorCode, why: string): void => {
+        call.reject(failure(code, why, call))
         if (batch.calls.size === 0) batch.emptied.abort()
+      }
+      const cancelLimits = onLimits(this.#internals.clock, { ms: timeout, signal }, limit => {
+        if (limit === 'signal') giveUp('ABORTED', 'aborted by its signal')
+        else giveUp('CONNECTION_LOSS', withBlockingCause('no answer within its timeout', this.#internals))
       })
+      // No call goes on in the next session, in which its caller holds no lock (C16).
+      const forgetSession = this.#internals.session?.onEnd(({ code, reason }) => giveUp(code, reason))
       this.#calls++
       this.#bytes += bytes
       batch.calls.add(call)
@@ -102,9 +107,7 @@ export class WriteBatches {
           else reject(ended?.error)
         }
       } catch (error) {
-        // No call goes on in the next session, where its caller holds no lock (C16).
-        for (const call of hasCode(error, 'SESSION_EXPIRED') ? [...calls] : included)
-          call.reject(errorFor(call, path, error))
+        for (const call of included) call.reject(errorFor(call, path, error))
       }
     }
   }

@@ -15,6 +15,7 @@ import { consistencySuite } from './mirrors/consistency.js'
 import { hiddenRootSuite } from './mirrors/hidden-root.js'
 import { mirrorSuite } from './mirrors/mirror.js'
 import { settingsSuite } from './mirrors/settings.js'
+import { sharedSuite } from './mirrors/shared.js'
 import { barrierSuite } from './recipes/barrier.js'
 import { busSuite } from './recipes/bus.js'
 import { counterSuite, idAllocatorSuite } from './recipes/counter.js'
@@ -51,6 +52,7 @@ export const suites = [
   consistencySuite,
   mirrorSuite,
   settingsSuite,
+  sharedSuite,
   hiddenRootSuite,
   barrierSuite,
   busSuite,

@@ -3,7 +3,7 @@
  * emits. So one check fits all rows: 2 is the whole state, 0 is none of it, and 1 is half a transaction.
  */
 import { defer, map, type Observable, scan, switchMap } from 'rxjs'
-import { type Client, type Mirror, op, settings } from '../../../../lib/index.js'
+import { type Client, type Mirror, op, settings, sharedMap, sharedValue } from '../../../../lib/index.js'
 import {
   Barrier,
   Counter,
@@ -72,6 +72,13 @@ async function openSettings(zk: Zk, path: string) {
   return own
 }
 
+function ofShared<S extends { state: string }>(open: () => Promise<S>, count$: (shared: S) => Observable<number>) {
+  return defer(open).pipe(
+    switchMap(shared => count$(shared).pipe(map(parts => ({ parts, stale: shared.state === 'stale' })))),
+  )
+}
+
+const openMap = (zk: Zk, path: string) => () => sharedMap<number>(zk, path, { wait: false })
 const semaphore = (zk: Zk, path: string, permits: number) => new Semaphore(zk, path, { permits })
 const doubleBarrier = (zk: Zk, path: string) => new DoubleBarrier(zk, path, { members: 3 })
 const latch = (zk: Zk, path: string) => new Latch(zk, path, { count: 3 })
@@ -118,6 +125,29 @@ export const rows: Readonly<Record<string, Row>> = {
   },
   'Settings.value$': { fill: children, seen$: ofSettings(own => own.value$.pipe(map(({ a, b }) => a + b))) },
   'Settings.select': { fill: children, seen$: ofSettings(own => own.select(({ a, b }) => a + b)) },
+  'SharedValue.value$': {
+    fill: znode,
+    seen$: (zk, path) =>
+      ofShared(
+        () => sharedValue(zk, path, { initial: 0, wait: false }),
+        own => own.value$.pipe(map(n => 2 * n)),
+      ),
+  },
+  'SharedMap.value$': {
+    fill: children,
+    seen$: (zk, path) =>
+      ofShared(openMap(zk, path), own => own.value$('a').pipe(map((a = 0) => a + (own.get('b') ?? 0)))),
+  },
+  'SharedMap.changes$': {
+    fill: children,
+    seen$: (zk, path) =>
+      ofShared(openMap(zk, path), own =>
+        own.changes$.pipe(
+          scan((all, changes) => new Map([...all, ...changes])),
+          map(all => [...all.values()].filter(Boolean).length),
+        ),
+      ),
+  },
 
   'Barrier.isSet$': {
     fill: (zk, path) => [new Barrier(zk, path).set()],

@@ -47,11 +47,13 @@ function servicesOf(seed: number): Pick<Setting, 'storeClients' | 'services'> {
 /** None stands for the workload of calls. Trials with one path do not run together. */
 function recipesOf(random: SeededRandom): string[] {
   const onBus = ['bus', 'bus-owners', 'memory-limiter']
-  const others = fleetTrials.filter(name => !onBus.includes(name))
+  const others = fleetTrials.filter(name => !onBus.includes(name) && name !== 'shared')
   const [first, second] = [random.pick(others), random.pick(random.pick([onBus, others]))]
   if (random.withProbability(0.25)) return []
   // The trial of the limiter in memory closes its clients.
-  return second === 'memory-limiter' ? [second] : [...new Set([first, second])]
+  if (second === 'memory-limiter') return [second]
+  // Shared values take no draw of their own, so a recorded seed keeps its events.
+  return [...new Set([first, second]), ...(first === 'counter' || first === 'latch' ? ['shared'] : [])]
 }
 
 /** The record is lost while the fleet is at rest. The events go on once the leader has written it again. */

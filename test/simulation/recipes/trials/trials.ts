@@ -20,6 +20,7 @@ import { rateLimiterTrial } from './rate-limiter-trial.js'
 import { readWriteLockTrial } from './read-write-lock-trial.js'
 import { scheduleTrial } from './schedule-trial.js'
 import { semaphoreTrial } from './semaphore-trial.js'
+import { sharedTrial } from './shared-trial.js'
 import { topicTrial } from './topic-trial.js'
 import type { MakeTrial, Trial, TrialWorld } from './trial.js'
 
@@ -48,6 +49,7 @@ export const separateTrials: Readonly<Record<string, MakeTrial>> = {
   bus: busTrial,
   'bus-owners': busOwnersTrial,
   'queue-workers': queueWorkersTrial,
+  shared: sharedTrial,
 }
 
 export const trials = { ...drawnTrials, ...separateTrials }

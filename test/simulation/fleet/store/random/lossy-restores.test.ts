@@ -55,7 +55,7 @@ const mutants: readonly Mutant[] = [
 
 /** The trial of the limiter in memory closes its clients, and those of the bus share a path. */
 const ALONE = ['memory-limiter', 'bus-owners']
-const groups = [fleetTrials.filter(name => !ALONE.includes(name)), ...ALONE.map(name => [name])]
+const groups = [fleetTrials.filter(name => !ALONE.includes(name)), ...[...ALONE, 'shared'].map(name => [name])]
 
 describe('the recipes through lossy restores', function () {
   this.timeout(300_000)

@@ -1,0 +1,100 @@
+/** Shared values and maps beside other processes. */
+import { expect } from 'chai'
+import { sharedMap, sharedValue } from '../../../../lib/index.js'
+import { Lock, Semaphore } from '../../../../lib/recipes/index.js'
+import { record, upTo } from '../../../support/peers/observations.js'
+import { rejectionOf } from '../../../support/refusal.js'
+import { suite } from '../suite.js'
+
+export const sharedSuite = suite('shared values and maps', ({ bench, it, simulated }) => {
+  const clients = () => Promise.all([1, 2, 3].map(id => bench.client(id)))
+
+  it('C29: updates are atomic, share writes, and are current for their caller', async () => {
+    const zks = await clients()
+    const counts = await Promise.all(zks.map(zk => sharedValue(zk, '/deep/count', { initial: 0 })))
+    expect(await zks[0]!.exists('/deep'), 'opening writes nothing').to.equal(undefined)
+    const add = async (n: number) => {
+      const result = await counts[n % 3]!.update(count => count + 1)
+      expect(counts[n % 3]!.value).to.be.at.least(result)
+      return result
+    }
+    expect(await Promise.all(upTo(90).map(add))).to.have.members(upTo(90))
+    expect((await zks[0]!.exists('/deep/count', { fresh: true }))?.version).to.equal(2)
+  })
+
+  it('C29: calls on a key keep their order, also through two objects', async () => {
+    const zk = await bench.client(2)
+    const [one, two] = [await sharedMap<number>(zk, '/a/m'), await sharedMap<number>(zk.chroot('/a'), '/m')]
+    const calls = [one.set('a', 1), two.delete('a'), one.delete('a'), two.set('a', 5), one.update('a', n => n! * 2)]
+    expect(await Promise.all(calls)).to.deep.equal([undefined, true, false, undefined, 10])
+    expect([...one, ...two].join()).to.equal('a,10,a,10')
+  })
+
+  for (const kind of ['lock', 'semaphore'])
+    it(`C30: are current inside a ${kind}`, async () => {
+      const add = async (id: number) => {
+        const zk = await bench.client(id)
+        const map = await sharedMap<number>(zk, '/m')
+        const lock = kind === 'lock' ? new Lock(zk, '/lock') : new Semaphore(zk, '/lock', { permits: 1 })
+        const sizes: number[] = []
+        for (const n of upTo(8))
+          await lock.run(async () => {
+            sizes.push(map.size + 1)
+            // The release follows this write at once.
+            void zk.create(`/m/${id}-${n}`, Uint8Array.of(49))
+          })
+        return sizes
+      }
+      await (await bench.client(1)).create('/m')
+      expect((await bench.run(Promise.all([1, 2, 3].map(add)))).flat()).to.have.members(upTo(24))
+    })
+
+  it('work in a transaction, also for first keys, and emit it whole', async () => {
+    const book = async (id: number) => {
+      const zk = await bench.client(id)
+      const seats = await sharedValue(zk, '/hall/seats', { initial: 2 })
+      const orders = await sharedMap<number>(zk, '/shop/orders')
+      const changes = record(orders.changes$)
+      const seat = await zk.transact(async view => {
+        if ((await seats.in(view).get()) === 0) return 'none'
+        const left = await seats.in(view).update(left => left - 1)
+        orders.in(view).set(`${id}`, left)
+        orders.in(view).set(`copy/${id}`, left)
+        return orders.in(view).get(`${id}`)
+      })
+      await bench.until(() => orders.size === 4)
+      expect(changes.values.filter(({ size }) => size % 2 === 1)).to.deep.equal([])
+      return seat
+    }
+    expect(await Promise.all([1, 2, 3].map(book))).to.have.members([1, 0, 'none'])
+  })
+
+  it('a closing client sends the calls that wait, and takes no more', async () => {
+    const [zk, other] = await clients()
+    const map = await sharedMap<number>(zk!, '/m')
+    const calls = Promise.all(upTo(6).map(n => map.update(`${n % 2}`, (sum = 0) => sum + n)))
+    const closed = zk!.close()
+    expect((await rejectionOf(map.set('late', 1))).code).to.equal('CLOSED')
+    await Promise.all([closed, calls])
+    await other!.sync()
+    expect((await sharedMap(other!, '/m')).toJSON()).to.deep.equal({ 0: 12, 1: 9 })
+  })
+
+  simulated('read in an outage, and end each write at its own limit', async () => {
+    const zk = await bench.client(2, { onExpiry: 'renew', sessionTimeoutMs: 30_000 })
+    const price = await sharedValue(zk, '/price', { initial: 0 })
+    await price.set(7)
+    bench.cut(2)
+    await bench.until(() => price.state === 'stale')
+    const began = bench.clock.now()
+    const waiting = rejectionOf(price.set(9, { timeout: 600_000 }))
+    const late = await rejectionOf(price.set(8, { timeout: 500 }))
+    expect([late.code, late.outcome, price.value]).to.deep.equal(['CONNECTION_LOSS', 'not-applied', 7])
+    expect(bench.clock.now() - began).to.be.closeTo(500, 5)
+    const behind = rejectionOf(price.set(10, { timeout: 600_000 }))
+    await bench.advance(60_000)
+    bench.heal()
+    expect([(await waiting).code, (await behind).code]).to.deep.equal(['SESSION_EXPIRED', 'SESSION_EXPIRED'])
+    expect(await price.update(n => n + 1)).to.equal(8)
+  })
+})

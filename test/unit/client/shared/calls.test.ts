@@ -1,0 +1,217 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { expect } from 'chai'
+import fc from 'fast-check'
+import * as z from 'zod'
+import { keyOfName, nameOfKey } from '../../../../lib/client/shared/key-names.js'
+import { sharedMap, sharedValue, text } from '../../../../lib/index.js'
+import { validatePath } from '../../../../lib/model/tree/path.js'
+import { record, resultOf, upTo } from '../../../support/peers/observations.js'
+import { rejectionOf } from '../../../support/refusal.js'
+import { onePeer } from './one-peer.js'
+
+const refuse = (): never => {
+  throw Object.assign(new Error('sold out'), { code: 'OWN' })
+}
+
+describe('a shared value', () => {
+  const world = onePeer({ pendingCallsMax: 20, pendingBytesMax: 2_000_000 })
+  const open = () => sharedValue(world.zk, '/n', { initial: 0 })
+
+  it('is initial while its znode is missing, and may be null', async () => {
+    const initial = { list: [1] }
+    const shared = await sharedValue<typeof initial | null>(world.zk, '/n', { initial })
+    const seen = record(shared.value$)
+    initial.list.push(2)
+    expect(Object.isFrozen(shared.value?.list)).to.equal(true)
+    await shared.set(null)
+    expect(await shared.update(value => value)).to.equal(null)
+    await world.zk.delete('/n')
+    await shared.close()
+    expect([seen.values, seen.ends]).to.deep.equal([[{ list: [1] }, null, { list: [1] }], ['complete']])
+  })
+
+  it('lets no call of a write harm another', async () => {
+    const list = await sharedValue<string[]>(world.zk, '/list', { initial: [] })
+    const [before, within] = [new AbortController(), new AbortController()]
+    const calls = [
+      list.update(all => [...all, 'a']),
+      list.update(all => (all.push('thrown') ? refuse() : all)),
+      list.update(all => void all.push('nothing') as never),
+      list.update((async () => refuse()) as never),
+      list.update(() => ['x'.repeat(1_500_000)]),
+      list.set(['aborted'], { signal: before.signal }),
+      list.set(['aborted'], { signal: AbortSignal.abort() }),
+      list.update(all => {
+        within.abort()
+        return [...all, 'b']
+      }),
+      list.set(['aborted'], { signal: within.signal }),
+    ]
+    before.abort()
+    const results = 'a OWN BAD_ARGUMENTS BAD_ARGUMENTS DATA_TOO_LARGE ABORTED ABORTED a,b ABORTED'
+    expect((await Promise.all(calls.map(resultOf))).join(' ')).to.equal(results)
+    expect([list.value, (await world.zk.exists('/list'))?.version]).to.deep.equal([['a', 'b'], 0])
+  })
+
+  it('reports an unknown outcome for a call that is aborted in flight, and applies it once', async () => {
+    const [count, stop] = [await open(), new AbortController()]
+    const sent = rejectionOf(count.update(n => n + 1, { signal: stop.signal }))
+    world.ensemble.clock.schedule(1, () => stop.abort())
+    expect(await sent).to.include({ code: 'ABORTED', outcome: 'unknown' })
+    expect(await count.update(n => n + 10)).to.equal(11)
+  })
+
+  it('runs each function in the context of its caller', async () => {
+    const [count, context] = [await open(), new AsyncLocalStorage<number>()]
+    const calls = [1, 2].map(n => context.run(n, () => count.update(() => context.getStore()!)))
+    expect(await Promise.all(calls)).to.deep.equal([1, 2])
+  })
+
+  it('limits the calls and the bytes that wait', async () => {
+    const shared = await sharedValue(world.zk, '/n', { initial: '' })
+    for (const [calls, length] of [
+      [21, 1],
+      [3, 700_000],
+    ] as const) {
+      const results = await Promise.all(upTo(calls).map(() => resultOf(shared.set('x'.repeat(length)))))
+      expect(results.indexOf('OVERLOADED')).to.equal(calls - 1)
+    }
+  })
+
+  it('finishes its writes when it closes, and when its peer does', async () => {
+    const [first, second] = [await open(), await open()]
+    void first.set(1)
+    await first.close()
+    expect([first.value, first.state, await resultOf(first.set(2))]).to.deep.equal([1, 'stale', 'CLOSED'])
+    const last = second.update(n => n + 1)
+    await world.ensemble.run(world.ensemble.peers.get(1)!.close())
+    expect(await last).to.equal(2)
+  })
+
+  it('keeps its last valid value, refuses an update of invalid data, and is repaired by set', async () => {
+    await world.zk.create('/n', 'many')
+    const count = await sharedValue(world.zk, '/n', { schema: z.number(), initial: 3 })
+    const invalid = record(count.invalid$)
+    expect([count.value, await resultOf(count.update(n => n + 1))]).to.deep.equal([3, 'INVALID_DATA'])
+    await count.set(5)
+    await world.zk.withCodec(text).set('/n', '{')
+    expect([count.value, await resultOf(count.update(n => n + 1))]).to.deep.equal([5, 'CODEC_ERROR'])
+    await world.zk.create('/n/child', 'of another type')
+    expect(invalid.values.map(all => [...all.keys()])).to.deep.equal([[''], [], ['']])
+  })
+
+  it('refuses bad arguments', async () => {
+    const { zk } = world
+    const count = await open()
+    const calls = [
+      sharedValue({} as never, '/n'),
+      sharedValue(zk, 'n'),
+      sharedValue(zk, '/n', { defaults: 1 } as never),
+      sharedValue(zk, '/n', { codec: 'json' as never }),
+      sharedMap(zk, '/n', { initial: {} } as never),
+      count.set(undefined as never),
+      count.set(1, { timeout: 0 }),
+      count.update(1 as never),
+      zk.transact(() => count.in(zk as never)),
+      zk.chroot('/other').transact(view => count.in(view)),
+      zk.transact(view => count.in(view)).then(ended => ended.set(1)),
+    ]
+    expect(await Promise.all(calls.map(resultOf))).to.deep.equal(calls.map(() => 'BAD_ARGUMENTS'))
+    expect(await resultOf(sharedValue(zk, '/n', { schema: z.int(), initial: 0.5 }))).to.equal('INVALID_DATA')
+    expect(await zk.exists('/n')).to.equal(undefined)
+  })
+})
+
+describe('a shared map', () => {
+  const world = onePeer()
+  const open = () => sharedMap(world.zk, '/m', { schema: z.number() })
+
+  it('reads like a Map, as a mirror does', async () => {
+    const shared = await open()
+    await Promise.all([shared.set('b', 2), shared.set('a', 1)])
+    for (const map of [shared, await world.zk.mirror('/m')] satisfies ReadonlyMap<string, unknown>[]) {
+      const visited: unknown[] = []
+      map.forEach((value, key) => void visited.push(key, value))
+      expect([map.size, ...map.keys(), ...map.values(), ...map, ...visited].join()).to.equal(
+        '2,a,b,1,2,a,1,b,2,a,1,b,2',
+      )
+    }
+    await shared.delete('a')
+    expect([JSON.stringify(shared), shared.has('a'), shared.get('b')]).to.deep.equal(['{"b":2}', false, 2])
+  })
+
+  it('emits its entries and then those that change, and has them by then', async () => {
+    const map = await open()
+    await Promise.all([map.set('a', 1), map.set('b/c', 2)])
+    const [changes, invalid, read] = [record(map.changes$), record(map.invalid$), [] as unknown[]]
+    map.value$('b/c').subscribe(value => read.push(value, map.get('b/c')))
+    await map.set('b/c', 3)
+    await world.zk.set('/m/b%2Fc', 'invalid')
+    await map.delete('a')
+    await world.zk.close()
+    expect(changes.values.map(Object.fromEntries)).to.deep.equal([{ a: 1, 'b/c': 2 }, { 'b/c': 3 }, { a: undefined }])
+    expect([changes.ends, read, [...invalid.values[1]!.keys()]]).to.deep.equal([['complete'], [2, 2, 3, 3], ['b/c']])
+  })
+
+  it('leaves out the znodes that are no entries, and does not hide them from a mirror', async () => {
+    const map = await sharedMap(world.zk, '/m')
+    for (const path of ['/m', '/m/a', '/m/a/below', '/m/50%', '/m/%61']) await world.zk.create(path, path)
+    await world.zk.create('/m/empty')
+    expect([map.toJSON(), world.warnings.length]).to.deep.equal([{ a: '/m/a' }, 1])
+    expect((await world.zk.mirror('/m')).get('a/below')).to.equal('/m/a/below')
+  })
+
+  it('takes any string of up to 1,024 characters as a key', async () => {
+    const unit = fc.oneof(fc.nat(0xffff).map(String.fromCharCode), fc.constantFrom(...'%./u2FD8😀'))
+    const property = fc.property(fc.string({ unit }), key => {
+      const name = nameOfKey(key)
+      return validatePath(`/m/${name}`) === undefined && !name.includes('/') && keyOfName(name) === key
+    })
+    fc.assert(property, { numRuns: 2000 })
+    const map = await open()
+    const longest = '\uffff'.repeat(1024)
+    const results = [longest, `${longest}x`, 7 as never].map(key => resultOf(map.update(key, () => 1)))
+    expect([...(await Promise.all(results)), map.get(longest)]).to.deep.equal([
+      '1',
+      'BAD_ARGUMENTS',
+      'BAD_ARGUMENTS',
+      1,
+    ])
+  })
+
+  it('keeps the order of the calls in a transaction, also without await and beside those of the view', async () => {
+    const map = await open()
+    await world.zk.transact(async view => {
+      const own = map.in(view)
+      own.set('a', 1)
+      view.set('/m/a', 2)
+      own.set('b', 1)
+      own.delete('b')
+      own.delete('missing')
+      expect([await view.getChildren('/m'), await own.has('b')]).to.deep.equal([['a'], false])
+      await own.update('a', refuse).catch(() => undefined)
+      for (const factor of [3, 5]) void own.update('a', n => n! * factor)
+    })
+    expect(map.toJSON()).to.deep.equal({ a: 30 })
+  })
+
+  it('writes nothing of a transaction whose function has not awaited a failure', async () => {
+    const map = await open()
+    const call = world.zk.transact(view => {
+      map.in(view).set('a', 1)
+      void map.in(view).update('b', refuse)
+    })
+    expect([await resultOf(call), await world.zk.exists('/m')]).to.deep.equal(['OWN', undefined])
+  })
+
+  it('fails a transaction with a set whose read is refused', async () => {
+    await world.zk.create('/m/a', 1, { parents: true, acl: [{ perms: 31, scheme: 'ip', id: '127.0.0.9' }] })
+    const zk = await world.ensemble.client(1, { identities: [] })
+    const map = await sharedMap(zk, '/m', { wait: false })
+    const call = zk.transact(view => {
+      map.in(view).set('a', 2)
+      return view.exists('/')
+    })
+    expect(await resultOf(call)).to.equal('NO_AUTH')
+  })
+})

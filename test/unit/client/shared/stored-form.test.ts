@@ -1,0 +1,180 @@
+import { expect } from 'chai'
+import * as z from 'zod'
+import { cbor, json, type StandardSchema, sharedValue, text, withSchema } from '../../../../lib/index.js'
+import { rejectionOf } from '../../../support/refusal.js'
+import { onePeer } from './one-peer.js'
+
+const hold = z.number().transform(seconds => seconds * 1000)
+const Show = z.object({ free: z.number(), hold, note: z.string().optional(), hall: z.string().default('east') })
+const sell = <T extends { free: number }>(show: T | undefined): T => ({ ...show!, free: show!.free - 1 })
+
+class Secret {
+  readonly #text: string
+  constructor(text: string) {
+    this.#text = text
+  }
+  reveal(): string {
+    return this.#text
+  }
+}
+
+describe('the stored form of a shared value', () => {
+  const world = onePeer()
+  /** The stored value after the update, or the code of its error. */
+  async function updated<T>(schema: StandardSchema<T>, stored: unknown, change: (value: T) => unknown) {
+    await world.zk.set('/v', stored, { upsert: true })
+    await using value = await sharedValue(world.zk, '/v', { schema })
+    const code = await value.update(change as never).then(
+      () => undefined,
+      error => error.code,
+    )
+    if (code !== undefined) expect(await world.stored('/v')).to.deep.equal(stored)
+    return code ?? (await world.stored('/v'))
+  }
+
+  it('keeps untouched, unknown and missing fields, and removes a deleted one', async () => {
+    const stored = { free: 9, hold: 30, note: 'x', price: 12 }
+    expect(await updated(Show, stored, ({ note, ...show }) => sell(show))).to.deep.equal({
+      free: 8,
+      hold: 30,
+      price: 12,
+    })
+    expect(await updated(Show, stored, show => Object.assign(show, { free: 1 }))).to.deep.equal({ ...stored, free: 1 })
+    const first = await sharedValue(world.zk, '/first', { schema: Show, initial: { free: 2, hold: 5 } })
+    expect(await first.update(sell)).to.deep.equal({ free: 1, hold: 5000, hall: 'east' })
+  })
+
+  it('refuses a change that the schema would convert, drop or undo', async () => {
+    for (const change of [{ hold: 5000 }, { typo: 1 }, { free: 'many' }])
+      expect(await updated(Show, { free: 9, hold: 30 }, show => ({ ...show, ...change }))).to.equal('INVALID_DATA')
+    const Renamed = z.object({ old: z.number().optional() }).transform(({ old }) => ({ now: old }))
+    for (const made of [{ now: 2 }, {}]) expect(await updated(Renamed, { old: 1 }, () => made)).to.equal('INVALID_DATA')
+  })
+
+  it('takes derived fields, dates and objects of classes', async () => {
+    const Rich = z
+      .object({ free: z.number(), at: z.coerce.date(), key: z.string().transform(key => new Secret(key)) })
+      .transform(show => ({ ...show, isFull: show.free === 0 }))
+    const stored = { free: 1, at: 0, key: 'k' }
+    expect(await updated(Rich, stored, sell)).to.deep.equal({ ...stored, free: 0 })
+    const at = '1970-01-01T00:00:01.000Z'
+    expect(await updated(Rich, stored, show => show.at.setTime(1000) && show)).to.deep.equal({ ...stored, at })
+    expect(await updated(Rich, stored, show => ({ ...show, key: new Secret('other') }))).to.equal('INVALID_DATA')
+  })
+
+  it('keeps the items of a list that are moved or changed in place, and warns once of a changed copy', async () => {
+    const [a, b] = [
+      { free: 1, hold: 1, id: 'a' },
+      { free: 2, hold: 2, id: 'b' },
+    ]
+    expect(await updated(z.array(Show), [a, b], all => structuredClone(all).reverse())).to.deep.equal([b, a])
+    const inPlace = await updated(z.array(Show), [a, b], ([, last]) => [Object.assign(last!, { free: 7 })])
+    expect([inPlace, world.warnings]).to.deep.equal([[{ ...b, free: 7 }], []])
+    expect(await updated(z.array(Show), [a], all => all.map(sell))).to.equal('INVALID_DATA')
+    const copied = await updated(z.array(z.object({ free: z.number() })), [a, b], ([first, last]) => [
+      sell(first),
+      last,
+    ])
+    expect([copied, world.warnings.length]).to.deep.equal([[{ free: 0 }, b], 1])
+  })
+
+  it('removes the right item from a list that the schema sorts', async () => {
+    const Sorted = z.array(z.number()).transform(all => all.toSorted())
+    expect(await updated(Sorted, [3, 1, 2], all => all.slice(1))).to.deep.equal([2, 3])
+  })
+
+  it('stores a default that differs between readers, and no other', async () => {
+    let id = 0
+    const schema = z.object({
+      id: z.number().default(() => ++id),
+      at: z.number().default(Date.now),
+      n: z.int().default(1),
+    })
+    await (await sharedValue(world.zk, '/v', { schema })).set({})
+    expect(await world.stored('/v')).to.have.keys('id', 'at')
+  })
+
+  it('refuses what JSON would lose, which cbor keeps', async () => {
+    const plain = await sharedValue(world.zk, '/plain')
+    const checked = await sharedValue(world.zk, '/checked', { schema: z.object({ part: z.unknown() }) })
+    const binary = await sharedValue(world.zk, '/binary', { codec: cbor })
+    for (const part of [
+      new Map([[1, 2]]),
+      new Map(),
+      new Set([1]),
+      NaN,
+      1 / 0,
+      1n,
+      new Date(5),
+      [undefined],
+      Buffer.of(1),
+    ]) {
+      for (const call of [() => plain.set({ part }), () => checked.update(() => ({ part }))])
+        expect((await rejectionOf(call())).message).to.match(/^CODEC_ERROR.*cbor/)
+      await binary.set({ part })
+      expect(binary.value).to.deep.equal({ part })
+    }
+    const dated = await sharedValue(world.zk, '/dated', { schema: z.date() })
+    expect((await rejectionOf(dated.set(new Date()))).message).to.include('cbor')
+    const circle = { part: {} }
+    expect((await rejectionOf(checked.update(() => Object.assign(circle, { part: circle })))).code).to.equal(
+      'CODEC_ERROR',
+    )
+    await plain.set({
+      gone: undefined,
+      zero: -0,
+      dto: new (class {
+        n = 1
+      })(),
+    })
+    expect(plain.value).to.deep.equal({ zero: 0, dto: { n: 1 } })
+  })
+
+  it('does not round an integer of another language', async () => {
+    const show = await sharedValue(world.zk, '/v', { initial: { free: 0 } })
+    await world.zk.withCodec(text).create('/v', '{"free":2,"id":"\\"9007199254740993","part":0.30000000000000004}')
+    expect((await show.update(sell)).free).to.equal(1)
+    await world.zk.withCodec(text).set('/v', '{"free":2,"id":9007199254740993}')
+    expect((await rejectionOf(show.update(sell))).code).to.equal('CODEC_ERROR')
+  })
+})
+
+describe('update and transact with a schema', () => {
+  const world = onePeer()
+  const typed = <T>(schema: StandardSchema<T>) => world.zk.withCodec(withSchema(json, schema))
+
+  it('keep the stored form of untouched fields that are converted', async () => {
+    const zk = typed(z.array(Show.extend({ port: z.string().transform(Number) })))
+    const [a, b] = [1, 2].map(hold => ({ free: 9, hold, port: '80', hall: 'west' }))
+    await world.zk.create('/v', [a, b])
+    await zk.update('/v', all => all!.map(sell))
+    await zk.update('/v', all => all!.filter(({ hold }) => hold > 1000).map(sell))
+    await zk.transact(async view => {
+      for (const _ of [1, 2]) view.set('/v', (await view.get('/v'))!.map(sell))
+      view.create('/copy', await view.get('/v'))
+    })
+    expect([await world.stored('/copy'), world.warnings]).to.deep.equal([[{ ...b, free: 5 }], []])
+  })
+
+  it('write a changed field and drop unknown ones, with one warning each', async () => {
+    for (const _ of [1, 2]) {
+      await world.zk.set('/v', { free: 9, hold: 30, price: 12 }, { upsert: true })
+      await typed(Show).update('/v', show => ({ ...show!, hold: 5 }))
+    }
+    expect(await world.stored('/v')).to.deep.equal({ free: 9, hold: 5, hall: 'east' })
+    expect(world.warnings.map(each => /converts|drops/.exec(each)?.[0])).to.deep.equal(['converts', 'drops'])
+  })
+
+  it('write a list that the schema sorts as it is returned', async () => {
+    await world.zk.create('/v', [3, 1, 2])
+    await typed(z.array(z.number()).transform(all => all.toSorted())).update('/v', all => [...all!.slice(1), 0])
+    expect(await world.stored('/v')).to.deep.equal([2, 3, 0])
+  })
+
+  it('do not warn of a field that the function removes, and refuse an invalid value', async () => {
+    await world.zk.create('/v', { free: 9, hold: 30, note: 'x' })
+    await typed(Show).update('/v', show => ({ ...show!, note: undefined }))
+    const { code } = await rejectionOf(typed(Show).update('/v', show => ({ ...show!, free: NaN })))
+    expect([code, world.warnings]).to.deep.equal(['INVALID_DATA', []])
+  })
+})
