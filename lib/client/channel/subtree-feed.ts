@@ -87,10 +87,10 @@ export interface FollowOptions {
   /** The receiver keeps only the current state. If it lags, it gets a snapshot in place of a replay. @default false */
   readonly presentOnly?: boolean | undefined
   /**
-   * The receiver has each change before the client learns of a later one, such as the grant of a lock. A peer's feed
-   * always works that way. A feed of watches delays replies and events for it. @default false
+   * The receiver has each change before the client learns of a later grant of a lock. A peer's feed always works that
+   * way. A feed of watches delays replies and events for it. @default false
    */
-  readonly precedesAll?: boolean | undefined
+  readonly precedesGrants?: boolean | undefined
   /** The feed may also read what these prove. It verifies them once, when it begins. @default none */
   readonly credentials?: readonly AuthRequest[] | undefined
   /** For an open mirror whose session has ended: nothing is delivered, and the peer reports it. @default false */

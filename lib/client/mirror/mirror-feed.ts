@@ -8,10 +8,10 @@ export function followWithLogins(
   session: Session,
   streams: Streams,
   path: string,
-  precedesAll: boolean,
+  precedesGrants: boolean,
   receiver: SubtreeFeedReceiver,
 ): () => void {
-  const follow = (to: SubtreeFeedReceiver) => streams.follow(path, { presentOnly: true, precedesAll }, to)
+  const follow = (to: SubtreeFeedReceiver) => streams.follow(path, { presentOnly: true, precedesGrants }, to)
   let stopFeed = follow(receiver)
   // A feed of watches reads through the session, and reads again by itself.
   if (session.channel.followSubtree === undefined) return stopFeed

@@ -350,7 +350,7 @@ export interface MirrorOptions<T> extends CallOptions {
 export const SHARED_NAMES = Symbol.for('vivarium.mirror.sharedNames')
 
 export interface SharedMirrorOptions<T> extends MirrorOptions<T> {
-  /** The znodes of a shared value or map. The mirror decodes no others, and its feed has `precedesAll`. */
+  /** The znodes of a shared value or map. The mirror decodes no others, and its feed has `precedesGrants`. */
   readonly [SHARED_NAMES]?: (name: string) => boolean
 }
 

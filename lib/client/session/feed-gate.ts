@@ -1,7 +1,7 @@
 /**
  * Holds back the reply to a write or a `sync` until the client's watch-based feeds have caught up with it (W14).
  *
- * - The feed of a shared value or map also holds back all that is about other znodes, so it is current inside a lock.
+ * - The feed of a shared value or map also holds back what may grant a lock, so it is current inside it (C30).
  * - Feeds get events, and the replies to their own reads, at once.
  * - The session gets everything in channel order, so whatever follows a held reply waits too (C2, W1).
  * - When the attachment ends, the feeds become stale and all held deliveries are released.
@@ -14,10 +14,11 @@ import { isTicketPath } from '../../model/tree/ticket-paths.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { nextTick, queueMicrotask } from '../../platform/timers.js'
 import type { AttachOptions, Channel, ChannelAttachment, ChannelEvent, ChannelReceiver } from '../channel/channel.js'
+import { type Linked, LinkedQueue } from './linked-queue.js'
 
 export interface GatedFeed {
   /** See `FollowOptions`. */
-  readonly precedesAll?: boolean
+  readonly precedesGrants?: boolean
   covers(path: string): boolean
   noticed(event: ChannelEvent): void
   /** Returns a predicate that is true once the receiver has every change that the feed has noticed so far. */
@@ -27,7 +28,7 @@ export interface GatedFeed {
 
 type EarlyAnswer = (answer: ResponseAt | ErrorCode) => void
 
-interface Held {
+interface Held extends Linked<Held> {
   readonly deliver: () => void
   marks: readonly (() => boolean)[]
 }
@@ -40,7 +41,7 @@ export class FeedGate {
   /** The callbacks of the feeds' own reads, which bypass the gate. */
   readonly early = new WeakMap<ClientRequest, EarlyAnswer>()
   readonly #channel: Channel
-  readonly #held: Held[] = []
+  readonly #held = new LinkedQueue<Held>()
   /** True while the microtasks of a released delivery may still run. */
   #isOpening = false
 
@@ -71,7 +72,7 @@ export class FeedGate {
         const marks: (() => boolean)[] = []
         for (const feed of this.feeds) {
           if (feed.covers(event.path)) feed.noticed(event)
-          if (feed.precedesAll && mayGrant(event)) marks.push(feed.mark())
+          if (feed.precedesGrants && mayEndWait(event)) marks.push(feed.mark())
         }
         this.#pass(() => receiver.event(event), marks)
       },
@@ -99,11 +100,11 @@ export class FeedGate {
 
   /** Called when a feed has advanced or ended. All microtasks run between two released deliveries, as on a channel. */
   open(): void {
-    if (!this.#isOpening && this.#held.length > 0) this.#releaseSoon()
+    if (!this.#isOpening && this.#held.size > 0) this.#releaseSoon()
   }
 
   get #isOpen(): boolean {
-    return this.#held.length === 0 && !this.#isOpening
+    return this.#held.size === 0 && !this.#isOpening
   }
 
   #releaseSoon(): void {
@@ -113,36 +114,40 @@ export class FeedGate {
 
   #release(): void {
     this.#isOpening = false
-    if (this.#held[0]?.marks.every(isReached => isReached()) !== true) return
+    const held = this.#held.first
+    if (held?.marks.every(isReached => isReached()) !== true) return
     this.#releaseSoon()
-    this.#held.shift()!.deliver()
+    this.#held.remove(held)
+    held.deliver()
   }
 
   #pass(deliver: () => void, marks = NO_MARKS): void {
     if (this.#isOpen && marks.every(isReached => isReached())) deliver()
-    else this.#held.push({ deliver, marks })
+    else this.#held.push({ deliver, marks, queue: undefined, previous: undefined, next: undefined })
   }
 
   #releaseAll(): void {
-    if (this.#held.length === 0) return
+    if (this.#held.size === 0) return
     for (const feed of this.feeds) feed.suspended(true)
-    for (const held of this.#held) held.marks = NO_MARKS
+    for (const held of this.#held.items()) held.marks = NO_MARKS
     this.open()
   }
 }
 
 /** A waiter may take a lock on such an event, without a further request. */
-function mayGrant({ type, path }: ChannelEvent): boolean {
+function mayEndWait({ type, path }: ChannelEvent): boolean {
   return (type === 'deleted' || type === 'childrenChanged') && !isTicketPath(path)
 }
 
-/** To hold these replies back would lengthen each turn at a busy znode. */
-function preparesUpdate(request: ClientRequest, feed: GatedFeed): boolean {
-  return 'path' in request && (isTicketPath(request.path) || (request.kind === 'getData' && feed.covers(request.path)))
+/** The reply may tell a contender that it has a lock, a permit or an item of a queue. */
+function mayGrant(request: ClientRequest): boolean {
+  const { kind } = request
+  const isOfKind = kind === 'exists' || kind === 'getChildren' || (kind === 'create' && request.mode.ephemeral)
+  return isOfKind && !isTicketPath(request.path)
 }
 
 function concerns(request: ClientRequest, feed: GatedFeed): boolean {
-  if (feed.precedesAll) return !preparesUpdate(request, feed)
+  if (feed.precedesGrants && (mayGrant(request) || (request.kind === 'check' && feed.covers(request.path)))) return true
   switch (request.kind) {
     case 'multi':
       return request.steps.some(step => concerns(step, feed))

@@ -73,8 +73,8 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     this.#unwatch()
   }
 
-  get precedesAll(): boolean {
-    return this.#options.precedesAll === true
+  get precedesGrants(): boolean {
+    return this.#options.precedesGrants === true
   }
 
   covers(path: string): boolean {

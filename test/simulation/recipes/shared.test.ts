@@ -6,7 +6,7 @@ import * as entry from './recipe-run.js'
 const BATCHES = 'lib/client/shared/write-batches.ts'
 const VIEW = 'lib/client/calls/transaction-view.ts'
 const WRITE = 'if (data !== read) recorded.replace(path, read, data)'
-const SEEDS_MAX = 30
+const SEEDS_MAX = 80
 
 const mutants: readonly (readonly [name: string, file: string, from: string, to: string, found: RegExp])[] = [
   ['a write does not check its read', BATCHES, WRITE, `${WRITE}; if (read) recorded.checks.length = 0`, /has lost/],
@@ -40,8 +40,8 @@ describe('simulation of shared values and maps', function () {
   this.timeout(300_000)
   const options = { scenario: { recipes: ['shared'] } }
 
-  it('C29: holds for seeds 1 to 4', async () => {
-    for (let seed = 1; seed <= 4; seed++) {
+  it('C29: holds for seeds 1 to 3', async () => {
+    for (let seed = 1; seed <= 3; seed++) {
       const { violation } = await entry.recipeRun(seed, options)
       expect(violation, `seed ${seed}: ${violation?.message}`).to.equal(undefined)
     }

@@ -41,13 +41,30 @@ export const sharedSuite = suite('shared values and maps', ({ bench, it, simulat
           await lock.run(async () => {
             sizes.push(map.size + 1)
             // The release follows this write at once.
-            void zk.create(`/m/${id}-${n}`, Uint8Array.of(49))
+            void zk.create(`/m/${id}-${n}`, Buffer.from('1'))
           })
         return sizes
       }
       await (await bench.client(1)).create('/m')
       expect((await bench.run(Promise.all([1, 2, 3].map(add)))).flat()).to.have.members(upTo(24))
     })
+
+  simulated('C30: are current inside a lock that was free, and after a delete of a missing key', async () => {
+    const zk = await bench.client(2)
+    const map = await sharedMap<number>(zk, '/m')
+    await map.set('a', 0)
+    const other = await bench.client(2)
+    for (const n of upTo(20)) {
+      const written = other.set('/m/a', Buffer.from(`${n}`))
+      const [fence, read] = await new Lock(zk, `/lock-${n}`).run(async ({ fence }) => [fence, map.get('a')] as const)
+      if ((await written).mzxid < fence) expect(read).to.equal(n)
+      void other.delete('/m/a', { ifExists: true })
+      await bench.advance(n / 10)
+      await map.delete('a')
+      expect(map.has('a')).to.equal(false)
+      await other.set('/m/a', Buffer.from('0'), { upsert: true })
+    }
+  })
 
   it('work in a transaction, also for first keys, and emit it whole', async () => {
     const book = async (id: number) => {
