@@ -181,7 +181,8 @@ export class Queue<T> {
    *
    * `signal` stops the taking, and aborts `lease.signal` of the items in progress. If `handle` has read `lease.signal`,
    * it may stop early: its item is delivered again at once, unless it has called `done()`. Other handlers finish as
-   * usual. Resolves when all have ended. Rejects when the client has ended, and with OPERATION_TIMEOUT.
+   * usual. Resolves when all have ended. Rejects with OPERATION_TIMEOUT. If the client ends before `signal` aborts, it
+   * rejects with CLOSED or SESSION_EXPIRED, and handlers may still be running.
    *
    * @example await queue.work(async ({ value, lease }) => resize(value, lease.signal), { signal, concurrency: 4 })
    */

@@ -173,20 +173,26 @@ describe('the batches of a queue', () => {
     expect([(await first).value, (await third).value]).to.deep.equal([0, 1])
   })
 
-  for (const quitter of [0, 1])
-    it(`count no delivery if taker ${quitter} gives up during the claim and closes its client`, async () => {
-      await queue.putAll(range(3))
-      const client = await ensemble.client(1, { codec: json })
-      const own = new Queue(client, '/q')
-      await (await own.take()).done()
-      const stops = range(2).map(() => new AbortController())
-      next.claim = send => {
-        queueMicrotask(() => stops[quitter]!.abort())
-        return send()
+  it('K6: leave no znode of a waiting take when it rejects', async () => {
+    const left = await queue.take({ timeout: 100 }).catch(() => zk.getChildren('/q/takers'))
+    expect(left).to.deep.equal([])
+  })
+
+  it('K6: leave no item locked, in whichever microtask of its delivery a take gives up', async () => {
+    for (const microtasks of range(20)) {
+      const stop = new AbortController()
+      const abortLater = async () => {
+        for (const _ of range(microtasks)) await undefined
+        stop.abort()
       }
-      await Promise.all(stops.map(({ signal }) => own.take({ signal }).catch(() => client.close())))
-      for (const value of [1, 2]) expect(await queue.take()).to.include({ value, deliveries: 1 })
-    })
+      const decode = (bytes: Uint8Array) => json.decode(bytes) === 2 && void abortLater()
+      const own = new Queue<unknown>(zk.withCodec({ ...json, decode }), `/q${microtasks}`)
+      await own.putAll(range(3))
+      const takes = [own.take(), own.take(), own.take({ signal: stop.signal })]
+      await Promise.allSettled(takes.map(async take => (await take).done()))
+      expect(await zk.getChildren(`${own.path}/taken`), `after ${microtasks}`).to.deep.equal([])
+    }
+  })
 
   it('keep the delay of each put', async () => {
     await Promise.all([60_000, 0, 100, 100].map((delay, n) => queue.put(n, { delay })))
