@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { decodeCborValue, encodeCborValue } from '../../../../lib/model/codec/cbor.js'
 import { readableCbor, scanCbor } from '../../../../lib/model/codec/cbor-scan.js'
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
-import { foreignCbor } from '../../../support/foreign-cbor.js'
+import { foreignCbor } from './foreign-cbor.js'
 
 const refuses = (act: () => unknown) => expect(act).to.throw(ZooKeeperError).with.property('code', 'CODEC_ERROR')
 const hex = (digits: string) => Uint8Array.from(Buffer.from(digits, 'hex'))
