@@ -123,6 +123,12 @@ export const queueWorkersTrial: MakeTrial = world => {
     }
   }
 
+  /** A handler outlives `work` if its client has ended. Its pause must not count as a timer of the recipe. */
+  const runningHandler = () =>
+    [...runs].some(({ life }) => life.process.alive)
+      ? ({ row: 'K5', what: 'a handler never ends' } as const)
+      : undefined
+
   const queues = new WeakMap<Life, Queue<string>>()
   return {
     async work(life) {
@@ -136,6 +142,6 @@ export const queueWorkersTrial: MakeTrial = world => {
       items.committed(entry)
       count(entry)
     },
-    unsettled: () => items.stuck() ?? leftIn(chain, `${PATH}/takers`, `${PATH}/puts`),
+    unsettled: () => items.stuck() ?? leftIn(chain, `${PATH}/takers`, `${PATH}/puts`) ?? runningHandler(),
   }
 }
