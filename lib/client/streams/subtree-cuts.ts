@@ -6,7 +6,8 @@
  * - If no znode is dirty, the znodes read are the state at that reply.
  * - If the next round reads the dirty znodes before they change again, it completes the state at the cut.
  * - Znodes that keep changing are read in one multiRead at the end of a round, so that they are clean at its cut.
- * - If each round finds other znodes dirty, that multiRead has all known znodes, as far as they fit.
+ * - If each round finds other znodes dirty, that multiRead also has unchanged znodes. Their bytes are limited in
+ *   proportion to the changes, so the cost of a write does not grow with the size of the subtree.
  */
 
 import type { MultiReadRequest, ReadStep } from '../../model/messages/request.js'
@@ -25,6 +26,12 @@ const ROUNDS_APART = 2
 const ROUNDS_NARROW = 4
 /** After this many rounds the writers are too fast. An inexact state is reported, so that the receiver keeps up. */
 const ROUNDS_MAX = 8
+/** The unchanged znodes of a multiRead have at most this many times the bytes of the changed ones. */
+const UNCHANGED_BYTES_FACTOR = 16
+/** An unchanged znode is left out if it is this many times larger than the changed ones. */
+const UNCHANGED_SIZE_FACTOR = 4
+/** About the size of a reply without its data. */
+const REPLY_BYTES = 80
 
 export interface Cut {
   readonly zxid: Zxid
@@ -52,10 +59,10 @@ export class SubtreeCuts {
   /** The dirty znodes, each with the first zxid at which a reply reflects its change. */
   readonly #dirty = new Map<string, Zxid>()
   #znodes = new Map<string, FollowedZnode | undefined>()
-  /** The znodes that were read again since the last state. They are the likeliest to change once more. */
-  readonly #changed = new Set<string>()
-  /** All znodes if they fit one multiRead, and otherwise those that were read last. */
-  readonly #known = new Set<string>()
+  /** The znodes that were read again since the last state, with their bytes. They are the likeliest to change again. */
+  readonly #changed = new Map<string, number>()
+  /** The bytes of all znodes if they fit one multiRead, and otherwise of those that were read last. */
+  readonly #known = new Map<string, number>()
   readonly #togetherMax: number
   #todo: ReadStep[] = []
   /** The steps of the multiRead that ends this round. */
@@ -101,7 +108,7 @@ export class SubtreeCuts {
     this.#inFlightMax = this.#dependencies.inFlightMax ?? IN_FLIGHT_MAX
     this.#cut = cut
     this.#todo = [...this.#dirty.keys()].map(dataOf)
-    for (const path of this.#dirty.keys()) this.#changed.add(path)
+    for (const path of this.#dirty.keys()) this.#changed.set(path, this.#known.get(path) ?? REPLY_BYTES)
     this.#together = this.#pathsTogether().map(dataOf)
     this.#endsTogether = this.#together.length > 0
     // An event may come from a read that is newer than the cut: see `ChannelEvent.readAt`.
@@ -113,8 +120,22 @@ export class SubtreeCuts {
   /** The znodes for the multiRead of this round. Empty for a round without one. */
   #pathsTogether(): string[] {
     if (this.#rounds < ROUNDS_APART || this.#isTogetherRefused || this.#changed.size > this.#togetherMax) return []
-    const all = this.#rounds < ROUNDS_NARROW ? this.#changed : new Set([...this.#changed, ...this.#known])
-    return [...all].slice(0, this.#togetherMax)
+    const unchanged = this.#rounds < ROUNDS_NARROW ? [] : this.#cheapUnchanged()
+    return [...this.#changed.keys(), ...unchanged].slice(0, this.#togetherMax)
+  }
+
+  /** The smallest unchanged znodes, up to the limits on their bytes. */
+  *#cheapUnchanged(): Generator<string> {
+    const sizes = [...this.#changed.values()].sort((a, b) => a - b)
+    // The upper quartile, so that a few large changes do not raise the limits.
+    const usualBytes = sizes[Math.floor(0.75 * sizes.length)]!
+    let bytesLeft = UNCHANGED_BYTES_FACTOR * usualBytes * sizes.length
+    for (const [path, bytes] of [...this.#known].sort(([, a], [, b]) => a - b)) {
+      if (this.#changed.has(path)) continue
+      bytesLeft -= bytes
+      if (bytesLeft < 0 || bytes > UNCHANGED_SIZE_FACTOR * usualBytes) return
+      yield path
+    }
   }
 
   #readOn(): void {
@@ -153,8 +174,11 @@ export class SubtreeCuts {
 
   #take(path: string, response: Response, zxid: Zxid): void {
     this.#znodes.set(path, response.kind === 'data' ? response : undefined)
-    if (response.kind === 'data') this.#known.add(path)
-    else this.#known.delete(path)
+    if (response.kind === 'data') {
+      const bytes = REPLY_BYTES + (response.data?.length ?? 0)
+      this.#known.set(path, bytes)
+      if (this.#changed.has(path)) this.#changed.set(path, bytes)
+    } else this.#known.delete(path)
     if (this.#known.size > this.#togetherMax) this.#known.clear()
     const from = this.#dirty.get(path)
     if (from === undefined) return

@@ -67,6 +67,30 @@ describe('the cuts of a subtree', () => {
     expect(race(1, 3000, 1, 30_000).inexact, 'writers were too fast at times').to.be.above(0)
   })
 
+  it('read unchanged znodes only in proportion to the changed ones', () => {
+    const answers: (() => void)[] = []
+    const data = { kind: 'data', data: null, stat: {} as Stat } as const
+    const sizes: number[] = []
+    const cuts = new SubtreeCuts({
+      read(request, answered) {
+        const results = request.kind === 'multiRead' ? request.steps.map(() => data) : undefined
+        if (results) sizes.push(results.length)
+        answers.push(() => answered(results ? { kind: 'multiRead', results } : data, zxid(0, 1)))
+      },
+      found() {},
+    })
+    const change = (at: number): void => cuts.noticed({ type: 'dataChanged', path: `/${at}`, zxid: undefined })
+    for (let at = 0; at < 900; at++) change(at)
+    while (answers.length > 0) answers.shift()!()
+    // Each round finds its own znode changed again, and another one.
+    for (let at = 899; at > 890; at--) {
+      change(at)
+      change(at - 1)
+      for (const answer of answers.splice(0)) answer()
+    }
+    expect(Math.max(...sizes)).to.be.within(50, 170)
+  })
+
   it('keep up with a few znodes that change between any two answers', () => {
     const { exact, inexact } = race(1, 4, 5)
     expect(inexact).to.equal(0)

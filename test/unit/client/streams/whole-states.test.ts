@@ -104,6 +104,18 @@ describe('the states of subtree$', () => {
       .and.not.include('idle')
   })
 
+  it('W20: are whole without a read of the large znodes beside the busy ones', async () => {
+    openAccounts(250)
+    for (let at = 0; at < 50; at++) w.ensemble.create(`/bank/document-${at}`, '0'.repeat(1000))
+    const states = record(w.zk.subtree$('/bank'))
+    await settled()
+    const before = w.channel.sent.length
+    await whileBusy(20, 15)
+    expect(JSON.stringify(w.channel.sent.slice(before)).includes('document')).to.equal(false)
+    expect(states.values.length).to.be.above(3)
+    expect(new Set(states.values.map(state => `${sumOf(state)} ${state.stale}`))).to.deep.equal(new Set(['0 false']))
+  })
+
   it('W20: are stale if the server refuses to read the znodes together, until the writes pause', async () => {
     openAccounts(20)
     w.channel.script = ({ kind }) =>
