@@ -22,7 +22,7 @@ import {
   type RecipeOptions,
 } from '../lease/recipe-options.js'
 import type { WaitOptions } from '../lease/scope.js'
-import { sameMembers } from '../lease/wait-queue-view.js'
+import { markStale, sameMembers } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { PersistentNode } from './persistent-node.js'
 
@@ -47,6 +47,8 @@ export interface GroupMember<T> {
   readonly since: Date
   /** Its znode. */
   readonly path: string
+  /** Present if the value comes from a stale state, as on a cut-off instance. It may have left since. */
+  readonly stale?: true
 }
 
 const PROFILE: readonly string[] = ['address', 'health', 'data']
@@ -161,10 +163,10 @@ export class Group<T = unknown> {
       .withCodec(raw)
       .subtree$(this.path)
       .pipe(
-        map(({ znodes }) =>
+        map(({ znodes, stale }) =>
           [...znodes]
             .filter(([path, { stat }]) => stat.ephemeralOwner !== 0n && parentOf(path) === this.path)
-            .map(([path, znode]) => shown(path, znode))
+            .map(([path, znode]) => markStale(shown(path, znode), stale))
             .sort((a, b) => (a.name < b.name ? -1 : 1)),
         ),
         distinctUntilChanged(sameMembers),

@@ -2,6 +2,7 @@
  * Splits work into shares and distributes them over the live members. When the members change, as few shares as
  * possible move.
  */
+
 import { map, type Observable, of } from 'rxjs'
 import { Callback } from '../../client/session/callback.js'
 import { internalsOf } from '../../client/session/client-internals.js'
@@ -14,6 +15,7 @@ import { onAbort } from '../../platform/waits.js'
 import type { Lease } from '../lease/lease.js'
 import { aclOption, checkedPath, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { checkWait, unlessStale } from '../lease/scope.js'
+import { markStale } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { PartitionRun } from './partition-run.js'
 import { inOrder, partitionView$ } from './partition-view.js'
@@ -44,6 +46,8 @@ export interface PartitionMember {
   readonly since: Date
   /** The shares that it holds. */
   readonly shares: readonly string[]
+  /** Present if the value comes from a stale state, as on a cut-off instance. Its shares may have moved since. */
+  readonly stale?: true
 }
 
 const SHARES_MAX = 1000
@@ -125,10 +129,10 @@ export class Partition {
    */
   get members$(): Observable<readonly PartitionMember[]> {
     return partitionView$(this.#zk, this.path).pipe(
-      map(({ members, holders }) =>
+      map(({ members, holders, stale }) =>
         members.map(({ id, name, since }) => {
           const shares = [...holders].flatMap(([share, holder]) => (holder === id ? [share] : []))
-          return { name, since, shares: inOrder(shares) }
+          return markStale({ name, since, shares: inOrder(shares) }, stale)
         }),
       ),
     )

@@ -1,7 +1,7 @@
 /** The holders and waiters of a grant, read from the tree. */
 import { map, type Observable } from 'rxjs'
 import type { Client } from '../../client/client.js'
-import type { SubtreeZnode } from '../../client/streams/streams.js'
+import type { SubtreeState, SubtreeZnode } from '../../client/streams/streams.js'
 import { raw, text } from '../../client/values/codec.js'
 import { nameOf, parentOf } from '../../model/tree/path.js'
 import { type Contender, compareContenders, contendersIn, mayRepeat } from './contender-order.js'
@@ -18,6 +18,8 @@ export interface LineMember {
   readonly since: Date
   /** Its znode. */
   readonly path: string
+  /** Present if the value comes from a stale state, as on a cut-off instance. It may have lost its place since. */
+  readonly stale?: true
 }
 
 export interface QueueMembers {
@@ -34,7 +36,7 @@ export function members$(zk: AnyClient, queue: WaitQueue, shown = queue.labels):
     return { ...contender, czxid: mayRepeat(contender) ? znode.stat.czxid : undefined, member: memberOf(znode, path) }
   })
   return znodes$(zk, queue.path).pipe(
-    map(znodes => {
+    map(({ znodes, stale }) => {
       const contenders = [...znodes].flatMap(([path, znode]) => contenderOf(znode, path) ?? []).sort(compareContenders)
       const firstWriter = contenders.findIndex(({ label }) => queue.readers?.includes(label) !== true)
       const held = firstWriter < 0 ? contenders.length : Math.max(1, firstWriter)
@@ -42,7 +44,7 @@ export function members$(zk: AnyClient, queue: WaitQueue, shown = queue.labels):
         contenders
           .slice(from, to)
           .filter(({ label }) => shown.includes(label))
-          .map(({ member }) => member)
+          .map(({ member }) => markStale(member, stale))
       return { holders: members(0, held), waiters: members(held) }
     }),
   )
@@ -52,18 +54,15 @@ export function members$(zk: AnyClient, queue: WaitQueue, shown = queue.labels):
 export function membersBelow(zk: AnyClient, parent: string): Observable<ReadonlyMap<string, LineMember>> {
   const shown = remembered(memberOf)
   return znodes$(zk, parent).pipe(
-    map(znodes => {
+    map(({ znodes, stale }) => {
       const paths = [...znodes.keys()].filter(path => isChild(path, parent)).sort()
-      return new Map(paths.map(path => [nameOf(path), shown(znodes.get(path)!, path)]))
+      return new Map(paths.map(path => [nameOf(path), markStale(shown(znodes.get(path)!, path), stale)]))
     }),
   )
 }
 
-function znodes$(zk: AnyClient, root: string): Observable<ReadonlyMap<string, Znode>> {
-  return (zk as Client)
-    .withCodec(raw)
-    .subtree$(root)
-    .pipe(map(({ znodes }) => znodes))
+function znodes$(zk: AnyClient, root: string): Observable<SubtreeState<Uint8Array>> {
+  return (zk as Client).withCodec(raw).subtree$(root)
 }
 
 function isChild(path: string, parent: string): boolean {
@@ -83,9 +82,23 @@ function remembered<R>(read: (znode: Znode, path: string) => R): typeof read {
   }
 }
 
-/** Whether two lists have the same members. */
-export function sameMembers<M>(a: readonly M[], b: readonly M[]): boolean {
-  return a.length === b.length && a.every((member, index) => member === b[index])
+const staleCopies = new WeakMap<object, object>()
+
+/** A value of a stale state gets the field `stale`. A current one stays as it is. */
+export function markStale<M extends object>(value: M, stale: boolean): M {
+  if (!stale) return value
+  if (!staleCopies.has(value)) staleCopies.set(value, { ...value, stale })
+  return staleCopies.get(value) as M
+}
+
+/**
+ * Whether `next` has the same members as `last`. A new mark `stale` is no change, because a subscriber may start work
+ * at each value. The end of that mark is one.
+ */
+export function sameMembers<M extends object>(last: readonly M[], next: readonly M[]): boolean {
+  return (
+    last.length === next.length && last.every((each, at) => each === next[at] || staleCopies.get(each) === next[at])
+  )
 }
 
 /** Any client can create a znode here, whatever its data. */

@@ -15,7 +15,7 @@ import type { Lease } from '../lease/lease.js'
 import { aclOption, checkedPath, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { checkWait, Retry, type WaitOptions } from '../lease/scope.js'
 import { type WaitQueue, waitForGrant } from '../lease/wait-queue.js'
-import { type LineMember, members$ } from '../lease/wait-queue-view.js'
+import { type LineMember, members$, sameMembers } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { KAZOO_LOCK, LOCK } from './lock.js'
 
@@ -76,6 +76,8 @@ export async function lead<R>(
 
 /**
  * The leader, now and after every change. Undefined while there is none. Ends as the client's own streams end.
+ * On a cut-off instance, a new subscriber gets the last known leader with `stale: true`, and a running one keeps its
+ * last value. So only the lease of `lead` tells whether this process still leads.
  *
  * @example leader$(zk, '/jobs/import').subscribe(leader => console.log(leader?.name ?? 'no process', 'leads'))
  */
@@ -83,8 +85,9 @@ export function leader$(zk: AnyClient, path: string): Observable<LineMember | un
 export function leader$(zk: AnyClient, path: string, ignored?: unknown): Observable<LineMember | undefined> {
   warnOfIgnored(internalsOf(zk), 'leader$', ignored)
   return members$(zk, queueAt(checkedPath('leader$', path), LOCK)).pipe(
-    map(({ holders }) => holders[0]),
-    distinctUntilChanged(),
+    map(({ holders }) => holders.slice(0, 1)),
+    distinctUntilChanged(sameMembers),
+    map(([leader]) => leader),
   )
 }
 

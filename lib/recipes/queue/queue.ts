@@ -3,6 +3,7 @@
  * - kazoo's LockingQueue works on the same queue: queue-layout.ts.
  * - An item is put once, even if an answer is lost.
  */
+
 import { map, type Observable } from 'rxjs'
 import type { Client } from '../../client/client.js'
 import { internalsOf } from '../../client/session/client-internals.js'
@@ -13,6 +14,7 @@ import { LeaderTime } from '../lease/leader-time.js'
 import { PerPath } from '../lease/per-path.js'
 import { aclOption, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { answered, type WaitOptions, withLimits } from '../lease/scope.js'
+import { markStale } from '../lease/wait-queue-view.js'
 import { textOrNothing } from '../lease/znodes.js'
 import { WorkerActivity } from '../worker-activity.js'
 import { type DeadLetter, discard, idOf, putBack, readLetters } from './dead-letters.js'
@@ -59,6 +61,8 @@ export interface TakenItem {
   readonly taker: string
   /** When it was taken, by the leader's clock. */
   readonly since: Date
+  /** Present if the value comes from a stale state, as on a cut-off instance. It may have another taker by now. */
+  readonly stale?: true
 }
 
 const SIZE_MAX = 40_000
@@ -206,12 +210,13 @@ export class Queue<T> {
     const { zk, layout } = this.#context
     const taken = zk.withCodec(textOrNothing).subtree$(layout.taken)
     return taken.pipe(
-      map(({ znodes }) =>
+      map(({ znodes, stale }) =>
         // The folder itself and the locks of parked items are not ephemeral.
         [...znodes].flatMap(([path, { value = '', stat }]) => {
           const id = nameOf(path)
           const { ephemeralOwner, ctime } = stat
-          return ephemeralOwner === 0n ? [] : [{ id, priority: priorityOf(id), taker: value, since: new Date(ctime) }]
+          if (ephemeralOwner === 0n) return []
+          return [markStale({ id, priority: priorityOf(id), taker: value, since: new Date(ctime) }, stale)]
         }),
       ),
     )

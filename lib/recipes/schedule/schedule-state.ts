@@ -32,6 +32,8 @@ export interface ScheduleState {
   /** A run whose process has died stays here until another process has taken over. */
   readonly running: ScheduledRun | undefined
   readonly last: EndedRun | undefined
+  /** Present if the value comes from a stale state, as on a cut-off instance. The run may have ended since. */
+  readonly stale?: true
 }
 
 /** Times are ms since 1970, by the clock of the ensemble's leader. */

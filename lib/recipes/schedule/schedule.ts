@@ -4,6 +4,7 @@
  * - The ensemble's time decides when a run is due, so a wrong clock in one process is harmless.
  * - Runs never overlap, unless a job keeps running after its lease has ended. Fences guard against that.
  */
+
 import { map, type Observable } from 'rxjs'
 import type { Client } from '../../client/client.js'
 import { badArguments } from '../../client/values/client-options.js'
@@ -14,6 +15,7 @@ import { joinPath } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
 import { aclOption, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import type { WaitOptions } from '../lease/scope.js'
+import { markStale } from '../lease/wait-queue-view.js'
 import { type AnyClient, textOrNothing } from '../lease/znodes.js'
 import { lead } from '../locks/lead.js'
 import { cronTimes } from './cron-times.js'
@@ -146,6 +148,6 @@ export class Schedule {
    */
   get state$(): Observable<ScheduleState> {
     const { data$ } = this.#zk.at(joinPath(this.path, 'state'), textOrNothing)
-    return data$.pipe(map(({ value }) => shownState(readState(value))))
+    return data$.pipe(map(({ value, stale }) => markStale(shownState(readState(value)), stale)))
   }
 }

@@ -8,12 +8,15 @@ import {
   Barrier,
   Bus,
   DoubleBarrier,
+  Group,
   Latch,
+  Lock,
   leader$,
   Partition,
   PersistentNode,
   Queue,
   Schedule,
+  Semaphore,
 } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { replaceMethod } from '../../simulation/mutants/mutant.js'
@@ -47,6 +50,42 @@ describe('the streams in recipes', () => {
     expect([remaining.values, leader.values, isOpen()]).to.deep.equal([[0], [undefined], false])
     ensemble.heal()
     await ensemble.until(isOpen)
+  })
+
+  it('W19: a cut-off instance hears only with a mark what it held, and a current value has no such field', async () => {
+    const [lock, semaphore] = [new Lock(zk, '/job'), new Semaphore(zk, '/permits', { permits: 1 })]
+    const [group, partition] = [new Group(zk, '/group'), new Partition(zk, '/shares', 1)]
+    const [queue, barrier] = [new Queue(zk, '/queue'), new DoubleBarrier(zk, '/barrier', { members: 1 })]
+    const schedule = await Schedule.open(zk, '/schedule', '@daily')
+    await queue.put(Uint8Array.of(1))
+    await Promise.all([lock.acquire(), semaphore.acquire(), group.join({ name: 'a' }), queue.take(), barrier.enter()])
+    for (const wait of [lock.acquire(), semaphore.acquire(), partition.run(() => undefined)])
+      wait.catch(() => undefined)
+    await ensemble.advance(500)
+    const streams: Observable<unknown>[] = [
+      ...[leader$(zk, '/job'), lock.holders$, lock.waiters$, semaphore.holders$, semaphore.waiters$],
+      ...[group.members$, partition.members$, barrier.members$, queue.taken$, schedule.state$],
+    ]
+    const ask = async () => (await ensemble.run(Promise.all(streams.map(each => firstValueFrom(each))))).flat()
+    const current = (await ask()) as object[]
+    expect(current.map(value => 'stale' in value)).to.deep.equal(streams.map(() => false))
+    ensemble.partition([[1, 2, 3].filter(id => id !== follower)])
+    await ensemble.advance(10_000)
+    expect(await ask()).to.deep.equal(current.map(value => ({ ...value, stale: true })))
+  })
+
+  it('W19: an outage does not repeat the leader, but a subscriber that got the mark hears its end', async () => {
+    await new Lock(await ensemble.client(ensemble.leader()), '/job').acquire()
+    await zk.sync()
+    const running = record(leader$(zk, '/job'))
+    await ensemble.advance(100)
+    ensemble.partition([[1, 2, 3].filter(id => id !== follower)])
+    await ensemble.advance(10_000)
+    const late = record(leader$(zk, '/job'))
+    await ensemble.advance(1100)
+    ensemble.heal()
+    await ensemble.until(() => late.values.length > 1)
+    expect(late.values).to.deep.equal([{ ...running.values[0], stale: true }, ...running.values])
   })
 
   /** Marks the states of one kind of stream stale, while calls go on working. Returns a function that ends that. */

@@ -1,4 +1,5 @@
 /** The commands lock, elect, leader and holders. They use the layouts of the recipes, which are Curator's. */
+import { rxjs } from '../../../client/streams/rxjs.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { TIMER_MS_MAX } from '../../../model/timing.js'
 import type { Lease } from '../../../recipes/lease/lease.js'
@@ -92,7 +93,10 @@ export const leader = command({
       import('../../../recipes/lease/scope.js'),
     ])
     const path = call.operands[0]!
-    const found = await stateWhere(leader$(await reader(call), path), () => true, call.signal)
+    const { map } = rxjs()
+    // In a list, because `stateWhere` skips a stale leader, and a read-only session gets no other.
+    const leaders$ = leader$(await reader(call), path).pipe(map(leader => [leader]))
+    const [found] = (await stateWhere(leaders$, () => true, call.signal))!
     call.out.names({ path, leader: found ?? null }, found?.name)
     return found === undefined ? 1 : 0
   },
