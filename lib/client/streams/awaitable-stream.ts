@@ -3,6 +3,7 @@
  *
  * - `close()` completes a stream. A promise that still waits for a value would then reject with RxJS's EmptyError.
  * - With this stream, and any stream piped from it, the promise rejects with the session's error instead: CLOSED.
+ * - If an operator completes the stream while the session lives, the promise gets its `defaultValue`, as usual.
  * - All other subscribers see an ordinary observable.
  */
 import type { Observable, Subscriber, Subscription } from 'rxjs'
@@ -21,7 +22,7 @@ export function awaitable<T>(source: Observable<T>, end: End): Observable<T> {
 }
 
 function defineStream(): StreamClass {
-  const { EmptyError, Observable, throwIfEmpty } = rxjs()
+  const { Observable, tap } = rxjs()
   return class AwaitableStream<T> extends Observable<T> {
     readonly #source: Observable<T>
     readonly #end: End
@@ -42,7 +43,17 @@ function defineStream(): StreamClass {
     override subscribe(...observer: readonly unknown[]): Subscription {
       if (!isPromise(observer[0]))
         return (super.subscribe as (...observer: readonly unknown[]) => Subscription)(...observer)
-      return this.#source.pipe(throwIfEmpty(() => this.#end() ?? new EmptyError())).subscribe(observer[0])
+      let isEmpty = true
+      const failIfEnded = tap<T>({
+        next: () => {
+          isEmpty = false
+        },
+        complete: () => {
+          const error = isEmpty ? this.#end() : undefined
+          if (error !== undefined) throw error
+        },
+      })
+      return this.#source.pipe(failIfEnded).subscribe(observer[0])
     }
 
     /** Resolves when the stream completes, with or without a value. */

@@ -105,6 +105,12 @@ describe('the end of a stream', () => {
         stop.next()
         expect(await wait).to.be.instanceOf(EmptyError)
       })
+      it('of the application’s own making gives the defaultValue', async () => {
+        const stop = new Subject<void>()
+        const wait = firstValueFrom(observe(w.zk).pipe(never, takeUntil(stop)), { defaultValue: 'none' })
+        stop.next()
+        expect(await wait).to.equal('none')
+      })
       it('with the session is SESSION_EXPIRED for all subscribers, and retry() completes', async () => {
         const wait = refused(firstValueFrom(observe(w.zk).pipe(never)), 'SESSION_EXPIRED')
         const direct = record(observe(w.zk))
@@ -140,6 +146,8 @@ describe('the end of a stream', () => {
   }
 
   it('by CODEC_ERROR: retry() continues with the next value that decodes, and reads no more than the others', async () => {
+    // Such a client does not poll for new ACLs.
+    Object.assign(w.channel, { hasAllRights: true })
     const plain = record(w.zk.data$('/a'))
     await settled()
     const retried = record(w.zk.at('/a', json).data$.pipe(retry()))
