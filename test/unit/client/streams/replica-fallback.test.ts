@@ -156,6 +156,20 @@ describe('a state stream without a quorum', () => {
     expect(marks(states)).to.deep.equal([true])
   })
 
+  it("C5: does not give a further subscriber the replica's state once the session has seen a newer one", async () => {
+    w.channel.hold()
+    const write = w.zk.set('/a', '2')
+    await suspend()
+    const first = record(w.zk.data$('/a'))
+    await w.clock.advance(1000)
+    // The write precedes the watch, so it causes no event.
+    const subscribed = write.then(() => record(w.zk.data$('/a')))
+    w.channel.release()
+    const late = await subscribed
+    await w.clock.advance(1000)
+    expect([first.values[0]!.value, late.values[0]!.value]).to.deep.equal(['1', '2'])
+  })
+
   it('W19: does not show a new replica that is behind the former one', async () => {
     w.channel.deaf = true
     replace()
