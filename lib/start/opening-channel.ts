@@ -17,6 +17,7 @@ type Given = Pick<Channel, 'clock' | 'dataBytesMax' | 'warn'>
 
 export class OpeningChannel implements Channel {
   readonly expiresWithLease = true
+  readonly hasAllRights = true
   readonly clock: ClientClock
   readonly dataBytesMax: number
   readonly warn: Channel['warn']

@@ -46,6 +46,7 @@ export class ThreadChannels {
       attach: (options, receiver) => this.#attachments.attach({ identities, embedded }, options, receiver),
       onStopped: this.#stopListeners.add,
       expiresWithLease: true,
+      hasAllRights: identities === undefined,
       followSubtree: (path, options, receiver) => this.#feeds.follow(identities, path, options, receiver),
       // The call fails if the thread has ended, which also ends the client.
       readReplica: request =>

@@ -45,6 +45,8 @@ export interface ClientStreams<T> {
    * - `firstValueFrom` rejects with CLOSED when the client closes, even with a `defaultValue`. `lastValueFrom`
    *   resolves.
    * - With `onInvalid: 'report'`, data that do not decode give a state with `invalid`, in place of CODEC_ERROR.
+   * - If a new ACL hides the znode, a running stream is `stale` until the client may read it again. A client without
+   *   all rights checks each stream's path for that every 10 s, with at most ten reads a second in all.
    * - `retry()` subscribes again after CODEC_ERROR or NO_AUTH. After a hundred failures in a row it waits between
    *   attempts, from 20 ms up to 2 s.
    *

@@ -138,6 +138,8 @@ export interface Channel {
   onReplaced?(callback: () => void): void
   /** Why the client has no working ensemble, for an error message. Undefined if no cause is known. */
   blockingCause?(): string | undefined
+  /** No ACL applies to the client, so its watches report every change. @default false */
+  readonly hasAllRights?: boolean
   /** The replica may refuse a check by zxid with UNIMPLEMENTED. `transact` then checks by versions. @default false */
   readonly mayLackZxidChecks?: boolean
   /** The client owns the data of a reply if they fill their buffer, and need not copy them. @default false */

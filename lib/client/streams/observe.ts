@@ -4,6 +4,7 @@
  * - A stream has at most one read in flight. Events during that read cause one more. So the last state is never lost,
  *   a burst of changes costs at most two reads, and nothing is buffered.
  * - States are monotonic, unless the ensemble has lost writes. An equal state is repeated only if `stale` changed.
+ * - If a poll finds that an ACL hides the znode, the last state is stale until the client may read again (W22).
  * - A stream ends by unsubscribe, `close()` or a typed error.
  */
 
@@ -17,6 +18,7 @@ import type { HeldSession } from '../session/client-internals.js'
 import { replyError } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
 import { RetryTimer } from '../session/session-timers.js'
+import { AccessPoll, isNoAuth } from './access-poll.js'
 import type { ReplicaRead } from './replica-fallback.js'
 import type { StateSink, StateSource } from './shared-state.js'
 import type { WatchObserver } from './watches.js'
@@ -127,6 +129,9 @@ export class ZnodeStream<P extends Projection> implements WatchObserver, StateSo
   readonly #request: LookUpRequest
   readonly #sink: StateSink<Observed<ZnodeState<P>>>
   readonly #read: ConflatedRead
+  readonly #poll: AccessPoll
+  /** The poll has caused the next read, so a refusal does not end the stream. */
+  #isCheckingAccess = false
   #last: Observed<ZnodeState<P>> | undefined
   /** The session that has read `#last`. */
   #readBy: HeldSession | undefined
@@ -144,6 +149,10 @@ export class ZnodeStream<P extends Projection> implements WatchObserver, StateSo
       (response, zxid) => this.#answered(response, zxid),
       error => sink.error(error),
     )
+    this.#poll = new AccessPoll(session, 'stream', () => {
+      this.#isCheckingAccess = true
+      this.#read.read()
+    })
   }
 
   event(event: WatchEvent): void {
@@ -185,19 +194,24 @@ export class ZnodeStream<P extends Projection> implements WatchObserver, StateSo
   }
 
   ended(error: ZooKeeperError | undefined): void {
-    this.#read.stop()
+    this.stop()
     if (error === undefined) this.#sink.complete()
     else this.#sink.error(error)
   }
 
   stop(): void {
     this.#read.stop()
+    this.#poll.stop()
   }
 
   #answered(response: Response, zxid: Zxid, found?: (state: Observed<ZnodeState<P>>) => void): void {
+    this.#poll.expect(this.#request.path, response)
+    const mayBeHidden = this.#isCheckingAccess && !this.#sink.hasWaiting
+    this.#isCheckingAccess = false
+    if (mayBeHidden && isNoAuth(response)) return this.suspended(false)
     const isMissing = response.kind === 'error' && response.code === 'NO_NODE'
     if (!isMissing && response.kind !== projections[this.#projection].reply) {
-      this.#read.stop()
+      this.stop()
       this.#sink.error(
         response.kind === 'error'
           ? replyError(response, this.#projection, this.#request.path)

@@ -44,6 +44,7 @@ export interface StateOrigin {
   /**
    * True while the client is cut off from a working ensemble. There may be a newer state.
    * Also true for a state of `subtree$` that is not of one zxid, because writers outpace its reads.
+   * Also true while a new ACL hides the path of a running stream.
    */
   readonly stale: boolean
 }

@@ -5,6 +5,7 @@
  * - It reads the whole subtree at first and after every gap, and otherwise the changed znodes.
  * - A state is the subtree at one zxid (W20), as `SubtreeCuts` finds it. Any other state is marked stale.
  * - Unlike `WatchedFeed`, it fails on an unreadable znode (NO_AUTH), and delays no reply.
+ * - After a poll has found a new ACL of the root, unreadable znodes keep their data, and the states are stale (W22).
  */
 
 import { ZooKeeperError } from '../../model/errors.js'
@@ -17,6 +18,7 @@ import type { FollowedZnode } from '../channel/subtree-feed.js'
 import { replyError } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
 import { RetryTimer } from '../session/session-timers.js'
+import { AccessPoll } from './access-poll.js'
 import type { Observed } from './observe.js'
 import type { ReplicaRead } from './replica-fallback.js'
 import type { StateSink, StateSource } from './shared-state.js'
@@ -37,6 +39,9 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
   readonly #retry: RetryTimer
   readonly #root: string
   readonly #sink: StateSink<Observed<SubtreeEntries>>
+  readonly #poll: AccessPoll
+  /** Whether a poll has started `#reader`, and whether that has then met an unreadable znode. */
+  #access: 'required' | 'checking' | 'hidden' = 'required'
   /** Undefined after a failed read, and without the watch. Each new instance begins by reading the whole subtree. */
   #reader: SubtreeCuts | undefined
   /** How many events of `#reader` the last state reflects. Undefined before its first state. */
@@ -51,6 +56,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
     this.#retry = new RetryTimer(session)
     this.#root = root
     this.#sink = sink
+    this.#poll = new AccessPoll(session, 'stream', () => this.#readWhole('checking'))
   }
 
   event(event: WatchEvent): void {
@@ -59,7 +65,12 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
   }
 
   resumed(): void {
-    this.#retry.cancel()
+    this.#readWhole('required')
+  }
+
+  #readWhole(access: 'required' | 'checking'): void {
+    this.stop()
+    this.#access = access
     this.#covered = this.#sink.subscriptions
     const { outstandingMax = Number.POSITIVE_INFINITY, followSubtree } = this.#session.channel
     const reader: SubtreeCuts = new SubtreeCuts({
@@ -71,7 +82,12 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
         const isWhole = this.#reflected === undefined
         this.#reflected = events
         this.#retry.succeeded()
-        const isNew = this.#update(zxid, znodes, isWhole, !isExact || !this.#session.current)
+        const isNew = this.#update(
+          zxid,
+          znodes,
+          isWhole,
+          !isExact || !this.#session.current || this.#access === 'hidden',
+        )
         this.#emit(isNew, this.#behind ? this.#covered : this.#sink.subscriptions)
         this.#covered = this.#sink.subscriptions
       },
@@ -83,7 +99,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
 
   suspended(lost: boolean): void {
     // Without the events, reads do not show whether they belong together.
-    if (lost && this.#session.attached) this.#reader = undefined
+    if (lost && this.#session.attached) this.stop()
     if (this.#last === undefined || this.#last.stale) return
     this.#last = { ...this.#last, stale: true }
     this.#sink.mark(this.#last)
@@ -122,6 +138,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
 
   stop(): void {
     this.#retry.cancel()
+    this.#poll.stop()
     this.#reader = undefined
   }
 
@@ -136,8 +153,10 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
       request,
       ({ response, zxid }) => {
         if (reader !== this.#reader) return
+        if (request.kind === 'getData' && request.path === this.#root) this.#poll.expectRoot(this.#root, response)
         const error = errorIn(request, response)
         if (error === undefined) answered(response, zxid)
+        else if (error.code === 'NO_AUTH' && this.#access !== 'required') answered(this.#keepHidden(request), zxid)
         else this.#failed(error)
       },
       error => {
@@ -146,6 +165,20 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
         else this.#failed(error)
       },
     )
+  }
+
+  /** Answers a refused read with the last data, and polls the first such znode. */
+  #keepHidden(request: ReadStep | MultiReadRequest): Response {
+    const refusal = errorResponse('NO_AUTH')
+    if (request.kind === 'multiRead') return refusal
+    if (this.#access === 'checking') {
+      this.#access = 'hidden'
+      this.#poll.expect(request.path, refusal)
+      // The children of a hidden znode cannot be listed.
+      for (const path of this.#entries.keys()) this.#reader!.noticed({ type: 'dataChanged', path, zxid: undefined })
+    }
+    const last = this.#entries.get(request.path)
+    return last === undefined ? refusal : { kind: 'data', ...last }
   }
 
   /**
@@ -182,7 +215,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
       return
     }
     this.#retry.schedule(() => {
-      if (this.#session.attached) this.resumed()
+      if (this.#session.attached) this.#readWhole(this.#access === 'required' ? 'required' : 'checking')
     })
   }
 }

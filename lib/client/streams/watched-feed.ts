@@ -23,7 +23,7 @@ import type { GatedFeed } from '../session/feed-gate.js'
 import type { Session } from '../session/session.js'
 import { isFinal } from '../session/session-end.js'
 import { RetryTimer } from '../session/session-timers.js'
-import { onAccessChange } from './access-poll.js'
+import { AccessPoll } from './access-poll.js'
 import { type Cut, SubtreeCuts } from './subtree-cuts.js'
 import type { Watches, WatchObserver } from './watches.js'
 
@@ -35,6 +35,7 @@ const ignore = (): void => undefined
 export class WatchedFeed implements WatchObserver, GatedFeed {
   readonly #session: Session
   readonly #retry: RetryTimer
+  readonly #poll: AccessPoll
   readonly #root: string
   readonly #options: FollowOptions
   readonly #receiver: SubtreeFeedReceiver
@@ -52,11 +53,14 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   /** A restore may have lost writes since that state. */
   #hasLoss = false
   #isHidden = false
-  #stopPolling = ignore
 
   constructor(session: Session, watches: Watches, root: string, options: FollowOptions, receiver: SubtreeFeedReceiver) {
     this.#session = session
     this.#retry = new RetryTimer(session)
+    this.#poll = new AccessPoll(session, 'mirror', () => {
+      if (this.#isHidden) this.#znodes = undefined
+      this.resumed()
+    })
     this.#root = root
     this.#options = options
     this.#receiver = receiver
@@ -108,7 +112,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     if (this.#epoch !== undefined && this.#options.presentOnly !== true) this.#readLosses(cuts, this.#epoch)
     // The next read finds out whether the root is still hidden.
     if (this.#znodes === undefined) this.#isHidden = false
-    if (this.#options.presentOnly) this.#pollAccess()
+    if (this.#isHidden) this.#pollHidden()
     cuts.begin(this.#root, recursive)
   }
 
@@ -125,23 +129,20 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   #pause(): void {
     this.#cuts = undefined
     this.#retry.cancel()
-    this.#stopPolling()
+    this.#poll.stop()
     this.#session.gate.open()
   }
 
-  #pollAccess(): void {
-    this.#stopPolling()
-    this.#stopPolling = onAccessChange(this.#session, this.#root, this.#isHidden, () => {
-      if (this.#isHidden) this.#znodes = undefined
-      this.resumed()
-    })
+  #pollHidden(): void {
+    this.#poll.stop()
+    this.#poll.expect(this.#root, errorResponse('NO_AUTH'))
   }
 
   #hidden(zxid: Zxid): void {
     if (this.#znodes === undefined) this.#pause()
     else if (this.#isHidden) return
     this.#isHidden = true
-    this.#pollAccess()
+    this.#pollHidden()
     this.#receiver.snapshot(zxid, new Map(), 'resynchronised', undefined, true)
   }
 
@@ -177,6 +178,8 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
       const { response, zxid } = answer
       if (this.#options.presentOnly && isRefused(this.#root, request, response)) this.#hidden(zxid)
       if (this.#cuts !== cuts) return
+      if (this.#options.presentOnly && request.kind === 'getData' && request.path === this.#root)
+        this.#poll.expectRoot(this.#root, response)
       const isFailure = response.kind === 'error' && response.code !== 'NO_NODE' && response.code !== 'NO_AUTH'
       if (isFailure && !isOptional) this.#failed(response.code)
       else answered(this.#isHidden ? this.#withLastData(request, response) : response, zxid)

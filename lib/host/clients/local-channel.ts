@@ -95,6 +95,7 @@ export class LocalChannels {
         ),
       onStopped: this.#stopListeners.add,
       expiresWithLease: true,
+      hasAllRights: identities === undefined && address === undefined,
       followSubtree: (path, options, receiver) =>
         this.#dependencies.followSubtree(path, options, receiver, this.#identitiesWith(caller(), options.credentials)),
       readReplica: request => this.#dependencies.readReplica(request, caller().identities),

@@ -1,6 +1,7 @@
 /** Every suite that runs over every channel. */
 import { accessSuite } from './client/access.js'
 import { callsSuite } from './client/calls.js'
+import { hiddenStreamsSuite } from './client/hidden-streams.js'
 import { membersSuite } from './client/members.js'
 import { readsSuite } from './client/reads.js'
 import { sessionsSuite } from './client/sessions.js'
@@ -54,6 +55,7 @@ export const suites = [
   settingsSuite,
   sharedSuite,
   hiddenRootSuite,
+  hiddenStreamsSuite,
   barrierSuite,
   busSuite,
   counterSuite,

@@ -98,7 +98,7 @@ export class StreamHistory {
   /** How the last state differs from the present one. Undefined if it does not. */
   get behind(): string | undefined {
     if (this.#last === undefined) return 'it has emitted nothing'
-    if (this.#last.stale) return `it is stale since ${this.#last.zxid}`
+    if (this.#last.stale) return this.#mayBeHidden ? undefined : `it is stale since ${this.#last.zxid}`
     // A subtree is read whole only at first, so it may lack any hidden change since the first subscription.
     if (this.#mayHaveMissed(this.kind === 'subtree$' ? this.#sharedSince : this.#last.zxid)) return undefined
     const said = this.#saidBy(this.#last)
@@ -196,6 +196,19 @@ export class StreamHistory {
     const refuses = (acl: Acl | undefined): boolean =>
       acl !== undefined && facts.proved.may(acl, Permission.READ) !== true
     return this.#chain.wasSince(this.path, lastSeen, state => refuses(state?.acl))
+  }
+
+  /** Whether a poll may have found a znode of the stream hidden, which makes it stale (W22). */
+  get #mayBeHidden(): boolean {
+    const { proved } = this.#session.facts
+    const isSubtree = this.kind === 'subtree$'
+    if (proved.trusted) return false
+    return this.#chain.someSince(isSubtree ? this.#sharedSince : this.#last!.zxid, at =>
+      [this.path, ...(isSubtree ? this.#chain.below(this.path, at) : [])].some(path => {
+        const acl = this.#chain.before(path, at)?.acl
+        return acl !== undefined && proved.may(acl, Permission.READ, at) !== true
+      }),
+    )
   }
 
   /** Whether a change after `zxid` may have been hidden from the session. */
