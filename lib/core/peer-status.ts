@@ -115,6 +115,8 @@ export interface ListChangeWait {
    * member knows a later configuration.
    */
   readonly possible: boolean
+  /** Present if too many voters were added in one step: those without data, without which there is no quorum. */
+  readonly added?: readonly PeerId[]
 }
 
 /** Ignores the zxids, `replaying`, `isIneligible` and `handoverCause`, which the host polls. */

@@ -13,7 +13,7 @@ import type { LinkTable } from '../link-table.js'
 import type { Outbox } from '../outbox.js'
 import type { FirstStartWait, ListChangeWait } from '../peer-status.js'
 import type { ProtocolOptions } from '../protocol-options.js'
-import { describeListChange, waitsForFormer } from '../quorum/list-change.js'
+import { describeListChange, tooManyAdded, waitsForFormer } from '../quorum/list-change.js'
 import { type MemberLists, voterSetsOf } from '../quorum/member-lists.js'
 import type { Quorum } from '../quorum/quorum.js'
 import type { EpochKeeper } from '../zab/epochs.js'
@@ -134,9 +134,12 @@ export class Candidacy implements VoterState {
 
   /** What blocks a changed static configuration, as far as this peer knows. */
   get listChangeWait(): ListChangeWait | undefined {
-    const { self, epochs, links, members } = this.#deps
+    const { self, epochs, links, log, members } = this.#deps
     if (!this.#isLooking() || !members.isFixed || epochs.former.length === 0) return undefined
-    return waitsForFormer(epochs.former, this.#quorum.voters, new Set([self, ...links.peers()]))
+    const wait = waitsForFormer(epochs.former, this.#quorum.voters, new Set([self, ...links.peers()]))
+    // Voters without any data may still make a first start.
+    if (wait !== undefined || sameZxid(log.last, ZERO)) return wait
+    return tooManyAdded(epochs.former, this.#quorum, this.voterStates.unsynced)
   }
 
   get #isUnsynced(): boolean {

@@ -6,7 +6,7 @@
  * - If two voters have different records for one epoch, the shorter record is the newer one.
  */
 
-import type { PeerId } from '../../model/ids.js'
+import { namedIds, type PeerId } from '../../model/ids.js'
 import type { VoterSet } from '../../model/members/ensemble-config.js'
 import type { ListChangeWait } from '../peer-status.js'
 import { type Quorum, quorumAmong } from './quorum.js'
@@ -47,10 +47,33 @@ export function waitsForFormer(
   return { former: ids, missing, possible: quorumAmong(voterSet).isQuorum(voters) }
 }
 
+/**
+ * A new voter does not count before it has synchronized with a leader (Z29), so too many of them block the election.
+ * Undefined if the other voters are a quorum.
+ */
+export function tooManyAdded(
+  voterSets: readonly VoterSet[],
+  quorum: Quorum,
+  unsynced: readonly PeerId[],
+): ListChangeWait | undefined {
+  const former = [...new Set(voterSets.flat().map(({ id }) => id))].sort((a, b) => a - b)
+  const added = unsynced.filter(id => !former.includes(id))
+  if (quorum.isQuorum([...quorum.voters].filter(id => !added.includes(id)))) return undefined
+  return { former, missing: [], possible: true, added }
+}
+
 /** The message for the operator. */
-export function describeListChange(present: Iterable<PeerId>, { former, missing, possible }: ListChangeWait): string {
+export function describeListChange(
+  present: Iterable<PeerId>,
+  { former, missing, possible, added }: ListChangeWait,
+): string {
   const voters = [...present]
   const change = `the voters were ${former.join(', ')} and are now ${voters.join(', ')}`
+  if (added !== undefined)
+    return (
+      `${change}: the new list has no majority without ${namedIds('voter', added)}, and a new voter does not count ` +
+      'before it has the data. Add new members as observers first'
+    )
   const missed = `${missing.length === 1 ? 'voter' : 'voters'} ${missing.join(', ')}`
   return possible
     ? `${change}: the new list takes effect with a majority of the former voters, and waits for ${missed}`

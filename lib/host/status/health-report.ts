@@ -73,8 +73,10 @@ function whyNotServing(
   if (diverged)
     return notServing('diverged', `${role}, the replica differs from the ensemble's and waits for a snapshot`)
   if (firstStart !== undefined) return firstStartCause(options.id, firstStart, shortfall)
-  if (listChange !== undefined)
-    return notServing('list-change', describeListChange(votersOf(options.config), listChange))
+  if (listChange !== undefined) {
+    const next = listChange.added && shortfall?.next
+    return notServing('list-change', describeListChange(votersOf(options.config), listChange), next)
+  }
   // A peer that waits for the leader's confirmation after a stall is healthy.
   if (serving || host.core.status.serving || host.core.status.confirming) return undefined
   if (phase === 'broadcast') return notServing('catching-up', `${role}, still applying its log`)

@@ -11,6 +11,8 @@ const KEEP_ONE_ORIGIN =
   'Stop all members, move the data away on all but one (dataDir/vivarium after an import or a restore), ' +
   'and start them again'
 const IF_GONE = 'If they are gone for good, stop all peers and start them without data, to begin an empty ensemble'
+const ADD_AS_OBSERVERS =
+  "Restart all members with role: 'observer' for the new ones. When those serve, make them voters in a second restart"
 const WAIT = 'Wait. The peer serves when it has synchronized with a leader'
 
 /**
@@ -20,6 +22,7 @@ const WAIT = 'Wait. The peer serves when it has synchronized with a leader'
 export function quorumShortfall(host: StatusSource, linkCauses: readonly HealthCause[]): HealthCause | undefined {
   const { list, role, phase, logged, unsyncedVoters, damagedVoters, firstStartWait, listChangeWait } = host.core.status
   if (host.lifecycle.state !== 'running' || (role !== 'looking' && phase !== 'discovery')) return undefined
+  if (listChangeWait?.added) return blockingCause('list-change', 'too many voters are new', ADD_AS_OBSERVERS)
   const answers = (id: PeerId) => !linkCauses.some(({ member }) => member === id)
   const present = [host.options.id, ...host.links.all.map(({ peer }) => peer)].filter(answers)
   // Empty voters are normal at a first start, also at one from restored data.
@@ -31,7 +34,14 @@ export function quorumShortfall(host: StatusSource, linkCauses: readonly HealthC
   const lost = [...damagedVoters, ...(isLoss ? unsyncedVoters : []), ...replaced]
   // Without any data, the first election needs every voter.
   const needsAll = !hasData && unsyncedVoters.length > 0
-  return quorumCause({ list, present, lost, needsAll, hasSuccessor, loss: host.loss })
+  const cause = quorumCause({ list, present, lost, needsAll, hasSuccessor, loss: host.loss })
+  // An empty voter has no former list, so it cannot tell whether it is new or has lost its data.
+  const mayBeNew = firstStartWait !== undefined && damagedVoters.length === 0 && !host.options.protocol.reconfigEnabled
+  if (cause.code !== 'majority-lost' || !mayBeNew) return cause
+  return {
+    ...cause,
+    message: `${cause.message}. If they are new in the list, nothing is lost: add them as observers first`,
+  }
 }
 
 /** The cause of a voter without a history. */

@@ -2,6 +2,7 @@
 import { expect } from 'chai'
 import type { PeerOptions } from '../../../lib/index.js'
 import { TestEnsemble } from '../../support/test-ensemble.js'
+import { eventually } from '../../support/until.js'
 
 describe('members that start with another list', function () {
   this.timeout(60_000)
@@ -86,6 +87,37 @@ describe('members that start with another list', function () {
     await ensemble.serving()
     expect(await children(1)).to.deep.equal(['first'])
   })
+
+  for (const [former, added] of [
+    [
+      [1, 2],
+      [3, 4],
+    ],
+    [[1], [2, 3]],
+  ] as const)
+    it(`names the list if voters ${added} join ${former} at once, and its next step keeps the data`, async () => {
+      const all = [...former, ...added]
+      const restart = async (ids: readonly number[], options = list(...ids)): Promise<void> => {
+        await stopAll()
+        for (const id of ids) await ensemble.open(id, options)
+      }
+      const causesAt = (id: number) => ensemble.peers.get(id)!.health().causes
+      await restart(former)
+      await write(1, '/kept')
+      await restart(all)
+      await eventually(() => expect(ensemble.peers.get(1)!.status.listChange?.added !== undefined).to.equal(true))
+      expect(causesAt(1)[0]!.message).to.include(`the voters were ${former.join(', ')} and are now ${all.join(', ')}`)
+      expect(causesAt(1)[0]!.next).to.include("role: 'observer'")
+      expect(JSON.stringify(causesAt(1))).not.to.match(/lost|recover/)
+      await eventually(() =>
+        expect(causesAt(3).some(({ message }) => message.includes('If they are new in the list'))).to.equal(true),
+      )
+      const observers = added.map(id => [id, { address: ensemble.members[id]!, role: 'observer' }])
+      await restart(all, { members: { ...list(...former).members, ...Object.fromEntries(observers) } })
+      await ensemble.serving()
+      await restart(all)
+      expect(await children(3)).to.deep.equal(['kept'])
+    })
 
   it('Z32: three become five, one after another or both at once', async () => {
     const three = list(1, 2, 3)

@@ -3,6 +3,7 @@ import {
   describeListChange,
   isQuorumInEach,
   jointQuorum,
+  tooManyAdded,
   waitsForFormer,
 } from '../../../../lib/core/quorum/list-change.js'
 import { majority } from '../../../../lib/core/quorum/quorum.js'
@@ -26,6 +27,13 @@ describe('a changed member list', () => {
     const quorum = jointQuorum(majority(ids(3, 4, 5)), () => former)
     former = []
     expect(quorum.isQuorum(ids(4, 5))).to.equal(true)
+  })
+
+  it('blames the new voters only if they block the election, and not for a former voter with an empty disk', () => {
+    const quorum = majority(ids(1, 2, 3, 4, 5))
+    expect(tooManyAdded([voterSet(1, 2)], quorum, ids(3, 4, 5))?.added).to.deep.equal([3, 4, 5])
+    expect(tooManyAdded([voterSet(1, 2)], quorum, ids(4, 5))).to.equal(undefined)
+    expect(tooManyAdded([voterSet(1, 2, 3)], quorum, ids(3, 4, 5))).to.equal(undefined)
   })
 
   it('iterates the ids once, and counts no voter twice', () => {
