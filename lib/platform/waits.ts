@@ -137,6 +137,12 @@ export function pause(clock: Timers, ms: number, signal: AbortSignal): Promise<v
   return within(clock, ms, signal, aborted)
 }
 
+/** Ends the message of a timeout that real work in a test may have caused. Empty for a real clock. */
+export function virtualTimeHint({ waiting }: { readonly waiting?: unknown }): string {
+  if (waiting === undefined) return ''
+  return ". The virtual clock does not wait for real timers or I/O. For those, give openEnsemble { clock: 'real' }"
+}
+
 /** Resolves when the signal aborts. It listens until then, so use it with a signal of `within`, which always aborts. */
 export function aborted(signal: AbortSignal): Promise<void> {
   return new Promise(resolve => (signal.aborted ? resolve() : onAbort(signal, resolve)))

@@ -17,6 +17,7 @@ import { ZooKeeperError } from '../model/errors.js'
 import type { PeerId } from '../model/ids.js'
 import { isObject } from '../platform/option-checks.js'
 import { setImmediate } from '../platform/timers.js'
+import { virtualTimeHint } from '../platform/waits.js'
 import { type EnsembleOptions, type ResolvedEnsembleOptions, resolveEnsembleOptions } from './ensemble-options.js'
 import { type Driver, RealDriver, VirtualDriver } from './virtual/driver.js'
 import { realTimeline, VirtualTime } from './virtual/timeline.js'
@@ -238,7 +239,10 @@ export class Ensemble implements AsyncDisposable {
     }
     const { limitMs, signal } = limitsOf(limit)
     if (await this.#driver.wait(limitMs, unlessAborted(signal, check))) return
-    throw new ZooKeeperError('OPERATION_TIMEOUT', `the condition does not hold after ${limitMs} ms: ${condition}`)
+    throw new ZooKeeperError(
+      'OPERATION_TIMEOUT',
+      `the condition does not hold after ${limitMs} ms: ${condition}${virtualTimeHint(this.#driver)}`,
+    )
   }
 
   /**
@@ -262,7 +266,7 @@ export class Ensemble implements AsyncDisposable {
     const { limitMs, signal } = limitsOf(limit)
     const isSettled = unlessAborted(signal, () => settled)
     if (!(await this.#driver.wait(limitMs, isSettled)))
-      throw new ZooKeeperError('OPERATION_TIMEOUT', `not settled after ${limitMs} ms`)
+      throw new ZooKeeperError('OPERATION_TIMEOUT', `not settled after ${limitMs} ms${virtualTimeHint(this.#driver)}`)
     return promise
   }
 

@@ -9,7 +9,7 @@ import type { ResponseAt } from '../../model/messages/response.js'
 import { later, type Zxid } from '../../model/zxid.js'
 import { rethrowWithCallers, withCallers, withCurrentStack } from '../../platform/caller.js'
 import type { ClientClock } from '../../platform/clock.js'
-import { NEVER_ABORTS, onAbort, onSettled, waitFor } from '../../platform/waits.js'
+import { NEVER_ABORTS, onAbort, onSettled, virtualTimeHint, waitFor } from '../../platform/waits.js'
 import { OwnWrites } from './own-writes.js'
 import type { Abandon, PendingCall, PendingCalls } from './pending-calls.js'
 import type { Reconnector } from './reconnector.js'
@@ -169,7 +169,10 @@ export class SessionCalls {
       new ZooKeeperError(code, `${path ?? 'transact'}: ${message}`, { path, outcome: 'not-applied', cause })
     const atLimit = (limit: 'timeout' | 'signal'): never => {
       if (limit === 'signal') throw failure('ABORTED', 'aborted by its signal', signal?.reason)
-      throw failure('CONNECTION_LOSS', 'the function did not end within the timeout of the call')
+      throw failure(
+        'CONNECTION_LOSS',
+        `the function did not end within the timeout of the call${virtualTimeHint(this.#clock)}`,
+      )
     }
     const limits = { ms: deadline - this.#clock.now(), signal, isAwaited: true }
     return waitFor<R>(this.#clock, limits, atLimit, (resolve, reject) => {

@@ -94,9 +94,9 @@ describe('W22: the poll for new ACLs', () => {
     record((await ensemble.client(1, { identities: [] })).data$('/some'))
     const polled: string[] = []
     const undo = replaceMethod(Session.prototype, 'sendInternal', send => {
-      return function (this: Session, request, ...more) {
+      return function (this: Session, request, answered, failed) {
         if (request.kind === 'exists') polled.push(request.path)
-        send.call(this, request, ...more)
+        send.call(this, request, answered, failed)
       }
     })
     await ensemble.advance(15_000).finally(undo)
