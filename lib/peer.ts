@@ -86,6 +86,7 @@ export interface PeerOpening {
    * Opens a peer: recovers its data, listens, and joins the ensemble. Resolves when the peer runs; `serving()` resolves
    * when it is part of a working ensemble. With `join`, a new directory first waits until it has an id.
    * Meanwhile `healthHandler` takes the promise, and says why it waits.
+   * In a reload by PM2, it first waits until the former process has released `dataDir`, within PM2's own timeouts.
    *
    * @example
    * const peer = await Peer.open({ id: 1, dataDir: ':memory:' })
@@ -112,12 +113,29 @@ export type Peer = OpenedPeer
 export const Peer = Object.assign(PeerClass, {
   open(options: PeerOptions): Promise<OpenedPeer> {
     let waitsFor: HealthCause | undefined
-    const opening = openPeer(options, callerOf(new Error()), cause => {
+    const opening = openForApplication(options, callerOf(new Error()), cause => {
       waitsFor = cause
     })
     return Object.defineProperty(opening, WAITS_FOR, { get: () => waitsFor })
   },
 }) as unknown as typeof OpenedPeer & PeerOpening
+
+/** Adds what `Peer.open` needs under PM2 and node:cluster. `start` has its own rules for those. */
+async function openForApplication(
+  options: PeerOptions,
+  opener: string,
+  waiting: (cause: HealthCause | undefined) => void,
+): Promise<OpenedPeer> {
+  const { restart_time } = process.env
+  if (Number(restart_time) > 0 && options?.dataDir) {
+    const { awaitDirectory } = await import('./start/pm2.js')
+    const { isHeldByFormerProcess } = await import('./storage/level/directory/directory-owner.js')
+    await awaitDirectory(options, isHeldByFormerProcess, waiting)
+  }
+  const open = () => openPeer(options, opener, waiting)
+  if (process.send === undefined) return await open()
+  return await (await import('./start/cluster-peer.js')).openInWorker(options, open)
+}
 
 /** @param opener the application's call site. The first await takes its frames off the stack. */
 async function openPeer(

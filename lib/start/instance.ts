@@ -30,8 +30,9 @@ import { firstLoadFailure } from '../platform/loading/load-failures.js'
 import { guardLogger, type Logger, type LogLevel, logLevels } from '../platform/logger.js'
 import { oneOf, wholeNumber } from '../platform/option-checks.js'
 import { exitSoon, SHUTDOWN, Shutdown, type ShutdownRuntime, systemShutdownRuntime } from '../platform/shutdown.js'
+import { warnIfDisconnected } from '../platform/stopping/cluster-worker.js'
 import { stopNextServer } from '../platform/stopping/next-server.js'
-import { waitFor } from '../platform/waits.js'
+import { onAbort, waitFor } from '../platform/waits.js'
 import type { Backend, BackendDependencies, OpenPeer } from './backend.js'
 import { defaultLogger } from './default-logger.js'
 import { StartedFirstLoad } from './first-load.js'
@@ -53,6 +54,7 @@ export interface Runtime extends ShutdownRuntime {
   now(): number
   openBackend(dependencies: BackendDependencies): Promise<Backend>
   exitSoon(hasFailed: boolean): void
+  readonly warnIfDisconnected?: typeof warnIfDisconnected
 }
 
 const systemRuntime: Runtime = {
@@ -64,6 +66,7 @@ const systemRuntime: Runtime = {
       ? (await import('./remote-ensemble.js')).openRemote(dependencies)
       : (await import('./own-peer.js')).openOwnPeer(dependencies),
   exitSoon,
+  warnIfDisconnected,
 }
 
 /** Implements `start`, which is documented in lib/peer.ts. */
@@ -120,6 +123,8 @@ class Instance {
       if (this.#failure !== undefined) throw this.#failure
     }
     this.#shutdown = new Shutdown(close, mode === 'member' ? this.#logger : undefined, runtime, this.#logger)
+    const cancelWarning = runtime.warnIfDisconnected?.('zk', runtime, message => this.#logger.warn(message))
+    if (cancelWarning) onAbort(this.#shutdown.signal, cancelWarning)
     this.#opening = this.#open(options, logger, openPeer)
   }
 

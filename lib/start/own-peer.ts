@@ -19,6 +19,7 @@ import { ZooKeeperError } from '../model/errors.js'
 import { blockingCause, type Health, type HealthCause, healthOf, withCause } from '../model/health-causes.js'
 import { RELOAD_WAIT_MS, SESSION_CLOSE_MS } from '../model/timing.js'
 import { systemClock } from '../platform/clock.js'
+import { rethrowWithRemedy } from '../platform/stopping/cluster-worker.js'
 import { backOff, onAbort, pause } from '../platform/waits.js'
 import type { ClientPort } from '../zookeeper/server/client-port.js'
 import { aloneByMistake } from './alone.js'
@@ -34,6 +35,10 @@ import { type Instances, keepQuorum, type Pm2, pm2Of, takeOver } from './pm2.js'
 const [REOPEN_MS, REOPEN_MS_MAX] = [100, 30_000]
 /** The record has long dropped the earlier ones. */
 const FORMER_KEPT = 16
+
+const NUMBER_WORKERS =
+  'Number them from 0 with cluster.fork({ NODE_APP_INSTANCE: n }). A replacement takes the number of an ended worker'
+const FORM_FLEET = 'Set VIVARIUM_STORE and VIVARIUM_SECRET_FILE, so that they share their data as members'
 
 const loadScriptPort = () => import('./script-port.js')
 
@@ -147,7 +152,10 @@ class OwnPeer implements Backend {
       // `keepQuorum` of another instance may have the directory of a member. A lone peer can have only one instance.
       const mayWait = pm2 !== undefined && (variables.mode === 'member' || (pm2.isRestart && !instanceOf(variables)))
       const opening = mayWait ? takeOver(open, pm2.takeoverMs, signal, { waiting, formerRuns }) : open()
-      this.#opening = opening.then(this.#opened, this.#refused).then(resolve)
+      // PM2 numbers its workers itself.
+      const steps = [variables.mode === 'lone' && FORM_FLEET, pm2 === undefined && NUMBER_WORKERS].filter(Boolean)
+      const advised = steps.length === 0 ? opening : opening.catch(error => rethrowWithRemedy(error, steps.join('. ')))
+      this.#opening = advised.then(this.#opened, this.#refused).then(resolve)
     })
     cancelLimit?.()
     await this.#listening

@@ -7,14 +7,16 @@
  */
 import { join } from 'node:path'
 import { parseTcpAddress } from '../../transports/tcp/tcp-address.js'
+import { type PeerOptions, resolvePeerOptions } from '../host/options/peer-options.js'
 import type { OpenedPeer } from '../host/peer.js'
 import { recentStatus } from '../host/status/peer-inspection.js'
 import type { StatusReport } from '../host/status/status-report.js'
-import { hasCode, type ZooKeeperError } from '../model/errors.js'
+import { hasCode, ZooKeeperError } from '../model/errors.js'
+import { blockingCause, type HealthCause } from '../model/health-causes.js'
 import { PM2_STEP_MS, PM2_WITHOUT_QUORUM_MS } from '../model/timing.js'
 import { systemClock } from '../platform/clock.js'
-import type { Logger } from '../platform/logger.js'
-import { pause, within } from '../platform/waits.js'
+import { guardLogger, type Logger } from '../platform/logger.js'
+import { NEVER_ABORTS, pause, within } from '../platform/waits.js'
 import { hasContent } from './files.js'
 import type { Environment } from './variables.js'
 
@@ -74,6 +76,31 @@ export async function takeOver<T>(
       } while (clock.now() < deadline && (await formerRuns()))
     }
   }
+}
+
+/**
+ * Lets `Peer.open` wait until the former process of a reload has released the directory, which it does after its ports.
+ * Unlike `takeOver` it repeats no attempt, because a failed one closes the application's transport.
+ */
+export async function awaitDirectory(
+  options: PeerOptions,
+  isHeld: (dataDir: string) => Promise<boolean>,
+  waiting: (cause: HealthCause | undefined) => void,
+): Promise<void> {
+  const pm2 = pm2Of(process.env)
+  const { dataDir, signal = NEVER_ABORTS } = options
+  if (pm2 === undefined || dataDir === undefined || !(await isHeld(dataDir))) return
+  const cause = blockingCause('not-running', `waiting for PM2 to stop the former process, which has ${dataDir} open`)
+  guardLogger(resolvePeerOptions(options).logger, {}, () => undefined).info(cause.message)
+  waiting(cause)
+  const clock = systemClock()
+  const deadline = clock.now() + pm2.takeoverMs
+  do {
+    await pause(clock, RETRY_MS, signal)
+    if (signal.aborted)
+      throw new ZooKeeperError('ABORTED', 'Peer.open: aborted by its signal', { cause: signal.reason })
+  } while (clock.now() < deadline && (await isHeld(dataDir)))
+  waiting(undefined)
 }
 
 /** The members of one machine: instance N has the directory N, and the first port plus N. */

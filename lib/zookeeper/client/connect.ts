@@ -30,6 +30,6 @@ export async function connect<T = Uint8Array>(
   servers: string | Store,
   options: ConnectOptions<T> = {},
 ): Promise<Client<T>> {
-  const { openConnection } = await import('./open-connection.js')
-  return openConnection(servers, options)
+  const { openForApplication } = await import('./open-connection.js')
+  return openForApplication(servers, options)
 }

@@ -2,7 +2,9 @@
 
 import { hostname } from 'node:os'
 import type { Client } from '../../client/client.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { serviceAuthor } from '../../model/author.js'
+import { warnIfDisconnected } from '../../platform/stopping/cluster-worker.js'
 import type { Store } from '../../store/store.js'
 import { type ConnectOptions, namesStore, resolveConnectOptions } from './connect-options.js'
 import { openEnsembleClient } from './ensemble-channel.js'
@@ -30,4 +32,12 @@ export async function openConnection<T = Uint8Array>(
   )
   learnServers(whole, servers, wire)
   return whole.chroot(client.chroot)
+}
+
+/** Adds the warning for a disconnected worker of node:cluster, which `start` gives by itself. */
+export async function openForApplication<T>(target: string | Store, options: ConnectOptions<T>): Promise<Client<T>> {
+  const zk = await openConnection(target, options)
+  const internals = internalsOf(zk)
+  internals.onClosed(warnIfDisconnected('zk', internals.clock, message => internals.warn(message, {})))
+  return zk
 }

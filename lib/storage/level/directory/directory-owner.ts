@@ -11,7 +11,9 @@ import { hostname } from 'node:os'
 import path from 'node:path'
 import { hasApplication } from './application-lock.js'
 import { HELD } from './directory-lock.js'
+import { lockFile } from './file-lock.js'
 import { BOOT_ID, kernelHere } from './kernel-id.js'
+import { locateData } from './own-directory.js'
 
 /** Earlier releases write only the first two fields. */
 interface Owner {
@@ -26,6 +28,8 @@ interface Owner {
   readonly born?: string
   /** Device and inode of the lock file. The process owns the directory as long as it has this file open. */
   readonly held?: string | undefined
+  /** PM2's `pm_id`, which an instance keeps in a reload. */
+  readonly pm2Id?: string | undefined
 }
 
 const FILE = 'owner'
@@ -36,6 +40,7 @@ export async function writeOwner(directory: string, opener: string): Promise<voi
   const file = path.join(directory, FILE)
   // The file must exist before its birth time can be read. One that a crash left behind keeps its birth time.
   await writeFile(file, '', { mode: 0o600 })
+  const { pm_id } = process.env
   const owner: Owner = {
     pid: process.pid,
     opener,
@@ -44,6 +49,7 @@ export async function writeOwner(directory: string, opener: string): Promise<voi
     system: await systemHere(),
     born: await birthOf(file),
     held: await inodeOf(path.join(directory, HELD)),
+    pm2Id: pm_id,
   }
   await writeFile(file, JSON.stringify(owner))
 }
@@ -53,6 +59,22 @@ export async function describeOwner(directory: string): Promise<string> {
   const owner = await readOwner(directory)
   // The owner has not written the file yet, or has just removed it.
   return owner === undefined ? 'elsewhere' : describe(owner)
+}
+
+/** Whether another process holds the lock, and may be the same instance of PM2. Never rejects. */
+export async function isHeldByFormerProcess(dataDir: string): Promise<boolean> {
+  const { pm_id } = process.env
+  try {
+    const directory = await locateData(dataDir)
+    const owner = await readOwner(directory)
+    if (owner?.pid === process.pid || (owner?.pm2Id ?? pm_id) !== pm_id) return false
+    const lock = await lockFile(path.join(directory, HELD), false)
+    await lock?.release()
+    return lock === undefined
+  } catch {
+    // The directory is new, or opening it will report the error.
+    return false
+  }
 }
 
 export function inThisProcess(opener: string): string {
