@@ -132,7 +132,7 @@ describe('vivarium bench', function () {
     symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'))
     const body = `let own, made = 0
       const setup = zk => defer(async () => { own = zk })
-      const call = zk => defer(async () => { if (zk === own) made++ })
+      const call = zk => defer(async () => { made += zk === own ? 1 : 100 })
       const teardown = (zk, member) => console.log('member', member, 'made', made)`
     const { code, text } = await run(`a.ts b.cjs ${SMALL} --voters 2 --rate 20`, {
       'a.ts': `import { defer } from 'rxjs'; enum Kind { A }; ${body}; export { setup, teardown, call as default }`,
