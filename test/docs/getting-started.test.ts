@@ -18,9 +18,10 @@ describe(PAGE, function () {
     await second.line(LOCKED)
     expect(first.lines).to.include('is done')
     expect(await Promise.all(programs.map(({ ended }) => ended))).to.deep.equal([CLEAN_EXIT, CLEAN_EXIT])
+    expect(programs.flatMap(({ lines }) => lines)).to.include.members(['run 1', 'run 2'])
   })
 
-  it('shares a greeting and a job between two instances, through Ctrl-C and a stop of both', async () => {
+  it('shares a greeting and a job between two instances, through Ctrl-C, a stop of both and a kill', async () => {
     const ask = async (shown: number, path = '/', method = 'GET') =>
       (await fetch(`http://127.0.0.1:${portOf(shown)}${path}`, { method })).text()
     const expectWelcome = (shown: number, path?: string, method?: string) =>
@@ -41,6 +42,10 @@ describe(PAGE, function () {
     const runs = fleet.flatMap(({ lines }) => lines.flatMap(line => JOB.exec(line)?.[1] ?? []))
     expect(runs).to.deep.equal([...new Set(runs)])
 
-    await Promise.any(run('service').map(program => program.line(WELCOME)))
+    const next = run('service')
+    const killed = await Promise.any(next.map(program => program.line(WELCOME).then(() => program)))
+    await Promise.all([3001, 3002].map(shown => expectWelcome(shown)))
+    await killed.kill()
+    await next.find(program => program !== killed)!.line(WELCOME)
   })
 })

@@ -14,7 +14,7 @@ export const CLEAN_EXIT = { code: 0, signal: null }
 /** In a container, a member would take the address of its interface. */
 const env = { VIVARIUM_ADDRESS: '127.0.0.1' }
 
-/** Call it in a `describe`. Its tests share the folder of the programs, in which the commands `secret` have run. */
+/** Call it in a `describe`. Its tests share the folder of the programs, in which any commands `secret` have run. */
 export function followPage(page: string, ports: readonly number[]) {
   // Inside the package, so that 'vivarium' resolves to the package by its own name, as in an application.
   const folder = join(root, 'dist', basename(page, '.md'))
@@ -41,7 +41,7 @@ export function followPage(page: string, ports: readonly number[]) {
       if (mark === 'saved') writeFileSync(join(folder, name!), `${block}\n`)
       else commands.set(name!, block!.split('\n'))
     }
-    expect(await run('secret')[0]!.ended).to.deep.equal(CLEAN_EXIT)
+    if (commands.has('secret')) expect(await run('secret')[0]!.ended).to.deep.equal(CLEAN_EXIT)
   })
   afterEach(() => Promise.all(started.splice(0).map(program => program.kill())))
   after(() => rmSync(folder, { recursive: true, force: true }))

@@ -27,9 +27,9 @@ for (const page of [...pages, 'CONTRIBUTING.md', 'lib/README.md', 'test/README.m
 }
 
 describe('README.md', () => {
-  it('begins with a whole program', () => {
+  it('begins with the program that guide/readme.test.ts runs', () => {
     const [first] = programsOf(textOf('README.md'))
-    expect(first?.marks.has('run')).to.equal(true)
+    expect(first?.marks.get('saved')).to.equal('counter.mjs')
   })
 })
 

@@ -31,7 +31,8 @@ for (let round = 0; round < 2; round++) {
 }`
 
 const programs = [
-  ...joined(programsOf(textOf('README.md'))).filter(({ marks }) => !marks.has('shape')),
+  ...joined(programsOf(textOf('README.md'))).filter(({ marks }) => marks.has('file')),
+  ...programsOf(textOf('docs/guide/transports.md')).filter(({ marks }) => marks.has('run')),
   ...programsOf(textOf('docs/guide/groups.md')).filter(({ marks }) => marks.has('members')),
 ]
 
@@ -96,6 +97,12 @@ describe('the programs of the README', function () {
       for (const [index, program] of programs.entries())
         it(`program ${index + 1} prints what its page shows`, () =>
           program.marks.has('members') ? expectMembers(program) : expectOutput(program.text, program.output))
+
+      it('the first program counts', async () => {
+        write(folder, { 'main.mjs': programsOf(textOf('README.md'))[0]!.text })
+        started.push(new RunningProgram(binary, [...flags, 'main.mjs'], { cwd: folder }))
+        await started[0]!.line(/^count: 2$/)
+      })
 
       it('a peer keeps its data on disk', () => expectOutput(ON_DISK, ['1', '2']))
 
