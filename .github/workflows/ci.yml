@@ -21,7 +21,7 @@ jobs:
       matrix:
         include:
           - name: tests
-            stages: typecheck lint test integration start damage clients
+            stages: typecheck lint test integration start damage volume clients
           - name: simulations
             stages: simulated simulate storefleets
           - name: suites

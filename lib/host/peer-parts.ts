@@ -292,6 +292,7 @@ export class PeerParts implements EffectTargets {
     this.space = new DiskSpace({
       freeBytes: storage.freeBytes?.bind(storage),
       volumeBytes: storage.volumeBytes?.bind(storage),
+      reclaimSpace: storage.reclaimSpace?.bind(storage),
       clock,
       logger,
       input: push,

@@ -3,6 +3,7 @@
  * so its cost is proportional to the amount of change.
  *
  * - A quiet peer takes it earlier, because a restart after a crash replays the log that follows the checkpoint.
+ * - So does a quiet peer whose tree has shrunk. Deletions add little log, and free no disk space before a checkpoint.
  * - A peer that closes takes a last one, so that its next start has little to replay.
  * - One checkpoint runs at a time. A checkpoint and the installation of a snapshot never overlap.
  * - A failed checkpoint is a storage failure.
@@ -24,6 +25,9 @@ const QUIET_GROWTH = 1 / 256
 const QUIET_MS = 1000
 /** The share of `checkpointBytes` after which a quiet peer takes a checkpoint. */
 const QUIET_DUE = 1 / 16
+/** A tree has shrunk if it has lost this many bytes, and this share of its size. */
+const SHRUNK_BYTES = 8 * 1024 * 1024
+const SHRUNK_SHARE = 1 / 16
 /** A start replays less log than this in tens of milliseconds, so a closing peer takes no checkpoint for it. */
 const CLOSING_BYTES_MIN = 1024 * 1024
 /** A cautious estimate of how much log a checkpoint covers in a millisecond. */
@@ -31,9 +35,9 @@ const BYTES_PER_MS = 8 * 1024
 
 interface CheckpointerDependencies {
   readonly clock: Pick<Clock, 'schedule'>
-  readonly storage: Pick<Storage, 'checkpoint' | 'logBytesSinceCheckpoint'>
+  readonly storage: Pick<Storage, 'checkpoint' | 'logBytesSinceCheckpoint' | 'reclaimSpace'>
   readonly input: (input: Input) => void
-  readonly budget: Pick<LogBudget, 'checkpointBytes' | 'keptBytes'>
+  readonly budget: Pick<LogBudget, 'checkpointBytes' | 'keptBytes' | 'treeBytes'>
   /** Undefined without `historyKept`. */
   readonly znodeHistory?: Pick<ZnodeHistoryService, 'take' | 'written'> | undefined
 }
@@ -49,6 +53,7 @@ export class Checkpointer {
   #queue: {
     readonly effect: CheckpointEffect
     readonly replaced: readonly HistoryPiece[] | undefined
+    readonly treeBytes: number
     readonly awaited: readonly Waiting[]
   }[] = []
   /** Callers that wait for the next checkpoint that the core requests. */
@@ -59,10 +64,13 @@ export class Checkpointer {
   #finishesQueue = false
   /** The log bytes at the last request to the core. Undefined after a checkpoint. */
   #requestedAt: number | undefined
+  /** The largest size of the tree since the last checkpoint. */
+  #treeBytesMax: number
   #cancelWatch: (() => void) | undefined
 
   constructor(dependencies: CheckpointerDependencies) {
     this.#dependencies = dependencies
+    this.#treeBytesMax = dependencies.budget.treeBytes
   }
 
   /**
@@ -97,7 +105,9 @@ export class Checkpointer {
 
   submit(effect: CheckpointEffect): void {
     if (this.#stopped) return
-    this.#queue.push({ effect, replaced: this.#dependencies.znodeHistory?.take(), awaited: this.#awaited })
+    const { treeBytes } = this.#dependencies.budget
+    this.#treeBytesMax = treeBytes
+    this.#queue.push({ effect, treeBytes, replaced: this.#dependencies.znodeHistory?.take(), awaited: this.#awaited })
     this.#awaited = []
     this.#inFlight ??= this.#run()
   }
@@ -122,12 +132,17 @@ export class Checkpointer {
     const logBytes = budget.checkpointBytes
     const bytes = storage.logBytesSinceCheckpoint()
     const grown = bytes - (this.#requestedAt ?? 0)
-    if (grown < logBytes * QUIET_DUE) return
+    const { treeBytes } = budget
+    this.#treeBytesMax = Math.max(this.#treeBytesMax, treeBytes)
+    // A txn is applied after it is logged, so only the review after QUIET_MS sees what it has deleted.
+    const mayShrink = storage.reclaimSpace !== undefined && this.#treeBytesMax >= SHRUNK_BYTES
+    const hasShrunk = mayShrink && this.#treeBytesMax - treeBytes >= Math.max(SHRUNK_BYTES, treeBytes * SHRUNK_SHARE)
+    const isDueIfQuiet = hasShrunk || grown >= logBytes * QUIET_DUE
     const isQuiet = bytes >= bytesBefore && bytes - bytesBefore < logBytes * QUIET_GROWTH
-    if (grown >= logBytes || isQuiet) {
+    if (grown >= logBytes || (isQuiet && isDueIfQuiet)) {
       this.#requestedAt = bytes
       this.#dependencies.input({ kind: 'checkpointDue' })
-    } else this.#cancelWatch ??= this.#watch(bytes)
+    } else if (isDueIfQuiet || (mayShrink && bytes !== bytesBefore)) this.#cancelWatch ??= this.#watch(bytes)
   }
 
   #watch(bytes: number): () => void {
@@ -144,7 +159,8 @@ export class Checkpointer {
         const { storage, budget } = this.#dependencies
         const logBytesKept = budget.keptBytes
         const limit = logBytesKept !== undefined && { logBytesKept }
-        const { base } = await storage.checkpoint({ ...changes, replaced: next.replaced, ...limit })
+        const { replaced, treeBytes } = next
+        const { base } = await storage.checkpoint({ ...changes, replaced, treeBytes, ...limit })
         this.#dependencies.znodeHistory?.written()
         this.#requestedAt = undefined
         this.#queue.shift()

@@ -23,6 +23,8 @@ interface DiskSpaceDependencies {
   readonly freeBytes: (() => Promise<number>) | undefined
   /** Undefined for a store that does not know its volume's size. The volume is then assumed to be large. */
   readonly volumeBytes?: (() => Promise<number>) | undefined
+  /** Called after each measurement that finds the disk low. */
+  readonly reclaimSpace?: (() => void) | undefined
   readonly clock: Pick<Clock, 'schedule' | 'scheduleCoarse'>
   readonly logger: Logger
   readonly input: (input: Input) => void
@@ -90,6 +92,7 @@ export class DiskSpace {
       this.#failing = false
       this.#freeBytes = free
       this.#setLow(free < this.#freeBytesMin * (this.#low ? RECOVERY_FACTOR : 1))
+      if (this.#low) this.#dependencies.reclaimSpace?.()
     } catch (error) {
       if (!this.#stopped && !this.#failing) logger.warn('the free space of the disk cannot be measured', { error })
       this.#failing = true

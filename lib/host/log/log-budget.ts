@@ -7,6 +7,7 @@
  *   would get one snapshot after another.
  */
 import type { DataTree } from '../../core/tree/data-tree.js'
+import { treeBytesOf } from '../../model/tree/replica-image.js'
 import type { Clock } from '../../platform/clock.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 
@@ -18,8 +19,6 @@ const CHECKPOINT_BYTES_MIN = 512 * 1024
 const CHECKPOINT_SHARE = 1 / 128
 /** The changes of two checkpoints, one in flight and the next, then take at most a third of the heap. */
 const HEAP_SHARE = 1 / 64
-/** What a znode takes beside its path and data. */
-const ZNODE_BYTES = 110
 /** Covers the steps of the core between two streams to one learner. */
 const AFTER_STREAM_MS = 1000
 
@@ -68,7 +67,6 @@ export class LogBudget {
 
   /** An estimate of the memory that the tree takes. */
   get treeBytes(): number {
-    const { size, bytes } = this.#dependencies.tree()
-    return bytes + size * ZNODE_BYTES
+    return treeBytesOf(this.#dependencies.tree())
   }
 }

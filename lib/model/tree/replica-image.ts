@@ -37,4 +37,14 @@ export interface ReplicaChanges {
   readonly sessions: ReadonlyMap<SessionId, SessionRecord | undefined>
   /** The states that these changes replaced, in zxid order. Only with `historyKept`. */
   readonly replaced?: readonly HistoryPiece[] | undefined
+  /** The estimated size of the whole tree after these changes. A storage can compare its own size with it. */
+  readonly treeBytes?: number | undefined
+}
+
+/** What a znode takes beside its path and data. */
+const ZNODE_BYTES = 110
+
+/** The estimated size of a tree of `size` znodes, whose paths and data have `bytes`. */
+export function treeBytesOf({ size, bytes }: { readonly size: number; readonly bytes: number }): number {
+  return bytes + size * ZNODE_BYTES
 }

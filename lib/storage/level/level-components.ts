@@ -54,6 +54,8 @@ export interface LevelStorageOptions extends LogRetention {
   readonly writeBufferBytes?: number
   /** Changed znodes are packed in the background once they have so many bytes. Default 8 MiB. */
   readonly packBytes?: number
+  /** The log is compacted once it has so many stale bytes, and the tree at half of that. Default 32 MiB. */
+  readonly compactBytes?: number
   /** Monotonic ms. Long work yields every 4 ms by this clock. Without it, only entries and bytes limit a slice. */
   readonly now?: () => number
 }

@@ -30,12 +30,13 @@ import {
   type StorageSizes,
 } from '../storage.js'
 import type { ZnodeHistory } from '../znode-history.js'
-import { clearDiscarded, markRepaired } from './directory/damaged-data.js'
+import { Cleaner } from './cleaner.js'
+import { markRepaired } from './directory/damaged-data.js'
 import { unlessMissing } from './directory/durable-file.js'
 import { hasDynamicConfig, raiseFormat } from './directory/identity.js'
 import { readNote, saveNote } from './directory/metadata-files.js'
 import { ComponentOpener, type Components, closeComponents, type LevelStorageOptions } from './level-components.js'
-import { clearSlowly, ForeignDatabase, writeBatch } from './leveldb/database.js'
+import { ForeignDatabase, writeBatch } from './leveldb/database.js'
 import { asStorageError, FailStop } from './leveldb/fail-stop.js'
 import { epochsRecords } from './log/epoch-store.js'
 
@@ -56,7 +57,7 @@ export class LevelStorage implements Storage {
   #epochs: Epochs = { accepted: 0, current: 0 }
   /** Serializes the calls on the tree. */
   #treeLock: Promise<unknown> = Promise.resolve()
-  #clearing: Promise<void> = Promise.resolve()
+  #cleaner: Cleaner | undefined
   #receiving = false
   #closing: Promise<void> | undefined
 
@@ -70,7 +71,7 @@ export class LevelStorage implements Storage {
     this.#state = 'opening'
     const opening = this.#failStop.run(`opening ${this.#options.dataDir}`, () => this.#recover())
     const recovered = await this.#track(opening)
-    this.#clearStale()
+    this.#cleaner?.request()
     return recovered
   }
 
@@ -92,7 +93,7 @@ export class LevelStorage implements Storage {
   endRepair(): Promise<void> {
     return this.#perform('ending the repair', async ({ directory }) => {
       await markRepaired(directory.location)
-      this.#clearStale()
+      this.#cleaner?.request()
     })
   }
 
@@ -149,7 +150,7 @@ export class LevelStorage implements Storage {
         await tree.write(changes)
         await log.checkpointed(changes, pending, resolveRetention(this.#options))
       })
-      this.#clearStale(true)
+      this.#cleaner?.request()
       return { base: log.base }
     })
   }
@@ -169,19 +170,17 @@ export class LevelStorage implements Storage {
         return {
           ...header,
           chunks: { [Symbol.asyncIterator]: () => this.#guarded('reading the tree', () => chunks) },
-          close,
+          close: () => close().then(() => this.#cleaner?.request()),
         }
       }),
     )
   }
 
   installSnapshot(header: SnapshotHeader): Promise<SnapshotInstaller> {
-    return this.#perform('receiving a snapshot', async ({ directory, treeDatabase, log, tree, znodeHistory }) => {
+    return this.#perform('receiving a snapshot', async ({ directory, log, tree, znodeHistory }) => {
       invariant(!this.#receiving, 'a snapshot is being received already')
       this.#receiving = true
-      // Clear what an aborted snapshot left in the next generation.
-      await this.#clearing
-      await clearSlowly(treeDatabase, tree.staleRanges(), () => false)
+      await this.#cleaner?.prepareForSnapshot()
       this.#failStop.check()
       const received = tree.receive()
       return {
@@ -200,12 +199,12 @@ export class LevelStorage implements Storage {
               await znodeHistory?.restart(tree.checkpoint, history)
             })
             this.#receiving = false
-            this.#clearStale()
+            this.#cleaner?.request()
             return image
           }),
         abort: async () => {
           this.#receiving = false
-          if (this.#state === 'open' && !this.#failStop.failed) this.#clearStale()
+          this.#cleaner?.request()
         },
       }
     })
@@ -242,6 +241,10 @@ export class LevelStorage implements Storage {
     return blocks * bsize
   }
 
+  reclaimSpace(): void {
+    this.#cleaner?.request(true)
+  }
+
   async sizes(): Promise<StorageSizes> {
     const location = this.#opening.location ?? this.#options.dataDir
     const [tree, log] = await Promise.all(['tree', 'log'].map(name => directorySize(path.join(location, name))))
@@ -264,7 +267,9 @@ export class LevelStorage implements Storage {
 
   async #closeComponents(): Promise<void> {
     while (this.#inFlight.size > 0) await Promise.allSettled(this.#inFlight)
-    await this.#clearing
+    const cleaner = this.#cleaner
+    this.#cleaner = undefined
+    await cleaner?.settled()
     const components = this.#components
     if (components === undefined) return
     this.#components = undefined
@@ -274,6 +279,14 @@ export class LevelStorage implements Storage {
   async #recover(): Promise<Recovered> {
     const { components, recovered } = await this.#opening.open(this.#failStop)
     this.#components = components
+    this.#cleaner = new Cleaner({
+      components,
+      failStop: this.#failStop,
+      withTreeLock: step => this.#withTreeLock(step),
+      isOpen: () => this.#state === 'open' && this.#cleaner !== undefined,
+      isReceiving: () => this.#receiving,
+      compactBytes: this.#options.compactBytes,
+    })
     this.#epochs = recovered.epochs
     // If close() was called meanwhile, it waits for this call and then closes the components.
     if (this.#state === 'opening') this.#state = 'open'
@@ -318,29 +331,6 @@ export class LevelStorage implements Storage {
     const result = this.#treeLock.then(work)
     this.#treeLock = result.catch(() => {})
     return result
-  }
-
-  /**
-   * Clears stale data in the background, after the previous run. With `packing`, it then packs the tree if that is
-   * worthwhile. After a failure, the next call on the store fails.
-   */
-  #clearStale(packing = false): void {
-    const components = this.#components
-    if (components === undefined) return
-    const { directory, treeDatabase, log, tree } = components
-    const stopped = () => this.#state !== 'open' || this.#failStop.failed
-    this.#clearing = this.#clearing.then(async () => {
-      if (stopped()) return
-      try {
-        await clearDiscarded(directory.location)
-        await clearSlowly(directory.log, log.staleRanges(), stopped)
-        const held = () => stopped() || this.#receiving
-        if (!held()) await clearSlowly(treeDatabase, tree.staleRanges(), held)
-        if (packing && !held()) await tree.pack(step => this.#withTreeLock(step), held)
-      } catch (error) {
-        this.#failStop.fail('clearing stale data', error)
-      }
-    })
   }
 }
 

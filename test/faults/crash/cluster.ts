@@ -36,7 +36,7 @@ export interface Established {
 }
 
 export class Cluster extends ProcessEnsemble<Orders, FromMember> {
-  readonly counts = { snapshots: 0, truncations: 0, expiredSessions: 0 }
+  readonly counts = { snapshots: 0, truncations: 0, compactions: 0, expiredSessions: 0 }
   /** In order of arrival. */
   readonly established: Established[] = []
   /** Bytes of log that each member keeps. A change takes effect when the member restarts. */
@@ -133,6 +133,7 @@ export class Cluster extends ProcessEnsemble<Orders, FromMember> {
     if (message.kind === 'written') this.#ledger.record(message)
     else if (message.kind === 'deleting') this.#ledger.deleting.add(message.path)
     else if (message.kind === 'violation') this.#ledger.violation(message.what)
+    else if (message.kind === 'compacting') this.counts.compactions += 1
     else if (message.kind === 'expired') this.counts.expiredSessions += 1
     else if (message.kind === 'synchronized') this.counts[message.by === 'snapshot' ? 'snapshots' : 'truncations'] += 1
     else if (message.kind === 'confirmed read') this.#ledger.confirmedReads.push(message)

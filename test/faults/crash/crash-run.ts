@@ -97,7 +97,7 @@ export async function runCrashTest({ kills, seed, mutant, say }: CrashOptions): 
   say(
     `${kills} kills (leader ${killed.leader}, follower ${killed.follower}, all ${killed.all}), ` +
       `elections ${cluster.established.length}, snapshots ${cluster.counts.snapshots}, truncations ${cluster.counts.truncations}, ` +
-      `sessions expired under a living client ${cluster.counts.expiredSessions}`,
+      `compactions ${cluster.counts.compactions}, sessions expired under a living client ${cluster.counts.expiredSessions}`,
   )
   say(
     `writes: acknowledged ${acknowledged} (${foundInLog} of them found in the log), unknown ${unknown}, ` +

@@ -7,6 +7,7 @@ import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { zxidToBigint } from '../../../lib/model/zxid.js'
 import { Peer } from '../../../lib/peer.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
+import { Database } from '../../../lib/storage/level/leveldb/database.js'
 import type { Recovered, SnapshotHeader, SnapshotInstaller } from '../../../lib/storage/storage.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { plan, report, takeOrders } from '../harness/parent.mjs'
@@ -44,7 +45,15 @@ class WatchedStorage extends LevelStorage {
   }
 }
 
-const store = new WatchedStorage({ dataDir, ensemble: 'crash', peer: id as PeerId, logBytesKept })
+const { compact } = Database.prototype
+Database.prototype.compact = function (range) {
+  void send({ kind: 'compacting' })
+  return compact.call(this, range)
+}
+
+/** So low that each checkpoint leads to compactions. */
+const thresholds = { compactBytes: 4096, packBytes: 64 * 1024 }
+const store = new WatchedStorage({ dataDir, ensemble: 'crash', peer: id as PeerId, logBytesKept, ...thresholds })
 const peer = await Peer.open({
   id,
   ensemble: 'crash',

@@ -94,5 +94,6 @@ export type FromMember =
   | { readonly kind: 'session'; readonly writer: number; readonly session: bigint }
   | { readonly kind: 'deleting'; readonly path: string }
   | { readonly kind: 'expired'; readonly writer: number }
+  | { readonly kind: 'compacting' }
   | { readonly kind: 'synchronized'; readonly by: 'snapshot' | 'truncation' }
   | { readonly kind: 'violation'; readonly what: string }

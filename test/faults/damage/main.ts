@@ -3,6 +3,7 @@
  *
  * Damages one file of one member in copies of a real three-member data set. No false data is accepted (D1, D3, D8, D9):
  * - The image opens with exactly what the member held. The log before the checkpoint may have lost its oldest part.
+ *   It is compacted while it is read, and holds the same after that.
  * - Or it is found damaged, and can be repaired with its epochs kept.
  * - Or it is refused with DATA_CORRUPT, which only a damaged identity or durable watermark allows.
  * A worker process opens the images, because LevelDB may abort it. Every `--every`th also serves with the others.
@@ -12,7 +13,7 @@ import { once } from 'node:events'
 import { cp, mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { basename, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { parseArgs } from 'node:util'
+import { isDeepStrictEqual, parseArgs } from 'node:util'
 import { Examiner } from '../../../lib/cli/offline/examiner.js'
 import { fsck, type Verdict } from '../../../lib/cli/offline/fsck.js'
 import { recover } from '../../../lib/cli/offline/recover.js'
@@ -22,10 +23,11 @@ import { hasCode, Peer } from '../../../lib/index.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { formatDigest, sameDigest } from '../../../lib/model/tree/digest.js'
 import { formatZxid, sameZxid, ZERO } from '../../../lib/model/zxid.js'
-import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
+import { LevelStorage, type LevelStorageOptions } from '../../../lib/storage/level/level-storage.js'
 import type { Recovered } from '../../../lib/storage/storage.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { watchCleaning } from '../../support/peers/cleaning.js'
 import { temporaryFolder } from '../../support/temporary-folders.js'
 import { until } from '../../support/until.js'
 import { writtenBytes } from '../../support/written-bytes.js'
@@ -39,9 +41,12 @@ const { values } = parseArgs({
   },
 })
 const ids = [1, 2, 3]
+/** This member has purged the log before its checkpoint, so each of its images has something to compact. */
+const PURGED = 3
 const members = Object.fromEntries(ids.map(id => [id, `memory://${id}`]))
 const random = new SeededRandom(Number(values.seed), 'damage')
 const root = values.worker ? '' : temporaryFolder('vivarium-damage-')
+const { cleaned, slices } = watchCleaning()
 const started = performance.now()
 
 function caughtUp(peers: readonly Peer[]): Promise<void> {
@@ -115,14 +120,14 @@ async function makeDataSet(place: string): Promise<string> {
 
 /** Writes a checkpoint, as a running member does when its log has grown. */
 async function checkpoint(directory: string, id: number): Promise<void> {
-  const storage = store(directory, id)
+  const storage = store(directory, id, id === PURGED ? { logBytesKept: 0 } : {})
   const replica = replay(await storage.open())
   await storage.checkpoint(replica.captureChanges())
   await storage.close()
 }
 
-function store(dataDir: string, id: number): LevelStorage {
-  return new LevelStorage({ dataDir, ensemble: 'vivarium', peer: id as PeerId })
+function store(dataDir: string, id: number, options: Partial<LevelStorageOptions> = {}): LevelStorage {
+  return new LevelStorage({ dataDir, ensemble: 'vivarium', peer: id as PeerId, ...options })
 }
 
 /** Throws if the tree does not match its stored digest, as a starting peer does. */
@@ -159,7 +164,7 @@ async function held(storage: LevelStorage, recovered: Recovered): Promise<Held> 
   for await (const batch of storage.readHistory(recovered.history.base)) {
     for (const proposal of batch) {
       history.push(plain({ ...proposal, record: undefined }))
-      if (recovered.lostHistory !== undefined) continue
+      if (!sameZxid(recovered.history.base, ZERO)) continue
       applyTxn(past, proposal)
       states[formatZxid(past.zxid)] = formatDigest(past.digest)
     }
@@ -240,7 +245,7 @@ async function recovered(directory: string, id: number, lines: readonly string[]
 
 /** Opens the damaged directory with the store alone, and returns the outcome. */
 async function open(directory: string, id: number, file: string, original: Held): Promise<string> {
-  const storage = store(directory, id)
+  let storage = store(directory, id, { compactBytes: 1 })
   try {
     try {
       const opened = await storage.open()
@@ -250,6 +255,14 @@ async function open(directory: string, id: number, file: string, original: Held)
         found.text === original.text &&
         JSON.stringify([found.epochs, found.history]) === JSON.stringify([original.epochs, kept])
       if (!same) return 'SILENT DIFFERENCE'
+      await cleaned()
+      await storage.close()
+      storage = store(directory, id)
+      const again = await storage
+        .open()
+        .then(recovered => held(storage, recovered))
+        .catch(String)
+      if (!isDeepStrictEqual(again, found)) return 'DIFFERENCE AFTER A COMPACTION'
       return opened.lostHistory === undefined ? 'intact' : 'history shortened'
     } catch (error) {
       if (!hasCode(error, 'DATA_CORRUPT') && !(error instanceof NotWhole)) return `UNEXPECTED ${String(error)}`
@@ -319,10 +332,13 @@ async function work(): Promise<void> {
     for (const id of ids) {
       const directory = join(root, `original ${id}`)
       await cp(join(set, String(id)), directory, { recursive: true })
-      const storage = store(directory, id)
-      originals.set(id, await held(storage, await storage.open()))
+      const storage = store(directory, id, { compactBytes: 1 })
+      const found = await held(storage, await storage.open())
+      originals.set(id, id === PURGED ? { ...found, states: originals.get(1)!.states } : found)
+      await cleaned()
       await storage.close()
     }
+    if (!slices.includes('log')) throw new Error('the data set has no log to compact')
     const images = Number(values.images)
     for (let image = 1; image <= images; image++) {
       const id = random.pick(ids)

@@ -53,7 +53,7 @@ export function straceMissing(): string | undefined {
 }
 
 /** Mounts live in a mount namespace, which disappears with the process. */
-const inNamespace = process.getuid?.() === 0 ? ['--mount'] : ['--mount', '--map-root-user']
+export const inNamespace = process.getuid?.() === 0 ? ['--mount'] : ['--mount', '--map-root-user']
 
 export function mountsMissing(): string | undefined {
   const { error, status, stderr } = spawnSync(

@@ -1,5 +1,5 @@
 /**
- * npm run suite -- powercut [--cuts 500] [--seed S] [--mutant unsynced|unsynced-log|mark-first|no-directory-sync]
+ * npm run suite -- powercut [--cuts 500] [--seed S] [--mutant unsynced|plain-compaction|…]
  *
  * A seed fixes the steps and the random choices. The file operations that they meet vary a little with the timing of
  * threads. After a violation it exits with code 1, and prints the violation and the command that repeats the run.
@@ -26,14 +26,14 @@ else {
   const what = mutant === undefined ? '' : `, mutant ${mutant}`
   console.log(`power cut test: ${cuts} cuts, seed ${seed}${what}`)
   const began = performance.now()
-  const { violations, verdicts, refusedUnordered, acknowledged } = await runPowerCutTest({
+  const { violations, verdicts, refusedUnordered, acknowledged, compactions } = await runPowerCutTest({
     cuts,
     seed,
     mutant,
     say: console.log,
   })
   console.log(
-    `${acknowledged} steps acknowledged; images: ${verdicts.found} whole, ${verdicts.lost} with a loss, ${verdicts.refused} refused ` +
+    `${acknowledged} steps acknowledged, ${compactions} compactions of the log; images: ${verdicts.found} whole, ${verdicts.lost} with a loss, ${verdicts.refused} refused ` +
       `(${refusedUnordered} of them where names keep no order); took ${Math.round((performance.now() - began) / 1000)} s`,
   )
   if (violations.length === 0) console.log('passed: everything acknowledged is there, and nothing else')

@@ -4,15 +4,17 @@
  * - `unsynced-log`: only the groups of the log are not synced.
  * - `mark-first`: the durable watermark covers a group before that group is on disk.
  * - `no-directory-sync`: syncing the names of new write-ahead files is left to LevelDB.
+ * - `plain-compaction`: the same, but only for the files that a compaction begins.
  *
  * They replace LevelDB's own calls, so the store needs no switch for them.
  */
 import { Level } from 'level'
 import { decodeGroup } from '../../../lib/model/codec/record.js'
 import { WriteAheadNames } from '../../../lib/storage/level/leveldb/write-ahead-names.js'
+import { WriteAheadPadding } from '../../../lib/storage/level/leveldb/write-ahead-padding.js'
 import { DurableWatermark } from '../../../lib/storage/level/log/durable-watermark.js'
 
-export const mutants = ['unsynced', 'unsynced-log', 'mark-first', 'no-directory-sync'] as const
+export const mutants = ['unsynced', 'unsynced-log', 'mark-first', 'no-directory-sync', 'plain-compaction'] as const
 export type Mutant = (typeof mutants)[number]
 
 type Options = Record<string, unknown>
@@ -28,6 +30,12 @@ export function applyMutant(bug: Mutant): void {
   const { _put: put, _chainedBatch: chainedBatch } = level
   if (bug === 'no-directory-sync') {
     WriteAheadNames.prototype.settled = () => Promise.resolve()
+    return
+  }
+  if (bug === 'plain-compaction') {
+    WriteAheadNames.prototype.aroundCompaction = compact => compact()
+    // Otherwise the padding of a deleted file could fail the recording, before any image shows a loss.
+    WriteAheadPadding.prototype.before = () => Promise.resolve()
     return
   }
   if (bug === 'mark-first') {

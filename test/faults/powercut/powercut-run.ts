@@ -6,6 +6,7 @@
  * - An image is refused. This is allowed only if names were kept in no order, which no journalling file system does.
  */
 
+import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
@@ -36,6 +37,7 @@ export interface PowerCutResult {
   /** Images that were refused in the mode where names keep no order. */
   readonly refusedUnordered: number
   readonly acknowledged: number
+  readonly compactions: number
   readonly operations: number
 }
 
@@ -57,6 +59,7 @@ export async function runPowerCutTest(options: PowerCutOptions): Promise<PowerCu
   const violations: string[] = []
   const verdicts = { found: 0, lost: 0, refused: 0 }
   let [acknowledged, operations, refusedUnordered, done] = [0, 0, 0, 0]
+  let compactions = 0
   let start = NEW
   try {
     for (let round = 0; done < cuts; round++) {
@@ -73,6 +76,7 @@ export async function runPowerCutTest(options: PowerCutOptions): Promise<PowerCu
       operations += recorded.operations.length
       const timeline = new Timeline(recorded.operations, turns, from.world)
       acknowledged += timeline.acknowledged
+      compactions += timeline.compactions
       const disk = new DiskModel(place, recorded.initial, recorded.operations)
       const here = Math.min(cutsPerRound, cuts - done)
       let next: Start | undefined
@@ -102,7 +106,7 @@ export async function runPowerCutTest(options: PowerCutOptions): Promise<PowerCu
       rmSync(place, { recursive: true })
       if (next !== undefined && !fresh) start = next
     }
-    return { violations, cuts: done, verdicts, refusedUnordered, acknowledged, operations }
+    return { violations, cuts: done, verdicts, refusedUnordered, acknowledged, compactions, operations }
   } finally {
     removeFolder(work)
   }
@@ -123,7 +127,9 @@ async function recordRound(place: string, plan: WorkloadPlan, start: string | un
   writeFileSync(planFile, JSON.stringify(plan))
   const workload = path.join(import.meta.dirname, 'workload.ts')
   const data = path.join(place, 'data')
-  await record(traceFile, [process.execPath, '--import', 'tsx', workload, planFile, data, path.join(place, ACKS)])
+  const pipe = path.join(beside, 'pipe')
+  execFileSync('mkfifo', [pipe])
+  await record(traceFile, [process.execPath, '--import', 'tsx', workload, planFile, data, path.join(place, ACKS), pipe])
   const operations = await readTrace(traceFile, place)
   rmSync(beside, { recursive: true })
   return { initial, operations }
@@ -136,7 +142,10 @@ class Timeline {
   readonly #tender: readonly number[]
   readonly #first: number
   readonly #last: number
+  /** The acknowledgements just after a compaction has begun. They are too few to be hit among the others. */
+  readonly #duringCompactions: readonly number[]
   readonly acknowledged: number
+  readonly compactions: number
 
   constructor(operations: readonly Operation[], turns: readonly Turn[], start: World) {
     const acks = acknowledgementsIn(operations)
@@ -146,6 +155,7 @@ class Timeline {
     this.#last = operations.at(-1)!.end
     this.#moments = [{ at: -1, world, inFlight }]
     for (const { at, what, turn, step: index } of acks) {
+      if (what === 'compacting') continue
       const step = turns[turn]![index]!
       if (what === 'begun') inFlight = [...inFlight, step]
       else {
@@ -160,6 +170,11 @@ class Timeline {
     const atStake = begun.flatMap(({ end }) => done.filter(({ at }) => at > end).slice(0, 4))
     const named = operations.filter(({ kind }) => kind === 'rename' || kind === 'unlink' || kind === 'open')
     this.acknowledged = done.length
+    const compacting = acks.filter(({ what }) => what === 'compacting')
+    this.compactions = compacting.length
+    this.#duringCompactions = compacting
+      .flatMap(start => done.filter(({ at }) => at > start.at).slice(1, 5))
+      .map(({ at }) => at)
     const manifests = writesTo(operations, name => name.startsWith('MANIFEST-'))
     this.#tender = [
       done.map(({ at }) => at),
@@ -173,6 +188,8 @@ class Timeline {
 
   place(random: FaultRandom): number {
     if (random.withProbability(0.3)) return random.integer(this.#first, this.#last)
+    if (this.#duringCompactions.length > 0 && random.withProbability(0.3))
+      return random.pick(this.#duringCompactions) + 1
     return random.pick(this.#tender) + random.integer(1, 3)
   }
 

@@ -14,7 +14,7 @@ describe('power cut', () => {
 
   it('D1, D3: loses nothing acknowledged, at 30 places', async function () {
     this.timeout(60_000)
-    const { violations, cuts, acknowledged } = await runPowerCutTest({
+    const { violations, cuts, acknowledged, compactions } = await runPowerCutTest({
       cuts: 30,
       seed: 3,
       cutsPerRound: 15,
@@ -23,6 +23,13 @@ describe('power cut', () => {
     expect(violations).to.deep.equal([])
     expect(cuts).to.equal(30)
     expect(acknowledged).to.be.greaterThan(100)
+    expect(compactions).to.be.greaterThan(0)
+  })
+
+  it('shows a compaction that does not sync the name of its write-ahead file @mutant', async function () {
+    this.timeout(300_000)
+    const { violations } = await runPowerCutTest({ cuts: 360, seed: 5, mutant: 'plain-compaction', say: () => {} })
+    expect(violations).not.to.deep.equal([])
   })
 
   it('shows a store that does not sync @mutant', async function () {

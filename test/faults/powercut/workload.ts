@@ -2,7 +2,8 @@
  * The recorded process. It performs the steps of a plan with a real store.
  * It writes to a file when each step begins and when its promise has resolved. The recording includes that file, so
  * every acknowledgement is ordered among the file operations.
- * Arguments: the plan (JSON), the data directory, the file of acknowledgements.
+ * The file also notes the start of each compaction of the log.
+ * Arguments: the plan (JSON), the data directory, the file of acknowledgements, a named pipe.
  */
 import { openSync, readFileSync, writeSync } from 'node:fs'
 import { SnapshotChunkWriter } from '../../../lib/model/codec/snapshot-chunk.js'
@@ -11,6 +12,7 @@ import { ZooKeeperError } from '../../../lib/model/errors.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { digestOf, znode } from '../../../lib/testing/compliance/storage-values.js'
 import { applyMutant, type Mutant } from './mutants.js'
+import { slowCompactions } from './slow-compactions.js'
 import { STORE } from './store-options.js'
 import { changesOf, installedNodes, proposalsOf, type Step, type Turn } from './world.js'
 
@@ -20,11 +22,13 @@ export interface WorkloadPlan {
   readonly mutant: Mutant | undefined
 }
 
-const [planFile, dataDir, ackFile] = process.argv.slice(2) as [string, string, string]
+const [planFile, dataDir, ackFile, pipe] = process.argv.slice(2) as [string, string, string, string]
 const { turns, writeBufferBytes, mutant } = JSON.parse(readFileSync(planFile, 'utf8')) as WorkloadPlan
 if (mutant !== undefined) applyMutant(mutant)
 const acks = openSync(ackFile, 'w')
 const say = (line: string) => writeSync(acks, `${line}\n`)
+
+slowCompactions(pipe, () => say('compacting'))
 
 let storage = await opened()
 for (const [turn, steps] of turns.entries()) {

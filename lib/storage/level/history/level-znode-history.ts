@@ -24,6 +24,7 @@ import {
   unlessMissing,
   withFile,
 } from '../directory/durable-file.js'
+import type { SizedRange } from '../leveldb/compactor.js'
 import { type Database, openDatabase, writeBatch } from '../leveldb/database.js'
 import type { CheckpointRecord } from '../tree/checkpoint-record.js'
 import {
@@ -43,6 +44,8 @@ import {
 const NAME = 'history'
 const ENDING = '.states'
 const SPARE = 'spare'
+/** What the index has for a piece, beside its filter. */
+const INDEX_ENTRY_BYTES = 80
 
 type TreePosition = Pick<CheckpointRecord, 'generation' | 'zxid' | 'time'>
 
@@ -93,6 +96,15 @@ export class LevelZnodeHistory implements ZnodeHistory {
 
   get since(): Zxid {
     return this.#since
+  }
+
+  get index(): Database {
+    return this.#database
+  }
+
+  sizedRanges(): readonly SizedRange[] {
+    const liveBytes = this.#pieces.reduce((sum, { filter }) => sum + filter.length + INDEX_ENTRY_BYTES, 0)
+    return [{ ...allPieces, liveBytes }]
   }
 
   /** Called before the checkpoint is written. */

@@ -5,6 +5,8 @@
  * synced write does not make the earlier one durable. So every write that a later one relies on goes through putSynced
  * or writeBatch.
  */
+import { stat, truncate } from 'node:fs/promises'
+import path from 'node:path'
 import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import { asStorageError, levelCause } from './fail-stop.js'
 import { decodeWords, encodeWords } from './fixed-record.js'
@@ -53,10 +55,32 @@ export class Database extends Level<Buffer, Buffer> {
     const names = this.#names
     if (names === undefined) throw new Error('the database has not been opened')
     this.#writing = this.#writing.then(async () => {
-      if (entryBytes !== undefined) await this.#padding.before(entryBytes, names.newest)
+      if (entryBytes !== undefined && !names.isCompacting) await this.#padding.before(entryBytes, names.newest)
       await names.around(room, write)
     })
     return this.#writing
+  }
+
+  /**
+   * Compacts the tables that overlap `range`, while writes continue. If LevelDB fails, the next write reports it.
+   * Never call `compactRange` directly: a power cut could then lose the writes that follow it.
+   */
+  async compact({ gte, lt }: KeyRange): Promise<void> {
+    // It begins between two writes, so that it deletes no file that is being padded.
+    await this.#writing
+    await this.#names!.aroundCompaction(() => this.compactRange(gte, lt))
+  }
+
+  /**
+   * Frees the blocks of LevelDB's text file LOG, which grows until the next open. LevelDB continues at its position,
+   * so the file becomes sparse. Windows would fill the hole.
+   */
+  async trimDiagnostics(): Promise<void> {
+    if (process.platform === 'win32') return
+    const file = path.join(this.location, 'LOG')
+    // No data depend on this file, so a failure is harmless.
+    const stats = await stat(file).catch(() => undefined)
+    if (stats !== undefined && stats.blocks * 512 > DIAGNOSTICS_BYTES_MAX) await truncate(file).catch(() => {})
   }
 }
 
@@ -75,6 +99,7 @@ const LABEL_VERSION = 1
 /** LevelDB's own default. */
 const WRITE_BUFFER_BYTES = 4 * 1024 * 1024
 const CLEAR_SLICE = 1000
+const DIAGNOSTICS_BYTES_MAX = 4 * 1024 * 1024
 
 /**
  * Opens an existing database. LevelDB may create one only with `create`, during a first start. Otherwise it would

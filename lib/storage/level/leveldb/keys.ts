@@ -39,6 +39,11 @@ export function keyAfter(key: Buffer): Buffer {
   return Buffer.concat([key, Buffer.alloc(1)])
 }
 
+/** A key just after `key` that no entry has. A key of over 13 bytes ends with a path, and UTF-8 has no byte 0xff. */
+export function unusedKeyAfter(key: Buffer): Buffer {
+  return Buffer.concat([key, Buffer.alloc(13), Buffer.from([0xff])])
+}
+
 /** Undefined if `key` does not have the form of groupKey. */
 export function zxidOfGroupKey(key: Buffer): Zxid | undefined {
   return key.length === 13 ? { epoch: key.readUInt32BE(5), counter: key.readUInt32BE(9) } : undefined
@@ -81,6 +86,7 @@ export const groupsOf = (generation: number): KeyRange => generationRange(GROUP,
 export const nodesOf = (generation: number): KeyRange => generationRange(NODE, generation)
 export const packsOf = (generation: number): KeyRange => generationRange(PACK, generation)
 export const sessionsOf = (generation: number): KeyRange => generationRange(SESSION, generation)
+export const allGroups: KeyRange = { gte: Buffer.from([GROUP]), lt: Buffer.from([GROUP + 1]) }
 export const journalRange: KeyRange = { gte: Buffer.from([JOURNAL]), lt: Buffer.from([JOURNAL + 1]) }
 
 /** The keys of every other generation. */

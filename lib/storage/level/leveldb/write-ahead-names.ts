@@ -3,7 +3,7 @@
  * LevelDB syncs the bytes of such a file with every synced write, but its name only with the next MANIFEST, much later.
  * A power cut may lose the file until then, and LevelDB opens without it and reports nothing (test/faults/powercut).
  * - When `around` resolves, the file that the write went to has a durable name.
- * - Most writes pay nothing. The directory is listed only when LevelDB's buffer may have filled up since the last file.
+ * - Most writes pay nothing. The directory is listed only during a compaction, or when LevelDB's buffer may be full.
  */
 import { syncDirectory } from '../directory/durable-file.js'
 import { numberOf, writeAheadFilesOf } from './write-ahead-backup.js'
@@ -27,6 +27,7 @@ export class WriteAheadNames {
   #before = 0
   /** `#ended` at the last check that found `#newest` to be the newest file. */
   #known = 0
+  #compactions = 0
   #settling: Promise<void> = Promise.resolve()
 
   private constructor(directory: string, bufferBytes: number, memoryBytes: () => number, newest: number) {
@@ -63,6 +64,20 @@ export class WriteAheadNames {
     await this.settled()
   }
 
+  /** Whether LevelDB may begin a new file at any time, and delete `newest`. */
+  get isCompacting(): boolean {
+    return this.#compactions > 0
+  }
+
+  /** A compaction on request begins a new file, however empty the buffer is. */
+  async aroundCompaction(compact: () => Promise<void>): Promise<void> {
+    this.#compactions++
+    await compact()
+    await this.settled()
+    // After a failure the new name may not be durable, so the count stays.
+    this.#compactions--
+  }
+
   settled(): Promise<void> {
     // A failure is permanent, because the state on disk is unknown (D2).
     this.#settling = this.#settling.then(() => this.#settle())
@@ -71,7 +86,7 @@ export class WriteAheadNames {
 
   async #settle(): Promise<void> {
     const ended = this.#ended
-    if (this.#begun - this.#before >= this.#limit) {
+    if (this.isCompacting || this.#begun - this.#before >= this.#limit) {
       const newest = await newestIn(this.#directory)
       if (newest !== this.#newest) {
         await syncDirectory(this.#directory)

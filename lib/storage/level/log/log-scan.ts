@@ -12,7 +12,7 @@ import { formatZxid, isAfter, isAtMost, type Zxid } from '../../../model/zxid.js
 import { groupError, type LogBounds, LogValidator } from '../../log-validator.js'
 import type { LostHistory } from '../../storage.js'
 import { type Database, dataLost } from '../leveldb/database.js'
-import { groupsOf, zxidOfGroupKey } from '../leveldb/keys.js'
+import { type KeyRange, zxidOfGroupKey } from '../leveldb/keys.js'
 import { entriesOf } from '../leveldb/sliced-reads.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
 import { LogSegments } from './log-segments.js'
@@ -28,19 +28,14 @@ export interface ScannedLog {
   readonly lost: LostHistory | undefined
 }
 
-export async function scanLog(
-  database: Database,
-  generation: number,
-  bounds: LogBounds,
-  now: Now,
-): Promise<ScannedLog> {
+export async function scanLog(database: Database, groups: KeyRange, bounds: LogBounds, now: Now): Promise<ScannedLog> {
   const validator = new LogValidator(bounds)
   const timeSlice = new TimeSlice(now)
   let segments = new LogSegments()
   let suffixBytes = 0
   const cut: Buffer[] = []
 
-  for await (const found of entriesOf(database, groupsOf(generation))) {
+  for await (const found of entriesOf(database, groups)) {
     timeSlice.begin()
     for (const [key, value] of found) {
       if (timeSlice.isOver(value.length)) await timeSlice.next()

@@ -2,7 +2,7 @@
  * The log: one LevelDB value per group commit in the database log/, under its first entry's zxid.
  * - The groups of the current generation above the base are one chain (Z14), which has every append that resolved.
  * - The durable watermark is never ahead of the log.
- * - Groups at or before the base, or of another generation, are stale. They are cleared in the background.
+ * - Groups at or before the base, or of an earlier generation, are stale. They are cleared in the background.
  * - A purge syncs the new base before it deletes.
  * - LevelDB shows a value only after its sync, so readers see durable entries only.
  */
@@ -15,17 +15,9 @@ import type { Proposal } from '../../../model/messages/txn.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
 import { HistoryPins, type ResolvedRetention, requireRetained } from '../../log-retention.js'
 import { type LostHistory, requireChained } from '../../storage.js'
-import { type Database, dataLost, type Operation, putSynced, writeBatch } from '../leveldb/database.js'
+import { clearSlowly, type Database, dataLost, type Operation, putSynced, writeBatch } from '../leveldb/database.js'
 import { decodeWords, encodeWords } from '../leveldb/fixed-record.js'
-import {
-  BASE_KEY,
-  groupKey,
-  groupsOf,
-  groupsOutside,
-  type KeyRange,
-  keyAfter,
-  zxidOfGroupKey,
-} from '../leveldb/keys.js'
+import { allGroups, BASE_KEY, groupKey, groupsOf, type KeyRange, keyAfter, zxidOfGroupKey } from '../leveldb/keys.js'
 import type { Now } from '../leveldb/time-slice.js'
 import type { TreePosition } from '../tree/checkpoint-record.js'
 import type { DurableWatermark } from './durable-watermark.js'
@@ -44,6 +36,8 @@ export class LogStore {
   #checkpoint: Zxid
   #base: Zxid
   #last: Zxid
+  /** No group has a lower key. A read from further back would pass over all deleted groups that LevelDB still has. */
+  #firstKey: Buffer = allGroups.gte
   #segments: LogSegments
   #bytesSinceCheckpoint: number
   /** How often the log was truncated or replaced. Each time invalidates what readers have buffered. */
@@ -85,13 +79,20 @@ export class LogStore {
       throw dataLost(`${database.location}: a checkpoint is lost: ${why}`)
     }
     const required = marked.generation === generation && isAfter(marked.zxid, checkpoint) ? marked.zxid : checkpoint
-    const scanned = await scanLog(database, generation, { base, checkpoint, required }, now)
+    const { gte, lt } = groupsOf(generation)
+    const [firstKey = gte] = await database.keys({ gte: allGroups.gte, lt, limit: 1, fillCache: false }).all()
+    const groups = { gte: firstKey.compare(gte) > 0 ? firstKey : gte, lt }
+    const scanned = await scanLog(database, groups, { base, checkpoint, required }, now)
     const begin = scanned.lost?.base ?? base
     const operations = scanned.cut.map((key): Operation => ({ type: 'del', key }))
     if (found.generation !== generation || scanned.lost !== undefined) operations.push(baseRecord(generation, begin))
     if (operations.length > 0) await writeBatch(database, operations)
+    // Not in the background, where a snapshot could begin the next generation meanwhile.
+    await clearSlowly(database, [{ gte: lt, lt: allGroups.lt }], () => false)
     mark.advance({ generation, zxid: scanned.last })
-    return { log: new LogStore(database, mark, tree, begin, scanned), scanned }
+    const log = new LogStore(database, mark, tree, begin, scanned)
+    log.#firstKey = firstKey
+    return { log, scanned }
   }
 
   get last(): Zxid {
@@ -225,10 +226,12 @@ export class LogStore {
     await writeBatch(this.#database, [baseRecord(generation, base)])
   }
 
-  /** Stale keys, to be cleared in the background. */
-  staleRanges(): readonly KeyRange[] {
-    const beforeBase = { gte: groupsOf(this.#generation).gte, lt: keyAfter(groupKey(this.#generation, this.#base)) }
-    return [...groupsOutside(this.#generation), beforeBase]
+  /** Deletes the stale groups. Resolves with the range up to the base, which has no keys unless it was stopped. */
+  async clearStale(stopped: () => boolean): Promise<KeyRange> {
+    const lt = keyAfter(groupKey(this.#generation, this.#base))
+    await clearSlowly(this.#database, [{ gte: this.#firstKey, lt }], stopped)
+    if (!stopped()) this.#firstKey = lt
+    return { gte: allGroups.gte, lt }
   }
 
   /** The groups from the one that contains `zxid`, if there is one. */

@@ -91,6 +91,8 @@ export class ChunkApplier {
   readonly operations: Operation[] = []
   /** Bytes of the single znodes that the operations write. */
   singleBytes = 0
+  /** By how many bytes the packs grow. May be negative. */
+  packedBytes = 0
   /** Whether the tree may have packs after the operations. */
   packed: boolean
   readonly #record: CheckpointRecord
@@ -122,7 +124,9 @@ export class ChunkApplier {
       left = left.slice(changes.length)
       if (isWorthPacking(range, changes, LONE_BYTES)) {
         await this.#dropSingles(database, changes)
-        this.operations.push(...repacked(this.#record.generation, range, changes))
+        const { operations, written, removed } = repacked(this.#record.generation, range, changes)
+        this.operations.push(...operations)
+        this.packedBytes += written - removed
         this.packed = true
       } else {
         this.#singly(changes)

@@ -48,19 +48,28 @@ function bytesOf(nodes: readonly SingleNode[]): number {
 export function isWorthPacking({ pack }: PackRange, changes: readonly SingleNode[], loneBytes: number): boolean {
   const bytes = bytesOf(changes)
   if (pack === undefined) return bytes >= loneBytes
-  return bytes * WORTH >= pack.bytes.length || changes.length * WORTH >= new SnapshotChunkReader(pack.bytes).count
+  if (bytes * WORTH >= pack.bytes.length) return true
+  const reader = new SnapshotChunkReader(pack.bytes)
+  if (changes.length * WORTH >= reader.count) return true
+  // A small change, such as a deletion, can replace a large znode.
+  const paths = new Set(changes.map(({ path }) => path.toString()))
+  let replaced = 0
+  while (reader.next()) if (paths.has(reader.key())) replaced += reader.valueEnd - reader.keyStart
+  return replaced * WORTH >= pack.bytes.length
 }
 
 /**
- * The operations that replace the pack of a range by packs with these changes.
+ * The operations that replace the pack of a range by packs with these changes, and the bytes written and removed.
  * @param changes within the range, in the order of their paths.
  */
-export function repacked(generation: number, { pack }: PackRange, changes: readonly SingleNode[]): Operation[] {
+export function repacked(generation: number, { pack }: PackRange, changes: readonly SingleNode[]) {
+  let written = 0
   const operations: Operation[] = pack === undefined ? [] : [{ type: 'del', key: packKey(generation, pack.first) }]
   const put = (chunk: Uint8Array | undefined) => {
     if (chunk === undefined) return
     const reader = new SnapshotChunkReader(chunk)
     reader.next()
+    written += chunk.length
     operations.push({ type: 'put', key: packKey(generation, reader.keyBytes()), value: asBuffer(chunk) })
   }
   const writer = new SnapshotChunkWriter(PACK_BYTES)
@@ -68,7 +77,7 @@ export function repacked(generation: number, { pack }: PackRange, changes: reado
     if (value.length > 0) put(writer.addBytes('node', path, value))
   }
   put(writer.end())
-  return operations
+  return { operations, written, removed: pack?.bytes.length ?? 0 }
 }
 
 /** The entries of the pack, overridden by the changes. */
@@ -100,6 +109,9 @@ export class TreePacker {
   #from: Buffer | undefined = Buffer.alloc(0)
   /** Bytes of the znodes that were examined and left single. */
   leftBytes = 0
+  /** Bytes of the packs that were written, and of those that they replaced. */
+  writtenBytes = 0
+  removedBytes = 0
 
   /** Packs `generation`. Less than `loneBytes` of single znodes in a range without a pack stay single. */
   constructor(database: Database, generation: number, loneBytes: number) {
@@ -136,7 +148,10 @@ export class TreePacker {
       return record
     }
     const operations: Operation[] = taken.map(({ path }) => ({ type: 'del', key: nodeKeyOf(generation, path) }))
-    operations.push(...repacked(generation, range, taken))
+    const packs = repacked(generation, range, taken)
+    operations.push(...packs.operations)
+    this.writtenBytes += packs.written
+    this.removedBytes += packs.removed
     const packed = record.packed ? record : { ...record, packed: true }
     if (packed !== record) operations.push(checkpointOperation(packed))
     await writeBatch(this.#database, operations)

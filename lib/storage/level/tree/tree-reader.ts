@@ -10,6 +10,7 @@ import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/s
 import { decodeSession, decodeStoredZnode, SharedParts } from '../../../model/codec/tree-codec.js'
 import { pathState } from '../../../model/crc32.js'
 import { ZooKeeperError } from '../../../model/errors.js'
+import { treeBytesOf } from '../../../model/tree/replica-image.js'
 import type { SessionRecord } from '../../../model/tree/session-record.js'
 import type { ZnodeSource } from '../../../model/tree/znode-data.js'
 import { viewOf } from '../leveldb/crc32c.js'
@@ -36,24 +37,19 @@ export interface LoadedTree {
 export async function loadTree(database: Database, generation: number, packed: boolean, now: Now): Promise<LoadedTree> {
   const nodes = new ZnodeLoader()
   const timeSlice = new TimeSlice(now)
-  const removed: string[] = []
   let singleBytes = 0
   for await (const slice of valuesOf(database, nodesOf(generation))) {
     for (const entry of slice) {
       const valueAt = valueOfTreeEntry('node', entry)
       const path = keyOfTreeEntry(entry, valueAt)
       singleBytes += entry.length
-      if (entry.length === valueAt) removed.push(path)
+      if (entry.length === valueAt) nodes.addDeleted(path)
       else nodes.addSingle(path, entry, valueAt)
       if (timeSlice.isOver(entry.length)) await timeSlice.next()
     }
     timeSlice.begin()
   }
   if (packed) await loadPacks(database, generation, nodes, timeSlice)
-  for (const path of removed) {
-    nodes.remove(path)
-    if (timeSlice.isOver(0)) await timeSlice.next()
-  }
   nodes.end()
   return { nodes, sessions: await loadSessions(database, generation), singleBytes }
 }
@@ -209,13 +205,20 @@ class SingleNodes {
 
 /** Decodes the znodes of a tree as they are read from disk, into the table that the replica then uses. */
 export class ZnodeLoader extends IndexedZnodes {
+  /** Bytes of all packs, with their outdated entries. */
+  packedBytes = 0
   readonly #shared = new SharedParts()
   /** Single znodes whose outdated pack entry has not been seen yet. */
   readonly #singles = new Set<string>()
+  readonly #deleted = new Set<string>()
   #hasDuplicate = false
   /** The chunk that `#source` views. */
   #frame: Buffer = Buffer.alloc(0)
   readonly #source: ZnodeSource = { view: viewOf(this.#frame), dataStart: 0, dataBytes: 0, pathBytes: 0, pathState: 0 }
+
+  get treeBytes(): number {
+    return treeBytesOf({ size: this.contents.znodes.size, bytes: this.contents.bytes })
+  }
 
   /** Adds the znode entry at the end of `entry`. Singles come before packs. Throws DATA_CORRUPT or DATA_TOO_NEW. */
   addSingle(path: string, entry: Buffer, start: number): void {
@@ -227,23 +230,27 @@ export class ZnodeLoader extends IndexedZnodes {
   /** Adds a chunk's current entry, which its checksum covers, unless a single overrides it. Throws as `addSingle`. */
   addPacked(path: string, { frame, keyStart, keyEnd, valueStart, valueEnd }: SnapshotChunkReader): void {
     const source = this.#source
-    if (frame !== this.#frame) source.view = viewOf(frame)
-    this.#frame = frame
+    if (frame !== this.#frame) {
+      source.view = viewOf(frame)
+      this.#frame = frame
+      this.packedBytes += frame.length
+    }
+    if (this.#deleted.size > 0 && this.#deleted.has(path)) return
     source.pathBytes = keyEnd - keyStart
     source.pathState = pathState(path)
     const znode = decodeStoredZnode(frame, valueStart, valueEnd, source.pathState, this.#shared, true, source)
     if (!this.contents.add(path, znode, source) && !this.#singles.delete(path)) this.#hasDuplicate = true
   }
 
-  /** For a znode that was deleted after its pack was written. */
-  remove(path: string): void {
-    const znode = this.contents.znodes.get(path)
-    if (znode !== undefined) this.contents.remove(path, znode)
+  /** For a znode that was deleted after its pack was written. Call it before the packs, so that it takes no memory. */
+  addDeleted(path: string): void {
+    this.#deleted.add(path)
   }
 
   /** Called after the last znode. Throws DATA_CORRUPT if a path occurred twice. */
   end(): void {
     this.#singles.clear()
+    this.#deleted.clear()
     if (this.#hasDuplicate) throw new ZooKeeperError('DATA_CORRUPT', 'a znode occurs twice')
   }
 }

@@ -11,16 +11,28 @@ import { asBuffer } from '../../../model/codec/cbor-reader.js'
 import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import type { ReplicaChanges, ReplicaImage } from '../../../model/tree/replica-image.js'
 import type { SnapshotHeader } from '../../storage.js'
+import { LOW_DISK_SHARE, type SizedRange } from '../leveldb/compactor.js'
 import { clearSlowly, type Database, dataLost, type Operation, putSynced, writeBatch } from '../leveldb/database.js'
-import { CHECKPOINT_KEY, journalKey, journalRange, type KeyRange, treeOutside } from '../leveldb/keys.js'
+import {
+  CHECKPOINT_KEY,
+  journalKey,
+  journalRange,
+  type KeyRange,
+  nodesOf,
+  packsOf,
+  sessionsOf,
+  treeOutside,
+} from '../leveldb/keys.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
 import { ChunkApplier, chunksOfChanges, SLICE_BYTES, SLICE_ENTRIES } from './checkpoint-chunks.js'
 import { type CheckpointRecord, checkpointOperation, decodeCheckpoint } from './checkpoint-record.js'
 import { TreePacker } from './packs.js'
 import { ReceivedTree } from './received-tree.js'
-import { loadTree, snapshotChunks } from './tree-reader.js'
+import { type LoadedTree, loadTree, snapshotChunks } from './tree-reader.js'
 
 const PACK_FROM_BYTES = 8 * 1024 * 1024
+/** Packing also starts when the packs exceed the live tree by `packBytes`, and by this share of it. */
+const OUTDATED_SHARE = 1 / 4
 /** The share of `packBytes` that one sync of a received snapshot takes: 1 MiB by default. */
 const RECEIVED_AT_ONCE = 1 / 8
 
@@ -29,18 +41,29 @@ interface TreeStoreOptions {
   readonly now?: Now | undefined
 }
 
+/** Uncompressed sizes of one generation, in bytes. */
+interface TreeSizes {
+  /** An upper limit for the znodes that are in no pack. */
+  single: number
+  packed: number
+  /** An estimate for the znodes that exist. */
+  live: number
+  /** By how much `packed` exceeded `live` after the last packing. That does not count towards the next one. */
+  excess: number
+}
+
 export class TreeStore {
   readonly #database: Database
   readonly #packBytes: number
   readonly #now: Now
   #checkpoint: CheckpointRecord
-  /** Upper limit for the bytes of znodes that are in no pack. */
-  #singleBytes = 0
-  #receivedSingleBytes = 0
+  #sizes: TreeSizes = { single: 0, packed: 0, live: 0, excess: 0 }
+  #receivedSizes = this.#sizes
+  readonly #readers = new Set<object>()
   /** Operations of a snapshot that are not written yet, and their bytes. */
   readonly #received: Operation[] = []
   #receivedBytes = 0
-  /** `pack` does nothing while `#singleBytes` is below this. */
+  /** So many bytes of single znodes start the next packing. */
   #packFrom: number
 
   private constructor(database: Database, checkpoint: CheckpointRecord, packBytes: number, now: Now) {
@@ -70,12 +93,21 @@ export class TreeStore {
     return this.#checkpoint
   }
 
+  get liveBytes(): number {
+    return this.#sizes.live
+  }
+
+  /** Whether a result of `freeze` is still open. */
+  get hasReaders(): boolean {
+    return this.#readers.size > 0
+  }
+
   /** The whole tree, every checksum verified. */
   async load(): Promise<ReplicaImage> {
     const { generation, packed, zxid, time, digest } = this.#checkpoint
     return withAdvice(this.#database, async () => {
       const { nodes, sessions, singleBytes } = await loadTree(this.#database, generation, packed, this.#now)
-      this.#singleBytes = singleBytes
+      this.#sizes = sizesOf({ nodes, singleBytes })
       return { zxid, time, digest, nodes, sessions }
     })
   }
@@ -86,6 +118,11 @@ export class TreeStore {
    * - It then applies them to the entries. That is idempotent, and the next open finishes it after a crash.
    */
   async write(changes: ReplicaChanges): Promise<void> {
+    await this.#write(changes)
+    this.#sizes.live = changes.treeBytes ?? this.#sizes.packed + this.#sizes.single
+  }
+
+  async #write(changes: ReplicaChanges): Promise<void> {
     const { generation, chainBase, number: before, packed } = this.#checkpoint
     const number = before + 1
     const { zxid, time, digest } = changes
@@ -101,7 +138,7 @@ export class TreeStore {
       const applied = last && new ChunkApplier(next, last).asSingles()
       await writeBatch(this.#database, [...(applied?.operations ?? []), checkpointOperation(next)])
       this.#checkpoint = next
-      this.#singleBytes += applied?.singleBytes ?? 0
+      this.#sizes.single += applied?.singleBytes ?? 0
       return
     }
     const visible = { ...next, journalChunks: journalChunks + 1 }
@@ -120,7 +157,9 @@ export class TreeStore {
     const snapshot = this.#database.snapshot()
     const read = () => inSlices(snapshotChunks(this.#database, generation, snapshot), new TimeSlice(this.#now))
     const chunks = { [Symbol.asyncIterator]: read }
-    return { header: { zxid, time, digest }, chunks, close: () => snapshot.close() }
+    this.#readers.add(snapshot)
+    const close = () => snapshot.close().finally(() => this.#readers.delete(snapshot))
+    return { header: { zxid, time, digest }, chunks, close }
   }
 
   /** Receives a snapshot into the next generation. */
@@ -155,7 +194,7 @@ export class TreeStore {
     await this.#syncReceived()
     return withAdvice(this.#database, async () => {
       const { nodes, sessions, singleBytes } = await received.readBack()
-      this.#receivedSingleBytes = singleBytes
+      this.#receivedSizes = sizesOf({ nodes, singleBytes })
       return { zxid, time, digest, nodes, sessions }
     })
   }
@@ -166,25 +205,49 @@ export class TreeStore {
     const next = { generation, chainBase: zxid, number, journalChunks: 0, zxid, time, digest, packed }
     await writeBatch(this.#database, [checkpointOperation(next)])
     this.#checkpoint = next
-    this.#singleBytes = this.#receivedSingleBytes
+    this.#sizes = this.#receivedSizes
   }
 
   /**
-   * Packs the changed znodes if there are enough, for a few times the cost of the changes.
+   * Packs the changed znodes if there are enough, or if the packs are much larger than the live tree.
    * `exclusively` runs each step while no other call on the tree is running.
+   * Resolves with false if it was stopped, or has written `bytesMax`, before its end.
    */
-  async pack(exclusively: (step: () => Promise<void>) => Promise<void>, stopped: () => boolean): Promise<void> {
-    if (this.#singleBytes < this.#packFrom) return
+  async pack(
+    exclusively: (step: () => Promise<void>) => Promise<void>,
+    stopped: () => boolean,
+    { bytesMax = Number.POSITIVE_INFINITY, isLow = false } = {},
+  ): Promise<boolean> {
+    const sizes = this.#sizes
+    const { single, packed, live } = sizes
+    sizes.excess = Math.min(sizes.excess, Math.max(0, packed - live))
+    const outdatedMax = Math.max(this.#packBytes, live * OUTDATED_SHARE) * (isLow ? LOW_DISK_SHARE : 1)
+    if (single < this.#packFrom && packed - live - sizes.excess < outdatedMax) return true
     const packer = new TreePacker(this.#database, this.#checkpoint.generation, this.#packBytes)
-    const before = this.#singleBytes
-    this.#singleBytes = 0
-    while (!packer.done && !stopped()) {
+    while (!packer.done && !stopped() && packer.writtenBytes < bytesMax) {
       await exclusively(async () => {
         this.#checkpoint = await packer.step(this.#checkpoint)
       })
     }
-    this.#singleBytes += packer.done ? packer.leftBytes : before
-    if (packer.done) this.#packFrom = Math.max(this.#packBytes, 2 * packer.leftBytes)
+    const growth = packer.writtenBytes - packer.removedBytes
+    sizes.packed += growth
+    if (!packer.done) return false
+    sizes.single += packer.leftBytes - single
+    // A checkpoint during this run may have deleted znodes behind the packer. They must count towards the next run.
+    sizes.excess = Math.max(0, packed + growth - Math.max(live, sizes.live))
+    this.#packFrom = Math.max(this.#packBytes, 2 * packer.leftBytes)
+    return true
+  }
+
+  /** All keys that come and go. The ranges that are cheap to compact come first. */
+  sizedRanges(): readonly SizedRange[] {
+    const { generation } = this.#checkpoint
+    const { single, packed, live } = this.#sizes
+    return [
+      ...[journalRange, ...this.staleRanges(), sessionsOf(generation)],
+      { ...nodesOf(generation), liveBytes: Math.min(single, live) },
+      { ...packsOf(generation), liveBytes: packed },
+    ]
   }
 
   /** Stale keys, to be cleared before the next snapshot is received: replaced trees and aborted snapshots. */
@@ -213,13 +276,18 @@ export class TreeStore {
     const before = this.#checkpoint
     const applier = new ChunkApplier(before, chunk)
     const isLarge = before.journalChunks * SLICE_BYTES >= this.#packBytes / 2
-    const { operations, packed, singleBytes } = isLarge ? await applier.intoPacks(this.#database) : applier.asSingles()
+    const { operations, packed } = isLarge ? await applier.intoPacks(this.#database) : applier.asSingles()
     const record = { ...before, packed }
     if (packed !== before.packed) operations.push(checkpointOperation(record))
     await writeBatch(this.#database, operations)
     this.#checkpoint = record
-    this.#singleBytes += singleBytes
+    this.#sizes.single += applier.singleBytes
+    this.#sizes.packed += applier.packedBytes
   }
+}
+
+function sizesOf({ nodes, singleBytes }: Omit<LoadedTree, 'sessions'>): TreeSizes {
+  return { single: singleBytes, packed: nodes.packedBytes, live: nodes.treeBytes, excess: 0 }
 }
 
 /** One read of LevelDB brings many chunks. Without a pause, their consumer would work on all of them in one turn. */

@@ -10,6 +10,7 @@ const effect = (op: number) =>
   ({ kind: 'checkpoint', op: op as OperationNumber, changes: { zxid: zxid(1, op) } as ReplicaChanges }) as const
 
 describe('checkpointer', () => {
+  const budget = { checkpointBytes: 100, keptBytes: undefined, treeBytes: 0 }
   let bytes: number
   let inputs: Input[]
   let running: { resolve: () => void; reject: (error: unknown) => void }[]
@@ -23,17 +24,19 @@ describe('checkpointer', () => {
   beforeEach(() => {
     clock = new VirtualClock()
     bytes = 0
+    budget.treeBytes = 0
     inputs = []
     running = []
     checkpointer = new Checkpointer({
       clock,
       storage: {
         logBytesSinceCheckpoint: () => bytes,
+        reclaimSpace: () => {},
         checkpoint: () =>
           new Promise((resolve, reject) => running.push({ resolve: () => resolve({ base: zxid(1, 0) }), reject })),
       },
       input: input => inputs.push(input),
-      budget: { checkpointBytes: 100, keptBytes: undefined },
+      budget,
     })
   })
 
@@ -44,6 +47,20 @@ describe('checkpointer', () => {
     checkpointer.review()
     expect(inputs).to.have.length(2)
   })
+
+  for (const [lostMib, requests] of [
+    [1, 0],
+    [50, 1],
+  ] as const) {
+    it(`requests ${requests} after a small txn has deleted ${lostMib} of 100 MiB`, () => {
+      budget.treeBytes = 100 * 2 ** 20
+      bytes = 1
+      checkpointer.review()
+      budget.treeBytes -= lostMib * 2 ** 20
+      for (let n = 0; n < 5; n++) second(1)
+      expect(inputs).to.have.length(requests)
+    })
+  }
 
   it('requests one after a sixteenth of that, once the log has been quiet for a second', () => {
     bytes = 6

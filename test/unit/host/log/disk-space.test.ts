@@ -7,6 +7,7 @@ describe('disk space', () => {
   let clock: VirtualClock
   let free: number | Error
   let looks: number
+  let reclaims: number
   let inputs: Input[]
   let said: string[]
   let space: DiskSpace
@@ -21,6 +22,7 @@ describe('disk space', () => {
           }
         : undefined,
       volumeBytes: volume === undefined ? undefined : async () => volume!,
+      reclaimSpace: () => reclaims++,
       clock,
       logger: {
         debug() {},
@@ -41,6 +43,7 @@ describe('disk space', () => {
     free = 1000
     volume = undefined
     looks = 0
+    reclaims = 0
     inputs = []
     said = []
     space = make(100)
@@ -48,6 +51,12 @@ describe('disk space', () => {
   afterEach(async () => {
     await space.stop()
     expect(clock.pending, 'timers left').to.equal(0)
+  })
+
+  it('asks the storage to free space for as long as the disk is low', async () => {
+    await space.start()
+    for (free of [99, 99, 1000]) await look()
+    expect(reclaims).to.equal(2)
   })
 
   it('D7: notifies the core once when space is low, even at the start', async () => {

@@ -85,8 +85,8 @@ describe('loaded znodes', () => {
   it('ignore the pack entries of znodes that were changed or deleted since', () => {
     const nodes = new ZnodeLoader()
     for (const [path, znode] of znodes) nodes.addSingle(path, Buffer.from(encodeZnode(znode)), 0)
+    for (const path of ['/b/gone', '/b/gone/too', '/never']) nodes.addDeleted(path)
     addPack(nodes, ['/b', '/b/gone', '/b/gone/too'])
-    for (const path of ['/b/gone', '/b/gone/too', '/never']) nodes.remove(path)
     nodes.end()
     const [{ tree, digest }, made] = [Replica.from({ ...header, nodes }), Replica.from({ ...header, nodes: znodes })]
     expect(digest).to.deep.equal(made.digest)
