@@ -136,13 +136,13 @@ describe('a leader with a large tree', () => {
   async function handsOver(percent: number, trouble: Trouble): Promise<boolean> {
     let hasChanged = false
     await new MemoryWorld({}).run(async world => {
-      const { leader } = world
+      const { epoch } = world.leader.opened!.status
       await (await world.client()).create('/large', 'x'.repeat(15_000))
       const gauges = await contain(world, 50, percent, percent)
       await world.pass(2000)
       await trouble(world, gauges)
       await world.pass(5000)
-      hasChanged = world.leader !== leader
+      hasChanged = world.leader.opened!.status.epoch !== epoch
     })
     return hasChanged
   }

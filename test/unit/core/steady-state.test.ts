@@ -68,13 +68,25 @@ describe('a steady peer', () => {
     ensemble.pass(leader.wakeAt - ensemble.time)
     ensemble.filter = (_from, _to, { kind }) => kind !== 'pong'
     for (let count = 0; count < 2 * syncLimitTicks; count++) {
-      ensemble.write(1)
+      // The leader still hears a quorum, which confirms none of its pings.
+      ensemble.hear(3, 1, { kind: 'probeAck', stalledMs: 0, diskLow: false })
       ensemble.pass(tickMs / 2)
     }
     expect(leader.core.status.role).to.equal('leading')
     ensemble.time += 1
     ensemble.write(3)
     expect(leader.core.status.role).to.equal('looking')
+  })
+
+  it('R8: ends its suspicion of itself with the first acknowledgement', () => {
+    const ensemble = new Ensemble()
+    const { core } = ensemble.peer(3)
+    ensemble.held.add('1 3').add('2 3').add('1 2').add('2 1')
+    ensemble.write(3)
+    ensemble.pass(5000, () => core.suspects)
+    expect(core.suspects).to.equal(true)
+    ensemble.hear(3, 1, { kind: 'ack', zxid: core.status.logged })
+    expect(core.suspects).to.equal(false)
   })
 
   it('R8, Z23: has its housekeeping after a message that ends its role or a link', () => {
