@@ -23,7 +23,7 @@ export class Alarm {
     // Any other is replaced, or an idle peer would wake up once more for each heartbeat.
     if (this.#timer?.wasBroughtForward && at >= this.#timer.at) return
     const wasBroughtForward = this.#timer !== undefined && at < this.#timer.at
-    this.cancel()
+    this.#timer?.cancel()
     // Rounded up: a timer of 0.4 ms would fire at once, and spin until the deadline.
     const cancel = this.#schedule(Math.max(0, Math.ceil(at - this.#clock.now())), () => {
       this.#timer = undefined

@@ -22,7 +22,7 @@ import { SessionChecker } from './sessions.js'
 import { Silences } from './silences.js'
 import { StallChecker } from './stalls.js'
 import { StateChecker } from './state.js'
-import { checkSteadyStep } from './steady-steps.js'
+import { checkSteadyStep } from './steady/steady-steps.js'
 
 export interface Check {
   atEnd?(): void

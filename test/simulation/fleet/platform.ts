@@ -5,7 +5,7 @@ import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble, type VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { PeerObserver, VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
-import { checkSteadyStep } from '../checkers/steady-steps.js'
+import { checkSteadyStep } from '../checkers/steady/steady-steps.js'
 import { Verdict } from '../host/checkers/verdict.js'
 import { machineLogger } from './machine-logger.js'
 

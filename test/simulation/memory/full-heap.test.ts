@@ -130,17 +130,17 @@ describe('a container that is nearly full', () => {
 })
 
 describe('a leader with a large tree', () => {
-  type Trouble = (world: MemoryWorld, gauges: FakeGauge[]) => unknown
+  type Fault = (world: MemoryWorld, gauges: FakeGauge[]) => unknown
 
   /** @param percent of the followers' containers that is used */
-  async function handsOver(percent: number, trouble: Trouble): Promise<boolean> {
+  async function handsOver(percent: number, fault: Fault): Promise<boolean> {
     let hasChanged = false
     await new MemoryWorld({}).run(async world => {
       const { epoch } = world.leader.opened!.status
       await (await world.client()).create('/large', 'x'.repeat(15_000))
       const gauges = await contain(world, 50, percent, percent)
       await world.pass(2000)
-      await trouble(world, gauges)
+      await fault(world, gauges)
       await world.pass(5000)
       hasChanged = world.leader.opened!.status.epoch !== epoch
     })
@@ -148,19 +148,19 @@ describe('a leader with a large tree', () => {
   }
 
   it('L13: hands over for a low disk, however full the other containers are', async () => {
-    const lowDisk: Trouble = ({ leader }) => leader.host!.push({ kind: 'storageSpace', low: true })
+    const lowDisk: Fault = ({ leader }) => leader.host!.push({ kind: 'storageSpace', low: true })
     expect([await handsOver(50, lowDisk), await handsOver(90, lowDisk)]).to.eql([true, true])
   })
 
   it('L13: hands over for stalls, unless the others refuse writes', async () => {
-    const stalls: Trouble = ({ leader }) => {
+    const stalls: Fault = ({ leader }) => {
       for (let count = 0; count < 10; count++) leader.host!.push({ kind: 'shortStall', ms: 400 })
     }
     expect([await handsOver(50, stalls), await handsOver(90, stalls)]).to.eql([true, false])
   })
 
   it('D13: knows of equal containers after its links were lost', async () => {
-    const relinked: Trouble = async (world, [own]) => {
+    const relinked: Fault = async (world, [own]) => {
       const { links } = world.leader.host!
       for (const { id } of [...links.all]) {
         links.disconnect(id, 'a test')
@@ -172,11 +172,11 @@ describe('a leader with a large tree', () => {
   })
 
   it('D13: hands over for a full container to members that were resized, or restarted with more room', async () => {
-    const resized: Trouble = (_, [own, ...others]) => {
+    const resized: Fault = (_, [own, ...others]) => {
       own!.process = 90
       for (const gauge of others) gauge.bytesPerPercent *= 4
     }
-    const restarted: Trouble = async (world, [own]) => {
+    const restarted: Fault = async (world, [own]) => {
       for (const follower of world.followers) {
         follower.crash(false)
         await world.start(follower)

@@ -23,7 +23,7 @@ import { isSentinel, type LifetimeSentinel, sessionOf } from '../../../../lib/mo
 import { bytesOfData } from '../../../../lib/model/tree/znode-data.js'
 import { formatZxid, sameZxid, ZERO, type Zxid, zxidToBigint } from '../../../../lib/model/zxid.js'
 import type { PeerObserver } from '../../../../lib/testing/virtual/virtual-peer.js'
-import { checkSteadyStep } from '../../checkers/steady-steps.js'
+import { checkSteadyStep } from '../../checkers/steady/steady-steps.js'
 import { Violation } from '../../checkers/violation.js'
 import { ChainRules } from './chain-rules.js'
 import { Deliveries } from './deliveries.js'
