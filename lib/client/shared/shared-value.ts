@@ -22,9 +22,9 @@ export interface SharedValueView<T, Input = T> {
  * A value that all instances share. `T` is what readers get, and `Input` is what its schema takes.
  *
  * @example
- * const seats = await sharedValue(zk, '/seats', { initial: 20 })
- * await seats.update(left => left - 1)
- * console.log(seats.value)
+ * const stock = await sharedValue(zk, '/stock', { initial: 20 })
+ * await stock.update(left => left - 1)
+ * console.log(stock.value)
  */
 export class SharedValue<T, Input = T> extends SharedZnodes {
   readonly #mirror: Mirror<unknown>
@@ -39,13 +39,13 @@ export class SharedValue<T, Input = T> extends SharedZnodes {
     this.#initial = initial
   }
 
-  /** The frozen value, or `initial` while there is none. It works in an outage. @example if (seats.value > 0) … */
+  /** The frozen value, or `initial` while there is none. It works in an outage. @example if (stock.value > 0) … */
   get value(): Frozen<T> {
     const value = this.#mirror.get()
     return (value === undefined ? this.#initial : value) as Frozen<T>
   }
 
-  /** The value once it is loaded, and whenever it changes. @example seats.value$.subscribe(console.log) */
+  /** The value once it is loaded, and whenever it changes. @example stock.value$.subscribe(console.log) */
   get value$(): Observable<Frozen<T>> {
     const { distinctUntilChanged, map } = rxjs()
     return this.#mirror.value$().pipe(
@@ -60,7 +60,7 @@ export class SharedValue<T, Input = T> extends SharedZnodes {
    * Rejects with INVALID_DATA if the schema refuses the value, with CODEC_ERROR if the codec would not keep it, and
    * with DATA_TOO_LARGE. After CONNECTION_LOSS or ABORTED, `error.outcome` says whether it may have been written.
    *
-   * @example await seats.set(20, { timeout: 2000 })
+   * @example await stock.set(20, { timeout: 2000 })
    */
   async set(value: Exclude<Input, undefined>, options: CallOptions = {}): Promise<void> {
     return await this.#writer.set(this.path, value, options)
@@ -73,7 +73,7 @@ export class SharedValue<T, Input = T> extends SharedZnodes {
    * Rejects with what `change` throws for the current value, with BAD_ARGUMENTS if it returns nothing or a promise, and
    * as `set` does. An invalid znode, or a changed field that the schema would convert again, is INVALID_DATA.
    *
-   * @example const left = await seats.update(left => left - 1)
+   * @example const left = await stock.update(left => left - 1)
    */
   async update(
     change: (value: T) => Exclude<T, undefined>,
@@ -85,7 +85,7 @@ export class SharedValue<T, Input = T> extends SharedZnodes {
   /**
    * The value as part of a transaction. Throws BAD_ARGUMENTS if the view has another chroot, or has ended.
    *
-   * @example await zk.transact(async view => { await seats.in(view).update(left => left - 1) })
+   * @example await zk.transact(async view => { await stock.in(view).update(left => left - 1) })
    */
   in<U>(view: TransactionView<U>): SharedValueView<T, Input> {
     const znodes = this.#writer.in(view)
@@ -96,7 +96,7 @@ export class SharedValue<T, Input = T> extends SharedZnodes {
     }
   }
 
-  /** The value, for `JSON.stringify`. @example response.json({ seats }) */
+  /** The value, for `JSON.stringify`. @example response.json({ stock }) */
   toJSON(): Frozen<T> {
     return this.value
   }

@@ -8,7 +8,7 @@ import type { ZnodeWriter } from './znode-writer.js'
 export class SharedZnodes implements AsyncDisposable {
   /** The path of the value, or of the parent of the map's entries. */
   readonly path: string
-  /** Resolves when the data are loaded. Rejects if the client ends first. @example await seats.ready */
+  /** Resolves when the data are loaded. Rejects if the client ends first. @example await stock.ready */
   readonly ready: Promise<void>
   readonly #mirror: Mirror<unknown>
   readonly #writer: ZnodeWriter
@@ -21,12 +21,12 @@ export class SharedZnodes implements AsyncDisposable {
     this.#writer = writer
   }
 
-  /** `stale` if newer values may exist, as in an outage. @example if (seats.state !== 'live') … */
+  /** `stale` if newer values may exist, as in an outage. @example if (stock.state !== 'live') … */
   get state(): MirrorState {
     return this.#mirror.state
   }
 
-  /** The state now and whenever it changes. @example seats.state$.subscribe(console.log) */
+  /** The state now and whenever it changes. @example stock.state$.subscribe(console.log) */
   get state$(): Observable<MirrorState> {
     return this.#mirror.state$
   }
@@ -45,7 +45,7 @@ export class SharedZnodes implements AsyncDisposable {
    * Waits for the earlier writes, and then stops following the data. Streams complete, the last values stay, and later
    * writes reject with CLOSED. The client stays open.
    *
-   * @example await seats.close()
+   * @example await stock.close()
    */
   async close(): Promise<void> {
     await this.#writer.close()

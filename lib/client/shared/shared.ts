@@ -21,9 +21,9 @@ export type SchemaWithInput<Output, Input> = StandardSchema<Output> & {
  * `timeout`, and with INVALID_DATA or CODEC_ERROR for an `initial` that `set` would refuse.
  *
  * @example
- * const seats = await sharedValue(zk, '/seats', { initial: 20 })
- * seats.value$.subscribe(left => console.log(left))
- * await seats.update(left => left - 1)
+ * const stock = await sharedValue(zk, '/stock', { initial: 20 })
+ * stock.value$.subscribe(left => console.log(left))
+ * await stock.update(left => left - 1)
  */
 export function sharedValue<T, Input = T>(
   zk: Client<unknown>,

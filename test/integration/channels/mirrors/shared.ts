@@ -69,19 +69,19 @@ export const sharedSuite = suite('shared values and maps', ({ bench, it, simulat
   it('work in a transaction, also for first keys, and emit it whole', async () => {
     const book = async (id: number) => {
       const zk = await bench.client(id)
-      const seats = await sharedValue(zk, '/hall/seats', { initial: 2 })
+      const stock = await sharedValue(zk, '/depot/stock', { initial: 2 })
       const orders = await sharedMap<number>(zk, '/shop/orders')
       const changes = record(orders.changes$)
-      const seat = await zk.transact(async view => {
-        if ((await seats.in(view).get()) === 0) return 'none'
-        const left = await seats.in(view).update(left => left - 1)
+      const item = await zk.transact(async view => {
+        if ((await stock.in(view).get()) === 0) return 'none'
+        const left = await stock.in(view).update(left => left - 1)
         orders.in(view).set(`${id}`, left)
         orders.in(view).set(`copy/${id}`, left)
         return orders.in(view).get(`${id}`)
       })
       await bench.until(() => orders.size === 4)
       expect(changes.values.filter(({ size }) => size % 2 === 1)).to.deep.equal([])
-      return seat
+      return item
     }
     expect(await Promise.all([1, 2, 3].map(book))).to.have.members([1, 0, 'none'])
   })

@@ -87,7 +87,7 @@ describe('the stored form of a shared value', () => {
     let id = 0
     const schema = z.object({
       id: z.number().default(() => ++id),
-      at: z.number().default(Date.now),
+      at: z.number().default(() => 1.8e12),
       n: z.int().default(1),
     })
     await (await sharedValue(world.zk, '/v', { schema })).set({})
