@@ -12,8 +12,8 @@ import { except } from '../session/reply-error.js'
 import type { CallScope } from '../session/session-types.js'
 import { badArguments, checkCallOptions, checkCodec } from '../values/client-options.js'
 import { type Codec, decodeValue } from '../values/codec.js'
-import type { Requests } from './requests.js'
-import { encodeRewrite, type WarnOnce } from './rewrites.js'
+import { encodeRewrite, type WarnOnce } from '../values/rewrites.js'
+import { encodeFor, type Requests } from './requests.js'
 import type { CreateStepOptions, VersionOption } from './transaction.js'
 
 /** The options of `view.create`. `sequential` is excluded, because the path would be unknown until the commit. */
@@ -101,7 +101,8 @@ export class ReadsAndWrites {
 
   encode<T>(codec: Codec<T>, path: string, value: T | undefined): Uint8Array | null {
     const source = (typeof value === 'object' ? this.#sources.get(value) : undefined) ?? this.#sources.get(path)
-    return encodeRewrite(codec, path, value, source?.codec === codec ? source.bytes : undefined, this.#warn)
+    if (source?.codec !== codec) return encodeFor(codec, path, value)
+    return encodeRewrite(codec, path, value, source.bytes, this.#warn)
   }
 
   write(path: string, step: MultiStep, data: Data): void {

@@ -13,11 +13,11 @@ import type { CallScope } from '../session/session-types.js'
 import type { Watches } from '../streams/watches.js'
 import { badArguments } from '../values/client-options.js'
 import { type Codec, decodeValue, isThenable } from '../values/codec.js'
+import { lacksReturn } from '../values/missing-return.js'
+import { encodeRewrite, type WarnOnce } from '../values/rewrites.js'
 import type { Stat } from '../values/stat.js'
-import { lacksReturn } from './missing-return.js'
 import { createMissing, type UpsertChoices, upserts } from './missing-znodes.js'
 import type { Requests } from './requests.js'
-import { encodeRewrite, type WarnOnce } from './rewrites.js'
 import { type Attempt, conflictIn, needsOtherChecks, Turn, type TurnDependencies } from './turn.js'
 
 /** `stat` is undefined only with `upsert`. */

@@ -2,74 +2,107 @@
  * Applies the changes of an update to the stored value. The function of the update sees the schema's output, which
  * lacks unknown fields and has converted ones. So only the parts that it has changed are written.
  */
-import { type Description, describe, differences, fieldsOf, partOf, withFields } from '../values/differences.js'
+import { type Description, describe, differences, fieldsOf, partAt, partOf, withFields } from '../values/differences.js'
 
 type Path = readonly unknown[]
+
+/** A part of the former value: as it is stored, and as the function has got it. */
+interface Former {
+  readonly stored: unknown
+  readonly before: Description
+}
 
 export class StoredForm {
   /** The new value of the znode. */
   readonly value: unknown
-  /** The parts that readers must get as the function has made them. */
-  readonly expected: { readonly path: Path; readonly value: unknown }[] = []
-  /** A list that has got a new item, and has lost one with unknown fields. The new one may be a changed copy. */
-  droppedIn: Path | undefined
+  /** Removed fields that the schema may make again from a stored field with another name. */
+  readonly removed: Path[] = []
+  /** Whether a list has got a new item, and has lost one with unknown fields. The new one may be a changed copy. */
+  hasDropped = false
+  readonly #whole: Former
   readonly #matchesItems: boolean
+  /** An object keeps its stored form wherever the function moves it. */
+  readonly #byObject = new Map<unknown, Former>()
 
   /** @param matchesItems false writes a changed list whole, as a schema needs that sorts it */
-  constructor(stored: unknown, before: Description, made: unknown, matchesItems: boolean) {
+  constructor(stored: unknown, before: Description, made: Description, matchesItems: boolean) {
     this.#matchesItems = matchesItems
-    this.value = this.#merge(stored, before, describe(made), [])
+    this.#whole = { stored, before }
+    this.#index(this.#whole)
+    this.value = this.#merge(this.#whole, made, [])
   }
 
-  #merge(stored: unknown, before: Description | undefined, made: Description, path: Path): unknown {
-    if (before?.text === made.text) return stored
-    if (before?.fields && made.fields && fieldsOf(stored)) return this.#mergeFields(stored, before, made, path)
-    if (before?.items && made.items && Array.isArray(stored)) {
-      if (this.#matchesItems && stored.length === before.items.length)
-        return this.#mergeItems(stored, before.items, made.items, path)
-      if (stored.length > before.items.length || hasUnknown(stored, before.value)) this.droppedIn = path
-    }
-    this.expected.push({ path, value: made.value })
-    return made.value
+  /** Whether the former value has this part, and stores it at the same path. */
+  hasGiven(path: Path, value: unknown): boolean {
+    let part: Description | undefined = this.#whole.before
+    for (const key of path) part = part?.fields?.get(key) ?? part?.items?.[key as number]
+    return part?.text === describe(value).text && partAt(this.#whole.stored, path) !== undefined
   }
 
-  #mergeFields(stored: unknown, before: Description, made: Description, path: Path): unknown {
-    const fields = new Map(fieldsOf(stored))
-    const hasOtherNames = [...fields.keys()].some(key => !before.fields!.has(key))
-    for (const key of before.fields!.keys()) {
-      if (made.fields!.has(key)) continue
-      // A removed field may come back as its default, but not from a stored field that the schema renames.
-      if (!fields.delete(key) && hasOtherNames) this.expected.push({ path: [...path, key], value: undefined })
-    }
+  #index(former: Former): void {
+    const { stored, before } = former
+    if (stored === undefined || typeof before.value !== 'object' || before.value === null) return
+    this.#byObject.set(before.value, former)
+    for (const [key, part] of before.fields ?? []) this.#index({ stored: partOf(stored, key), before: part })
+    for (const item of this.#itemsOf(former)) this.#index(item)
+  }
+
+  #itemsOf({ stored, before: { items } }: Former): Former[] {
+    const areMatched = this.#matchesItems && Array.isArray(stored) && stored.length === items?.length
+    return areMatched ? items.map((before, at) => ({ stored: stored[at], before })) : []
+  }
+
+  #merge(replaced: Former | undefined, made: Description, path: Path): unknown {
+    const former = this.#byObject.get(made.value) ?? replaced
+    if (former !== undefined && isUntouched(former.before, made, this.#byObject)) return former.stored
+    if (made.items) return this.#mergeItems(former, made.items, path)
+    if (!made.fields) return made.value
+    const isAlike = former?.before.fields !== undefined && fieldsOf(former.stored) !== undefined
+    return this.#mergeFields(isAlike ? former : undefined, made, path)
+  }
+
+  #mergeFields(former: Former | undefined, made: Description, path: Path): unknown {
+    const fields = new Map(fieldsOf(former?.stored))
+    const before = former?.before.fields ?? new Map<unknown, Description>()
+    const hasOtherNames = [...fields.keys()].some(key => !before.has(key))
+    for (const key of before.keys())
+      if (!made.fields!.has(key) && !fields.delete(key) && hasOtherNames) this.removed.push([...path, key])
+    const keys = [...made.fields!.keys()]
+    const isReordered = [...before.keys()].filter(key => made.fields!.has(key)).some((key, at) => key !== keys[at])
     for (const [key, part] of made.fields!) {
-      const merged = this.#merge(partOf(stored, key), before.fields!.get(key), part, [...path, key])
+      const replaced = before.has(key) ? { stored: fields.get(key), before: before.get(key)! } : undefined
+      const merged = this.#merge(replaced, part, [...path, key])
+      if (isReordered) fields.delete(key)
       if (merged !== undefined || part.value === undefined) fields.set(key, merged)
     }
-    return withFields(stored, fields)
+    return withFields(former?.stored ?? made.value, fields)
   }
 
   /** An item is a former one if it is the same object, or else an equal value. Its position proves nothing. */
-  #mergeItems(stored: unknown[], before: readonly Description[], made: readonly Description[], path: Path): unknown[] {
-    const byObject = new Map(before.flatMap(({ value }, at) => (typeof value === 'object' ? [[value, at]] : [])))
-    const sameObjects = made.map(({ value }) => byObject.get(value as object))
-    const taken = new Set(sameObjects)
-    const byText = new Map<string, number[]>()
-    for (const [at, { text }] of [...before.entries()].reverse()) {
-      if (!byText.has(text)) byText.set(text, [])
-      if (!taken.has(at)) byText.get(text)!.push(at)
-    }
-    const origins = made.map(({ text }, at) => sameObjects[at] ?? byText.get(text)?.pop() ?? -1)
-    const removed = [...byText.values()].flat()
-    if (origins.includes(-1) && removed.some(at => hasUnknown(stored[at], before[at]!.value))) this.droppedIn = path
-    return made.map((item, at) => {
-      const from = origins[at]!
-      // A schema may sort the list, and then `stored[from]` is another item.
-      if (before[from]?.text === item.text) this.expected.push({ path: [...path, at], value: item.value })
-      return this.#merge(stored[from], before[from], item, [...path, at])
-    })
+  #mergeItems(former: Former | undefined, made: readonly Description[], path: Path): unknown[] {
+    const items = former === undefined ? [] : this.#itemsOf(former)
+    const same = made.map(({ value }) => this.#byObject.get(value))
+    const taken = new Set(same.map(item => item?.before))
+    const byText = new Map<string, Former[]>(items.map(({ before }) => [before.text, []]))
+    for (const item of items.toReversed()) if (!taken.has(item.before)) byText.get(item.before.text)!.push(item)
+    const origins = made.map(({ text }, at) => same[at] ?? byText.get(text)?.pop())
+    const lost = former !== undefined && items.length === 0 ? [former] : [...byText.values()].flat()
+    this.hasDropped ||= origins.includes(undefined) && lost.some(each => hasUnknown(each.stored, each.before.value))
+    return made.map((item, at) => this.#merge(origins[at], item, [...path, at]))
   }
 }
 
-function hasUnknown(stored: unknown, output: unknown): boolean {
-  return differences(stored, output).some(({ read }) => read === undefined)
+/** Two objects that the function has swapped may differ only in their unknown fields. */
+function isUntouched(before: Description, made: Description, known: ReadonlyMap<unknown, unknown>): boolean {
+  if (before.text !== made.text || (known.has(made.value) && made.value !== before.value)) return false
+  const partsOf = ({ items, fields }: Description) => items ?? [...(fields?.values() ?? [])]
+  const formerParts = partsOf(before)
+  return partsOf(made).every((part, at) => isUntouched(formerParts[at]!, part, known))
+}
+
+/** Whether the schema leaves out stored fields or items. */
+export function hasUnknown(stored: unknown, output: unknown): boolean {
+  return differences(stored, output).some(
+    ({ given, read }) => read === undefined || (Array.isArray(given) && given.length > (read as [])?.length),
+  )
 }

@@ -2,7 +2,7 @@
  * Makes the data for the writes of a shared value or map. Each value is read back before it is sent, and refused if
  * the readers would get something else.
  */
-import { reasonIn, ZooKeeperError } from '../../model/errors.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { fidelityOf } from '../../model/exact-number.js'
 import { onRejection } from '../../platform/async-context.js'
 import type { ClientInternals } from '../session/client-internals.js'
@@ -27,9 +27,9 @@ import {
   partAt,
   tagOf,
 } from '../values/differences.js'
-import { deepFreeze } from '../values/frozen.js'
+import { copyOf, deepFreeze } from '../values/frozen.js'
 import { withoutSchema } from '../values/schema.js'
-import { StoredForm } from './stored-form.js'
+import { hasUnknown, StoredForm } from './stored-form.js'
 
 /** The data of a znode, and what its readers get. */
 export interface Encoded {
@@ -42,19 +42,25 @@ const CONVERTED =
   'the schema would convert or drop this changed value when it is read. Write it with set, which takes the ' +
   "schema's input, or convert outside the schema"
 const DROPPED =
-  'an update has replaced items of a list, and with them stored data that its schema does not know. To keep those, ' +
-  'change an item in place'
+  'an update has dropped stored data that its schema does not know. If it has replaced an item of a list with a copy, ' +
+  'change the item in place'
+const VARIES =
+  'a default of the schema cannot be stored, so instances may read different values. For a date, use z.coerce.date() ' +
+  'or the codec cbor'
+
+type Part = Pick<Difference, 'path' | 'given'>
 
 export class ValueFormat {
   readonly codec: Codec<unknown>
   readonly initial: Encoded | undefined
   readonly #plain: Codec<unknown>
   readonly #internals: Pick<ClientInternals, 'warn' | 'dataBytesMax'>
-  #hasWarned = false
+  readonly #warnings = new Set<string>()
 
   constructor(codec: Codec<unknown>, path: string, initial: unknown, internals: ClientInternals) {
-    this.codec = codec
     this.#plain = withoutSchema(codec)
+    // An output may contain the schema's own default, which must be neither frozen nor changed.
+    this.codec = this.#plain === codec ? codec : { ...codec, decode: bytes => copyOf(codec.decode(bytes)) }
     this.#internals = internals
     this.initial = initial === undefined ? undefined : this.encode(path, initial)
   }
@@ -85,23 +91,59 @@ export class ValueFormat {
     if (stored === undefined && this.initial) stored = decodeValue(this.#plain, this.initial.bytes, path)
     const before = withinDepth(path, () => describe(given))
     const made = resultOf(path, change(given as never))
-    return withinDepth(path, () => this.#encodeChanges(path, stored, before, made, true))
+    return withinDepth(path, () => this.#encodeChanges(path, stored, before, made))
   }
 
-  #encodeChanges(path: string, stored: unknown, before: Description, made: unknown, matchesItems: boolean): Encoded {
-    const form = new StoredForm(stored, before, made, matchesItems)
-    const encoded = this.encode(path, form.value)
-    const converted = form.expected.flatMap(({ path: at, value }) =>
-      differences(value, partAt(encoded.value, at)).map(({ path }) => [...at, ...path] as PropertyKey[]),
-    )
-    if (converted.length > 0 && matchesItems) return this.#encodeChanges(path, stored, before, made, false)
-    const issues = converted.map(at => ({ path: at, message: CONVERTED }))
-    if (issues.length > 0) throw invalidData(issues, path)
-    if (form.droppedIn !== undefined && !this.#hasWarned) {
-      this.#hasWarned = true
-      this.#internals.warn(DROPPED, { path, part: nameOfPart(form.droppedIn) })
+  /** Keeps as much of the stored form as the schema allows. One that sorts lists or migrates values allows less. */
+  #encodeChanges(path: string, stored: unknown, before: Description, made: unknown): Encoded {
+    const described = describe(made)
+    const first = new StoredForm(stored, before, described, true)
+    const forms = [
+      () => first,
+      () => new StoredForm(stored, before, described, false),
+      () => ({ value: made, hasDropped: hasUnknown(stored, before.value) }),
+    ]
+    let failure: unknown
+    for (const form of forms) {
+      const { value, hasDropped } = form()
+      try {
+        const encoded = this.#readingAs(path, made, this.encode(path, value), first)
+        if (hasDropped) this.#warnOnce(DROPPED, path)
+        return encoded
+      } catch (error) {
+        if (!hasCode(error, 'INVALID_DATA')) throw failure ?? error
+        failure ??= error
+      }
     }
-    return encoded
+    throw failure
+  }
+
+  /** Throws INVALID_DATA unless readers get `made`, apart from defaults and from fields that the schema derives. */
+  #readingAs(path: string, made: unknown, merged: Encoded, form: StoredForm): Encoded {
+    const changed = differences(made, merged.value)
+    const added = differences(merged.value, made).filter(({ read }) => read === undefined)
+    if (changed.length === 0 && added.length === 0) return merged
+    const stored = decodeValue(this.#plain, merged.bytes, path)
+    const isStored = (part: Part): boolean => partAt(stored, part.path) !== undefined
+    // Another variant of a union has other fields, and other defaults.
+    const isLeftOver = (each: Difference) => each.read === undefined && form.hasGiven(each.path, each.given)
+    const converted = changed
+      .filter(each => isStored(each) && !isSameText(each) && !isLeftOver(each))
+      .map(({ path }) => path)
+    const refused = [...converted, ...form.removed.filter(at => partAt(merged.value, at) !== undefined)]
+    const issues = refused.map(at => ({ path: at as PropertyKey[], message: CONVERTED }))
+    if (issues.length > 0) throw invalidData(issues, path)
+    const unseen = [...added, ...changed.filter(isLeftOver)]
+      .filter(isStored)
+      .map(({ path }) => ({ path, given: undefined }))
+    const cleaned = unseen.length > 0 ? this.encode(path, withParts(stored, unseen)) : merged
+    return (
+      this.#withDefaults(
+        path,
+        cleaned,
+        changed.filter(each => !isStored(each)),
+      ) ?? cleaned
+    )
   }
 
   #encode(path: string, input: unknown): Encoded {
@@ -123,6 +165,7 @@ export class ValueFormat {
       const message = `${path}: the ${name} codec would not keep ${nameOfPart(lost.path)} (${what})`
       throw new ZooKeeperError('CODEC_ERROR', name === 'json' ? `${message}. ${CBOR_HINT}` : message, { path })
     }
+    if (invalid?.cause) throw new ZooKeeperError('CODEC_ERROR', `${path}: ${reasonIn(invalid.cause)}`, invalid)
     if (invalid) throw invalid
     return this.#withVaryingDefaults(path, stored, { bytes, value })
   }
@@ -132,18 +175,46 @@ export class ValueFormat {
     const defaults = differences(encoded.value, stored).filter(({ read }) => read === undefined)
     const again = defaults.length > 0 && decodeValue(this.codec, encoded.bytes, path)
     const varying = defaults.filter(({ path, given }) => mayBeTime(given) || differences(given, partAt(again, path))[0])
-    if (varying.length === 0) return encoded
-    for (const { path, given } of varying)
-      Object.assign(partAt(stored, path.slice(0, -1))!, { [`${path.at(-1)}`]: given })
-    const bytes = encodeWithHint(this.#plain, stored, path)
-    const { value } = tryDecode(this.codec, bytes, path)
-    return differences(encoded.value, value).length === 0 ? { bytes, value } : encoded
+    const fixed = this.#withDefaults(path, encoded, varying)
+    if (fixed === undefined) this.#warnOnce(VARIES, path)
+    return fixed ?? encoded
   }
+
+  /** Stores those of the parts that are then read back. Undefined if the schema refuses them. */
+  #withDefaults(path: string, encoded: Encoded, parts: readonly Part[]): Encoded | undefined {
+    if (parts.length === 0) return encoded
+    const bytes = encodeWithHint(this.#plain, withParts(decodeValue(this.#plain, encoded.bytes, path), parts), path)
+    const { value, invalid } = tryDecode(this.codec, bytes, path)
+    if (invalid) return undefined
+    const kept = parts.filter(({ path, given }) => differences(given, partAt(value, path)).length === 0)
+    return kept.length === parts.length ? { bytes, value: deepFreeze(value) } : this.#withDefaults(path, encoded, kept)
+  }
+
+  #warnOnce(message: string, path: string): void {
+    if (!this.#warnings.has(message)) this.#internals.warn(message, { path })
+    this.#warnings.add(message)
+  }
+}
+
+/** Changes `value`. A part that is undefined is deleted. */
+function withParts(value: unknown, parts: readonly Part[]): unknown {
+  for (const { path, given } of parts) {
+    const parent = Object(partAt(value, path.slice(0, -1)))
+    if (given === undefined) Reflect.deleteProperty(parent, `${path.at(-1)}`)
+    else Reflect.defineProperty(parent, `${path.at(-1)}`, { value: given, enumerable: true })
+  }
+  return value
+}
+
+/** A schema may trim a text or change its case. Unlike a conversion, that does no harm when it is repeated. */
+function isSameText({ given, read }: Difference): boolean {
+  const plain = (text: string) => text.trim().toUpperCase().normalize()
+  return typeof given === 'string' && typeof read === 'string' && plain(given) === plain(read)
 }
 
 /** Two reads in a row get the same time. A false alarm only stores a constant default. */
 function mayBeTime(value: unknown): boolean {
-  if (typeof value === 'string') return /^\d{4}-\d\d-\d\d/.test(value)
+  if (typeof value === 'string') return /^\d{4}-\d\d-\d\d|\d:\d\d:\d\d/.test(value)
   return typeof value === 'number' ? value > 1e9 : tagOf(value) === 'Date'
 }
 

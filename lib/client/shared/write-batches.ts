@@ -13,6 +13,7 @@ import { type Data, type ReadsAndWrites, recordedBy } from '../calls/transaction
 import type { Client } from '../client.js'
 import { withBlockingCause } from '../session/blocking-cause.js'
 import { type ClientInternals, chrootOf, type QueuedCalls } from '../session/client-internals.js'
+import { type Linked, LinkedQueue } from '../session/linked-queue.js'
 import type { CallOptions } from '../values/client-options.js'
 
 /** Makes the new data of a znode, and the result of the call. It may run several times. */
@@ -26,17 +27,26 @@ interface Call {
   reject(error: unknown): void
 }
 
-interface Batch {
+/** The calls of one znode. */
+interface Batch extends Linked<Batch> {
+  readonly zk: Client<unknown>
+  readonly path: string
   readonly calls: Set<Call>
   /** Ends the transaction when all its calls have given up. */
-  readonly emptied: AbortController
+  emptied?: AbortController
 }
+
+/** Writes to thousands of keys at once must not block the event loop, or delay the client's other calls. */
+const TRANSACTIONS_MAX = 256
 
 export class WriteBatches {
   readonly #internals: ClientInternals
   readonly #queued: QueuedCalls
   /** By server path. */
   readonly #batches = new Map<string, Batch>()
+  /** Those without a transaction. */
+  readonly #waiting = new LinkedQueue<Batch>()
+  #transactions = 0
   #calls = 0
   #bytes = 0
 
@@ -57,8 +67,8 @@ export class WriteBatches {
     }
     const allowClose = this.#queued.delayClose()
     const key = chrootOf(zk) + path
-    const running = this.#batches.get(key)
-    const batch = running ?? { calls: new Set(), emptied: new AbortController() }
+    const known = this.#batches.get(key)
+    const batch: Batch = known ?? { zk, path, calls: new Set(), queue: undefined, previous: undefined, next: undefined }
     return new Promise<R>((resolve, reject) => {
       const settling = (settle: (outcome: never) => void) => (outcome: unknown) => {
         if (!batch.calls.delete(call)) return
@@ -73,7 +83,9 @@ export class WriteBatches {
       const call: Call = { write, resolve: settling(resolve), reject: settling(reject) }
       const giveUp = (code: ErrorCode, why: string): void => {
         call.reject(failure(code, why, call))
-        if (batch.calls.size === 0) batch.emptied.abort()
+        if (batch.calls.size > 0) return
+        this.#waiting.remove(batch)
+        batch.emptied?.abort()
       }
       const cancelLimits = onLimits(this.#internals.clock, { ms: timeout, signal }, limit => {
         if (limit === 'signal') giveUp('ABORTED', 'aborted by its signal')
@@ -85,31 +97,44 @@ export class WriteBatches {
       this.#bytes += bytes
       batch.calls.add(call)
       this.#batches.set(key, batch)
-      if (running === undefined) void this.#commitAll(zk, path, batch)
+      if (known === undefined) this.#waiting.push(batch)
+      this.#beginNext()
     })
   }
 
-  async #commitAll(zk: Client<unknown>, path: string, { calls, emptied }: Batch): Promise<void> {
-    // Each call has its own timeout.
-    const limits = { signal: emptied.signal, timeout: TIMER_MS_MAX, attemptsMax: Number.MAX_SAFE_INTEGER }
-    while (calls.size > 0) {
-      let included = [...calls]
-      const attempt = async (recorded: ReadsAndWrites): Promise<void> => {
-        const read = await recorded.data(path)
-        included = [...calls]
-        const data = included.reduce((data, call) => (calls.has(call) ? apply(call, data) : data), read)
-        if (data !== read) recorded.replace(path, read, data)
-      }
-      try {
-        await zk.transact(view => attempt(recordedBy(view)), limits)
-        for (const { ended, resolve, reject } of included) {
-          if (ended && 'result' in ended) resolve(ended.result)
-          else reject(ended?.error)
-        }
-      } catch (error) {
-        for (const call of included) call.reject(errorFor(call, path, error))
-      }
+  #beginNext(): void {
+    const batch = this.#waiting.first
+    if (batch === undefined || this.#transactions >= TRANSACTIONS_MAX) return
+    this.#waiting.remove(batch)
+    this.#transactions++
+    void commit(batch).then(() => {
+      this.#transactions--
+      if (batch.calls.size > 0) this.#waiting.push(batch)
+      this.#beginNext()
+    })
+  }
+}
+
+async function commit(batch: Batch): Promise<void> {
+  const { zk, path, calls } = batch
+  batch.emptied ??= new AbortController()
+  // Each call has its own timeout.
+  const limits = { signal: batch.emptied.signal, timeout: TIMER_MS_MAX, attemptsMax: Number.MAX_SAFE_INTEGER }
+  let included = [...calls]
+  const attempt = async (recorded: ReadsAndWrites): Promise<void> => {
+    const read = await recorded.data(path)
+    included = [...calls]
+    const data = included.reduce((data, call) => (calls.has(call) ? apply(call, data) : data), read)
+    if (data !== read) recorded.replace(path, read, data)
+  }
+  try {
+    await zk.transact(view => attempt(recordedBy(view)), limits)
+    for (const { ended, resolve, reject } of included) {
+      if (ended && 'result' in ended) resolve(ended.result)
+      else reject(ended?.error)
     }
+  } catch (error) {
+    for (const call of included) call.reject(errorFor(call, path, error))
   }
 }
 

@@ -34,7 +34,7 @@ export function differences(given: unknown, read: unknown): Difference[] {
 /** A value at one moment. Later changes of the value do not change it. */
 export interface Description {
   readonly value: unknown
-  /** Equal for equal values. An object whose state is private equals only itself. */
+  /** Equal for equal values with their fields in the same order. An object whose state is private equals only itself. */
   readonly text: string
   readonly fields?: ReadonlyMap<unknown, Description>
   readonly items?: readonly Description[]
@@ -49,7 +49,7 @@ export function describe(value: unknown): Description {
   if (entries === undefined) return { value, text: textOf(value) }
   const fields = new Map(entries.map(([key, part]) => [key, describe(part)]))
   const texts = Array.from(fields, ([key, { text }]) => `${textOf(key)}:${text}`)
-  return { value, fields, text: `${tagOf(value)}{${texts.sort()}}` }
+  return { value, fields, text: `${tagOf(value)}{${texts}}` }
 }
 
 const opaqueIds = new WeakMap<object, number>()

@@ -161,6 +161,16 @@ describe('a shared map', () => {
     expect((await world.zk.mirror('/m')).get('a/below')).to.equal('/m/a/below')
   })
 
+  it('writes to at most 256 keys at a time', async () => {
+    const map = await open()
+    let begun = 0
+    const calls = upTo(300).map(n => map.update(`${n}`, () => ++begun))
+    await world.ensemble.advance(0.01)
+    expect(begun).to.equal(256)
+    await Promise.all(calls)
+    expect(map.size).to.equal(300)
+  })
+
   it('takes any string of up to 1,024 characters as a key', async () => {
     const unit = fc.oneof(fc.nat(0xffff).map(String.fromCharCode), fc.constantFrom(...'%./u2FD8😀'))
     const property = fc.property(fc.string({ unit }), key => {

@@ -48,7 +48,8 @@ describe('the stored form of a shared value', () => {
     for (const change of [{ hold: 5000 }, { typo: 1 }, { free: 'many' }])
       expect(await updated(Show, { free: 9, hold: 30 }, show => ({ ...show, ...change }))).to.equal('INVALID_DATA')
     const Renamed = z.object({ old: z.number().optional() }).transform(({ old }) => ({ now: old }))
-    for (const made of [{ now: 2 }, {}]) expect(await updated(Renamed, { old: 1 }, () => made)).to.equal('INVALID_DATA')
+    expect(await updated(Renamed, { old: 1 }, () => ({ now: 2 }))).to.equal('INVALID_DATA')
+    expect(await updated(Renamed, { old: 1 }, () => ({}))).to.deep.equal({})
   })
 
   it('takes derived fields, dates and objects of classes', async () => {
@@ -78,6 +79,46 @@ describe('the stored form of a shared value', () => {
     expect([copied, world.warnings.length]).to.deep.equal([[{ free: 0 }, b], 1])
   })
 
+  it('moves the unknown fields with their object, and keeps a new order of keys', async () => {
+    const Guest = z.object({ name: z.string() })
+    const [ann, other] = [1, 2].map(card => ({ name: 'ann', card }))
+    const Places = z.record(z.string(), Guest)
+    expect(await updated(Places, { a: ann, b: other }, ({ a, b }) => ({ a: b, b: a }))).to.deep.equal({
+      a: other,
+      b: ann,
+    })
+    expect(Object.keys(await updated(Places, { a: ann, b: ann }, ({ a, b }) => ({ b, a })))).to.deep.equal(['b', 'a'])
+    const Lists = z.record(z.string(), z.array(Guest))
+    expect(await updated(Lists, { wait: [ann] }, ({ wait }) => ({ done: [...wait!] }))).to.deep.equal({ done: [ann] })
+  })
+
+  it('gives another variant of a union neither its default nor an unseen field', async () => {
+    const Plan = z.discriminatedUnion('is', [
+      z.object({ is: z.literal('free'), users: z.number().default(1) }),
+      z.object({ is: z.literal('pro'), users: z.number().default(10), coupon: z.string().optional() }),
+    ])
+    const stored = await updated(Plan, { is: 'free', coupon: 'old', other: 1 }, () => ({ is: 'pro', users: 1 }))
+    expect(stored).to.deep.equal({ is: 'pro', users: 1, other: 1 })
+    const back = await updated(Plan, { is: 'pro', coupon: 'used' }, plan => ({ ...plan, is: 'free' }))
+    expect(back).to.deep.equal({ is: 'free', users: 10 })
+  })
+
+  it('takes a text that the schema trims, and a value that it has migrated', async () => {
+    expect(await updated(z.string().trim().toLowerCase(), 'a', () => 'Ann ')).to.equal('Ann ')
+    const Migrated = z.union([
+      z.object({ n: z.number() }).transform(({ n }) => ({ free: n })),
+      z.object({ free: z.number() }),
+    ])
+    expect(await updated(Migrated, { n: 3 }, sell)).to.deep.equal({ free: 2 })
+  })
+
+  it("neither freezes nor changes a schema's default", async () => {
+    const tags: string[] = []
+    const Tagged = z.object({ tags: z.array(z.string()).catch(tags) })
+    expect(await updated(Tagged, { tags: 1 }, all => all.tags.push('a') && all)).to.deep.equal({ tags: ['a'] })
+    expect([tags, Object.isFrozen(tags)]).to.deep.equal([[], false])
+  })
+
   it('removes the right item from a list that the schema sorts', async () => {
     const Sorted = z.array(z.number()).transform(all => all.toSorted())
     expect(await updated(Sorted, [3, 1, 2], all => all.slice(1))).to.deep.equal([2, 3])
@@ -92,6 +133,8 @@ describe('the stored form of a shared value', () => {
     })
     await (await sharedValue(world.zk, '/v', { schema })).set({})
     expect(await world.stored('/v')).to.have.keys('id', 'at')
+    await (await sharedValue(world.zk, '/w', { schema: z.object({ at: z.date().default(() => new Date()) }) })).set({})
+    expect(world.warnings.join()).to.include('cannot be stored')
   })
 
   it('refuses what JSON would lose, which cbor keeps', async () => {

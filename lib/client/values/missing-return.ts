@@ -3,8 +3,8 @@
  * It runs only after a result of undefined, so other updates pay nothing.
  */
 import { type SchemaIssue, ZooKeeperError } from '../../model/errors.js'
-import { type Codec, decodeValue } from '../values/codec.js'
-import { type StandardSchema, schemaPartsOf, validate } from '../values/schema.js'
+import { type Codec, decodeValue } from './codec.js'
+import { type StandardSchema, schemaPartsOf, validate } from './schema.js'
 
 /**
  * Whether the result of undefined deserves a warning. Throws INVALID_DATA if the function has changed its argument,

@@ -5,18 +5,9 @@
  * - An untouched field that would be read back differently keeps its stored form.
  * - All else is written as the function has returned it, with a warning if that changes or drops data.
  */
-import { type Codec, decodeValue, tryDecode } from '../values/codec.js'
-import {
-  type Description,
-  describe,
-  differences,
-  nameOfPart,
-  partAt,
-  partOf,
-  withFields,
-} from '../values/differences.js'
-import { withoutSchema } from '../values/schema.js'
-import { encodeFor } from './requests.js'
+import { type Codec, decodeValue, encodeValue, tryDecode } from './codec.js'
+import { type Description, describe, differences, nameOfPart, partAt, partOf, withFields } from './differences.js'
+import { withoutSchema } from './schema.js'
 
 /** Warns once for each message. */
 export type WarnOnce = (message: string, fields: Readonly<Record<string, unknown>>) => void
@@ -37,16 +28,16 @@ export function encodeRewrite<T>(
   warn: WarnOnce,
 ): Uint8Array | null {
   const plain = withoutSchema(codec)
-  if (plain === codec || made === undefined || !former) return encodeFor(codec, path, made)
+  if (plain === codec || made === undefined || !former) return encodeValue(codec, made, path)
   try {
     const stored = decodeValue(plain, former, path)
     const before = () => decodeValue(codec, former, path)
-    let data = encodeFor(plain, path, made)
+    let data = encodeValue(plain, made, path)
     let written: unknown = made
     const { value: read } = tryDecode(codec, data, path)
     if (differences(made, read).length > 0) {
       const kept = withStoredForms(stored, before(), made, read)
-      const keptData = encodeFor(plain, path, kept.value)
+      const keptData = encodeValue(plain, kept.value, path)
       const { value: keptRead } = tryDecode(codec, keptData, path)
       // If the schema sorts a list, a stored item is not the one that the function has got at its position.
       const isKept = kept.paths.every(at => differences(partAt(made, at), partAt(keptRead, at)).length === 0)
@@ -60,7 +51,7 @@ export function encodeRewrite<T>(
     return data
   } catch {
     // The value is invalid, or too deep to compare. The codec alone decides about it, and names the cause.
-    return encodeFor(codec, path, made)
+    return encodeValue(codec, made, path)
   }
 }
 
