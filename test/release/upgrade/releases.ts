@@ -37,8 +37,10 @@ async function unpack(commit: string, folder: string, checkout: string, ...more:
 /** Makes `folder` a package: a program in it imports `vivarium` and `vivarium/recipes`, and its peer gets a thread. */
 export async function buildPackage(commit: string, folder: string): Promise<void> {
   await unpack(commit, folder, root, 'package.json')
-  const entryPoints = ['index', 'recipes/index', 'worker-main'].map(name => join(folder, `lib/${name}.ts`))
-  await build({ ...BUNDLE, entryPoints, outdir: join(folder, 'dist/lib'), splitting: true, ignoreAnnotations: true })
+  const names = ['lib/index', 'lib/recipes/index', 'lib/worker-main', 'transports/tcp/index']
+  const entryPoints = names.map(name => join(folder, `${name}.ts`))
+  const output = { outdir: join(folder, 'dist'), chunkNames: 'lib/[name]-[hash]' }
+  await build({ ...BUNDLE, ...output, entryPoints, splitting: true, ignoreAnnotations: true })
 }
 
 /** @param checkout the path by which it finds the packages */
