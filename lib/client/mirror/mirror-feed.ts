@@ -8,8 +8,8 @@ export function followWithLogins(
   session: Session,
   streams: Streams,
   path: string,
-  precedesGrants: boolean,
   receiver: SubtreeFeedReceiver,
+  precedesGrants = false,
 ): () => void {
   const follow = (to: SubtreeFeedReceiver) => streams.follow(path, { presentOnly: true, precedesGrants }, to)
   let stopFeed = follow(receiver)

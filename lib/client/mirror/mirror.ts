@@ -374,7 +374,7 @@ export async function openMirror<T>(
   if (wait !== undefined && typeof wait !== 'boolean') throw badArguments('mirror: wait must be true or false', at.path)
   if (session.end !== undefined) throw withCurrentStack(session.end)
   const follow = (receiver: SubtreeFeedReceiver): (() => void) => {
-    const stop = followWithLogins(session, streams, at.server, sharedNames !== undefined, receiver)
+    const stop = followWithLogins(session, streams, at.server, receiver, sharedNames !== undefined)
     const ended = (): void => receiver.ended(session.end?.code === 'CLOSED' ? undefined : session.end)
     const client = session.held.session$.subscribe({ complete: ended })
     return () => {

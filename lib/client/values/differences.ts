@@ -34,7 +34,7 @@ export function differences(given: unknown, read: unknown): Difference[] {
 /** A value at one moment. Later changes of the value do not change it. */
 export interface Description {
   readonly value: unknown
-  /** Equal for equal values with their fields in the same order. An object whose state is private equals only itself. */
+  /** Equal for equal values with the same order of fields. An object with private state equals only itself. */
   readonly text: string
   readonly fields?: ReadonlyMap<unknown, Description>
   readonly items?: readonly Description[]

@@ -80,15 +80,15 @@ describe('the stored form of a shared value', () => {
   })
 
   it('moves the unknown fields with their object, and keeps a new order of keys', async () => {
-    const Guest = z.object({ name: z.string() })
+    const Person = z.object({ name: z.string() })
     const [ann, other] = [1, 2].map(card => ({ name: 'ann', card }))
-    const Places = z.record(z.string(), Guest)
+    const Places = z.record(z.string(), Person)
     expect(await updated(Places, { a: ann, b: other }, ({ a, b }) => ({ a: b, b: a }))).to.deep.equal({
       a: other,
       b: ann,
     })
     expect(Object.keys(await updated(Places, { a: ann, b: ann }, ({ a, b }) => ({ b, a })))).to.deep.equal(['b', 'a'])
-    const Lists = z.record(z.string(), z.array(Guest))
+    const Lists = z.record(z.string(), z.array(Person))
     expect(await updated(Lists, { wait: [ann] }, ({ wait }) => ({ done: [...wait!] }))).to.deep.equal({ done: [ann] })
   })
 
