@@ -28,6 +28,8 @@ export interface RetryPlan {
   readonly state: TurnState
   readonly backsOff: boolean
   readonly releasesLock: boolean
+  /** New transactions of this process do not yield to the call's lock. */
+  readonly isSlowReader: boolean
   /** The znodes for which the call takes tickets: those that it changes, or also those that it only reads. */
   readonly tickets: 'none' | 'changed' | 'all'
 }
@@ -39,13 +41,14 @@ export function planRetry(state: TurnState, facts: RetryFacts): RetryPlan {
   const { cause, count, hadTicket, isBrief, isContended, isNextLast, serverHasTickets } = facts
   const hasLost = cause === 'changed' || cause === 'read'
   const isStarved = isNextLast || (hasLost && count % STARVED_LOSSES === 0)
-  const mayTakeTicket = cause !== 'read' || isBrief || isStarved
+  const isSlowReader = cause === 'read' && !isBrief && !isStarved
   // A loop at the leader goes on writing during each loss. So under lasting contention, one loss is enough.
-  const losesRace = state === 'racing' && hasLost && mayTakeTicket && count >= (isContended ? 1 : 2)
+  const losesRace = state === 'racing' && hasLost && !isSlowReader && count >= (isContended ? 1 : 2)
   const wasQueued = state === 'queued' || state === 'withoutTickets'
   const queues = serverHasTickets && state !== 'refused' && (wasQueued || cause === 'tickets' || losesRace || isStarved)
-  const tickets = !queues ? 'none' : cause === 'read' && mayTakeTicket ? 'all' : 'changed'
+  const tickets = !queues ? 'none' : cause === 'read' && !isSlowReader ? 'all' : 'changed'
   // A call that has lost in spite of its ticket is slow, or competes with plain writes. So other calls go first.
-  const backsOff = hasLost && (hadTicket || !queues || !mayTakeTicket)
-  return { state: queues ? 'queued' : state, backsOff, releasesLock: backsOff && (hadTicket || count > 1), tickets }
+  const backsOff = hasLost && (hadTicket || !queues || isSlowReader)
+  const releasesLock = backsOff && (hadTicket || count > 1)
+  return { state: queues ? 'queued' : state, backsOff, releasesLock, isSlowReader, tickets }
 }

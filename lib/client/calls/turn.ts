@@ -141,7 +141,7 @@ export class Turn {
     const changed = yields ? this.#changed.filter(({ step }) => !this.#isNestedAt(step.path)) : []
     // The first attempt of a transaction has no lock, because its znodes are unknown until here.
     const isUnlocked = this.#attempts === 1 && this.#path === undefined
-    const locked = isUnlocked && changed.find(({ step }) => this.#dependencies.locks.has(step.path))
+    const locked = isUnlocked && changed.find(({ step }) => this.#dependencies.locks.hasOnlyWriters(step.path))
     if (locked) return { ...conflictIn(requests, locked.path), yieldsTo: 'lock' }
     const guarded = this.hasZxidChecks ? changed.filter(({ step }) => !this.#tickets?.has(queueOf(step.path))) : []
     try {
@@ -194,7 +194,7 @@ export class Turn {
     this.#tickets = undefined
     if (plan.backsOff) await this.#backOff(attemptMs)
     if (plan.releasesLock) this.#releaseLock()
-    await this.#requestLock(conflictAt)
+    await this.#requestLock(conflictAt, plan.isSlowReader)
     const queues = plan.tickets === 'none' ? [] : this.#queuesFor(plan.tickets)
     if (queues.length === 0) return
     this.#dependencies.lastJoined = { queue: queueOf(conflictAt), at: this.#session.channel.clock.now() }
@@ -264,12 +264,12 @@ export class Turn {
   }
 
   /** Undefined if the lock was free, or the call has it. */
-  #requestLock(path: string): Promise<void> | undefined {
+  #requestLock(path: string, isSlowReader = false): Promise<void> | undefined {
     // Nested calls have a lock of their own, because the holder of the usual one may wait for its turn.
     const name = this.#isNestedAt(path) ? `nested ${path}` : path
     if (this.#lock?.name === name) return undefined
     this.#releaseLock()
-    const { acquired, release } = this.#dependencies.locks.request(name)
+    const { acquired, release } = this.#dependencies.locks.request(name, isSlowReader)
     this.#lock = { name, release }
     return acquired && this.#session.within(acquired, this.#path, this.#scope)
   }

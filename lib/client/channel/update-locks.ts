@@ -16,19 +16,21 @@ export interface UpdateLock {
 export class UpdateLocks {
   /** For each path, resolves when the last update in the wait queue has released the lock. */
   readonly #tails = new Map<string, Promise<void>>()
+  /** For each path, the last slow reader in the wait queue. */
+  readonly #slowReaders = new Map<string, Promise<void>>()
 
   /** The number of locked znodes. */
   get size(): number {
     return this.#tails.size
   }
 
-  /** Whether an update holds the lock or waits for it. */
-  has(path: string): boolean {
-    return this.#tails.has(path)
+  /** Whether an update holds the lock or waits for it, and no slow reader does. */
+  hasOnlyWriters(path: string): boolean {
+    return this.#tails.has(path) && !this.#slowReaders.has(path)
   }
 
   /** @example const { acquired, release } = locks.request('/a'); try { await acquired; … } finally { release() } */
-  request(path: string): UpdateLock {
+  request(path: string, isSlowReader = false): UpdateLock {
     const acquired = this.#tails.get(path)
     let release = (): void => undefined
     const released = new Promise<void>(resolve => {
@@ -36,7 +38,9 @@ export class UpdateLocks {
     })
     const end = acquired === undefined ? released : acquired.then(() => released)
     this.#tails.set(path, end)
+    if (isSlowReader) this.#slowReaders.set(path, end)
     void end.then(() => {
+      if (this.#slowReaders.get(path) === end) this.#slowReaders.delete(path)
       if (this.#tails.get(path) === end) this.#tails.delete(path)
     })
     return { acquired, release }

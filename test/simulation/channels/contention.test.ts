@@ -261,6 +261,19 @@ describe('L19: calls that compete for a znode', function () {
     expect(durations.length, 'writes before its turn').to.be.above(20)
   })
 
+  it('a new transaction does not wait for a slow reader of its own instance', async () => {
+    await open()
+    let runs = 0
+    const report = zk.transact(async view => {
+      await view.get('/a')
+      if (++runs === 1) await zk.set('/a', 1)
+      await sleep(100)
+    })
+    await ensemble.until(() => runs === 2)
+    expect(await durationOf(transact(zk))).to.be.below(20)
+    await ensemble.run(report)
+  })
+
   it('a call inside a function passes the tickets and the lock of calls that wait for this function', async () => {
     await open()
     const neighbour = await ensemble.client<number>(ids[1]!, { codec: json })
