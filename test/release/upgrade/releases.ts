@@ -10,7 +10,7 @@ import { Lock } from '../../../lib/recipes/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
-const BUNDLE = { bundle: true, packages: 'external', platform: 'node', format: 'esm', target: 'node20' } as const
+export const BUNDLE = { bundle: true, packages: 'external', platform: 'node', format: 'esm', target: 'node20' } as const
 
 export const RELEASE_0_2 = '2a8db0b9'
 export const RELEASE_0_3 = '243639ad'
@@ -25,7 +25,7 @@ export function hasCommit(commit: string): boolean {
   return spawnSync('git', ['-C', root, 'cat-file', '-e', `${commit}^{commit}`]).status === 0
 }
 
-async function unpack(commit: string, folder: string, checkout: string, ...more: string[]): Promise<void> {
+export async function unpack(commit: string, folder: string, checkout: string, ...more: string[]): Promise<void> {
   await mkdir(folder)
   const input = execFileSync('git', ['-C', root, 'archive', commit, 'lib', 'transports', 'tsconfig.json', ...more], {
     maxBuffer: 2 ** 28,
