@@ -23,7 +23,7 @@ jobs:
           - name: tests
             stages: typecheck lint test integration start damage volume clients
           - name: simulations
-            stages: simulated simulate storefleets
+            stages: simulated simulate storefleets services
           - name: suites
             stages: extended fleet store breakdowns outages
     runs-on: ubuntu-latest

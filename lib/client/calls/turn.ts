@@ -227,7 +227,7 @@ export class Turn {
     return this.#path !== undefined || this.#changed.some(({ step }) => step.path === path)
   }
 
-  /** A call takes all its tickets at once. Otherwise it would spend its turn at one znode to learn of the next queue. */
+  /** A call takes all its tickets at once. Otherwise it would spend one turn to learn of the next queue. */
   #queuesFor(tickets: 'changed' | 'all'): string[] {
     const steps = tickets === 'all' ? [...this.#changed, ...this.#checks] : this.#changed
     const paths = new Set(steps.flatMap(({ step }) => (step.kind === 'create' ? [] : step.path)))
