@@ -9,6 +9,7 @@ import type { Components } from './level-components.js'
 import { type CleaningRun, Compactor } from './leveldb/compactor.js'
 import { clearSlowly } from './leveldb/database.js'
 import type { FailStop } from './leveldb/fail-stop.js'
+import { journalRange } from './leveldb/keys.js'
 
 const COMPACT_BYTES = 32 * 1024 * 1024
 /** Packing writes before a compaction frees anything. It may take this share of the spare space in between. */
@@ -29,6 +30,7 @@ export class Cleaner {
   readonly #dependencies: CleanerDependencies
   readonly #log: Compactor
   readonly #tree: Compactor
+  readonly #journal: Compactor
   readonly #history: Compactor | undefined
   readonly #lastRuns = { log: Promise.resolve(), tree: Promise.resolve() }
   /** The parts with a run that has not begun, and whether it is for a low disk. */
@@ -39,6 +41,7 @@ export class Cleaner {
     this.#dependencies = dependencies
     this.#log = new Compactor(components.directory.log, compactBytes)
     this.#tree = new Compactor(components.treeDatabase, compactBytes / 2)
+    this.#journal = new Compactor(components.treeDatabase, compactBytes)
     this.#history = components.znodeHistory && new Compactor(components.znodeHistory.index, compactBytes / 8)
   }
 
@@ -96,9 +99,14 @@ export class Cleaner {
     const stopped = () => this.#stopped() || isReceiving() || tree.hasReaders
     if (stopped()) return
     await clearSlowly(treeDatabase, tree.staleRanges(), stopped)
+    // Packing can last for many checkpoints, and each leaves its journal behind.
+    const packStep = async (step: () => Promise<void>) => {
+      await exclusively(step)
+      await this.#journal.compact([journalRange], { isLow, stopped, exclusively })
+    }
     for (let more = true; more && !stopped(); ) {
       const bytesMax = (await this.#tree.spareBytes({ liveBytes: tree.liveBytes })) * PACKING_SHARE
-      more = bytesMax > 0 && !(await tree.pack(exclusively, stopped, { bytesMax, isLow }))
+      more = bytesMax > 0 && !(await tree.pack(packStep, stopped, { bytesMax, isLow }))
       await this.#tree.compact(tree.sizedRanges(), { isLow: isLow || more, stopped, exclusively })
     }
     await this.#history?.compact(znodeHistory!.sizedRanges(), { isLow, stopped, exclusively })

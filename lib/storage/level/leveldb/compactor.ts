@@ -12,6 +12,8 @@ import { type KeyRange, unusedKeyAfter } from './keys.js'
 const MIB = 1024 * 1024
 /** LevelDB ends a table when it overlaps 20 MiB of the next level. A slice stays below that. */
 const SLICE_BYTES = 16 * MIB
+/** Under full load, checkpoints and compactions alternate. A checkpoint can leave several slices of stale data. */
+const SLICES_AT_ONCE = 8
 /** A table with all that it overlaps. */
 const MERGED_BYTES_MAX = 24 * MIB
 /** For the write buffer, which each compaction writes as a table. */
@@ -36,6 +38,12 @@ export interface CleaningRun {
 
 /** Shared by all databases, since LevelDB has one background thread for all of them. */
 let lastSlice: Promise<unknown> = Promise.resolve()
+
+function afterOtherSlices(step: () => Promise<void>): Promise<void> {
+  const done = lastSlice.then(step)
+  lastSlice = done.catch(() => {})
+  return done
+}
 
 export class Compactor {
   readonly #database: Database
@@ -62,17 +70,20 @@ export class Compactor {
     const worthwhile = threshold / (2 * ranges.length)
     const liveBytes = sum(ranges.map(range => range.liveBytes ?? 0))
     let kept = 0
+    let isComplete = true
     for (const [at, range] of ranges.entries()) {
       let left = excess[at]!
       for (const forced of [false, true]) {
+        if (run.stopped()) return
         if (left < worthwhile) break
         const stored = await this.#compactSlices({ ...range, liveBytes }, forced, run)
-        if (stored === undefined) return
+        isComplete &&= stored !== undefined
+        if (stored === undefined) break
         left = excessOf(range, stored)
       }
       kept += left
     }
-    this.#keptBytes = kept
+    if (isComplete) this.#keptBytes = kept
   }
 
   /** The free bytes that would remain during the compaction of a slice, by an estimate. Negative if it does not fit. */
@@ -93,22 +104,20 @@ export class Compactor {
 
   /** Resolves with the bytes that remain in the range, or with undefined if it ends early. */
   async #compactSlices(range: SizedRange, forced: boolean, run: CleaningRun): Promise<number | undefined> {
-    let stored = 0
-    for (const slice of slicesOf(range, levelsOf(this.#database).flat())) {
-      if ((await this.#sizeOf(slice)) === 0) continue
-      let left: number | undefined
-      const step = async () => {
-        if (run.stopped() || (await this.spareBytes(range)) < 0) return
+    const slices = [...slicesOf(range, levelsOf(this.#database).flat())]
+    let stored: number | undefined = 0
+    const step = async (slice: KeyRange) => {
+      if (stored === undefined || (await this.#sizeOf(slice)) === 0) return
+      if (run.stopped() || (await this.spareBytes(range)) < 0) stored = undefined
+      else {
         await this.#database.compact(forced ? await this.#overlap(slice) : slice)
-        left = await this.#sizeOf(slice)
+        stored += await this.#sizeOf(slice)
       }
-      await run.exclusively(() => {
-        const done = lastSlice.then(step)
-        lastSlice = done.catch(() => {})
-        return done
+    }
+    while (slices.length > 0 && stored !== undefined) {
+      await run.exclusively(async () => {
+        for (const slice of slices.splice(0, SLICES_AT_ONCE)) await afterOtherSlices(() => step(slice))
       })
-      if (left === undefined) return undefined
-      stored += left
     }
     return stored
   }

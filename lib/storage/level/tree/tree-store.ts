@@ -33,6 +33,8 @@ import { type LoadedTree, loadTree, snapshotChunks } from './tree-reader.js'
 const PACK_FROM_BYTES = 8 * 1024 * 1024
 /** Packing also starts when the packs exceed the live tree by `packBytes`, and by this share of it. */
 const OUTDATED_SHARE = 1 / 4
+/** Under full load, checkpoints and packing alternate. With one step at a time, packing would fall behind. */
+const PACK_STEPS_AT_ONCE = 32
 /** The share of `packBytes` that one sync of a received snapshot takes: 1 MiB by default. */
 const RECEIVED_AT_ONCE = 1 / 8
 
@@ -210,7 +212,7 @@ export class TreeStore {
 
   /**
    * Packs the changed znodes if there are enough, or if the packs are much larger than the live tree.
-   * `exclusively` runs each step while no other call on the tree is running.
+   * `exclusively` runs some steps while no other call on the tree is running.
    * Resolves with false if it was stopped, or has written `bytesMax`, before its end.
    */
   async pack(
@@ -224,9 +226,13 @@ export class TreeStore {
     const outdatedMax = Math.max(this.#packBytes, live * OUTDATED_SHARE) * (isLow ? LOW_DISK_SHARE : 1)
     if (single < this.#packFrom && packed - live - sizes.excess < outdatedMax) return true
     const packer = new TreePacker(this.#database, this.#checkpoint.generation, this.#packBytes)
-    while (!packer.done && !stopped() && packer.writtenBytes < bytesMax) {
+    let continues = !stopped()
+    while (continues) {
       await exclusively(async () => {
-        this.#checkpoint = await packer.step(this.#checkpoint)
+        for (let steps = 0; continues && steps < PACK_STEPS_AT_ONCE; steps++) {
+          this.#checkpoint = await packer.step(this.#checkpoint)
+          continues = !packer.done && !stopped() && packer.writtenBytes < bytesMax
+        }
       })
     }
     const growth = packer.writtenBytes - packer.removedBytes
