@@ -33,6 +33,8 @@ const ROUND = { large: 110, small: 1, queue: 5, imported: 12 }
 const ROUND_MIB = Object.values(ROUND).reduce((sum, mib) => sum + mib)
 const rounds = Math.ceil(Number(values.mib) / ROUND_MIB)
 if (!(rounds >= 12 && divide >= 1 && divide <= 64)) throw new Error('--mib is at least 1536, and --divide from 1 to 64')
+/** The kept log, the log after the checkpoint, and the threshold of a compaction. */
+const LOG_MIB_MAX = 64 + 16 + 32
 const WAIT_MS = 120_000
 
 const root = temporaryFolder('vivarium-volume-')
@@ -139,6 +141,9 @@ for (const name of Object.keys(allowed) as (keyof Sample)[]) {
   if (judged > early[2]! * 1.1 + allowed[name]) violations.push(line)
   else console.log(line)
 }
+// LevelDB's levels do not shrink with `--divide`, so a small log without compactions levels off too, but higher.
+const usualLogMib = samples.map(({ logMib }) => logMib).sort((a, b) => a - b)[rounds >> 1]!
+if (usualLogMib > LOG_MIB_MAX / divide) violations.push(`log/ usually has ${usualLogMib.toFixed(1)} MiB`)
 for (const violation of violations) console.log(`VIOLATION: ${violation}`)
 if (violations.length === 0) console.log(`passed: nothing grows with age; ${snapshots} snapshots`)
 else process.exitCode = 1
