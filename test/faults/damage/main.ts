@@ -114,13 +114,15 @@ async function makeDataSet(place: string): Promise<string> {
     all = contents(peers[0]!)
     await Promise.all(peers.map(peer => peer.close()))
     if (round === 1) for (const id of ids) await checkpoint(join(place, String(id)), id)
+    // After an earlier purge, LevelDB would compact by itself during the restarts.
+    if (round === 2) await checkpoint(join(place, String(PURGED)), PURGED, { logBytesKept: 0 })
   }
   return all
 }
 
 /** Writes a checkpoint, as a running member does when its log has grown. */
-async function checkpoint(directory: string, id: number): Promise<void> {
-  const storage = store(directory, id, id === PURGED ? { logBytesKept: 0 } : {})
+async function checkpoint(directory: string, id: number, options: Partial<LevelStorageOptions> = {}): Promise<void> {
+  const storage = store(directory, id, options)
   const replica = replay(await storage.open())
   await storage.checkpoint(replica.captureChanges())
   await storage.close()

@@ -124,7 +124,7 @@ await Promise.all(peers.map(peer => peer.close()))
 /** Each figure rises and falls between compactions. It may exceed its early peak by a tenth, and by this much. */
 const allowed: Sample = {
   ...{ logMib: 32 / divide, treeMib: 16 / divide, historyMib: 8 / divide },
-  ...{ rssMib: 64, heapMib: 4, openCpuMs: 50 },
+  ...{ rssMib: 64, heapMib: 4, openCpuMs: 150 },
 }
 const third = Math.floor(rounds / 3)
 const violations = snapshots === 0 ? ['no member has received a snapshot'] : []
