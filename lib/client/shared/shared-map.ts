@@ -18,7 +18,7 @@ export interface SharedMapView<T, Input = T> {
   get(key: string): Promise<T | undefined>
   /** Whether `get` finds a value. */
   has(key: string): Promise<boolean>
-  /** Needs no `await`. Throws for a key or a value that `SharedMap.set` refuses. */
+  /** Needs no `await`. After a `get`, it keeps untouched and unknown fields. Throws what `SharedMap.set` refuses. */
   set(key: string, value: Input): void
   /** As `SharedMap.update`. */
   update(key: string, change: (value: T | undefined) => T): Promise<Frozen<T>>
@@ -139,7 +139,7 @@ export class SharedMap<T, Input = T> extends SharedZnodes implements ReadonlyMap
    * @example await shows.set('late', { free: 9 })
    */
   async set(key: string, value: Input, options: CallOptions = {}): Promise<void> {
-    return await this.#writer.set(this.#pathOf(key), value, options)
+    return await this.#writer.set(this.#pathOf(key), value, this.get(key), options)
   }
 
   /**

@@ -12,7 +12,7 @@ import type { ZnodeWriter } from './znode-writer.js'
 export interface SharedValueView<T, Input = T> {
   /** A copy of the value, with the transaction's own writes. Rejects with INVALID_DATA or CODEC_ERROR. */
   get(): Promise<T>
-  /** Needs no `await`. Throws for a value that `SharedValue.set` refuses. */
+  /** Needs no `await`. After a `get`, it keeps untouched and unknown fields. Throws what `SharedValue.set` refuses. */
   set(value: Exclude<Input, undefined>): void
   /** As `SharedValue.update`. */
   update(change: (value: T) => Exclude<T, undefined>): Promise<Frozen<Exclude<T, undefined>>>
@@ -63,7 +63,7 @@ export class SharedValue<T, Input = T> extends SharedZnodes {
    * @example await stock.set(20, { timeout: 2000 })
    */
   async set(value: Exclude<Input, undefined>, options: CallOptions = {}): Promise<void> {
-    return await this.#writer.set(this.path, value, options)
+    return await this.#writer.set(this.path, value, this.value, options)
   }
 
   /**

@@ -7,7 +7,7 @@ import { type Description, describe, differences, fieldsOf, partAt, partOf, with
 type Path = readonly unknown[]
 
 /** A part of the former value: as it is stored, and as the function has got it. */
-interface Former {
+export interface Former {
   readonly stored: unknown
   readonly before: Description
 }

@@ -18,6 +18,7 @@ import {
   tryDecode,
 } from '../values/codec.js'
 import {
+  convertedAgain,
   type Description,
   type Difference,
   describe,
@@ -27,9 +28,9 @@ import {
   partAt,
   tagOf,
 } from '../values/differences.js'
-import { copyOf, deepFreeze } from '../values/frozen.js'
+import { deepFreeze, isPlainObject } from '../values/frozen.js'
 import { withoutSchema } from '../values/schema.js'
-import { hasUnknown, StoredForm } from './stored-form.js'
+import { type Former, hasUnknown, StoredForm } from './stored-form.js'
 
 /** The data of a znode, and what its readers get. */
 export interface Encoded {
@@ -44,6 +45,7 @@ const CONVERTED =
 const DROPPED =
   'an update has dropped stored data that its schema does not know. If it has replaced an item of a list with a copy, ' +
   'change the item in place'
+const COPIED = 'set has got a field as a read gave it, and the schema converts it again. To change a value, use update'
 const VARIES =
   'a default of the schema cannot be stored, so instances may read different values. For a date, use z.coerce.date() ' +
   'or the codec cbor'
@@ -60,7 +62,7 @@ export class ValueFormat {
   constructor(codec: Codec<unknown>, path: string, initial: unknown, internals: ClientInternals) {
     this.#plain = withoutSchema(codec)
     // An output may contain the schema's own default, which must be neither frozen nor changed.
-    this.codec = this.#plain === codec ? codec : { ...codec, decode: bytes => copyOf(codec.decode(bytes)) }
+    this.codec = this.#plain === codec ? codec : { ...codec, decode: bytes => copyOutput(codec.decode(bytes)) }
     this.#internals = internals
     this.initial = initial === undefined ? undefined : this.encode(path, initial)
   }
@@ -87,11 +89,34 @@ export class ValueFormat {
     const given = this.decode(path, bytes)
     if (this.#plain === json && bytes !== null) checkNumbers(path, text.decode(bytes))
     if (this.#plain === this.codec) return this.encode(path, resultOf(path, change(given as never)))
-    let stored = decodeValue(this.#plain, bytes, path)
-    if (stored === undefined && this.initial) stored = decodeValue(this.#plain, this.initial.bytes, path)
-    const before = withinDepth(path, () => describe(given))
+    const { stored, before } = this.sourceOf(path, bytes, given)!
     const made = resultOf(path, change(given as never))
     return withinDepth(path, () => this.#encodeChanges(path, stored, before, made))
+  }
+
+  /** For a result of `decode`, before the application can change it. Undefined without a schema. */
+  sourceOf(path: string, bytes: Uint8Array | null, given: unknown): Former | undefined {
+    if (this.#plain === this.codec) return undefined
+    let stored = decodeValue(this.#plain, bytes, path)
+    if (stored === undefined && this.initial) stored = decodeValue(this.#plain, this.initial.bytes, path)
+    return { stored, before: withinDepth(path, () => describe(given)) }
+  }
+
+  /** For a `set` after a `get`. It is an update, except that a changed field may be the schema's input. */
+  encodeFrom(path: string, input: unknown, { stored, before }: Former): Encoded {
+    try {
+      return withinDepth(path, () => this.#encodeChanges(path, stored, before, input))
+    } catch (error) {
+      if (!hasCode(error, 'INVALID_DATA')) throw error
+      return this.encode(path, new StoredForm(stored, before, describe(input), false).value)
+    }
+  }
+
+  /** As `encode`, with a warning if the input seems to be a copy of the output `read`. */
+  encodeBeside(path: string, input: unknown, read: unknown): Encoded {
+    const encoded = this.encode(path, input)
+    if (this.#plain !== this.codec && convertedAgain(input, encoded.value, read)) this.#warnOnce(COPIED, path)
+    return encoded
   }
 
   /** Keeps as much of the stored form as the schema allows. One that sorts lists or migrates values allows less. */
@@ -194,6 +219,21 @@ export class ValueFormat {
     if (!this.#warnings.has(message)) this.#internals.warn(message, { path })
     this.#warnings.add(message)
   }
+}
+
+/** Unlike `structuredClone`, it keeps the objects of the application's classes. */
+function copyOutput(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(copyOutput)
+  if (isPlainObject(value)) {
+    const copy = { ...value }
+    for (const key of Object.keys(copy)) copy[key] = copyOutput(copy[key])
+    return copy
+  }
+  if (value.constructor === Map)
+    return new Map(Array.from(value as Map<unknown, unknown>, ([key, part]) => [key, copyOutput(part)]))
+  if (value.constructor === Set) return new Set(Array.from(value as Set<unknown>, copyOutput))
+  return value.constructor === Date ? new Date(value as Date) : value
 }
 
 /** Changes `value`. A part that is undefined is deleted. */

@@ -1,7 +1,7 @@
 /**
  * The writes of all shared values and maps of one client. The calls that wait for a znode share one `transact`.
  *
- * - A znode has one transaction at a time, and each attempt applies all waiting calls in their order.
+ * - A znode has one transaction at a time, and each attempt applies the waiting calls in their order.
  * - A call settles only after its transaction has checked the read, also if the call has thrown.
  * - Only a conflict repeats a call. Any other failure rejects the calls of that attempt.
  */
@@ -38,6 +38,8 @@ interface Batch extends Linked<Batch> {
 
 /** Writes to thousands of keys at once must not block the event loop, or delay the client's other calls. */
 const TRANSACTIONS_MAX = 256
+/** Each update decodes and encodes the whole value, so an attempt ends after calls with this many bytes. */
+const ATTEMPT_BYTES_MAX = 256 * 1024
 
 export class WriteBatches {
   readonly #internals: ClientInternals
@@ -123,8 +125,15 @@ async function commit(batch: Batch): Promise<void> {
   let included = [...calls]
   const attempt = async (recorded: ReadsAndWrites): Promise<void> => {
     const read = await recorded.data(path)
-    included = [...calls]
-    const data = included.reduce((data, call) => (calls.has(call) ? apply(call, data) : data), read)
+    let [data, bytes] = [read, 0]
+    included = []
+    for (const call of [...calls]) {
+      if (!calls.has(call)) continue
+      included.push(call)
+      data = apply(call, data)
+      bytes += data?.bytes?.length ?? 0
+      if (bytes >= ATTEMPT_BYTES_MAX) break
+    }
     if (data !== read) recorded.replace(path, read, data)
   }
   try {

@@ -6,6 +6,7 @@ import { type ReadsAndWrites, recordedBy } from '../calls/transaction-view.js'
 import type { Client } from '../client.js'
 import { chrootOf } from '../session/client-internals.js'
 import { badArguments, type CallOptions, callNames, checkCallOptions } from '../values/client-options.js'
+import type { Former } from './stored-form.js'
 import type { ValueFormat } from './value-format.js'
 import type { Write, WriteBatches } from './write-batches.js'
 
@@ -29,6 +30,7 @@ export class ZnodeWriter {
   readonly #format: ValueFormat
   readonly #batches: WriteBatches
   readonly #pending = new Set<Promise<unknown>>()
+  readonly #transactions = new WeakMap<ReadsAndWrites, ZnodesInTransaction>()
   #isClosed = false
 
   constructor(zk: Client<unknown>, format: ValueFormat, batches: WriteBatches) {
@@ -37,8 +39,9 @@ export class ZnodeWriter {
     this.#batches = batches
   }
 
-  set(path: string, value: unknown, options: CallOptions): Promise<void> {
-    const { bytes } = this.#format.encode(path, value)
+  /** @param read what the application may have read before */
+  set(path: string, value: unknown, read: unknown, options: CallOptions): Promise<void> {
+    const { bytes } = this.#format.encodeBeside(path, value, Object.isFrozen(Object(value)) ? value : read)
     return this.#send(path, setting(bytes), bytes.length, options)
   }
 
@@ -54,7 +57,8 @@ export class ZnodeWriter {
     const recorded = recordedBy(view)
     if (recorded.requests.chroot.prefix !== chrootOf(this.#zk))
       throw badArguments('in: the transaction has another chroot. Call transact on the client of this value or map')
-    return new ZnodesInTransaction(view, this.#format)
+    if (!this.#transactions.has(recorded)) this.#transactions.set(recorded, new ZnodesInTransaction(view, this.#format))
+    return this.#transactions.get(recorded)!
   }
 
   /** Refuses further writes. Resolves when the earlier ones have settled. */
@@ -80,6 +84,9 @@ export class ZnodeWriter {
 
 /** The calls take effect in their order, and the transaction waits for those that its function has not awaited. */
 export class ZnodesInTransaction {
+  /** Of each result of `get`, by its path and by the object. */
+  readonly #sources = new Map<unknown, Former | undefined>()
+  #lastValue: unknown
   readonly #view: object
   readonly #format: ValueFormat
 
@@ -89,11 +96,23 @@ export class ZnodesInTransaction {
   }
 
   get<R>(path: string): Promise<R> {
-    return this.#run(path, data => ({ data, result: this.#format.decode(path, data?.bytes ?? null) as R }), false)
+    const reading: Write<R> = data => {
+      const value = this.#format.decode(path, data?.bytes ?? null)
+      if (value === undefined) return { data, result: value as R }
+      this.#lastValue = value
+      this.#sources.set(path, this.#format.sourceOf(path, data?.bytes ?? null, value))
+      this.#sources.set(Object(value), this.#sources.get(path))
+      return { data, result: value as R }
+    }
+    return this.#run(path, reading, false)
   }
 
   set(path: string, value: unknown): void {
-    void this.#run(path, setting(this.#format.encode(path, value).bytes), true)
+    const source = this.#sources.get(Object(value)) ?? this.#sources.get(path)
+    const { bytes } = source
+      ? this.#format.encodeFrom(path, value, source)
+      : this.#format.encodeBeside(path, value, this.#lastValue)
+    void this.#run(path, setting(bytes), true)
   }
 
   update<R>(path: string, change: Change): Promise<R> {
@@ -101,6 +120,7 @@ export class ZnodesInTransaction {
   }
 
   delete(path: string): void {
+    this.#sources.delete(path)
     void this.#run(path, deleting, true)
   }
 

@@ -2,6 +2,7 @@
  * Compares a value with what a codec reads back. Unlike `isSameValue`, it ignores what no codec keeps: the order of
  * fields, fields that are undefined, the class of an object with fields, and the sign of zero.
  */
+import { isPlainObject } from './frozen.js'
 
 /** A part of a value that is read back as something else. */
 export interface Difference {
@@ -14,21 +15,37 @@ export interface Difference {
 export function differences(given: unknown, read: unknown): Difference[] {
   const found: Difference[] = []
   const path: unknown[] = []
+  const compareAt = (key: unknown, given: unknown, read: unknown): void => {
+    if (given === read) return
+    path.push(key)
+    compare(given, read)
+    path.pop()
+  }
   const compare = (given: unknown, read: unknown): void => {
-    const parts = Array.isArray(given) ? given.entries() : fieldsOf(given)
-    const isAlike = tagOf(given) === tagOf(read) && (!Array.isArray(given) || given.length === (read as []).length)
-    if (!isAlike || (parts === undefined && !isOpaque(given) && describe(given).text !== describe(read).text))
-      return void found.push({ path: [...path], given, read })
-    for (const [key, part] of parts ?? []) {
-      const other = partOf(read, key)
-      if (part === other) continue
-      path.push(key)
-      compare(part, other)
-      path.pop()
+    if (Array.isArray(given) && Array.isArray(read) && given.length === read.length) {
+      for (let at = 0; at < given.length; at++) compareAt(at, given[at], read[at])
+      return
     }
+    const fields = typeof given === 'object' && tagOf(given) === tagOf(read) ? fieldsOf(given) : undefined
+    if (fields !== undefined) for (const [key, part] of fields) compareAt(key, part, partOf(read, key))
+    else if (!isSameLeaf(given, read)) found.push({ path: [...path], given, read })
   }
   if (given !== read) compare(given, read)
   return found
+}
+
+function isSameLeaf(given: unknown, read: unknown): boolean {
+  if (typeof given !== 'object' && typeof given !== 'function') return Object.is(given, read)
+  if (Array.isArray(given) || tagOf(given) !== tagOf(read)) return false
+  return isOpaque(given) || textOf(given) === textOf(read)
+}
+
+/** The first part of `input` that the schema converts, and that looks copied from an earlier output. */
+export function convertedAgain(input: unknown, output: unknown, earlier: unknown): Difference | undefined {
+  const isCopied = ({ path, given }: Difference) => differences(given, partAt(earlier, path)).length === 0
+  return earlier === undefined
+    ? undefined
+    : differences(input, output).find(each => each.read !== undefined && isCopied(each))
 }
 
 /** A value at one moment. Later changes of the value do not change it. */
@@ -57,24 +74,33 @@ let lastOpaqueId = 0
 
 function textOf(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value)
-  if (isOpaque(value)) {
+  if (typeof value === 'number' || typeof value === 'boolean') return String(value)
+  if (typeof value === 'object' && value !== null && isOpaque(value)) {
     if (!opaqueIds.has(value)) opaqueIds.set(value, ++lastOpaqueId)
     return `#${opaqueIds.get(value)}`
   }
   const tag = tagOf(value)
-  if (ArrayBuffer.isView(value)) return `${tag}(${new Uint8Array(value.buffer, value.byteOffset, value.byteLength)})`
+  if (ArrayBuffer.isView(value))
+    return `${tag}(${Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('base64')})`
+  if (tag === 'Date') return `${tag}(${Number(value)})`
   if (tag === 'Set' || tag === 'Map') return tag + describe([...(value as Iterable<unknown>)]).text
   return tag + JSON.stringify(hasToJson(value) ? value : String(value))
 }
 
 /** The defined fields of an object, or the entries of a `Map` with simple keys. Undefined for any other value. */
 export function fieldsOf(value: unknown): [unknown, unknown][] | undefined {
+  if (typeof value !== 'object') return undefined
   if (tagOf(value) === 'Map') {
     const entries = [...(value as Map<unknown, unknown>)]
     return entries.some(([key]) => typeof key === 'object') ? undefined : entries
   }
   if (tagOf(value) !== 'Object' || hasToJson(value) || isOpaque(value)) return undefined
-  return Object.entries(value as object).filter(([, part]) => part !== undefined)
+  const fields: [unknown, unknown][] = []
+  for (const key of Object.keys(value as object)) {
+    const part = (value as Record<string, unknown>)[key]
+    if (part !== undefined) fields.push([key, part])
+  }
+  return fields
 }
 
 /** A `Map` if `like` is one, and otherwise an object. */
@@ -104,12 +130,13 @@ export function hasToJson(value: unknown): boolean {
 
 /** `Map`, `Number` and so on. It works in every realm: test runners have their own classes. */
 export function tagOf(value: unknown): string {
+  if (isPlainObject(value)) return 'Object'
   return Object.prototype.toString.call(value).slice('[object '.length, -1)
 }
 
 /** An object of a class that shows nothing of its state. */
-function isOpaque(value: unknown): value is object {
-  if (tagOf(value) !== 'Object' || hasToJson(value)) return false
+function isOpaque(value: unknown): boolean {
+  if (isPlainObject(value) || tagOf(value) !== 'Object' || hasToJson(value)) return false
   const isOfClass = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) !== null
   return isOfClass && Object.keys(value as object).length === 0
 }

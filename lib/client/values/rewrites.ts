@@ -6,7 +6,16 @@
  * - All else is written as the function has returned it, with a warning if that changes or drops data.
  */
 import { type Codec, decodeValue, encodeValue, tryDecode } from './codec.js'
-import { type Description, describe, differences, nameOfPart, partAt, partOf, withFields } from './differences.js'
+import {
+  convertedAgain,
+  type Description,
+  describe,
+  differences,
+  nameOfPart,
+  partAt,
+  partOf,
+  withFields,
+} from './differences.js'
 import { withoutSchema } from './schema.js'
 
 /** Warns once for each message. */
@@ -55,13 +64,28 @@ export function encodeRewrite<T>(
   }
 }
 
+/** For a value that a transaction may have copied from another znode, and that may as well be new input. */
+export function warnOfCopy<T>(
+  codec: Codec<T>,
+  path: string,
+  made: T,
+  data: Uint8Array | null,
+  other: unknown,
+  warn: WarnOnce,
+): void {
+  if (other === undefined || withoutSchema(codec) === codec) return
+  const converted = convertedAgain(made, decodeValue(codec, data, path), other)
+  if (converted !== undefined) warn(CONVERTS, { path, part: nameOfPart(converted.path) })
+}
+
 /** `made`, with the stored form of each untouched part that differs in `read`, and the paths of those parts. */
 function withStoredForms(stored: unknown, before: unknown, made: unknown, read: unknown) {
   const paths: unknown[][] = []
   const visit = (stored: unknown, before: Description | undefined, made: Description, path: unknown[]): unknown => {
     if (before === undefined || differences(made.value, partAt(read, path)).length === 0) return made.value
     if (before.text === made.text) {
-      paths.push(path)
+      // A field that the schema derives from others changes with them.
+      if (stored !== undefined) paths.push(path)
       return stored
     }
     if (made.items && before.items && Array.isArray(stored))

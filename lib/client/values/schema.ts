@@ -60,23 +60,19 @@ export function withSchema<T>(codec: Codec<unknown>, schema: StandardSchema<T>):
     if (result.issues !== undefined) throw invalidData(result.issues)
     return result.value
   }
-  return Object.freeze({
-    name: codec.name,
-    reportsInvalid: true,
-    encode(value: T) {
-      const bytes = codec.encode(value)
-      decode(bytes)
-      return bytes
-    },
-    decode,
-    [PARTS]: { codec, schema },
-  })
+  const encode = (value: T): Uint8Array => {
+    const bytes = codec.encode(value)
+    decode(bytes)
+    return bytes
+  }
+  const parts: CodecParts = { codec, schema, encode, decode }
+  return Object.freeze({ name: codec.name, reportsInvalid: true, encode, decode, [PARTS]: parts })
 }
 
 /** A registered symbol, because a codec and a client may come from two copies of this package. */
 const PARTS = Symbol.for('vivarium.Codec.parts')
 
-interface CodecParts {
+interface CodecParts extends Partial<Pick<Codec<unknown>, 'encode' | 'decode'>> {
   readonly codec: Codec<unknown>
   readonly schema: StandardSchema<unknown>
 }
@@ -86,10 +82,10 @@ export function schemaPartsOf(codec: object): CodecParts | undefined {
   return (codec as { readonly [PARTS]?: CodecParts })[PARTS]
 }
 
-/** The codec of the stored form. */
+/** The codec of the stored form. A copy of a codec in which the application has replaced a function stays whole. */
 export function withoutSchema(codec: Codec<unknown>): Codec<unknown> {
   const parts = schemaPartsOf(codec)
-  return parts === undefined ? codec : withoutSchema(parts.codec)
+  return parts?.encode === codec.encode && parts.decode === codec.decode ? withoutSchema(parts.codec) : codec
 }
 
 /** @throws BAD_OPTIONS if `schema` is not a Standard Schema */

@@ -11,7 +11,7 @@ const SEEDS_MAX = 80
 const mutants: readonly (readonly [name: string, file: string, from: string, to: string, found: RegExp])[] = [
   ['a write does not check its read', BATCHES, WRITE, `${WRITE}; if (read) recorded.checks.length = 0`, /has lost/],
   ['a refusal does not check its read', BATCHES, WRITE, `${WRITE}; else recorded.checks.length = 0`, /outdated/],
-  ['calls apply in reverse', BATCHES, 'included.reduce(', 'included.reduceRight(', /overtaken|last call/],
+  ['calls apply in reverse', BATCHES, 'of [...calls]', 'of [...calls].reverse()', /overtaken|last call/],
   [
     'a call keeps its first result',
     BATCHES,

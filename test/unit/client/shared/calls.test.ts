@@ -61,6 +61,12 @@ describe('a shared value', () => {
     expect(await count.update(n => n + 10)).to.equal(11)
   })
 
+  it('splits the updates of a large value among several writes', async () => {
+    const long = await sharedValue(world.zk, '/n', { initial: 'x'.repeat(100_000) })
+    await Promise.all(upTo(6).map(n => long.update(text => text + n)))
+    expect([long.value.slice(-6), (await world.zk.exists('/n'))?.version]).to.deep.equal(['123456', 1])
+  })
+
   it('runs each function in the context of its caller', async () => {
     const [count, context] = [await open(), new AsyncLocalStorage<number>()]
     const calls = [1, 2].map(n => context.run(n, () => count.update(() => context.getStore()!)))

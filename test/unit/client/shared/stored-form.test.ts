@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import * as z from 'zod'
-import { cbor, json, type StandardSchema, sharedValue, text, withSchema } from '../../../../lib/index.js'
+import { cbor, json, type StandardSchema, sharedMap, sharedValue, text, withSchema } from '../../../../lib/index.js'
 import { rejectionOf } from '../../../support/refusal.js'
 import { onePeer } from './one-peer.js'
 
@@ -119,6 +119,24 @@ describe('the stored form of a shared value', () => {
     expect([tags, Object.isFrozen(tags)]).to.deep.equal([[], false])
   })
 
+  it('keeps the stored form through get and set in a transaction, and warns of that outside one', async () => {
+    await world.zk.create('/m/a', { free: 9, hold: 30, price: 12 }, { parents: true })
+    const shows = await sharedMap(world.zk, '/m', { schema: Show })
+    await world.zk.transact(async view => {
+      shows.in(view).set('a', sell(await shows.in(view).get('a')))
+      const show = await shows.in(view).get('a')
+      shows.in(view).set('b', show!)
+      shows.in(view).set('a', { ...show!, hold: 5 })
+    })
+    expect([await world.stored('/m/a'), await world.stored('/m/b')]).to.deep.equal(
+      [5, 30].map(hold => ({ free: 8, hold, price: 12 })),
+    )
+    await shows.set('a', { free: 1, hold: 5 })
+    expect(world.warnings).to.deep.equal([])
+    await shows.set('a', sell(shows.get('a')))
+    expect(world.warnings.join()).to.include('use update')
+  })
+
   it('removes the right item from a list that the schema sorts', async () => {
     const Sorted = z.array(z.number()).transform(all => all.toSorted())
     expect(await updated(Sorted, [3, 1, 2], all => all.slice(1))).to.deep.equal([2, 3])
@@ -212,6 +230,27 @@ describe('update and transact with a schema', () => {
     await world.zk.create('/v', [3, 1, 2])
     await typed(z.array(z.number()).transform(all => all.toSorted())).update('/v', all => [...all!.slice(1), 0])
     expect(await world.stored('/v')).to.deep.equal([2, 3, 0])
+  })
+
+  it('keep a converted field beside a derived one', async () => {
+    await world.zk.create('/v', { free: 9, hold: 30 })
+    await typed(Show.transform(show => ({ ...show, total: show.free * show.hold }))).update('/v', sell)
+    expect(await world.stored('/v')).to.include({ free: 8, hold: 30 })
+  })
+
+  it('warn of a changed copy at another path, and not of new input', async () => {
+    await world.zk.create('/v', { free: 9, hold: 30 })
+    await typed(Show).transact(async view => view.create('/new', { ...sell(await view.get('/v')), hold: 7 }))
+    expect(world.warnings).to.deep.equal([])
+    await typed(Show).transact(async view => view.create('/copy', sell(await view.get('/v'))))
+    expect(world.warnings.join()).to.include('converts')
+  })
+
+  it('call an encode that the application has put into a copy of the codec', async () => {
+    const codec = withSchema(json, z.number())
+    await world.zk.create('/v', 1)
+    await world.zk.withCodec({ ...codec, encode: (n: number) => codec.encode(n + 10) }).update('/v', () => 2)
+    expect(await world.stored('/v')).to.equal(12)
   })
 
   it('do not warn of a field that the function removes, and refuse an invalid value', async () => {
