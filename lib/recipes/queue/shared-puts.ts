@@ -1,7 +1,7 @@
 /**
  * Lets concurrent puts share a write. They take effect as if each had waited for the one before it.
  * - One write is in flight at a time, so neither a refusal nor a retry changes the order.
- * - In every second write of a backlog, puts of other priorities may overtake it. They do so only if the queue has
+ * - In every second write of a backlog, more urgent puts may overtake large ones. They do so only if the queue has
  *   space for all, so `sizeMax` refuses the same puts.
  * - If a shared write is refused, its halves are written, down to single puts. So each put gets its own error.
  * - A put that gives up does not affect the others. Its items are left out, or else its outcome is `unknown`.

@@ -1,10 +1,19 @@
-/** The puts that wait for a write, and the choice of the next batch. Puts of one priority always keep their order. */
+/**
+ * The puts that wait for a write, and the choice of the next batch.
+ * Only a large put is ever overtaken, and only by a more urgent one (K7).
+ */
 import type { Put } from './queue-writer.js'
+
+/** A put is large if its values have this many bytes on average. */
+const LARGE_BYTES = 8 * 1024
 
 export class WaitingPuts<Call extends Put<unknown>> {
   /** In the order of the calls. */
   readonly all = new Set<Call>()
-  readonly #byPriority = new Map<number, Set<Call>>()
+  /** These maps give each put its number in that order. */
+  readonly #byPriority = new Map<number, Map<Call, number>>()
+  readonly #small = new Map<Call, number>()
+  #added = 0
   #items = 0
 
   /** The number of values in all puts. */
@@ -15,12 +24,16 @@ export class WaitingPuts<Call extends Put<unknown>> {
   add(call: Call): void {
     this.all.add(call)
     this.#items += call.values.length
-    this.#byPriority.set(call.priority, (this.#byPriority.get(call.priority) ?? new Set<Call>()).add(call))
+    const number = this.#added++
+    const alike = this.#byPriority.get(call.priority) ?? new Map<Call, number>()
+    this.#byPriority.set(call.priority, alike.set(call, number))
+    if (!isLarge(call)) this.#small.set(call, number)
   }
 
   delete(call: Call): void {
     if (!this.all.delete(call)) return
     this.#items -= call.values.length
+    this.#small.delete(call)
     const alike = this.#byPriority.get(call.priority)!
     alike.delete(call)
     if (alike.size === 0) this.#byPriority.delete(call.priority)
@@ -29,21 +42,34 @@ export class WaitingPuts<Call extends Put<unknown>> {
   /**
    * The oldest puts that fit into one write, and at least one.
    * @param shareOf the part of a write that a put fills
-   * @param overtakes whether to begin with the priorities that have the fewest puts
+   * @param overtakes whether to begin with the most urgent puts
    */
   nextBatch(shareOf: (call: Call) => number, overtakes: boolean): Call[] {
-    const batch: Call[] = []
+    const batch = new Set<Call>()
     let filled = 0
-    for (const calls of overtakes ? this.#fewestFirst() : [this.all])
+    for (const calls of overtakes ? [this.#urgentFirst(), this.all] : [this.all])
       for (const call of calls) {
+        if (batch.has(call)) continue
         filled += shareOf(call)
-        if (filled > 1 && batch.length > 0) return batch
-        batch.push(call)
+        if (filled > 1 && batch.size > 0) return [...batch]
+        batch.add(call)
       }
-    return batch
+    return [...batch]
   }
 
-  #fewestFirst(): Set<Call>[] {
-    return [...this.#byPriority].sort(([a, ofA], [b, ofB]) => ofA.size - ofB.size || a - b).map(([, calls]) => calls)
+  /** Ends before the first put that would overtake a small one. */
+  *#urgentFirst(): Iterable<Call> {
+    const small = this.#small.values()
+    let oldestSmall = small.next().value
+    for (const [, calls] of [...this.#byPriority].sort(([a], [b]) => a - b))
+      for (const [call, number] of calls) {
+        if (oldestSmall !== undefined && number > oldestSmall) return
+        if (number === oldestSmall) oldestSmall = small.next().value
+        yield call
+      }
   }
+}
+
+function isLarge({ data }: Put<unknown>): boolean {
+  return data !== undefined && data.reduce((sum, each) => sum + (each?.length ?? 0), 0) >= data.length * LARGE_BYTES
 }

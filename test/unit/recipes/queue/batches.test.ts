@@ -124,17 +124,36 @@ describe('the batches of a queue', () => {
     expect(sizes.put).to.have.length(2)
   })
 
-  for (const priority of [1, 200])
-    it(`let a later put of priority ${priority} overtake a bulk, which keeps its order`, async () => {
+  for (const [priority, order] of [
+    [1, [0, 'other', 1, 2, 3]],
+    [200, [0, 1, 2, 3, 'other']],
+  ] as const)
+    it(`K7: let a later put overtake large ones only if it is more urgent: priority ${priority}`, async () => {
       const ended: unknown[] = []
       const put = (name: unknown, priority = 100) => queue.put(LARGE, { priority }).then(() => ended.push(name))
+      let other: Promise<unknown> | undefined
       next.put = send => {
-        void put('other', priority)
+        other = put('other', priority)
         return send()
       }
       await Promise.all(range(4).map(n => put(n)))
-      expect(ended).to.deep.equal([0, 'other', 1, 2, 3])
+      await other
+      expect(ended).to.deep.equal(order)
     })
+
+  for (const priority of [1, 200])
+    it(`K7: let no put of priority ${priority} overtake small ones, even behind large ones`, async () => {
+      const values = [LARGE, LARGE, LARGE, ...range(700)]
+      let ended = 0
+      const earlier = values.map(value => queue.put(value).then(() => ended++))
+      const [before] = await Promise.all([queue.put('end', { priority }).then(() => ended), ...earlier])
+      expect(before).to.equal(values.length)
+    })
+
+  it('let several small puts overtake large ones together', async () => {
+    await Promise.all([...range(3).map(() => queue.put(LARGE)), ...range(3).map(n => queue.put(n, { priority: 1 }))])
+    expect(sizes.put).to.deep.equal([1, 4, 1])
+  })
 
   it('give a bulk every second write while other puts overtake it', async () => {
     const ended: number[] = []
@@ -153,7 +172,7 @@ describe('the batches of a queue', () => {
     const small = new Queue(zk, '/q', { sizeMax: 3 })
     await small.put(0)
     await queue.put(1)
-    const ends = await Promise.all([small.put(1n), small.put(2), small.put(3, { priority: 1 })].map(errorOf))
+    const ends = await Promise.all([small.put(1n), small.put(LARGE), small.put(3, { priority: 1 })].map(errorOf))
     expect(ends).to.deep.equal(['CODEC_ERROR not-applied', '', 'QUEUE_FULL not-applied'])
   })
 
