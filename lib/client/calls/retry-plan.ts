@@ -2,7 +2,8 @@
 
 /**
  * - `nested`: the call began while a function of its client held tickets. That function may await it, and the calls
- *   in the queues may wait for that function. So it passes them, except at the znodes of those tickets.
+ *   in the queues may wait for that function. So it passes them, except at the znodes of those tickets, and
+ *   where the first ticket asks for time.
  * - `racing`: it has no tickets, and yields to calls that have some.
  * - `queued`: it takes tickets before each attempt.
  * - `withoutTickets`: a transient error has cost it its tickets. It passes all queues for one attempt.
@@ -18,6 +19,8 @@ export interface RetryFacts {
   readonly hadTicket: boolean
   /** The attempt was short, and read few znodes. Its turn at them delays the others no more than that of a writer. */
   readonly isBrief: boolean
+  /** Few of the znodes that the attempt has read can have changed. So its turn stops few writers. */
+  readonly hasFewBusyZnodes: boolean
   /** A call of this client has joined the znode's queue a short time ago. */
   readonly isContended: boolean
   readonly isNextLast: boolean
@@ -38,12 +41,13 @@ export interface RetryPlan {
 const STARVED_LOSSES = 6
 
 export function planRetry(state: TurnState, facts: RetryFacts): RetryPlan {
-  const { cause, count, hadTicket, isBrief, isContended, isNextLast, serverHasTickets } = facts
+  const { cause, count, hadTicket, isBrief, hasFewBusyZnodes, isContended, isNextLast, serverHasTickets } = facts
   const hasLost = cause === 'changed' || cause === 'read'
   const isStarved = isNextLast || (hasLost && count % STARVED_LOSSES === 0)
-  const isSlowReader = cause === 'read' && !isBrief && !isStarved
   // A loop at the leader goes on writing during each loss. So under lasting contention, one loss is enough.
-  const losesRace = state === 'racing' && hasLost && !isSlowReader && count >= (isContended ? 1 : 2)
+  const isDue = count >= (isContended ? 1 : 2)
+  const isSlowReader = cause === 'read' && !isBrief && !isStarved && !(isDue && hasFewBusyZnodes)
+  const losesRace = state === 'racing' && hasLost && !isSlowReader && isDue
   const wasQueued = state === 'queued' || state === 'withoutTickets'
   const queues = serverHasTickets && state !== 'refused' && (wasQueued || cause === 'tickets' || losesRace || isStarved)
   const tickets = !queues ? 'none' : cause === 'read' && !isSlowReader ? 'all' : 'changed'

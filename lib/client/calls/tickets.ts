@@ -75,7 +75,7 @@ export class Tickets {
     const firstMs = Math.min(Math.max(2 * attemptMs, FIRST_MS_MIN), FIRST_MS_MAX)
     const neededMs = Math.ceil(1.5 * attemptMs)
     // A function that needs more than the longest turn would only delay the others.
-    if (asksForTime && neededMs > FIRST_MS_MIN && neededMs <= FIRST_MS_MAX) this.#askedFor = text.encode(`${neededMs}`)
+    if (asksForTime && neededMs <= FIRST_MS_MAX) this.#askedFor = text.encode(`${neededMs}`)
     // The deletes of a client that closes must precede the end of its session.
     this.#unlisten = this.#session.held.present?.onEnd(() => this.leave())
     try {
@@ -145,18 +145,10 @@ export class Tickets {
     if (first === undefined) return false
     // The next call in the queue acts first. If it is dead too, a later one deletes all earlier tickets at once.
     const lastsMs = (this.#session.channel.clock.now() - first.since) / (earlier.length === 1 ? 1 : 1.5)
-    if (lastsMs >= firstMs) first.askedMs ??= await this.#askedMs(earlier[0]!)
+    if (lastsMs >= firstMs) first.askedMs ??= await askedMs(this.#session, earlier[0]!)
     if (lastsMs < Math.max(firstMs, first.askedMs ?? 0)) return false
     await Promise.all(earlier.map(path => except('NO_NODE', this.#send(deleteOf(path)))))
     return true
-  }
-
-  /** The turn for which a ticket asks, in ms. 0 if it asks for none. */
-  async #askedMs(path: string): Promise<number> {
-    const reply = await except('NO_NODE', this.#send({ kind: 'getData', path, watch: false }))
-    const digits =
-      reply?.kind === 'data' && reply.data !== null ? String.fromCharCode(...reply.data.subarray(0, 9)) : ''
-    return Math.min(Number(digits) || 0, FIRST_MS_MAX)
   }
 
   /** The tickets before this one, in order. Undefined if it is gone. */
@@ -164,12 +156,11 @@ export class Tickets {
     const queue = parentOf(ticket)
     const reply = await except('NO_NODE', this.#send({ kind: 'getChildren', path: queue, watch: false }))
     const { children: names = [], stat = undefined } = reply?.kind === 'children' ? reply : {}
-    // Sequence numbers wrap at 2³¹.
-    const distance = (name: string): number => (Number(name) - Number(nameOf(ticket))) | 0
+    const distance = (name: string): number => compareNames(name, nameOf(ticket))
     if (names.some(name => distance(name) > 0)) this.#followed.add(queue)
     else this.#followed.delete(queue)
     if (!names.includes(nameOf(ticket))) return undefined
-    const earlier = names.filter(name => distance(name) < 0).sort((a, b) => distance(a) - distance(b))
+    const earlier = names.filter(name => distance(name) < 0).sort(compareNames)
     // The names repeat in a queue that was deleted and created again.
     if (earlier.length > 0) this.#rememberFirst(queue, `${earlier[0]} ${formatZxid(stat!.czxid)}`)
     return earlier.map(name => joinPath(queue, name))
@@ -196,13 +187,8 @@ export class Tickets {
   }
 
   #send(request: Request): Promise<Response> {
-    return new Promise((resolve, reject) => {
-      if (!this.#session.attached || this.#hasLeft)
-        throw new ZooKeeperError('CONNECTION_LOSS', 'a ticket needs a connection and a call that waits')
-      const answered = ({ response }: { readonly response: Response }): void =>
-        response.kind === 'error' ? reject(replyError(response, request.kind, undefined)) : resolve(response)
-      this.#session.sendInternal(request, answered, reject)
-    })
+    if (this.#hasLeft) return Promise.reject(new ZooKeeperError('CONNECTION_LOSS', 'a ticket needs a call that waits'))
+    return send(this.#session, request)
   }
 
   /** If a delete fails, another call or the TTL removes the znode. */
@@ -211,6 +197,37 @@ export class Tickets {
     for (const path of paths) if (this.#session.attached) this.#session.sendInternal(deleteOf(path), ignore, ignore)
   }
 }
+
+/** Whether the first ticket of a queue asks for time. False if the queue is absent or cannot be read. */
+export async function firstAsksForTime(session: Session, queue: string): Promise<boolean> {
+  try {
+    const reply = await send(session, { kind: 'getChildren', path: queue, watch: false })
+    const [first] = reply.kind === 'children' ? [...reply.children].sort(compareNames) : []
+    return first !== undefined && (await askedMs(session, joinPath(queue, first))) > 0
+  } catch (error) {
+    if (error instanceof ZooKeeperError) return false
+    throw error
+  }
+}
+
+/** The turn for which a ticket asks, in ms. 0 if it asks for none. */
+async function askedMs(session: Session, path: string): Promise<number> {
+  const reply = await except('NO_NODE', send(session, { kind: 'getData', path, watch: false }))
+  const digits = reply?.kind === 'data' && reply.data !== null ? String.fromCharCode(...reply.data.subarray(0, 9)) : ''
+  return Math.min(Number(digits) || 0, FIRST_MS_MAX)
+}
+
+function send(session: Session, request: Request): Promise<Response> {
+  return new Promise((resolve, reject) => {
+    if (!session.attached) throw new ZooKeeperError('CONNECTION_LOSS', 'a ticket needs a connection')
+    const answered = ({ response }: { readonly response: Response }): void =>
+      response.kind === 'error' ? reject(replyError(response, request.kind, undefined)) : resolve(response)
+    session.sendInternal(request, answered, reject)
+  })
+}
+
+/** Sequence numbers wrap at 2³¹. */
+const compareNames = (a: string, b: string): number => (Number(a) - Number(b)) | 0
 
 /** A step that fails with BAD_VERSION while calls queue for the znode. */
 export function noQueueStep(path: string): MultiStep {

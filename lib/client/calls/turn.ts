@@ -19,7 +19,7 @@ import type { Session } from '../session/session.js'
 import type { CallScope } from '../session/session-types.js'
 import type { Requests, StepResult } from './requests.js'
 import { planRetry, type RetryFacts, type TurnState } from './retry-plan.js'
-import { noQueueStep, type TicketDependencies, Tickets } from './tickets.js'
+import { firstAsksForTime, noQueueStep, type TicketDependencies, Tickets } from './tickets.js'
 import type { Step } from './transaction-view.js'
 
 /** How long an asynchronous change may hold the lock. It doubles after each conflict, so a slow change succeeds too. */
@@ -138,7 +138,7 @@ export class Turn {
     this.#checks = checks
     this.#changed = changedBy(writes, checks)
     const yields = !this.#isLast && this.#state !== 'withoutTickets' && this.#state !== 'refused'
-    const changed = yields ? this.#changed.filter(({ step }) => !this.#isNestedAt(step.path)) : []
+    const changed = !yields ? [] : this.#state === 'nested' ? await this.#yieldingSteps() : this.#changed
     // The first attempt of a transaction has no lock, because its znodes are unknown until here.
     const isUnlocked = this.#attempts === 1 && this.#path === undefined
     const locked = isUnlocked && changed.find(({ step }) => this.#dependencies.locks.hasOnlyWriters(step.path))
@@ -153,13 +153,23 @@ export class Turn {
     }
   }
 
+  /** A nested call may be unrelated to the outer function. Many such calls would starve a slow call in its turn. */
+  async #yieldingSteps(): Promise<Step[]> {
+    const yieldsAt = (path: string) => !this.#isNestedAt(path) || firstAsksForTime(this.#session, queueOf(path))
+    const yields = await this.#within(Promise.all(this.#changed.map(({ step }) => yieldsAt(step.path))))
+    return this.#changed.filter((_, at) => yields[at])
+  }
+
   async #send(
     requests: Requests,
     guarded: readonly Step[],
     checks: readonly Step[],
     writes: readonly Step[],
   ): Promise<Attempt<StepResult[]>> {
-    const all = [...guarded, ...checks, ...writes]
+    // A reply names the first check that fails. So in this order, a repeated conflict shows that there is no new one.
+    const rank = ({ step }: Step): number => Number(this.#conflicts.has(step.path))
+    const ordered = this.#counts.read === 0 ? checks : [...checks].sort((a, b) => rank(a) - rank(b))
+    const all = [...guarded, ...ordered, ...writes]
     if (all.length === 0) return { result: [] }
     const steps = all.map(({ step }, at) => (at < guarded.length ? noQueueStep(step.path) : step))
     const period = this.#session.connectedPeriod
@@ -199,8 +209,10 @@ export class Turn {
     if (queues.length === 0) return
     this.#dependencies.lastJoined = { queue: queueOf(conflictAt), at: this.#session.channel.clock.now() }
     this.#tickets = new Tickets(this.#dependencies, queues)
-    const turn = this.#tickets.awaitTurn(attemptMs, facts.hadTicket || plan.tickets === 'all')
-    const failure = await this.#session.within(turn, this.#path, this.#scope)
+    const turn = this.#tickets.awaitTurn(attemptMs, attemptMs > BRIEF.ms && (facts.hadTicket || plan.tickets === 'all'))
+    const { locks } = this.#dependencies
+    locks.setBlocked(conflictAt, true)
+    const failure = await this.#within(turn).finally(() => locks.setBlocked(conflictAt, false))
     if (failure === undefined) return
     this.#state = isTransient(failure.code) ? 'withoutTickets' : 'refused'
     this.#tickets = undefined
@@ -211,12 +223,14 @@ export class Turn {
     const { lastJoined } = this.#dependencies
     const queue = queueOf(conflictAt)
     const cause = yieldsTo ?? (this.#changes(conflictAt) ? 'changed' : 'read')
+    const busyMax = this.#conflicts.has(conflictAt) ? this.#conflicts.size : this.#checks.length
     this.#conflicts.add(conflictAt)
     return {
       cause,
       count: ++this.#counts[cause],
       hadTicket: this.#tickets?.has(queue) === true,
       isBrief: attemptMs <= BRIEF.ms && this.#checks.length <= BRIEF.reads,
+      hasFewBusyZnodes: busyMax <= BRIEF.reads,
       isContended: lastJoined?.queue === queue && this.#session.channel.clock.now() < lastJoined.at + CONTENDED_MS,
       isNextLast,
       serverHasTickets: this.#serverHasTickets,
@@ -265,13 +279,28 @@ export class Turn {
 
   /** Undefined if the lock was free, or the call has it. */
   #requestLock(path: string, isSlowReader = false): Promise<void> | undefined {
-    // Nested calls have a lock of their own, because the holder of the usual one may wait for its turn.
-    const name = this.#isNestedAt(path) ? `nested ${path}` : path
-    if (this.#lock?.name === name) return undefined
+    const isNested = this.#isNestedAt(path)
+    if (this.#lock?.name === path || (isNested && this.#lock?.name === nestedLockOf(path))) return undefined
+    const acquired = this.#replaceLock(path, isSlowReader)
+    return acquired && (isNested ? this.#awaitLockAsNested(path, acquired) : this.#within(acquired))
+  }
+
+  /** The usual lock keeps the order of calls. But a holder that waits for its turn may wait for the outer function. */
+  async #awaitLockAsNested(path: string, usual: Promise<void>): Promise<void> {
+    if (await this.#within(this.#dependencies.locks.acquiredUnlessBlocked(path, usual))) return
+    const acquired = this.#isNestedAt(path) ? this.#replaceLock(nestedLockOf(path)) : usual
+    if (acquired !== undefined) await this.#within(acquired)
+  }
+
+  #replaceLock(name: string, isSlowReader = false): Promise<void> | undefined {
     this.#releaseLock()
     const { acquired, release } = this.#dependencies.locks.request(name, isSlowReader)
     this.#lock = { name, release }
-    return acquired && this.#session.within(acquired, this.#path, this.#scope)
+    return acquired
+  }
+
+  #within<R>(work: PromiseLike<R>): Promise<R> {
+    return this.#session.within(work, this.#path, this.#scope)
   }
 
   #releaseLock(): void {
@@ -282,7 +311,7 @@ export class Turn {
   async #awaitWithLock<R>(work: PromiseLike<R>, holdMs: number): Promise<R> {
     const cancel = this.#session.channel.clock.schedule(holdMs, () => this.#releaseLock())
     try {
-      return await this.#session.within(work, this.#path, this.#scope)
+      return await this.#within(work)
     } finally {
       cancel()
     }
@@ -293,6 +322,8 @@ export class Turn {
     if (end !== undefined) throw withCurrentStack(end)
   }
 }
+
+const nestedLockOf = (path: string): string => `nested ${path}`
 
 /** True if a request may succeed with fewer checks, or with checks by version. */
 export function needsOtherChecks(error: unknown): boolean {

@@ -18,6 +18,9 @@ export class UpdateLocks {
   readonly #tails = new Map<string, Promise<void>>()
   /** For each path, the last slow reader in the wait queue. */
   readonly #slowReaders = new Map<string, Promise<void>>()
+  /** The paths whose holders wait for their turn among other processes. */
+  readonly #blocked = new Set<string>()
+  readonly #listeners = new Map<string, Set<() => void>>()
 
   /** The number of locked znodes. */
   get size(): number {
@@ -27,6 +30,30 @@ export class UpdateLocks {
   /** Whether an update holds the lock or waits for it, and no slow reader does. */
   hasOnlyWriters(path: string): boolean {
     return this.#tails.has(path) && !this.#slowReaders.has(path)
+  }
+
+  /** The holder reports that it begins or ends a wait for its turn. */
+  setBlocked(path: string, isBlocked: boolean): void {
+    if (!isBlocked) return void this.#blocked.delete(path)
+    this.#blocked.add(path)
+    for (const listener of this.#listeners.get(path) ?? []) listener()
+    this.#listeners.delete(path)
+  }
+
+  /** Resolves with true when `acquired` does, or with false as soon as a holder waits for its turn. */
+  async acquiredUnlessBlocked(path: string, acquired: Promise<void>): Promise<boolean> {
+    if (this.#blocked.has(path)) return false
+    const listeners = this.#listeners.get(path) ?? new Set()
+    this.#listeners.set(path, listeners)
+    return new Promise(resolve => {
+      const listener = (): void => resolve(false)
+      listeners.add(listener)
+      void acquired.then(() => {
+        listeners.delete(listener)
+        if (this.#listeners.get(path)?.size === 0) this.#listeners.delete(path)
+        resolve(true)
+      })
+    })
   }
 
   /** @example const { acquired, release } = locks.request('/a'); try { await acquired; … } finally { release() } */

@@ -18,8 +18,7 @@ interface TradeOff {
   covers(finding: Finding): boolean
 }
 
-const READERS: readonly Kind[] = ['report', 'order']
-const WITH_TURNS: readonly Kind[] = ['update', 'transfer', 'sale', 'refund', 'update in a lock', ...READERS]
+const WITH_TURNS: readonly Kind[] = ['update', 'transfer', 'sale', 'refund', 'update in a lock', 'report', 'order']
 
 /** The request takes turns, its p90 is at most twice the former plus `ms`, and at most `failed` more calls fail. */
 function isWithin({ load, ours, former }: Finding, ms: number, failed: number): boolean {
@@ -29,15 +28,13 @@ function isWithin({ load, ours, former }: Finding, ms: number, failed: number): 
 
 const TRADE_OFFS: readonly TradeOff[] = [
   {
-    name: 'slow reader',
+    name: 'reader of many busy znodes',
     release: '0.7',
     reason:
-      'A transaction that is slow or reads many znodes gets a turn at those that it only reads after six losses. ' +
+      'A transaction that only reads more than four busy znodes gets its turn at them after six losses. ' +
       'In 0.7 it got one after two, and stalled all writers again and again.',
     covers: found =>
-      READERS.includes(found.load.kind) &&
-      (found.load.workMs > 50 || (found.load.kind === 'report' && found.service.keys > 4)) &&
-      isWithin(found, 40 * (found.load.workMs + 5), 0),
+      found.load.kind === 'report' && found.service.keys > 4 && isWithin(found, 40 * (found.load.workMs + 5), 0),
   },
   {
     name: 'dead caller',

@@ -246,20 +246,31 @@ describe('L19: calls that compete for a znode', function () {
     expect(await durationOf(setBoth(clients[1]!))).to.be.within(400, 600)
   })
 
-  it('a slow transaction that only reads delays the writers once, and then succeeds', async () => {
-    await open()
-    let hasEnded = false
-    const report = clients[1]!.transact(view => Promise.all([view.get('/a'), view.get('/b'), sleep(100)]))
-    const ended = report.finally(() => (hasEnded = true))
-    const durations: number[] = []
-    while (!hasEnded) {
-      durations.push(await durationOf(() => Promise.all([update(zk)(), update(zk, '/b')()])))
-      await ensemble.advance(30)
-    }
-    await ended
-    expect(durations.filter(ms => ms > 40)).to.have.length(1)
-    expect(durations.length, 'writes before its turn').to.be.above(20)
-  })
+  for (const [reads, busy, losses] of [
+    [2, 2, 2],
+    [8, 1, 2],
+    [8, 3, 4],
+    [8, 8, 6],
+  ] as const)
+    it(`a slow reader of ${reads} znodes, ${busy} of them busy, gets one turn after ${losses} losses`, async () => {
+      await open()
+      const paths = await Promise.all(upTo(reads).map(at => zk.create(`/${at}`, 0).then(() => `/${at}`)))
+      await ensemble.advance(20)
+      let [runs, hasEnded] = [0, false]
+      const report = clients[1]!.transact(view => {
+        runs++
+        return Promise.all([...paths.map(path => view.get(path)), sleep(100)])
+      })
+      const ended = report.finally(() => (hasEnded = true))
+      const durations: number[] = []
+      while (!hasEnded) {
+        durations.push(await durationOf(() => Promise.all(paths.slice(0, busy).map(path => update(zk, path)()))))
+        await ensemble.advance(50)
+      }
+      await ended
+      expect(durations.filter(ms => ms > 40)).to.have.length(1)
+      expect(runs).to.equal(losses + 1)
+    })
 
   it('a new transaction does not wait for a slow reader of its own instance', async () => {
     await open()
@@ -285,6 +296,36 @@ describe('L19: calls that compete for a znode', function () {
     const waiting = Promise.all([setBoth(zk)(), sleep(30).then(update(neighbour, '/b'))])
     expect(await durationOf(() => result)).to.be.below(100)
     await ensemble.run(waiting)
+  })
+
+  it('a call inside a function passes the holder of a lock that begins to wait for this function later', async () => {
+    await open()
+    const neighbour = await ensemble.client<number>(ids[1]!, { codec: json })
+    const { result } = await inTurn(clients[1]!, value =>
+      sleep(20)
+        .then(update(clients[1]!, '/b'))
+        .then(() => value),
+    )
+    const waiting = Promise.all([setBoth(zk)(), neighbour.update('/b', value => sleep(50).then(() => value))])
+    expect(await durationOf(() => result)).to.be.below(100)
+    await ensemble.run(waiting)
+  })
+
+  it('updates keep their order if an unrelated function of their client ends its turn between them', async () => {
+    await open()
+    await inTurn(clients[1]!, value => sleep(10).then(() => value))
+    const calls = upTo(20).map(at => sleep(at).then(update(clients[1]!, '/b')))
+    expect((await ensemble.run(Promise.all(calls))).map(({ value }) => value)).to.deep.equal(upTo(20))
+  })
+
+  it('calls beside an unrelated function take at most one turn from a slow call', async () => {
+    await open()
+    await inTurn(clients[1]!, never)
+    let runs = 0
+    const slow = zk.update('/b', value => sleep(80).then(() => value! + ++runs))
+    await compete([() => sleep(20).then(update(clients[1]!, '/b'))], { ms: 1500, inFlight: 1 })
+    await ensemble.run(slow)
+    expect(runs, 'two races and two turns').to.equal(4)
   })
 
   it('a new call of the same client waits at the znode of a function that has its turn', async () => {

@@ -339,12 +339,14 @@ describe('the tickets of an update', () => {
     [4, 2],
     [5, 6],
   ] as const)
-    it(`are taken after ${losses} losses by a quick transaction that only reads ${reads} znodes`, async () => {
+    it(`are taken after ${losses} losses by a quick transaction that only reads ${reads} busy znodes`, async () => {
+      const paths = ['/a', '/b', '/c', '/d', '/e'].slice(0, reads)
+      for (const path of paths) w.ensemble.create(path, '0')
       let runs = 0
       await w.zk.transact(async view => {
-        await Promise.all(['/n', '/a', '/b', '/c', '/d'].slice(0, reads).map(path => view.get(path)))
+        await Promise.all(paths.map(path => view.get(path)))
         runs++
-        if (!w.channel.sent.some(createsTicket)) w.ensemble.set('/n', '0')
+        if (!w.channel.sent.some(createsTicket)) for (const path of paths) w.ensemble.set(path, '0')
       })
       expect(runs).to.equal(losses + 1)
     })
