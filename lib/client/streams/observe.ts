@@ -5,6 +5,7 @@
  *   a burst of changes costs at most two reads, and nothing is buffered.
  * - States are monotonic, unless the ensemble has lost writes. An equal state is repeated only if `stale` changed.
  * - If a poll finds that an ACL hides the znode, the last state is stale until the client may read again (W22).
+ *   Meanwhile a further subscriber fails with NO_AUTH, as a first one would. The others stay.
  * - A stream ends by unsubscribe, `close()` or a typed error.
  */
 
@@ -130,7 +131,7 @@ export class ZnodeStream<P extends Projection> implements WatchObserver, StateSo
   readonly #sink: StateSink<Observed<ZnodeState<P>>>
   readonly #read: ConflatedRead
   readonly #poll: AccessPoll
-  /** The poll has caused the next read, so a refusal does not end the stream. */
+  /** The poll or a further subscriber has caused the last read, so a refusal does not end the stream. */
   #isCheckingAccess = false
   #last: Observed<ZnodeState<P>> | undefined
   /** The session that has read `#last`. */
@@ -149,18 +150,18 @@ export class ZnodeStream<P extends Projection> implements WatchObserver, StateSo
       (response, zxid) => this.#answered(response, zxid),
       error => sink.error(error),
     )
-    this.#poll = new AccessPoll(session, 'stream', () => {
-      this.#isCheckingAccess = true
-      this.#read.read()
-    })
+    this.#poll = new AccessPoll(session, 'stream', () => this.#checkAccess())
   }
 
   event(event: WatchEvent): void {
-    if (event.type !== projections[this.#projection].ignores) this.#read.read()
+    if (event.type === projections[this.#projection].ignores) return
+    this.#isCheckingAccess = false
+    this.#read.read()
   }
 
   resumed(): void {
     this.#watched = true
+    this.#isCheckingAccess = false
     this.#read.read()
   }
 
@@ -182,7 +183,7 @@ export class ZnodeStream<P extends Projection> implements WatchObserver, StateSo
     if (last === undefined || this.#read.due) return undefined
     if (!isAfter(this.#session.lastZxidSeen, last.zxid)) return last
     if (!this.#session.current) return this.#watched ? last : undefined
-    this.#read.read()
+    this.#checkAccess()
     return undefined
   }
 
@@ -204,11 +205,17 @@ export class ZnodeStream<P extends Projection> implements WatchObserver, StateSo
     this.#poll.stop()
   }
 
+  #checkAccess(): void {
+    this.#isCheckingAccess = true
+    this.#read.read()
+  }
+
   #answered(response: Response, zxid: Zxid, found?: (state: Observed<ZnodeState<P>>) => void): void {
     this.#poll.expect(this.#request.path, response)
-    const mayBeHidden = this.#isCheckingAccess && !this.#sink.hasWaiting
-    this.#isCheckingAccess = false
-    if (mayBeHidden && isNoAuth(response)) return this.suspended(false)
+    if (this.#isCheckingAccess && response.kind === 'error' && isNoAuth(response)) {
+      this.suspended(false)
+      return this.#sink.refuseWaiting(replyError(response, this.#projection, this.#request.path))
+    }
     const isMissing = response.kind === 'error' && response.code === 'NO_NODE'
     if (!isMissing && response.kind !== projections[this.#projection].reply) {
       this.stop()

@@ -20,6 +20,8 @@ export interface StateSink<V> {
   confirm(state: V, covered: number): void
   /** Emits the last state with a changed `stale`. Waiting subscribers do not get it, since a newer state may exist. */
   mark(state: V): void
+  /** Ends only the waiting subscribers. */
+  refuseWaiting(error: ZooKeeperError): void
   error(error: ZooKeeperError): void
   /** The client was closed. */
   complete(): void
@@ -87,6 +89,10 @@ class SharedState<V> implements StateSink<V> {
 
   mark(state: V): void {
     for (const subscriber of [...this.#active]) subscriber.next(state)
+  }
+
+  refuseWaiting(error: ZooKeeperError): void {
+    for (const subscriber of [...this.#waiting.values()]) subscriber.error(error)
   }
 
   error(error: ZooKeeperError): void {

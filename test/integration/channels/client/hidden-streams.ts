@@ -53,6 +53,22 @@ export const hiddenStreamsSuite = suite('W22: streams of a hidden path', ({ benc
     expect(await afterPoll()).to.deep.equal(['2', 'v1', 'a,b', '2,a2,b1'])
   })
 
+  for (const when of ['before', 'after'])
+    simulated(`outlive further subscribers that come ${when} the poll`, async () => {
+      await changeHidden()
+      if (when === 'after') await afterPoll()
+      else await zk.create('/other', '')
+      record(zk.data$('/shop')).stop()
+      await bench.settle()
+      const further = [record(zk.data$('/shop')), record(zk.exists$('/shop')), record(zk.children$('/shop'))]
+      record(zk.subtree$('/shop'))
+      await bench.settle()
+      expect(further.flatMap(({ ends }) => ends)).to.deep.equal(Array(3).fill('NO_AUTH'))
+      expect(await afterPoll()).to.deep.equal(['stale 1', 'stale v0', 'stale a', 'stale 1,a1'])
+      for (const path of ['/shop', '/shop/b']) await owner.setAcl(path, OPEN_ACL_UNSAFE)
+      expect(await afterPoll()).to.deep.equal(['2', 'v1', 'a,b', '2,a1,b1'])
+    })
+
   simulated('notice an ACL that is repaired between two polls, as does a mirror', async () => {
     const mirror = await zk.mirror('/shop')
     await changeHidden()
