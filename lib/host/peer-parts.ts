@@ -217,7 +217,11 @@ export class PeerParts implements EffectTargets {
       links: () => this.links.all,
       own: host.ownReport,
       options: host.optionsReceived,
-      container: ({ peer }, level) => push({ kind: 'containerSpace', level, of: peer }),
+      container: ({ peer }, level) => {
+        push({ kind: 'containerSpace', level, of: peer })
+        // The answer shows that this member reads levels. Any other level of its own was sent already.
+        if (level !== 'ample' && this.memory.levels.container === 'ample') this.reports.sendContainer(peer, 'ample')
+      },
       keepsLog: () => feedNotice.spread(),
       secrets: (link, frame) => this.secrets.received(link, frame),
       consumers: (sender, frame) => consumers.received(sender, frame),
