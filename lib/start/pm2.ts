@@ -86,14 +86,14 @@ export async function awaitDirectory(
   options: PeerOptions,
   isHeld: (dataDir: string) => Promise<boolean>,
   waiting: (cause: HealthCause | undefined) => void,
+  pm2 = pm2Of(process.env),
+  clock = systemClock(),
 ): Promise<void> {
-  const pm2 = pm2Of(process.env)
   const { dataDir, signal = NEVER_ABORTS } = options
   if (pm2 === undefined || dataDir === undefined || !(await isHeld(dataDir))) return
   const cause = blockingCause('not-running', `waiting for PM2 to stop the former process, which has ${dataDir} open`)
   guardLogger(resolvePeerOptions(options).logger, {}, () => undefined).info(cause.message)
   waiting(cause)
-  const clock = systemClock()
   const deadline = clock.now() + pm2.takeoverMs
   do {
     await pause(clock, RETRY_MS, signal)
