@@ -48,6 +48,13 @@ describe('processes on one host', function () {
         .and.not.match(/PM2|node:cluster/)
   })
 
+  it('start gives no advice on workers outside node:cluster', async () => {
+    const [env, cwd] = [{ VIVARIUM_DATA_DIR: 'data' }, testFolder()]
+    await run(['start'], env, cwd).line(/^opened/)
+    const output = await outputOf(run(['start'], env, cwd))
+    expect(output).to.include('DATA_DIR_LOCKED').and.not.include('Workers of node:cluster')
+  })
+
   for (const [kind, name, remedy] of [
     ['start', 'zk', /DATA_DIR_LOCKED.*VIVARIUM_STORE.*NODE_APP_INSTANCE/],
     ['peer', 'peer', /DATA_DIR_LOCKED.*Give each worker its own id, dataDir/],
