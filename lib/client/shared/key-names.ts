@@ -2,7 +2,7 @@
 import { badArguments } from '../values/client-options.js'
 
 /** In UTF-16 code units, as `length` counts. */
-export const KEY_LENGTH_MAX = 1024
+const KEY_LENGTH_MAX = 1024
 
 /** The escape character, and what a name may not have (model/tree/path.ts). */
 const ESCAPED = /[%/\p{Cc}\u{d800}-\u{f8ff}\u{fff0}-\u{10ffff}]/gu

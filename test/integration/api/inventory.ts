@@ -2,7 +2,7 @@
  * Every public call that waits, on subjects that are ready for it. A test asks for each method of the public classes.
  * The calls get `options` as JavaScript would pass them, so that tests can also give wrong ones.
  */
-import { type Client, json, op, type Peer, settings } from '../../../lib/index.js'
+import { type Client, json, op, type Peer, settings, sharedMap, sharedValue } from '../../../lib/index.js'
 import * as recipes from '../../../lib/recipes/index.js'
 import type { Ensemble } from '../../../lib/testing/index.js'
 
@@ -40,6 +40,8 @@ export async function subjectsAt(ensemble: Ensemble, root: string) {
     nodes: [await node(), await node()],
     schedule: await recipes.Schedule.open(zk, path(), '@daily'),
     buses: [await recipes.Bus.open(zk, path()), await recipes.Bus.open(zk, path())],
+    value: await sharedValue(zk, path(), { initial: 0 }),
+    map: await sharedMap<number>(zk, path()),
     mirror: await zk.mirror(root),
     settings: await settings(zk, path(), { defaults: {} }),
   }
@@ -48,7 +50,7 @@ export async function subjectsAt(ensemble: Ensemble, root: string) {
 export type Subjects = Awaited<ReturnType<typeof subjectsAt>>
 
 /** They reject with CONNECTION_LOSS at their timeout. */
-export function clientCalls({ zk, peer, root, path, closed }: Subjects): Record<string, Call> {
+export function clientCalls({ zk, peer, root, path, closed, value, map }: Subjects): Record<string, Call> {
   const handle = zk.at(root)
   return {
     'Client.get': options => zk.get(root, options),
@@ -79,6 +81,11 @@ export function clientCalls({ zk, peer, root, path, closed }: Subjects): Record<
     'ZnodeHandle.update': options => handle.update(nothing, options),
     'ZnodeHandle.delete': options => handle.delete(options),
     'ZnodeHandle.getChildren': options => handle.getChildren(options),
+    'SharedValue.set': options => value.set(1, options),
+    'SharedValue.update': options => value.update(n => n, options),
+    'SharedMap.set': options => map.set('a', 1, options),
+    'SharedMap.update': options => map.update('a', () => 1, options),
+    'SharedMap.delete': options => map.delete('a', options),
     'Peer.client': options => peer.client(options),
     'Peer.confirmUpgrade': options => peer.confirmUpgrade(options),
     'Peer.reconfigure': options => peer.reconfigure({ leave: [3], ...(options as object) }),

@@ -10,10 +10,13 @@ import { refused } from '../../support/refusal.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { allCalls, type Call, clientCalls, endOf, localCalls, loops, recipeCalls, subjectsAt } from './inventory.js'
 
+const MAP_READS = ['get', 'has', 'entries', 'keys', 'values', 'forEach']
 /** They wait for nothing but this process, or their argument is their duration. */
 const WITHOUT_LIMITS = [
   ...['at', 'withCodec', 'chroot'].map(name => `Client.${name}`),
-  ...['get', 'has', 'znode', 'entries', 'snapshot', 'refusal', 'close'].map(name => `Mirror.${name}`),
+  ...[...MAP_READS, 'znode', 'snapshot', 'followNames', 'refusal', 'close'].map(name => `Mirror.${name}`),
+  ...[...MAP_READS, 'in', 'toJSON'].map(name => `SharedMap.${name}`),
+  ...['in', 'toJSON'].map(name => `SharedValue.${name}`),
   ...['select', 'explain', 'close'].map(name => `Settings.${name}`),
   ...['health', 'metrics', 'replaceCertificates'].map(name => `Peer.${name}`),
   ...['clockOf', 'leader', 'kill', 'restart', 'partition', 'heal', 'pause', 'resume', 'advance', 'close'].map(
@@ -60,6 +63,8 @@ describe('calls that wait', () => {
       ),
       Client: getPrototypeOf(getPrototypeOf(zk)),
       Mirror: getPrototypeOf(mirror),
+      SharedValue: getPrototypeOf(subjects.value),
+      SharedMap: getPrototypeOf(subjects.map),
       Settings: getPrototypeOf(subjects.settings),
       ZnodeHandle: getPrototypeOf(zk.at('/a')),
       FairLock: getPrototypeOf(recipes.Lock.prototype),
