@@ -115,6 +115,8 @@ export function suspectAtRandom(seed: number): () => void {
   const startedAt = new WeakMap<Roles, number>()
   let isRandom = false
   return together(
+    // This detector may act in any tick, so its peer is never steady.
+    replaceMethod(Roles.prototype, 'steadyUntil', () => now => now),
     replaceMethod(ProbeTimeout.prototype, 'ms', ms => {
       return function (this: ProbeTimeout, now) {
         return isRandom && random.withProbability(0.5) ? 0 : ms.call(this, now)
