@@ -31,7 +31,7 @@ interface CommitWatchDependencies {
   readonly clock: Pick<Clock, 'now'>
   readonly sampler: PoolSampler
   readonly logger: Logger
-  /** A log in memory waits for neither pool nor disk, so its writes are not measured. */
+  /** A log in memory does not use the pool, so the pool is not sampled. */
   readonly inMemory?: boolean
 }
 
@@ -67,25 +67,25 @@ export class CommitWatch {
   /** Call this before a write, and the returned function when the write is durable. */
   begin(): () => void {
     const { clock, sampler, inMemory } = this.#dependencies
-    if (inMemory) return this.#written
     const at = clock.now()
     this.#writingSince = at
     if (this.#measuring || at - this.#beganAt < MEASURE_EVERY_MS) return this.#written
     this.#measuring = true
-    this.#awaitsPool = true
+    this.#awaitsPool = !inMemory
     this.#beganAt = at
     const busyAtFirst = sampler.loopBusyMs()
-    let waited: number | undefined
+    let waited = inMemory ? 0 : undefined
     let total: number | undefined
     let busy = 0
     const both = (): void => {
       if (waited !== undefined && total !== undefined) this.#record(total, Math.min(waited, total), busy)
     }
-    sampler.ask(() => {
-      this.#awaitsPool = false
-      waited = clock.now() - at
-      both()
-    })
+    if (!inMemory)
+      sampler.ask(() => {
+        this.#awaitsPool = false
+        waited = clock.now() - at
+        both()
+      })
     return () => {
       this.#written()
       total = clock.now() - at

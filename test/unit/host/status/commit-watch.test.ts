@@ -33,9 +33,13 @@ describe('commit watch', () => {
     clock.advanceSync(MEASURE_EVERY_MS)
   }
 
-  it('gives the pool no job for a log in memory', () => {
+  it('times the writes of a log in memory, and gives the pool no job', () => {
     const sampler = { ask: (done: () => void) => asked.push(done), loopBusyMs: () => 0, threads: 4 }
-    new CommitWatch({ clock, sampler, logger: silentLogger, inMemory: true }).begin()()
+    watch = new CommitWatch({ clock, sampler, logger: silentLogger, inMemory: true })
+    const durable = watch.begin()
+    clock.advanceSync(7)
+    durable()
+    expect(watch.times).to.deep.equal({ poolWaitMs: 0, syncMs: 7 })
     expect(asked).to.deep.equal([])
   })
 
