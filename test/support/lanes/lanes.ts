@@ -110,6 +110,7 @@ export const lanes = {
     'release/crashed-store/',
     'release/rate-limits/',
     'release/delays/',
+    'release/shared/',
     'simulation/scripted/',
     'simulation/transcripts/',
   ],
