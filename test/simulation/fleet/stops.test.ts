@@ -117,14 +117,15 @@ describe('a fleet whose members stop', function () {
       expect(fleet.status.epoch).to.equal(status.epoch + 1)
     })
 
-  // With such delays, five members do not hand all votes over in about a quarter of the seeds.
-  for (const [size, seed] of [
-    [12, 1],
-    [5, 6],
+  // With such delays, five members need 4 to 8 s to hand all votes over. So 5 s do not suffice for every seed.
+  for (const [size, seed, closeTimeoutMs] of [
+    [12, 1, 5000],
+    [5, 6, 5000],
+    [5, 2, 10_000],
   ] as const)
     it(`P7: replaces ${size} members in memory with slow messages, the leader first (seed ${seed})`, async () => {
       const [old, all] = [range(1, size), range(1, size + 3)]
-      const fleet = await Stopping.of(old, () => ({ dataDir: ':memory:', closeTimeoutMs: 5000 }), seed)
+      const fleet = await Stopping.of(old, () => ({ dataDir: ':memory:', closeTimeoutMs }), seed)
       await fleet.join(...all)
       // A message takes 300 ms in the mean, and 3 s at most. The failure detector gets time to adapt.
       fleet.world.slowness = 300
