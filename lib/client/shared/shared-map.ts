@@ -165,7 +165,7 @@ export class SharedMap<T, Input = T> extends SharedZnodes implements ReadonlyMap
     const znodes = this.#writer.in(view)
     return {
       get: key => znodes.get(this.#pathOf(key)),
-      has: async key => (await znodes.get(this.#pathOf(key))) !== undefined,
+      has: async key => await znodes.has(this.#pathOf(key)),
       set: (key, value) => znodes.set(this.#pathOf(key), value),
       update: (key, change) => znodes.update(this.#pathOf(key), change),
       delete: key => znodes.delete(this.#pathOf(key)),

@@ -49,7 +49,7 @@ export class StoredForm {
 
   #itemsOf({ stored, before: { items } }: Former): Former[] {
     const areMatched = this.#matchesItems && Array.isArray(stored) && stored.length === items?.length
-    return areMatched ? items.map((before, at) => ({ stored: stored[at], before })) : []
+    return areMatched ? inOutputOrder(stored, items).map((stored, at) => ({ stored, before: items[at]! })) : []
   }
 
   #merge(replaced: Former | undefined, made: Description, path: Path): unknown {
@@ -100,9 +100,43 @@ function isUntouched(before: Description, made: Description, known: ReadonlyMap<
   return partsOf(made).every((part, at) => isUntouched(formerParts[at]!, part, known))
 }
 
+/** Whether `read` has each list item that `made` has taken over from `before`, at any position. */
+export function keepsItems(before: Description, made: Description, read: Description | undefined): boolean {
+  if (before.items && made.items) {
+    const [former, found] = [before.items, read?.items].map(items => new Set(items?.map(({ text }) => text)))
+    return made.items.every(({ text }) => !former!.has(text) || found!.has(text))
+  }
+  return [...(made.fields ?? [])].every(
+    ([key, part]) => !before.fields?.has(key) || keepsItems(before.fields.get(key)!, part, read?.fields?.get(key)),
+  )
+}
+
 /** Whether the schema leaves out stored fields or items. */
 export function hasUnknown(stored: unknown, output: unknown): boolean {
   return differences(stored, output).some(
     ({ given, read }) => read === undefined || (Array.isArray(given) && given.length > (read as [])?.length),
   )
+}
+
+/**
+ * The stored items in the order of the output, which a schema may have sorted. They are recognized by the fields that
+ * it does not convert. Items that are equal in all of those keep their order.
+ */
+function inOutputOrder(stored: readonly unknown[], output: readonly Description[]): readonly unknown[] {
+  const keys = output[0]?.fields?.keys()
+  const columns = Array.from(keys ?? [undefined], key => ({
+    ofStored: stored.map(item => describe(keys ? partOf(item, key) : item).text),
+    ofOutput: output.map(item => ((keys ? item.fields?.get(key) : item) ?? describe(undefined)).text),
+  }))
+  if (columns.every(({ ofStored, ofOutput }) => isSameList(ofStored, ofOutput))) return stored
+  const unconverted = columns.filter(({ ofStored, ofOutput }) => isSameList(ofStored.toSorted(), ofOutput.toSorted()))
+  const textAt = (side: 'ofStored' | 'ofOutput', at: number) => unconverted.map(column => column[side][at]).join()
+  const byText = new Map<string, unknown[]>(stored.map((_, at) => [textAt('ofStored', at), []]))
+  for (let at = stored.length - 1; at >= 0; at--) byText.get(textAt('ofStored', at))!.push(stored[at])
+  const ordered = output.map((_, at) => byText.get(textAt('ofOutput', at))?.pop())
+  return ordered.includes(undefined) ? stored : ordered
+}
+
+function isSameList(a: readonly string[], b: readonly string[]): boolean {
+  return a.every((text, at) => text === b[at])
 }

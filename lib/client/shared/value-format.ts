@@ -30,7 +30,7 @@ import {
 } from '../values/differences.js'
 import { deepFreeze, isPlainObject } from '../values/frozen.js'
 import { withoutSchema } from '../values/schema.js'
-import { type Former, hasUnknown, StoredForm } from './stored-form.js'
+import { type Former, hasUnknown, keepsItems, StoredForm } from './stored-form.js'
 
 /** The data of a znode, and what its readers get. */
 export interface Encoded {
@@ -108,7 +108,17 @@ export class ValueFormat {
       return withinDepth(path, () => this.#encodeChanges(path, stored, before, input))
     } catch (error) {
       if (!hasCode(error, 'INVALID_DATA')) throw error
-      return this.encode(path, new StoredForm(stored, before, describe(input), false).value)
+      const described = describe(input)
+      const form = new StoredForm(stored, before, described, true)
+      const merged = this.encode(path, form.value)
+      // If the schema renames fields, a field that the input leaves out looks like an unknown one.
+      const whole = form.removed.length > 0 ? this.encode(path, input) : merged
+      const textAt = ({ value }: Encoded, at: Part['path']) => describe(partAt(value, at)).text
+      if (form.removed.some(at => textAt(merged, at) !== textAt(whole, at)))
+        return this.encodeBeside(path, input, before.value)
+      if (!keepsItems(before, described, describe(merged.value))) throw error
+      if (form.hasDropped) this.#warnOnce(DROPPED, path)
+      return merged
     }
   }
 

@@ -107,6 +107,12 @@ export class ZnodesInTransaction {
     return this.#run(path, reading, false)
   }
 
+  /** Unlike `get`, it does not make an update of a later `set`. */
+  has(path: string): Promise<boolean> {
+    const isPresent = (bytes: Uint8Array | null) => this.#format.decode(path, bytes) !== undefined
+    return this.#run(path, data => ({ data, result: isPresent(data?.bytes ?? null) }), false)
+  }
+
   set(path: string, value: unknown): void {
     const source = this.#sources.get(Object(value)) ?? this.#sources.get(path)
     const { bytes } = source

@@ -266,13 +266,13 @@ export class SubtreeFeeds {
     this.#dependencies.push({ kind: 'follow', follow: false })
   }
 
-  /** Visits only the subscriptions to a changed path and to its ancestors. */
   /** Most writes, such as those of locks, concern no feed. Their data and Stat need no copy. */
   readonly #isFollowed = ({ path }: { readonly path: string }): boolean => {
     for (let at = path; !this.#live.has(at); at = parentOf(at)) if (at === '/') return false
     return true
   }
 
+  /** Visits only the subscriptions to a changed path and to its ancestors. */
   #distribute(txn: AppliedTxn): void {
     for (const change of appliedChanges(txn.proposal.txn, txn.touched)) {
       for (let path = change.path; ; path = parentOf(path)) {

@@ -142,6 +142,58 @@ describe('the stored form of a shared value', () => {
     expect(await updated(Sorted, [3, 1, 2], all => all.slice(1))).to.deep.equal([2, 3])
   })
 
+  it('keeps the unknown fields of each item in a list that the schema sorts', async () => {
+    const Sorted = z.array(Show).transform(all => all.toSorted((a, b) => a.free - b.free))
+    const shows = (...free: number[]) => free.map(free => ({ free, hold: 1, id: free % 10 }))
+    const stored = await updated(Sorted, shows(2, 1), all => all.map(it => Object.assign(it, { free: it.free + 10 })))
+    expect(stored).to.deep.equal(shows(11, 12))
+  })
+
+  it('does not take a negated field for a new order', async () => {
+    const Negated = z.array(z.object({ n: z.number(), on: z.boolean().transform(on => !on) }))
+    const items = [true, false].map((on, n) => ({ n, on, id: n }))
+    expect(await updated(Negated, items, all => all.slice(1))).to.deep.equal(items.slice(1))
+  })
+
+  describe('after a set in a transaction', () => {
+    async function storedAfter(read: 'get' | 'has', schema: z.ZodType, stored: unknown, make: (got: never) => unknown) {
+      await world.zk.create('/m/k', stored, { parents: true })
+      const map = await sharedMap(world.zk, '/m', { schema })
+      await world.zk.transact(async view => map.in(view).set('k', make((await map.in(view)[read]('k')) as never)))
+      return world.stored('/m/k')
+    }
+
+    it('is the input, if only has came before', async () => {
+      const input = { free: 9, hold: 1000 }
+      expect(await storedAfter('has', Show, { free: 9, hold: 1, price: 12 }, () => input)).to.deep.equal(input)
+    })
+
+    it('has the former items of a list beside new input', async () => {
+      expect(await storedAfter('get', z.array(hold), [1], (all: number[]) => [...all, 2])).to.deep.equal([1, 2])
+    })
+
+    it('is unchanged if the former items cannot be told apart', async () => {
+      const Sorted = z.object({ all: z.array(hold).transform(all => all.toSorted()) })
+      const { code } = await rejectionOf(storedAfter('get', Sorted, { all: [3, 1] }, () => ({ all: [3000, 2] })))
+      expect([code, await world.stored('/m/k')]).to.deep.equal(['INVALID_DATA', { all: [3, 1] }])
+    })
+
+    it('lacks a renamed field that the input leaves out', async () => {
+      const User = z.object({ n: z.string(), a: z.boolean().optional() }).transform(({ n, a }) => ({ n, admin: a }))
+      expect(await storedAfter('get', User, { n: 'ann', a: true }, () => ({ n: 'bob' }))).to.deep.equal({ n: 'bob' })
+    })
+
+    it('lacks it also if it has a default', async () => {
+      const User = z.object({ a: z.boolean().default(false) }).transform(({ a }) => ({ admin: a }))
+      expect(await storedAfter('get', User, { a: true }, () => ({}))).to.deep.equal({})
+    })
+
+    it('has its unknown fields if the input leaves out a default', async () => {
+      const stored = await storedAfter('get', Show, { free: 9, hold: 1, price: 12 }, () => ({ free: 1, hold: 2 }))
+      expect(stored).to.deep.equal({ free: 1, hold: 2, price: 12 })
+    })
+  })
+
   it('stores a default that differs between readers, and no other', async () => {
     let id = 0
     const schema = z.object({
