@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
-import { isGeneratorObject } from 'node:util/types'
+import { isGeneratorFunction } from 'node:util/types'
 import type { Subscribable } from 'rxjs'
 import type { Client } from '../../client/client.js'
 import { sharedValue } from '../../client/shared/shared.js'
@@ -113,13 +113,13 @@ export async function setUpLoad(name: string, place: Place): Promise<Load> {
   const { zk, member, callMsMax } = place
   const { run, setup, teardown } = await importModule(name, member, 'async (zk, n) => {}')
   const load: Load = {
-    call: async n => runToEnd(await run(zk, n)),
+    call: async n => runToEnd(run, await run(zk, n)),
     async tearDown() {
       if (teardown === undefined) return
       // It must see the writes of all members. Without a quorum, it can still clean up.
       await Promise.race([Promise.allSettled([zk.sync('/')]), pause(callMsMax / 2)])
       try {
-        await runToEnd(await teardown(zk, member))
+        await runToEnd(teardown, await teardown(zk, member))
       } catch (error) {
         throw failure(`the teardown of ${name} has thrown in member ${member}`, error)
       }
@@ -128,7 +128,7 @@ export async function setUpLoad(name: string, place: Place): Promise<Load> {
   try {
     // An arrow function that only assigns a stream returns it too.
     const endless = { ...load, warning: 'setup has returned an observable that has not ended. The run goes on' }
-    const running = runToEnd(await setup?.(zk, member))
+    const running = runToEnd(setup, await setup?.(zk, member))
     return running === undefined ? load : await Promise.race([running.then(() => load), pause(callMsMax / 2, endless)])
   } catch (error) {
     if (member === 1 || !hasCode(error, 'NODE_EXISTS')) throw failure(`the setup of ${name} has thrown`, error)
@@ -138,9 +138,10 @@ export async function setUpLoad(name: string, place: Place): Promise<Load> {
 }
 
 /** An observable or a generator does nothing by itself. Undefined for any other value. */
-function runToEnd(result: unknown): Promise<void> | undefined {
+function runToEnd(called: unknown, result: unknown): Promise<void> | undefined {
   if (typeof result !== 'object' || result === null) return undefined
-  if (isGeneratorObject(result)) return exhaust(result)
+  // Another function may return a generator that it only keeps, such as an endless one of ids.
+  if (isGeneratorFunction(called)) return exhaust(result as AsyncIterable<unknown>)
   if (!('subscribe' in result && (Symbol.observable in result || '@@observable' in result))) return undefined
   return new Promise((complete, error) => (result as Subscribable<unknown>).subscribe({ complete, error }))
 }

@@ -142,6 +142,15 @@ describe('vivarium bench', function () {
     expect(text.match(/^member [12] made 3$/gm), text).to.have.length(4)
   })
 
+  it('runs a generator function, and leaves alone a generator that setup only assigns', async () => {
+    const load = `let ids; function* count() { yield 'first' }
+      export const setup = () => (ids = count())
+      export default async function* () { console.log('id', ids.next().value) }`
+    const { code, text } = await run(`load.mjs ${SMALL} --voters 1 --rate 20`, { 'load.mjs': load })
+    expect(code, text).to.equal(0)
+    expect(text).to.include('id first')
+  })
+
   it('fails by a teardown, after all points of the curve', async () => {
     const load = "export default () => {}; export function teardown() { throw new Error('oversold') }"
     const { code, text, results } = await run(`load.mjs ${SMALL} --voters 1 --rate 5,10 --json`, { 'load.mjs': load })
