@@ -73,10 +73,13 @@ export class ValueFormat {
     return value === undefined && this.initial ? decodeValue(this.codec, this.initial.bytes, path) : value
   }
 
-  /** For the input of the schema. Throws BAD_ARGUMENTS, CODEC_ERROR, INVALID_DATA and DATA_TOO_LARGE. */
-  encode(path: string, input: unknown): Encoded {
+  /**
+   * For the input of the schema. Throws BAD_ARGUMENTS, CODEC_ERROR, INVALID_DATA and DATA_TOO_LARGE.
+   * @param made the result of an update, which already has its random defaults
+   */
+  encode(path: string, input: unknown, made?: unknown): Encoded {
     if (input === undefined) throw badArguments(`set ${path}: undefined is no value. Use null, or delete the key`, path)
-    const encoded = withinDepth(path, () => this.#encode(path, input))
+    const encoded = withinDepth(path, () => this.#encode(path, input, made))
     const { length } = encoded.bytes
     const most = this.#internals.dataBytesMax ?? length
     if (length > most) throw new ZooKeeperError('DATA_TOO_LARGE', `${length} bytes of data; at most ${most}`, { path })
@@ -110,7 +113,7 @@ export class ValueFormat {
       if (!hasCode(error, 'INVALID_DATA')) throw error
       const described = describe(input)
       const form = new StoredForm(stored, before, described, true)
-      const merged = this.encode(path, form.value)
+      const merged = this.encode(path, form.value, input)
       // If the schema renames fields, a field that the input leaves out looks like an unknown one.
       const whole = form.removed.length > 0 ? this.encode(path, input) : merged
       const textAt = ({ value }: Encoded, at: Part['path']) => describe(partAt(value, at)).text
@@ -142,7 +145,7 @@ export class ValueFormat {
     for (const form of forms) {
       const { value, hasDropped } = form()
       try {
-        const encoded = this.#readingAs(path, made, this.encode(path, value), first)
+        const encoded = this.#readingAs(path, made, this.encode(path, value, made), first)
         if (hasDropped) this.#warnOnce(DROPPED, path)
         return encoded
       } catch (error) {
@@ -181,7 +184,7 @@ export class ValueFormat {
     )
   }
 
-  #encode(path: string, input: unknown): Encoded {
+  #encode(path: string, input: unknown, made: unknown): Encoded {
     const { name } = this.#plain
     const bytes = encodeWithHint(this.#plain, input, path)
     const stored = decodeValue(this.#plain, bytes, path)
@@ -202,15 +205,16 @@ export class ValueFormat {
     }
     if (invalid?.cause) throw new ZooKeeperError('CODEC_ERROR', `${path}: ${reasonIn(invalid.cause)}`, invalid)
     if (invalid) throw invalid
-    return this.#withVaryingDefaults(path, stored, { bytes, value })
+    return this.#withVaryingDefaults(path, stored, { bytes, value }, made)
   }
 
   /** A default such as a random id or the present time is stored. Otherwise each reader would get its own. */
-  #withVaryingDefaults(path: string, stored: unknown, encoded: Encoded): Encoded {
+  #withVaryingDefaults(path: string, stored: unknown, encoded: Encoded, made: unknown): Encoded {
     const defaults = differences(encoded.value, stored).filter(({ read }) => read === undefined)
     const again = defaults.length > 0 && decodeValue(this.codec, encoded.bytes, path)
     const varying = defaults.filter(({ path, given }) => mayBeTime(given) || differences(given, partAt(again, path))[0])
-    const fixed = this.#withDefaults(path, encoded, varying)
+    const chosen = varying.map(({ path, given }) => ({ path, given: partAt(made, path) ?? given }))
+    const fixed = this.#withDefaults(path, encoded, chosen)
     if (fixed === undefined) this.#warnOnce(VARIES, path)
     return fixed ?? encoded
   }

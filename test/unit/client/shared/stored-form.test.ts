@@ -207,6 +207,16 @@ describe('the stored form of a shared value', () => {
     expect(world.warnings.join()).to.include('cannot be stored')
   })
 
+  it('stores a new random default as the function has got it, and keeps the other fields', async () => {
+    let [last, got] = [0, 0]
+    const former = { free: 9, hold: 30, price: 12 }
+    const stored = await updated(Show.extend({ id: z.number().default(() => ++last) }), former, show => {
+      got = show.id
+      return sell(show)
+    })
+    expect(stored).to.deep.equal({ ...former, free: 8, id: got })
+  })
+
   it('refuses what JSON would lose, which cbor keeps', async () => {
     const plain = await sharedValue(world.zk, '/plain')
     const checked = await sharedValue(world.zk, '/checked', { schema: z.object({ part: z.unknown() }) })
