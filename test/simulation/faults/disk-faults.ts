@@ -13,7 +13,7 @@ import type { DamageKind } from '../world/disk/disk-damage.js'
 import type { DiskFault, WriteFault } from '../world/disk/simulated-disk.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { World } from '../world/world.js'
-import { isQuorum } from './quorum.js'
+import { isQuorum, isQuorumOf, votersIn } from './quorum.js'
 import type { Schedule } from './schedule.js'
 import type { Strikes } from './strikes.js'
 
@@ -159,13 +159,14 @@ export class DiskFaults {
   }
 
   #othersHold(peer: SimulatedPeer, zxid: Parameters<SimulatedPeer['disk']['covers']>[0]): boolean {
-    const voters = this.#world.voterIds()
-    if (!voters.includes(peer.id)) return true
-    const holding = voters.filter(id => {
-      const { disk } = this.#world.peer(id)
-      return id !== peer.id && !disk.damaged && disk.covers(zxid)
-    })
-    return isQuorum(this.#world, holding)
+    const world = this.#world
+    const holding = [...world.peers.values()]
+      .filter(({ id, disk }) => id !== peer.id && !disk.damaged && disk.covers(zxid))
+      .map(({ id }) => id)
+    // A peer that loses a change of the voters goes back to the former ones, and may be a quorum of those by itself.
+    const listThen = world.lists.at(zxid)
+    if (votersIn(listThen).includes(peer.id) && !isQuorumOf(listThen, holding)) return false
+    return !world.voterIds().includes(peer.id) || isQuorum(world, holding)
   }
 
   #count(fault: DiskFault): void {
