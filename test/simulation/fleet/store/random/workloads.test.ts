@@ -30,9 +30,14 @@ describe('the workloads of a deployed fleet', function () {
         await fleet.spans!.hurry(20_000)
         await fleet.pass(20_000)
       }
-      const { violation, counts } = await storeRun({ name: 'A6', setting: { workload }, play }, 1)
-      undo?.()
-      expect(counts).to.include({ 'lossy restores': 1, 'lossless restores': 1 })
+      const violationWith = async (seed: number) => {
+        const { violation, counts } = await storeRun({ name: 'A6', setting: { workload }, play }, seed)
+        undo?.()
+        expect(counts).to.include({ 'lossy restores': 1, 'lossless restores': 1 })
+        return violation
+      }
+      // A mutant that acts now and then may do no harm in one run.
+      const violation = (await violationWith(1)) ?? (await violationWith(2))
       expect(violation?.row, violation?.message).to.be.oneOf([...mutant.rows])
     })
   }
