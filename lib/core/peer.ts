@@ -397,7 +397,6 @@ export class PeerCore {
     if (this.#ending !== undefined || this.#log.lists.length > 0 || this.#steady.hasEnded) return this.#settle()
     this.#roles.recordStep(now)
     this.#service.leaderRequests?.recordStep(now)
-    if (input.kind === 'logged' && this.#serviceAt !== undefined) return
     this.#serviceAt ??= this.#service.nextAt
     const at = Math.min(this.#roles.nextAt, this.#serviceAt, this.#nextBatchAt)
     if (at <= now) this.#settle()

@@ -4,7 +4,7 @@
  * - Those inputs are a request, `logged`, and the messages in `BROADCAST`.
  * - A peer is steady while it serves, and no part waits for more than its time. Each part says so in `steadyUntil`.
  * - A step that closes a link, ends the role or logs a configuration ends the steady state, and has its housekeeping.
- * - A request or an applied txn can move any deadline. Otherwise a message moves only the role's, and `logged` none.
+ * - A request or an applied txn can move any deadline. Any other of those inputs moves only the role's.
  *   The step reads those that can have moved, and has its housekeeping if one is due. So no deadline is late.
  */
 import type { PeerMessage } from '../model/messages/messages.js'

@@ -227,8 +227,7 @@ export class Learner {
   }
 
   tick(now: number): void {
-    const limit = this.established ? this.#options.syncLimitTicks : this.#options.initLimitTicks
-    if (now - this.#heardAt > limit * this.#options.tickMs) this.leave(silenceReasons.leader)
+    if (now >= this.nextAt) this.leave(silenceReasons.leader)
     if (this.#leavesFor !== undefined && !this.#log.installing) this.leave(this.#leavesFor)
     this.#catchUp()
   }
