@@ -5,8 +5,9 @@ import { recipeMutants } from '../../../recipes/recipe-mutants.js'
 import { type Story, storeRun } from '../store-run.js'
 import { calls, recipes } from '../workloads.js'
 
+/** A mutant, its workload, and a seed if the mutant does no harm with seed 1. */
 const cases = [
-  ['a contender overlooks the first in line now and then', recipes(['lock'])],
+  ['a contender overlooks the first in line now and then', recipes(['lock']), 2],
   ['blocks of ids overlap now and then', recipes(['counter'])],
   ['a bus sends a message after the next one', recipes(['bus'])],
   ['a list of children lacks one now and then', calls],
@@ -16,7 +17,7 @@ const cases = [
 describe('the workloads of a deployed fleet', function () {
   this.timeout(300_000)
 
-  for (const [name, workload] of cases) {
+  for (const [name, workload, seed = 1] of cases) {
     it(`fail after two restores if ${name}`, async () => {
       const mutant = [...recipeMutants, ...hostMutants].find(each => each.name === name)!
       let undo: (() => void) | undefined
@@ -30,14 +31,9 @@ describe('the workloads of a deployed fleet', function () {
         await fleet.spans!.hurry(20_000)
         await fleet.pass(20_000)
       }
-      const violationWith = async (seed: number) => {
-        const { violation, counts } = await storeRun({ name: 'A6', setting: { workload }, play }, seed)
-        undo?.()
-        expect(counts).to.include({ 'lossy restores': 1, 'lossless restores': 1 })
-        return violation
-      }
-      // A mutant that acts now and then may do no harm in one run.
-      const violation = (await violationWith(1)) ?? (await violationWith(2))
+      const { violation, counts } = await storeRun({ name: 'A6', setting: { workload }, play }, seed)
+      undo?.()
+      expect(counts).to.include({ 'lossy restores': 1, 'lossless restores': 1 })
       expect(violation?.row, violation?.message).to.be.oneOf([...mutant.rows])
     })
   }
