@@ -14,6 +14,7 @@ import { cp, mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/p
 import { basename, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isDeepStrictEqual, parseArgs } from 'node:util'
+import { ClassicLevel } from 'classic-level'
 import { Examiner } from '../../../lib/cli/offline/examiner.js'
 import { fsck, type Verdict } from '../../../lib/cli/offline/fsck.js'
 import { recover } from '../../../lib/cli/offline/recover.js'
@@ -114,10 +115,18 @@ async function makeDataSet(place: string): Promise<string> {
     all = contents(peers[0]!)
     await Promise.all(peers.map(peer => peer.close()))
     if (round === 1) for (const id of ids) await checkpoint(join(place, String(id)), id)
-    // After an earlier purge, LevelDB would compact by itself during the restarts.
-    if (round === 2) await checkpoint(join(place, String(PURGED)), PURGED, { logBytesKept: 0 })
+    if (round === 2) await purge(join(place, String(PURGED)), PURGED)
   }
   return all
+}
+
+/** Purges the log, and leaves the purged entries in its tables. */
+async function purge(directory: string, id: number): Promise<void> {
+  // Each opening adds a table to level 0, and with four of them LevelDB would drop the entries by itself.
+  const log = new ClassicLevel(join(directory, 'log'), { compression: false })
+  await log.compactRange('\x00', '\xff')
+  await log.close()
+  await checkpoint(directory, id, { logBytesKept: 0 })
 }
 
 /** Writes a checkpoint, as a running member does when its log has grown. */
@@ -125,6 +134,7 @@ async function checkpoint(directory: string, id: number, options: Partial<LevelS
   const storage = store(directory, id, options)
   const replica = replay(await storage.open())
   await storage.checkpoint(replica.captureChanges())
+  await cleaned()
   await storage.close()
 }
 
