@@ -3,6 +3,7 @@
  * lacks unknown fields and has converted ones. So only the parts that it has changed are written.
  */
 import { type Description, describe, differences, fieldsOf, partAt, partOf, withFields } from '../values/differences.js'
+import { inOutputOrder } from './item-order.js'
 
 type Path = readonly unknown[]
 
@@ -23,6 +24,7 @@ export class StoredForm {
   readonly #matchesItems: boolean
   /** An object keeps its stored form wherever the function moves it. */
   readonly #byObject = new Map<unknown, Former>()
+  readonly #itemsByList = new Map<Description, Former[]>()
 
   /** @param matchesItems false writes a changed list whole, as a schema needs that sorts it */
   constructor(stored: unknown, before: Description, made: Description, matchesItems: boolean) {
@@ -44,12 +46,10 @@ export class StoredForm {
     if (stored === undefined || typeof before.value !== 'object' || before.value === null) return
     this.#byObject.set(before.value, former)
     for (const [key, part] of before.fields ?? []) this.#index({ stored: partOf(stored, key), before: part })
-    for (const item of this.#itemsOf(former)) this.#index(item)
-  }
-
-  #itemsOf({ stored, before: { items } }: Former): Former[] {
-    const areMatched = this.#matchesItems && Array.isArray(stored) && stored.length === items?.length
-    return areMatched ? inOutputOrder(stored, items).map((stored, at) => ({ stored, before: items[at]! })) : []
+    if (!this.#matchesItems || !Array.isArray(stored) || stored.length !== before.items?.length) return
+    const items = inOutputOrder(stored, before.items).map((stored, at) => ({ stored, before: before.items![at]! }))
+    this.#itemsByList.set(before, items)
+    for (const item of items) this.#index(item)
   }
 
   #merge(replaced: Former | undefined, made: Description, path: Path): unknown {
@@ -80,7 +80,7 @@ export class StoredForm {
 
   /** An item is a former one if it is the same object, or else an equal value. Its position proves nothing. */
   #mergeItems(former: Former | undefined, made: readonly Description[], path: Path): unknown[] {
-    const items = former === undefined ? [] : this.#itemsOf(former)
+    const items = (former && this.#itemsByList.get(former.before)) ?? []
     const same = made.map(({ value }) => this.#byObject.get(value))
     const taken = new Set(same.map(item => item?.before))
     const byText = new Map<string, Former[]>(items.map(({ before }) => [before.text, []]))
@@ -116,27 +116,4 @@ export function hasUnknown(stored: unknown, output: unknown): boolean {
   return differences(stored, output).some(
     ({ given, read }) => read === undefined || (Array.isArray(given) && given.length > (read as [])?.length),
   )
-}
-
-/**
- * The stored items in the order of the output, which a schema may have sorted. They are recognized by the fields that
- * it does not convert. Items that are equal in all of those keep their order.
- */
-function inOutputOrder(stored: readonly unknown[], output: readonly Description[]): readonly unknown[] {
-  const keys = output[0]?.fields?.keys()
-  const columns = Array.from(keys ?? [undefined], key => ({
-    ofStored: stored.map(item => describe(keys ? partOf(item, key) : item).text),
-    ofOutput: output.map(item => ((keys ? item.fields?.get(key) : item) ?? describe(undefined)).text),
-  }))
-  if (columns.every(({ ofStored, ofOutput }) => isSameList(ofStored, ofOutput))) return stored
-  const unconverted = columns.filter(({ ofStored, ofOutput }) => isSameList(ofStored.toSorted(), ofOutput.toSorted()))
-  const textAt = (side: 'ofStored' | 'ofOutput', at: number) => unconverted.map(column => column[side][at]).join()
-  const byText = new Map<string, unknown[]>(stored.map((_, at) => [textAt('ofStored', at), []]))
-  for (let at = stored.length - 1; at >= 0; at--) byText.get(textAt('ofStored', at))!.push(stored[at])
-  const ordered = output.map((_, at) => byText.get(textAt('ofOutput', at))?.pop())
-  return ordered.includes(undefined) ? stored : ordered
-}
-
-function isSameList(a: readonly string[], b: readonly string[]): boolean {
-  return a.every((text, at) => text === b[at])
 }

@@ -149,6 +149,14 @@ describe('the stored form of a shared value', () => {
     expect(stored).to.deep.equal(shows(11, 12))
   })
 
+  it('recognizes sorted items by a field that the first one lacks', async () => {
+    const Task = z.object({ rank: z.number().optional() })
+    const Sorted = z.array(Task).transform(all => all.toSorted((a, b) => (a.rank ?? 0) - (b.rank ?? 0)))
+    const tasks = [{ rank: 2, id: 2 }, { rank: 1, id: 1 }, { id: 0 }]
+    const stored = await updated(Sorted, tasks, all => all.map((task, at) => Object.assign(task, { rank: 10 + at })))
+    expect(stored).to.deep.equal([0, 1, 2].map(id => ({ rank: 10 + id, id })))
+  })
+
   it('does not take a negated field for a new order', async () => {
     const Negated = z.array(z.object({ n: z.number(), on: z.boolean().transform(on => !on) }))
     const items = [true, false].map((on, n) => ({ n, on, id: n }))
