@@ -3,6 +3,7 @@
  * Before a write, a sampler measures the queueing delay of the pool. The rest of the write's time counts as disk time.
  *
  * - One measurement runs at a time, and at most one per MEASURE_EVERY_MS, so the overhead is negligible.
+ * - An unmeasured write that turns out slow gets a sample at the next check of health.
  * - If the storage fails during a measurement, measuring stops along with the peer.
  * - Each cause is logged at most once a minute.
  */
@@ -27,6 +28,12 @@ interface Measured extends CommitTimes {
 }
 type Cause = 'pool' | 'loop' | 'disk'
 
+/** A job of the sampler in the pool. */
+interface Sample {
+  readonly queuedAt: number
+  ranAt: number | undefined
+}
+
 interface CommitWatchDependencies {
   readonly clock: Pick<Clock, 'now'>
   readonly sampler: PoolSampler
@@ -46,6 +53,8 @@ const WARN_EVERY_MS = 60_000
 const STUCK_MS = 3000
 /** Such commits may be too slow to fill the window, so this many in a row count too. One may be a stall. */
 const STUCK_COMMITS = 2
+/** The peer's own calls to a hung disk could fill a smaller pool, and so delay a sample that follows the write. */
+const LATE_SAMPLE_THREADS_MIN = 4
 
 const codes = { pool: 'pool-busy', loop: 'event-loop-blocked', disk: 'disk-slow' } as const
 
@@ -56,7 +65,8 @@ export class CommitWatch {
   #stuckInARow = 0
   /** When the write in flight began. Writes do not overlap. */
   #writingSince: number | undefined
-  #awaitsPool = false
+  /** The sample of the write in flight, if it has one. */
+  #sample: Sample | undefined
   #beganAt = Number.NEGATIVE_INFINITY
   readonly #warnings = new RateLimit<HealthCode>(WARN_EVERY_MS)
 
@@ -69,9 +79,9 @@ export class CommitWatch {
     const { clock, sampler, inMemory } = this.#dependencies
     const at = clock.now()
     this.#writingSince = at
+    this.#sample = undefined
     if (this.#measuring || at - this.#beganAt < MEASURE_EVERY_MS) return this.#written
     this.#measuring = true
-    this.#awaitsPool = !inMemory
     this.#beganAt = at
     const busyAtFirst = sampler.loopBusyMs()
     let waited = inMemory ? 0 : undefined
@@ -81,8 +91,7 @@ export class CommitWatch {
       if (waited !== undefined && total !== undefined) this.#record(total, Math.min(waited, total), busy)
     }
     if (!inMemory)
-      sampler.ask(() => {
-        this.#awaitsPool = false
+      this.#takeSample(() => {
         waited = clock.now() - at
         both()
       })
@@ -124,10 +133,26 @@ export class CommitWatch {
   /** @param awakeMs the time since the last stall of this process. A stall does not count against the disk. */
   stuck(awakeMs: number): HealthCause | undefined {
     if (this.#writingSince === undefined) return undefined
-    const ms = Math.round(Math.min(this.#dependencies.clock.now() - this.#writingSince, awakeMs))
+    const { clock, sampler, inMemory } = this.#dependencies
+    const now = clock.now()
+    const ms = Math.round(Math.min(now - this.#writingSince, awakeMs))
+    const canSample = !inMemory && sampler.threads >= LATE_SAMPLE_THREADS_MIN
+    if (canSample && this.#sample === undefined && ms >= SLOW_COMMIT_MS) this.#takeSample()
     if (ms < STUCK_MS) return undefined
-    const cause = this.#awaitsPool ? 'pool' : 'disk'
+    // The larger share decides: a write that has just left the pool says nothing about the disk.
+    const { queuedAt = now, ranAt = now } = this.#sample ?? {}
+    const cause = ranAt - Math.max(queuedAt, now - ms) >= ms / 2 ? 'pool' : 'disk'
     return warningCause(codes[cause], `commits are slow (one has waited for ${ms} ms): ${this.#remedy(cause)}`)
+  }
+
+  #takeSample(ran?: () => void): void {
+    const { clock, sampler } = this.#dependencies
+    const sample: Sample = { queuedAt: clock.now(), ranAt: undefined }
+    this.#sample = sample
+    sampler.ask(() => {
+      sample.ranAt = clock.now()
+      ran?.()
+    })
   }
 
   #record(totalMs: number, poolWaitMs: number, busyMs: number): void {

@@ -18,7 +18,7 @@ const ITERATIONS = 500_000
 
 describe('an application with eight pbkdf2 calls in flight', () => {
   it('slows commits down, and says why; no leadership is lost, no session expires', async function () {
-    this.timeout(60_000)
+    this.timeout(120_000)
     const directory = testFolder()
     const ensemble = await TestEnsemble.make('memory', 3)
     const said: string[] = []
@@ -56,11 +56,13 @@ describe('an application with eight pbkdf2 calls in flight', () => {
         }),
       )
       const peer = ensemble.peers.get(leader)!
-      const giveUpAt = steadyClock.now() + 40_000
+      const giveUpAt = steadyClock.now() + 90_000
       const until = steadyClock.now() + 5000
       let writes = 0
+      // A commit in flight can be reported earlier, but the times and the log have only finished ones at once.
+      const hasSlowCommits = () => peer.health().reasons.some(reason => reason.includes('commits are slow (up to'))
       // Longer than a session timeout, and longer than a leader waits for its followers.
-      while (steadyClock.now() < until || peer.health().reasons.length === 0) {
+      while (steadyClock.now() < until || !hasSlowCommits()) {
         await clients[writes % 3]!.set('/count', String(++writes))
         if (steadyClock.now() > giveUpAt) throw new Error(`no trouble seen: ${JSON.stringify(peer.status.commits)}`)
       }

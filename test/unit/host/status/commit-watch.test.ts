@@ -70,6 +70,57 @@ describe('commit watch', () => {
     expect(watch.stuck(3000)).to.equal(undefined)
   })
 
+  describe('the cause of a stuck commit', () => {
+    const codeAfter = (ms: number, awakeMs = Number.POSITIVE_INFINITY) => {
+      clock.advanceSync(ms)
+      return watch.stuck(awakeMs)?.code
+    }
+    const beginUnmeasured = () => {
+      watch.begin()()
+      asked.shift()?.()
+      watch.begin()
+    }
+
+    it('stays the pool until the disk has taken longer', () => {
+      watch.begin()
+      clock.advanceSync(3500)
+      asked.shift()!()
+      expect([codeAfter(5), codeAfter(3495), codeAfter(1)]).to.deep.equal(['pool-busy', 'pool-busy', 'disk-slow'])
+    })
+
+    it('is not the pool if a stall of the process delayed the sample', () => {
+      watch.begin()
+      clock.advanceSync(10_000)
+      asked.shift()!()
+      expect(codeAfter(3000, 3000)).to.equal('disk-slow')
+    })
+
+    it('is the pool if the one late sample of an unmeasured write waits', () => {
+      beginUnmeasured()
+      expect([codeAfter(199), asked.length]).to.deep.equal([undefined, 0])
+      expect([codeAfter(301), codeAfter(2500), asked.length]).to.deep.equal([undefined, 'pool-busy', 1])
+    })
+
+    it('is the disk if that sample runs at once', () => {
+      beginUnmeasured()
+      codeAfter(500)
+      asked.shift()!()
+      expect(codeAfter(2500)).to.equal('disk-slow')
+    })
+
+    for (const [name, threads, inMemory] of [
+      ['a pool that the peer itself can fill', 3, false],
+      ['a log in memory', 4, true],
+    ] as const) {
+      it(`needs no late sample with ${name}`, () => {
+        const sampler = { ask: (done: () => void) => asked.push(done), loopBusyMs: () => 0, threads }
+        watch = new CommitWatch({ clock, sampler, logger: silentLogger, inMemory })
+        beginUnmeasured()
+        expect([codeAfter(500), codeAfter(2500), asked.length]).to.deep.equal([undefined, 'disk-slow', 0])
+      })
+    }
+  })
+
   it('names the cause of commits that are too slow for three to fit into 10 s, but not after one stall', () => {
     const codeAfter = (waitMs: number) => {
       commit(waitMs, 5)
