@@ -1,27 +1,20 @@
 /** R3 as a user sees it: a program that closes its peer ends without process.exit. */
 import { execFile } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
+import { root } from '../../support/built.js'
 
-const index = new URL('../../../lib/index.ts', import.meta.url).href
-const memory = new URL('../../../transports/memory/index.ts', import.meta.url).href
-const tcp = new URL('../../../transports/tcp/index.ts', import.meta.url).href
-const root = fileURLToPath(new URL('../../..', import.meta.url))
-
+/** Runs on the build: on a busy machine, loading the sources would take all of the time limit. */
 async function run(program: string): Promise<string> {
-  const { stdout } = await promisify(execFile)(
-    process.execPath,
-    ['--import', 'tsx', '--input-type=module', '--eval', program],
-    { cwd: root, timeout: 15_000 },
-  )
+  const args = ['--input-type=module', '--eval', program]
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: root, timeout: 15_000 })
   return stdout.trim()
 }
 
 describe('a process', () => {
   it('R3: ends by itself after close(), with one peer', async () => {
     const program = `
-      import { Peer, json } from '${index}'
+      import { Peer, json } from 'vivarium'
       const peer = await Peer.open({ id: 1, dataDir: ':memory:' })
       const zk = await peer.client({ codec: json })
       await zk.create('/a', 1)
@@ -34,9 +27,9 @@ describe('a process', () => {
 
   it('R3: ends by itself when peers are closed in the middle of an election', async () => {
     const program = `
-      import { Peer } from '${index}'
-      import { memory, memoryNetwork } from '${memory}'
-      import { tcp } from '${tcp}'
+      import { Peer } from 'vivarium'
+      import { memory, memoryNetwork } from 'vivarium/transports/memory'
+      import { tcp } from 'vivarium/transports/tcp'
       const network = memoryNetwork()
       const members = { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }
       const peers = await Promise.all([1, 2].map(id =>
