@@ -142,7 +142,9 @@ describe('start', () => {
         await all[2]!.create('/a', 1)
         const logger = new Heard()
         // The other log level makes it another client of this process.
-        const next = started(instance(2, { restart_time: '1', VIVARIUM_LOG_LEVEL: 'info' }), { logger })
+        const reloaded = instance(2, { restart_time: '1', VIVARIUM_LOG_LEVEL: 'info' })
+        // The session must outlast the time without a quorum, which reaches 10 s on a busy machine.
+        const next = started({ ...reloaded, VIVARIUM_SESSION_TIMEOUT: '30000' }, { logger })
         await until(
           'it waits for PM2',
           () => logger.lines.some(line => line.includes('waiting for PM2 to stop the former process')),
@@ -152,6 +154,7 @@ describe('start', () => {
         const zk = await next
         expect([(await zk.get('/a')).value, zk.peer!.id]).to.deep.equal([1, all[2]!.peer!.id])
 
+        expect(zk.session.timeoutMs).to.equal(30_000)
         for (const each of all) await each.close()
         await zk.set('/a', 2)
         await until('one member is left', () => zk.peer!.status.members.length === 1, 30_000)
