@@ -215,8 +215,9 @@ export class Bus<T> implements AsyncDisposable {
   }
 
   /**
-   * Closes the services of this instance, sends what it has published, and leaves. The others get no gap.
-   * At a limit it rejects with OPERATION_TIMEOUT or ABORTED, and the bus still closes.
+   * Closes the services of this instance, sends what it has published, and leaves. It waits up to 10 s for instances
+   * that are still reading. Only one that takes longer, or is silent, can get a gap.
+   * At a limit of the options it rejects with OPERATION_TIMEOUT or ABORTED, and the bus still closes.
    *
    * @example await bus.close({ timeout: 5_000 })
    */

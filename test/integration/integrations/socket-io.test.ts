@@ -155,13 +155,17 @@ describe('vivarium/socket.io', function () {
 
   it('lets a worker emit, ask and close, and does not wait for it', async () => {
     await open()
+    // Only one server gets the burst: all share this thread, and `close` waits 10 s at most.
+    b.server.of('/pages')
     const zk = await peer.client()
     const worker = new Server({ adapter: await createAdapter(zk, '/socket.io') })
     for (const [at, { server }] of instances.entries()) server.on('who', answer => answer(at))
     expect(await worker.serverSideEmitWithAck('who')).to.have.members([0, 1, 2])
     expect(await a.server.serverSideEmitWithAck('who')).to.have.members([1, 2])
     const page = 'x'.repeat(10_000)
-    for (let user = 0; user < 1500; user++) worker.to(`user:${user}`).emit('page', page)
+    const pages = worker.of('/pages')
+    expect(await pages.adapter.serverCount()).to.equal(2)
+    for (let user = 0; user < 1500; user++) pages.to(`user:${user}`).emit('page', page)
     worker.emit('done')
     await Promise.all([worker.close(), new Promise(resolve => b.client.once('done', resolve))])
     expect(await zk.getChildren('/socket.io/instances')).to.have.length(3)
