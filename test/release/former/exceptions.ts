@@ -1,7 +1,7 @@
 /** The former release, and those of its tests that do not run on the present package. Renew both at each release. */
 
-/** Release 0.7. */
-export const FORMER_RELEASE = '5444456a'
+/** Release 0.8. */
+export const FORMER_RELEASE = '1dda78e2'
 
 /** The suites of the client and the recipes run over the channel of `start()`. Each further one costs as much. */
 export const CHANNELS = 'thread'
@@ -62,7 +62,7 @@ export const exceptions: readonly Exception[] = [
   },
   {
     reason:
-      "It injects its fault into the installed LevelDB's class. The package has its own copy, as that of 0.7 had.",
+      "It injects its fault into the installed LevelDB's class. The package has its own copy, as that of 0.8 had.",
     titles: ['is found when it is read for a lagging member'],
   },
   {

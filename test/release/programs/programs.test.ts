@@ -17,6 +17,7 @@ const RELEASES = {
   '0.5': '30cae504',
   '0.6': '9cf9bc8c',
   '0.7': '5444456a',
+  '0.8': '1dda78e2',
 }
 
 /** Differences that no working program notices. */

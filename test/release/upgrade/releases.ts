@@ -18,6 +18,7 @@ export const RELEASE_0_4 = 'eaa06d90'
 export const RELEASE_0_5 = '30cae504'
 export const RELEASE_0_6 = '9cf9bc8c'
 export const RELEASE_0_7 = '5444456a'
+export const RELEASE_0_8 = '1dda78e2'
 export const present = { Peer, text, tcp, connect, Lock }
 export type Release = typeof present
 
