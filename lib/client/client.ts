@@ -61,6 +61,7 @@ import { ClientClass, clientMembers } from './client-base.js'
 import { ConsumerReports } from './mirror/consumer-reports.js'
 import { type Mirror, type MirrorDependencies, type MirrorOptions, openMirror } from './mirror/mirror.js'
 import { attachInternals } from './session/client-internals.js'
+import { MapKeys } from './session/map-keys.js'
 import { Session } from './session/session.js'
 import type { CallScope, ClientState, SessionInfo } from './session/session-types.js'
 import { traced, tracedSteps } from './session/traced-calls.js'
@@ -493,6 +494,7 @@ export async function openResolved<T>(
   const consumers = new ConsumerReports(session, () => internals.service)
   watches.asked = path => consumers.asked(path)
   const { timeoutMs, pendingCallsMax, pendingBytesMax } = resolved
+  const mapKeys = new MapKeys()
   const internals: RecipeInternals = {
     clock: channel.clock,
     random,
@@ -507,7 +509,8 @@ export async function openResolved<T>(
     hasZxidChecks: channel.mayLackZxidChecks !== true,
     callsMax: Math.min(resolved.pendingCallsMax, channel.outstandingMax ?? Number.POSITIVE_INFINITY),
     dataBytesMax: channel.dataBytesMax,
-    warn: (message, fields) => channel.warn?.(message, fields),
+    mapKeys,
+    warn: (message, fields) => channel.warn?.(message, mapKeys.shortenIn(fields)),
     blockingCause: () => channel.blockingCause?.(),
     onClosed: listener => session.onClosed(listener),
     beforeClose: listener => session.beforeClose(listener),

@@ -107,23 +107,27 @@ export function guardLogger(given: Logger, common: LogFields, failed: (error: un
 const ERROR_FIELDS = ['name', 'message', 'stack', 'code', 'cause', 'errors']
 const DEPTH_MAX = 8
 
-/** JSON leaves out an error's message, stack and cause, and pino adds them only under the key `err`. */
-function withVisibleErrors(fields: LogFields): LogFields {
-  return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, visible(value, [])]))
+/**
+ * JSON leaves out an error's message, stack and cause, and pino adds them only under the key `err`.
+ * @param edit replaces each text in the fields, and in their errors and lists
+ */
+export function withVisibleErrors(fields: LogFields, edit = (text: string) => text): LogFields {
+  return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, visible(value, [], edit)]))
 }
 
 /** @param outer the errors and lists that contain `value`. Causes may form a cycle. */
-function visible(value: unknown, outer: readonly unknown[]): unknown {
+function visible(value: unknown, outer: readonly unknown[], edit: (text: string) => string): unknown {
+  if (typeof value === 'string') return edit(value)
   // Under Jest, the errors of Node.js come from another realm.
   const isError = value instanceof Error || Object.prototype.toString.call(value) === '[object Error]'
   if (!isError && !Array.isArray(value)) return value
-  if (outer.length === DEPTH_MAX || outer.includes(value)) return String(value)
+  if (outer.length === DEPTH_MAX || outer.includes(value)) return edit(String(value))
   const inner = [...outer, value]
-  if (Array.isArray(value)) return value.map(each => visible(each, inner))
+  if (Array.isArray(value)) return value.map(each => visible(each, inner, edit))
   const copy = Object.setPrototypeOf(new Error(), Object.getPrototypeOf(value))
   const own = { writable: true, configurable: true }
   for (const name of new Set([...ERROR_FIELDS, ...Object.keys(value as Error)])) {
-    const field = visible(Reflect.get(value as Error, name), inner)
+    const field = visible(Reflect.get(value as Error, name), inner, edit)
     Object.defineProperty(copy, name, { ...own, value: field, enumerable: field !== undefined })
   }
   // An inherited toJSON may omit the stack, or read private fields that the copy lacks.

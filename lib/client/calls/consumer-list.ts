@@ -83,7 +83,8 @@ export function rowsOf(instances: readonly Instance[]): ConsumerRow[] {
 }
 
 function rowOf(consumer: ConsumerState): Omit<ConsumerRow, 'instance'> {
-  const { path, kind, release, newest, findings, isCurrent, keys, keysTotal } = consumer
+  const { path, kind, release, newest, isCurrent, keys, keysTotal } = consumer
+  const findings = kind === 'mirror' ? consumer.findings.map(withQuotedName) : consumer.findings
   const isRefused = findings.some(each => each.kind === 'refused')
   return {
     ...{ path, kind, release },
@@ -92,6 +93,11 @@ function rowOf(consumer: ConsumerState): Omit<ConsumerRow, 'instance'> {
     notes: [...findings.filter(each => each.kind !== 'unused').map(noteOf), ...unusedNote(findings)],
     ...(keys && { keys, keysTotal }),
   }
+}
+
+/** The key of a map may be any word, which would read as a part of the sentence. */
+function withQuotedName(finding: Finding): Finding {
+  return finding.name === '' || finding.at === undefined ? finding : { ...finding, name: JSON.stringify(finding.name) }
 }
 
 /** One note for all, since a service that shares a znode leaves many keys to the others. */

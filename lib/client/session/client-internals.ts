@@ -16,6 +16,7 @@ import type { Candidate } from '../mirror/candidate.js'
 import type { CallOptions } from '../values/client-options.js'
 import type { Codec } from '../values/codec.js'
 import type { BusMeter } from './bus-meter.js'
+import type { MapKeys } from './map-keys.js'
 
 /** One session of a client. Each new session has a new object. */
 export interface HeldSession {
@@ -130,7 +131,9 @@ export interface ClientInternals {
   fleetSecrets?(signal: AbortSignal): Promise<SecretsReport | undefined>
   /** A `Client` of the same session that sees the whole tree. */
   withoutChroot?(): object
-  /** Writes a warning to the peer's logger. */
+  /** Absent from a client of vivarium 0.8 or earlier. */
+  readonly mapKeys?: Pick<MapKeys, 'addMap' | 'shortenIn'>
+  /** Writes a warning to the peer's logger, with `mapKeys` shortened in its fields. */
   warn(message: string, fields: Readonly<Record<string, unknown>>): void
   /** Why the client cannot attach, if its channel knows. */
   blockingCause?(): string | undefined

@@ -6,7 +6,7 @@ import { except } from '../../client/session/reply-error.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { FailureLog } from '../../platform/failure-log.js'
-import type { Logger } from '../../platform/logger.js'
+import type { LogFields, Logger } from '../../platform/logger.js'
 import { isObject } from '../../platform/option-checks.js'
 import { aborted, pause } from '../../platform/waits.js'
 import type { Lease } from '../../recipes/lease/lease.js'
@@ -35,13 +35,19 @@ export async function prepareJob(zk: Client<unknown>, job: FoundJob, logger: Log
   }
 }
 
+/** For the lines that go straight to Nest's logger. See `MapKeys`. */
+export function withShortKeys(zk: Client<unknown>, fields: LogFields, quoted?: unknown): LogFields {
+  return internalsOf(zk).mapKeys?.shortenIn(fields, quoted) ?? fields
+}
+
 async function recipeOf(zk: Client<unknown>, { name, declaration, call }: FoundJob, logger: Logger): Promise<RunJob> {
   const { path } = declaration
   if (!isObject(declaration.options)) throw badArguments('options must be an object')
   const failures = new FailureLog(internalsOf(zk).clock, (message, fields) => logger.error(message, fields))
   const log = (error: unknown, { signal }: Pick<Lease, 'signal'>): void => {
-    if (isInterruption(error, signal)) logger.info(`${name} was interrupted`, { path, why: String(error) })
-    else failures.write(`${name} failed`, { path, error })
+    if (isInterruption(error, signal))
+      logger.info(`${name} was interrupted`, withShortKeys(zk, { path, why: String(error) }, error))
+    else failures.write(`${name} failed`, withShortKeys(zk, { path, error }))
   }
   /** The recipe keeps the error as the outcome of the run or of the delivery. */
   const logged = logsItsErrors(async (argument: { readonly lease: Pick<Lease, 'signal'> }): Promise<void> => {

@@ -9,7 +9,7 @@ import { systemClock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 import { backOff, pause, waitFor } from '../../platform/waits.js'
 import type { FoundJob } from './find-jobs.js'
-import { prepareJob, type RunJob } from './job-recipes.js'
+import { prepareJob, type RunJob, withShortKeys } from './job-recipes.js'
 
 const RETRY_FIRST_MS = 1000
 const RETRY_LONGEST_MS = 60_000
@@ -60,10 +60,16 @@ export class JobRunner {
       } catch (error) {
         if (signal.aborted) return
         if (await this.#hasClientEnded())
-          return this.#logger.warn(`${name} stops, because the client has ended`, { path, why: String(error) })
+          return this.#logger.warn(
+            `${name} stops, because the client has ended`,
+            withShortKeys(this.#zk, { path, why: String(error) }, error),
+          )
         if (clock.now() - began > RETRY_LONGEST_MS) failures = 0
         const delayMs = backOff(failures, RETRY_FIRST_MS, RETRY_LONGEST_MS)
-        this.#logger.error(`${name} failed, and starts again in ${delayMs} ms`, { path, error })
+        this.#logger.error(
+          `${name} failed, and starts again in ${delayMs} ms`,
+          withShortKeys(this.#zk, { path, error }),
+        )
         await pause(clock, delayMs, signal)
       }
     }

@@ -179,11 +179,15 @@ export function toBase64(bytes: Uint8Array): string {
   return btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join(''))
 }
 
-/** Without the reasons, since a health probe needs no permission. Undefined if the consumer refuses nothing. */
-export function refusalOf({ service, path, findings }: Consumer): string | undefined {
-  const names = findings.filter(({ kind }) => kind === 'refused').map(({ name }) => name || 'a value')
+/**
+ * A health probe needs no permission. So this has no reasons, and no names from a mirror, which may be the keys of a
+ * shared map. Undefined if the consumer refuses nothing.
+ */
+export function refusalOf({ kind, service, path, findings }: Consumer): string | undefined {
+  const names = findings.filter(each => each.kind === 'refused').map(({ name }) => name || 'a value')
   if (names.length === 0) return undefined
-  return `${brief(service ?? 'a client')} refuses ${brief([...new Set(names)].join(', '))} of ${brief(path)}`
+  const what = kind === 'mirror' ? 'a value' : brief([...new Set(names)].join(', '))
+  return `${brief(service ?? 'a client')} refuses ${what} of ${brief(path)}`
 }
 
 /** For consumers that are open although their session has ended for good. */
