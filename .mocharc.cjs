@@ -3,11 +3,13 @@ const { join } = require('node:path')
 const { pathToFileURL } = require('node:url')
 const { loadOptions } = require('mocha/lib/cli/options.cjs')
 
-// Mocha adds `spec` to the paths of its command line, so the default is set only if that has none.
-const hasPaths = loadOptions([...process.argv.slice(2), '--no-config'])._.length > 0
+const { _: paths, watch } = loadOptions([...process.argv.slice(2), '--no-config'])
 
 module.exports = {
-  ...(!hasPaths && { spec: ['test/architecture', 'test/unit'] }),
+  // Mocha adds `spec` to the paths of its command line, so the default is set only if that has none.
+  ...(paths.length === 0 && { spec: ['test/architecture', 'test/unit'] }),
+  // Only new workers load changed ES modules. With one job, mocha starts none.
+  ...(watch && { parallel: true, jobs: 2 }),
   recursive: true,
   extension: ['test.ts'],
   // With `node-option`, mocha would drop the other flags of Node.js, such as --inspect.

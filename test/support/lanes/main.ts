@@ -38,11 +38,9 @@ if (files.length === 0) {
 // Tests on real time mostly wait, so four workers fit on two cores.
 const jobs = ['unit', 'prose', 'simulated'].includes(names) ? 2 : 4
 const args = [MOCHA, ...(names === 'simulated' ? FOR_SIMULATIONS : []), ...files.map(file => join('test', file))]
-// Only new workers load changed ES modules, so --watch needs them for a single file too.
-const wantsWorkers = files.length > 1 || options.includes('--watch')
 // With --parallel and one job, mocha cannot load ES modules. A debugger sees no worker.
 const isSerial = /(^| )((--jobs|-j)[ =]?[01]|--inspect\S*)( |$)/.test(options.join(' '))
-if (wantsWorkers && !isSerial) args.push('--parallel', '--jobs', `${jobs}`)
+if (files.length > 1 && !isSerial) args.push('--parallel', '--jobs', `${jobs}`)
 // setup.ts reads these variables.
 const times = join(temporaryFolder(), 'times')
 const env = { ...process.env, TEST_TIMES: times, TEST_LANES: paths.length === 0 ? names : '' }
