@@ -67,6 +67,7 @@ export class Service {
     const replica = () => state.replica
     const parts = { self, options, random, access, outbox, replica, storageLow, lockId }
     this.clients = new RequestPipeline(parts, deps.now())
+    state.ages.noteClock(deps.now())
   }
 
   readonly #isLowFor = (request: Request): boolean =>
@@ -102,14 +103,16 @@ export class Service {
     )
     this.#leader = leader
     this.#hasServed = true
+    state.ages.serves(now())
     this.clients.resume(this.leaderRequests, [], now())
   }
 
   /** This learner has caught up with the leader at the other end of `link`. */
   follow(link: LinkId): void {
-    const { outbox, links, log, now } = this.#deps
+    const { outbox, links, log, state, now } = this.#deps
     const stage = new ForwardStage(outbox, link, links.protocolOf(link), this.clients.attachments.touches)
     this.#hasServed = true
+    state.ages.serves(now())
     this.clients.resume(stage, log.unapplied(), now())
   }
 

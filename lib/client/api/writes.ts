@@ -51,8 +51,8 @@ export interface ClientWrites<T> {
    * CODEC_ERROR. With `ttl`, also with UNIMPLEMENTED if TTL znodes are disabled.
    *
    * - A container can disappear right before the `create` of a child. `parents: true` creates it again.
-   * - Each `set` renews a TTL, even with the same value. So does a restart of the leader's process. A changed wall
-   *   clock deletes nothing early.
+   * - Each `set` renews a TTL, even with the same value. Restarts add about five minutes in all. A step of a running
+   *   member's clock deletes nothing early.
    *
    * @example
    * await zk.create('/a/b', { size: 1 }, { parents: true })

@@ -1,22 +1,42 @@
 /**
  * The age of each container and TTL znode: the monotonic time since this peer first saw its current data. Every peer
  * tracks it, and the leader's reaper reads it.
- * - The times in a Stat are not used: they come from wall clocks, and setting a clock must not end a lifetime.
- * - A lifetime is never cut short. It starts again if the leader's process is younger than the data.
+ * - Data from before this peer first served may be older, so their `mtime` counts too. Otherwise each rollout would
+ *   renew every lifetime.
+ * - A step of this peer's wall clock makes no data older.
  * - The times are kept by row, outside the heap: each lock of a new name leaves a container for a minute.
  */
 import type { TreeChange } from '../../model/messages/watch-event.js'
 import type { Znode } from '../../model/tree/znode.js'
+import type { Now } from '../input.js'
 import type { Row } from '../table/column.js'
 import type { DataTree } from './data-tree.js'
+
+/** By how much this peer's wall clock may be ahead of the one that wrote an `mtime`. */
+const SKEW_MS_MAX = 300_000
+/** No `mtime` counts until this peer has served that long, so that a holder can renew after a stop of all members. */
+const GRACE_MS = 60_000
 
 export class LifetimeAges {
   #tree: DataTree
   #seen = new FirstSeen()
+  #firstServedAt = Number.POSITIVE_INFINITY
+  /** The wall clock minus the monotonic one: the lowest reading, which gives the lowest ages. */
+  #wallOffsetMs = Number.POSITIVE_INFINITY
 
   constructor(tree: DataTree, now: number) {
     this.#tree = tree
     this.replaced(tree, now)
+  }
+
+  noteClock({ wall, monotonic }: Now): void {
+    this.#wallOffsetMs = Math.min(this.#wallOffsetMs, wall - monotonic)
+  }
+
+  /** This peer begins to lead or follow. */
+  serves(now: Now): void {
+    this.#firstServedAt = Math.min(this.#firstServedAt, now.monotonic)
+    this.noteClock(now)
   }
 
   /** A snapshot has replaced the tree. Data that were known before keep their age. */
@@ -40,7 +60,9 @@ export class LifetimeAges {
 
   /** Milliseconds. */
   ageOf(path: string, znode: Znode, now: number): number {
-    return now - (this.#since(path, znode) ?? now)
+    const since = this.#since(path, znode) ?? now
+    if (since > this.#firstServedAt || now < this.#firstServedAt + GRACE_MS) return now - since
+    return Math.max(now - since, now + this.#wallOffsetMs - znode.mtime - SKEW_MS_MAX)
   }
 
   #since(path: string, znode: Znode): number | undefined {

@@ -6,8 +6,11 @@
  */
 import { createHash } from 'node:crypto'
 
-/** Fields that never change during a peer's life, or that say nothing about its state. */
-const CONSTANT = new Set(['__initial', '__options', 'options', 'random', 'config'])
+/**
+ * Fields that never change during a peer's life, or that say nothing about its state.
+ * `firstServedAt` concerns only containers and TTL znodes, which the search does not create.
+ */
+const CONSTANT = new Set(['__initial', '__options', 'options', 'random', 'config', '__firstServedAt'])
 
 export function describe(root: unknown): string {
   const parts: string[] = []

@@ -3,8 +3,7 @@
  * - It scans the paths of `tree.reapable` once per interval, in slices, at a pace that follows their number.
  * - A leader that takes over scans at once, so the scans go on while leaders keep changing.
  * - A container is unused when it had children and has none, or never had any for `containerNeverUsedMs`.
- * - A TTL znode is unused when it has no children and its data are older than its TTL, by this peer's monotonic clock
- *   (tree/lifetime-ages.ts).
+ * - A TTL znode is unused when it has no children and its data are older than its TTL (tree/lifetime-ages.ts).
  * - Each deletion is checked again when it is prepared, against the state after all earlier proposals.
  * ZooKeeper: ContainerManager.
  */

@@ -47,6 +47,6 @@ describe('the consumers of a peer', () => {
 
   it('give health one short line, whatever they refuse', () => {
     const findings = [{ kind: 'refused', name: 'a\nb'.repeat(2000) } as const]
-    expect(refusalOf({ ...consumer, findings })).to.match(/^a client refuses .{1,201} of \/config$/)
+    expect(refusalOf({ ...consumer, kind: 'settings', findings })).to.match(/^a client refuses .{1,201} of \/config$/)
   })
 })

@@ -122,6 +122,26 @@ describe('reaper', () => {
     expect(restarted.ageOf('/restarted', world.tree.get('/restarted')!, 55_000)).to.equal(5000)
   })
 
+  it('uses mtime only for data from before the peer served, by the lowest reading of its wall clock', () => {
+    const world = new World()
+    world.create('/token', ttlSentinel(10_000))
+    const age = () => world.ages.ageOf('/token', world.tree.get('/token')!, 100_000)
+    world.ages.noteClock({ monotonic: 0, wall: 2 * FAR })
+    world.ages.serves({ monotonic: 0, wall: FAR + 900_000 })
+    expect(age()).to.equal(700_000)
+    world.now = 99_000
+    world.set('/token')
+    expect(age()).to.equal(1000)
+  })
+
+  it('ends a TTL whose mtime is in the future', () => {
+    const world = new World()
+    world.create('/token', ttlSentinel(100_000))
+    world.ages.serves({ monotonic: 0, wall: 0 })
+    world.lead()
+    expect(world.until(101_000)).to.deep.equal(['/token'])
+  })
+
   it('keeps the ages of known znodes across a snapshot, and starts new ones at zero', () => {
     const world = new World()
     world.create('/same', ttlSentinel(5))
