@@ -71,6 +71,7 @@ export class Mirror<T> implements ReadonlyMap<string, T | undefined>, AsyncDispo
   #snapshot: MirrorSnapshot<T> | undefined
   #change: MirrorChange = { number: 0 }
   #onNames: ((names: Iterable<string>) => void) | undefined
+  #streamedValue = (name: string): T | undefined => this.get(name)
   #isLoaded = false
   #isStale = false
   #isHidden = false
@@ -197,6 +198,12 @@ export class Mirror<T> implements ReadonlyMap<string, T | undefined>, AsyncDispo
     listener(this.#znodes.keys())
   }
 
+  /** @internal Makes `value$` emit what `read` gives. Returns a function that reports a change of that. */
+  streamValuesOf(read: (name: string) => T | undefined): (name: string) => void {
+    this.#streamedValue = read
+    return name => this.#values.get(name)?.changed()
+  }
+
   /** The current state as an immutable map. Copies nothing. @example const flags = config.snapshot() */
   snapshot(): MirrorSnapshot<T> {
     this.#snapshot ??= new MirrorSnapshot(zxidToBigint(this.#copy.zxid), this.#copy.znodes.snapshot(), this.#change)
@@ -235,7 +242,9 @@ export class Mirror<T> implements ReadonlyMap<string, T | undefined>, AsyncDispo
     const subscribers = (): Subscribers<T | undefined> => {
       let known = this.#values.get(name)
       if (known === undefined) {
-        known = new Subscribers(this.#internals.clock, () => (this.#isLoaded ? { value: this.get(name) } : undefined))
+        known = new Subscribers(this.#internals.clock, () =>
+          this.#isLoaded ? { value: this.#streamedValue(name) } : undefined,
+        )
         this.#values.set(name, known)
       }
       return known
@@ -278,7 +287,10 @@ export class Mirror<T> implements ReadonlyMap<string, T | undefined>, AsyncDispo
     for (const name of names) {
       const error = invalid.get(name)
       if (error !== undefined)
-        this.#internals.warn('a mirror keeps the last valid value of a znode', { error: error.message })
+        this.#internals.warn('a mirror keeps the last valid value of a znode', {
+          path: error.path,
+          error: error.message,
+        })
     }
     // A subscriber from before the load also learns that its znode is missing.
     for (const name of isLoad ? [...this.#values.keys()] : names) this.#values.get(name)?.changed()

@@ -5,7 +5,7 @@ import type { Mirror } from '../mirror/mirror.js'
 import { rxjs } from '../streams/rxjs.js'
 import type { CallOptions } from '../values/client-options.js'
 import type { Frozen } from '../values/frozen.js'
-import { SharedZnodes } from './shared-znodes.js'
+import { SharedZnodes, unreadable } from './shared-znodes.js'
 import type { ZnodeWriter } from './znode-writer.js'
 
 /** A shared value as one transaction sees it. Its writes take effect at the commit. */
@@ -30,17 +30,30 @@ export class SharedValue<T, Input = T> extends SharedZnodes {
   readonly #mirror: Mirror<unknown>
   readonly #writer: ZnodeWriter
   readonly #initial: unknown
+  readonly #throws: boolean
 
   /** @internal It comes from `sharedValue(…)`. */
-  constructor(mirror: Mirror<unknown>, writer: ZnodeWriter, initial: unknown) {
+  constructor(mirror: Mirror<unknown>, writer: ZnodeWriter, initial: unknown, throws: boolean) {
     super(mirror, writer)
     this.#mirror = mirror
     this.#writer = writer
     this.#initial = initial
+    this.#throws = throws
   }
 
-  /** The frozen value, or `initial` while there is none. It works in an outage. @example if (stock.value > 0) … */
+  /**
+   * The frozen value, or `initial` while there is none. It works in an outage. With `onInvalid: 'throw'`, it throws
+   * INVALID_DATA or CODEC_ERROR if the znode has data, and no valid value is known.
+   *
+   * @example if (stock.value > 0) …
+   */
   get value(): Frozen<T> {
+    const znode = this.#throws ? this.#mirror.znode('') : undefined
+    if (znode?.invalid !== undefined && znode.value === undefined) throw unreadable(znode.invalid)
+    return this.#valueOrInitial
+  }
+
+  get #valueOrInitial(): Frozen<T> {
     const value = this.#mirror.get()
     return (value === undefined ? this.#initial : value) as Frozen<T>
   }
@@ -49,7 +62,7 @@ export class SharedValue<T, Input = T> extends SharedZnodes {
   get value$(): Observable<Frozen<T>> {
     const { distinctUntilChanged, map } = rxjs()
     return this.#mirror.value$().pipe(
-      map(() => this.value),
+      map(() => this.#valueOrInitial),
       distinctUntilChanged(),
     )
   }
@@ -63,12 +76,13 @@ export class SharedValue<T, Input = T> extends SharedZnodes {
    * @example await stock.set(20, { timeout: 2000 })
    */
   async set(value: Exclude<Input, undefined>, options: CallOptions = {}): Promise<void> {
-    return await this.#writer.set(this.path, value, this.value, options)
+    return await this.#writer.set(this.path, value, this.#valueOrInitial, options)
   }
 
   /**
    * Changes the value atomically across all instances, and resolves with the new value. `change` is synchronous, gets
-   * its own copy, and may run again. Fields that it leaves alone stay as they are stored, also unknown ones.
+   * its own copy, and may run again. Fields that it leaves alone stay as they are stored, also unknown ones. If the
+   * stored bytes stay the same, nothing is written.
    *
    * Rejects with what `change` throws for the current value, with BAD_ARGUMENTS if it returns nothing or a promise, and
    * as `set` does. An invalid znode, or a changed field that the schema would convert again, is INVALID_DATA.
@@ -91,7 +105,7 @@ export class SharedValue<T, Input = T> extends SharedZnodes {
     const znodes = this.#writer.in(view)
     return {
       get: () => znodes.get(this.path),
-      set: value => znodes.set(this.path, value),
+      set: (value, ignored?: unknown) => znodes.set(this.path, value, ignored),
       update: change => znodes.update(this.path, change),
     }
   }
@@ -99,5 +113,10 @@ export class SharedValue<T, Input = T> extends SharedZnodes {
   /** The value, for `JSON.stringify`. @example response.json({ stock }) */
   toJSON(): Frozen<T> {
     return this.value
+  }
+
+  /** @internal For `console.log`. */
+  [Symbol.for('nodejs.util.inspect.custom')](): unknown {
+    return { path: this.path, state: this.state, value: this.#valueOrInitial }
   }
 }

@@ -1,0 +1,190 @@
+/**
+ * Deletes the znodes of a map's expired entries, many in one transaction (C31).
+ *
+ * - An entry must have expired by this instance's clock, and by a time that the leader has stamped.
+ * - Each delete has a check that the znode is unchanged, so a renewed entry stays.
+ * - Each instance waits for a random time. The first one deletes, and the others then have nothing to do.
+ */
+import { hasCode, type ZooKeeperError } from '../../model/errors.js'
+import { OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
+import { joinPath, nameOf } from '../../model/tree/path.js'
+import { queueOf } from '../../model/tree/ticket-paths.js'
+import { jitter, pause } from '../../platform/waits.js'
+import { op } from '../calls/transaction.js'
+import { recordedBy } from '../calls/transaction-view.js'
+import { isTransient } from '../channel/retry.js'
+import type { Client } from '../client.js'
+import type { Mirror } from '../mirror/mirror.js'
+import { type ClientInternals, chrootOf, internalsOf } from '../session/client-internals.js'
+import type { Stat } from '../values/stat.js'
+import { type ExpiryRule, NEVER } from './expiry-rule.js'
+
+/** The mean waits before a sweep: as a rule, once MANY entries have expired, and after an ACL has refused one. */
+const WAITS_MS = { usual: 30_000, many: 2000, refused: 600_000 }
+const MANY = 500
+const BATCH = { entries: 200, bytes: 256 * 1024 }
+const SKEW_MS_MAX = 5000
+const SKEW = "this instance's clock and the leader's differ, so entries expire early or late. Synchronise the clocks"
+const FAILED = 'a shared map cannot delete an expired entry, so its znode stays'
+
+type Batch = readonly (readonly [path: string, mzxid: bigint])[]
+
+export class Sweeper {
+  readonly #zk: Client<unknown>
+  readonly #internals: ClientInternals
+  readonly #mirror: Mirror<unknown>
+  readonly #rule: ExpiryRule
+  readonly #usualWaitMs: number
+  readonly #stopped = new AbortController()
+  /** By name, the time at which the znode in the mirror has expired. */
+  readonly #expired = new Map<string, number>()
+  /** The newest time that the leader has stamped since the last sweep. */
+  #leaderTime = 0
+  /** A change has arrived with an old time. It was delayed, or this clock is ahead. */
+  #doubtsClock = false
+  #next: { readonly at: number; cancel(): void } | undefined
+  #isSweeping = false
+  #isRefused = false
+
+  constructor(zk: Client<unknown>, mirror: Mirror<unknown>, rule: ExpiryRule, usualWaitMs = WAITS_MS.usual) {
+    this.#zk = zk
+    this.#internals = internalsOf(zk)
+    this.#mirror = mirror
+    this.#rule = rule
+    this.#usualWaitMs = usualWaitMs
+  }
+
+  /** Must follow each change of an entry. @param time when it has expired, or NEVER if it has not */
+  set(name: string, time: number): void {
+    if (time === NEVER) this.#expired.delete(name)
+    else this.#expired.set(name, time)
+    this.#plan(time !== NEVER && this.#expired.size === MANY)
+  }
+
+  /** Learns the leader's time from an entry. @param isNew it was written after the map was loaded */
+  observe({ mtime }: Stat, now: number, isNew: boolean): void {
+    this.#leaderTime = Math.max(this.#leaderTime, mtime)
+    if (mtime - now > SKEW_MS_MAX) this.#rule.warnOnce(SKEW, { behindMs: mtime - now })
+    if (isNew && now - mtime > SKEW_MS_MAX) this.#doubtsClock = true
+  }
+
+  stop(): void {
+    this.#stopped.abort()
+    this.#next?.cancel()
+  }
+
+  #plan(isUrgent: boolean): void {
+    if (this.#expired.size === 0 && !this.#doubtsClock) {
+      this.#next?.cancel()
+      this.#next = undefined
+      return
+    }
+    if (this.#isSweeping || (this.#next !== undefined && !isUrgent) || this.#stopped.signal.aborted) return
+    const { clock, random } = this.#internals
+    const meanMs = this.#isRefused ? WAITS_MS.refused : isUrgent ? WAITS_MS.many : this.#usualWaitMs
+    const ms = meanMs / 2 + jitter(meanMs, random)
+    if (this.#next !== undefined && this.#next.at <= clock.now() + ms) return
+    this.#next?.cancel()
+    this.#next = { at: clock.now() + ms, cancel: clock.schedule(ms, () => void this.#run()) }
+  }
+
+  async #run(): Promise<void> {
+    this.#next = undefined
+    this.#isSweeping = true
+    let hasProgressed = false
+    try {
+      if (this.#internals.connectedPeriod?.() !== undefined) hasProgressed = await this.#sweep()
+      this.#isRefused = false
+    } catch (error) {
+      // The next sweep makes up for this one.
+      const { code } = error as ZooKeeperError
+      this.#isRefused = code === 'NO_AUTH'
+      const isExpected = this.#isRefused || isTransient(code) || code === 'SESSION_EXPIRED'
+      if (!isExpected && !this.#stopped.signal.aborted) this.#rule.warnOnce(FAILED, { code })
+    }
+    this.#isSweeping = false
+    this.#plan(hasProgressed && this.#expired.size >= MANY)
+  }
+
+  /** Resolves with whether any entry had expired by both clocks. */
+  async #sweep(): Promise<boolean> {
+    const needsTime = this.#doubtsClock || [...this.#expired.values()].some(time => time > this.#leaderTime)
+    const leaderTime = needsTime ? await this.#readLeaderTime() : this.#leaderTime
+    this.#leaderTime = 0
+    this.#doubtsClock = false
+    const names = [...this.#expired.keys()].reverse()
+    for (let isFirst = true; ; isFirst = false) {
+      const batch = this.#takeBatch(names, Math.min(leaderTime, this.#rule.now()))
+      if (batch.length === 0) return !isFirst
+      const failed = await this.#delete(batch)
+      if (failed !== undefined) {
+        // Another instance is sweeping.
+        if (!this.#mirror.has(nameOf(failed))) return true
+        for (const [path] of batch) if (path !== failed) names.push(nameOf(path))
+      }
+      // A peer in this thread may answer without a turn of the event loop.
+      await pause(this.#internals.clock, 0, this.#stopped.signal)
+    }
+  }
+
+  #takeBatch(names: string[], now: number): Batch {
+    const batch: Batch[number][] = []
+    let bytesLeft = Math.min(BATCH.bytes, this.#internals.dataBytesMax!)
+    while (names.length > 0 && batch.length < BATCH.entries && bytesLeft > 0) {
+      const name = names.pop()!
+      if ((this.#expired.get(name) ?? NEVER) > now) continue
+      const path = joinPath(this.#mirror.path, name)
+      const { mzxid, dataLength } = this.#mirror.znode(name)!.stat
+      batch.push([path, mzxid])
+      // Two steps have the path. On Apache ZooKeeper, the check reads the data.
+      bytesLeft -= 2 * Buffer.byteLength(chrootOf(this.#zk) + path) + dataLength
+    }
+    return batch
+  }
+
+  /** Deletes all or none. Resolves with the path of an entry that has prevented it. */
+  async #delete(batch: Batch): Promise<string | undefined> {
+    const deleteAll = (view: object): undefined => {
+      const { checks, writes, requests } = recordedBy(view)
+      for (const [path, mzxid] of batch) {
+        checks.push({ path, step: requests.unchangedStep(path, 'data', mzxid) })
+        writes.push({ path, step: requests.deleteStep(path) })
+      }
+    }
+    try {
+      return await this.#zk.transact(deleteAll, { attemptsMax: 1, signal: this.#stopped.signal })
+    } catch (error) {
+      const { code, path, cause } = error as ZooKeeperError
+      if (code === 'BAD_VERSION') return path
+      const isUnreadable = code === 'NO_AUTH' && ((cause as ZooKeeperError)?.index ?? NEVER) < batch.length
+      if (code !== 'NOT_EMPTY' && !isUnreadable) throw error
+      // This entry would fail each further sweep too.
+      this.#expired.delete(nameOf(path!))
+      if (!isUnreadable) this.#rule.warnOnce(FAILED, { code })
+      return path
+    }
+  }
+
+  /** Among the tickets, neither the readers of the map nor its quota notice the write. An ACL may forbid that place. */
+  async #readLeaderTime(): Promise<number> {
+    const { path } = this.#mirror
+    const sentAt = this.#rule.now()
+    const whole = this.#internals.withoutChroot!() as Client<unknown>
+    const time = await this.#stamp(whole, `${queueOf(path)}-time`).catch(error => {
+      if (!hasCode(error, 'NO_AUTH')) throw error
+      return this.#stamp(this.#zk, joinPath(path, `.time-${this.#internals.random.uint32()}`))
+    })
+    const [aheadMs, behindMs] = [sentAt - time, time - this.#rule.now()]
+    if (Math.max(aheadMs, behindMs) > SKEW_MS_MAX) this.#rule.warnOnce(SKEW, aheadMs > 0 ? { aheadMs } : { behindMs })
+    return time
+  }
+
+  /** A write that leaves no znode. */
+  async #stamp(zk: Client<unknown>, path: string): Promise<number> {
+    const [, written] = await zk.multi(
+      [op.create(path, undefined, { acl: OPEN_ACL_UNSAFE }), op.set(path, undefined), op.delete(path)],
+      { signal: this.#stopped.signal },
+    )
+    return written.mtime
+  }
+}
