@@ -198,6 +198,8 @@ td:has(> .actions), table:has(.actions) th:last-child { position: sticky; right:
 .annotation { margin-left: auto; padding-left: 0.5rem; color: var(--soft); font-size: 0.8rem; font-weight: 400; }
 .history td:nth-child(3) { width: 100%; max-width: 0; overflow: hidden; text-overflow: ellipsis; }
 .history td, .history .name { white-space: nowrap; }
+.children td:nth-child(2) { width: 50%; max-width: 0; overflow: hidden; text-overflow: ellipsis; }
+.children td:nth-child(2), .children td:nth-child(2) .name { white-space: nowrap; }
 .crumbs { display: flex; flex-wrap: wrap; align-items: baseline; gap: 0.15rem; font-size: 1.1rem; }
 .crumbs a { display: inline-block; min-width: 1.6rem; padding: 0.15rem 0.3rem; border-radius: 0.3rem; }
 .crumbs a:not([aria-current]):hover { background: var(--good-bg); }

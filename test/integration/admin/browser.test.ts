@@ -328,6 +328,10 @@ describe('the admin page in a browser', function () {
     const shown = (text: string) => text.replace('\u202e', '\\u202e')
     for (const name of names) {
       await has('.children td a', [...names].sort().map(shown))
+      await has(
+        '.children td:nth-child(2)',
+        [...names].sort().map(each => shown(JSON.stringify({ [each]: value }))),
+      )
       await page.click(shown(name))
       await has('pre', [shown(JSON.stringify({ [name]: value }, undefined, 2))])
       await has('.crumbs a', ['root', 'hostile', shown(name)])

@@ -37,6 +37,21 @@ describe('the views of the admin page', function () {
   this.timeout(60_000)
   afterEach(cleanUp)
 
+  it("show the beginning of each child's value within the reader's rights, and read a large one once", async () => {
+    const [peer] = await openPeers(1)
+    const site = await serve(peer!, { identities: [{ scheme: 'digest', id: digestOf('bob:secret') }] })
+    const zk = await peer!.client({ ...long, codec: text })
+    const shown = async () => (await site.view('tree', { path: '/map' })).children!.rows.map(row => row.preview)
+    for (const name of 'abcd') await zk.create(`/map/${name}`, 'x'.repeat(1e6), { parents: true })
+    await zk.create('/map/e', 'small')
+    const cut = `${'x'.repeat(300)}…`
+    expect(await shown()).to.deep.equal([cut, cut, cut, '…', 'small'])
+    await zk.set('/map/e', 'changed')
+    expect(await shown()).to.deep.equal([cut, cut, cut, cut, 'changed'])
+    await zk.setAcl('/map/e', [{ scheme: 'digest', id: digestOf('alice:secret'), perms: 31 }])
+    expect(await shown()).to.deep.equal([cut, cut, cut, cut, undefined])
+  })
+
   it('show holders and queues of locks, read-write locks and semaphores', async () => {
     const [peer] = await openPeers(1)
     const [site, zk] = [await serve(peer!), await peer!.client(long)]

@@ -130,8 +130,12 @@ export interface Paged<Row> {
   readonly total: number
 }
 
-/** A child has no stat if it may not be read. */
-export type ChildrenView = Paged<{ readonly name: string; readonly stat: StatView | undefined }>
+/** A child has no stat if it may not be read. `preview` is the beginning of its value. */
+export type ChildrenView = Paged<{
+  readonly name: string
+  readonly stat: StatView | undefined
+  readonly preview: string | undefined
+}>
 
 /** An unfolded znode. The position selects a page of its children: by an offset, or by a name on it. */
 export type OpenBranch = readonly [path: string, position: number | string]

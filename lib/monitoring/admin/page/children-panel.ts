@@ -4,7 +4,20 @@
  */
 import type { ChildrenView, TreeView } from './answers.js'
 import { type Content, h, update } from './dom.js'
-import { badge, childPath, count, counted, filterField, NONE, pager, pathLink, size, soft, table } from './widgets.js'
+import {
+  badge,
+  childPath,
+  count,
+  counted,
+  filterField,
+  NONE,
+  pager,
+  pathLink,
+  size,
+  soft,
+  table,
+  typed,
+} from './widgets.js'
 
 export function childrenPanel(path: string) {
   let offset: number | undefined
@@ -27,12 +40,15 @@ export function childrenPanel(path: string) {
 
 function rowsOf(parent: string, children: ChildrenView | undefined): Content {
   if (children === undefined) return soft('The ACL does not let this page list them.')
-  const rows = children.rows.map(({ name, stat }) => [
+  const rows = children.rows.map(({ name, stat, preview }) => [
     [pathLink(childPath(parent, name), name), stat?.owner !== undefined && [' ', badge('info', 'ephemeral')]],
+    preview === undefined ? NONE : typed(preview),
     count(stat?.numChildren),
     stat === undefined ? NONE : size(stat.dataLength),
   ])
-  return rows.length === 0 ? soft('No child matches.') : table('Children', ['Name', '#Children', '#Size'], rows)
+  return rows.length === 0
+    ? soft('No child matches.')
+    : table('Children', ['Name', 'Value', '#Children', '#Size'], rows)
 }
 
 function moveFocus(list: HTMLElement, event: KeyboardEvent): void {

@@ -9,6 +9,7 @@ import { hasCode } from '../../../model/errors.js'
 import { formatId, sessionIdFromBigint } from '../../../model/ids.js'
 import { parseAs } from '../../../model/members/member-list.js'
 import type { Rows } from '../../../model/messages/inspection.js'
+import { PEER_PATHS } from '../../../model/messages/peer-paths.js'
 import { joinPath } from '../../../model/tree/path.js'
 import { BUS_CHILDREN, type RecipeKind } from '../../../model/tree/recipe-marks.js'
 import type { Clock } from '../../../platform/clock.js'
@@ -19,6 +20,7 @@ import type { Source } from '../source.js'
 export interface TreeReads {
   readonly zk: Client
   readonly names: ChildNames
+  readonly previews: ChildPreviews
   /** The wall clock, in ms. */
   readonly now: number
   readonly list: Source['list']
@@ -124,5 +126,44 @@ export class ChildNames {
     if (this.#lists.size > LISTS_MAX) this.#lists.delete(this.#lists.keys().next().value!)
     names.catch(() => this.#lists.delete(path))
     return names
+  }
+}
+
+const LARGE_BYTES = 16 * 1024
+const LARGE_BYTES_PER_ANSWER = 2 * 1024 * 1024
+const PREVIEWS_MAX = 1000
+
+export interface Child {
+  readonly path: string
+  /** Undefined if the znode is gone, or may not be read. */
+  readonly stat: Stat | undefined
+}
+
+/**
+ * The beginning of the value of each listed child. A read gets the whole value, and an open page asks every second.
+ * - A value is read again only after a change of its data or its ACL.
+ * - One answer reads a few large values. The others follow with the next answers.
+ */
+export class ChildPreviews {
+  /** By version and path. The oldest come first. */
+  readonly #kept = new Map<string, string | undefined>()
+
+  of(zk: Client, children: readonly Child[]): Promise<(string | undefined)[]> {
+    let largeBytes = 0
+    const preview = async ({ path, stat }: Child): Promise<string | undefined> => {
+      // Reading a path of the peer could start a backup.
+      if (stat === undefined || stat.dataLength === 0 || path.startsWith(PEER_PATHS)) return undefined
+      const version = `${stat.mzxid} ${stat.aversion} ${path}`
+      if (this.#kept.has(version)) return this.#kept.get(version)
+      if (stat.dataLength > LARGE_BYTES) {
+        if (largeBytes >= LARGE_BYTES_PER_ANSWER) return '…'
+        largeBytes += stat.dataLength
+      }
+      const found = await ifReadable(zk.get(path))
+      this.#kept.set(version, found && previewOf(found.value))
+      if (this.#kept.size > PREVIEWS_MAX) this.#kept.delete(this.#kept.keys().next().value!)
+      return this.#kept.get(version)
+    }
+    return Promise.all(children.map(preview))
   }
 }

@@ -11,7 +11,7 @@ import { formatId } from '../../../model/ids.js'
 import type { InspectedSession } from '../../../model/messages/inspection.js'
 import { PEER_PATHS } from '../../../model/messages/peer-paths.js'
 import { type AclEntry, Permission } from '../../../model/tree/acl.js'
-import { joinPath } from '../../../model/tree/path.js'
+import { joinPath, nameOf } from '../../../model/tree/path.js'
 import type {
   BranchView,
   ChildrenView,
@@ -24,7 +24,7 @@ import type {
 } from '../page/answers.js'
 import { lockView } from './lock-view.js'
 import { mergedSessions } from './merged-lists.js'
-import { cborText, ifReadable, namesAt, pageIn, previewOf, statView, type TreeReads } from './tree-reads.js'
+import { type Child, cborText, ifReadable, namesAt, pageIn, previewOf, statView, type TreeReads } from './tree-reads.js'
 
 const PAGE_SIZE = 100
 const BRANCH_SIZE = 50
@@ -51,7 +51,7 @@ export async function treeView(reads: TreeReads, { path, filter, offset }: Wante
   const names = await ifReadable(reads.names.of(zk, path, stat))
   const matching = filter === '' ? names : names?.filter(name => name.includes(filter))
   const [children, owner, lock] = await Promise.all([
-    matching && withStats(zk, path, pageIn(matching, offset, PAGE_SIZE)),
+    matching && childrenView(reads, path, pageIn(matching, offset, PAGE_SIZE)),
     shown.owner === undefined ? undefined : ownerOf(reads, shown.owner),
     names && lockView(reads, path, CONTENDERS_SHOWN, names),
   ])
@@ -65,12 +65,12 @@ export function branchesView(reads: TreeReads, open: readonly OpenBranch[]): Pro
       const names = await namesAt(reads, path)
       const index = typeof position === 'string' ? names.indexOf(position) : position
       const page = pageIn(names, index - (index % BRANCH_SIZE), BRANCH_SIZE)
-      const { rows } = await withStats(reads.zk, path, page)
+      const rows = await withStats(reads.zk, path, page.rows)
       // Without versions and times, a busy branch is not sent again every second.
-      const brief = ({ name, stat }: (typeof rows)[number]) => ({
-        name,
+      const brief = ({ path, stat }: Child) => ({
+        name: nameOf(path),
         children: stat?.numChildren,
-        owner: stat?.owner,
+        owner: stat && statView(stat).owner,
       })
       return { ...page, path, rows: rows.map(brief) }
     }),
@@ -90,12 +90,20 @@ export async function valueView(zk: Client, path: string, zxid: bigint | undefin
   return { base64, ...(cbor && { cbor }), version: stat.version, mzxid: formatId(stat.mzxid) }
 }
 
-async function withStats(zk: Client, parent: string, page: Paged<string>): Promise<ChildrenView> {
-  const rows = page.rows.map(async name => {
-    const stat = await ifReadable(zk.exists(joinPath(parent, name)))
-    return { name, stat: stat && statView(stat) }
-  })
-  return { ...page, rows: await Promise.all(rows) }
+function withStats(zk: Client, parent: string, names: readonly string[]): Promise<Child[]> {
+  const paths = names.map(name => joinPath(parent, name))
+  return Promise.all(paths.map(async path => ({ path, stat: await ifReadable(zk.exists(path)) })))
+}
+
+async function childrenView({ zk, previews }: TreeReads, parent: string, page: Paged<string>): Promise<ChildrenView> {
+  const children = await withStats(zk, parent, page.rows)
+  const texts = await previews.of(zk, children)
+  const rows = children.map(({ path, stat }, at) => ({
+    name: nameOf(path),
+    stat: stat && statView(stat),
+    preview: texts[at],
+  }))
+  return { ...page, rows }
 }
 
 async function ownerOf({ list }: TreeReads, owner: string): Promise<InspectedSession | undefined> {

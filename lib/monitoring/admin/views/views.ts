@@ -19,7 +19,7 @@ import { mergedSessions, mergedWatches } from './merged-lists.js'
 import { RecipeSearch } from './recipe-search.js'
 import { lettersView, limitsView, queuesView, schedulesView, servicesView } from './recipe-views.js'
 import { settingsView } from './settings-view.js'
-import { ChildNames, type TreeReads } from './tree-reads.js'
+import { ChildNames, ChildPreviews, type TreeReads } from './tree-reads.js'
 import { branchesView, HISTORY_SHOWN, HISTORY_SHOWN_MAX, historyView, treeView, valueView } from './tree-view.js'
 import { workView } from './work-view.js'
 
@@ -34,6 +34,7 @@ export class Views {
   readonly #readOnly: boolean
   readonly #clock: Pick<Clock, 'now' | 'wall'>
   readonly #names: ChildNames
+  readonly #previews = new ChildPreviews()
   readonly #search: RecipeSearch
   readonly #rounds: SharedReads<readonly MemberAnswer[]>
   readonly #live: SharedReads<unknown>
@@ -97,6 +98,7 @@ export class Views {
     const reads: TreeReads = {
       zk: await this.#source.client(),
       names: this.#names,
+      previews: this.#previews,
       now: this.#clock.wall(),
       list: (topic, filter) => this.#list(topic, filter),
       find: (kind, filter) => this.#search.find(reads, kind, filter),
