@@ -27,7 +27,7 @@ export const transports: FreshQuestion = {
     ])
     const figures: Figure[] = []
     for (const inFlight of options.inFlight ?? [64, 1]) {
-      const [id, what] = [`transports-${inFlight}`, `set of 100 B in one process, ${inFlight} in flight`]
+      const [id, what] = [`transports-${inFlight}`, `writes of 100 B in one process, ${inFlight} in flight`]
       const turns = new Map([...ensembles].map(([who, peers]) => [who, () => writes(peers, inFlight, options.ms)]))
       // The contestants share their compiled code, so the first would warm it up for the others.
       if (figures.length === 0) await inTurns({ ...options, rounds: 1 }, `${what} · warm-up`, turns)

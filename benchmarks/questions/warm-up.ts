@@ -33,7 +33,7 @@ function figuresOf(who: Contestant, { samples, isSettled }: Settling): Figure[] 
   }
   const points = samples.map(({ ms, serverCpuMs }) => [ms, serverCpuMs] as const)
   return [
-    { ...row('cold', 'cold: set of 100 B, 512 in flight', '/s', rates / cold.length), better: 'higher' },
+    { ...row('cold', 'cold: writes of 100 B, 512 in flight', '/s', rates / cold.length), better: 'higher' },
     { ...row('cold-cpu', 'cold: CPU time of a set', 'ms', coldCpuMs), better: 'lower' },
     row('warm-up-before', 'the four samples before the last', 'ms', before),
     row('warm-up-last', 'the last four samples', 'ms', last),

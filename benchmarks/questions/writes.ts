@@ -28,7 +28,7 @@ async function measureWrites(contest: Contest, bytes: number, counts: readonly n
   const { full, inFlight: asked } = contest.options
   // Few calls come last: by themselves they would take minutes to get the code of a write compiled.
   for (const inFlight of [...counts].sort((a, b) => b - a)) {
-    const curve = `set of ${sizeText(bytes)}`
+    const curve = `writes of ${sizeText(bytes)}`
     const load = { id: `set-${bytes}-${inFlight}`, what: `${curve}, ${inFlight} in flight`, bytes, inFlight, curve }
     const withEmbedded = full || asked !== undefined || (bytes === 100 && [1, 512].includes(inFlight))
     const more = { operation: 'set', withEmbedded, withP99: inFlight === 512 } as const

@@ -74,7 +74,9 @@ export const measurements: readonly Measurement[] = [
     run: async (service, ms) => [(await service.ask(1, 'reads', { ms: ms / 2 })).medianMs],
   },
   {
-    rows: [['read-busy', `a read while the instance takes ${LOCKS_PER_SECOND} locks a second, mean`, 'ms']],
+    rows: [
+      ['read-busy', `a read without a cache, while the instance takes ${LOCKS_PER_SECOND} locks a second, mean`, 'ms'],
+    ],
     warmSpan: 4,
     async warmRate(service, ms) {
       await service.ask(1, 'reads', { ms: ms / 5 })
@@ -82,7 +84,7 @@ export const measurements: readonly Measurement[] = [
     },
     run: async (service, ms) => [await service.ask(1, 'readsBesideLocks', ms, READS_PER_SECOND, LOCKS_PER_SECOND)],
   },
-  { rows: [['setting', 'a setting reaches all instances', 'ms']], run: settingMs },
+  { rows: [['setting', 'a changed setting reaches all instances', 'ms']], run: settingMs },
   {
     rows: [['queue-rate', `items through a queue, 3 × ${IN_FLIGHT} in flight`, '/s']],
     warmSpan: 4,
@@ -105,9 +107,9 @@ export const measurements: readonly Measurement[] = [
   },
   {
     rows: [
-      ['shared-updates', `updates of one key, 3 × ${UPDATES_IN_FLIGHT} in flight`, '/s'],
-      ['shared-batches', 'those updates, if the application batches them for the others', '/s'],
-      ['shared-increments', "those updates, beside increments inside the others' servers", '/s'],
+      ['shared-updates', `updates of one key by 3 instances, each with ${UPDATES_IN_FLIGHT} in flight`, '/s'],
+      ['shared-batches', 'updates of one key, with hand-written batching for the other products', '/s'],
+      ['shared-increments', "updates of one key, as increments inside the other products' servers", '/s'],
     ],
     needsSharedValue: true,
     warmSpan: 3,

@@ -19,7 +19,7 @@ export function figuresOf(id: string, what: string, who: Contestant, trials: rea
     return { who, unit: '%', better: 'lower', rounds: [(100 * count) / leases.length], detail } as const
   }
   return [
-    { ...time, id, what: `${what}: until the next write`, rounds: times, ...partsOf(trials) },
+    { ...time, id, what: `${what}: time until a write succeeds`, rounds: times, ...partsOf(trials) },
     { ...time, id: `${id}-worst`, what: `${what}: the worst trial`, rounds: [Math.max(...times)] },
     { ...lost('givenUp'), id: `${id}-given-up`, what: `${what}: leases that their holders had to give up` },
     { ...lost('expired'), id: `${id}-expired`, what: `${what}: leases that the servers expired` },

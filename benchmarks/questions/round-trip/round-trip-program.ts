@@ -49,7 +49,10 @@ const figures = await measureServices('round-trip', [...measurements.filter(({ o
 for (const kind of ['programs', 'absent', 'notes'] as const) for (const text of lineUp[kind]) await send({ kind, text })
 await send({
   kind: 'figures',
-  figures: figures.map(figure => ({ ...figure, what: `${figure.what}, at a round trip of ${ROUND_TRIP_MS} ms` })),
+  figures: figures.map(figure => ({
+    ...figure,
+    what: `${figure.what}, with a network round trip of ${ROUND_TRIP_MS} ms`,
+  })),
 })
 process.exit()
 
