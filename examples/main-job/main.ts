@@ -41,6 +41,9 @@ class Supervisor {
     this.#screen.line(
       `three members, TCP on 127.0.0.1:${this.#options.basePort + 1}-${this.#options.basePort + 3}, data in ${this.#options.dataDir}`,
     )
+    this.#screen.line(
+      "the first epoch is the seconds since 2020, so that a lock's fence exceeds those of earlier ensembles",
+    )
     this.#screen.line(`edit a file in ${this.#options.configDir} and watch every member see it`)
     const keys = process.stdin.isTTY
       ? 'keys: k kill the leader, f freeze it, r restart or wake it, q end'
