@@ -38,6 +38,7 @@ async function startMembers(checkout: string): Promise<ChildProcess[]> {
     ...process.env,
     VIVARIUM_STORE: `file://${join(await temporaryFolder(), 'store')}`,
     VIVARIUM_SECRET: 'only for this measurement',
+    VIVARIUM_ADDRESS: '127.0.0.1',
     VIVARIUM_LOG_LEVEL: 'error',
   }
   const members: ChildProcess[] = []

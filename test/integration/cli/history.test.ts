@@ -18,6 +18,7 @@ describe('vivarium history and undo', function () {
     const env = {
       VIVARIUM_STORE: store,
       VIVARIUM_SECRET: secret,
+      VIVARIUM_ADDRESS: '127.0.0.1',
       VIVARIUM_SERVICE: 'orders',
       VIVARIUM_LOG_LEVEL: 'error',
     }

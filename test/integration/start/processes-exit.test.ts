@@ -65,7 +65,11 @@ describe('the only instance', function () {
       ${before}
       const zk = await start({ wait: true, stopOnSignal: true })
       ${code}`
-    const env = { VIVARIUM_STORE: `${pathToFileURL(folder)}/store`, VIVARIUM_SECRET: 'sixteen bytes or more' }
+    const env = {
+      VIVARIUM_STORE: `${pathToFileURL(folder)}/store`,
+      VIVARIUM_ADDRESS: '127.0.0.1',
+      VIVARIUM_SECRET: 'sixteen bytes or more',
+    }
     const options = { cwd: folder, env, encoding: 'utf8', timeout: 50_000 } as const
     return spawnSync(process.execPath, ['--input-type=module', '--eval', program], options)
   }

@@ -175,7 +175,7 @@ export function describePm2(): void {
     it('with a store, reloads and scales from one instance on, and keeps the data without any', async () => {
       const none = { VIVARIUM_JOIN: '', VIVARIUM_PEER_PORT: '', VIVARIUM_CLIENT_PORT: '', VIVARIUM_DATA_DIR: '' }
       const store = pathToFileURL(temporaryFolder()).href
-      await shop.configure(withStore, { ...none, VIVARIUM_STORE: store, THREAD: '1' })
+      await shop.configure(withStore, { ...none, VIVARIUM_STORE: store, VIVARIUM_ADDRESS: '127.0.0.1', THREAD: '1' })
       await shop.start()
       await shop.underLoad('reload shop', 'scale shop 4', 'scale shop 1', 'reload shop')
       await shop.pm2('delete shop')
