@@ -4,6 +4,9 @@ const { pathToFileURL } = require('node:url')
 const { loadOptions } = require('mocha/lib/cli/options.cjs')
 
 const { _: paths, watch } = loadOptions([...process.argv.slice(2), '--no-config'])
+const hooks = ['compile-once.mjs', 'seed-offset.mjs'].map(
+  name => pathToFileURL(join(__dirname, 'test/support', name)).href,
+)
 
 module.exports = {
   // Mocha adds `spec` to the paths of its command line, so the default is set only if that has none.
@@ -13,7 +16,7 @@ module.exports = {
   recursive: true,
   extension: ['test.ts'],
   // With `node-option`, mocha would drop the other flags of Node.js, such as --inspect.
-  import: ['tsx/esm', pathToFileURL(join(__dirname, 'test/support/compile-once.mjs')).href],
+  import: ['tsx/esm', ...hooks],
   require: [join(__dirname, 'test/support/lanes/setup.ts')],
   'watch-files': ['lib/**/*.ts', 'transports/**/*.ts', 'test/**/*.ts'],
   timeout: 20_000,
