@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
+import { bundled } from '../../support/children.js'
 
 const program = fileURLToPath(new URL('./interrupted.ts', import.meta.url))
 
@@ -13,7 +14,7 @@ describe('an interrupted benchmark', () => {
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     it(`ends its servers and removes their data on ${signal}`, async () => {
-      const benchmark = spawn(process.execPath, ['--import', 'tsx', program], {
+      const benchmark = spawn(process.execPath, [bundled(program)], {
         stdio: ['ignore', 'pipe', 'inherit', 'pipe'],
       })
       const [folder] = (await once(benchmark.stdout!, 'data')) as [Buffer]

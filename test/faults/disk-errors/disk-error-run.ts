@@ -9,6 +9,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { bundled } from '../../support/children.js'
 import { keepFolder, removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
 import { FaultRandom } from '../fault-random.js'
 import { nodeCommand } from '../harness/node-command.js'
@@ -192,7 +193,7 @@ async function fullDisk(config: VictimConfig, kib: number, place: string, root: 
 /** What low-space.ts reports for a disk of 16 MiB. */
 export function lowSpace(): readonly string[] {
   const place = temporaryFolder('vivarium-low-space-')
-  const program = [process.execPath, '--import', 'tsx', fileURLToPath(new URL('./low-space.ts', import.meta.url))]
+  const program = [process.execPath, bundled(fileURLToPath(new URL('./low-space.ts', import.meta.url)))]
   const script = 'mount -t tmpfs -o size=16m tmpfs "$0" && exec "$@"'
   const args = [...inNamespace, 'sh', '-c', script, place, ...program, place]
   const { stdout, stderr, status } = spawnSync('unshare', args, { encoding: 'utf8', timeout: 50_000 })

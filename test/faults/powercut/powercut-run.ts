@@ -9,6 +9,7 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { bundled } from '../../support/children.js'
 import { removeFolder, temporaryFolder } from '../../support/temporary-folders.js'
 import { FaultRandom } from '../fault-random.js'
 import { DiskModel, dataModes, type NameMode } from './disk-model.js'
@@ -129,7 +130,7 @@ async function recordRound(place: string, plan: WorkloadPlan, start: string | un
   const data = path.join(place, 'data')
   const pipe = path.join(beside, 'pipe')
   execFileSync('mkfifo', [pipe])
-  await record(traceFile, [process.execPath, '--import', 'tsx', workload, planFile, data, path.join(place, ACKS), pipe])
+  await record(traceFile, [process.execPath, bundled(workload), planFile, data, path.join(place, ACKS), pipe])
   const operations = await readTrace(traceFile, place)
   rmSync(beside, { recursive: true })
   return { initial, operations }

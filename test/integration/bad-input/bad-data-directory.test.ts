@@ -12,15 +12,15 @@ import { Peer, text } from '../../../lib/index.js'
 import { ipc } from '../../../transports/ipc/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
+import { onBuild } from '../../support/children.js'
 import { contents, leavesNothing, refused } from '../../support/refusal.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
-const index = new URL('../../../lib/index.ts', import.meta.url).href
 
 /** Runs a program in another process and reads its output line by line. */
 function run(program: string): { child: ChildProcess; line: () => Promise<string>; ended: Promise<number | null> } {
-  const child = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '--eval', program], {
+  const child = spawn(process.execPath, onBuild(program), {
     cwd: root,
     stdio: ['pipe', 'pipe', 'inherit'],
   })
@@ -111,7 +111,7 @@ describe('bad input: places', () => {
 
     it('DATA_DIR_LOCKED names the other process, which keeps running and ends normally', async () => {
       const { child, line, ended } = run(`
-        import { Peer, text } from '${index}'
+        import { Peer, text } from 'vivarium'
         const peer = await Peer.open({ id: 1, dataDir: ${JSON.stringify(dataDir)} })
         const zk = await peer.client({ codec: text })
         console.log(await zk.create('/a', 'one'))

@@ -10,12 +10,11 @@ import { promisify } from 'node:util'
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { type Client, json, op, Peer, raw, ZooKeeperError } from '../../../lib/index.js'
+import { onBuild } from '../../support/children.js'
 import { contents, leavesNothing } from '../../support/refusal.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
-const index = new URL('../../../lib/index.ts', import.meta.url).href
-const tcp = new URL('../../../transports/tcp/index.ts', import.meta.url).href
 
 const anything = fc.oneof(
   fc.anything({
@@ -110,8 +109,8 @@ describe('bad input: values', () => {
       const program = `
         import { createServer } from 'node:net'
         import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-        import { Peer } from '${index}'
-        import { tcp } from '${tcp}'
+        import { Peer } from 'vivarium'
+        import { tcp } from 'vivarium/transports/tcp'
         process.on('unhandledRejection', reason => { console.log('unheard', reason); process.exitCode = 1 })
         const code = call => call.then(() => 'OK', error => error.code)
         const dir = mkdtempSync('${join(tmpdir(), 'vivarium-bad-input-')}')
@@ -140,11 +139,10 @@ describe('bad input: values', () => {
         said.push(await code(opening))
         rmSync(dir, { recursive: true })
         console.log(said.join(' '))`
-      const { stdout } = await promisify(execFile)(
-        process.execPath,
-        ['--import', 'tsx', '--input-type=module', '--eval', program],
-        { cwd: root, timeout: this.timeout() * 0.75 },
-      )
+      const { stdout } = await promisify(execFile)(process.execPath, onBuild(program), {
+        cwd: root,
+        timeout: this.timeout() * 0.75,
+      })
       expect(stdout.trim().split(' ')).to.deep.equal([
         'BAD_OPTIONS',
         'PORT_IN_USE',

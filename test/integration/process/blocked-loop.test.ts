@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { type Client, Peer, text } from '../../../lib/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
+import { bundled } from '../../support/children.js'
 import { freePorts } from '../../support/free-ports.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import type { Order, Report } from './blocked-loop-program.js'
@@ -29,13 +30,13 @@ describe('a process that blocks its event loop', function () {
     directory = testFolder()
     const ports = await freePorts(3)
     const members = Object.fromEntries(ports.map((port, index) => [index + 1, `tcp://127.0.0.1:${port}`]))
-    blocked = fork(program, [JSON.stringify(members), String(ports[2])], { execArgv: ['--import', 'tsx'] })
+    blocked = fork(bundled(program), [JSON.stringify(members), String(ports[2])], { execArgv: [] })
     const ready = once(blocked, 'message')
     const common = { dataDir: ':memory:', members, tickMs: 200, sessionTimeoutMaxMs: 600_000 }
     peers = await Promise.all([1, 2].map(id => Peer.open({ ...common, id, transport: tcp({ port: ports[id - 1]! }) })))
+    await ready
     client = await peers[0]!.client({ codec: text, sessionTimeoutMs: 600_000 })
     await client.create('/x', 'old')
-    await ready
   })
   after(async () => {
     const ended = once(blocked, 'exit')

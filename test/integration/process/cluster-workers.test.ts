@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
+import { bundled } from '../../support/children.js'
 import { freePorts } from '../../support/free-ports.js'
 import { testFolder } from '../../support/temporary-folders.js'
 
@@ -13,7 +14,7 @@ describe('peers in two workers of node:cluster', () => {
   it('do not share a port', async () => {
     const directory = testFolder()
     const ports = await freePorts(3)
-    const primary = fork(program, [...ports.map(String), join(directory, '1.sock')], { execArgv: ['--import', 'tsx'] })
+    const primary = fork(bundled(program), [...ports.map(String), join(directory, '1.sock')], { execArgv: [] })
     const ended = once(primary, 'exit')
     const [[first, second]] = await once(primary, 'message')
     await ended

@@ -3,6 +3,7 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
+import { bundled } from '../../support/children.js'
 import type { Remains } from './many-cycles-program.js'
 
 const program = fileURLToPath(new URL('./many-cycles-program.ts', import.meta.url))
@@ -13,7 +14,7 @@ const HEAP_BYTES = 20 * CYCLES
 
 describe('100,000 times', () => {
   it('K6: a lock taken and released, a stream begun and ended: no watch, timer or memory is left', async () => {
-    const child = fork(program, [`${WARM_UP}`, `${CYCLES}`], { execArgv: ['--import', 'tsx', '--expose-gc'] })
+    const child = fork(bundled(program), [`${WARM_UP}`, `${CYCLES}`], { execArgv: ['--expose-gc'] })
     const ended = once(child, 'exit').then(([code]) => Promise.reject(new Error(`the program ended with ${code}`)))
     const [[before, after]] = (await Promise.race([once(child, 'message'), ended])) as [[Remains, Remains]]
     await ended.catch(() => undefined)

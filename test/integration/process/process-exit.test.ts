@@ -3,11 +3,11 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { root } from '../../support/built.js'
+import { onBuild } from '../../support/children.js'
 
 /** Runs on the build: on a busy machine, loading the sources would take all of the time limit. */
 async function run(program: string): Promise<string> {
-  const args = ['--input-type=module', '--eval', program]
-  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: root, timeout: 15_000 })
+  const { stdout } = await promisify(execFile)(process.execPath, onBuild(program), { cwd: root, timeout: 15_000 })
   return stdout.trim()
 }
 

@@ -5,6 +5,8 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { connect, OPEN_ACL_UNSAFE, op, Peer } from '../../../lib/index.js'
+import { root } from '../../support/built.js'
+import { onBuild } from '../../support/children.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { Recorder, TRACEPARENT, TRACESTATE } from './recorder.js'
 
@@ -57,7 +59,7 @@ describe('tracing with real peers', () => {
   it('leaves a rejection unhandled that the application does not handle', async () => {
     const program = `
       import { tracingChannel } from 'node:diagnostics_channel'
-      import { Peer } from '${new URL('../../../lib/index.js', import.meta.url)}'
+      import { Peer } from 'vivarium'
       tracingChannel('vivarium:call').asyncEnd.subscribe(() => {})
       const peer = await Peer.open({ id: 1, dataDir: ':memory:' })
       const zk = await peer.client()
@@ -65,7 +67,7 @@ describe('tracing with real peers', () => {
       zk.get('/missing')
       await zk.sync()
       await peer.close()`
-    const args = ['--import', 'tsx/esm', '--input-type=module', '-e', program]
-    expect((await promisify(execFile)(process.execPath, args)).stdout).to.equal('NO_NODE\n')
+    const { stdout } = await promisify(execFile)(process.execPath, onBuild(program), { cwd: root })
+    expect(stdout).to.equal('NO_NODE\n')
   }).timeout(60_000)
 })

@@ -8,6 +8,7 @@ import { type Client, connect, Peer } from '../../../lib/index.js'
 import { bridgeTracing, type TracingBridgeOptions } from '../../../lib/monitoring/opentelemetry/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { root } from '../../support/built.js'
+import { bundled } from '../../support/children.js'
 import { freePorts } from '../../support/free-ports.js'
 import { RunningProgram } from '../../support/running-program.js'
 
@@ -114,12 +115,13 @@ describe('bridgeTracing', () => {
 
   it("continues the trace of a connect() client through a follower, in the leader's process", async () => {
     const ports = await freePorts(2)
-    const args = ['--import', 'tsx/esm', 'test/integration/tracing/traced-member.ts', ...ports.map(String)]
+    const args = [bundled(`${import.meta.dirname}/traced-member.ts`), ...ports.map(String)]
     // Of two members with equal logs, the one with the higher id leads.
     const leader = new RunningProgram(process.execPath, args, { cwd: root, input: true })
     const members = { 1: `tcp://127.0.0.1:${ports[0]}`, 2: `tcp://127.0.0.1:${ports[1]}` }
     const transport = tcp({ port: ports[0]! })
     try {
+      await leader.line(/^open$/)
       await using follower = await Peer.open({
         id: 1,
         dataDir: ':memory:',

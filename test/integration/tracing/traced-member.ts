@@ -31,5 +31,6 @@ const printer = new SimpleSpanProcessor({
 bridgeTracing({ tracerProvider: new BasicTracerProvider({ spanProcessors: [printer] }) })
 const members = { 1: `tcp://127.0.0.1:${one}`, 2: `tcp://127.0.0.1:${two}` }
 const peer = await Peer.open({ id: 2, dataDir: ':memory:', members, transport: tcp({ port: two! }) })
+console.log('open')
 await once(process.stdin.resume(), 'end')
 await peer.close()

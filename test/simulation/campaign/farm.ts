@@ -8,6 +8,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
+import { FROM_SOURCES } from '../../support/children.js'
 import type { Job, JobResult } from './job.js'
 
 /** The objects of an event die young. A large nursery avoids copying them. */
@@ -58,9 +59,8 @@ export class Farm {
 
 function begin(): ChildProcess {
   const path = fileURLToPath(new URL('./farm-worker.ts', import.meta.url))
-  const compileOnce = new URL('../../support/compile-once.mjs', import.meta.url).href
   const flags = [`--max-semi-space-size=${NURSERY_MB}`, `--stack-trace-limit=${STACK_LINES}`]
-  const execArgv = [...flags, '--import', 'tsx', '--import', compileOnce]
+  const execArgv = [...flags, ...FROM_SOURCES]
   return fork(path, { execArgv, serialization: 'advanced' })
 }
 

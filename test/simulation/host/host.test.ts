@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { root } from '../../support/built.js'
+import { FROM_SOURCES } from '../../support/children.js'
 import { hostRun } from './host-run.js'
 import {
   asBefore,
@@ -45,7 +46,7 @@ describe('simulation of hosts and clients', function () {
     const program = join(root, 'test', 'simulation', 'simulate.ts')
     const { stdout } = await promisify(execFile)(
       process.execPath,
-      ['--import', 'tsx', '--import', './test/support/compile-once.mjs', program, '--depth', 'host', '--seed', '7'],
+      [...FROM_SOURCES, program, '--depth', 'host', '--seed', '7'],
       { cwd: root },
     )
     expect(/trace hash (\w+)/.exec(stdout)?.[1]).to.equal(traceHash)

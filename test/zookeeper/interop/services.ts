@@ -4,6 +4,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { bundled } from '../../support/children.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { temporaryFolder } from '../../support/temporary-folders.js'
 import type { ObserverSlot } from './fleet.js'
@@ -42,7 +43,7 @@ export function curator(hosts: string, turns: Turns): RunningProgram {
 
 export function vivarium(slot: ObserverSlot, turns: Turns): RunningProgram {
   const program = join(FOLDER, 'contender.ts')
-  return run(process.execPath, ['--import', 'tsx', program, JSON.stringify(slot), JSON.stringify(turns)])
+  return run(process.execPath, [bundled(program), JSON.stringify(slot), JSON.stringify(turns)])
 }
 
 function listed({ kind, path, name, contenders, rounds, holdMs, sessionMs, ledger }: Turns): string[] {

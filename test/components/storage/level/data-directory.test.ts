@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmod, chown, mkdir, readdir, readFile, rm, rmdir, stat, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { expect } from 'chai'
 import { Examiner } from '../../../../lib/cli/offline/examiner.js'
 import { fsck } from '../../../../lib/cli/offline/fsck.js'
@@ -11,6 +12,8 @@ import { ZERO } from '../../../../lib/model/zxid.js'
 import { encodeIdentity } from '../../../../lib/storage/level/directory/identity.js'
 import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
 import { codeOf, proposals } from '../../../../lib/testing/compliance/storage-values.js'
+import { builtFile } from '../../../support/built.js'
+import { onBuild } from '../../../support/children.js'
 import { DataDir, flipped } from '../../../support/peers/data-dir.js'
 
 describe('data directory', () => {
@@ -278,12 +281,12 @@ describe('data directory', () => {
 
     it('also among processes, and names it', async () => {
       const script = `
-        import { LevelStorage } from ${JSON.stringify(new URL('../../../../lib/storage/level/level-storage.ts', import.meta.url).href)}
+        import { LevelStorage } from ${JSON.stringify(pathToFileURL(builtFile('modules/lib/storage/level/level-storage.js')))}
         const store = new LevelStorage({ dataDir: ${JSON.stringify(data.location)}, ensemble: 'test', peer: 1 })
         await store.open()
         console.log('open')
         setInterval(() => {}, 1000)`
-      const child = spawn(process.execPath, ['--import=tsx', '--input-type=module', '-e', script], {
+      const child = spawn(process.execPath, onBuild(script), {
         stdio: ['ignore', 'pipe', 'inherit'],
       })
       try {

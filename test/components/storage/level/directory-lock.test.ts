@@ -5,7 +5,7 @@ import { cpSync } from 'node:fs'
 import { cp, readFile, rename, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import path from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { pathToFileURL } from 'node:url'
 import { Worker } from 'node:worker_threads'
 import { expect } from 'chai'
 import { fsck } from '../../../../lib/cli/offline/fsck.js'
@@ -13,11 +13,12 @@ import type { PeerId } from '../../../../lib/index.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
 import { codeOf, proposals } from '../../../../lib/testing/compliance/storage-values.js'
+import { builtFile, root } from '../../../support/built.js'
+import { onBuild } from '../../../support/children.js'
 import { DataDir } from '../../../support/peers/data-dir.js'
 import { testFolder } from '../../../support/temporary-folders.js'
 
-const root = fileURLToPath(new URL('../../../..', import.meta.url))
-const store = pathToFileURL(path.join(root, 'lib/storage/level/level-storage.ts')).href
+const store = pathToFileURL(builtFile('modules/lib/storage/level/level-storage.js')).href
 
 /** A program that opens the directory, reports the result and keeps running. */
 function opening(dataDir: string, say: string): string {
@@ -29,7 +30,7 @@ function opening(dataDir: string, say: string): string {
 }
 
 describe('D10: the lock of a data directory', function () {
-  // Each opener is a process of its own, which compiles the sources first.
+  // Each opener is a process of its own.
   this.timeout(120_000)
   let data: DataDir
   const children: ChildProcess[] = []
@@ -53,7 +54,7 @@ describe('D10: the lock of a data directory', function () {
     { before = [], env = {} }: { readonly before?: readonly string[]; readonly env?: object } = {},
     dataDir = data.location,
   ): Promise<{ readonly says: string; readonly child: ChildProcess }> {
-    const node = [process.execPath, '--import=tsx', '--input-type=module', '-e', opening(dataDir, 'console.log')]
+    const node = [process.execPath, ...onBuild(opening(dataDir, 'console.log'))]
     const [command, ...words] = [...before, ...node]
     const child = spawn(command!, words, {
       cwd: root,
@@ -96,9 +97,7 @@ describe('D10: the lock of a data directory', function () {
   })
 
   it('holds against a worker thread, and for one until it ends', async () => {
-    const program = `import('tsx/esm/api').then(async ({ register }) => {
-      register()
-      const { parentPort } = await import('node:worker_threads')
+    const program = `import('node:worker_threads').then(async ({ parentPort }) => {
       ${opening(data.location, 'parentPort.postMessage')}
     })`
     const work = () => new Worker(program, { eval: true, execArgv: [] })

@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { history } from '../../../../../lib/testing/compliance/storage-values.js'
+import { bundled } from '../../../../support/children.js'
 import { DataDir } from '../../../../support/peers/data-dir.js'
 
 const writer = fileURLToPath(new URL('./killed-writer.ts', import.meta.url))
@@ -18,7 +19,7 @@ describe('a store whose process is killed', () => {
   it('Z17, Z27: has everything it promised, and a whole tree, again and again', async function () {
     this.timeout(60_000)
     for (const lines of [30, 95, 150, 230]) {
-      const child = spawn(process.execPath, ['--import=tsx', writer, data.location], {
+      const child = spawn(process.execPath, [bundled(writer), data.location], {
         stdio: ['ignore', 'pipe', 'inherit'],
       })
       const gone = once(child, 'exit')
