@@ -22,6 +22,8 @@ for (const file of [...settings, ...FOLDERS.flatMap(sourcesIn)].sort())
 const stamp = hash.digest('hex')
 
 if (!existsSync(STAMP) || readFileSync(STAMP, 'utf8') !== stamp) {
+  // Not on stdout, where `npm pack --json` writes its result.
+  console.error('Building vivarium into dist/. That can take a minute, and is repeated only after a change.')
   rmSync('dist', { recursive: true, force: true })
   try {
     // `npm run typecheck` checks the types.
