@@ -17,8 +17,6 @@ export interface RetryFacts {
   /** How many attempts of the call have had this cause, with this one. */
   readonly count: number
   readonly hadTicket: boolean
-  /** The attempt was short, and read few znodes. Its turn at them delays the others no more than that of a writer. */
-  readonly isBrief: boolean
   /** Few of the znodes that the attempt has read can have changed. So its turn stops few writers. */
   readonly hasFewBusyZnodes: boolean
   /** A call of this client has joined the znode's queue a short time ago. */
@@ -31,8 +29,7 @@ export interface RetryPlan {
   readonly state: TurnState
   readonly backsOff: boolean
   readonly releasesLock: boolean
-  /** New transactions of this process do not yield to the call's lock. */
-  readonly isSlowReader: boolean
+  readonly takesLock: boolean
   /** The znodes for which the call takes tickets: those that it changes, or also those that it only reads. */
   readonly tickets: 'none' | 'changed' | 'all'
 }
@@ -41,18 +38,21 @@ export interface RetryPlan {
 const STARVED_LOSSES = 6
 
 export function planRetry(state: TurnState, facts: RetryFacts): RetryPlan {
-  const { cause, count, hadTicket, isBrief, hasFewBusyZnodes, isContended, isNextLast, serverHasTickets } = facts
+  const { cause, count, hadTicket, hasFewBusyZnodes, isContended, isNextLast, serverHasTickets } = facts
   const hasLost = cause === 'changed' || cause === 'read'
   const isStarved = isNextLast || (hasLost && count % STARVED_LOSSES === 0)
   // A loop at the leader goes on writing during each loss. So under lasting contention, one loss is enough.
   const isDue = count >= (isContended ? 1 : 2)
-  const isSlowReader = cause === 'read' && !isBrief && !isStarved && !(isDue && hasFewBusyZnodes)
-  const losesRace = state === 'racing' && hasLost && !isSlowReader && isDue
+  const isWideReader = cause === 'read' && !hasFewBusyZnodes && !isStarved
+  const needsTurn = hasLost && isDue && !isWideReader
   const wasQueued = state === 'queued' || state === 'withoutTickets'
-  const queues = serverHasTickets && state !== 'refused' && (wasQueued || cause === 'tickets' || losesRace || isStarved)
-  const tickets = !queues ? 'none' : cause === 'read' && !isSlowReader ? 'all' : 'changed'
+  const mayQueue = serverHasTickets && state !== 'refused'
+  const queues = mayQueue && (wasQueued || cause === 'tickets' || (state === 'racing' && needsTurn) || isStarved)
+  const tickets = !queues ? 'none' : cause === 'read' && !isWideReader ? 'all' : 'changed'
+  // The lock would run readers one at a time. Without tickets, it is their only way to a turn.
+  const takesLock = cause !== 'read' || (!mayQueue && (needsTurn || isStarved))
   // A call that has lost in spite of its ticket is slow, or competes with plain writes. So other calls go first.
-  const backsOff = hasLost && (hadTicket || !queues || isSlowReader)
+  const backsOff = hasLost && (hadTicket || !queues || isWideReader)
   const releasesLock = backsOff && (hadTicket || count > 1)
-  return { state: queues ? 'queued' : state, backsOff, releasesLock, isSlowReader, tickets }
+  return { state: queues ? 'queued' : state, backsOff, releasesLock, takesLock, tickets }
 }

@@ -5,7 +5,7 @@
  * - A ticket is a sequential child of the znode's queue. The last call to leave deletes the queue.
  * - One transaction creates all tickets of a call, so no two calls wait for each other.
  * - Safety rests on the call's own checks alone. So a call may delete the tickets of a queue that has stopped moving.
- * - A call that was too slow for its turn asks for a longer one, by the data of its next tickets.
+ * - Each ticket states how long its turn is. Readers with no writer between them share their turn.
  * - The requests are the client's own: they count neither for its limits nor for `durable()`.
  */
 import { ZooKeeperError } from '../../model/errors.js'
@@ -25,20 +25,31 @@ import { text } from '../values/codec.js'
 
 /** After this time, the leader deletes what a dead process has left in a queue that no other call joins. */
 const TTL_MS = 60_000
-/** How long a ticket may stay first: twice the attempt of the call that waits, within these limits. */
-const FIRST_MS_MIN = 400
-const FIRST_MS_MAX = 2000
+/** A turn has this much time beside its attempt, for the handover and for short pauses of a process. */
+const TURN_MS_MIN = 50
+/** The shortest turn of a ticket that asks for time, and the longest of any other. */
+const LONG_TURN_MS = 400
+const TURN_MS_MAX = 2000
 /** How often a waiting call looks whether its queue moves. */
-const CHECK_MS = 100
+const CHECK_MS = 25
+/** Each look lists the whole queue, so a call far from the front looks less often. */
+const CHECK_MS_PER_TICKET = 2
 /** For how many queues a client remembers the first ticket. */
 const REMEMBERED_MAX = 1000
+/** Begins the name of a reader's ticket. Releases 0.7 and 0.8 take it for the sign of the number. */
+const READER = '+'
+/** Begins the data of a ticket that does not ask for time. Those releases take any number for such a request. */
+const ESTIMATE = '~'
+
+/** The queues of a call, and what it does at their znodes. */
+export type Queues = Map<string, 'reader' | 'writer'>
 
 /** What the tickets of one client share. */
 export interface TicketDependencies {
   readonly session: Session
   readonly watches: Watches
   /** By queue. It outlasts a call, whose timeout may be shorter than the turn of a dead process. */
-  readonly firstTickets: Map<string, { readonly id: string; readonly since: number; askedMs?: number }>
+  readonly firstTickets: Map<string, { readonly id: string; readonly since: number; turnMs?: number }>
   /** The ensemble has refused a TTL znode, as it does with `extendedTypesEnabled: false`. */
   lacksTtl?: boolean
 }
@@ -46,36 +57,37 @@ export interface TicketDependencies {
 export class Tickets {
   readonly #dependencies: TicketDependencies
   readonly #session: Session
-  readonly #queues: readonly string[]
+  readonly #queues: Queues
   #tickets: readonly string[] = []
-  /** The queues in which a later ticket was seen. Its call deletes the queue. */
+  /** The queues in which a ticket waits for this call's. Its call deletes the queue. */
   readonly #followed = new Set<string>()
-  /** The data of the tickets. */
-  #askedFor: Uint8Array | null = null
+  #data: Uint8Array | null = null
+  /** By queue, how many stalled tickets this call has deleted. */
+  readonly #deleted = new Map<string, number>()
+  #checkMs = CHECK_MS
   #hasLeft = false
   #unlisten: (() => void) | undefined
   #wake: (() => void) | undefined
 
-  constructor(dependencies: TicketDependencies, queues: readonly string[]) {
+  constructor(dependencies: TicketDependencies, queues: Queues) {
     this.#dependencies = dependencies
     this.#session = dependencies.session
     this.#queues = queues
   }
 
   has(queue: string): boolean {
-    return this.#queues.includes(queue)
+    return this.#queues.has(queue)
   }
 
   /**
-   * Takes the tickets, and resolves when each is first in its queue. If a request fails, it resolves with that error.
+   * Takes the tickets, and resolves when each has its turn. If a request fails, it resolves with that error.
    * @param attemptMs the duration of the call's last attempt
-   * @param asksForTime whether to ask for a turn that is long enough for such an attempt
+   * @param hasLostTurn whether that attempt has lost in spite of its ticket
    */
-  async awaitTurn(attemptMs: number, asksForTime: boolean): Promise<ZooKeeperError | undefined> {
-    const firstMs = Math.min(Math.max(2 * attemptMs, FIRST_MS_MIN), FIRST_MS_MAX)
-    const neededMs = Math.ceil(1.5 * attemptMs)
-    // A function that needs more than the longest turn would only delay the others.
-    if (asksForTime && neededMs <= FIRST_MS_MAX) this.#askedFor = text.encode(`${neededMs}`)
+  async awaitTurn(attemptMs: number, hasLostTurn: boolean): Promise<ZooKeeperError | undefined> {
+    // If the machine or the function is slow for this call, it is likely slow for the others too.
+    const firstMs = Math.min(Math.max(2 * attemptMs, TURN_MS_MIN), TURN_MS_MAX)
+    this.#data = text.encode(this.#turnFor(attemptMs, hasLostTurn))
     // The deletes of a client that closes must precede the end of its session.
     this.#unlisten = this.#session.held.present?.onEnd(() => this.leave())
     try {
@@ -98,8 +110,19 @@ export class Tickets {
     this.#delete(this.#unneeded())
   }
 
+  #turnFor(attemptMs: number, hasLostTurn: boolean): string {
+    const neededMs = Math.ceil(1.5 * attemptMs) + TURN_MS_MIN
+    const reads = [...this.#queues.values()].includes('reader')
+    // A first ticket that is its call's only one waits for no outer function. So nested calls need not pass it again.
+    const asksForTime = attemptMs > TURN_MS_MIN ? hasLostTurn || reads : hasLostTurn && this.#queues.size === 1
+    // A function that needs more than the longest turn would only delay the others.
+    if (asksForTime && 1.5 * attemptMs <= TURN_MS_MAX) return `${Math.max(neededMs, LONG_TURN_MS)}`
+    // The lost turn may have passed while the call waited in another queue.
+    return `${ESTIMATE}${hasLostTurn ? LONG_TURN_MS : Math.min(neededMs, LONG_TURN_MS)}`
+  }
+
   #unneeded(): string[] {
-    return [...this.#tickets, ...this.#queues.filter(queue => !this.#followed.has(queue))]
+    return [...this.#tickets, ...[...this.#queues.keys()].filter(queue => !this.#followed.has(queue))]
   }
 
   async #take(): Promise<void> {
@@ -113,9 +136,11 @@ export class Tickets {
   }
 
   async #create(hasTtl: boolean): Promise<string[]> {
+    const all = [...this.#queues]
+    const prefixes = all.map(([queue, role]) => `${queue}/${role === 'reader' ? READER : ''}`)
+    const steps = prefixes.map(prefix => ({ ...createOf(prefix, true, hasTtl), data: this.#data }))
     for (;;) {
-      const queues = this.#queues.map(queue => except('NODE_EXISTS', this.#send(createOf(queue, false, hasTtl))))
-      const steps = this.#queues.map(queue => ({ ...createOf(`${queue}/`, true, hasTtl), data: this.#askedFor }))
+      const queues = all.map(([queue]) => except('NODE_EXISTS', this.#send(createOf(queue, false, hasTtl))))
       // A client that may not create a queue may still join one.
       const [reply] = await Promise.all([this.#send({ kind: 'multi', steps }), Promise.allSettled(queues)])
       const { results } = reply as Extract<Response, { readonly kind: 'multi' }>
@@ -127,7 +152,7 @@ export class Tickets {
     }
   }
 
-  /** Resolves with false if another call has deleted a ticket. */
+  /** Resolves with false if another call has deleted the only ticket. */
   async #awaitAll(firstMs: number): Promise<boolean> {
     for (let waiting = this.#tickets; ; ) {
       const lists = await Promise.all(waiting.map(ticket => this.#earlierThan(ticket)))
@@ -141,28 +166,41 @@ export class Tickets {
   }
 
   async #deleteIfStalled(earlier: readonly string[], firstMs: number): Promise<boolean> {
-    const first = this.#dependencies.firstTickets.get(parentOf(earlier[0]!))
+    const queue = parentOf(earlier[0]!)
+    const first = this.#dependencies.firstTickets.get(queue)
     if (first === undefined) return false
-    // The next call in the queue acts first. If it is dead too, a later one deletes all earlier tickets at once.
-    const lastsMs = (this.#session.channel.clock.now() - first.since) / (earlier.length === 1 ? 1 : 1.5)
-    if (lastsMs >= firstMs) first.askedMs ??= await askedMs(this.#session, earlier[0]!)
-    if (lastsMs < Math.max(firstMs, first.askedMs ?? 0)) return false
-    await Promise.all(earlier.map(path => except('NO_NODE', this.#send(deleteOf(path)))))
+    const writerAt = earlier.findIndex(path => !isReader(nameOf(path)))
+    const inTurn = writerAt < 0 ? earlier : earlier.slice(0, Math.max(writerAt, 1))
+    // The next call in the queue acts first.
+    const lastsMs = (this.#session.channel.clock.now() - first.since) / (earlier.length === inTurn.length ? 1 : 1.5)
+    if (lastsMs < firstMs) return false
+    first.turnMs ??= Math.max(...(await Promise.all(inTurn.map(path => dataOf(this.#session, path).then(turnMsOf)))))
+    if (lastsMs < first.turnMs) return false
+    // The number doubles with each stall, so many dead callers cost few turns.
+    const deleted = this.#deleted.get(queue) ?? 0
+    const stalled = lastsMs < LONG_TURN_MS ? earlier.slice(0, inTurn.length + deleted) : earlier
+    this.#deleted.set(queue, deleted + stalled.length)
+    await Promise.all(stalled.map(path => except('NO_NODE', this.#send(deleteOf(path)))))
     return true
   }
 
-  /** The tickets before this one, in order. Undefined if it is gone. */
+  /** The tickets whose turns come before that of this one, in order. Undefined if the call needs a new ticket. */
   async #earlierThan(ticket: string): Promise<string[] | undefined> {
     const queue = parentOf(ticket)
     const reply = await except('NO_NODE', this.#send({ kind: 'getChildren', path: queue, watch: false }))
     const { children: names = [], stat = undefined } = reply?.kind === 'children' ? reply : {}
-    const distance = (name: string): number => compareNames(name, nameOf(ticket))
-    if (names.some(name => distance(name) > 0)) this.#followed.add(queue)
+    const own = nameOf(ticket)
+    const excludes = (name: string): boolean => !isReader(name) || !isReader(own)
+    if (names.some(name => excludes(name) && compareNames(name, own) > 0)) this.#followed.add(queue)
     else this.#followed.delete(queue)
-    if (!names.includes(nameOf(ticket))) return undefined
-    const earlier = names.filter(name => distance(name) < 0).sort(compareNames)
+    // With new tickets, a call would lose its positions in its other queues.
+    if (!names.includes(own)) return this.#queues.size === 1 ? undefined : []
+    const before = names.filter(name => compareNames(name, own) < 0).sort(compareNames)
+    const earlier = before.slice(0, before.findLastIndex(excludes) + 1)
+    if (earlier.length === 0) return []
+    this.#checkMs = Math.max(CHECK_MS, CHECK_MS_PER_TICKET * before.length)
     // The names repeat in a queue that was deleted and created again.
-    if (earlier.length > 0) this.#rememberFirst(queue, `${earlier[0]} ${formatZxid(stat!.czxid)}`)
+    this.#rememberFirst(queue, `${earlier[0]} ${formatZxid(stat!.czxid)}`)
     return earlier.map(name => joinPath(queue, name))
   }
 
@@ -172,10 +210,10 @@ export class Tickets {
     if (firstTickets.size > REMEMBERED_MAX) firstTickets.delete(firstTickets.keys().next().value!)
   }
 
-  /** Resolves after CHECK_MS at the latest. */
+  /** Resolves after `#checkMs` at the latest. */
   #awaitDeletion(path: string): Promise<void> {
     const nothing = (): void => undefined
-    return waitFor<void>(this.#session.channel.clock, { ms: CHECK_MS }, nothing, (resolve, failed) => {
+    return waitFor<void>(this.#session.channel.clock, { ms: this.#checkMs }, nothing, (resolve, failed) => {
       this.#wake = resolve
       if (this.#hasLeft) resolve()
       return watchDeletion(this.#session, this.#dependencies.watches, path, {
@@ -203,18 +241,22 @@ export async function firstAsksForTime(session: Session, queue: string): Promise
   try {
     const reply = await send(session, { kind: 'getChildren', path: queue, watch: false })
     const [first] = reply.kind === 'children' ? [...reply.children].sort(compareNames) : []
-    return first !== undefined && (await askedMs(session, joinPath(queue, first))) > 0
+    return first !== undefined && Number(await dataOf(session, joinPath(queue, first))) > 0
   } catch (error) {
     if (error instanceof ZooKeeperError) return false
     throw error
   }
 }
 
-/** The turn for which a ticket asks, in ms. 0 if it asks for none. */
-async function askedMs(session: Session, path: string): Promise<number> {
+/** Empty if the ticket is gone. */
+async function dataOf(session: Session, path: string): Promise<string> {
   const reply = await except('NO_NODE', send(session, { kind: 'getData', path, watch: false }))
-  const digits = reply?.kind === 'data' && reply.data !== null ? String.fromCharCode(...reply.data.subarray(0, 9)) : ''
-  return Math.min(Number(digits) || 0, FIRST_MS_MAX)
+  return reply?.kind === 'data' && reply.data !== null ? String.fromCharCode(...reply.data.subarray(0, 9)) : ''
+}
+
+function turnMsOf(data: string): number {
+  const ms = data.startsWith(ESTIMATE) ? Number(data.slice(1)) : Math.max(Number(data), LONG_TURN_MS)
+  return Math.min(ms || LONG_TURN_MS, TURN_MS_MAX)
 }
 
 function send(session: Session, request: Request): Promise<Response> {
@@ -226,8 +268,10 @@ function send(session: Session, request: Request): Promise<Response> {
   })
 }
 
+const isReader = (name: string): boolean => name.startsWith(READER)
+const numberOf = (name: string): number => Number(isReader(name) ? name.slice(1) : name)
 /** Sequence numbers wrap at 2³¹. */
-const compareNames = (a: string, b: string): number => (Number(a) - Number(b)) | 0
+const compareNames = (a: string, b: string): number => (numberOf(a) - numberOf(b)) | 0
 
 /** A step that fails with BAD_VERSION while calls queue for the znode. */
 export function noQueueStep(path: string): MultiStep {

@@ -1,7 +1,7 @@
 /**
  * The attempts of one `update` or `transact`: when each begins, and how it commits.
  *
- * - Calls of one process take a lock per znode (update-locks.ts). A slow function loses that lock.
+ * - Calls of one process take a lock per znode that they change (update-locks.ts). A slow function loses that lock.
  * - After a conflict, a call backs off for a random time, or takes tickets (tickets.ts). retry-plan.ts decides.
  * - A commit checks that no queue of tickets exists for a znode that it changes. So other calls learn of a queue
  *   without a further request, and join it. The last attempt does not yield to anything.
@@ -19,7 +19,7 @@ import type { Session } from '../session/session.js'
 import type { CallScope } from '../session/session-types.js'
 import type { Requests, StepResult } from './requests.js'
 import { planRetry, type RetryFacts, type TurnState } from './retry-plan.js'
-import { firstAsksForTime, noQueueStep, type TicketDependencies, Tickets } from './tickets.js'
+import { firstAsksForTime, noQueueStep, type Queues, type TicketDependencies, Tickets } from './tickets.js'
 import type { Step } from './transaction-view.js'
 
 /** How long an asynchronous change may hold the lock. It doubles after each conflict, so a slow change succeeds too. */
@@ -33,7 +33,7 @@ const BACK_OFF_FACTOR_MAX = 16
 const CONTENDED_MS = 1000
 /** A ticket costs several writes. So a call with more znodes takes tickets only where it has had a conflict. */
 const TICKETS_AT_ONCE_MAX = 32
-const BRIEF = { ms: 50, reads: 4 }
+const FEW_ZNODES = 4
 
 /** Why an attempt has written nothing. */
 export interface Conflict {
@@ -98,7 +98,7 @@ export class Turn {
   }
 
   /**
-   * Repeats `attempt` until it has a result. The first attempt locks `lockPath`, if given. Each retry locks the znode
+   * Repeats `attempt` until it has a result. The first attempt locks `lockPath`, if given. A retry may lock the znode
    * on which the previous attempt had a conflict. Rejects with BAD_VERSION after `attemptsMax` conflicts.
    */
   async run<R>(lockPath: string | undefined, attemptsMax: number, attempt: () => Promise<Attempt<R>>): Promise<R> {
@@ -141,7 +141,7 @@ export class Turn {
     const changed = !yields ? [] : this.#state === 'nested' ? await this.#yieldingSteps() : this.#changed
     // The first attempt of a transaction has no lock, because its znodes are unknown until here.
     const isUnlocked = this.#attempts === 1 && this.#path === undefined
-    const locked = isUnlocked && changed.find(({ step }) => this.#dependencies.locks.hasOnlyWriters(step.path))
+    const locked = isUnlocked && changed.find(({ step }) => this.#dependencies.locks.has(step.path))
     if (locked) return { ...conflictIn(requests, locked.path), yieldsTo: 'lock' }
     const guarded = this.hasZxidChecks ? changed.filter(({ step }) => !this.#tickets?.has(queueOf(step.path))) : []
     try {
@@ -198,28 +198,28 @@ export class Turn {
   async #awaitRetry(conflict: Conflict, attemptMs: number, isNextLast: boolean): Promise<void> {
     const { conflictAt } = conflict
     if (this.#state === 'nested' && !this.#isNestedAt(conflictAt)) this.#state = 'racing'
-    const facts = this.#recordConflict(conflict, attemptMs, isNextLast)
+    const facts = this.#recordConflict(conflict, isNextLast)
     const plan = planRetry(this.#state, facts)
     this.#state = plan.state
     this.#tickets = undefined
     if (plan.backsOff) await this.#backOff(attemptMs)
     if (plan.releasesLock) this.#releaseLock()
-    await this.#requestLock(conflictAt, plan.isSlowReader)
-    const queues = plan.tickets === 'none' ? [] : this.#queuesFor(plan.tickets)
-    if (queues.length === 0) return
+    if (plan.takesLock) await this.#requestLock(conflictAt)
+    if (plan.tickets === 'none') return
+    const queues = this.#queuesFor(plan.tickets, isNextLast)
+    if (queues.size === 0) return
     this.#dependencies.lastJoined = { queue: queueOf(conflictAt), at: this.#session.channel.clock.now() }
     this.#tickets = new Tickets(this.#dependencies, queues)
-    const turn = this.#tickets.awaitTurn(attemptMs, attemptMs > BRIEF.ms && (facts.hadTicket || plan.tickets === 'all'))
-    const { locks } = this.#dependencies
-    locks.setBlocked(conflictAt, true)
-    const failure = await this.#within(turn).finally(() => locks.setBlocked(conflictAt, false))
+    const turn = this.#tickets.awaitTurn(attemptMs, facts.hadTicket)
+    this.#setBlocked(true)
+    const failure = await this.#within(turn).finally(() => this.#setBlocked(false))
     if (failure === undefined) return
     this.#state = isTransient(failure.code) ? 'withoutTickets' : 'refused'
     this.#tickets = undefined
     if (!plan.backsOff) await this.#backOff(attemptMs)
   }
 
-  #recordConflict({ conflictAt, yieldsTo }: Conflict, attemptMs: number, isNextLast: boolean): RetryFacts {
+  #recordConflict({ conflictAt, yieldsTo }: Conflict, isNextLast: boolean): RetryFacts {
     const { lastJoined } = this.#dependencies
     const queue = queueOf(conflictAt)
     const cause = yieldsTo ?? (this.#changes(conflictAt) ? 'changed' : 'read')
@@ -229,8 +229,7 @@ export class Turn {
       cause,
       count: ++this.#counts[cause],
       hadTicket: this.#tickets?.has(queue) === true,
-      isBrief: attemptMs <= BRIEF.ms && this.#checks.length <= BRIEF.reads,
-      hasFewBusyZnodes: busyMax <= BRIEF.reads,
+      hasFewBusyZnodes: busyMax <= FEW_ZNODES,
       isContended: lastJoined?.queue === queue && this.#session.channel.clock.now() < lastJoined.at + CONTENDED_MS,
       isNextLast,
       serverHasTickets: this.#serverHasTickets,
@@ -242,12 +241,16 @@ export class Turn {
   }
 
   /** A call takes all its tickets at once. Otherwise it would spend one turn to learn of the next queue. */
-  #queuesFor(tickets: 'changed' | 'all'): string[] {
-    const steps = tickets === 'all' ? [...this.#changed, ...this.#checks] : this.#changed
-    const paths = new Set(steps.flatMap(({ step }) => (step.kind === 'create' ? [] : step.path)))
-    if (paths.size > TICKETS_AT_ONCE_MAX) paths.clear()
-    for (const path of this.#conflicts) if (tickets === 'all' || this.#changes(path)) paths.add(path)
-    return [...new Set([...paths].map(queueOf))]
+  #queuesFor(tickets: 'changed' | 'all', isNextLast: boolean): Queues {
+    // Most znodes of a wide transaction are usually idle. Finding many busy ones would cost an attempt for each.
+    const changedMax = isNextLast || this.#conflicts.size > FEW_ZNODES ? TICKETS_AT_ONCE_MAX : FEW_ZNODES
+    const conflicts = [...this.#conflicts]
+    const changed = [...pathsUpTo(changedMax, this.#changed), ...conflicts.filter(path => this.#changes(path))]
+    const read = tickets === 'all' ? [...pathsUpTo(TICKETS_AT_ONCE_MAX, this.#checks), ...conflicts] : []
+    const queues: Queues = new Map()
+    for (const path of read) if (!this.#changes(path)) queues.set(queueOf(path), 'reader')
+    for (const path of changed) queues.set(queueOf(path), 'writer')
+    return queues
   }
 
   /** A function that has ended awaits no call, and a write to one of its own znodes would only make it run again. */
@@ -278,10 +281,10 @@ export class Turn {
   }
 
   /** Undefined if the lock was free, or the call has it. */
-  #requestLock(path: string, isSlowReader = false): Promise<void> | undefined {
+  #requestLock(path: string): Promise<void> | undefined {
     const isNested = this.#isNestedAt(path)
     if (this.#lock?.name === path || (isNested && this.#lock?.name === nestedLockOf(path))) return undefined
-    const acquired = this.#replaceLock(path, isSlowReader)
+    const acquired = this.#replaceLock(path)
     return acquired && (isNested ? this.#awaitLockAsNested(path, acquired) : this.#within(acquired))
   }
 
@@ -292,15 +295,19 @@ export class Turn {
     if (acquired !== undefined) await this.#within(acquired)
   }
 
-  #replaceLock(name: string, isSlowReader = false): Promise<void> | undefined {
+  #replaceLock(name: string): Promise<void> | undefined {
     this.#releaseLock()
-    const { acquired, release } = this.#dependencies.locks.request(name, isSlowReader)
+    const { acquired, release } = this.#dependencies.locks.request(name)
     this.#lock = { name, release }
     return acquired
   }
 
   #within<R>(work: PromiseLike<R>): Promise<R> {
     return this.#session.within(work, this.#path, this.#scope)
+  }
+
+  #setBlocked(isBlocked: boolean): void {
+    if (this.#lock !== undefined) this.#dependencies.locks.setBlocked(this.#lock.name, isBlocked)
   }
 
   #releaseLock(): void {
@@ -339,6 +346,12 @@ function changedBy(writes: readonly Step[], checks: readonly Step[]): Step[] {
   const parents = new Set(writes.flatMap(({ step }) => (step.kind === 'setData' ? [] : parentOf(step.path))))
   const lists = checks.filter(({ step }) => 'read' in step && step.read?.of === 'children' && parents.has(step.path))
   return [...lists, ...writes]
+}
+
+/** The znodes of the steps, without those that they create. Empty if there are more than `most`. */
+function pathsUpTo(most: number, steps: readonly Step[]): string[] {
+  const paths = new Set(steps.flatMap(({ step }) => (step.kind === 'create' ? [] : step.path)))
+  return paths.size > most ? [] : [...paths]
 }
 
 function tooManyAttempts(attempts: number, path: string): ZooKeeperError {

@@ -16,8 +16,6 @@ export interface UpdateLock {
 export class UpdateLocks {
   /** For each path, resolves when the last update in the wait queue has released the lock. */
   readonly #tails = new Map<string, Promise<void>>()
-  /** For each path, the last slow reader in the wait queue. */
-  readonly #slowReaders = new Map<string, Promise<void>>()
   /** The paths whose holders wait for their turn among other processes. */
   readonly #blocked = new Set<string>()
   readonly #listeners = new Map<string, Set<() => void>>()
@@ -27,9 +25,9 @@ export class UpdateLocks {
     return this.#tails.size
   }
 
-  /** Whether an update holds the lock or waits for it, and no slow reader does. */
-  hasOnlyWriters(path: string): boolean {
-    return this.#tails.has(path) && !this.#slowReaders.has(path)
+  /** Whether an update holds the lock or waits for it. */
+  has(path: string): boolean {
+    return this.#tails.has(path)
   }
 
   /** The holder reports that it begins or ends a wait for its turn. */
@@ -57,7 +55,7 @@ export class UpdateLocks {
   }
 
   /** @example const { acquired, release } = locks.request('/a'); try { await acquired; … } finally { release() } */
-  request(path: string, isSlowReader = false): UpdateLock {
+  request(path: string): UpdateLock {
     const acquired = this.#tails.get(path)
     let release = (): void => undefined
     const released = new Promise<void>(resolve => {
@@ -65,9 +63,7 @@ export class UpdateLocks {
     })
     const end = acquired === undefined ? released : acquired.then(() => released)
     this.#tails.set(path, end)
-    if (isSlowReader) this.#slowReaders.set(path, end)
     void end.then(() => {
-      if (this.#slowReaders.get(path) === end) this.#slowReaders.delete(path)
       if (this.#tails.get(path) === end) this.#tails.delete(path)
     })
     return { acquired, release }

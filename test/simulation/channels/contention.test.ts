@@ -91,11 +91,11 @@ describe('L19: calls that compete for a znode', function () {
     return now() - began
   }
 
-  /** Begins an update that loses twice. Resolves when it has its turn, in which it runs `change` once. */
-  const inTurn = async (caller: Numbers, change: (value: number) => Promise<number>) => {
+  /** Begins an update that loses two attempts of `attemptMs`. Resolves in its turn, in which it runs `change` once. */
+  const inTurn = async (caller: Numbers, change: (value: number) => Promise<number>, attemptMs = 0) => {
     let runs = 0
     const result = caller.update('/a', async value => {
-      if (++runs <= 2) await zk.set('/a', value)
+      if (++runs <= 2) await Promise.all([zk.set('/a', value), sleep(attemptMs)])
       return runs === 3 ? change(value!) : plusOne(value)
     })
     result.catch(() => undefined)
@@ -194,7 +194,7 @@ describe('L19: calls that compete for a znode', function () {
 
   it('a call waits for the one that has its turn, and ends by its timeout or its signal', async () => {
     await open()
-    const { result } = await inTurn(clients[1]!, value => sleep(200).then(() => value + 10))
+    const { result } = await inTurn(clients[1]!, value => sleep(200).then(() => value + 10), 200)
     await refused(zk.update('/a', plusOne, { timeout: 50 }), 'CONNECTION_LOSS', 'not-applied')
     const controller = new AbortController()
     void sleep(50).then(() => controller.abort())
@@ -212,29 +212,89 @@ describe('L19: calls that compete for a znode', function () {
     expect(await durationOf(update(clients[2]!))).to.be.below(30)
   })
 
-  it('several dead callers delay the others once, for less than a second', async () => {
+  it('several dead callers delay the others once, for about 100 ms each', async () => {
     await open({ observers: 4 })
     await inTurn(clients[3]!, never)
     for (const each of clients.slice(4)) update(each)().catch(() => undefined)
     await ensemble.advance(50)
     for (const id of ids.slice(3)) ensemble.kill(id)
     expect(await zk.getChildren(queueOf('/a'))).to.have.length(4)
-    expect(await durationOf(update(clients[1]!))).to.be.within(400, 800)
+    expect(await durationOf(update(clients[1]!))).to.be.within(200, 400)
+    expect(await queues()).to.deep.equal([])
     expect(await durationOf(update(clients[2]!))).to.be.below(10)
+  })
+
+  for (const [callers, prefix, longestMs] of [
+    ['readers', '+', 120],
+    ['writers', '', 600],
+  ] as const)
+    it(`20 dead ${callers} delay a call for less than ${longestMs} ms`, async () => {
+      await open()
+      const options = { sequential: true, parents: true }
+      for (const _ of upTo(20)) await zk.withCodec(text).create(`${queueOf('/a')}/${prefix}`, '~55', options)
+      expect(await durationOf(update(zk))).to.be.within(55, longestMs)
+    })
+
+  /** A transaction that loses twice at `/a`, which it only reads. Resolves with the value that it reads in its turn. */
+  const readInTurn = (caller: Numbers, ms: number) => {
+    let runs = 0
+    return caller.transact(async view => {
+      const value = await view.get('/a')
+      await Promise.all([++runs <= 2 && zk.set('/a', value), sleep(ms)])
+      return value
+    })
+  }
+
+  it('readers share their turn, also within one instance, and leave no queue', async () => {
+    await open()
+    let hasEnded = false
+    const writes = async () => {
+      while (!hasEnded) await sleep(20).then(update(zk))
+    }
+    const read = (at: number) => clients[at % 3]!.transact(view => view.get('/a').then(() => sleep(50)))
+    const reads = () => Promise.all(upTo(30).map(read)).finally(() => (hasEnded = true))
+    expect(await durationOf(() => Promise.all([writes(), reads()]))).to.be.below(6 * 50)
+    expect(await queues()).to.deep.equal([])
+  })
+
+  it('a reader does not pass a writer that waits for the longest of the earlier readers', async () => {
+    await open()
+    for (const data of ['~55', '~300'])
+      await zk.withCodec(text).create(`${queueOf('/a')}/+`, data, { sequential: true, parents: true })
+    const [written, read] = [update(clients[1]!)(), sleep(20).then(() => readInTurn(clients[2]!, 0))]
+    expect(await durationOf(() => written)).to.be.within(300, 400)
+    expect(await ensemble.run(read)).to.equal(1)
+  })
+
+  it('a quick transaction gets its turn at a busy znode while it waits for slow calls at another', async () => {
+    await open()
+    const slow = () => clients[2]!.update('/b', value => sleep(200).then(() => plusOne(value)))
+    const both = () =>
+      clients[1]!.transact(async view => {
+        for (const path of ['/a', '/b']) view.set(path, plusOne(await view.get(path)))
+      })
+    expect((await compete([update(zk), slow, both], { ms: 2000, inFlight: 1 })).longestMs).to.be.below(1200)
+  })
+
+  it('calls beside an unrelated function do not starve the quick calls of other instances', async () => {
+    await open()
+    await inTurn(zk, never)
+    const calls = clients.map(each => update(each, '/b'))
+    expect((await compete(calls, { inFlight: 1 })).longestMs).to.be.below(100)
   })
 
   it('calls with a short timeout add up their waits for a dead caller', async () => {
     await open()
     await inTurn(clients[1]!, never)
     ensemble.kill(ids[1]!)
-    await refused(zk.update('/a', plusOne, { timeout: 300 }), 'CONNECTION_LOSS', 'not-applied')
-    await zk.update('/a', plusOne, { timeout: 300 })
+    await refused(zk.update('/a', plusOne, { timeout: 50 }), 'CONNECTION_LOSS', 'not-applied')
+    await zk.update('/a', plusOne, { timeout: 50 })
   })
 
   it('a ticket does not get the age of an earlier one with its name', async () => {
     await open()
     for (const expected of [11, 22]) {
-      await inTurn(clients[1]!, value => sleep(50).then(() => value + 10))
+      await inTurn(clients[1]!, value => sleep(50).then(() => value + 10), 50)
       expect((await zk.update('/a', plusOne)).value).to.equal(expected)
       await ensemble.advance(1100)
     }
@@ -288,11 +348,15 @@ describe('L19: calls that compete for a znode', function () {
   it('a call inside a function passes the tickets and the lock of calls that wait for this function', async () => {
     await open()
     const neighbour = await ensemble.client<number>(ids[1]!, { codec: json })
-    const { result } = await inTurn(clients[1]!, async value => {
-      await sleep(60)
-      await clients[1]!.update('/b', plusOne)
-      return value + 10
-    })
+    const { result } = await inTurn(
+      clients[1]!,
+      async value => {
+        await sleep(60)
+        await clients[1]!.update('/b', plusOne)
+        return value + 10
+      },
+      200,
+    )
     const waiting = Promise.all([setBoth(zk)(), sleep(30).then(update(neighbour, '/b'))])
     expect(await durationOf(() => result)).to.be.below(100)
     await ensemble.run(waiting)
@@ -301,10 +365,13 @@ describe('L19: calls that compete for a znode', function () {
   it('a call inside a function passes the holder of a lock that begins to wait for this function later', async () => {
     await open()
     const neighbour = await ensemble.client<number>(ids[1]!, { codec: json })
-    const { result } = await inTurn(clients[1]!, value =>
-      sleep(20)
-        .then(update(clients[1]!, '/b'))
-        .then(() => value),
+    const { result } = await inTurn(
+      clients[1]!,
+      value =>
+        sleep(20)
+          .then(update(clients[1]!, '/b'))
+          .then(() => value),
+      200,
     )
     const waiting = Promise.all([setBoth(zk)(), neighbour.update('/b', value => sleep(50).then(() => value))])
     expect(await durationOf(() => result)).to.be.below(100)
@@ -330,7 +397,7 @@ describe('L19: calls that compete for a znode', function () {
 
   it('a new call of the same client waits at the znode of a function that has its turn', async () => {
     await open()
-    await inTurn(clients[1]!, value => sleep(200).then(() => value + 10))
+    await inTurn(clients[1]!, value => sleep(200).then(() => value + 10), 200)
     expect((await clients[1]!.update('/a', plusOne)).value).to.equal(11)
   })
 
@@ -346,7 +413,7 @@ describe('L19: calls that compete for a znode', function () {
   it('a slow function delays the others briefly, and loses no write', async () => {
     await open()
     const { result } = await inTurn(clients[1]!, value => sleep(2000).then(() => value + 10))
-    expect(await durationOf(update(clients[2]!))).to.be.within(400, 600)
+    expect(await durationOf(update(clients[2]!))).to.be.within(50, 120)
     expect((await ensemble.run(result)).value).to.equal(2)
   })
 

@@ -5,7 +5,6 @@ const FIRST_LOSS: RetryFacts = {
   cause: 'changed',
   count: 1,
   hadTicket: false,
-  isBrief: false,
   hasFewBusyZnodes: false,
   isContended: false,
   isNextLast: false,
@@ -24,8 +23,7 @@ const rows: readonly [from: TurnState, facts: Partial<RetryFacts>, plan: string]
   ['racing', { cause: 'read', hasFewBusyZnodes: true, isContended: true }, 'queued, tickets for all'],
   ['racing', { cause: 'read', hasFewBusyZnodes: true, count: 2 }, 'queued, tickets for all'],
   ['racing', { cause: 'read', count: 5, isContended: true }, 'racing, back off, unlock'],
-  ['racing', { cause: 'read', isBrief: true }, 'racing, back off'],
-  ['racing', { cause: 'read', count: 2, isBrief: true }, 'queued, tickets for all'],
+  ['queued', { cause: 'read', hasFewBusyZnodes: true }, 'queued, tickets for all'],
   ['racing', { cause: 'read', count: 6 }, 'queued, tickets for all'],
   ['racing', { cause: 'read', isNextLast: true }, 'queued, tickets for all'],
   ['queued', { cause: 'read', count: 7 }, 'queued, back off, unlock, tickets for changed'],
@@ -43,4 +41,12 @@ describe('the plan after a conflict', () => {
       const steps = [backsOff && 'back off', releasesLock && 'unlock', tickets !== 'none' && `tickets for ${tickets}`]
       expect([state, ...steps.filter(Boolean)].join(', ')).to.equal(expected)
     })
+
+  it('gives a reader the lock only if it needs a turn and can get no ticket', () => {
+    const reader: RetryFacts = { ...FIRST_LOSS, cause: 'read', count: 2, hasFewBusyZnodes: true }
+    expect(planRetry('racing', reader).takesLock).to.equal(false)
+    expect(planRetry('racing', { ...reader, serverHasTickets: false }).takesLock).to.equal(true)
+    expect(planRetry('refused', reader).takesLock).to.equal(true)
+    expect(planRetry('refused', { ...reader, count: 1 }).takesLock).to.equal(false)
+  })
 })

@@ -321,7 +321,8 @@ describe('the tickets of an update', () => {
   })
 
   for (const [others, tickets] of [
-    [2, 3],
+    [3, 4],
+    [4, 1],
     [40, 1],
   ] as const)
     it(`are ${tickets} in one write, for a transaction that sets ${others} more znodes, reads one and creates one`, async () => {
@@ -334,6 +335,38 @@ describe('the tickets of an update', () => {
       const sizes = w.channel.sent.filter(createsTicket).map(each => each.kind === 'multi' && each.steps.length)
       expect(sizes).to.deep.equal([tickets])
     })
+
+  for (const [attemptsMax, expected] of [
+    [100, [1, 2, 3, 4, 12]],
+    [3, [1, 12]],
+  ] as const)
+    it(`are ${expected.join(', ')} for 12 busy znodes and at most ${attemptsMax} attempts`, async () => {
+      const paths = Array.from({ length: 12 }, (_, at) => `/busy-${at}`)
+      for (const path of paths) for (const each of [path, queueOf(path)]) w.ensemble.create(each)
+      await w.zk.transact(view => paths.map(path => view.set(path, '1')), { attemptsMax })
+      const sizes = w.channel.sent.filter(createsTicket).map(each => each.kind === 'multi' && each.steps.length)
+      expect(sizes).to.deep.equal(expected)
+    })
+
+  it('are kept if a call deletes one of several', async () => {
+    for (const path of ['/m', queueOf('/m'), `${queueOf('/m')}/0000000000`, `${QUEUE}/0000000000`])
+      w.ensemble.create(path)
+    const done = w.zk.transact(view => ['/m', '/n'].map(path => view.set(path, '1')))
+    await w.clock.advance(50)
+    w.ensemble.delete(`${QUEUE}/0000000001`)
+    w.ensemble.delete(`${queueOf('/m')}/0000000000`)
+    await w.clock.advance(50)
+    expect(w.channel.sent.filter(createsTicket)).to.have.length(1)
+    await done
+  })
+
+  it('are listed less often by a call far from the front', async () => {
+    for (let at = 0; at < 100; at++) w.ensemble.create(`${QUEUE}/${at}`)
+    const late = refused(w.zk.update('/n', plusOne, { timeout: 300 }), 'CONNECTION_LOSS')
+    for (let ms = 0; ms <= 300; ms += 25) await w.clock.advance(25)
+    await late
+    expect(w.channel.kinds.filter(kind => kind === 'getChildren')).to.have.length(2)
+  })
 
   for (const [reads, losses] of [
     [4, 2],
