@@ -28,6 +28,8 @@ const ROUNDS_NARROW = 4
 const ROUNDS_MAX = 8
 /** The unchanged znodes of a multiRead have at most this many times the bytes of the changed ones. */
 const UNCHANGED_BYTES_FACTOR = 16
+/** They may always have this many bytes, so that a small subtree is read whole. */
+const UNCHANGED_BYTES_MIN = 128 * 1024
 /** An unchanged znode is left out if it is this many times larger than the changed ones. */
 const UNCHANGED_SIZE_FACTOR = 4
 /** About the size of a reply without its data. */
@@ -129,7 +131,7 @@ export class SubtreeCuts {
     const sizes = [...this.#changed.values()].sort((a, b) => a - b)
     // The upper quartile, so that a few large changes do not raise the limits.
     const usualBytes = sizes[Math.floor(0.75 * sizes.length)]!
-    let bytesLeft = UNCHANGED_BYTES_FACTOR * usualBytes * sizes.length
+    let bytesLeft = Math.max(UNCHANGED_BYTES_FACTOR * usualBytes * sizes.length, UNCHANGED_BYTES_MIN)
     for (const [path, bytes] of [...this.#known].sort(([, a], [, b]) => a - b)) {
       if (this.#changed.has(path)) continue
       bytesLeft -= bytes

@@ -19,7 +19,13 @@ function race(seed: number, znodes: number, writesPerAnswer: number, writes = 60
       .join(' ')
   /** By zxid, what the transaction has left. */
   const history: [string, number | undefined][][] = [[]]
-  const stateAt = (counter: number) => new Map(history.slice(0, counter + 1).flat())
+  const past = new Map<string, number | undefined>()
+  let applied = 0
+  const stateAt = (counter: number) => {
+    expect(counter, 'the zxid of a cut').to.be.at.least(applied)
+    while (applied < counter) for (const [path, value] of history[++applied]!) past.set(path, value)
+    return past
+  }
   const copy = new Map(tree)
   const answers: (() => void)[] = []
   const found = { exact: 0, inexact: 0 }
@@ -62,14 +68,20 @@ function race(seed: number, znodes: number, writesPerAnswer: number, writes = 60
 }
 
 describe('the cuts of a subtree', () => {
-  it('W14: are each the subtree at their zxid, or say that they are not', () => {
-    for (let seed = 1; seed <= 40; seed++) expect(race(seed, 5 * seed, 0.2 + (seed % 5) / 5).exact).to.be.above(0)
-    expect(race(1, 3000, 1, 30_000).inexact, 'writers were too fast at times').to.be.above(0)
+  for (const first of [1, 11, 21, 31])
+    it(`W14: are each the subtree at their zxid, with ${5 * first} to ${5 * (first + 9)} znodes`, () => {
+      for (let seed = first; seed < first + 10; seed++)
+        expect(race(seed, 5 * seed, 0.2 + (seed % 5) / 5).exact).to.be.above(0)
+    })
+
+  it('W14: say that they are not exact if the writers are too fast', () => {
+    expect(race(1, 3000, 1, 30_000).inexact).to.be.above(0)
   })
 
-  it('read unchanged znodes only in proportion to the changed ones', () => {
+  /** The most znodes in one multiRead, of 900 with so many bytes each. */
+  const widestRead = (bytes: number): number => {
     const answers: (() => void)[] = []
-    const data = { kind: 'data', data: null, stat: {} as Stat } as const
+    const data = { kind: 'data', data: new Uint8Array(bytes), stat: {} as Stat } as const
     const sizes: number[] = []
     const cuts = new SubtreeCuts({
       read(request, answered) {
@@ -88,7 +100,16 @@ describe('the cuts of a subtree', () => {
       change(at - 1)
       for (const answer of answers.splice(0)) answer()
     }
-    expect(Math.max(...sizes)).to.be.within(50, 170)
+    return Math.max(...sizes)
+  }
+
+  it('read unchanged znodes only in proportion to the changed ones', () => {
+    expect(widestRead(10_000)).to.be.within(50, 170)
+  })
+
+  it('may always read 128 KiB of unchanged znodes', () => {
+    expect(widestRead(0)).to.equal(900)
+    expect(widestRead(512 - 80)).to.be.within(256, 266)
   })
 
   it('keep up with a few znodes that change between any two answers', () => {
