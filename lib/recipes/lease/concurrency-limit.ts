@@ -12,6 +12,11 @@ export function callsAtOnce({ callsMax = Number.POSITIVE_INFINITY }: ClientInter
   return Math.max(1, Math.min(usual, Math.floor(callsMax / 8)))
 }
 
+/** The most data of a write that calls share. The client refuses a write above `pendingBytesMax` at every retry. */
+export function bytesAtOnce({ queuedCalls }: ClientInternals, usual: number): number {
+  return Math.min(usual, (queuedCalls?.pendingBytesMax ?? Number.POSITIVE_INFINITY) / 8)
+}
+
 export class ConcurrencyLimit {
   readonly #atOnce: number
   readonly #waiting = new LinkedQueue<Waiter>()

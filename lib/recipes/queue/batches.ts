@@ -6,6 +6,7 @@
 import { chrootOf, internalsOf } from '../../client/session/client-internals.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { nextTick, queueMicrotask } from '../../platform/timers.js'
+import { bytesAtOnce } from '../lease/concurrency-limit.js'
 import type { AnyClient } from '../lease/znodes.js'
 
 const BATCH_BYTES_MAX = 64 * 1024
@@ -14,8 +15,9 @@ const STEP_BYTES = 100
 const ACL_ENTRY_BYTES = 12
 
 /** The most bytes of a shared transaction. The half leaves room for errors of the estimate. */
-export function batchBytesMax(zk: AnyClient): number {
-  return Math.min(BATCH_BYTES_MAX, (internalsOf(zk).dataBytesMax ?? Number.POSITIVE_INFINITY) / 2)
+export function batchBytesMax(zk: AnyClient, usual = BATCH_BYTES_MAX): number {
+  const internals = internalsOf(zk)
+  return Math.min(bytesAtOnce(internals, usual), (internals.dataBytesMax ?? Number.POSITIVE_INFINITY) / 2)
 }
 
 /** Estimates the bytes of one step in the queue at `root`, without its data. */

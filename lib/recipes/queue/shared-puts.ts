@@ -99,7 +99,7 @@ export class SharedPuts<T> {
     if (isOneWrite || (await mayHaveQuota(zk))) return underQuota
     // A client of `connect()` does not know its server's limit, and Apache ZooKeeper closes the connection above it.
     const { hasZxidChecks: isOfPeer, dataBytesMax } = internalsOf(zk)
-    const dataMax = isOfPeer && dataBytesMax !== undefined ? Math.min(DATA_BYTES_MAX, dataBytesMax / 2) : bytesMax
+    const dataMax = isOfPeer && dataBytesMax !== undefined ? batchBytesMax(zk, DATA_BYTES_MAX) : bytesMax
     // Only the values get the larger limit, so a write has no more steps.
     return put => bytesOf(put, (bytes * dataMax) / bytesMax) / dataMax
   }

@@ -13,6 +13,7 @@ import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { RateLimit } from '../../model/rate-limit.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { onAbort } from '../../platform/waits.js'
+import { bytesAtOnce } from '../lease/concurrency-limit.js'
 import { inOneSession, once } from '../lease/once.js'
 import { aclFor } from '../lease/protection.js'
 import { answered, inDoubt, isUnknown, Retry, untilDone } from '../lease/scope.js'
@@ -101,10 +102,11 @@ export class TopicWriter {
 
   #nextBatch(): Message[] {
     const batch: Message[] = []
+    const bytesMax = bytesAtOnce(this.#internals, BATCH_BYTES_MAX)
     let bytes = 0
     for (const message of this.#waiting) {
       bytes += message.data?.length ?? 0
-      if (batch.length === BATCH_MAX || bytes > BATCH_BYTES_MAX) break
+      if (batch.length === BATCH_MAX || (bytes > bytesMax && batch.length > 0)) break
       batch.push(message)
       this.#waiting.delete(message)
     }

@@ -1,9 +1,11 @@
 /** The transactions that the items of a queue share. */
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { getEventListeners } from 'node:events'
 import { expect } from 'chai'
 import { internalsOf } from '../../../../lib/client/session/client-internals.js'
 import { Client, json, type MultiOp, op, READ_ACL_UNSAFE, text, ZooKeeperError } from '../../../../lib/index.js'
-import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
+import { Queue, type QueueItem, Topic } from '../../../../lib/recipes/index.js'
+import { QueueTaker } from '../../../../lib/recipes/queue/queue-taker.js'
 import { type Ensemble, openEnsemble } from '../../../../lib/testing/index.js'
 import { resultOf } from '../../../support/peers/observations.js'
 
@@ -70,6 +72,32 @@ describe('the batches of a queue', () => {
       await send()
       throw new ZooKeeperError(code, 'the answer was lost', { outcome: 'unknown' })
     }
+
+  for (const pendingBytesMax of [20_000, 300_000])
+    it(`stay within a pendingBytesMax of ${pendingBytesMax}, as do those of a topic`, async () => {
+      const limited = await ensemble.client<unknown>(1, { codec: json, pendingBytesMax })
+      const [jobs, news] = [new Queue(limited, '/q'), new Topic(limited, '/news')]
+      const all = range(60).map(at => `${at}`.padEnd(8000))
+      await ensemble.run(Promise.all(all.map(value => jobs.put(value, { timeout: 5000 }))))
+      expect(await values()).to.deep.equal(all)
+      expect(Math.max(...sizes.put)).to.equal(pendingBytesMax === 20_000 ? 1 : 4)
+      await ensemble.run(Promise.all(all.map(value => news.publish(value, { timeout: 5000 }))))
+    })
+
+  it('leave no listener on the signal of a take', async () => {
+    const { take } = QueueTaker.prototype
+    const { signal } = new AbortController()
+    QueueTaker.prototype.take = function (_, running) {
+      return take.call(this, signal, running)
+    }
+    try {
+      await queue.put(1)
+      await (await queue.take()).done()
+    } finally {
+      QueueTaker.prototype.take = take
+    }
+    expect(getEventListeners(signal, 'abort')).to.deep.equal([])
+  })
 
   it('hold each value as it was at the call', async () => {
     const reused = new Queue(zk, '/reused')
