@@ -11,7 +11,9 @@ const SLICE_MS = 2
 /** Timers have steps of 1 ms. A call may start this early, so that their rounding does not count as latency. */
 const EARLY_MS = 1
 
-const clockOffsetMs = Number(process.hrtime.bigint()) / 1e6 - performance.now()
+/** On Bun and Deno, `hrtime` counts from the start of each process. There, the wall clock gives the common zero. */
+const hasOwnZero = 'bun' in process.versions || 'deno' in process.versions
+const clockOffsetMs = hasOwnZero ? performance.timeOrigin : Number(process.hrtime.bigint()) / 1e6 - performance.now()
 
 /** Milliseconds of the monotonic clock, which all processes of a machine share. */
 export function monotonicMs(): number {

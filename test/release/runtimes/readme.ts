@@ -4,7 +4,7 @@
  * Bun and Deno run the README's program and the manual's three members, with the packed package. Needs npm's registry.
  * The runtimes come from their own npm packages, and stay below node_modules/.cache.
  */
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { joined, type Program, programsOf } from '../../docs/markdown.js'
@@ -105,6 +105,19 @@ describe('the programs of the README', function () {
       })
 
       it('a peer keeps its data on disk', () => expectOutput(ON_DISK, ['1', '2']))
+
+      it('the processes of bench share one clock', async () => {
+        const loops = readFileSync(join(root, 'dist/modules/lib/cli/bench/loops.js'), 'utf8')
+        // Without a common zero, the process that has run for longer has the later time.
+        const timeAfter = async (ms: number): Promise<number> => {
+          write(folder, { 'main.mjs': `${loops}\nsetTimeout(() => console.log(String(monotonicMs())), ${ms})` })
+          const program = new RunningProgram(binary, [...flags, 'main.mjs'], { cwd: folder })
+          started.push(program)
+          await program.ended
+          return Number(program.lines[0])
+        }
+        expect(await timeAfter(1000)).to.be.below(await timeAfter(0))
+      })
 
       it('a member has its own thread', async () =>
         expectOutput(memberProgram((await freePorts(1))[0]!), MEMBER_OUTPUT))
