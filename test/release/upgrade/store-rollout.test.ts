@@ -11,21 +11,23 @@ import { builtFile, root } from '../../support/built.js'
 import { vivarium } from '../../support/command-line.js'
 import { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
-import { buildPackage, hasCommit, RELEASE_0_4, RELEASE_0_5, RELEASE_0_6, RELEASE_0_7 } from './releases.js'
+import { buildPackage, hasCommit, RELEASE_0_4, RELEASE_0_5, RELEASE_0_6, RELEASE_0_7, RELEASE_0_8 } from './releases.js'
 
 /** It imports the package in whose folder it runs. */
 const SERVICE = `
 import { randomBytes, randomUUID } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
-import { start } from 'vivarium'
+import * as vivarium from 'vivarium'
 import { Lock, untilShutdown } from 'vivarium/recipes'
 
-const zk = await start({ stopOnSignal: true })
+const zk = await vivarium.start({ stopOnSignal: true })
 // Beside this, the other writes are too small to cause a new base in the store.
 await zk.create('/large', randomBytes(100_000).toString('hex'), { ifMissing: true })
+const counts = await vivarium.sharedMap?.(zk, '/counts') // from 0.8 on
 console.log('found', (await zk.getChildren('/', { fresh: true })).join())
 await untilShutdown(zk, async signal => {
   while (!signal.aborted) {
+    if (counts) console.log('counted', await counts.update('all', (count = 0) => count + 1))
     await new Lock(zk, '/lock').run(async lease => {
       const [name, began] = [randomUUID(), process.hrtime.bigint()]
       await zk.create('/' + name)
@@ -36,7 +38,7 @@ await untilShutdown(zk, async signal => {
 })`
 const WROTE = /^wrote (\S+) (\d+) (\d+) (\d+)$/
 
-for (const commit of [RELEASE_0_7, RELEASE_0_6, RELEASE_0_5, RELEASE_0_4])
+for (const commit of [RELEASE_0_8, RELEASE_0_7, RELEASE_0_6, RELEASE_0_5, RELEASE_0_4])
   describe(`processes with a store, from ${commit} and back`, function () {
     this.timeout(300_000)
     const old = join(testFolder(), commit)
@@ -109,6 +111,13 @@ for (const commit of [RELEASE_0_7, RELEASE_0_6, RELEASE_0_5, RELEASE_0_4])
       expect(wrong).to.eql([])
     }
 
+    function expectEachCountOnce(): void {
+      const counts = started.flatMap(({ lines }) => lines.flatMap(line => /^counted (\d+)$/.exec(line)?.[1] ?? []))
+      expect(counts)
+        .to.have.members(counts.map((_, at) => `${at + 1}`))
+        .and.not.eql([])
+    }
+
     for (const size of [1, 2, 3])
       it(`fail no write and lose none in a rollout of ${size}, nor on the way back`, async () => {
         const fleet: RunningProgram[] = []
@@ -125,6 +134,7 @@ for (const commit of [RELEASE_0_7, RELEASE_0_6, RELEASE_0_5, RELEASE_0_4])
         for (const instance of fleet) await stop(instance)
         await stop(await start(old))
         expectOneHolderAtATime()
+        expectEachCountOnce()
       })
 
     it('lose no write if all stop between the releases', async () => {
