@@ -268,12 +268,18 @@ describe('L19: calls that compete for a znode', function () {
 
   it('a quick transaction gets its turn at a busy znode while it waits for slow calls at another', async () => {
     await open()
-    const slow = () => clients[2]!.update('/b', value => sleep(200).then(() => plusOne(value)))
-    const both = () =>
-      clients[1]!.transact(async view => {
-        for (const path of ['/a', '/b']) view.set(path, plusOne(await view.get(path)))
-      })
-    expect((await compete([update(zk), slow, both], { ms: 2000, inFlight: 1 })).longestMs).to.be.below(1200)
+    let [runs, hasEnded] = [0, false]
+    const writes = async () => {
+      while (!hasEnded) await sleep(10).then(update(zk))
+    }
+    const both = clients[1]!.transact(async view => {
+      runs++
+      for (const path of ['/a', '/b']) view.set(path, plusOne(await view.get(path)))
+      await zk.withCodec(text).create(`${queueOf('/b')}/`, '~200', { sequential: true, parents: true })
+      await sleep(20)
+    })
+    await ensemble.run(Promise.all([writes(), both.finally(() => (hasEnded = true))]))
+    expect(runs, 'a race, a short turn and a long one').to.equal(3)
   })
 
   it('calls beside an unrelated function do not starve the quick calls of other instances', async () => {
