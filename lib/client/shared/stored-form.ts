@@ -2,43 +2,49 @@
  * Applies the changes of an update to the stored value. The function of the update sees the schema's output, which
  * lacks unknown fields and has converted ones. So only the parts that it has changed are written.
  */
-import { type Description, describe, differences, fieldsOf, partAt, partOf, withFields } from '../values/differences.js'
-import { inOutputOrder } from './item-order.js'
+import { type Description, describe, fieldsOf, type Path, partOf, shapeOf, withFields } from '../values/differences.js'
+import { idsOf, positionsById } from '../values/item-order.js'
+import { type Conversions, conversionsOf, type Former, idOf, itemsOf, matchItems } from '../values/item-origins.js'
+import { type MisreadFields, unseenParts } from '../values/read-back.js'
 
-type Path = readonly unknown[]
+export type { Former }
 
-/** A part of the former value: as it is stored, and as the function has got it. */
-export interface Former {
-  readonly stored: unknown
-  readonly before: Description
-}
+/** How list items are recognized. A schema that migrates or sorts them may allow only a later way. */
+export const MATCHINGS = ['id', 'value', 'none'] as const
+type Matching = (typeof MATCHINGS)[number]
 
 export class StoredForm {
   /** The new value of the znode. */
   readonly value: unknown
   /** Removed fields that the schema may make again from a stored field with another name. */
   readonly removed: Path[] = []
-  /** Whether a list has got a new item, and has lost one with unknown fields. The new one may be a changed copy. */
-  hasDropped = false
-  readonly #whole: Former
-  readonly #matchesItems: boolean
+  /** The stored fields beside those that the function has not seen. */
+  readonly otherNames: Path[] = []
+  /** Whether the function has made an object or item without an origin. It may be a changed copy. */
+  hasNewParts = false
+  #hasFilteredList = false
+  /** The former items and fields that are no longer in their place. */
+  readonly #lost: (readonly [Former, Path])[] = []
+  /** The former objects that the new value has, in any place. */
+  readonly #kept = new Set<Description>()
+  readonly #matching: Matching
+  readonly #misread: MisreadFields
   /** An object keeps its stored form wherever the function moves it. */
   readonly #byObject = new Map<unknown, Former>()
   readonly #itemsByList = new Map<Description, Former[]>()
 
-  /** @param matchesItems false writes a changed list whole, as a schema needs that sorts it */
-  constructor(stored: unknown, before: Description, made: Description, matchesItems: boolean) {
-    this.#matchesItems = matchesItems
-    this.#whole = { stored, before }
-    this.#index(this.#whole)
-    this.value = this.#merge(this.#whole, made, [])
+  constructor(whole: Former, made: Description, matching: Matching, misread: MisreadFields) {
+    this.#matching = matching
+    this.#misread = misread
+    this.#index(whole)
+    this.value = this.#merge(whole, made, [])
   }
 
-  /** Whether the former value has this part, and stores it at the same path. */
-  hasGiven(path: Path, value: unknown): boolean {
-    let part: Description | undefined = this.#whole.before
-    for (const key of path) part = part?.fields?.get(key) ?? part?.items?.[key as number]
-    return part?.text === describe(value).text && partAt(this.#whole.stored, path) !== undefined
+  /** Whether stored data are gone that the function has not seen, and may not have meant to remove. */
+  get hasDropped(): boolean {
+    const hasUnseen = ([{ stored, before }, path]: readonly [Former, Path]) =>
+      !this.#kept.has(before) && unseenParts(stored, before.value, at => this.#misread.has([...path, ...at])).length > 0
+    return this.#hasFilteredList || (this.hasNewParts && this.#lost.some(hasUnseen))
   }
 
   #index(former: Former): void {
@@ -46,49 +52,60 @@ export class StoredForm {
     if (stored === undefined || typeof before.value !== 'object' || before.value === null) return
     this.#byObject.set(before.value, former)
     for (const [key, part] of before.fields ?? []) this.#index({ stored: partOf(stored, key), before: part })
-    if (!this.#matchesItems || !Array.isArray(stored) || stored.length !== before.items?.length) return
-    const items = inOutputOrder(stored, before.items).map((stored, at) => ({ stored, before: before.items![at]! }))
+    if (this.#matching === 'none' || !Array.isArray(stored) || !before.items) return
+    if (stored.length !== before.items.length && !positionsById(stored, idsOf(before.items))) return
+    const items = itemsOf(former)
     this.#itemsByList.set(before, items)
     for (const item of items) this.#index(item)
   }
 
-  #merge(replaced: Former | undefined, made: Description, path: Path): unknown {
-    const former = this.#byObject.get(made.value) ?? replaced
+  #merge(replaced: Former | undefined, made: Description, path: Path, conversions?: Conversions): unknown {
+    const same = this.#byObject.get(made.value)
+    if (same) this.#kept.add(same.before)
+    const former = same ?? replaced ?? conversions?.(made, path)
     if (former !== undefined && isUntouched(former.before, made, this.#byObject)) return former.stored
-    if (made.items) return this.#mergeItems(former, made.items, path)
+    if (made.items) return this.#mergeItems(former, made.items, path, conversions)
     if (!made.fields) return made.value
     const isAlike = former?.before.fields !== undefined && fieldsOf(former.stored) !== undefined
-    return this.#mergeFields(isAlike ? former : undefined, made, path)
+    this.hasNewParts ||= !isAlike
+    return this.#mergeFields(isAlike ? former : undefined, made, path, conversions)
   }
 
-  #mergeFields(former: Former | undefined, made: Description, path: Path): unknown {
+  #mergeFields(former: Former | undefined, made: Description, path: Path, conversions?: Conversions): unknown {
     const fields = new Map(fieldsOf(former?.stored))
     const before = former?.before.fields ?? new Map<unknown, Description>()
-    const hasOtherNames = [...fields.keys()].some(key => !before.has(key))
-    for (const key of before.keys())
-      if (!made.fields!.has(key) && !fields.delete(key) && hasOtherNames) this.removed.push([...path, key])
+    const otherNames = [...fields.keys()].filter(key => !before.has(key) && !made.fields!.has(key))
+    const { length } = this.removed
+    for (const [key, part] of before) {
+      if (made.fields!.has(key)) continue
+      if (fields.has(key)) this.#lost.push([{ stored: fields.get(key), before: part }, [...path, key]])
+      if (!fields.delete(key) && otherNames.length > 0) this.removed.push([...path, key])
+    }
+    if (this.removed.length > length) for (const key of otherNames) this.otherNames.push([...path, key])
     const keys = [...made.fields!.keys()]
     const isReordered = [...before.keys()].filter(key => made.fields!.has(key)).some((key, at) => key !== keys[at])
     for (const [key, part] of made.fields!) {
       const replaced = before.has(key) ? { stored: fields.get(key), before: before.get(key)! } : undefined
-      const merged = this.#merge(replaced, part, [...path, key])
+      const merged = this.#merge(replaced, part, [...path, key], conversions)
       if (isReordered) fields.delete(key)
       if (merged !== undefined || part.value === undefined) fields.set(key, merged)
     }
     return withFields(former?.stored ?? made.value, fields)
   }
 
-  /** An item is a former one if it is the same object, or else an equal value. Its position proves nothing. */
-  #mergeItems(former: Former | undefined, made: readonly Description[], path: Path): unknown[] {
+  #mergeItems(former: Former | undefined, made: readonly Description[], path: Path, outer?: Conversions): unknown[] {
     const items = (former && this.#itemsByList.get(former.before)) ?? []
     const same = made.map(({ value }) => this.#byObject.get(value))
-    const taken = new Set(same.map(item => item?.before))
-    const byText = new Map<string, Former[]>(items.map(({ before }) => [before.text, []]))
-    for (const item of items.toReversed()) if (!taken.has(item.before)) byText.get(item.before.text)!.push(item)
-    const origins = made.map(({ text }, at) => same[at] ?? byText.get(text)?.pop())
-    const lost = former !== undefined && items.length === 0 ? [former] : [...byText.values()].flat()
-    this.hasDropped ||= origins.includes(undefined) && lost.some(each => hasUnknown(each.stored, each.before.value))
-    return made.map((item, at) => this.#merge(origins[at], item, [...path, at]))
+    const { origins, lost } = matchItems(made, items, same, this.#matching === 'id')
+    for (const item of lost) this.#lost.push([item, [...path, 0]])
+    if (items.length > 0) this.#hasFilteredList ||= items.length < (former!.stored as unknown[]).length
+    else if (former?.stored !== undefined) this.#lost.push([former, path])
+    this.hasNewParts ||= origins.includes(undefined)
+    const ofCopies = origins.includes(undefined) ? conversionsOf(made, lost, path, this.#misread) : []
+    // An item with another id is new.
+    const lostIds = new Set(lost.map(({ before }) => idOf(before)))
+    const conversionsAt = (at: number) => (!origins[at] && lostIds.has(idOf(made[at]!)) ? ofCopies[at] : outer)
+    return made.map((item, at) => this.#merge(origins[at], item, [...path, at], conversionsAt(at)))
   }
 }
 
@@ -111,9 +128,16 @@ export function keepsItems(before: Description, made: Description, read: Descrip
   )
 }
 
-/** Whether the schema leaves out stored fields or items. */
-export function hasUnknown(stored: unknown, output: unknown): boolean {
-  return differences(stored, output).some(
-    ({ given, read }) => read === undefined || (Array.isArray(given) && given.length > (read as [])?.length),
-  )
+/** Finds the stored part that the function has got as this value, in this field of any list item. */
+export function givenParts(whole: Former): (path: Path, value: unknown) => Former | undefined {
+  const parts = new Map<string, Former>()
+  const add = (former: Former, path: Path): void => {
+    if (former.stored === undefined) return
+    parts.set(shapeOf(path) + former.before.text, former)
+    for (const [key, before] of former.before.fields ?? [])
+      add({ stored: partOf(former.stored, key), before }, [...path, key])
+    for (const item of itemsOf(former)) add(item, [...path, 0])
+  }
+  add(whole, [])
+  return (path, value) => parts.get(shapeOf(path) + describe(value).text)
 }

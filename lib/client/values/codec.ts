@@ -124,7 +124,7 @@ export function decodeValue<T>(codec: Codec<T>, data: Uint8Array | null, path: s
   }
 }
 
-interface Decoded<T> {
+export interface Decoded<T> {
   readonly value: T | undefined
   readonly invalid?: ZooKeeperError
 }

@@ -4,9 +4,11 @@
  */
 import { isPlainObject } from './frozen.js'
 
+export type Path = readonly unknown[]
+
 /** A part of a value that is read back as something else. */
 export interface Difference {
-  readonly path: readonly unknown[]
+  readonly path: Path
   readonly given: unknown
   readonly read: unknown
 }
@@ -32,6 +34,26 @@ export function differences(given: unknown, read: unknown): Difference[] {
   }
   if (given !== read) compare(given, read)
   return found
+}
+
+/** A quick test for equal plain objects, arrays and primitives. If it fails, `differences` may still find none. */
+export function isSameJson(a: unknown, b: unknown): boolean {
+  if (typeof a !== 'object' || a === null) return a === b
+  if (Array.isArray(a)) {
+    if (!Array.isArray(b) || a.length !== b.length) return false
+    for (let at = 0; at < a.length; at++) if (!isSameJson(a[at], b[at])) return false
+    return true
+  }
+  if (!isPlainObject(a) || !isPlainObject(b)) return false
+  let fields = 0
+  for (const key in a) {
+    const part = a[key]
+    if (part === undefined || key === '__proto__') return false
+    if (typeof part === 'object' ? !isSameJson(part, b[key]) : part !== b[key]) return false
+    fields++
+  }
+  for (const _ in b) fields--
+  return fields === 0
 }
 
 function isSameLeaf(given: unknown, read: unknown): boolean {
@@ -117,6 +139,28 @@ export function partOf(value: unknown, key: unknown): unknown {
 
 export function partAt(value: unknown, path: readonly unknown[]): unknown {
   return path.reduce(partOf, value)
+}
+
+export type Part = Pick<Difference, 'path' | 'given'>
+
+/** Changes `value`. */
+export function withParts(value: unknown, parts: readonly Part[]): unknown {
+  for (const { path, given } of parts) {
+    const parent = Object(partAt(value, path.slice(0, -1)))
+    Reflect.defineProperty(parent, `${path.at(-1)}`, { value: given, enumerable: true })
+  }
+  return value
+}
+
+/** Changes `value`. */
+export function withoutParts(value: unknown, paths: readonly Path[]): unknown {
+  for (const path of paths) Reflect.deleteProperty(Object(partAt(value, path.slice(0, -1))), `${path.at(-1)}`)
+  return value
+}
+
+/** Equal for the same field of all items of a list. */
+export function shapeOf(path: Path): string {
+  return JSON.stringify(path.map(key => (typeof key === 'string' ? key : 0)))
 }
 
 /** For messages. */

@@ -47,21 +47,31 @@ export interface FrozenArray<T> extends Array<T> {
   copyWithin(this: never, target: number, start: number, end?: number): this
 }
 
-/** The deeply frozen objects. `Object.isFrozen` would also be true for a shallowly frozen one. */
+/** The large values that are deeply frozen. A WeakSet of all objects would slow the garbage collector. */
 const frozen = new WeakSet<object>()
+const LARGE_OBJECTS = 32
 
 /** Iterative, because the nesting of stored data has no limit. */
 export function deepFreeze<T>(value: T): T {
   const todo: unknown[] = [value]
+  let visited: Set<object> | undefined
+  let objects = 0
   while (todo.length > 0) {
     const each = todo.pop()
-    if (typeof each !== 'object' || each === null || frozen.has(each)) continue
+    if (typeof each !== 'object' || each === null) continue
+    // It may be frozen only shallowly, or be part of a cycle.
+    if (!Object.isExtensible(each)) {
+      visited ??= new Set()
+      if (frozen.has(each) || visited.has(each)) continue
+      visited.add(each)
+    }
     const parts = partsOf(each)
     if (parts === undefined) continue
-    frozen.add(each)
+    for (const part of parts) if (typeof part === 'object') todo.push(part)
     Object.freeze(each)
-    for (const part of parts) todo.push(part)
+    objects++
   }
+  if (objects >= LARGE_OBJECTS) frozen.add(value as object)
   return value
 }
 

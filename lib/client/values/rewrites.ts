@@ -5,17 +5,23 @@
  * - An untouched field that would be read back differently keeps its stored form.
  * - All else is written as the function has returned it, with a warning if that changes or drops data.
  */
-import { type Codec, decodeValue, encodeValue, tryDecode } from './codec.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import { type Codec, decodeValue, encodeValue } from './codec.js'
 import {
   convertedAgain,
   type Description,
   describe,
   differences,
   nameOfPart,
+  type Path,
   partAt,
   partOf,
   withFields,
+  withParts,
 } from './differences.js'
+import { inOrderOf } from './item-order.js'
+import { type Conversions, conversionsOf, type Former, itemsOf, matchItems, similarItems } from './item-origins.js'
+import { bestOf, MisreadFields, type ReadBack, readBack, refused, unseenParts } from './read-back.js'
 import { withoutSchema } from './schema.js'
 
 /** Warns once for each message. */
@@ -40,24 +46,18 @@ export function encodeRewrite<T>(
   if (plain === codec || made === undefined || !former) return encodeValue(codec, made, path)
   try {
     const stored = decodeValue(plain, former, path)
-    const before = () => decodeValue(codec, former, path)
-    let data = encodeValue(plain, made, path)
-    let written: unknown = made
-    const { value: read } = tryDecode(codec, data, path)
-    if (differences(made, read).length > 0) {
-      const kept = withStoredForms(stored, before(), made, read)
-      const keptData = encodeValue(plain, kept.value, path)
-      const { value: keptRead } = tryDecode(codec, keptData, path)
-      // If the schema sorts a list, a stored item is not the one that the function has got at its position.
-      const isKept = kept.paths.every(at => differences(partAt(made, at), partAt(keptRead, at)).length === 0)
-      if (isKept) [written, data] = [kept.value, keptData]
-      const [converted] = differences(made, decodeValue(codec, data, path))
-      if (converted !== undefined) warn(CONVERTS, { path, part: nameOfPart(converted.path) })
-    }
-    const dropped = differences(stored, written).filter(({ read }) => read === undefined || Array.isArray(read))
-    const unknown = dropped.length > 0 && differences(stored, before()).find(({ read }) => read === undefined)
-    if (unknown) warn(DROPS, { path, part: nameOfPart(unknown.path) })
-    return data
+    const before = decodeValue(codec, former, path)
+    const misread = new MisreadFields()
+    const best = bestOf(candidates(codec, path, made, stored, before, misread))
+    if (!best.isWritable) return encodeValue(codec, made, path)
+    if (best.misread[0]) warn(CONVERTS, { path, part: nameOfPart(best.misread[0]) })
+    const isConverted = (at: Path) => misread.has(at)
+    const unseen = unseenParts(stored, before, isConverted)
+    const kept = unseen[0] ? unseenParts(decodeValue(plain, best.bytes, path), best.value, isConverted) : []
+    // A part that the function has made is none of the former ones.
+    const keptCount = kept.filter(each => each.read !== undefined || partAt(made, each.path) === undefined).length
+    if (keptCount < unseen.length) warn(DROPS, { path, part: nameOfPart(unseen[0]!.path) })
+    return best.bytes
   } catch {
     // The value is invalid, or too deep to compare. The codec alone decides about it, and names the cause.
     return encodeValue(codec, made, path)
@@ -78,34 +78,58 @@ export function warnOfCopy<T>(
   if (converted !== undefined) warn(CONVERTS, { path, part: nameOfPart(converted.path) })
 }
 
-/** `made`, with the stored form of each untouched part that differs in `read`, and the paths of those parts. */
-function withStoredForms(stored: unknown, before: unknown, made: unknown, read: unknown) {
-  const paths: unknown[][] = []
-  const visit = (stored: unknown, before: Description | undefined, made: Description, path: unknown[]): unknown => {
-    if (before === undefined || differences(made.value, partAt(read, path)).length === 0) return made.value
-    if (before.text === made.text) {
-      // A field that the schema derives from others changes with them.
-      if (stored !== undefined) paths.push(path)
-      return stored
+/** The function's value, and then that value with more and more stored forms. */
+function* candidates(
+  codec: Codec<unknown>,
+  path: string,
+  made: unknown,
+  stored: unknown,
+  before: unknown,
+  misread: MisreadFields,
+): Iterable<ReadBack> {
+  const check = (value: unknown): ReadBack => {
+    try {
+      return readBack(codec, path, made, encodeValue(withoutSchema(codec), value, path)!)
+    } catch (error) {
+      if (!(error instanceof ZooKeeperError)) throw error
+      return refused(error)
     }
-    if (made.items && before.items && Array.isArray(stored))
-      return originsOf(made.items, before.items).map((from, at) =>
-        visit(stored[from], before.items![from], made.items![at]!, [...path, at]),
-      )
-    if (!made.fields || !before.fields) return made.value
-    const fields = [...made.fields].map(
-      ([key, part]) => [key, visit(partOf(stored, key), before.fields!.get(key), part, [...path, key])] as const,
-    )
-    return withFields(stored ?? made.value, fields)
   }
-  return { value: visit(stored, describe(before), describe(made), []), paths }
+  let last = check(made)
+  yield last
+  const [former, described, read] = [{ stored, before: describe(before) }, describe(made), inOrderOf(made, last.value)]
+  while (misread.add(last)) {
+    last = check(withStoredForms(former, described, read, misread))
+    yield last
+    if (last.omitted?.length) yield check(withParts(withoutSchema(codec).decode(last.bytes), last.omitted))
+  }
+  yield check(withStoredForms(former, described, read))
 }
 
-/** The former position of each item: that of an equal item, or of the only one with an equal field, or its own. */
-function originsOf(items: readonly Description[], before: readonly Description[]): number[] {
-  const fieldsIn = ({ fields }: Description) => [...(fields ?? [])].map(([key, { text }]) => `${key}=${text}`)
-  const positions = new Map<string, number | undefined>(before.map(({ text }, at) => [text, at]))
-  for (const [at, item] of before.entries())
-    for (const field of fieldsIn(item)) positions.set(field, positions.has(field) ? undefined : at)
-  return items.map((item, at) => [item.text, ...fieldsIn(item)].flatMap(each => positions.get(each) ?? [])[0] ?? at)
+/**
+ * `made`, with the stored form of each untouched part that differs in `read`.
+ * @param misread without it, a similar item counts as an origin. A schema needs that if it converts objects in items.
+ */
+function withStoredForms(whole: Former, made: Description, read: unknown, misread?: MisreadFields): unknown {
+  const visit = (former: Former | undefined, made: Description, path: Path, conversions?: Conversions): unknown => {
+    if (differences(made.value, partAt(read, path)).length === 0) return made.value
+    const untouched = former?.before.text === made.text ? former : conversions?.(made, path)
+    if (untouched) return untouched.stored
+    if (made.items) {
+      const items = former ? itemsOf(former) : []
+      const origins = misread ? matchItems(made.items, items, [], true).origins : similarItems(made.items, items)
+      const ofCopies = misread && origins.includes(undefined) ? conversionsOf(made.items, items, path, misread) : []
+      return made.items.map((item, at) => visit(origins[at], item, [...path, at], conversions ?? ofCopies[at]))
+    }
+    if (!made.fields) return made.value
+    const fields = [...made.fields].map(([key, part]) => {
+      const before = former?.before.fields?.get(key)
+      return [
+        key,
+        visit(before && { stored: partOf(former!.stored, key), before }, part, [...path, key], conversions),
+      ] as const
+    })
+    return withFields(former?.stored ?? made.value, fields)
+  }
+  return visit(whole, made, [])
 }

@@ -71,7 +71,8 @@ describe('the stored form of a shared value', () => {
     expect(await updated(z.array(Show), [a, b], all => structuredClone(all).reverse())).to.deep.equal([b, a])
     const inPlace = await updated(z.array(Show), [a, b], ([, last]) => [Object.assign(last!, { free: 7 })])
     expect([inPlace, world.warnings]).to.deep.equal([[{ ...b, free: 7 }], []])
-    expect(await updated(z.array(Show), [a], all => all.map(sell))).to.equal('INVALID_DATA')
+    expect(await updated(z.array(Show), [a], all => all.map(sell))).to.deep.equal([{ free: 0, hold: 1, hall: 'east' }])
+    expect(world.warnings.splice(0)).to.have.length(1)
     const copied = await updated(z.array(z.object({ free: z.number() })), [a, b], ([first, last]) => [
       sell(first),
       last,
@@ -131,6 +132,7 @@ describe('the stored form of a shared value', () => {
     expect([await world.stored('/m/a'), await world.stored('/m/b')]).to.deep.equal(
       [5, 30].map(hold => ({ free: 8, hold, price: 12 })),
     )
+    expect(world.warnings.splice(0).map(each => each.startsWith('set after get'))).to.deep.equal([true])
     await shows.set('a', { free: 1, hold: 5 })
     expect(world.warnings).to.deep.equal([])
     await shows.set('a', sell(shows.get('a')))

@@ -1,0 +1,131 @@
+/** The ways to store what a function has made from a shared value, each with the result of its check. */
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { type Codec, json } from '../values/codec.js'
+import {
+  type Description,
+  type Difference,
+  describe,
+  differences,
+  isSameJson,
+  type Part,
+  partAt,
+  withoutParts,
+} from '../values/differences.js'
+import { inOrderOf } from '../values/item-order.js'
+import { MisreadFields, outputOf, type ReadBack, readBack, refused, unseenParts } from '../values/read-back.js'
+import { withoutSchema } from '../values/schema.js'
+import { type Former, givenParts, MATCHINGS, StoredForm } from './stored-form.js'
+
+/** The data of a znode, and what its readers get. */
+export interface Encoded {
+  readonly bytes: Uint8Array
+  readonly value: unknown
+  /** The input, if readers get exactly that. */
+  readonly equals?: unknown
+}
+
+interface Format {
+  encode(path: string, input: unknown, made?: unknown): Encoded
+  withDefaults(path: string, encoded: Encoded, parts: readonly Part[]): Encoded | undefined
+}
+
+type Merge = Pick<StoredForm, 'value' | 'removed' | 'otherNames' | 'hasDropped'>
+
+interface Candidate extends ReadBack {
+  readonly form?: Merge | undefined
+}
+
+/** A former value in which the schema has converted, added and dropped nothing. It seldom needs a merge. */
+export class Verbatim implements Former {
+  readonly stored: unknown
+  readonly #readAgain: () => unknown
+
+  constructor(stored: unknown, readAgain: () => unknown) {
+    this.stored = stored
+    this.#readAgain = readAgain
+  }
+
+  get before(): Description {
+    return describe(this.#readAgain())
+  }
+}
+
+export class Candidates {
+  readonly #format: Format
+  readonly #codec: Codec<unknown>
+  readonly #path: string
+  readonly #made: unknown
+
+  constructor(format: Format, codec: Codec<unknown>, path: string, made: unknown) {
+    this.#format = format
+    this.#codec = codec
+    this.#path = path
+    this.#made = made
+  }
+
+  /** Those that keep the most of the stored form come first. */
+  *from(source: Former): Iterable<Candidate> {
+    const made = this.#made
+    const { stored } = source
+    // For an unchanged value, the merge keeps the stored order of fields, and so the bytes.
+    const isReordered = () => isSameJson(made, stored) && JSON.stringify(made) !== JSON.stringify(stored)
+    if (source instanceof Verbatim && !(withoutSchema(this.#codec) === json && isReordered()))
+      yield this.#check(() => this.#format.encode(this.#path, made))
+    const [former, described, misread] = [{ stored, before: source.before }, describe(made), new MisreadFields()]
+    for (const matching of MATCHINGS)
+      for (let mayImprove = true; mayImprove; ) {
+        const form = new StoredForm(former, described, matching, misread)
+        const merged = yield* this.#variants(former, form, matching !== 'id')
+        mayImprove = misread.add(merged) && form.hasNewParts
+      }
+    const hasDropped = unseenParts(stored, former.before.value, at => misread.has(at)).length > 0
+    yield* this.#variants(former, { value: made, removed: [], otherNames: [], hasDropped }, true)
+  }
+
+  /** A merge as it is, and then adapted. Returns the first of them. */
+  *#variants(former: Former, form: Merge, isLate: boolean): Generator<Candidate, ReadBack> {
+    const merged = this.#check(() => this.#format.encode(this.#path, form.value, this.#made), form)
+    // A value that is too large must not become smaller by losing its unknown fields.
+    if (merged.invalid && !isLate && !hasCode(merged.invalid, 'INVALID_DATA')) throw merged.invalid
+    yield merged
+    if (!merged.invalid) yield this.#check(() => this.#adapted(former, merged), form)
+    return merged
+  }
+
+  #check(encode: () => Encoded, form?: Merge): Candidate {
+    const made = this.#made
+    try {
+      const encoded = encode()
+      const checked = { ...readBack(this.#codec, this.#path, made, encoded.bytes, encoded), form }
+      if (!form?.removed.length) return checked
+      const read = inOrderOf(made, encoded.value)
+      const unmerged = inOrderOf(
+        made,
+        outputOf(this.#codec, withoutParts(withoutSchema(this.#codec).decode(encoded.bytes), form.otherNames)),
+      )
+      const revived = form.removed.filter(at => differences(partAt(read, at), partAt(unmerged, at)).length > 0)
+      return revived[0] ? { ...checked, misread: [...checked.misread, ...revived], isWritable: false } : checked
+    } catch (error) {
+      if (!(error instanceof ZooKeeperError)) throw error
+      return refused(error)
+    }
+  }
+
+  /** Another variant of a union has other fields, and other defaults. A stored field may also be a derived one. */
+  #adapted(former: Former, merged: Encoded): Encoded {
+    const made = this.#made
+    const [stored, read] = [withoutSchema(this.#codec).decode(merged.bytes), inOrderOf(made, merged.value)]
+    const isStored = (part: Part): boolean => partAt(stored, part.path) !== undefined
+    const givenAs = givenParts(former)
+    const isLeftOver = ({ path, given, read }: Difference): boolean => {
+      const part = typeof path.at(-1) === 'string' ? givenAs(path, given) : undefined
+      return part !== undefined && (read === undefined || isSameJson(given, part.stored))
+    }
+    const changed = differences(made, read)
+    const defaults = changed.filter(each => !isStored(each))
+    const added = differences(read, made).filter(({ read }) => read === undefined)
+    const unseen = [...added, ...changed.filter(isLeftOver)].filter(isStored).map(({ path }) => path)
+    const cleaned = unseen.length > 0 ? this.#format.encode(this.#path, withoutParts(stored, unseen)) : merged
+    return this.#format.withDefaults(this.#path, cleaned, defaults) ?? cleaned
+  }
+}

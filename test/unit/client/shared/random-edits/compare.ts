@@ -1,0 +1,43 @@
+/**
+ * Counts the outcomes of the same random edits in these sources and in a commit. Prints the shortest failures.
+ *
+ *   node --import tsx test/unit/client/shared/random-edits/compare.ts COMMIT [EDITS] [FIRST_SEED]
+ */
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { loadBuild } from '../../../../release/services/builds.js'
+import { CALLS, trialsOf } from './trials.js'
+
+const [commit = 'HEAD', edits = '20000', firstSeed = '1'] = process.argv.slice(2)
+const folder = await mkdtemp(join(tmpdir(), 'vivarium-edits-'))
+const [present, former] = [await loadBuild('present', join(folder, 'a')), await loadBuild(commit, join(folder, 'b'))]
+const zeros = () => ({ right: 0, dropped: 0, converted: 0, refused: 0, wrong: 0, failures: 0 })
+const rows = new Map([commit, 'present'].flatMap(name => CALLS.map(call => [`${name} ${call}`, zeros()])))
+const failures: string[] = []
+const changes = new Map<string, number>()
+for (let seed = Number(firstSeed), done = 0; done < Number(edits); seed++) {
+  const before = await trialsOf(former, seed)
+  for (const [at, trial] of (await trialsOf(present, seed)).entries()) {
+    const was = before[at]!
+    for (const [name, { call, outcome, isAllowed }] of [
+      [commit, was],
+      ['present', trial],
+    ] as const) {
+      rows.get(`${name} ${call}`)![outcome]++
+      if (!isAllowed) rows.get(`${name} ${call}`)!.failures++
+    }
+    const change = `${was.outcome} → ${trial.outcome}`
+    changes.set(change, (changes.get(change) ?? 0) + 1)
+    const isWorse =
+      /^(right|dropped) → (converted|refused)|converted → refused/.test(change) ||
+      (change === 'right → dropped' && !trial.lacksId)
+    if (!trial.isAllowed || isWorse) failures.push(`${change}: ${trial.report()}`)
+    done++
+  }
+}
+await rm(folder, { recursive: true })
+for (const failure of failures.sort((a, b) => a.length - b.length).slice(0, 5)) console.log(failure)
+console.table(Object.fromEntries(rows))
+console.log(new Map([...changes].sort()))
+process.exitCode = failures.length > 0 ? 1 : 0

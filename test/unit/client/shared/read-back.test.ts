@@ -1,0 +1,167 @@
+import { expect } from 'chai'
+import * as z from 'zod'
+import { json, sharedValue, text, withSchema } from '../../../../lib/index.js'
+import { rejectionOf } from '../../../support/refusal.js'
+import { onePeer } from './one-peer.js'
+import type { Value } from './random-edits/schemas.js'
+
+const hold = z.number().transform(seconds => seconds * 1000)
+const Show = z.object({ id: z.number().optional(), free: z.number(), hold })
+const sell = (show: Value) => ({ ...show, free: show.free - 1 })
+const sorted = (item: z.ZodType<Value>) => z.array(item).transform(all => all.toSorted((a, b) => a.free - b.free))
+
+describe('the check of a write with a schema', () => {
+  const world = onePeer()
+  const open = (schema: z.ZodType) => sharedValue(world.zk, '/v', { schema })
+  const calls = {
+    'shared update': async (schema, change) => (await open(schema)).update(change),
+    'shared transact': async (schema, change) => {
+      const shared = await open(schema)
+      await world.zk.transact(async view => shared.in(view).set(change(await shared.in(view).get())))
+    },
+    'plain update': (schema, change) => world.zk.withCodec(withSchema(json, schema)).update('/v', change),
+    'plain transact': (schema, change) =>
+      world.zk.withCodec(withSchema(json, schema)).transact(async view => view.set('/v', change(await view.get('/v')))),
+  } satisfies Record<string, (schema: z.ZodType, change: (value: Value) => unknown) => Promise<unknown>>
+  type Call = keyof typeof calls
+  async function storedBy(
+    call: Call,
+    schema: z.ZodType,
+    stored: unknown,
+    change: (value: Value) => unknown,
+  ): Promise<Value> {
+    await world.zk.set('/v', stored, { upsert: true })
+    await calls[call](schema, change)
+    return world.stored('/v')
+  }
+
+  for (const call of Object.keys(calls) as Call[]) {
+    it(`lets a ${call} keep converted fields when items change places`, async () => {
+      const stored = [2, 1].map(free => ({ free, hold: free }))
+      const written = await storedBy(call, sorted(Show), stored, ([a, b]) => [
+        { ...a, free: 2 },
+        { ...b, free: 1 },
+      ])
+      expect([written, world.warnings]).to.deep.equal([[1, 2].map(hold => ({ free: 3 - hold, hold })), []])
+    })
+
+    it(`lets a ${call} keep each of two stored forms with one output`, async () => {
+      const Item = z.object({ name: z.string(), free: z.number(), size: z.string().transform(BigInt) })
+      const stored = ['16', '0x10'].map(size => ({ name: size, free: 1, size }))
+      expect(await storedBy(call, z.array(Item), stored, all => all.map(sell))).to.deep.equal(stored.map(sell))
+    })
+
+    it(`lets a ${call} keep converted fields in a list that the schema filters, with a warning`, async () => {
+      const stored = [0, 5].map(free => ({ id: free, free, hold: free }))
+      const Open = z.array(Show).transform(all => all.filter(({ free }) => free > 0))
+      expect(await storedBy(call, Open, stored, all => all.map(sell))).to.deep.equal([sell(stored[1])])
+      expect(world.warnings.join()).to.include('does not know')
+    })
+
+    it(`lets a ${call} keep the default of another variant beside a converted field`, async () => {
+      const variant = (is: number) =>
+        z.object({ is: z.literal(is), users: z.number().default(is), port: z.string().transform(Number) })
+      const written = await storedBy(call, z.union([variant(1), variant(2)]), { is: 1, port: '80' }, plan => ({
+        ...plan,
+        is: 2,
+      }))
+      expect(written).to.deep.equal({ is: 2, port: '80', users: 1 })
+    })
+  }
+
+  it('does not take a reversed list for a sorted one', async () => {
+    const Reversed = z.array(z.number()).transform(all => all.toReversed())
+    expect((await rejectionOf(storedBy('shared update', Reversed, [1, 2], all => [3, ...all]))).code).to.equal(
+      'INVALID_DATA',
+    )
+  })
+
+  it('takes a derived field that differs at each read, or that is stored', async () => {
+    let reads = 0
+    const Aged = Show.transform(show => ({ ...show, age: reads++ }))
+    expect(await storedBy('shared update', Aged, { free: 2, hold: 1 }, sell)).to.deep.equal({ free: 1, hold: 1 })
+    const Full = Show.transform(show => ({ ...show, isFull: show.free === 0 }))
+    expect(await storedBy('shared update', Full, { free: 1, hold: 1, isFull: false }, sell)).to.deep.equal({
+      free: 0,
+      hold: 1,
+    })
+  })
+
+  it('writes the copy of a migrated item whole, and keeps the other items', async () => {
+    const Old = z.object({ id: z.number(), n: z.number() }).transform(({ id, n }) => ({ id, free: n }))
+    const schema = z.array(z.union([Old, Show.partial()]))
+    const other = { id: 2, hold: 1, card: 7 }
+    const written = await storedBy('shared update', schema, [{ id: 1, n: 3 }, other], all =>
+      structuredClone([sell(all[0]), all[1]]),
+    )
+    expect(written).to.deep.equal([{ id: 1, free: 2 }, other])
+  })
+
+  it('keeps a renamed object in a copy without an id in a plain update', async () => {
+    const time = z.object({ s: z.number() }).transform(({ s }) => ({ ms: 1000 * s }))
+    const stored = [{ free: 2, time: { s: 1 } }]
+    const schema = z.array(z.object({ free: z.number(), time }))
+    expect(await storedBy('plain update', schema, stored, all => all.map(sell))).to.deep.equal(stored.map(sell))
+  })
+
+  it('takes an item with a new id as input of set, although it equals a former output', async () => {
+    const input = [{ id: 2, free: 1, hold: 1000 }]
+    expect(await storedBy('shared transact', z.array(Show), [{ id: 1, free: 1, hold: 1 }], () => input)).to.deep.equal(
+      input,
+    )
+  })
+
+  it('knows no copy by an id that two items have', async () => {
+    const stored = [10, 20].map(free => ({ id: 1, free, hold: free, card: free }))
+    const written = await storedBy('shared update', z.array(Show), stored, all =>
+      all.map((each: Value) => ({ ...sell(each), hold: 0 })),
+    )
+    expect(written).to.deep.equal([9, 19].map(free => ({ id: 1, free, hold: 0 })))
+  })
+
+  it('warns of a copy under another key, and not of a moved object', async () => {
+    const [Places, stored] = [z.record(z.string(), z.object({ free: z.number() })), { a: { free: 1, card: 7 } }]
+    await storedBy('shared update', Places, stored, ({ a }) => ({ b: a, c: { free: 5 } }))
+    expect(world.warnings).to.deep.equal([])
+    await storedBy('shared update', Places, stored, ({ a }) => ({ b: sell(a) }))
+    expect(world.warnings.join()).to.include('does not know')
+  })
+
+  it('drops no unknown field to make a value small enough', async () => {
+    const large = 'x'.repeat(600_000)
+    const written = storedBy('shared update', z.object({ a: z.string() }), { a: '', large }, () => ({ a: large }))
+    expect((await rejectionOf(written)).code).to.equal('DATA_TOO_LARGE')
+  })
+
+  it('keeps the bytes of an unchanged value, whose fields the schema reorders', async () => {
+    await storedBy('shared update', z.object({ a: z.number(), b: z.number() }), { b: 1, a: 2 }, all => all)
+    expect((await world.zk.withCodec(text).get('/v')).value).to.equal('{"b":1,"a":2}')
+  })
+
+  it('stores a time in a default object with its own item, and no size', async () => {
+    const trial = z.object({ began: z.number() }).default({ began: 1.8e12 })
+    const shared = await open(sorted(z.object({ free: z.number(), trial, bytes: z.number().default(2 ** 30) })))
+    const first = { free: 2, trial: { began: 5 } }
+    await shared.set([first, { free: 1 }])
+    expect(await world.stored('/v')).to.deep.equal([first, { free: 1, trial: { began: 1.8e12 } }])
+  })
+
+  it('stores a time beside a default object that cannot be stored', async () => {
+    const since = z.object({ at: z.date() }).default({ at: new Date(0) })
+    await (await open(z.object({ since, at: z.number().default(1.8e12) }))).set({})
+    expect(await world.stored('/v')).to.deep.equal({ at: 1.8e12 })
+  })
+
+  it('warns once that set stores a stripped field, and not of a renamed one', async () => {
+    const shared = await open(z.object({ n: z.string().optional() }).transform(({ n }) => (n ? { name: n } : {})))
+    await shared.set({ n: 'ann' })
+    expect(world.warnings).to.deep.equal([])
+    for (const field of ['tier', 'password']) await shared.set({ n: 'ann', [field]: 'x' })
+    expect(world.warnings.map(each => each.includes('strips'))).to.deep.equal([true])
+    expect(await world.stored('/v')).to.deep.equal({ n: 'ann', password: 'x' })
+  })
+
+  it('advises cbor only for a new path', async () => {
+    expect((await rejectionOf((await open(z.unknown())).set(NaN))).message).to.match(/new path.*cbor/)
+  })
+})
