@@ -87,7 +87,7 @@ export class EndedVoters {
     const wait = { cause: waitingFor(replacement, life, offer), life }
     if (replacement.kind === 'unproven') {
       if (hasUnsharedLocks(record)) wait.cause = { ...wait.cause, message: `${wait.cause.message}. ${UNSHARED}` }
-      this.#waited.discard(signal)
+      this.#waited.discardFor(record, signal)
       return wait
     }
     if (replacement.ms === 0) return undefined

@@ -85,6 +85,12 @@ export class WaitedTime {
     this.#count = this.#store.carriedWait = undefined
   }
 
+  /** A voter of `record` may run. A count for an earlier record ends only here: a survivor may have carried it over. */
+  discardFor(record: FleetRecord, signal: AbortSignal): void {
+    if (this.#count?.record !== keyOf(record)) this.#count = undefined
+    this.discard(signal)
+  }
+
   /** An attempt to join may take longer than the process lives, so the time is saved apart from the attempts. */
   async #keepSaving(count: Count, signal: AbortSignal): Promise<void> {
     for (;;) {

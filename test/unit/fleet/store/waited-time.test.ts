@@ -24,6 +24,20 @@ describe('the time waited for a restore', () => {
     expect(await waitedAfterRestartOf('survivor')).to.equal(25_000)
   })
 
+  for (const [what, generation, isKept] of [
+    ['stays when another peer finds a new process in a later record', 2, true],
+    ['is deleted when a voter of the same record may run', 1, false],
+  ] as const)
+    it(what, async () => {
+      const store = { objects: encrypted(new MemoryStore().open()), read: async () => ({}), carriedWait: undefined }
+      const deleted: string[] = []
+      store.objects.delete = async name => void deleted.push(name)
+      const time = new WaitedTime(store, new VirtualClock(), console)
+      await time.count({ record: recordOf(1), backup: '7', survivors: new Set(), leaseMs: 0 }, signal)
+      time.discardFor(recordOf(generation), signal)
+      expect(deleted).to.deep.equal(isKept ? [] : ['waited'])
+    })
+
   it('begins again at the restart of another member, which may have served until then', async () => {
     expect(await waitedAfterRestartOf('absent')).to.equal(0)
   })
