@@ -41,10 +41,7 @@ import type { PortAddress, RunningPeer } from './running-peer.js'
 import { offerInspection } from './status/peer-inspection.js'
 import type { MemberReport, StatusReport } from './status/status-report.js'
 
-type Options = Pick<
-  ResolvedPeerOptions,
-  'clock' | 'random' | 'service' | 'transport' | 'protocol' | 'closeTimeoutMs' | 'logger'
->
+type Options = Pick<ResolvedPeerOptions, 'clock' | 'random' | 'service' | 'transport' | 'protocol' | 'logger'>
 
 /** What a client needs of its peer. `start()` opens its client before the peer, and so cannot call `peer.client()`. */
 export interface ClientAccess {
@@ -344,7 +341,8 @@ export class OpenedPeer extends PeerClass {
    * - Without autopilot, it needs `reconfigEnabled`, and changes no other member.
    *
    * @example await peer.leave({ timeout: 10_000 })
-   * @param options.timeout milliseconds until the peer begins to close. @default closeTimeoutMs
+   * @param options.timeout milliseconds until the peer begins to close. If neither it nor `closeTimeoutMs` is set, a
+   * change of the members that is in progress extends the wait to at most 10 s. @default closeTimeoutMs
    * @throws BAD_ARGUMENTS, RECONFIG_DISABLED, CLOSED; OPERATION_TIMEOUT: the peer is closed, but may still be a member;
    * ABORTED: with the outcome `unknown`, the peer still leaves and closes
    */
@@ -355,8 +353,8 @@ export class OpenedPeer extends PeerClass {
   /** A call that is refused leaves the peer running. */
   async #leave(call: CallOptions): Promise<void> {
     checkCallOptions(call, callNames)
-    const { clock, protocol, closeTimeoutMs } = this.#options
-    const { signal, timeout = closeTimeoutMs } = call
+    const { clock, protocol } = this.#options
+    const { signal, timeout } = call
     if (signal?.aborted) throw new ZooKeeperError('ABORTED', 'leaving: aborted by its signal', { cause: signal.reason })
     this.#requireRunning()
     const disabled = 'leave() needs one of the options autopilot, join and reconfigEnabled'
@@ -377,8 +375,8 @@ export class OpenedPeer extends PeerClass {
    * With `autopilot`, a voter first gives its vote to a standby that has caught up.
    * Idempotent. With `autopilot.leaveOnClose` the peer first leaves the ensemble, as with `leave()`.
    * Settles when all timers, sockets and files are released: at the latest after `closeTimeoutMs` plus the time that
-   * the disk still needs. Unless that option is set, a last upload to the store that makes progress may take 28.5 s.
-   * Rejects if a resource could not be closed cleanly.
+   * the disk still needs. Unless that option is set, a last upload to the store that makes progress may take 28.5 s,
+   * and a leave during a change of the members 10 s. Rejects if a resource could not be closed cleanly.
    *
    * The vote moves within 60 % of `closeTimeoutMs`, or stays. A voter also waits while the others need it for a quorum,
    * as when a new disk catches up. After 80 % it closes with a warning, and they continue when it is back.

@@ -63,7 +63,7 @@ export interface RunningPeer {
   /** Calls back after each status change, never inside a batch. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void
   /** Leaves gracefully. Resolves when the ensemble no longer needs this peer. A second call shares the first result. */
-  leaveGracefully(timeoutMs: number): Promise<void>
+  leaveGracefully(timeoutMs?: number): Promise<void>
   close(): Promise<void>
 }
 
@@ -77,7 +77,7 @@ interface Endpoints {
   readonly adminServer?: { readonly address: PortAddress | undefined } | undefined
 }
 
-type Options = Pick<ResolvedPeerOptions, 'clock' | 'autopilot' | 'closeTimeoutMs'>
+type Options = Pick<ResolvedPeerOptions, 'clock' | 'autopilot'>
 
 export class LocalPeer implements RunningPeer {
   readonly host: PeerHost
@@ -153,15 +153,15 @@ export class LocalPeer implements RunningPeer {
     return this.host.onChange(listener)
   }
 
-  leaveGracefully(timeoutMs: number): Promise<void> {
+  leaveGracefully(timeoutMs?: number): Promise<void> {
     this.#leaving ??= this.host.gracefulStop.leave(timeoutMs)
     return this.#leaving
   }
 
   close(): Promise<void> {
-    const { autopilot, closeTimeoutMs } = this.#options
+    const { autopilot } = this.#options
     if (!autopilot?.leaveOnClose || this.lifecycle.ended) return this.host.close()
-    this.#closing ??= this.leaveGracefully(closeTimeoutMs)
+    this.#closing ??= this.leaveGracefully()
       .catch((error: Error) => this.host.logger.warn(error.message))
       .then(() => this.host.close())
     return this.#closing

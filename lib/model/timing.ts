@@ -113,6 +113,8 @@ export const LEADER_QUIET_MS = above(1000, LEADER_WAIT_MS)
 export const STOP_ANSWER_MS = 250
 /** A stopping voter that may be needed waits this long for an election. */
 export const STOP_ELECTION_MS = above(1000, DEFAULT_PROBE_TIMEOUT_MS + USUAL_ELECTION_MS)
+/** A member that leaves stays this long after a change of the members, because an election or another may follow. */
+export const CHANGE_GAP_MS = above(3000, LEADERLESS_MS)
 
 // Stopping a process
 

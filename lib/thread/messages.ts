@@ -38,7 +38,7 @@ export type Call =
   | Message<'readings'>
   | Message<'report'>
   | Message<'inspect', { question: Question }>
-  | Message<'leave', { timeoutMs: number }>
+  | Message<'leave', { timeoutMs: number | undefined }>
   | Message<'certificates', { changes: Certificates }>
 
 export type ToPeer =

@@ -178,7 +178,7 @@ export class ThreadedPeer implements RunningPeer {
     return () => this.#listeners.delete(listener)
   }
 
-  leaveGracefully(timeoutMs: number): Promise<void> {
+  leaveGracefully(timeoutMs?: number): Promise<void> {
     return this.#channels.calls.make({ kind: 'leave', timeoutMs })
   }
 

@@ -4,6 +4,7 @@
  *   running → draining → (leaving) → stopping → closing
  *
  * - Leaving and closing share `closeTimeoutMs`, unless `leave()` has a longer timeout. Closing gets what is left.
+ * - If the program has set neither, a change of the members that is in progress postpones the deadline of a leave.
  * - A state ends when its work is done, or at its share of the time to the deadline (model/timing.ts).
  * - The member votes and acknowledges in every state, because a change of voters needs a quorum of the former ones.
  */
@@ -13,8 +14,9 @@ import { processOf } from '../../core/session/session-password.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId, SessionId } from '../../model/ids.js'
 import { type Member, voterSetOf, votersOf } from '../../model/members/ensemble-config.js'
-import type { DynamicConfig } from '../../model/members/member-list.js'
+import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
 import {
+  CHANGE_GAP_MS,
   DRAIN_SHARE,
   HANDOVER_SHARE,
   LEADER_WAIT_SHARE,
@@ -51,10 +53,11 @@ const STATES = [
   'closing',
 ] as const
 
-type Options = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'autopilot' | 'closeTimeoutMs' | 'protocol'>
+type Options = ChangeOptions &
+  Pick<ResolvedPeerOptions, 'id' | 'clock' | 'autopilot' | 'closeTimeoutMs' | 'leaveMsMax' | 'protocol'>
 
 interface StoppingHost extends MemberHost {
-  readonly core: MemberHost['core'] & Pick<SteppedCore, 'replica'>
+  readonly core: MemberHost['core'] & Pick<SteppedCore, 'replica' | 'suspects'>
   readonly parts: { readonly channels: Pick<LocalChannels, 'closeToApplication'> }
   /** The core has stopped, also by a failure. */
   readonly hasStopped: boolean
@@ -87,7 +90,8 @@ export class GracefulStop {
   }
 
   /** Call it once, before `close`. Rejects with OPERATION_TIMEOUT, or the code with which the peer has ended. */
-  async leave(timeoutMs: number): Promise<void> {
+  async leave(givenMs?: number): Promise<void> {
+    const timeoutMs = givenMs ?? this.#options.closeTimeoutMs
     const refusal = this.#host.lifecycle.refusal()
     if (refusal !== undefined) throw refusal
     this.#leaves = true
@@ -95,7 +99,7 @@ export class GracefulStop {
     this.#host.push({ kind: 'leaving', suspectAfterMs: Math.min(timeoutMs * SUSPICION_SHARE, SUSPICION_MS_MAX) })
     await this.#drain(timeoutMs, timeoutMs)
     this.#enter('leaving')
-    await this.#removal()
+    await this.#removal(givenMs ?? this.#options.leaveMsMax)
   }
 
   /** Call it once. Resolves when the core has stopped, or at the deadline. */
@@ -179,7 +183,7 @@ export class GracefulStop {
    * The state `leaving`. With autopilot the notice is the request. If the leader reads no notices, or the list is not
    * logged yet, the member sets `leaving` in its entry. Without autopilot it removes itself.
    */
-  async #removal(): Promise<void> {
+  async #removal(limitMsMax: number): Promise<void> {
     const { id, clock, autopilot } = this.#options
     const host = this.#host
     let cause: unknown
@@ -190,6 +194,7 @@ export class GracefulStop {
       if (hasServed && this.#hasLeft()) return
       const refusal = host.lifecycle.refusal()
       if (refusal !== undefined) throw refusal
+      if (this.#state === 'leaving' && this.#isChangeInProgress()) this.#postpone(limitMsMax)
       if (this.#leftMs() === 0) throw this.#timedOut(cause)
       const own = list.members.find(member => member.id === id)
       if (!serving || own === undefined || list.former !== undefined || (own.leaving && autopilot)) continue
@@ -202,6 +207,20 @@ export class GracefulStop {
         if (this.#leftMs() > 0) cause = error
       }
     }
+  }
+
+  #isChangeInProgress(): boolean {
+    const { list, appliedList } = this.#host.core.status
+    return list.former !== undefined || compareLists(list, appliedList) !== 0
+  }
+
+  /** A voter in memory that closes during a joint configuration may take the quorum of the former voters with it. */
+  #postpone(limitMsMax: number): void {
+    const { since, limitMs } = this.#deadline
+    const neededMs = Math.min(limitMsMax, Math.ceil(this.#options.clock.now() - since) + CHANGE_GAP_MS)
+    if (neededMs <= limitMs) return
+    this.#deadline = { since, limitMs: neededMs }
+    this.#endsAt = since + neededMs
   }
 
   /** Whether its removal is complete, or it is the last voter, which stays in the list. */

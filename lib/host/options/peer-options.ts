@@ -16,9 +16,11 @@ import {
   votersOf,
 } from '../../model/members/ensemble-config.js'
 import { type MemberEntries, type MemberOptions, readEntries } from '../../model/members/member-entries.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
 import { isText } from '../../model/messages/request-check.js'
 import { chosen, type NumberOptions, type SwitchOptions } from '../../model/option-types.js'
 import type { Random } from '../../model/random.js'
+import { START_CLOSE_MS } from '../../model/timing.js'
 import { validatePath } from '../../model/tree/path.js'
 import { ZERO } from '../../model/zxid.js'
 import { type Clock, systemClock } from '../../platform/clock.js'
@@ -169,8 +171,12 @@ export interface ResolvedPeerOptions extends ResolvedRetention, HostNumbers, Res
   readonly autopilot: ResolvedAutopilot | undefined
   readonly clock: Clock
   readonly random: Random
+  /** The limit of a leave without a timeout, while the members are changing. */
+  readonly leaveMsMax: number
   /** Further addresses at which members may be found, from the option `join`. */
   readonly seeds?: (() => Promise<readonly string[]>) | undefined
+  /** The committed lists that the store and other members had just before this peer opened. */
+  readonly foundLists?: readonly DynamicConfig[]
   /** Replaces the probe of libuv's pool. Virtual time has no pool to wait for. */
   readonly poolSampler?: PoolSampler
   /** Settings that are allowed, but deserve a warning. */
@@ -323,6 +329,7 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
     logger: options.logger ?? silentLogger,
     metrics: options.metrics ?? true,
     ...host,
+    leaveMsMax: options.closeTimeoutMs ?? START_CLOSE_MS,
     ...chosen(retentionNumbers, options),
     diskFreeBytesMin: options.diskFreeBytesMin,
     historyKept: options.historyKept,

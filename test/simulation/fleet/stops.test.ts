@@ -91,11 +91,28 @@ describe('a fleet whose members stop', function () {
   })
 
   it('leaves and closes within one closeTimeoutMs if it is cut off', async () => {
-    const fleet = await Stopping.of([1, 2, 3], () => ({ dataDir: ':memory:', closeTimeoutMs: 5000 }))
+    const fleet = await Stopping.of([1, 2, 3], () => ({ dataDir: ':memory:' }))
     const { follower } = fleet
     fleet.isolate(follower)
     expect(await fleet.end('close', [follower])).to.be.within(5000, 5100)
   })
+
+  for (const [what, options, call, limitMs] of [
+    ['by default', {}, {}, 10_000],
+    ['with that closeTimeoutMs', { closeTimeoutMs: 5000 }, {}, 5000],
+    ['with that timeout', {}, { timeout: 5000 }, 5000],
+  ] as const)
+    it(`waits ${limitMs} ms for a change of the voters that never ends, ${what}`, async () => {
+      const fleet = await Stopping.of([1, 2, 3, 4], () => ({ dataDir: ':memory:', ...options }))
+      const [{ id, opened, host }, since] = [fleet.machine(fleet.follower), fleet.time.now()]
+      // The change then needs this voter, which so sees its first half alone.
+      fleet.isolate(fleet.followers[1]!)
+      const leaving = opened!.leave(call).catch(error => error.code)
+      await fleet.until('it has logged the change', () => host!.core.status.list.former !== undefined)
+      fleet.isolate(id)
+      expect(await fleet.settled(leaving)).to.equal('OPERATION_TIMEOUT')
+      expect(fleet.time.now() - since).to.be.within(limitMs, limitMs + 100)
+    })
 
   it('gives the vote of a dead voter to the new directory at its address', async () => {
     const fleet = await Stopping.of([1, 2, 3], () => ({ dataDir: ':memory:' }))
@@ -117,15 +134,15 @@ describe('a fleet whose members stop', function () {
       expect(fleet.status.epoch).to.equal(status.epoch + 1)
     })
 
-  // With such delays, five members need 4 to 8 s to hand all votes over. So 5 s do not suffice for every seed.
-  for (const [size, seed, closeTimeoutMs] of [
-    [12, 1, 5000],
-    [5, 6, 5000],
-    [5, 2, 10_000],
+  // With such delays, five members need 4 to 8 s to hand all votes over. `start()` sets 10 s.
+  for (const [size, seed, limit] of [
+    [12, 1, {}],
+    [5, 4, {}],
+    [5, 2, { closeTimeoutMs: 10_000 }],
   ] as const)
     it(`P7: replaces ${size} members in memory with slow messages, the leader first (seed ${seed})`, async () => {
       const [old, all] = [range(1, size), range(1, size + 3)]
-      const fleet = await Stopping.of(old, () => ({ dataDir: ':memory:', closeTimeoutMs }), seed)
+      const fleet = await Stopping.of(old, () => ({ dataDir: ':memory:', ...limit }), seed)
       await fleet.join(...all)
       // A message takes 300 ms in the mean, and 3 s at most. The failure detector gets time to adapt.
       fleet.world.slowness = 300
@@ -140,7 +157,7 @@ describe('a fleet whose members stop', function () {
 
   for (const seed of [3, 12])
     it(`P7: replaces 12 members in memory while the network has just become slow (seed ${seed})`, async () => {
-      const fleet = await Stopping.of(range(1, 12), () => ({ dataDir: ':memory:', closeTimeoutMs: 5000 }), seed)
+      const fleet = await Stopping.of(range(1, 12), () => ({ dataDir: ':memory:' }), seed)
       await fleet.join(...range(1, 15))
       await fleet.pass(3000)
       fleet.world.slowness = 300
