@@ -7,6 +7,7 @@ import { FleetStatus } from '../host/contracts/fleet-host.js'
 import type { PeerDescription } from '../host/contracts/join-messages.js'
 import type { ResolvedPeerOptions } from '../host/options/peer-options.js'
 import type { LocalPeer } from '../host/running-peer.js'
+import type { DynamicConfig } from '../model/members/member-list.js'
 import { sameZxid, ZERO } from '../model/zxid.js'
 import { guardLogger } from '../platform/logger.js'
 import { takeTransport } from '../platform/transport/transport.js'
@@ -75,12 +76,14 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
   try {
     const location = await dependencies.location()
     const { waiting } = dependencies
-    const search = new MemberConfigSearch({ options: given, location, listener, discover, store, logger, waiting })
-    const { incarnation, acceptor, memberConfig } = await search.run()
+    const foundLists: DynamicConfig[] = []
+    const listFound = (list: DynamicConfig) => void foundLists.push(list)
+    const opening = { options: given, location, listener, discover, store, logger, waiting, listFound }
+    const { incarnation, acceptor, memberConfig } = await new MemberConfigSearch(opening).run()
     const { id, list } = memberConfig
     const storage = location.storage(id, incarnation)
     const options = { ...given, id, config: list, storage, transport: listener }
-    const peer = await open(options)
+    const peer = await open({ ...options, foundLists })
     peer.host.loggerFailure ??= loggerFailure
     const initialVoters = sameZxid(list.version, ZERO) ? acceptor.chosen : undefined
     const own = { id, incarnation, volatile: location.volatile, process: store?.process, node: store?.node }

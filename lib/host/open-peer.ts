@@ -8,6 +8,7 @@ import { hasCode, ZooKeeperError } from '../model/errors.js'
 import { causeFields } from '../model/health-causes.js'
 import { takeTransport } from '../platform/transport/transport.js'
 import type { Recovered, Storage } from '../storage/storage.js'
+import { describeOldCopy, provesOldCopy } from './links/old-copy.js'
 import { type RecoveredPeer, recover, repair, withApplied } from './log/recovery.js'
 import { AddressCorrections } from './members/address-corrections.js'
 import { accessOf } from './options/auth-options.js'
@@ -50,7 +51,14 @@ export async function openHost(
       recovered = await repair(storage, options, error)
       core = begin(recovered)
     }
+    const { list } = core.status
+    const { hasHistory, metadata } = recovered.members
+    // A repair or a first synchronisation that was interrupted may have left any earlier list as the last one.
+    const hasWholeLog = hasHistory && recovered.damage === undefined
+    if (metadata?.isOldCopy || (hasWholeLog && options.foundLists?.some(found => provesOldCopy(id, list, found))))
+      throw new ZooKeeperError('HISTORY_CONFLICT', describeOldCopy(id))
     host = new PeerHost(options, storage, withApplied(recovered, core.status.appliedList, options), core)
+    if (hasWholeLog) stopIfOldCopy(host)
   } catch (error) {
     await Promise.allSettled([storage.close(), transport?.close()])
     throw error
@@ -65,4 +73,12 @@ export async function openHost(
   await host.start()
   if (options.protocol.reconfigEnabled) await host.openEndpoint(new AddressCorrections(host, options))
   return host
+}
+
+function stopIfOldCopy(host: PeerHost): void {
+  const { known } = host.links
+  known.oldCopy.start(host.core.status.list, () => {
+    known.save([])
+    host.push({ kind: 'storageFailed', code: 'HISTORY_CONFLICT', reason: describeOldCopy(host.options.id) })
+  })
 }

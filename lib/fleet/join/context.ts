@@ -62,6 +62,8 @@ export interface OpeningContext {
   readonly discover: Discover
   readonly store?: JoinStore | undefined
   readonly logger: Logger
+  /** Gets the committed lists of the store and of other members, which may show that the directory is an old copy. */
+  readonly listFound: (list: MemberState['list']) => void
   /** Called when the peer begins to look for the others, and after each attempt that leaves it without an id. */
   readonly waiting: ((cause: HealthCause) => void) | undefined
 }

@@ -65,6 +65,8 @@ export class OtherEnsembles {
     const linked = host.links.all.flatMap(({ address }) => address ?? [])
     if (!recovery?.mayHaveOtherSide && this.#round++ % ROUNDS !== 0) return
     const members = await (recovery?.mayHaveOtherSide ? recovery.query(linked) : this.#queryPeers(linked))
+    // A member that the others have removed gets no link from them.
+    for (const { list } of members) host.links.known.oldCopy.heard(list)
     this.#foundAt = members.find(member => this.#isOther(member))?.at
     if (this.#foundAt !== undefined) host.monitors.recentEvents.otherEnsemble(this.#foundAt)
   }

@@ -26,7 +26,7 @@ import {
 
 /** Undefined if the member may open its directory. Rejects with ENSEMBLE_MISMATCH. */
 export function checkReturn(
-  { options, discover, logger, store }: OpeningContext,
+  { options, discover, logger, store, listFound }: OpeningContext,
   { memberConfig: { id, list }, incarnation }: Required<StoredJoinState>,
 ): Promise<Stale | undefined> {
   const sendRequest = requester(options, () => describePeer(options, { id, incarnation }))
@@ -58,6 +58,7 @@ export function checkReturn(
     if (view.members.some(({ serving }) => serving) && showsOnlyOthers(view, discovered) && !signal.aborted)
       view = await query(new Set([...found, ...voters]), Infinity)
 
+    for (const member of view.members) listFound(member.list)
     if (view.members.some(supersedes)) return 'superseded'
     const own = view.members.find(decides)
     if (own !== undefined) {

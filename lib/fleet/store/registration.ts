@@ -16,7 +16,7 @@ import type { OpeningContext, Stale } from '../join/context.js'
 import { entryOf } from '../join/entries.js'
 import { waitLog } from '../join/wait-log.js'
 import type { EntryCheck } from './comparison/entry-check.js'
-import { type FleetStore, waitingCause } from './fleet-store.js'
+import { type FleetStore, type Found, waitingCause } from './fleet-store.js'
 import { type FleetRecord, leasesOutlive, processIn, type RecordContent, type Relation } from './record.js'
 import { keepingWaitedTime } from './waited-time.js'
 
@@ -45,7 +45,7 @@ const PAUSE_MS_MAX = 500
 
 /** Rejects with ENSEMBLE_MISMATCH, ABORTED, OPERATION_TIMEOUT, or an error of the store that no wait removes. */
 export function register(
-  { options, logger, waiting }: OpeningContext,
+  { options, logger, waiting, listFound }: OpeningContext,
   store: FleetStore,
   member: Required<StoredJoinState>,
   isReturning: boolean,
@@ -61,12 +61,15 @@ export function register(
   return within(clock, timeoutMs, outer, async signal => {
     for (let attempt = 0; !signal.aborted; attempt++) {
       try {
+        const found = await store.read(signal)
         const outcome = await tryRegister(
           store,
+          found,
           clock,
           { ...member, hasClientPort, sessionMs, needsLeaderWrite, writes: clock.now() >= writesAt },
           signal,
         )
+        if (outcome === 'open' && found.record !== undefined) listFound(found.record.list)
         // A new member has found a fleet that runs, whose leader reports the conflict.
         if (outcome === 'foreign' && isReturning) throw foreign()
         if (outcome === 'foreign' || outcome === 'open') return undefined
@@ -91,11 +94,11 @@ export function register(
 
 async function tryRegister(
   store: FleetStore,
+  found: Found,
   clock: Clock,
   member: Omit<RegistrationFacts, 'record' | 'relation' | 'process'>,
   signal: AbortSignal,
 ): Promise<Exclude<Registration, RecordContent>> {
-  const found = await store.read(signal)
   const { list } = member.memberConfig
   // An initial voter that has never served belongs to no ensemble yet.
   if (bootstrapIdOf(list) === undefined) return 'open'

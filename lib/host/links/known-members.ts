@@ -15,6 +15,7 @@ import type { PeerAddress } from '../../platform/transport/membership-view.js'
 import type { Storage } from '../../storage/storage.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { type LastSeenAddress, type MemberMetadata, MemberMetadataWriter, updateLastSeen } from './member-metadata.js'
+import { OldCopyCheck } from './old-copy.js'
 import { isListedInOptions, isWildcard, OwnAddress } from './own-address.js'
 
 /** What a peer knows of the members when it starts. */
@@ -40,6 +41,7 @@ export interface KnownMembersDependencies {
 export type ListStatus = Pick<PeerStatus, 'list' | 'appliedList' | 'serving' | 'epoch' | 'role'>
 
 export class KnownMembers {
+  readonly oldCopy: OldCopyCheck
   readonly #dependencies: KnownMembersDependencies
   readonly #writer: MemberMetadataWriter
   readonly #seen: Map<PeerId, LastSeenAddress>
@@ -58,6 +60,7 @@ export class KnownMembers {
   constructor(dependencies: KnownMembersDependencies) {
     this.#dependencies = dependencies
     const { committed, metadata, logged = dependencies.options.config } = dependencies.members
+    this.oldCopy = new OldCopyCheck(dependencies.options.id)
     this.#writer = new MemberMetadataWriter(dependencies.storage, dependencies.logger, metadata)
     this.#seen = new Map(metadata?.seen.map(each => [each.peer, each]))
     this.#given = new Map(dependencies.options.config.members.map(({ id, address }) => [id, address]))
@@ -128,6 +131,7 @@ export class KnownMembers {
   follow(status: ListStatus): boolean {
     const { list, appliedList, serving, role } = this.#status
     this.#status = status
+    this.oldCopy.logged(status.list)
     this.#hasServed ||= serving
     const isSame = compareLists(list, status.list) === 0 && compareLists(appliedList, status.appliedList) === 0
     const hasChanged = this.#adopt(status.appliedList) || !isSame
@@ -149,7 +153,8 @@ export class KnownMembers {
     for (const each of linked)
       this.#seen.set(each.peer, updateLastSeen(each, this.#seen.get(each.peer), this.listedAddress(each.peer)))
     const { incarnation } = this.#dependencies.members
-    this.#writer.save({ incarnation, list: this.#committed, own: this.own.history, seen: [...this.#seen.values()] })
+    const metadata = { incarnation, list: this.#committed, own: this.own.history, seen: [...this.#seen.values()] }
+    this.#writer.save(this.oldCopy.isProven ? { ...metadata, isOldCopy: true } : metadata)
   }
 
   saved(): Promise<void> {

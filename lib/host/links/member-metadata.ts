@@ -47,6 +47,8 @@ export interface MemberMetadata {
   readonly list?: DynamicConfig | undefined
   readonly own: AddressHistory
   readonly seen: readonly LastSeenAddress[]
+  /** The directory must not open again (old-copy.ts). Lists that it has logged meanwhile would hide the proof. */
+  readonly isOldCopy?: true | undefined
 }
 
 /** A damaged file is treated as missing, and adds a text to `warnings`. */
@@ -106,6 +108,7 @@ function isSame(one: MemberMetadata, other: MemberMetadata): boolean {
   return (
     (one.list && textOfList(one.list)) === (other.list && textOfList(other.list)) &&
     JSON.stringify(one.own) === JSON.stringify(other.own) &&
+    one.isOldCopy === other.isOldCopy &&
     one.seen.length === other.seen.length &&
     one.seen.every((each, at) => each === other.seen[at])
   )

@@ -29,6 +29,7 @@ import {
   tooOld,
   wrongName,
 } from './link-errors.js'
+import { describeOldCopy } from './old-copy.js'
 import { canDial, isListedInOptions, type Move } from './own-address.js'
 
 type Identified = Pick<Connection, 'identity'>
@@ -107,6 +108,7 @@ export class MembershipViews {
     if (list !== undefined) {
       const failure = this.#foreign(peer, list, hasSameOptions)
       if (failure !== undefined) return failure
+      if (this.#known.oldCopy.heard(list)) return { code: 'HANDSHAKE_REFUSED', message: describeOldCopy(id) }
       this.#known.adoptFromPeer(list)
     }
     if (this.#known.committed === undefined && !hasSameOptions) return differentLists(id, peer)

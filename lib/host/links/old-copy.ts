@@ -1,0 +1,59 @@
+/**
+ * Notices a data directory that has gone back to a time when its member was the only voter, as a restored snapshot of
+ * a volume has. That member elects itself, and its rising epochs would in the end depose the real leader.
+ *
+ * - The only voter logs every change of the members before it is committed. So a later committed list of its ensemble
+ *   with another voter, which it has not logged, proves that its log has lost entries.
+ * - A restore, a recovery and a takeover begin an ensemble with another bootstrap id, so their lists prove nothing.
+ */
+import type { PeerId } from '../../model/ids.js'
+import { votersOf } from '../../model/members/ensemble-config.js'
+import { bootstrapIdOf } from '../../model/members/lineage.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
+import { isAfter } from '../../model/zxid.js'
+
+export function describeOldCopy(peer: PeerId): string {
+  return (
+    `the data directory of peer ${peer} is an old copy: it is the only voter there, but its ensemble has since had ` +
+    'other voters. The data are kept. Start that peer with an empty directory'
+  )
+}
+
+export class OldCopyCheck {
+  isProven = false
+  readonly #self: PeerId
+  /** Undefined once this peer has logged another voter. */
+  #watched: { readonly list: DynamicConfig; readonly stop: () => void } | undefined
+
+  constructor(self: PeerId) {
+    this.#self = self
+  }
+
+  /** @param list the last one in the log, as the peer has opened it */
+  start(list: DynamicConfig, stop: () => void): void {
+    this.#watched = { list, stop }
+    this.logged(list)
+  }
+
+  logged(list: DynamicConfig): void {
+    if (this.#watched !== undefined && hasOtherVoter(this.#self, list)) this.#watched = undefined
+  }
+
+  /** Takes a committed list of another peer. Returns true if this peer stops. */
+  heard(list: DynamicConfig): boolean {
+    if (!this.isProven && this.#watched !== undefined && provesOldCopy(this.#self, this.#watched.list, list)) {
+      this.isProven = true
+      this.#watched.stop()
+    }
+    return this.isProven
+  }
+}
+
+export function provesOldCopy(self: PeerId, logged: DynamicConfig, committed: DynamicConfig): boolean {
+  const isLater = bootstrapIdOf(logged) === bootstrapIdOf(committed) && isAfter(committed.version, logged.version)
+  return isLater && !hasOtherVoter(self, logged) && hasOtherVoter(self, committed)
+}
+
+function hasOtherVoter(self: PeerId, { members, former = [] }: DynamicConfig): boolean {
+  return [...votersOf({ members: members.concat(former) })].some(voter => voter !== self)
+}
