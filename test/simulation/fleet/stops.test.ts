@@ -178,10 +178,12 @@ describe('a fleet whose members stop', function () {
     ['release 0.3', 6, 250],
   ] as const)
     it(`closes a leader after ${waitMs} ms if a standby of ${release} does not answer for a second`, async () => {
-      const fleet = await Stopping.of([1, 2, 3, 4, 5])
+      const fleet = await Stopping.of([1, 2, 3, 4])
+      await fleet.join(5)
+      await fleet.pass(6000)
       const { leader } = fleet
-      // The other standby is the newer one, and so gets the vote.
-      const standby = fleet.machine(fleet.machine(4).opened!.id === 4 ? 4 : 5)
+      // The other standby is the newest that has run for long, and so gets the vote.
+      const standby = fleet.machine(4)
       Object.assign(leader.host!.links.all.find(({ peer }) => peer === standby.opened!.id)!, { protocolHighest })
       fleet.world.network.block(standby.id, leader.id)
       fleet.time.after(1000, () => fleet.world.network.heal())
