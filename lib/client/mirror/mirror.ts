@@ -29,6 +29,7 @@ import type { ConsumerReports } from './consumer-reports.js'
 import { MirrorCopy, type MirroredZnode } from './mirror-copy.js'
 import { followWithLogins } from './mirror-feed.js'
 import { type MirrorChange, MirrorSnapshot } from './mirror-snapshot.js'
+import { countOpen } from './open-counts.js'
 import { Subscribers } from './subscribers.js'
 
 /**
@@ -396,7 +397,11 @@ export async function openMirror<T>(
   }
   const copy = new MirrorCopy(at.server, codec, at.chroot, mirrors, sharedNames)
   const mirror = new Mirror(at.path, copy, internals, follow, consumers)
-  const ended = () => consumers.remove(mirror)
+  const uncount = countOpen(internals, at.server)
+  const ended = (): void => {
+    uncount()
+    consumers.remove(mirror)
+  }
   consumers.add(mirror, at.server, copy)
   const failed = (): void => {
     ended()

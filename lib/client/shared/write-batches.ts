@@ -3,26 +3,40 @@
  *
  * - A znode has one transaction at a time, and each attempt applies the waiting calls in their order.
  * - A call settles only after its transaction has checked the read, also if the call has thrown.
+ * - Calls of `set` alone need no read. If their write is refused, or finds tickets, they get a transaction too.
  * - Only a conflict repeats a call. Any other failure rejects the calls of that attempt.
  */
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { TIMER_MS_MAX } from '../../model/timing.js'
+import { queueOf } from '../../model/tree/ticket-paths.js'
 import { withoutStack } from '../../platform/caller.js'
 import { onLimits } from '../../platform/waits.js'
+import { sameChildren } from '../calls/recipe-calls.js'
+import { op } from '../calls/transaction.js'
 import { type Data, type ReadsAndWrites, recordedBy } from '../calls/transaction-view.js'
+import { needsOtherChecks } from '../calls/turn.js'
 import type { Client } from '../client.js'
 import { withBlockingCause } from '../session/blocking-cause.js'
 import { type ClientInternals, chrootOf, type QueuedCalls } from '../session/client-internals.js'
 import { type Linked, LinkedQueue } from '../session/linked-queue.js'
 import type { CallOptions } from '../values/client-options.js'
+import { raw } from '../values/codec.js'
 
 /** Makes the new data of a znode, and the result of the call. It may run several times. */
 export type Write<R> = (data: Data) => { readonly data: Data; readonly result: R }
 
+/** What is known of a `set` before it runs. */
+export interface Replacement {
+  readonly bytes: Uint8Array
+  /** Whether the caller's mirror has the znode. Undefined unless that mirror is live. */
+  exists(): boolean | undefined
+}
+
 interface Call {
+  readonly set: Replacement | undefined
   readonly write: Write<unknown>
   /** Of the last attempt. Undefined before the first. */
-  ended?: { readonly result: unknown } | { readonly error: unknown }
+  ended?: { readonly result: unknown } | { readonly error: unknown } | undefined
   resolve(result: unknown): void
   reject(error: unknown): void
 }
@@ -33,7 +47,7 @@ interface Batch extends Linked<Batch> {
   readonly path: string
   readonly calls: Set<Call>
   /** Ends the transaction when all its calls have given up. */
-  emptied?: AbortController
+  emptied?: AbortController | undefined
 }
 
 /** Writes to thousands of keys at once must not block the event loop, or delay the client's other calls. */
@@ -48,6 +62,10 @@ export class WriteBatches {
   readonly #batches = new Map<string, Batch>()
   /** Those without a transaction. */
   readonly #waiting = new LinkedQueue<Batch>()
+  /** A new controller is costly on Node.js 20, so those that have not aborted are used again. */
+  readonly #controllers: AbortController[] = []
+  /** The client without chroot and codec. */
+  readonly #whole: Client
   #transactions = 0
   #calls = 0
   #bytes = 0
@@ -55,10 +73,11 @@ export class WriteBatches {
   constructor(internals: ClientInternals, queued: QueuedCalls) {
     this.#internals = internals
     this.#queued = queued
+    this.#whole = (internals.withoutChroot!() as Client<unknown>).withCodec(raw)
   }
 
-  /** @param bytes the size of the value that the call holds while it waits */
-  add<R>(zk: Client<unknown>, path: string, write: Write<R>, bytes: number, options: CallOptions): Promise<R> {
+  add<R>(zk: Client<unknown>, path: string, write: Write<R>, options: CallOptions, set?: Replacement): Promise<R> {
+    const bytes = set?.bytes.length ?? 0
     const { signal, timeout = this.#queued.timeoutMs } = options
     const failure = (code: ErrorCode, why: string, call?: Call) =>
       new ZooKeeperError(code, `${path}: ${why}`, { path, outcome: outcomeOf(call), cause: signal?.reason })
@@ -82,7 +101,7 @@ export class WriteBatches {
         settle(outcome as never)
         allowClose()
       }
-      const call: Call = { write, resolve: settling(resolve), reject: settling(reject) }
+      const call: Call = { write, set, ended: undefined, resolve: settling(resolve), reject: settling(reject) }
       const giveUp = (code: ErrorCode, why: string): void => {
         call.reject(failure(code, why, call))
         if (batch.calls.size > 0) return
@@ -109,19 +128,53 @@ export class WriteBatches {
     if (batch === undefined || this.#transactions >= TRANSACTIONS_MAX) return
     this.#waiting.remove(batch)
     this.#transactions++
-    void commit(batch).then(() => {
-      this.#transactions--
-      if (batch.calls.size > 0) this.#waiting.push(batch)
-      this.#beginNext()
-    })
+    void this.#run(batch)
+  }
+
+  async #run(batch: Batch): Promise<void> {
+    const emptied = this.#controllers.pop() ?? new AbortController()
+    batch.emptied = emptied
+    // Each call has its own timeout.
+    const limits = { signal: emptied.signal, timeout: TIMER_MS_MAX }
+    const [first] = batch.calls
+    const isSettled = first!.set && this.#internals.hasZxidChecks && (await this.#setWithoutRead(batch, limits))
+    if (!isSettled) await commit(batch, limits)
+    batch.emptied = undefined
+    if (!emptied.signal.aborted) this.#controllers.push(emptied)
+    this.#transactions--
+    if (batch.calls.size > 0) this.#waiting.push(batch)
+    this.#beginNext()
+  }
+
+  /** Resolves with false if it has written nothing, and the calls need a transaction. */
+  async #setWithoutRead({ zk, path, calls }: Batch, limits: CallOptions): Promise<boolean> {
+    // The caller may make further calls, or abort this one.
+    await undefined
+    const included = [...calls]
+    const last = included.every(({ set }) => set) ? included.at(-1)?.set : undefined
+    const exists = last?.exists()
+    // In an outage, a call that waits for its read can still report that it was not applied.
+    if (exists === undefined || this.#internals.connectedPeriod!() === undefined || path === '/') return false
+    const target = chrootOf(zk) + path
+    const write = exists ? op.set(target, last!.bytes) : op.create(target, last!.bytes)
+    for (const call of included) apply(call, undefined)
+    try {
+      await this.#whole.multi([sameChildren(queueOf(target), undefined), write], limits)
+      for (const call of included) call.resolve(undefined)
+      return true
+    } catch (error) {
+      const isRefused = (error as ZooKeeperError).index !== undefined || needsOtherChecks(error)
+      for (const call of included) {
+        if (isRefused) call.ended = undefined
+        else call.reject(errorFor(call, path, error))
+      }
+      return !isRefused
+    }
   }
 }
 
-async function commit(batch: Batch): Promise<void> {
-  const { zk, path, calls } = batch
-  batch.emptied ??= new AbortController()
-  // Each call has its own timeout.
-  const limits = { signal: batch.emptied.signal, timeout: TIMER_MS_MAX, attemptsMax: Number.MAX_SAFE_INTEGER }
+async function commit({ zk, path, calls }: Batch, { signal, timeout }: CallOptions): Promise<void> {
+  const limits = { signal, timeout, attemptsMax: Number.MAX_SAFE_INTEGER }
   let included = [...calls]
   const attempt = async (recorded: ReadsAndWrites): Promise<void> => {
     const read = await recorded.data(path)
