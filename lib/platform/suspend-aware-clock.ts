@@ -75,18 +75,21 @@ export class SuspendAwareClock {
   }
 
   schedule(afterMs: number, callback: () => void): () => void {
+    let pending: typeof callback | undefined = callback
     const fire = (): void => {
       // Polling stops with the last timer, so record a pending stall first.
       this.now()
       // If `now` detected a sleep, it has rearmed this timer.
       timer.stop()
       this.#forget(timer)
-      callback()
+      pending?.()
     }
     const timer: Timer = { at: this.now() + afterMs, fire, stop: this.#sources.schedule(afterMs, fire) }
     this.#timers.add(timer)
     this.#keepPolling()
     return () => {
+      // A former table of the Set keeps the timer until a full garbage collection, and must not keep its whole call.
+      pending = undefined
       timer.stop()
       this.#forget(timer)
     }

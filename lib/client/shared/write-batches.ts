@@ -17,7 +17,7 @@ import { type Data, type ReadsAndWrites, recordedBy } from '../calls/transaction
 import { needsOtherChecks } from '../calls/turn.js'
 import type { Client } from '../client.js'
 import { withBlockingCause } from '../session/blocking-cause.js'
-import { type ClientInternals, chrootOf, type QueuedCalls } from '../session/client-internals.js'
+import { type ClientInternals, chrootOf, type HeldSession, type QueuedCalls } from '../session/client-internals.js'
 import { type Linked, LinkedQueue } from '../session/linked-queue.js'
 import type { CallOptions } from '../values/client-options.js'
 import { raw } from '../values/codec.js'
@@ -33,12 +33,14 @@ export interface Replacement {
 }
 
 interface Call {
+  readonly session: HeldSession | undefined
   readonly set: Replacement | undefined
   readonly write: Write<unknown>
   /** Of the last attempt. Undefined before the first. */
   ended?: { readonly result: unknown } | { readonly error: unknown } | undefined
   resolve(result: unknown): void
   reject(error: unknown): void
+  giveUp(code: ErrorCode, why: string): void
 }
 
 /** The calls of one znode. */
@@ -66,6 +68,7 @@ export class WriteBatches {
   readonly #controllers: AbortController[] = []
   /** The client without chroot and codec. */
   readonly #whole: Client
+  #session: HeldSession | undefined
   #transactions = 0
   #calls = 0
   #bytes = 0
@@ -87,6 +90,7 @@ export class WriteBatches {
       throw failure('OVERLOADED', `${waiting}: await some before you make more`)
     }
     const allowClose = this.#queued.delayClose()
+    const session = this.#followSession()
     const key = chrootOf(zk) + path
     const known = this.#batches.get(key)
     const batch: Batch = known ?? { zk, path, calls: new Set(), queue: undefined, previous: undefined, next: undefined }
@@ -97,23 +101,20 @@ export class WriteBatches {
         this.#calls--
         this.#bytes -= bytes
         cancelLimits()
-        forgetSession?.()
         settle(outcome as never)
         allowClose()
       }
-      const call: Call = { write, set, ended: undefined, resolve: settling(resolve), reject: settling(reject) }
       const giveUp = (code: ErrorCode, why: string): void => {
         call.reject(failure(code, why, call))
         if (batch.calls.size > 0) return
         this.#waiting.remove(batch)
         batch.emptied?.abort()
       }
+      const call: Call = { write, set, session, resolve: settling(resolve), reject: settling(reject), giveUp }
       const cancelLimits = onLimits(this.#internals.clock, { ms: timeout, signal }, limit => {
         if (limit === 'signal') giveUp('ABORTED', 'aborted by its signal')
         else giveUp('CONNECTION_LOSS', withBlockingCause('no answer within its timeout', this.#internals))
       })
-      // No call goes on in the next session, in which its caller holds no lock (C16).
-      const forgetSession = this.#internals.session?.onEnd(({ code, reason }) => giveUp(code, reason))
       this.#calls++
       this.#bytes += bytes
       batch.calls.add(call)
@@ -121,6 +122,18 @@ export class WriteBatches {
       if (known === undefined) this.#waiting.push(batch)
       this.#beginNext()
     })
+  }
+
+  /** No call goes on in the next session, in which its caller holds no lock (C16). */
+  #followSession(): HeldSession | undefined {
+    const { session } = this.#internals
+    if (session === this.#session) return session
+    this.#session = session
+    session?.onEnd(({ code, reason }) => {
+      for (const call of [...this.#batches.values()].flatMap(({ calls }) => [...calls]))
+        if (call.session === session) call.giveUp(code, reason)
+    })
+    return session
   }
 
   #beginNext(): void {
