@@ -11,7 +11,7 @@ const SEEDS_MAX = 80
 const mutants: readonly (readonly [name: string, file: string, from: string, to: string, found: RegExp])[] = [
   ['a write does not check its read', BATCHES, WRITE, `${WRITE}; if (read) recorded.checks.length = 0`, /has lost/],
   ['a refusal does not check its read', BATCHES, WRITE, `${WRITE}; else recorded.checks.length = 0`, /outdated/],
-  ['calls apply in reverse', BATCHES, 'of [...calls]', 'of [...calls].reverse()', /overtaken|last call/],
+  ['calls apply in reverse', BATCHES, 'of [...calls]', 'of [...calls].reverse()', /overtaken|last call|not written/],
   [
     'a call keeps its first result',
     BATCHES,
@@ -29,10 +29,13 @@ const mutants: readonly (readonly [name: string, file: string, from: string, to:
   [
     'a lost answer is repeated',
     BATCHES,
-    'for (const call of included)',
-    "if (error.outcome !== 'unknown') for (const call of included)",
+    'for (const call of included) call.reject',
+    "if (error.outcome !== 'unknown') for (const call of included) call.reject",
     /twice|and is refused/,
   ],
+  ['a set without an answer is repeated', BATCHES, 'needsOtherChecks(error)', 'true', /twice|is refused/],
+  ['a sent set counts as not applied', BATCHES, 'apply(call, undefined)', 'void call', /is refused/],
+  ['the first of several sets counts', BATCHES, 'included.at(-1)', 'included.at(0)', /not written|last call/],
   ['a transaction has one write', VIEW, 'this.writes.push({ path, step })', 'this.writes[0] = { path, step }', /half/],
 ]
 

@@ -27,6 +27,8 @@ interface Target {
 }
 
 const [VALUE, MAP] = ['/shared/value', '/shared/map']
+/** All callers overwrite this entry with their id. */
+const REPLACED = `${MAP}/replaced`
 const EMPTY: List = { count: 0, ids: [] }
 const IDS_MAX = 20
 const CODES = ['CONNECTION_LOSS', 'SESSION_EXPIRED', 'SESSION_MOVED', 'ABORTED', 'OVERLOADED']
@@ -38,9 +40,10 @@ function check(holds: boolean, what: string): void {
 }
 
 export const sharedTrial: MakeTrial = ({ chain, random }) => {
-  const calls: { readonly target?: Target; position?: number; isRefused?: boolean }[] = []
+  const calls: { readonly target?: Pick<Target, 'lastId'>; position?: number; isRefused?: boolean }[] = []
   const lists = new Map([VALUE, `${MAP}/a`, `${MAP}/b`].map(path => [path, EMPTY]))
   const committedAt = (path: string): List => JSON.parse(chain.now(path)?.value || 'null') ?? EMPTY
+  const replacers = new Map<Life, Pick<Target, 'lastId'>>()
   const opened: { life: Life; targets: Target[]; close(): Promise<unknown> }[] = []
 
   const update = async (life: Life, target: Target): Promise<void> => {
@@ -97,6 +100,36 @@ export const sharedTrial: MakeTrial = ({ chain, random }) => {
     check(committedAt(`${MAP}/${key}`).count === counts.at(-1), `the last call of ${key} does not count`)
   }
 
+  /** A set needs no read. The updates among them cause tickets, to which it yields. */
+  const replace = async (life: Life, map: SharedMap<List>): Promise<void> => {
+    await life.pause(random.waiting(3))
+    const target = replacers.get(life) ?? { lastId: -1 }
+    replacers.set(life, target)
+    const id = calls.push({ target }) - 1
+    const call = calls[id]!
+    const wentBack = chain.watchLoss(life.zk.session.id)
+    const { signal, cancel } = life.givingUp(() => false)
+    const limits = { signal, timeout: Math.ceil(random.between(1, random.withProbability(0.2) ? 50 : 3000)) }
+    const list = { count: 1, ids: [id] }
+    const write = () =>
+      random.withProbability(0.3) ? map.update('replaced', () => list, limits) : map.set('replaced', list, limits)
+    await life.call<unknown>('set', write, CODES, ({ outcome }) => {
+      call.isRefused = outcome !== 'unknown'
+      check(!call.isRefused || call.position === undefined, `set ${id} has taken effect, and is refused`)
+    })
+    cancel()
+    check(call.isRefused !== undefined || target.lastId >= id || wentBack(), `set ${id} is answered, and not written`)
+  }
+
+  const tookEffect = (id: number, position: number): void => {
+    const call = calls[id]!
+    check(call.position === undefined, `write ${id} takes effect twice`)
+    check(call.isRefused !== true, `write ${id} is refused, and takes effect`)
+    check(id > (call.target?.lastId ?? -1), `write ${id} was overtaken`)
+    call.position = position
+    if (call.target) call.target.lastId = id
+  }
+
   return {
     async work(life) {
       // `sharedValue` would load its code in real time.
@@ -121,23 +154,18 @@ export const sharedTrial: MakeTrial = ({ chain, random }) => {
         const target = random.pick(targets)
         if (random.withProbability(0.15)) await updateBoth(life, value, map)
         else if (random.withProbability(0.2)) await setAndDelete(life, map, ownKey)
+        else if (random.withProbability(0.3)) await Promise.all([1, 2, 3].map(() => replace(life, map)))
         else await Promise.all(Array.from({ length: 1 + random.below(4) }, () => later(target)))
       }
     },
     committed({ changes }) {
+      if (changes.some(({ path }) => path === REPLACED)) tookEffect(committedAt(REPLACED).ids[0]!, 1)
       for (const [path, before] of lists) {
         if (!changes.some(change => change.path === path)) continue
         const now = committedAt(path)
         const added = now.ids.slice(before.count - now.count)
         check(JSON.stringify(added.reduce(appended, before)) === JSON.stringify(now), `${path} has lost an update`)
-        for (const [at, id] of added.entries()) {
-          const call = calls[id]!
-          check(call.position === undefined, `update ${id} takes effect twice`)
-          check(call.isRefused !== true, `update ${id} is refused, and takes effect`)
-          check(id > (call.target?.lastId ?? -1), `update ${id} was overtaken`)
-          call.position = before.count + at + 1
-          if (call.target) call.target.lastId = id
-        }
+        for (const [at, id] of added.entries()) tookEffect(id, before.count + at + 1)
         lists.set(path, now)
       }
     },

@@ -7,6 +7,7 @@ import { busOwnersTrial } from './bus-owners-trial.js'
 import { busTrial } from './bus-trial.js'
 import { counterTrial } from './counter-trial.js'
 import { doubleBarrierTrial } from './double-barrier-trial.js'
+import { expiringMapTrial } from './expiring-map-trial.js'
 import { groupTrial } from './group-trial.js'
 import { latchTrial } from './latch-trial.js'
 import { leadTrial } from './lead-trial.js'
@@ -50,12 +51,16 @@ export const separateTrials: Readonly<Record<string, MakeTrial>> = {
   'bus-owners': busOwnersTrial,
   'queue-workers': queueWorkersTrial,
   shared: sharedTrial,
+  'expiring-map': expiringMapTrial,
 }
 
 export const trials = { ...drawnTrials, ...separateTrials }
 
-/** A crash of a worker closes its client, which in a fleet would stop a member. */
-export const fleetTrials = Object.keys(trials).filter(name => name !== 'queue-workers')
+/**
+ * A crash of a worker closes its client, which in a fleet would stop a member. The expiring map sets clocks, on which
+ * the trials beside it rely.
+ */
+export const fleetTrials = Object.keys(trials).filter(name => name !== 'queue-workers' && name !== 'expiring-map')
 
 interface Run
   extends Pick<TrialWorld, 'chain' | 'grants' | 'clocksAgree' | 'mayRepeat'>,
