@@ -37,12 +37,13 @@ const TRADE_OFFS: readonly TradeOff[] = [
       found.load.kind === 'report' && found.service.keys > 4 && isWithin(found, 40 * (found.load.workMs + 5), 0),
   },
   {
-    name: 'dead caller',
+    name: 'dead caller in a burst',
     release: '0.6',
     reason:
-      'An instance that dies in its turn holds up that znode once, for about half a second. Calls with a shorter ' +
-      'timeout fail meanwhile. A shorter turn would starve slow functions.',
-    covers: found => found.service.event.includes('dies') && isWithin(found, 700, found.load.perSecond),
+      'An instance that dies in a burst leaves several tickets. Each holds up the backlog for about 100 ms, and calls ' +
+      'with a short timeout fail meanwhile.',
+    covers: found =>
+      found.service.event === 'follower dies in a burst' && isWithin(found, 400, found.load.perSecond / 2),
   },
   {
     name: 'slow neighbour',
