@@ -30,9 +30,9 @@ const Item = z.object({ id: z.string(), count: z.number(), tag: z.string() })
 const itemAt = (at: number) => ({ id: `id${at}`, count: at, tag: 'abc' })
 const median = (all: number[]): number => all.toSorted((a, b) => a - b)[all.length >> 1]!
 
-async function cpuOf(work: () => unknown): Promise<number> {
+async function cpuOf(updates: number, work: () => unknown): Promise<number> {
   const began = process.cpuUsage()
-  for (let count = 0; count < 30; count++) await work()
+  for (let count = 0; count < updates; count++) await work()
   const { user, system } = process.cpuUsage(began)
   return user + system
 }
@@ -46,10 +46,12 @@ async function openList({ Peer, sharedValue }: Library, row: string): Promise<()
   const text = JSON.stringify(list)
   const change = (all: typeof list = []) =>
     all.map((item, at) => (at === 0 ? { ...item, count: item.count + 1 } : item))
+  const updates = row === 'list' ? 100 : 20
   const bare = () => JSON.stringify(change(schema.parse(JSON.parse(text))))
   return async () => {
     const ratios: number[] = []
-    while (ratios.length < 5) ratios.push((await cpuOf(() => shared.update(change))) / (await cpuOf(bare)))
+    while (ratios.length < 5)
+      ratios.push((await cpuOf(updates, () => shared.update(change))) / (await cpuOf(updates, bare)))
     return median(ratios)
   }
 }

@@ -161,6 +161,27 @@ describe('the check of a write with a schema', () => {
     expect(await world.stored('/v')).to.deep.equal({ n: 'ann', password: 'x' })
   })
 
+  it('keeps the unknown fields of a large value, although the schema deletes them from its input', async () => {
+    const strip = (input: Value) => delete input.card && input
+    const stored = { free: 9, card: 'x'.repeat(2000) }
+    await world.zk.create('/v', stored)
+    const shared = await open(z.preprocess(strip, z.object({ free: z.number() })))
+    for (const _ of [1, 2, 3]) await shared.update(sell)
+    expect(await world.stored('/v')).to.deep.equal({ ...stored, free: 6 })
+  })
+
+  it('reads the large value of another client after a write that was never sent', async () => {
+    const large = (free: number) => ({ free, note: 'x'.repeat(2000) })
+    await world.zk.create('/v', large(9))
+    const shared = await open(z.object({ free: z.number(), note: z.string() }))
+    const givesUp = world.zk.transact(async view => {
+      await shared.in(view).update(sell)
+      throw new Error('no sale')
+    })
+    await givesUp.catch(() => world.zk.set('/v', large(5)))
+    expect([shared.value, await shared.update(sell)]).to.deep.equal([large(5), large(4)])
+  })
+
   it('advises cbor only for a new path', async () => {
     expect((await rejectionOf((await open(z.unknown())).set(NaN))).message).to.match(/new path.*cbor/)
   })
