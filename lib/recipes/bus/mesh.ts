@@ -96,6 +96,8 @@ export class Mesh {
   readonly #protocols: Protocol[] = []
   readonly #instances = new Map<string, Instance>()
   readonly #links = new Map<string, Link>()
+  /** The ids of instances whose BYE came while no listing had them. This client's peer may lag behind theirs. */
+  readonly #unlistedByes = new Set<string>()
   readonly #ending = new AbortController()
   readonly #subscriptions = new Subscription()
   readonly #slices: TimeSlices
@@ -283,8 +285,9 @@ export class Mesh {
     }
     for (const [id, address] of addresses) {
       if (id === this.id || this.#instances.has(id)) continue
-      this.#instances.set(id, { address })
-      if (!this.#links.has(id)) this.#connect(id, 0)
+      const saidBye = this.#unlistedByes.delete(id)
+      this.#instances.set(id, { address, saidBye })
+      if (!saidBye && !this.#links.has(id)) this.#connect(id, 0)
     }
     if (missesSome) this.#missed()
     this.#onProgress?.()
@@ -414,7 +417,13 @@ export class Mesh {
     link.connection.destroy()
     const instance = this.#instances.get(link.id)
     if (instance !== undefined) instance.saidBye = saidBye
+    else if (saidBye) this.#rememberBye(link.id)
     for (const protocol of this.#protocols) protocol.unlinked?.(link, saidBye)
+  }
+
+  #rememberBye(id: string): void {
+    this.#unlistedByes.add(id)
+    void pause(this.#internals.clock, MISSED_MS, this.signal).then(() => this.#unlistedByes.delete(id))
   }
 
   /** A frame that has waited for its turn may outlive its link. */

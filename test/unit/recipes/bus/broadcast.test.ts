@@ -1,8 +1,9 @@
 /** The broadcasts of a Bus, on virtual time. */
 import { expect } from 'chai'
-import { firstValueFrom, take, toArray } from 'rxjs'
+import { delayWhen, firstValueFrom, take, toArray } from 'rxjs'
 import { json, Permission, raw, text } from '../../../../lib/index.js'
 import { Link } from '../../../../lib/recipes/bus/link.js'
+import { TimeSlices } from '../../../../lib/recipes/bus/time-slices.js'
 import { Bus } from '../../../../lib/recipes/index.js'
 import { BusBench } from '../../../integration/bus/bus-bench.js'
 import { replaceMethod } from '../../../simulation/mutants/mutant.js'
@@ -63,6 +64,62 @@ describe('Bus: broadcasts', () => {
     await settle(20_000)
     expect(heard).to.deep.equal(upTo(6))
     expect(await bench.one.zk.getChildren('/bus/instances')).to.have.length(3)
+  })
+
+  for (const [ends, expected] of [
+    ['closes', [1]],
+    ['crashes', [1, 'gap']],
+  ] as const)
+    it(`are ${expected.join(', ')} from an instance that ${ends} before the subscriber's peer lists it`, async () => {
+      const { ensemble } = bench
+      await bench.two.bus.close()
+      const zk = await ensemble.client<unknown>(1, { codec: json })
+      const lag = () => new Promise<void>(resolve => ensemble.clock.schedule(3000, resolve))
+      const children$ = zk.children$.bind(zk)
+      zk.children$ = path => children$(path).pipe(delayWhen(lag))
+      const heard = await bench.listen({ zk, bus: await ensemble.run(Bus.open(zk, '/bus')) })
+      const { bus } = await bench.open(2)
+      await bus.publish('news', 1)
+      await settle()
+      if (ends === 'closes') await bus.close()
+      else ensemble.kill(2)
+      await settle(20_000)
+      expect([...new Set(heard)]).to.deep.equal(expected)
+    })
+
+  describe('to a subscriber that reads two messages in a second', () => {
+    /** Resolves with the time that `close` takes after a burst, and with what the subscriber has heard by then. */
+    async function closeAfter(messages: number): Promise<{ ms: number; heard: number }> {
+      const { ensemble, one, two } = bench
+      const heard = await bench.listen(two)
+      const undo = replaceMethod(
+        TimeSlices.prototype,
+        'take',
+        take =>
+          function (this: TimeSlices, link, bytes) {
+            take.call(this, link, bytes)
+            if (bytes.length < MIB / 4) return
+            link.connection.pause()
+            ensemble.clock.schedule(500, () => link.connection.resume())
+          },
+      )
+      const began = ensemble.clock.now()
+      for (const _ of upTo(messages)) void one.bus.publish('news', 'x'.repeat(MIB / 4))
+      await one.bus.close().finally(undo)
+      return { ms: ensemble.clock.now() - began, heard: heard.length }
+    }
+
+    it('hold back the close of their sender', async () => {
+      const { ms, heard } = await closeAfter(18)
+      expect(heard).to.equal(18)
+      expect(ms).to.be.within(9000, 9500)
+    })
+
+    it('hold it back for 10 s at most', async () => {
+      const { ms, heard } = await closeAfter(40)
+      expect(heard).to.be.below(40)
+      expect(ms).to.be.within(10_000, 10_500)
+    })
   })
 
   it('go on without a quorum', async () => {
