@@ -17,6 +17,9 @@ import { removeFolder, temporaryFolder } from './temporary-folders.js'
 
 export type EnsembleKind = 'memory' | 'tcp and LevelDB' | 'ipc and LevelDB'
 
+/** It outlasts elections and restarts, also on a busy machine. */
+const LONG_SESSION_MS = 60_000
+
 export class TestEnsemble {
   readonly members: Readonly<Record<number, string>>
   readonly peers = new Map<number, Peer>()
@@ -76,6 +79,7 @@ export class TestEnsemble {
       members: this.members,
       transport,
       tickMs: 100,
+      sessionTimeoutMaxMs: LONG_SESSION_MS,
       clock: steadyClock,
       ...(options.dataDir === undefined ? this.#place(id) : {}),
       ...options,
@@ -93,9 +97,9 @@ export class TestEnsemble {
     await Promise.all([...this.peers.values()].map(peer => peer.serving({ timeout: 10_000 })))
   }
 
-  /** A client of this peer, with text values. */
-  client(id: number): Promise<Client<string>> {
-    return this.peers.get(id)!.client({ codec: text, sessionTimeoutMs: 2000 })
+  /** A client of this peer, with text values. Only a test of sessions needs a shorter timeout. */
+  client(id: number, sessionTimeoutMs = LONG_SESSION_MS): Promise<Client<string>> {
+    return this.peers.get(id)!.client({ codec: text, sessionTimeoutMs })
   }
 
   get leader(): number {

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { Peer, type PeerOptions, zookeeperCodes } from '../../../lib/index.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { steadyClock } from '../../support/steady-clock.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { WireClient, word } from '../../support/zookeeper/wire-client.js'
 
@@ -24,6 +25,7 @@ describe('a member that is left alone', () => {
       id,
       dataDir: join(directory, String(id)),
       tickMs: 100,
+      clock: steadyClock,
       transport,
       members,
       ...options,

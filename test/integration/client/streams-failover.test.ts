@@ -5,7 +5,7 @@
  */
 import { expect } from 'chai'
 import { filter, firstValueFrom, type Observable, type Subscription } from 'rxjs'
-import { type Client, text, type ZnodeEvent } from '../../../lib/index.js'
+import type { Client, ZnodeEvent } from '../../../lib/index.js'
 import { type EnsembleKind, TestEnsemble } from '../../support/test-ensemble.js'
 
 /** Records all that one stream emits, and how it ended. */
@@ -39,9 +39,6 @@ function expectNeverBack(zxids: readonly bigint[]): void {
   for (const [index, zxid] of zxids.slice(1).entries()) expect(zxid >= zxids[index]!, `${zxids}`).to.equal(true)
 }
 
-/** A session must outlast the restart of two peers, also on a busy machine. */
-const sessionTimeoutMaxMs = 60_000
-
 const until = <T>(stream: Observable<T>, holds: (value: T) => boolean): Promise<T> =>
   firstValueFrom(stream.pipe(filter(holds)))
 
@@ -56,7 +53,7 @@ for (const kind of ['memory', 'tcp and LevelDB'] satisfies EnsembleKind[]) {
     }
     beforeEach(async () => {
       ensemble = await TestEnsemble.make(kind, 3)
-      await ensemble.openAll({ sessionTimeoutMaxMs })
+      await ensemble.openAll()
     })
     afterEach(async () => {
       for (const each of logs.splice(0)) each.stop()
@@ -86,7 +83,7 @@ for (const kind of ['memory', 'tcp and LevelDB'] satisfies EnsembleKind[]) {
     it('W10: go stale when their leader is killed, recover, stay monotonic and lose no last update', async () => {
       const former = ensemble.leader
       const [one, two] = ensemble.followers
-      const doomed = await ensemble.client(former)
+      const doomed = await ensemble.client(former, 2000)
       const watcher = await ensemble.client(one!)
       const writer = await ensemble.client(two!)
       await writer.create('/n', '0')
@@ -142,7 +139,7 @@ for (const kind of ['memory', 'tcp and LevelDB'] satisfies EnsembleKind[]) {
     it('W10: stay stale while there is no quorum, and show what was written meanwhile when there is one again', async () => {
       const lonely = ensemble.followers[0]!
       const others = [1, 2, 3].filter(id => id !== lonely)
-      const watcher = await ensemble.peers.get(lonely)!.client({ codec: text, sessionTimeoutMs: sessionTimeoutMaxMs })
+      const watcher = await ensemble.client(lonely)
       await watcher.create('/n', 'before')
       const data = log(watcher.data$('/n'))
       const children = log(watcher.children$('/'))
@@ -153,7 +150,7 @@ for (const kind of ['memory', 'tcp and LevelDB'] satisfies EnsembleKind[]) {
       await stale
       expect((await firstValueFrom(watcher.data$('/n'))).value).to.equal('before')
 
-      await Promise.all(others.map(id => ensemble.open(id, { sessionTimeoutMaxMs })))
+      await Promise.all(others.map(id => ensemble.open(id)))
       await ensemble.serving()
       const writer = await ensemble.client(others[0]!)
       await writer.set('/n', 'after')

@@ -108,7 +108,7 @@ for (const kind of ['memory', 'tcp and LevelDB', 'ipc and LevelDB'] satisfies En
 
     it('drop the ephemerals of a client whose peer was cut off, when its session ends', async () => {
       const away = ensemble.followers[0]!
-      const holder = await ensemble.client(away)
+      const holder = await ensemble.client(away, 2000)
       await holder.create('/held', 'mine', { ephemeral: true })
       const zk = await ensemble.client(ensemble.leader)
       await zk.sync('/')

@@ -9,6 +9,7 @@ import { Server, type ServerOptions, type Socket } from 'socket.io'
 import { type Socket as ClientSocket, io } from 'socket.io-client'
 import { Peer, start } from '../../../lib/index.js'
 import { type AdapterOptions, createAdapter, type VivariumAdapter } from '../../../lib/integrations/socket.io/index.js'
+import { steadyClock } from '../../support/steady-clock.js'
 import { eventually } from '../../support/until.js'
 
 interface Instance {
@@ -61,7 +62,12 @@ describe('vivarium/socket.io', function () {
     ;[warnings, instances] = [[], []]
     const ignore = () => undefined
     const warn = (...parts: unknown[]) => void warnings.push(JSON.stringify(parts))
-    peer = await Peer.open({ id: 1, dataDir: ':memory:', logger: { debug: ignore, info: ignore, warn, error: warn } })
+    peer = await Peer.open({
+      id: 1,
+      dataDir: ':memory:',
+      clock: steadyClock,
+      logger: { debug: ignore, info: ignore, warn, error: warn },
+    })
   })
   afterEach(async () => {
     for (const { client } of instances) client.close()

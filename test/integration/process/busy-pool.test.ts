@@ -35,7 +35,7 @@ describe('an application with eight pbkdf2 calls in flight', () => {
       await ensemble.serving()
       const { leader } = ensemble
       const { epoch } = ensemble.peers.get(leader)!.status
-      const clients = await Promise.all([1, 2, 3].map(id => ensemble.client(id)))
+      const clients = await Promise.all([1, 2, 3].map(id => ensemble.client(id, 2000)))
       await clients[0]!.create('/count', '0')
       await clients[1]!.create('/here', undefined, { ephemeral: true })
       const expired: string[] = []

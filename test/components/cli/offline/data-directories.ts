@@ -9,6 +9,7 @@ import { Examiner } from '../../../../lib/cli/offline/examiner.js'
 import { Peer, text } from '../../../../lib/index.js'
 import { DataDir } from '../../../support/peers/data-dir.js'
 import { checkpoint } from '../../../support/peers/storages.js'
+import { steadyClock } from '../../../support/steady-clock.js'
 import { testFolder } from '../../../support/temporary-folders.js'
 
 export interface UsedDirectory {
@@ -48,7 +49,7 @@ export async function makeUsed(dataDir: string, ensemble = 'shop'): Promise<void
 }
 
 export async function write(dataDir: string, ensemble: string, prefix: string): Promise<void> {
-  const peer = await Peer.open({ id: 1, ensemble, dataDir, epochFromClock: false })
+  const peer = await Peer.open({ id: 1, ensemble, dataDir, epochFromClock: false, clock: steadyClock })
   const zk = await peer.client({ codec: text, sessionTimeoutMs: 4000 })
   for (let n = 0; n < 10; n++) await zk.create(`/${prefix}${n}`, `${prefix} ${n}`)
   await zk.close()
