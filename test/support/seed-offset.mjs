@@ -9,7 +9,7 @@ const { TEST_SEED_OFFSET = '' } = process.env
 if (!/^\d*$/.test(TEST_SEED_OFFSET)) throw new Error(`TEST_SEED_OFFSET must be a whole number: ${TEST_SEED_OFFSET}`)
 if (isMainThread && TEST_SEED_OFFSET !== '') register(import.meta.url)
 
-/** It reads the variable each time, because setup.ts clears that during a test with `@recorded`. */
+/** It reads the variable each time, because setup.ts clears that during a test that keeps its seed. */
 const WITH_OFFSET = `
 SeededRandom = class extends SeededRandom {
   constructor(seed, purpose) {

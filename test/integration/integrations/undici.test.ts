@@ -295,7 +295,7 @@ describe('GroupDispatcher', () => {
     expect((await failureOf(call(orders))).message).to.equal(
       `NO_MEMBER: the group ${PATH} has no healthy member with an address after 300 ms (waitForMemberMs)`,
     )
-    expect(ensemble.clock.now() - began).to.be.within(300, 400)
+    expect(ensemble.clock.now()).to.be.within(began + 300, began + 400)
   })
 
   it('warns once of each member without a usable address', async () => {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
 import { PAGE, pageOfStories } from './page.js'
 
-describe('the transcripts', () => {
+describe('the transcripts @recorded', () => {
   it('match the messages of peers; after an intended change, npm run transcripts writes them again', () => {
     expect(readFileSync(PAGE, 'utf8')).to.equal(pageOfStories())
   })

@@ -7,7 +7,7 @@ import { removeTestFolders } from '../temporary-folders.js'
 import { recordTime } from './file-times.js'
 import { laneOf, laneOfTest, MIXED_LANES, pathInTests } from './lanes.js'
 
-const { TEST_SEED = '1', TEST_TIMEOUT_FACTOR = '4', TEST_LANES, TEST_TIMES } = process.env
+const { TEST_SEED = '1', TEST_SEED_OFFSET = '', TEST_TIMEOUT_FACTOR = '4', TEST_LANES, TEST_TIMES } = process.env
 
 /** A timeout is written for a test that has the machine to itself. Under a debugger, a test has none. */
 const TIMEOUT_FACTOR = inspector.url() === undefined ? Number(TEST_TIMEOUT_FACTOR) : 0
@@ -38,14 +38,25 @@ function keepOnly(lanes: readonly string[], suite: Mocha.Suite): void {
   for (const inner of suite.suites) keepOnly(lanes, inner)
 }
 
+/** A mutant need only fail on some seed, and a recorded run belongs to its seed. All other tests hold on any seed. */
+const KEEPS_SEED = / @(mutant|recorded)\b/
+
 let testFile: string | undefined
 
-/** In a worker, these hooks run once for each file. */
+/** In a worker, `beforeAll` and `afterAll` run once for each file. */
 export const mochaHooks = {
   beforeAll(this: Mocha.Context): void {
     const top = this.test!.parent!
     testFile = (top.suites[0] ?? top.tests[0])?.file
     if (TEST_LANES) keepOnly(TEST_LANES.split(','), top)
+  },
+
+  beforeEach(this: Mocha.Context): void {
+    if (KEEPS_SEED.test(this.currentTest!.fullTitle())) Object.assign(process.env, { TEST_SEED_OFFSET: '' })
+  },
+
+  afterEach(): void {
+    Object.assign(process.env, { TEST_SEED_OFFSET })
   },
 
   /** Without a timeout: the removal is synchronous, and a folder with installed packages takes long on a busy disk. */

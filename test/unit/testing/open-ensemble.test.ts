@@ -92,7 +92,7 @@ describe('openEnsemble', () => {
         const ensemble = await open(1, { clock })
         const before = ensemble.clock.now()
         await ensemble.advance(20)
-        expect(ensemble.clock.now() - before).to.be.at.least(20)
+        expect(ensemble.clock.now()).to.be.at.least(before + 20)
         expect(await code(ensemble.until(() => false, 20))).to.equal('OPERATION_TIMEOUT')
         expect(await code(ensemble.run(new Promise(() => undefined), 20))).to.equal('OPERATION_TIMEOUT')
         const rejection = new Error('of the test')
@@ -155,10 +155,10 @@ describe('openEnsemble', () => {
       const began = ensemble.clock.now()
       const order: string[] = []
       await Promise.all([
-        ensemble.advance(200).then(() => order.push(`200 at ${ensemble.clock.now() - began}`)),
-        ensemble.advance(100).then(() => order.push(`100 at ${ensemble.clock.now() - began}`)),
+        ensemble.advance(200).then(() => order.push(`200 at ${ensemble.clock.now()}`)),
+        ensemble.advance(100).then(() => order.push(`100 at ${ensemble.clock.now()}`)),
       ])
-      expect(order).to.deep.equal(['100 at 100', '200 at 200'])
+      expect(order).to.deep.equal([`100 at ${began + 100}`, `200 at ${began + 200}`])
     })
 
     it('passes for the callback that computes the new value of an update', async () => {
@@ -171,7 +171,7 @@ describe('openEnsemble', () => {
         return `${before}2`
       })
       expect(value).to.equal('12')
-      expect(ensemble.clock.now() - began).to.be.at.least(100)
+      expect(ensemble.clock.now()).to.be.at.least(began + 100)
     })
 
     it('continues when a callback throws, with or without a pending wait', async () => {

@@ -1,7 +1,7 @@
 /**
  * Reads and writes kills.json: the seeds that kill each mutant, and the row that each violates.
- * Run `npm run suite -- mutants --discover` to write it again. A change of the core or of the world moves kills to
- * other seeds.
+ * A change of the core or of the world moves kills to other seeds, which the tests then search for. Only if that search
+ * fails, write the file again with `npm run suite -- mutants --discover`.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import type { Depth } from '../../outcome.js'

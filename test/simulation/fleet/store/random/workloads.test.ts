@@ -5,9 +5,11 @@ import { recipeMutants } from '../../../recipes/recipe-mutants.js'
 import { type Story, storeRun } from '../store-run.js'
 import { calls, recipes } from '../workloads.js'
 
-/** A mutant, its workload, and a seed if the mutant does no harm with seed 1. */
+const SEEDS_MAX = 6
+
+/** A mutant and its workload. */
 const cases = [
-  ['a contender overlooks the first in line now and then', recipes(['lock']), 2],
+  ['a contender overlooks the first in line now and then', recipes(['lock'])],
   ['blocks of ids overlap now and then', recipes(['counter'])],
   ['a bus sends a message after the next one', recipes(['bus'])],
   ['a list of children lacks one now and then', calls],
@@ -17,8 +19,8 @@ const cases = [
 describe('the workloads of a deployed fleet', function () {
   this.timeout(300_000)
 
-  for (const [name, workload, seed = 1] of cases) {
-    it(`fail after two restores if ${name}`, async () => {
+  for (const [name, workload] of cases) {
+    it(`fail after two restores if ${name} @mutant`, async () => {
       const mutant = [...recipeMutants, ...hostMutants].find(each => each.name === name)!
       let undo: (() => void) | undefined
       const play: Story['play'] = async fleet => {
@@ -31,10 +33,13 @@ describe('the workloads of a deployed fleet', function () {
         await fleet.spans!.hurry(20_000)
         await fleet.pass(20_000)
       }
-      const { violation, counts } = await storeRun({ name: 'A6', setting: { workload }, play }, seed)
-      undo?.()
-      expect(counts).to.include({ 'lossy restores': 1, 'lossless restores': 1 })
-      expect(violation?.row, violation?.message).to.be.oneOf([...mutant.rows])
+      for (let seed = 1; seed <= SEEDS_MAX; seed++) {
+        const { violation, counts } = await storeRun({ name: 'A6', setting: { workload }, play }, seed)
+        undo?.()
+        expect(counts).to.include({ 'lossy restores': 1, 'lossless restores': 1 })
+        if (violation !== undefined) return void expect(violation.row, violation.message).to.be.oneOf([...mutant.rows])
+      }
+      expect.fail(`the mutant survives seeds 1 to ${SEEDS_MAX}`)
     })
   }
 })
