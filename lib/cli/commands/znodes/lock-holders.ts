@@ -7,7 +7,7 @@ import type { LockView } from '../../../monitoring/admin/page/answers.js'
 import { inspect } from '../../../monitoring/admin/remote-members.js'
 import { locksView, readLocks } from '../../../monitoring/admin/views/lock-view.js'
 import { RecipeSearch } from '../../../monitoring/admin/views/recipe-search.js'
-import { ChildNames, type TreeReads } from '../../../monitoring/admin/views/tree-reads.js'
+import { ChildNames, ChildPreviews, type TreeReads } from '../../../monitoring/admin/views/tree-reads.js'
 import { systemClock } from '../../../platform/clock.js'
 import { aligned, type Output } from '../../output.js'
 
@@ -56,5 +56,5 @@ function readsBelow(zk: Client, root: string): TreeReads {
     const rows = found.rows.filter(path => isWithin(path, root))
     return { ...found, rows, total: found.total - (found.rows.length - rows.length) }
   }
-  return { zk, list, find, names: new ChildNames(clock), now: clock.wall() }
+  return { zk, list, find, previews: new ChildPreviews(), names: new ChildNames(clock), now: clock.wall() }
 }
