@@ -1,8 +1,13 @@
 /** What `npx mocha` does with .mocharc.cjs. */
 import { execFile } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
+import { SeededRandom } from '../../lib/testing/seeded-random.js'
 import { root } from '../support/built.js'
+import { RunningProgram } from '../support/running-program.js'
+import { testFolder } from '../support/temporary-folders.js'
 
 const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: root })
 
@@ -22,5 +27,19 @@ describe('plain mocha', () => {
     const { stdout, stderr } = await node('node_modules/mocha/bin/mocha.js', ...args)
     expect(stdout).to.include('join/recovery/assessment.test.ts').and.not.include('unit/core')
     expect(stderr).to.include('Debugger listening')
+  })
+
+  it('runs TypeScript with --watch, and adds TEST_SEED_OFFSET to each seed that is not @recorded', async () => {
+    const file = join(testFolder(), 'draws.mts')
+    const source = `
+      import { SeededRandom } from '${new URL('../../lib/testing/seeded-random.ts', import.meta.url)}'
+      const draws: number[] = []
+      for (const title of ['is @recorded', 'is shifted']) it(title, () => draws.push(new SeededRandom(1, '').uint32()))
+      after(() => console.log('drawn', draws.join()))`
+    writeFileSync(file, source)
+    const options = { cwd: root, env: { TEST_SEED_OFFSET: '7', TEST_TIMES: '' }, lineWaitMs: 70_000 }
+    const mocha = new RunningProgram(process.execPath, ['node_modules/mocha/bin/mocha.js', file, '--watch'], options)
+    const [said] = await mocha.line(/drawn .*|Error.*/).finally(() => mocha.kill())
+    expect(said).to.equal(`drawn ${[1, 8].map(seed => new SeededRandom(seed, '').uint32())}`)
   })
 })

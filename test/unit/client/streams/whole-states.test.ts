@@ -121,7 +121,8 @@ describe('the states of subtree$', () => {
     w.channel.script = ({ kind }) =>
       kind === 'multiRead' ? { kind: 'failed', code: 'ANSWER_TOO_LARGE', outcome: 'not-applied' } : undefined
     const states = record(w.zk.subtree$('/bank'))
-    await whileBusy(60, 5)
+    // With few transfers, two rounds may share no account, and then give an exact state.
+    await whileBusy(60, 20)
     expect(states.values.filter(({ stale }) => stale).length).to.be.above(3)
     w.channel.release()
     await settled()
