@@ -38,7 +38,7 @@ describe('docs/guide/shared-state.md', function () {
   })
 
   it('needs no cast, and prints what it shows', async () => {
-    expect(programs).to.have.length(3)
+    expect(programs).to.have.length(5)
     for (const [at, { text, output }] of programs.entries()) {
       expect(text).not.to.match(/(?<!\*) as |\bany\b|[\w)\]]!/)
       if (output === undefined) continue
@@ -52,7 +52,7 @@ describe('docs/guide/shared-state.md', function () {
     const env = { VIVARIUM_STORE: store, VIVARIUM_SECRET: 'x'.repeat(32), VIVARIUM_ADDRESS: '127.0.0.1' }
     const ports = await freePorts(6)
     const begin = (at: number) => {
-      started[at] = new RunningProgram(process.execPath, ['2.mjs', `${ports[at]}`], { cwd, env, lineWaitMs: 90_000 })
+      started[at] = new RunningProgram(process.execPath, ['4.mjs', `${ports[at]}`], { cwd, env, lineWaitMs: 90_000 })
       return started[at].line(/^ready$/)
     }
     const book = async (order: number, among: readonly number[]): Promise<string> => {

@@ -1,6 +1,6 @@
 /** Shared values and maps beside other processes. */
 import { expect } from 'chai'
-import { sharedMap, sharedValue } from '../../../../lib/index.js'
+import { op, sharedMap, sharedValue } from '../../../../lib/index.js'
 import { Lock, Semaphore } from '../../../../lib/recipes/index.js'
 import { record, upTo } from '../../../support/peers/observations.js'
 import { rejectionOf } from '../../../support/refusal.js'
@@ -95,6 +95,33 @@ export const sharedSuite = suite('shared values and maps', ({ bench, it, simulat
     await Promise.all([closed, calls])
     await other!.sync()
     expect((await sharedMap(other!, '/m')).toJSON()).to.deep.equal({ 0: 12, 1: 9 })
+  })
+
+  it('C31: expired entries are missing, and their znodes are deleted', async () => {
+    const zk = await bench.client(2)
+    // So many entries are swept within seconds.
+    const entries = upTo(500).map(n => op.create(`/a/m/${n}`, Buffer.from('1')))
+    await zk.multi([op.create('/a'), op.create('/a/m'), ...entries])
+    const all = await sharedMap(zk, '/a/m')
+    const map = await sharedMap(zk.chroot('/a'), '/m', { ttl: 1 })
+    await bench.until(() => map.size === 0)
+    expect(await map.delete('1')).to.equal(false)
+    await bench.until(() => all.size === 0)
+  })
+
+  simulated('C31: an expiry is reported once, also in an outage', async () => {
+    const zk = await bench.client(2, { onExpiry: 'renew', sessionTimeoutMs: 30_000 })
+    const map = await sharedMap<number>(zk, '/m', { ttl: 5000 })
+    await map.set('a', 1)
+    const [ofKey, ofAll] = [record(map.value$('a')), record(map.changes$)]
+    const seen = () => [map.size, ofKey.values, ofAll.values.map(Object.fromEntries)]
+    const expected = [0, [1, undefined], [{ a: 1 }, { a: undefined }]]
+    bench.cut(2)
+    await bench.advance(6000)
+    expect(seen()).to.deep.equal(expected)
+    bench.heal()
+    await bench.advance(60_000)
+    expect([seen(), await zk.getChildren('/m')]).to.deep.equal([expected, []])
   })
 
   simulated('read in an outage, and end each write at its own limit', async () => {

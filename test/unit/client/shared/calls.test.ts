@@ -1,10 +1,12 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { inspect } from 'node:util'
 import { expect } from 'chai'
 import fc from 'fast-check'
 import * as z from 'zod'
 import { keyOfName, nameOfKey } from '../../../../lib/client/shared/key-names.js'
 import { sharedMap, sharedValue, text } from '../../../../lib/index.js'
 import { validatePath } from '../../../../lib/model/tree/path.js'
+import { queueOf } from '../../../../lib/model/tree/ticket-paths.js'
 import { record, resultOf, upTo } from '../../../support/peers/observations.js'
 import { rejectionOf } from '../../../support/refusal.js'
 import { onePeer } from './one-peer.js'
@@ -82,6 +84,8 @@ describe('a shared value', () => {
       const results = await Promise.all(upTo(calls).map(() => resultOf(shared.set('x'.repeat(length)))))
       expect(results.indexOf('OVERLOADED')).to.equal(calls - 1)
     }
+    // Settled calls have given their bytes back.
+    await shared.set('x'.repeat(700_000))
   })
 
   it('finishes its writes when it closes, and when its peer does', async () => {
@@ -104,6 +108,77 @@ describe('a shared value', () => {
     expect([count.value, await resultOf(count.update(n => n + 1))]).to.deep.equal([5, 'CODEC_ERROR'])
     await world.zk.create('/n/child', 'of another type')
     expect(invalid.values.map(all => [...all.keys()])).to.deep.equal([[''], [], ['']])
+  })
+
+  it('throws on demand for data that it has never been able to read, as a map does', async () => {
+    await world.zk.create('/m/n', 'many', { parents: true })
+    const options = { schema: z.number(), onInvalid: 'throw' } as const
+    const [count, map] = [await sharedValue(world.zk, '/m/n', options), await sharedMap(world.zk, '/m', options)]
+    const seen = record(count.value$)
+    for (const read of [() => count.value, () => map.get('n'), () => map.has('n')])
+      expect(read).to.throw('INVALID_DATA')
+    expect([map.has('other'), map.size]).to.deep.equal([false, 0])
+    await Promise.all([count.set(5), map.set('n', 5)])
+    await world.zk.set('/m/n', 'many')
+    expect([count.value, map.get('n'), seen.values]).to.deep.equal([5, 5, [undefined, 5]])
+    expect(inspect([count, map])).to.match(/value: 5.*'n' => 5/s)
+    await map.delete('n')
+    expect([count.value, map.has('n')]).to.deep.equal([undefined, false])
+  })
+
+  it('writes for each set, and for no update that changes nothing', async () => {
+    const count = await open()
+    await count.update(n => n)
+    await count.update(n => n)
+    await world.zk.transact(view => count.in(view).update(n => n))
+    await count.set(0)
+    expect((await world.zk.exists('/n'))?.version).to.equal(1)
+  })
+
+  it('C29: repeats an update that changes nothing if its read is outdated', async () => {
+    const count = await open()
+    await count.set(1)
+    const same = (n: number): number => {
+      if (n === 1) void world.zk.set('/n', 2)
+      return n
+    }
+    expect(await count.update(same)).to.equal(2)
+  })
+
+  it('sets without a transaction, unless tickets wait or the znode has gone', async () => {
+    await world.zk.create('/app')
+    const zk = world.zk.chroot('/app')
+    const count = await sharedValue(zk, '/n', { initial: 0 })
+    zk.transact = refuse
+    await count.set(1)
+    await Promise.all([count.set(2), count.set(3)])
+    expect([count.value, (await zk.exists('/n'))?.version]).to.deep.equal([3, 1])
+    Reflect.deleteProperty(zk, 'transact')
+    await Promise.all([zk.delete('/n'), count.set(4)])
+    await world.zk.create(`${queueOf('/app/n')}/`, undefined, { parents: true, sequential: true })
+    const waiting = count.set(5)
+    await world.ensemble.advance(45)
+    expect(count.value).to.equal(4)
+    await waiting
+    expect(count.value).to.equal(5)
+  })
+
+  it('does not send a set that is aborted at once', async () => {
+    const [count, stop] = [await open(), new AbortController()]
+    const call = rejectionOf(count.set(1, { signal: stop.signal }))
+    stop.abort()
+    expect(await call).to.include({ code: 'ABORTED', outcome: 'not-applied' })
+    await world.ensemble.advance(100)
+    expect(await count.update(n => n + 10)).to.equal(10)
+  })
+
+  it('warns once if it is opened again and again without a close', async () => {
+    for (const _ of upTo(3)) await (await open()).close()
+    for (const n of upTo(3)) await sharedValue(world.zk, `/tenant-${n}`)
+    for (const _ of upTo(1000)) await open()
+    expect(world.warnings).to.deep.equal([])
+    await Promise.all([open(), open()])
+    expect(world.warnings).to.have.length(1)
   })
 
   it('refuses bad arguments', async () => {
@@ -144,6 +219,28 @@ describe('a shared map', () => {
     }
     await shared.delete('a')
     expect([JSON.stringify(shared), shared.has('a'), shared.get('b')]).to.deep.equal(['{"b":2}', false, 2])
+  })
+
+  it('keeps the entries of a running loop, and has each change in the next', async () => {
+    const map = await open()
+    await Promise.all([map.set('b', 1), map.set('c', 2)])
+    const running = map.entries()
+    running.next()
+    const loops = []
+    for (const write of [() => map.set('c', 3), () => map.delete('b'), () => map.set('a', 4)])
+      loops.push(await write().then(() => [...map].join()))
+    expect([[...running].join(), ...loops]).to.deep.equal(['c,2', 'b,1,c,3', 'c,3', 'a,4,c,3'])
+  })
+
+  it('gives a set after a delete none of the unknown fields that the transaction has read', async () => {
+    await world.zk.create('/m/a', { free: 1, hall: 'west' }, { parents: true })
+    const map = await sharedMap(world.zk, '/m', { schema: z.object({ free: z.number() }) })
+    await world.zk.transact(async view => {
+      await map.in(view).get('a')
+      map.in(view).delete('a')
+      map.in(view).set('a', { free: 2 })
+    })
+    expect(await world.stored('/m/a')).to.deep.equal({ free: 2 })
   })
 
   it('emits its entries and then those that change, and has them by then', async () => {

@@ -74,4 +74,14 @@ describe('the types of shared values and maps', () => {
     exactly<Show>()(one.value)
     a satisfies ReadonlyMap<string, z.infer<typeof ofZod>>
   })
+
+  it('gives expiresAt the value, and only a map a lifetime', async () => {
+    const schema = z.object({ until: z.coerce.date() })
+    await sharedMap(world.zk, '/a', { schema, expiresAt: token => exactly<Date>()(token.until) })
+    await sharedMap<{ until?: number }>(world.zk, '/b', { expiresAt: token => token.until })
+    // @ts-expect-error: a text is no time
+    await sharedMap<string>(world.zk, '/c', { expiresAt: text => text })
+    // @ts-expect-error: a value does not expire
+    expect(await resultOf(sharedValue(world.zk, '/d', { initial: 0, ttl: 5 }))).to.equal('BAD_ARGUMENTS')
+  })
 })

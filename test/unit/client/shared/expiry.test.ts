@@ -1,0 +1,188 @@
+import { expect } from 'chai'
+import * as z from 'zod'
+import { internalsOf } from '../../../../lib/client/session/client-internals.js'
+import { type Client, json, op, type SharedMapOptions, sharedMap, sharedValue } from '../../../../lib/index.js'
+import { Permission } from '../../../../lib/model/tree/acl.js'
+import type { Clock } from '../../../../lib/platform/clock.js'
+import { record, resultOf, upTo } from '../../../support/peers/observations.js'
+import { rejectionOf } from '../../../support/refusal.js'
+import { onePeer } from './one-peer.js'
+
+const [MINUTE, HOUR] = [60_000, 3_600_000]
+const READ_ONLY = [{ perms: Permission.READ, scheme: 'world', id: 'anyone' }]
+
+describe('a shared map whose entries expire', () => {
+  const world = onePeer()
+  const open = (options: SharedMapOptions<number>, zk: Client<unknown> = world.zk) =>
+    sharedMap(zk, '/m', { schema: z.number(), ...options })
+  const advance = (ms: number) => world.ensemble.advance(ms)
+  const now = () => (internalsOf(world.zk).clock as Clock).wall()
+  const stored = () => world.zk.getChildren('/m')
+  const stranger = () => world.ensemble.client(1, { codec: json, identities: [] })
+
+  async function clientAheadBy(ms: () => number): Promise<Client<unknown>> {
+    const zk = await stranger()
+    Object.assign(internalsOf(zk), { clock: { ...internalsOf(zk).clock, wall: () => now() + ms() } })
+    return zk
+  }
+
+  async function writesWithin(ms: number): Promise<number> {
+    const before = await world.zk.sync()
+    await advance(ms)
+    return Number((await world.zk.sync()) - before)
+  }
+
+  it('C31: lacks an entry at once for all calls', async () => {
+    const [map, end] = [await open({ expiresAt: time => time }), now() + 1000]
+    await Promise.all(['a', 'b', 'c'].map(key => map.set(key, end)))
+    await advance(end - now() - 1)
+    expect(map.has('a')).to.equal(true)
+    await advance(1)
+    expect([map.get('a'), map.has('a'), await map.delete('a')]).to.deep.equal([undefined, false, false])
+    expect(await map.update('b', (time = end + HOUR) => time)).to.equal(end + HOUR)
+    expect(await world.zk.transact(view => map.in(view).has('c'))).to.equal(false)
+    expect(await stored()).to.deep.equal(['b', 'c'])
+  })
+
+  it('gives a transaction one answer for a key', async () => {
+    const map = await open({ ttl: 1000 })
+    await map.set('a', 1)
+    const both = world.zk.transact(async view => {
+      const first = await map.in(view).get('a')
+      await new Promise<void>(resolve => world.ensemble.clock.schedule(2000, resolve))
+      return [first, await map.in(view).get('a')]
+    })
+    expect(await both).to.deep.equal([1, 1])
+  })
+
+  it('is renewed by a write, and not by an update that changes nothing', async () => {
+    const map = await open({ ttl: 5000 })
+    await Promise.all(['set', 'changed', 'same'].map(key => map.set(key, 1)))
+    await advance(3000)
+    await Promise.all([map.set('set', 1), map.update('changed', () => 2), map.update('same', () => 1)])
+    await advance(3000)
+    expect(map.toJSON()).to.deep.equal({ changed: 2, set: 1 })
+    await map.update('same', () => 1)
+    expect(map.get('same')).to.equal(1)
+  })
+
+  it('takes the earlier of two times, also after it has closed', async () => {
+    const map = await open({ ttl: 5000, expiresAt: time => (time === 0 ? undefined : new Date(time)) })
+    await Promise.all([map.set('early', now() + 1000), map.set('late', now() + HOUR), map.set('never', 0)])
+    await advance(2000)
+    expect([...map.keys()]).to.deep.equal(['late', 'never'])
+    await map.close()
+    expect([await writesWithin(MINUTE), map.size, world.warnings]).to.deep.equal([0, 0, []])
+  })
+
+  it('deletes invalid data by ttl, and no znode that is no entry or has children', async () => {
+    for (const name of ['invalid', 'parent', 'parent/child', 'valid'])
+      await world.zk.create(`/m/${name}`, name === 'invalid' ? 'x' : 1, { parents: true })
+    await world.zk.create('/m/empty')
+    const map = await open({ ttl: 1000, onInvalid: 'throw' })
+    expect(() => map.has('invalid')).to.throw('INVALID_DATA')
+    await advance(1000)
+    expect(map.has('invalid')).to.equal(false)
+    await advance(MINUTE)
+    expect([await stored(), await writesWithin(MINUTE)]).to.deep.equal([['empty', 'parent'], 0])
+  })
+
+  it('neither revives a value for invalid data, nor deletes them by its time', async () => {
+    const map = await open({ ttl: HOUR, expiresAt: time => time })
+    await map.set('a', now() + 1000)
+    await world.zk.set('/m/a', 'of a newer schema')
+    expect(map.has('a')).to.equal(true)
+    await advance(MINUTE)
+    expect([map.has('a'), await stored()]).to.deep.equal([false, ['a']])
+    const brief = await open({ ttl: 1000 })
+    await brief.set('b', 1)
+    await advance(1000)
+    await world.zk.set('/m/b', 'invalid')
+    expect(brief.has('b')).to.equal(false)
+  })
+
+  it('C31: deletes nothing by a fast clock, and has its entries again when that is set', async () => {
+    let aheadMs = 0
+    const map = await open({ ttl: HOUR }, await clientAheadBy(() => aheadMs))
+    await map.set('a', 1)
+    const [values, events] = [record(map.value$('a')), record(world.zk.events$('/m', { recursive: true }))]
+    aheadMs = 24 * HOUR
+    await advance(2 * MINUTE)
+    aheadMs = 0
+    await advance(1000)
+    expect([values.values, map.size, events.values]).to.deep.equal([[1, undefined, 1], 1, []])
+    expect(world.warnings).to.have.length(1)
+  })
+
+  for (const aheadMs of [-6000, -4000, 4000, 6000])
+    it(`warns only of over five seconds, with a clock that is off by ${aheadMs} ms`, async () => {
+      await (await open({ ttl: HOUR }, await clientAheadBy(() => aheadMs))).set('a', 1)
+      await advance(MINUTE)
+      expect(/clock/.test(world.warnings.join())).to.equal(Math.abs(aheadMs) > 5000)
+    })
+
+  it('C31: keeps an entry that is renewed while its delete is in flight, and deletes the others', async () => {
+    const zk = await stranger()
+    const map = await open({ expiresAt: time => time }, zk)
+    await Promise.all(['a', 'b', 'c'].map(key => map.set(key, now())))
+    const transact = zk.transact.bind(zk)
+    zk.transact = (...given) => {
+      void world.zk.set('/m/b', now() + HOUR)
+      return transact(...given)
+    }
+    await world.ensemble.until(() => map.has('b'))
+    await advance(1000)
+    expect(await stored()).to.deep.equal(['b'])
+  })
+
+  it('stays quiet if it may only read', async () => {
+    await world.zk.create('/m/a', 1, { parents: true })
+    await world.zk.setAcl('/m', READ_ONLY)
+    const map = await open({ ttl: 1000 }, await stranger())
+    expect([await writesWithin(5 * MINUTE), map.size, world.warnings]).to.deep.equal([2, 0, []])
+  })
+
+  it('deletes entries if it may not write below /zookeeper', async () => {
+    await world.zk.setAcl('/zookeeper', READ_ONLY)
+    await (await open({ ttl: 1000 }, await stranger())).set('a', 1)
+    await advance(MINUTE)
+    expect([await stored(), world.warnings]).to.deep.equal([[], []])
+  })
+
+  it('expires many entries in slices, and deletes them soon in few writes', async () => {
+    await world.zk.multi([op.create('/m'), ...upTo(1100).map(n => op.create(`/m/${n}`, n))])
+    const maps = await Promise.all(upTo(3).map(() => open({ ttl: 1000 })))
+    const changes = record(maps[0]!.changes$)
+    expect(await writesWithin(6000)).to.be.within(6, 12)
+    expect([changes.values.map(({ size }) => size), await stored()]).to.deep.equal([[1100, 1000, 100], []])
+  })
+
+  it('deletes entries whose keys do not fit into one request', async () => {
+    const map = await open({ ttl: 1000 })
+    await Promise.all(upTo(70).map(n => map.set(`${n}`.padEnd(1024, '\uffff'), n)))
+    await advance(MINUTE)
+    expect(await stored()).to.have.length(0)
+  })
+
+  it('keeps an entry without a valid time, and warns once', async () => {
+    const [seconds, fail] = [() => now() / 1000, () => JSON.parse('{')]
+    const mistakes = [seconds, () => new Date(seconds()), () => Number.NaN, () => '2020', fail, async () => fail()]
+    const maps = await Promise.all(mistakes.map(expiresAt => open({ expiresAt } as never)))
+    await Promise.all([maps[0]!.set('a', 1), maps[0]!.set('b', 1)])
+    await advance(MINUTE)
+    expect([maps.map(({ size }) => size), world.warnings.length]).to.deep.equal([
+      mistakes.map(() => 2),
+      mistakes.length,
+    ])
+  })
+
+  it('refuses bad options, and names the place of ttl', async () => {
+    const bad = [...[0, -1, Number.NaN, '5', null].map(ttl => ({ ttl })), { expiresAt: 5 }, { onInvalid: true }]
+    for (const options of bad) expect(await resultOf(open(options as never))).to.equal('BAD_ARGUMENTS')
+    const [map, ttl] = [await open({}), { ttl: 5 } as never]
+    for (const call of [() => map.set('a', 1, ttl), () => sharedValue(world.zk, '/n', ttl)])
+      expect((await rejectionOf(call())).message).to.match(/BAD_ARGUMENTS.*sharedMap\(zk, path, { ttl }\)/)
+    await world.zk.transact(view => Reflect.apply(map.in(view).set, undefined, ['a', 1, ttl]))
+    expect(world.warnings.join()).to.include('ttl of sharedMap')
+  })
+})
