@@ -72,7 +72,7 @@ function describeStores(common: RateLimitStoreOptions): void {
         const middleware = rateLimit({
           limit: 3,
           windowMs: HOUR_MS,
-          keyGenerator: request => request.headers.user,
+          keyGenerator: request => request.get('user')!,
           logger: { error: log, warn: log },
           store,
           ...options,
@@ -138,7 +138,7 @@ function describeStores(common: RateLimitStoreOptions): void {
 
     it('takes the limit of each key from its own option, and refuses all at 0', async () => {
       const limit = (key: string) => key.length - 1
-      await twoServices({ limit: request => limit(request.headers.user) }, { limit })
+      await twoServices({ limit: request => limit(request.get('user')!) }, { limit })
       expect(await statuses(3, '/', 'ada')).to.deep.equal([200, 200, 429])
       expect(await statuses(2, '/', 'al')).to.deep.equal([200, 429])
       expect(await statuses(1, '/', 'a')).to.deep.equal([429])
@@ -171,7 +171,7 @@ function describeStores(common: RateLimitStoreOptions): void {
           limit,
           validate: false,
           handler(request, response) {
-            used.push(request.rateLimit.used)
+            used.push(Reflect.get(request, 'rateLimit').used)
             response.sendStatus(429)
           },
         })
