@@ -5,6 +5,7 @@
 import { Peer, type PeerOptions } from '../../../lib/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
+import { steadyClock } from '../../support/steady-clock.js'
 
 /** The member id and member list for a peer in another process. */
 export interface ObserverSlot {
@@ -40,7 +41,14 @@ export class Fleet {
       slots
         .slice(0, VOTERS)
         .map(({ id, port }) =>
-          Peer.open({ ...FLEET_OPTIONS, id, members, transport: tcp({ port }), clientPort: { port: 0 } }),
+          Peer.open({
+            ...FLEET_OPTIONS,
+            clock: steadyClock,
+            id,
+            members,
+            transport: tcp({ port }),
+            clientPort: { port: 0 },
+          }),
         ),
     )
     await Promise.all(peers.map(peer => peer.serving({ timeout: 30_000 })))

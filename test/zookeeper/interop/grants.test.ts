@@ -9,7 +9,7 @@ import type { RunningProgram } from '../../support/running-program.js'
 import { testFolder } from '../../support/temporary-folders.js'
 import { Fleet } from './fleet.js'
 import { type Entry, note, turnsIn, untilEntered } from './ledger.js'
-import { absence, curator, kazoo, vivarium } from './services.js'
+import { absence, classPath, curator, kazoo, vivarium } from './services.js'
 import { PERMITS, type Turns } from './turns.js'
 
 const ROUNDS = 10
@@ -31,6 +31,8 @@ describe('kazoo, Curator and vivarium', function () {
       console.log(`      skipped: ${why}`)
       this.skip()
     }
+    // The compiler blocks this process, so it runs before any session exists.
+    classPath()
     fleet = await Fleet.start()
     zk = await fleet.peers[0]!.client()
   })
