@@ -4,7 +4,7 @@ const { pathToFileURL } = require('node:url')
 const { loadOptions } = require('mocha/lib/cli/options.cjs')
 
 const { _: paths, watch } = loadOptions([...process.argv.slice(2), '--no-config'])
-const hooks = ['compile-once.mjs', 'seed-offset.mjs'].map(
+const hooks = ['compile-once.mjs', 'lanes/seed-offset.mjs'].map(
   name => pathToFileURL(join(__dirname, 'test/support', name)).href,
 )
 

@@ -35,5 +35,5 @@ function bundle(file: string): string {
 /** The flags for a program that needs module hooks, or finds files by `import.meta`. */
 export const FROM_SOURCES: readonly string[] = [
   '--import=tsx/esm',
-  ...['compile-once.mjs', 'seed-offset.mjs'].map(hooks => `--import=${new URL(hooks, import.meta.url)}`),
+  ...['compile-once.mjs', 'lanes/seed-offset.mjs'].map(hooks => `--import=${new URL(hooks, import.meta.url)}`),
 ]

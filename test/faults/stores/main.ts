@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import Mocha from 'mocha'
 import { install } from '../../release/node-versions/install.js'
 import { VERSIONS } from '../../release/node-versions/selection.js'
-import { minioMissing } from '../../support/minio.js'
+import { minioMissing } from '../../support/stores/minio.js'
 import { kubernetesMissing } from '../fleet/kubernetes/control-plane.js'
 import { insideNamespaces, namespacesMissing, prepareInside, runInside } from '../network/namespaces.js'
 

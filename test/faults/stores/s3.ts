@@ -10,9 +10,9 @@ import { EncryptedStore } from '../../../lib/store/encrypted-store.js'
 import { openStore, type Store } from '../../../lib/store/index.js'
 import { storeChecks } from '../../../lib/testing/compliance/index.js'
 import { expectMove, expectSeed } from '../../components/store/moved-store.js'
-import { type Minio, startMinio } from '../../support/minio.js'
 import { refused, rejectionOf } from '../../support/refusal.js'
 import { runChecks } from '../../support/run-checks.js'
+import { type Minio, startMinio } from '../../support/stores/minio.js'
 import { expectRestart } from './restart.js'
 
 const { signal } = new AbortController()
