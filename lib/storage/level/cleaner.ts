@@ -63,10 +63,9 @@ export class Cleaner {
     const { treeDatabase, tree } = this.#dependencies.components
     await this.#lastRuns.tree
     await clearSlowly(treeDatabase, tree.staleRanges(), () => false)
-    const stopped = () => this.#stopped() || tree.hasReaders
     await this.#tree.compact(tree.staleRanges(), {
       isLow: false,
-      stopped,
+      stopped: this.#stopped,
       exclusively: this.#dependencies.withTreeLock,
     })
   }
@@ -95,9 +94,13 @@ export class Cleaner {
   async #cleanTree(isLow: boolean): Promise<void> {
     const { components, isReceiving, withTreeLock: exclusively } = this.#dependencies
     const { treeDatabase, tree, znodeHistory } = components
-    // LevelDB keeps all that a reader can see, so cleaning beside a reader would only add to the files.
-    const stopped = () => this.#stopped() || isReceiving() || tree.hasReaders
+    // A reader keeps its files, so cleaning beside it first takes space. A low disk has none to spare.
+    const stopped = () => this.#stopped() || isReceiving() || (isLow && tree.hasReaders)
     if (stopped()) return
+    if (tree.hasUnusedFiles) {
+      tree.hasUnusedFiles = false
+      await exclusively(() => this.#tree.deleteUnusedFiles())
+    }
     await clearSlowly(treeDatabase, tree.staleRanges(), stopped)
     // Packing can last for many checkpoints, and each leaves its journal behind.
     const packStep = async (step: () => Promise<void>) => {

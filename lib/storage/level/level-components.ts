@@ -21,6 +21,7 @@ import { readIdentity } from './directory/identity.js'
 import { ownDirectory } from './directory/own-directory.js'
 import { deleteZnodeHistory, LevelZnodeHistory } from './history/level-znode-history.js'
 import {
+  clearSlowly,
   type Database,
   dataLost,
   labelOf,
@@ -30,6 +31,8 @@ import {
   writeBatch,
 } from './leveldb/database.js'
 import type { FailStop } from './leveldb/fail-stop.js'
+import { allKeys } from './leveldb/keys.js'
+import { repeatSplitDeletions } from './leveldb/split-keys.js'
 import { DurableWatermark } from './log/durable-watermark.js'
 import { epochsRecords, loadEpochs } from './log/epoch-store.js'
 import { baseRecord, LogStore } from './log/log-store.js'
@@ -143,6 +146,7 @@ export class ComponentOpener {
       this.#requireOwn(identity)
       await requireLabel(directory.log, identity.incarnation, 'log')
       await requireLabel(treeDatabase, identity.incarnation, 'tree')
+      await repeatSplitDeletions(treeDatabase)
       const mark = await DurableWatermark.open(directory.file('mark'), failStop)
       undo.unshift(() => mark.close())
       const epochs = await loadEpochs(directory.log, mark.value.epochs)
@@ -188,8 +192,7 @@ export class ComponentOpener {
     const { ensemble, peer, incarnation = randomBytes(16).toString('hex') } = this.#options
     const epochs = { accepted: 0, current: 0 }
     const { log } = directory
-    await log.clear()
-    await treeDatabase.clear()
+    for (const database of [log, treeDatabase]) await clearSlowly(database, [allKeys], () => false)
     await writeFirstRecords(log, treeDatabase, incarnation, epochs)
     await DurableWatermark.create(directory.file('mark'), { generation: 1, zxid: ZERO, epochs })
     await directory.complete({ ensemble, peer, incarnation })

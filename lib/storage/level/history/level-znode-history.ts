@@ -25,7 +25,8 @@ import {
   withFile,
 } from '../directory/durable-file.js'
 import type { SizedRange } from '../leveldb/compactor.js'
-import { type Database, openDatabase, writeBatch } from '../leveldb/database.js'
+import { clearSlowly, type Database, openDatabase, writeBatch } from '../leveldb/database.js'
+import { allKeys } from '../leveldb/keys.js'
 import type { CheckpointRecord } from '../tree/checkpoint-record.js'
 import {
   allPieces,
@@ -123,7 +124,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
     const { since, coverage, pieces } = adopted(image, this.limits, snapshot)
     this.#since = zxid
     this.#pieces = []
-    await this.#database.clear()
+    await clearSlowly(this.#database, [allKeys], () => false)
     await releaseOtherFiles(this.#database.location, [])
     const stored = await writePieces(this.#database.location, pieces)
     const label = historyLabel(this.#incarnation, generation)

@@ -7,7 +7,7 @@
  */
 import { statfs } from 'node:fs/promises'
 import { type Database, writeBatch } from './database.js'
-import { type KeyRange, unusedKeyAfter } from './keys.js'
+import { allKeys, type KeyRange, unusedKeyAfter } from './keys.js'
 
 const MIB = 1024 * 1024
 /** LevelDB ends a table when it overlaps 20 MiB of the next level. A slice stays below that. */
@@ -86,6 +86,11 @@ export class Compactor {
     if (isComplete) this.#keptBytes = kept
   }
 
+  /** LevelDB deletes the files that a reader has kept only after its next compaction. This one covers no table. */
+  deleteUnusedFiles(): Promise<void> {
+    return afterOtherSlices(() => this.#database.compact({ gte: allKeys.lt, lt: allKeys.lt }))
+  }
+
   /** The free bytes that would remain during the compaction of a slice, by an estimate. Negative if it does not fit. */
   async spareBytes({ liveBytes = 0, lt }: Partial<SizedRange>): Promise<number> {
     const volume = await statfs(this.#database.location).catch(() => undefined)
@@ -123,7 +128,7 @@ export class Compactor {
   }
 
   /**
-   * Deleted entries reach the deepest level if a reader still needs them. LevelDB rewrites that level only where a
+   * Deleted entries can reach the deepest level, as beside a snapshot. LevelDB rewrites that level only where a
    * higher table overlaps it. Deleting an unused key at each end of the slice makes such a table.
    */
   async #overlap(slice: KeyRange): Promise<KeyRange> {

@@ -11,7 +11,8 @@ import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import { asStorageError, levelCause } from './fail-stop.js'
 import { decodeWords, encodeWords } from './fixed-record.js'
 import { type KeyRange, LABEL_KEY } from './keys.js'
-import { Level } from './native-level.js'
+import type { Level } from './native-level.js'
+import { LevelWithoutSnapshots } from './snapshot-rule.js'
 import type { DamagedFile } from './table-check.js'
 import { WriteAheadBackup } from './write-ahead-backup.js'
 import { WriteAheadNames } from './write-ahead-names.js'
@@ -24,11 +25,9 @@ interface DatabaseOptions {
   readonly compression?: boolean
 }
 
-export class Database extends Level<Buffer, Buffer> {
+export class Database extends LevelWithoutSnapshots {
   #names: WriteAheadNames | undefined
   readonly #padding = new WriteAheadPadding(this.location)
-  /** The last write. It stays rejected once a write has failed. */
-  #writing: Promise<void> = Promise.resolve()
 
   /** See `openDatabase`. Call it in the same tick as the constructor, or LevelDB opens by itself. */
   async begin(create: boolean, options: DatabaseOptions, backup: WriteAheadBackup): Promise<void> {
@@ -54,11 +53,11 @@ export class Database extends Level<Buffer, Buffer> {
   durably(room: number, write: () => Promise<void>, entryBytes?: number): Promise<void> {
     const names = this.#names
     if (names === undefined) throw new Error('the database has not been opened')
-    this.#writing = this.#writing.then(async () => {
+    this.writing = this.writing.then(async () => {
       if (entryBytes !== undefined && !names.isCompacting) await this.#padding.before(entryBytes, names.newest)
       await names.around(room, write)
     })
-    return this.#writing
+    return this.writing
   }
 
   /**
@@ -67,7 +66,7 @@ export class Database extends Level<Buffer, Buffer> {
    */
   async compact({ gte, lt }: KeyRange): Promise<void> {
     // It begins between two writes, so that it deletes no file that is being padded.
-    await this.#writing
+    await this.writing
     await this.#names!.aroundCompaction(() => this.compactRange(gte, lt))
   }
 

@@ -86,6 +86,7 @@ export const groupsOf = (generation: number): KeyRange => generationRange(GROUP,
 export const nodesOf = (generation: number): KeyRange => generationRange(NODE, generation)
 export const packsOf = (generation: number): KeyRange => generationRange(PACK, generation)
 export const sessionsOf = (generation: number): KeyRange => generationRange(SESSION, generation)
+export const allKeys: KeyRange = { gte: Buffer.from([0]), lt: Buffer.from([0xff]) }
 export const allGroups: KeyRange = { gte: Buffer.from([GROUP]), lt: Buffer.from([GROUP + 1]) }
 export const journalRange: KeyRange = { gte: Buffer.from([JOURNAL]), lt: Buffer.from([JOURNAL + 1]) }
 

@@ -9,6 +9,9 @@ import { recordsIn } from './level-records.js'
 export interface TableRecord {
   readonly number: number
   readonly bytes: number
+  readonly level: number
+  readonly firstKey: Buffer
+  readonly lastKey: Buffer
 }
 
 export interface Manifest {
@@ -38,7 +41,7 @@ export function readManifest(bytes: Uint8Array): ManifestHistory {
 }
 
 function stateAfter(edits: readonly ReturnType<typeof readEdit>[]): Manifest | undefined {
-  const tables = new Map<number, TableRecord & { readonly level: number }>()
+  const tables = new Map<number, TableRecord>()
   const known = new Map<Tag, number>()
   for (const edit of edits) {
     for (const [tag, value] of edit.numbers) known.set(tag, value)
@@ -66,7 +69,9 @@ function readEdit(record: Uint8Array) {
   const reader = new ByteReader(record, 'a record of it cannot be read')
   const numbers: [Tag, number][] = []
   const deleted: { readonly level: number; readonly number: number }[] = []
-  const added: { readonly level: number; readonly number: number; readonly bytes: number }[] = []
+  const added: TableRecord[] = []
+  // Eight bytes with the sequence number follow each key.
+  const key = () => Buffer.from(reader.lengthPrefixed().subarray(0, -8))
   while (!reader.ended) {
     const tag = reader.varint() as Tag
     switch (tag) {
@@ -87,10 +92,13 @@ function readEdit(record: Uint8Array) {
         deleted.push({ level: reader.varint(), number: reader.varint() })
         break
       case Tag.newFile:
-        added.push({ level: reader.varint(), number: reader.varint(), bytes: reader.varint() })
-        // The table's first and last key.
-        reader.lengthPrefixed()
-        reader.lengthPrefixed()
+        added.push({
+          level: reader.varint(),
+          number: reader.varint(),
+          bytes: reader.varint(),
+          firstKey: key(),
+          lastKey: key(),
+        })
         break
       default:
         reader.fail()

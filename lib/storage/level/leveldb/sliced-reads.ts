@@ -3,30 +3,62 @@
  * A caller that works on a slice for long must yield to other work (time-slice.ts).
  */
 import type { Database } from './database.js'
-import type { KeyRange } from './keys.js'
+import { type KeyRange, keyAfter } from './keys.js'
 
 const SLICE_ENTRIES = 1000
 const READING = { highWaterMarkBytes: 1 << 20, fillCache: false } as const
 
-export type TreeSnapshot = ReturnType<Database['snapshot']>
+type Entry = readonly [key: Buffer, value: Buffer]
 
-/** With `snapshot`, later writes are not seen. */
 export async function* valuesOf(
   database: Database,
   range: KeyRange,
-  snapshot?: TreeSnapshot,
 ): AsyncGenerator<readonly Buffer[], void, undefined> {
-  const values = database.values({ ...range, ...READING, ...(snapshot === undefined ? {} : { snapshot }) })
-  yield* slicesOf(values)
+  yield* slicesOf(database.values({ ...range, ...READING }))
 }
 
 export async function* entriesOf(
   database: Database,
   range: KeyRange,
-  snapshot?: TreeSnapshot,
-): AsyncGenerator<readonly (readonly [key: Buffer, value: Buffer])[], void, undefined> {
-  const entries = database.iterator({ ...range, ...READING, ...(snapshot === undefined ? {} : { snapshot }) })
-  yield* slicesOf(entries as unknown as Slices<readonly [Buffer, Buffer]>)
+): AsyncGenerator<readonly Entry[], void, undefined> {
+  yield* slicesOf<Entry>(database.iterator({ ...range, ...READING }))
+}
+
+/** A range as of one moment, which can be read several times. LevelDB keeps the files of that moment until `close`. */
+export class FrozenRange {
+  readonly #iterator: Slices<Entry> & { seek(key: Buffer): void }
+  readonly #first: Buffer
+  /** Where the iterator continues. */
+  #position: Buffer | undefined
+  #lastRead: Promise<unknown> = Promise.resolve()
+
+  constructor(database: Database, range: KeyRange) {
+    this.#iterator = database.iterator({ ...range, ...READING })
+    this.#first = this.#position = range.gte
+  }
+
+  entries(): AsyncGenerator<readonly Entry[], void, undefined> {
+    let from = this.#first
+    const read = async (size: number): Promise<Entry[]> => {
+      // A seek blocks the event loop, so only a reader that follows another one makes it.
+      if (this.#position !== from) this.#iterator.seek(from)
+      this.#position = undefined
+      const slice = await this.#iterator.nextv(size)
+      if (slice.length > 0) from = keyAfter(slice.at(-1)![0])
+      this.#position = from
+      return slice
+    }
+    const nextv = (size: number): Promise<Entry[]> => {
+      const slice = this.#lastRead.then(() => read(size))
+      this.#lastRead = Promise.allSettled([slice]).then(() => {})
+      return slice
+    }
+    return slicesOf({ nextv, close: async () => {} })
+  }
+
+  close(): Promise<void> {
+    return this.#iterator.close()
+  }
 }
 
 export interface Slices<T> {

@@ -15,8 +15,8 @@ import type { SessionRecord } from '../../../model/tree/session-record.js'
 import type { ZnodeSource } from '../../../model/tree/znode-data.js'
 import { viewOf } from '../leveldb/crc32c.js'
 import type { Database } from '../leveldb/database.js'
-import { type KeyRange, nodesOf, packsOf, pathInKey, sessionsOf } from '../leveldb/keys.js'
-import { entriesOf, type TreeSnapshot, valuesOf } from '../leveldb/sliced-reads.js'
+import { nodesOf, packsOf, pathInKey, sessionsOf } from '../leveldb/keys.js'
+import { entriesOf, type FrozenRange, valuesOf } from '../leveldb/sliced-reads.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
 import {
   decodeTreeEntry,
@@ -83,18 +83,16 @@ export async function loadSessions(database: Database, generation: number): Prom
   return sessions
 }
 
+export type FrozenTree = Readonly<Record<'nodes' | 'packs' | 'sessions', FrozenRange>>
+
 /** The tree in key order: znodes by the bytes of their paths, then sessions. */
-export async function* snapshotChunks(
-  database: Database,
-  generation: number,
-  snapshot: TreeSnapshot,
-): AsyncGenerator<Uint8Array, void, undefined> {
+export async function* snapshotChunks(tree: FrozenTree): AsyncGenerator<Uint8Array, void, undefined> {
   const writer = new SnapshotChunkWriter()
   const add = ({ path, value }: SingleNode) => (value.length === 0 ? undefined : writer.addBytes('node', path, value))
-  const singles = new SingleNodes(database, nodesOf(generation), snapshot)
+  const singles = new SingleNodes(tree.nodes)
   try {
     await singles.advance()
-    for await (const { first, next, bytes } of packs(database, generation, snapshot)) {
+    for await (const { first, next, bytes } of packs(tree.packs)) {
       for (
         let single = singles.current;
         single !== undefined && isBefore(single.path, first);
@@ -137,8 +135,8 @@ export async function* snapshotChunks(
   } finally {
     await singles.close()
   }
-  for await (const slice of valuesOf(database, sessionsOf(generation), snapshot)) {
-    for (const entry of slice) {
+  for await (const slice of tree.sessions.entries()) {
+    for (const [, entry] of slice) {
       const { key, value } = decodeTreeEntry('session', entry)
       requireIntactValue('session', key, value)
       const full = writer.add('session', key, value)
@@ -150,9 +148,9 @@ export async function* snapshotChunks(
 }
 
 /** Each pack, with the first path of the next one, where its range ends. */
-async function* packs(database: Database, generation: number, snapshot: TreeSnapshot) {
+async function* packs(range: FrozenRange) {
   let before: { readonly first: Buffer; readonly bytes: Buffer } | undefined
-  for await (const slice of entriesOf(database, packsOf(generation), snapshot)) {
+  for await (const slice of range.entries()) {
     for (const [key, bytes] of slice) {
       const first = pathInKey(key)
       if (before !== undefined) yield { ...before, next: first }
@@ -172,20 +170,20 @@ function isWithin(single: SingleNode | undefined, next: Buffer | undefined): boo
 
 /** Iterates over the single znodes of a range, in the order of their paths. */
 class SingleNodes {
-  readonly #slices: AsyncGenerator<readonly Buffer[], void, undefined>
-  #slice: readonly Buffer[] = []
+  readonly #slices: ReturnType<FrozenRange['entries']>
+  #slice: readonly (readonly [key: Buffer, entry: Buffer])[] = []
   #at = 0
   /** The current znode. Undefined at the end, and before the first `advance`. */
   current: SingleNode | undefined
 
-  constructor(database: Database, range: KeyRange, snapshot: TreeSnapshot) {
-    this.#slices = valuesOf(database, range, snapshot)
+  constructor(range: FrozenRange) {
+    this.#slices = range.entries()
   }
 
   /** Moves to the next znode; false at the end. Returns a promise only when it must read, not for each znode. */
   advance(): boolean | Promise<boolean> {
     if (this.#at === this.#slice.length) return this.#read()
-    this.current = singleNode(this.#slice[this.#at++]!)
+    this.current = singleNode(this.#slice[this.#at++]![1])
     return true
   }
 

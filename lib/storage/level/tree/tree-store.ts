@@ -4,7 +4,7 @@
  * - A received snapshot is written as the next generation. The record makes it valid (D6).
  * - The cost of `write` is proportional to the change, not to the tree.
  * - Every write is synced before the next step that relies on it (database.ts says why).
- * - level-storage.ts serializes the calls. Readers use a LevelDB snapshot.
+ * - level-storage.ts serializes the calls. A reader keeps the state at which it began.
  */
 
 import { asBuffer } from '../../../model/codec/cbor-reader.js'
@@ -23,6 +23,7 @@ import {
   sessionsOf,
   treeOutside,
 } from '../leveldb/keys.js'
+import { FrozenRange } from '../leveldb/sliced-reads.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
 import { ChunkApplier, chunksOfChanges, SLICE_BYTES, SLICE_ENTRIES } from './checkpoint-chunks.js'
 import { type CheckpointRecord, checkpointOperation, decodeCheckpoint } from './checkpoint-record.js'
@@ -55,6 +56,8 @@ interface TreeSizes {
 }
 
 export class TreeStore {
+  /** A closed reader may have kept tables that a compaction has replaced. The cleaner resets it. */
+  hasUnusedFiles = false
   readonly #database: Database
   readonly #packBytes: number
   readonly #now: Now
@@ -102,6 +105,10 @@ export class TreeStore {
   /** Whether a result of `freeze` is still open. */
   get hasReaders(): boolean {
     return this.#readers.size > 0
+  }
+
+  get #tables(): string {
+    return this.#database.status === 'open' ? this.#database.getProperty('leveldb.sstables') : ''
   }
 
   /** The whole tree, every checksum verified. */
@@ -156,11 +163,19 @@ export class TreeStore {
   /** The last checkpoint as snapshot chunks. Later writes do not change them. */
   freeze(): { readonly header: SnapshotHeader; readonly chunks: AsyncIterable<Uint8Array>; close(): Promise<void> } {
     const { generation, zxid, time, digest } = this.#checkpoint
-    const snapshot = this.#database.snapshot()
-    const read = () => inSlices(snapshotChunks(this.#database, generation, snapshot), new TimeSlice(this.#now))
-    const chunks = { [Symbol.asyncIterator]: read }
-    this.#readers.add(snapshot)
-    const close = () => snapshot.close().finally(() => this.#readers.delete(snapshot))
+    const frozen = (range: KeyRange) => new FrozenRange(this.#database, range)
+    const tree = {
+      nodes: frozen(nodesOf(generation)),
+      packs: frozen(packsOf(generation)),
+      sessions: frozen(sessionsOf(generation)),
+    }
+    const chunks = { [Symbol.asyncIterator]: () => inSlices(snapshotChunks(tree), new TimeSlice(this.#now)) }
+    const tables = this.#tables
+    this.#readers.add(tree)
+    const close = async (): Promise<void> => {
+      await Promise.all(Object.values(tree).map(range => range.close())).finally(() => this.#readers.delete(tree))
+      this.hasUnusedFiles ||= this.#tables !== tables
+    }
     return { header: { zxid, time, digest }, chunks, close }
   }
 

@@ -1,9 +1,11 @@
-import { randomBytes } from 'node:crypto'
+import { createHash, randomBytes } from 'node:crypto'
 import { createWriteStream } from 'node:fs'
 import { expect } from 'chai'
 import { op, Peer } from '../../../../lib/index.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 import type { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
+import { Database } from '../../../../lib/storage/level/leveldb/database.js'
+import type { SnapshotReader } from '../../../../lib/storage/storage.js'
 import { changes, proposals, znode } from '../../../../lib/testing/compliance/storage-values.js'
 import { watchCleaning } from '../../../support/peers/cleaning.js'
 import { DataDir, watchingWrites } from '../../../support/peers/data-dir.js'
@@ -12,6 +14,12 @@ import { until } from '../../../support/until.js'
 
 const KIB = 1024
 const SMALL = { compactBytes: 256 * KIB, packBytes: 64 * KIB, writeBufferBytes: 64 * KIB }
+
+async function hashOf({ chunks }: SnapshotReader): Promise<string> {
+  const hash = createHash('sha256')
+  for await (const chunk of chunks) hash.update(chunk)
+  return hash.digest('hex')
+}
 
 describe('the size of tree/', function () {
   this.timeout(60_000)
@@ -64,6 +72,60 @@ describe('the size of tree/', function () {
     await watch.cleaned()
     expect(treeKib()).to.be.below(400)
     expect(await reopen()).to.have.length(900)
+  })
+
+  it('levels off beside a stalled reader, which still gets its own tree', async () => {
+    await reopen()
+    await checkpoint(tree)
+    const reader = await store.readSnapshot()
+    const before = await hashOf(reader)
+    for (let round = 0; round < 6; round++) {
+      await checkpoint([...live.keys()].map(path => [path, 0] as const))
+      await checkpoint(tree.map(([path, bytes]) => [`${path}-${round}`, bytes] as const))
+    }
+    expect(treeKib()).to.be.below(3 * 2200)
+    expect(await Promise.all([hashOf(reader), hashOf(reader)])).to.deep.equal([before, before])
+    await reader.close()
+  })
+
+  it('does not grow by cleaning beside a reader while the disk is low', async () => {
+    await reopen({ ...SMALL, packBytes: 4096 * KIB, compactBytes: 8192 * KIB })
+    await checkpoint(tree)
+    await checkpoint(deletions)
+    const reader = await store.readSnapshot()
+    const compactions = async () => {
+      watch.slices.length = 0
+      store.reclaimSpace()
+      await watch.cleaned()
+      return watch.slices.length
+    }
+    expect(await compactions()).to.equal(0)
+    await reader.close()
+    expect(await compactions()).to.be.above(0)
+  })
+
+  it('keeps the part of a snapshot that has arrived, when a cleaning is requested', async () => {
+    await reopen()
+    await checkpoint(tree)
+    const reader = await store.readSnapshot()
+    const installer = await store.installSnapshot(reader)
+    for await (const chunk of reader.chunks) await installer.write(chunk)
+    await reader.close()
+    await watch.cleaned()
+    expect([...(await installer.finish()).nodes]).to.have.length(1000)
+  })
+
+  it('D2: stops the storage when a cleaning meets a disk error', async () => {
+    await reopen()
+    const { trimDiagnostics } = Database.prototype
+    Database.prototype.trimDiagnostics = () => Promise.reject(new Error('input/output error'))
+    try {
+      await checkpoint([['/a', 1]])
+    } finally {
+      Database.prototype.trimDiagnostics = trimDiagnostics
+    }
+    const error = await store.append(proposals(last, 1, 1)).catch(error => error)
+    expect(error?.message).to.include('clearing stale data: input/output error')
   })
 
   it('falls at a start, if an earlier run has left deleted znodes', async () => {

@@ -222,7 +222,7 @@ describe('packs of the tree', () => {
   it('D6: are flagged in the checkpoint record by the write that makes the first one', async () => {
     const seen = new Set<string>()
     const before = async () => {
-      const { packed } = decodeCheckpoint(await database.get(CHECKPOINT_KEY), 'the record')
+      const { packed } = decodeCheckpoint(database.getSync(CHECKPOINT_KEY), 'the record')
       seen.add(`${packed} ${(await counted()).packs > 0}`)
     }
     await watchingWrites({ before }, () => write(many(1200)))

@@ -11,6 +11,7 @@ import {
   putSynced,
 } from '../../../../../lib/storage/level/leveldb/database.js'
 import { allGroups, groupKey } from '../../../../../lib/storage/level/leveldb/keys.js'
+import { Level } from '../../../../../lib/storage/level/leveldb/native-level.js'
 import { WriteAheadNames } from '../../../../../lib/storage/level/leveldb/write-ahead-names.js'
 import { watchCleaning } from '../../../../support/peers/cleaning.js'
 import { testFolder } from '../../../../support/temporary-folders.js'
@@ -61,9 +62,9 @@ describe('compactor', function () {
     expect(await storedMib()).to.equal(0)
   })
 
-  it('frees what has reached the deepest level because of a reader', async () => {
+  it('frees what has reached the deepest level beside a snapshot of an earlier release', async () => {
     await fill(2)
-    const reader = database.snapshot()
+    const reader = Level.prototype.snapshot.call(database)
     await clear()
     await database.compact(allGroups)
     await reader.close()
