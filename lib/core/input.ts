@@ -93,6 +93,8 @@ export type Input =
   | { readonly kind: 'checkpointed'; readonly op: OperationNumber; readonly zxid: Zxid; readonly base: Zxid }
   /** The log up to `base`, which is older than the last checkpoint, was unreadable and has been dropped. */
   | { readonly kind: 'historyLost'; readonly base: Zxid }
+  /** The checkpoint does not match its digest. The replica and the log are intact. */
+  | { readonly kind: 'checkpointDamaged' }
   /** The store has switched to the received snapshot. The log after `image.zxid` is empty. */
   | { readonly kind: 'snapshotInstalled'; readonly op: OperationNumber; readonly image: ReplicaImage }
   /** The link closed before `snapshotEnd`, or the sender gave up. The store is as it was before `installSnapshot`. */

@@ -3,7 +3,7 @@ import type { DynamicConfig } from '../model/members/member-list.js'
 import type { RoleName } from '../model/messages/messages.js'
 import type { Zxid } from '../model/zxid.js'
 
-export type HandoverCause = 'slow-log' | 'low-disk' | 'full-heap' | 'stalls'
+export type HandoverCause = 'slow-log' | 'low-disk' | 'full-heap' | 'stalls' | 'damaged-checkpoint'
 
 /** The phase of Zab that a peer is in. It serves only in `broadcast`. */
 export type PeerPhase = 'election' | 'discovery' | 'synchronization' | 'broadcast'

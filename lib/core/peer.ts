@@ -344,6 +344,8 @@ export class PeerCore {
       case 'historyLost':
         this.#log.trim(input.base)
         return
+      case 'checkpointDamaged':
+        return this.#roles.onCheckpointDamaged()
       case 'snapshotInstalled':
         this.#outbox.completed(input.op)
         if (!this.#log.snapshotInstalled(input.op)) return

@@ -130,6 +130,14 @@ export class Roles {
     else if (this.#elector.isStatic) events.roleEnded('the ensemble has committed a dynamic configuration')
   }
 
+  /** A learner asks for a snapshot when it joins again. A leader first hands over (handover.ts). */
+  onCheckpointDamaged(): void {
+    const { checksums, log } = this.#deps
+    if (checksums.isCheckpointDamaged) return
+    checksums.isCheckpointDamaged = true
+    if (!log.installing) this.#learner?.leave('its checkpoint is damaged, and it needs a snapshot')
+  }
+
   /** Discards what the peer sent over a link that is now closed. */
   forget(peer: PeerId): void {
     this.#elector.heard.forget(peer)

@@ -231,7 +231,7 @@ export class PeerHost implements StatusSource, FleetHost {
   /** The same as chunks of bytes. */
   async snapshot(): Promise<SnapshotReader> {
     await this.parts.checkpointer.take()
-    return this.#storage.readSnapshot()
+    return this.parts.checkpointReads.readSnapshot()
   }
 
   push(input: Input): void {

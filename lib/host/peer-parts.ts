@@ -28,6 +28,7 @@ import { SubtreeFeeds } from './feeds/subtree-feeds.js'
 import { ZnodeHistoryService } from './feeds/znode-history.js'
 import { FleetSecrets } from './links/fleet-secrets.js'
 import { Links } from './links/links.js'
+import { CheckpointReads } from './log/checkpoint-reads.js'
 import { Checkpointer } from './log/checkpointer.js'
 import { CommitPoint } from './log/commit-point.js'
 import { DiskSpace } from './log/disk-space.js'
@@ -36,6 +37,7 @@ import { LogBudget } from './log/log-budget.js'
 import { LogSender } from './log/log-sender.js'
 import { LogWriter } from './log/log-writer.js'
 import type { RecoveredPeer } from './log/recovery.js'
+import { SnapshotCheck } from './log/snapshot-check.js'
 import { SnapshotReceiver } from './log/snapshot-receiver.js'
 import { watchHistory } from './log/storage-failure.js'
 import { screened } from './members/member-changes.js'
@@ -86,6 +88,7 @@ export class PeerParts implements EffectTargets {
   readonly znodeHistory: ZnodeHistoryService | undefined
   readonly links: Links
   readonly checkpointer: Checkpointer
+  readonly checkpointReads: CheckpointReads
   readonly snapshots: SnapshotReceiver
   readonly logSender: LogSender
   readonly log: LogWriter
@@ -148,13 +151,18 @@ export class PeerParts implements EffectTargets {
       access,
       logger,
     })
+    this.checkpointReads = new CheckpointReads({
+      ...{ storage, replica, clock, logger, inMemory: options.inMemory, recentEvents: this.recentEvents },
+      checkpoint: () => this.checkpointer.take(),
+      input: push,
+    })
     const backups = new BackupService({
       ensemble: options.ensemble,
       clock,
       logger,
       access,
       permits: ({ identities, address }) => this.rootAccess.refusalOf('backup', identities, address) === undefined,
-      checkpoint: () => this.checkpointer.take().then(() => storage.readSnapshot()),
+      checkpoint: isWanted => this.checkpointer.take().then(() => this.checkpointReads.readSnapshot(isWanted)),
     })
     this.secrets = new FleetSecrets({ options, core, links: () => this.links.all })
     const upgrade = () => reportUpgrade(options.id, core.status, this.links)
@@ -248,7 +256,7 @@ export class PeerParts implements EffectTargets {
       receiving: link => push({ kind: 'receiving', link }),
       reportFrame: (link, frame) => this.reports.received(link, frame),
       snapshots: {
-        begin: link => this.snapshots.begin(link),
+        begin: (link, begin) => this.snapshots.begin(link, new SnapshotCheck(begin)),
         chunk: (link, bytes, isHistory) => this.snapshots[isHistory ? 'history' : 'chunk'](link, bytes),
         end: link => this.snapshots.end(link),
       },
@@ -258,13 +266,21 @@ export class PeerParts implements EffectTargets {
       logger,
       storage,
       checkpointSettled: () => this.checkpointer.settled(),
+      refused: link => {
+        const leader = this.links.all.find(({ id }) => id === link)?.peer
+        const { message, code: health, next } = this.recentEvents.snapshotRefused(leader)
+        failures.write(message, { health, next })
+      },
       pause: link => this.links.pause(link),
       resume: link => this.links.resume(link),
     })
     this.logSender = new LogSender({
       budget,
       znodeHistory: this.znodeHistory,
-      storage,
+      storage: {
+        readHistory: after => storage.readHistory(after),
+        readSnapshot: () => this.checkpointReads.readSnapshot(),
+      },
       send: (link, message) => this.links.send(link, message),
       drained: link => this.links.drained(link),
       logGrown: () => this.log.grown(),
@@ -288,6 +304,7 @@ export class PeerParts implements EffectTargets {
       installSnapshot: effect => this.snapshots.install(effect),
       completed: input => {
         push(input)
+        if (input.kind === 'snapshotInstalled') this.checkpointReads.snapshotInstalled()
         if (input.kind !== 'logged') return
         meters?.log.logged(input.op)
         this.checkpointer.review()

@@ -97,7 +97,16 @@ export class Handover {
     // A low disk stops all writes, so that leader tries again long before its pause ends.
     const mayHandOver = !isPaused || (isLow && now - this.#beganAt! >= syncLimitTicks * tickMs)
     if (mayHandOver && (isLow || (slowLeaderMs > 0 && stalledMs >= STALLS_MIN * slowLeaderMs))) this.#askForHealth()
-    if (!isPaused) this.#compareLogs(now)
+    if (isPaused) return
+    if (this.#canBeRepaired) this.#begin('damaged-checkpoint', 'it hands over: its checkpoint is damaged', now)
+    else this.#compareLogs(now)
+  }
+
+  /** Only another leader can replace a damaged checkpoint, and only with a quorum that does not need this peer. */
+  get #canBeRepaired(): boolean {
+    const { checksums, learners, quorum } = this.#leadership
+    if (!checksums.isCheckpointDamaged) return false
+    return quorum.isQuorum([...learners.values()].filter(each => each.couldLead).map(each => each.peer))
   }
 
   /** Uses the failure detector's message. Voters of an earlier release do not get it, so they are never better off. */

@@ -277,7 +277,7 @@ export class Learner {
       currentEpoch: this.#epochs.current,
       lastZxid: this.#log.last,
       counted: counted && (!this.#epochs.unsynced || this.#firstStart),
-      ...(this.#checksums.diverged ? { setAside: true } : {}),
+      ...(this.#checksums.diverged || this.#checksums.isCheckpointDamaged ? { setAside: true } : {}),
     })
   }
 

@@ -2,7 +2,7 @@
  * This peer's recent state digests, and whether its state has diverged. ZooKeeper: DataTree's digestLog.
  * - All peers record a digest at the same zxids: the first of an epoch, and every 128th.
  * - The digests ascend by zxid, and their number is bounded.
- * - Installing a snapshot clears the digests and `diverged`.
+ * - Installing a snapshot clears the digests, `diverged` and `isCheckpointDamaged`.
  */
 import type { StateChecksum, StateDigest } from '../../model/tree/digest.js'
 import { sameZxid, type Zxid } from '../../model/zxid.js'
@@ -11,6 +11,8 @@ import { sameZxid, type Zxid } from '../../model/zxid.js'
 const CHECKSUMS_MAX = 256
 
 export class StateChecksums {
+  /** The state is intact and is served, but only a snapshot repairs its copy on disk (D15). */
+  isCheckpointDamaged = false
   readonly #every: number
   #checksums: StateChecksum[] = []
   #diverged = false
@@ -55,5 +57,6 @@ export class StateChecksums {
   replaced(): void {
     this.#checksums = []
     this.#diverged = false
+    this.isCheckpointDamaged = false
   }
 }

@@ -11,7 +11,7 @@ import { decodeMessage } from '../../model/codec/message-codec.js'
 import { silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
-import type { Notification, PeerMessage } from '../../model/messages/messages.js'
+import type { Notification, PeerMessage, SnapshotBegin } from '../../model/messages/messages.js'
 import { UNNEEDED_LINK_MS, USUAL_ELECTION_MS } from '../../model/timing.js'
 import { type AutopilotNotice, decodeNotice, isNotice } from '../../platform/transport/autopilot-notice.js'
 import { isRefusal, refusalIn } from '../../platform/transport/handshake.js'
@@ -45,7 +45,7 @@ export interface LinksDependencies extends KnownMembersDependencies {
   /** Bytes arrive that are no message yet. */
   readonly receiving?: (link: LinkId) => void
   readonly snapshots: {
-    readonly begin: (link: LinkId) => void
+    readonly begin: (link: LinkId, begin: SnapshotBegin) => void
     readonly chunk: (link: LinkId, bytes: Uint8Array, isHistory: boolean) => boolean
     readonly end: (link: LinkId) => boolean
   }
@@ -272,10 +272,10 @@ export class Links {
         return this.#receiving(link, bytes.length)
       case 'snapshotEnd':
         if (!this.#dependencies.snapshots.end(link.id))
-          this.#drop(link, down('unexpected end of a snapshot'), 'destroy')
+          this.#drop(link, down('its snapshot is damaged or unexpected'), 'destroy')
         return
       case 'snapshotBegin':
-        this.#dependencies.snapshots.begin(link.id)
+        this.#dependencies.snapshots.begin(link.id, message)
         break
       case 'notification':
         this.#onNotification(link, message)

@@ -15,6 +15,7 @@ import type { PeerMessage } from '../../model/messages/messages.js'
 import { isAfter, isAtMost, type Zxid } from '../../model/zxid.js'
 import type { Storage } from '../../storage/storage.js'
 import type { ZnodeHistoryService } from '../feeds/znode-history.js'
+import { DamagedCheckpoint } from './checkpoint-reads.js'
 import type { LogBudget } from './log-budget.js'
 import { storageFailed } from './storage-failure.js'
 
@@ -82,6 +83,10 @@ export class LogSender {
       // The log was purged or truncated while a slow learner read it. The learner reconnects and syncs again.
       if (hasCode(error, 'HISTORY_PURGED') || hasCode(error, 'HISTORY_CONFLICT')) {
         if (wanted) this.#dependencies.disconnect(link, 'the log entries that it was reading are gone')
+        return
+      }
+      if (error instanceof DamagedCheckpoint) {
+        if (wanted) this.#dependencies.disconnect(link, 'the snapshot for it was damaged, and it gets another one')
         return
       }
       this.#dependencies.input(storageFailed(error))

@@ -4,6 +4,7 @@
  *
  * - A link is paused while more than WINDOW_BYTES of it wait for the store (L4, R2).
  * - If the link closes before the end, the snapshot is aborted and leaves the store as it was.
+ * - So is one that does not match its digest. A leader of release 0.8 or earlier does not check what it sends (D15).
  */
 
 import type { Effect } from '../../core/effect.js'
@@ -13,14 +14,17 @@ import type { LinkId } from '../../model/ids.js'
 import type { HistoryImage } from '../../model/tree/history-piece.js'
 import type { Logger } from '../../platform/logger.js'
 import type { Storage } from '../../storage/storage.js'
+import type { SnapshotCheck } from './snapshot-check.js'
 
 type InstallEffect = Extract<Effect, { readonly kind: 'installSnapshot' }>
+type Check = Pick<SnapshotCheck, 'add' | 'isDamaged'>
 
 const WINDOW_BYTES = 2 * 1024 * 1024
 /** The sender's limit does not count ACLs, authors and filters. */
 const HISTORY_BYTES_MAX = 4 * SNAPSHOT_HISTORY_BYTES
 
 interface Stream {
+  readonly check: Check | undefined
   readonly history: Uint8Array[]
   historyBytes: number
   readonly chunks: Uint8Array[]
@@ -35,6 +39,8 @@ interface SnapshotReceiverDependencies {
   readonly logger?: Pick<Logger, 'warn'>
   /** Resolves when no checkpoint is in progress. A checkpoint and an installation never overlap. */
   readonly checkpointSettled: () => Promise<void>
+  /** The snapshot of this link does not match its digest. */
+  readonly refused?: (link: LinkId) => void
   readonly pause: (link: LinkId) => void
   readonly resume: (link: LinkId) => void
 }
@@ -53,10 +59,11 @@ export class SnapshotReceiver {
    * A learner is offered another snapshot only after the previous one is settled. So a complete snapshot that is still
    * buffered here was never requested, and is dropped.
    */
-  begin(link: LinkId): void {
+  begin(link: LinkId, check?: Check): void {
     this.linkClosed(link)
     for (const [other, { state }] of this.#streams) if (state === 'ended') this.#streams.delete(other)
     this.#streams.set(link, {
+      check,
       history: [],
       historyBytes: 0,
       chunks: [],
@@ -71,6 +78,7 @@ export class SnapshotReceiver {
   chunk(link: LinkId, bytes: Uint8Array): boolean {
     const stream = this.#streams.get(link)
     if (stream?.state !== 'open') return false
+    stream.check?.add(bytes)
     stream.chunks.push(bytes)
     stream.bytes += bytes.byteLength
     if (stream.bytes > WINDOW_BYTES && !stream.paused) {
@@ -90,9 +98,14 @@ export class SnapshotReceiver {
     return true
   }
 
+  /** Returns false if the snapshot is damaged or was not begun. The link must then close before its next message. */
   end(link: LinkId): boolean {
     const stream = this.#streams.get(link)
     if (stream?.state !== 'open') return false
+    if (stream.check?.isDamaged()) {
+      this.#dependencies.refused?.(link)
+      return false
+    }
     stream.state = 'ended'
     stream.wake?.()
     return true

@@ -166,6 +166,7 @@ function withSuccessor(cause: HealthCause, members: BriefStatus['members'], host
 const handoverReasons = {
   'slow-log': 'its disk was slow',
   'low-disk': 'its disk was low',
+  'damaged-checkpoint': 'its checkpoint was damaged',
   'full-heap': 'its memory was nearly full',
   stalls: 'its process stalled again and again',
 } as const

@@ -6,6 +6,7 @@
  * - It keeps only the latest event of each kind.
  */
 import { type HealthCause, warningCause } from '../../model/health-causes.js'
+import type { PeerId } from '../../model/ids.js'
 import type { Clock } from '../../platform/clock.js'
 
 /** How long a clock step, a refused client or another ensemble is reported. */
@@ -52,7 +53,25 @@ export class RecentEvents {
     )
   }
 
+  /** It is reported until `checkpointRepaired`. */
+  checkpointDamaged(message: string, next: string): void {
+    this.#record({ ...warningCause('disk-damaged', message), next }, Number.POSITIVE_INFINITY)
+  }
+
+  checkpointRepaired(): void {
+    this.#record(warningCause('disk-damaged', 'the checkpoint was damaged, and has been repaired'), DAMAGE_SHOWN_MS)
+  }
+
+  snapshotRefused(leader: PeerId | undefined): HealthCause {
+    const message = `peer ${leader} has sent a damaged snapshot; this peer has refused it, and keeps its own data`
+    const next = `Keep peer ${leader} running, and follow "A damaged checkpoint" on the manual's page Upgrades`
+    const cause = { ...warningCause('voter-damaged', message), next }
+    this.#record(cause, SHOWN_MS)
+    return cause
+  }
+
   historyLost(reason: string): void {
+    if (this.#recorded.get('disk-damaged')?.until === Number.POSITIVE_INFINITY) return
     this.#record(warningCause('disk-damaged', `the log before the checkpoint was damaged: ${reason}`), DAMAGE_SHOWN_MS)
   }
 

@@ -1,0 +1,126 @@
+/**
+ * Reads this peer's checkpoint for a SNAP, a backup, an upload or an export, and compares it with its digest (D15).
+ * - No reader gets the end of a damaged checkpoint. Later readers get the tree from memory, which is intact.
+ * - The peer keeps running, because its memory may be the last good copy. The core asks a leader for a snapshot.
+ */
+import type { Input } from '../../core/input.js'
+import type { Replica } from '../../core/replica.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { causeFields } from '../../model/health-causes.js'
+import type { Clock } from '../../platform/clock.js'
+import type { Logger } from '../../platform/logger.js'
+import { chunksOfSorted } from '../../storage/snapshot-chunks.js'
+import type { SnapshotReader, Storage } from '../../storage/storage.js'
+import type { RecentEvents } from '../status/recent-events.js'
+import { SnapshotCheck } from './snapshot-check.js'
+import { storageFailed } from './storage-failure.js'
+
+const DAMAGED = 'the checkpoint on disk does not match its digest; the tree in memory is intact'
+const NEXT =
+  'A leader repairs the data. If there is no other voter, take a backup before this peer stops, and restore it'
+
+/** Only this read has failed. The next one succeeds. */
+export class DamagedCheckpoint extends ZooKeeperError {}
+
+interface CheckpointReadsDependencies {
+  readonly storage: Pick<Storage, 'readSnapshot'>
+  readonly inMemory: boolean
+  readonly replica: () => Replica
+  /** Resolves when the current state, or a later one, is durable. */
+  readonly checkpoint: () => Promise<void>
+  readonly clock: Pick<Clock, 'afterLoop'>
+  readonly logger: Logger
+  readonly recentEvents: Pick<RecentEvents, 'checkpointDamaged' | 'checkpointRepaired'>
+  readonly input: (input: Input) => void
+}
+
+export class CheckpointReads {
+  readonly #dependencies: CheckpointReadsDependencies
+  /** A snapshot replaces this object, so a reader of the former tree cannot blame the new one. */
+  #tree = { isDamaged: false }
+
+  constructor(dependencies: CheckpointReadsDependencies) {
+    this.#dependencies = dependencies
+  }
+
+  /**
+   * The last checkpoint. Its chunks end with `DamagedCheckpoint` if this read is the one that finds damage.
+   * @param isWanted for a reader that does not retry: all chunks are checked first, for as long as this returns true
+   */
+  async readSnapshot(isWanted?: () => boolean): Promise<SnapshotReader> {
+    const { storage, inMemory, input } = this.#dependencies
+    if (inMemory) return storage.readSnapshot()
+    const tree = this.#tree
+    const stored = tree.isDamaged ? undefined : await this.#fromDisk(isWanted)
+    const reader = stored ?? (await this.#fromMemory())
+    const close = (): Promise<void> => {
+      // The repair interrupts this peer's clients, so it waits for the end of the read.
+      if (tree.isDamaged && tree === this.#tree) input({ kind: 'checkpointDamaged' })
+      return reader.close()
+    }
+    return { ...reader, close }
+  }
+
+  snapshotInstalled(): void {
+    if (this.#tree.isDamaged) {
+      this.#dependencies.logger.info('repaired: a snapshot of the leader has replaced the damaged checkpoint')
+      this.#dependencies.recentEvents.checkpointRepaired()
+    }
+    this.#tree = { isDamaged: false }
+  }
+
+  /** Undefined if it was checked first, and is damaged. */
+  async #fromDisk(isWanted: (() => boolean) | undefined): Promise<SnapshotReader | undefined> {
+    const tree = this.#tree
+    const reader = await this.#dependencies.storage.readSnapshot()
+    const { zxid, time, digest } = reader
+    const chunks = { [Symbol.asyncIterator]: () => this.#checked(reader, tree) }
+    const checked = { zxid, time, digest, chunks, close: () => reader.close() }
+    if (isWanted === undefined) return checked
+    try {
+      for await (const _ of chunks) if (!isWanted()) return checked
+      return { ...checked, chunks: reader.chunks }
+    } catch (error) {
+      await reader.close()
+      if (error instanceof DamagedCheckpoint) return undefined
+      throw error
+    }
+  }
+
+  async *#checked(reader: SnapshotReader, tree: { isDamaged: boolean }): AsyncGenerator<Uint8Array, void> {
+    const { logger, recentEvents, input } = this.#dependencies
+    const check = new SnapshotCheck(reader)
+    try {
+      for await (const chunk of reader.chunks) {
+        check.add(chunk)
+        yield chunk
+      }
+    } catch (error) {
+      // The storage has stopped (D2). Its next write would report a failed disk, and not the damage.
+      if (hasCode(error, 'DATA_CORRUPT')) input(storageFailed(error))
+      throw error
+    }
+    if (!check.isDamaged()) return
+    if (!tree.isDamaged && tree === this.#tree) {
+      logger.error(DAMAGED, { ...causeFields('disk-damaged'), next: NEXT })
+      recentEvents.checkpointDamaged(DAMAGED, NEXT)
+    }
+    tree.isDamaged = true
+    throw new DamagedCheckpoint('DATA_CORRUPT', `${DAMAGED}. Try again`)
+  }
+
+  async #fromMemory(): Promise<SnapshotReader> {
+    const { replica, checkpoint, clock } = this.#dependencies
+    const { zxid, time, digest, tree, sessions } = replica()
+    const [znodes, records] = [tree.freeze(), [...sessions.all()]]
+    // The log that follows a SNAP is read from disk, so the durable log must reach this state (Z30).
+    await checkpoint()
+    async function* read(): AsyncGenerator<Uint8Array, void> {
+      for await (const chunk of chunksOfSorted(znodes, records)) {
+        yield chunk
+        await new Promise<void>(resolve => clock.afterLoop(resolve))
+      }
+    }
+    return { zxid, time, digest, chunks: { [Symbol.asyncIterator]: read }, close: async () => {} }
+  }
+}

@@ -1,0 +1,56 @@
+/**
+ * Compares the chunks of a snapshot with its digest, without building a tree. The chunks may come in any order.
+ * The checksums of single entries cannot show that an entry is missing, or that a deleted one has returned.
+ */
+import { sessionChecksum } from '../../core/session/session-table.js'
+import { DigestSum, isCounted, TreeDigest } from '../../core/tree/digest.js'
+import { SYSTEM_PATHS, systemZnode } from '../../core/tree/stored-znode.js'
+import { SnapshotChunkReader } from '../../model/codec/snapshot-chunk.js'
+import { decodeSession, decodeStoredZnode, SharedParts } from '../../model/codec/tree-codec.js'
+import { pathState } from '../../model/crc32.js'
+import { hasCode } from '../../model/errors.js'
+import { addDigests, sameDigest } from '../../model/tree/digest.js'
+import { sameZxid, ZERO } from '../../model/zxid.js'
+import type { SnapshotHeader } from '../../storage/storage.js'
+
+const FROM_THE_START: readonly string[] = SYSTEM_PATHS
+
+export class SnapshotCheck {
+  readonly #header: SnapshotHeader
+  readonly #shared = new SharedParts()
+  readonly #znodes = new TreeDigest()
+  readonly #sessions = new DigestSum()
+  #error: unknown
+
+  constructor(header: SnapshotHeader) {
+    this.#header = header
+    // A checkpoint leaves out the system znodes that never changed.
+    for (const path of SYSTEM_PATHS.filter(isCounted)) this.#znodes.add(path, systemZnode(path))
+  }
+
+  /** Never throws. */
+  add(chunk: Uint8Array): void {
+    try {
+      for (const entry = new SnapshotChunkReader(chunk); entry.next(); ) {
+        if (entry.kind === 'session') this.#sessions.add(sessionChecksum(decodeSession(entry.value())))
+        else this.#addZnode(entry.key(), entry)
+      }
+    } catch (error) {
+      this.#error ??= error
+    }
+  }
+
+  /** Called after the last chunk. A format that is too new is no damage: the reader of the chunks reports it. */
+  isDamaged(): boolean {
+    if (this.#error !== undefined) return !hasCode(this.#error, 'DATA_TOO_NEW')
+    const { stat, acl, system } = this.#znodes
+    const found = { ...[stat.value, acl.value, this.#sessions.value].reduce(addDigests), system: system.value }
+    // A storage has no digest before its first txn.
+    return !sameZxid(this.#header.zxid, ZERO) && !sameDigest(found, this.#header.digest)
+  }
+
+  #addZnode(path: string, { frame, valueStart, valueEnd }: SnapshotChunkReader): void {
+    if (FROM_THE_START.includes(path)) this.#znodes.subtract(path, systemZnode(path))
+    this.#znodes.add(path, decodeStoredZnode(frame, valueStart, valueEnd, pathState(path), this.#shared, true))
+  }
+}
