@@ -5,6 +5,7 @@
  * and snapshots. Disk, memory and the time to open must be no larger in the last third than in the first.
  * - `--divide 32` divides the volume, the live size and the thresholds of the storage by 32.
  * - `--no-compaction` shows that the checks can fail.
+ * - slow-readers.ts follows, with slow backups and a slow SNAP.
  * - Member 1 never restarts. Member 2 restarts in each round. Member 3 misses rounds, and then needs a snapshot.
  */
 import { randomBytes } from 'node:crypto'
@@ -147,3 +148,4 @@ if (usualLogMib > LOG_MIB_MAX / divide) violations.push(`log/ usually has ${usua
 for (const violation of violations) console.log(`VIOLATION: ${violation}`)
 if (violations.length === 0) console.log(`passed: nothing grows with age; ${snapshots} snapshots`)
 else process.exitCode = 1
+await import('./slow-readers.js')
