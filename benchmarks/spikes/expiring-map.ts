@@ -24,9 +24,10 @@ function heapMiB(): number {
   return Math.round(process.memoryUsage().heapUsed / 2 ** 20)
 }
 
-/** The time for which Linux has let this thread wait for a core. */
-function waitedMs(): number {
-  return process.platform === 'linux' ? Number(readFileSync('/proc/self/schedstat', 'utf8').split(' ')[1]) / 1e6 : 0
+/** The processor time of this thread, which other load on the machine changes little. Only Linux reports it. */
+function threadMs(): number {
+  if (process.platform !== 'linux') return Number.NaN
+  return Number(readFileSync('/proc/self/schedstat', 'utf8').split(' ')[0]) / 1e6
 }
 
 /** Each instance is a client with its own map. The zxid counts all transactions, also those that fail. */
@@ -59,16 +60,17 @@ async function together(peer: Peer): Promise<void> {
   const map = await sharedMap(zk, '/together', { expiresAt: () => end, timeout: 29_000 })
   map.changes$.subscribe()
   await setTimeout(end - Date.now() - 100)
-  const found = { entries: map.size, emptyAfterMs: 0, deletedAfterMs: 0, blockMs: 0, blockWithoutWaitMs: 0 }
-  let [last, waited] = [performance.now(), waitedMs()]
+  const found = { entries: map.size, emptyAfterMs: 0, emptyAfterCpuMs: 0, blockMs: 0, blockCpuMs: 0 }
+  const first = { ms: performance.now(), cpuMs: threadMs() }
+  let last = first
   const timer = setInterval(() => {
-    const [former, formerWaited] = [last, waited]
-    // A wait between the two readings would count for the wrong turn.
-    do [waited, last] = [waitedMs(), performance.now()]
-    while (waited !== waitedMs())
-    found.blockMs = Math.max(found.blockMs, Math.round(last - former))
-    found.blockWithoutWaitMs = Math.max(found.blockWithoutWaitMs, Math.round(last - former - waited + formerWaited))
-    if (map.size === 0) found.emptyAfterMs ||= Date.now() - end
+    const now = { ms: performance.now(), cpuMs: threadMs() }
+    found.blockMs = Math.max(found.blockMs, Math.round(now.ms - last.ms))
+    found.blockCpuMs = Math.max(found.blockCpuMs, Math.round(now.cpuMs - last.cpuMs))
+    last = now
+    if (map.size > 0) return
+    found.emptyAfterMs ||= Date.now() - end
+    found.emptyAfterCpuMs ||= Math.round(now.cpuMs - first.cpuMs)
   }, 1)
   while ((await zk.exists('/together'))!.numChildren > 0) await setTimeout(100)
   clearInterval(timer)

@@ -12,7 +12,10 @@ import type { ZnodeWriter } from './znode-writer.js'
 export interface SharedValueView<T, Input = T> {
   /** A copy of the value, with the transaction's own writes. Rejects with INVALID_DATA or CODEC_ERROR. */
   get(): Promise<T>
-  /** Needs no `await`. After a `get`, it keeps untouched and unknown fields. Throws what `SharedValue.set` refuses. */
+  /**
+   * Needs no `await`. After a `get`, it keeps untouched and unknown fields as `update` does: a changed copy of a list
+   * item needs an `id` to keep unknown ones. Throws what `SharedValue.set` refuses.
+   */
   set(value: Exclude<Input, undefined>): void
   /** As `SharedValue.update`. */
   update(change: (value: T) => Exclude<T, undefined>): Promise<Frozen<Exclude<T, undefined>>>
