@@ -13,7 +13,7 @@ import { type Client, json, op, Peer, sharedMap } from 'vivarium'
 
 const INSTANCES = 10
 const PER_SECOND = 200
-const MINUTES = 8
+const MINUTES = 7
 const TOGETHER = 100_000
 const BATCH = 1000
 
@@ -43,11 +43,9 @@ async function steady(peer: Peer): Promise<void> {
     await Promise.all(Array.from({ length: PER_SECOND }, add))
     await setTimeout(Math.max(0, began + 1000 * second - performance.now()))
     if (second % 60 !== 0) continue
-    const [znodes, sweepWrites] = [
-      await zk.countDescendants('/steady'),
-      Number((await zk.sync()) - firstZxid) - written,
-    ]
-    console.log(JSON.stringify({ second, znodes, heapMiB: heapMiB(), deleted: written - znodes, sweepWrites }))
+    const znodes = await zk.countDescendants('/steady')
+    const sweep = { deleted: written - znodes, sweepWrites: Number((await zk.sync()) - firstZxid) - written }
+    console.log(JSON.stringify({ second, entries: maps[0]!.size, znodes, heapMiB: heapMiB(), ...sweep }))
   }
 }
 

@@ -8,7 +8,7 @@ import type { ClientClock } from '../../platform/clock.js'
 import { scheduleCheck } from '../../platform/waits.js'
 import { type ExpiryRule, NEVER } from './expiry-rule.js'
 
-const SLOT_MS = 250
+const SLOT_MS = 150
 /** After a gap of more slots, all keys are checked. */
 const SLOTS_MAX = 10_000
 /** The event loop gets a turn after this many keys. */

@@ -8,11 +8,14 @@ const KEY_LENGTH_MAX = 1024
 const ESCAPED = /[%/\p{Cc}\u{d800}-\u{f8ff}\u{fff0}-\u{10ffff}]/gu
 const ESCAPES = /%u[\dA-F]{4}|(?:%[\dA-F][\dA-F])+/g
 const EMPTY_KEY = '%'
+/** Most keys are their own names. */
+const PLAIN = /^[\w:@-]+$/
 
 /** Throws BAD_ARGUMENTS for a key that is no string or too long. @example nameOfKey('a/b') // 'a%2Fb' */
 export function nameOfKey(key: string): string {
   if (typeof key !== 'string') throw badArguments(`a key must be a string, and has the type ${typeof key}`)
   if (key.length > KEY_LENGTH_MAX) throw badArguments(`a key has ${key.length} characters; at most ${KEY_LENGTH_MAX}`)
+  if (PLAIN.test(key)) return key
   if (key === '') return EMPTY_KEY
   if (key === '.' || key === '..') return '%2E'.repeat(key.length)
   // UTF-8 has no form for half of a surrogate pair.
@@ -23,6 +26,7 @@ export function nameOfKey(key: string): string {
 
 /** Undefined for a name that no key has, so that no two znodes stand for one key. */
 export function keyOfName(name: string): string | undefined {
+  if (name.length <= KEY_LENGTH_MAX && PLAIN.test(name)) return name
   if (name === EMPTY_KEY) return ''
   try {
     const key = name.replace(ESCAPES, found =>
