@@ -23,8 +23,9 @@ export class StoredForm {
   /** Whether the function has made an object or item without an origin. It may be a changed copy. */
   hasNewParts = false
   #hasFilteredList = false
-  /** The former items and fields that are no longer in their place. */
-  readonly #lost: (readonly [Former, Path])[] = []
+  /** The former parts that are gone from their place, with their path if a new item is in that list. */
+  readonly #lost: (readonly [Former, (Path | undefined)?])[] = []
+  readonly #newIds = new Set<string | undefined>([undefined])
   /** The former objects that the new value has, in any place. */
   readonly #kept = new Set<Description>()
   readonly #matching: Matching
@@ -42,9 +43,11 @@ export class StoredForm {
 
   /** Whether stored data are gone that the function has not seen, and may not have meant to remove. */
   get hasDropped(): boolean {
-    const hasUnseen = ([{ stored, before }, path]: readonly [Former, Path]) =>
-      !this.#kept.has(before) && unseenParts(stored, before.value, at => this.#misread.has([...path, ...at])).length > 0
-    return this.#hasFilteredList || (this.hasNewParts && this.#lost.some(hasUnseen))
+    if (this.#hasFilteredList || !this.hasNewParts) return this.#hasFilteredList
+    return this.#lost.some(([{ stored, before }, path]) => {
+      if (this.#kept.has(before) || !this.#newIds.has(idOf(before))) return false
+      return unseenParts(stored, before.value, at => !path || this.#misread.has([...path, ...at])).length > 0
+    })
   }
 
   #index(former: Former): void {
@@ -68,6 +71,7 @@ export class StoredForm {
     if (!made.fields) return made.value
     const isAlike = former?.before.fields !== undefined && fieldsOf(former.stored) !== undefined
     this.hasNewParts ||= !isAlike
+    if (!isAlike) this.#newIds.add(idOf(made))
     return this.#mergeFields(isAlike ? former : undefined, made, path, conversions)
   }
 
@@ -78,7 +82,7 @@ export class StoredForm {
     const { length } = this.removed
     for (const [key, part] of before) {
       if (made.fields!.has(key)) continue
-      if (fields.has(key)) this.#lost.push([{ stored: fields.get(key), before: part }, [...path, key]])
+      if (fields.has(key)) this.#lost.push([{ stored: fields.get(key), before: part }])
       if (!fields.delete(key) && otherNames.length > 0) this.removed.push([...path, key])
     }
     if (this.removed.length > length) for (const key of otherNames) this.otherNames.push([...path, key])
@@ -97,11 +101,12 @@ export class StoredForm {
     const items = (former && this.#itemsByList.get(former.before)) ?? []
     const same = made.map(({ value }) => this.#byObject.get(value))
     const { origins, lost } = matchItems(made, items, same, this.#matching === 'id')
-    for (const item of lost) this.#lost.push([item, [...path, 0]])
+    const hasNewItems = origins.includes(undefined)
+    for (const item of lost) this.#lost.push([item, hasNewItems ? [...path, 0] : undefined])
     if (items.length > 0) this.#hasFilteredList ||= items.length < (former!.stored as unknown[]).length
     else if (former?.stored !== undefined) this.#lost.push([former, path])
-    this.hasNewParts ||= origins.includes(undefined)
-    const ofCopies = origins.includes(undefined) ? conversionsOf(made, lost, path, this.#misread) : []
+    this.hasNewParts ||= hasNewItems
+    const ofCopies = hasNewItems ? conversionsOf(made, lost, path, this.#misread) : []
     // An item with another id is new.
     const lostIds = new Set(lost.map(({ before }) => idOf(before)))
     const conversionsAt = (at: number) => (!origins[at] && lostIds.has(idOf(made[at]!)) ? ofCopies[at] : outer)

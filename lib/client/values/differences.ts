@@ -168,6 +168,12 @@ export function nameOfPart(path: readonly unknown[]): string {
   return path.length === 0 ? 'the value' : `the field ${path.map(String).join('.')}`
 }
 
+export function isJsonType(value: unknown): boolean {
+  return typeof value === 'object'
+    ? value === null || Array.isArray(value) || isPlainObject(value)
+    : typeof value !== 'bigint'
+}
+
 export function hasToJson(value: unknown): boolean {
   return typeof (value as { toJSON?: unknown } | null | undefined)?.toJSON === 'function'
 }

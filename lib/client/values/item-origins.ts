@@ -1,6 +1,5 @@
 /** Finds the former items from which the function of an update has made those of a list. */
-import { type Description, fieldsOf, type Path, partOf, shapeOf } from './differences.js'
-import { isPlainObject } from './frozen.js'
+import { type Description, fieldsOf, isJsonType, type Path, partOf, shapeOf } from './differences.js'
 import { inputPositions } from './item-order.js'
 import type { MisreadFields } from './read-back.js'
 
@@ -77,10 +76,4 @@ export function conversionsOf(
   return similarItems(made, items).map(
     item => (part, at) => ofItem.get(item!)?.get(keyOf(part, at)) ?? ofAll.get(keyOf(part, at)),
   )
-}
-
-function isJsonType(value: unknown): boolean {
-  return typeof value === 'object'
-    ? value === null || Array.isArray(value) || isPlainObject(value)
-    : typeof value !== 'bigint'
 }

@@ -9,7 +9,7 @@ import { type Codec, type Decoded, decodeValue, tryDecode } from './codec.js'
 import {
   type Difference,
   differences,
-  hasToJson,
+  isJsonType,
   isSameJson,
   type Path,
   partAt,
@@ -126,7 +126,7 @@ export class MisreadFields {
 /** The stored parts that the output lacks, or has replaced with a fallback. */
 export function unseenParts(stored: unknown, output: unknown, isConverted: (path: Path) => boolean): Difference[] {
   const isCoerced = ({ given, read }: Difference) =>
-    hasToJson(read) || (typeof given === 'string' && Number(given) === read)
+    !isJsonType(read) || (typeof given === 'string' && Number(given) === read)
   return differences(stored, inOrderOf(stored, output)).filter(
     each => each.read === undefined || !(isConverted(each.path) || isSameText(each) || isCoerced(each)),
   )

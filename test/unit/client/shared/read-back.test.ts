@@ -127,6 +127,17 @@ describe('the check of a write with a schema', () => {
     expect(world.warnings.join()).to.include('does not know')
   })
 
+  it('warns of no loss if an item with another id replaces one, or a copy has only converted fields', async () => {
+    await storedBy('shared update', z.array(Show), [{ id: 1, free: 1, hold: 1, card: 7 }], () => [
+      { id: 2, free: 1, hold: 0 },
+    ])
+    const tags = z.array(z.string()).transform(all => new Set(all))
+    await storedBy('shared update', z.array(Show.extend({ tags })), [{ free: 1, hold: 1, tags: [] }], all =>
+      all.map(sell),
+    )
+    expect(world.warnings).to.deep.equal([])
+  })
+
   it('drops no unknown field to make a value small enough', async () => {
     const large = 'x'.repeat(600_000)
     const written = storedBy('shared update', z.object({ a: z.string() }), { a: '', large }, () => ({ a: large }))
