@@ -138,6 +138,17 @@ describe('the check of a write with a schema', () => {
     expect(world.warnings).to.deep.equal([])
   })
 
+  it('shows another variant no stored field that the function has not made', async () => {
+    const Plan = z.union([z.object({ is: z.literal(1) }), z.object({ is: z.literal(2), code: z.string().optional() })])
+    expect(await storedBy('shared update', Plan, { is: 1, code: 'old' }, () => ({ is: 2 }))).to.deep.equal({ is: 2 })
+  })
+
+  it("writes the function's value with a warning if each merge has the field of another item", async () => {
+    const schema = z.object({ hold, all: z.array(hold).transform(all => all.toSorted()) })
+    const { all } = await storedBy('plain update', schema, { hold: 1, all: [3, 1] }, each => ({ ...each, all: [1000] }))
+    expect([all, world.warnings[0]!.includes('converts')]).to.deep.equal([[1000], true])
+  })
+
   it('drops no unknown field to make a value small enough', async () => {
     const large = 'x'.repeat(600_000)
     const written = storedBy('shared update', z.object({ a: z.string() }), { a: '', large }, () => ({ a: large }))
