@@ -97,7 +97,7 @@ for (let round = 0; round < 6; round++) await writeRound(round)
 await zk.close()
 const agrees = ({ status, view }: Peer) => status.state === 'failed' || view.digest === leader.view.digest
 await until('equal trees', () => running.every(agrees), WAIT_MS)
-const inMemory = leader.view.children('/').toSorted().join()
+const inMemory = leader.view.children('/')!.toSorted().join()
 for (const peer of running) {
   const damage = peer.health().causes.find(({ code }) => code === 'disk-damaged')
   if (damage !== undefined) violations.push(`peer ${peer.status.id}: ${damage.message}`)

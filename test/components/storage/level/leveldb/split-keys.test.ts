@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { expect } from 'chai'
+import type { Level } from '../../../../../lib/storage/level/leveldb/native-level.js'
 import { DataDir, watchingWrites } from '../../../../support/peers/data-dir.js'
 
 const [BEFORE, KEY, AFTER] = [Buffer.from('a'), Buffer.from('k'), Buffer.from('z')]
@@ -13,9 +14,10 @@ describe('D14: a deleted key that an earlier release has split over two tables',
   })
   afterEach(() => data.destroy())
 
+  const withTree = <T>(work: (database: Level<Buffer, Buffer>) => Promise<T>) => data.raw<T>('tree', work as never)
   /** Leaves the deletion in the table of BEFORE, and an old value in that of AFTER. */
   const split = (movesDown: boolean, deletes = true) =>
-    data.raw('tree', async database => {
+    withTree(async database => {
       const flush = () => database.compactRange(Buffer.from('~'), Buffer.from('~'))
       await database.put(BEFORE, BEFORE)
       await flush()
@@ -30,7 +32,7 @@ describe('D14: a deleted key that an earlier release has split over two tables',
       if (movesDown) await database.compactRange(BEFORE, BEFORE)
     })
   const existsAfterCompaction = () =>
-    data.raw('tree', async database => {
+    withTree(async database => {
       await database.put(BEFORE, BEFORE)
       await database.compactRange(BEFORE, BEFORE)
       return (await database.keys({ gte: KEY, lte: KEY }).all()).length > 0
