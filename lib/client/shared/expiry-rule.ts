@@ -1,6 +1,6 @@
 /** When an entry of a shared map expires, by the options `ttl` and `expiresAt`. All times are ms since 1970. */
 import { onRejection } from '../../platform/async-context.js'
-import type { ClientClock, Clock } from '../../platform/clock.js'
+import type { Clock } from '../../platform/clock.js'
 import type { Data } from '../calls/transaction-view.js'
 import type { ClientInternals } from '../session/client-internals.js'
 import { badArguments } from '../values/client-options.js'
@@ -43,10 +43,9 @@ export class ExpiryRule {
     this.#internals = internals
   }
 
-  /** The wall clock of this instance. */
+  /** The wall clock of this instance. The clock of every channel has one. */
   now(): number {
-    const clock: ClientClock & Partial<Clock> = this.#internals.clock
-    return clock.wall?.() ?? Date.now()
+    return (this.#internals.clock as Clock).wall()
   }
 
   /** @param value undefined for invalid data, which only `ttl` ends */
