@@ -84,7 +84,7 @@ export const ownCodes = [
   'DATA_CORRUPT',
   // A newer release wrote the data.
   'DATA_TOO_NEW',
-  // This peer has applied writes that the leader does not have.
+  // This peer has applied writes that the leader does not have, or its directory is an old copy.
   'HISTORY_CONFLICT',
   // not-applied: The log, or the history of znodes, does not reach back that far.
   'HISTORY_PURGED',

@@ -194,7 +194,11 @@ const hostNumbers = {
   checkpointLogBytes: { min: 1024, max: 1024 * MIB, byDefault: 16 * MIB },
   /** Unsent bytes to one peer. Above it, the link closes and that peer catches up later. @default 64 MiB */
   linkQueueBytesMax: { min: MIB, max: 1024 * MIB, byDefault: 64 * MIB },
-  /** How long a graceful close may take, in ms. A member of `start()` has 10,000. @default 5000 */
+  /**
+   * How long a graceful close may take, in ms. A member of `start()` has 10,000 by default, and so has a leave while
+   * the members are changing.
+   * @default 5000
+   */
   closeTimeoutMs: { min: 1, max: 3_600_000, byDefault: 5000 },
   /** Above this many watches, `health()` reports `too-many-watches`. None is refused. 0: never. @default 1000000 */
   watchesWarnAbove: { min: 0, max: 1_000_000_000, byDefault: 1_000_000, cfg: 'vivarium.watchesWarnAbove' },
