@@ -256,7 +256,10 @@ export class PeerParts implements EffectTargets {
       receiving: link => push({ kind: 'receiving', link }),
       reportFrame: (link, frame) => this.reports.received(link, frame),
       snapshots: {
-        begin: (link, begin) => this.snapshots.begin(link, new SnapshotCheck(begin)),
+        begin: (link, begin, from) => {
+          const isFromMemory = this.links.known.entries.get(from)?.every(({ volatile }) => volatile)
+          this.snapshots.begin(link, isFromMemory ? undefined : new SnapshotCheck(begin))
+        },
         chunk: (link, bytes, isHistory) => this.snapshots[isHistory ? 'history' : 'chunk'](link, bytes),
         end: link => this.snapshots.end(link),
       },

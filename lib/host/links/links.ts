@@ -45,7 +45,7 @@ export interface LinksDependencies extends KnownMembersDependencies {
   /** Bytes arrive that are no message yet. */
   readonly receiving?: (link: LinkId) => void
   readonly snapshots: {
-    readonly begin: (link: LinkId, begin: SnapshotBegin) => void
+    readonly begin: (link: LinkId, begin: SnapshotBegin, from: PeerId) => void
     readonly chunk: (link: LinkId, bytes: Uint8Array, isHistory: boolean) => boolean
     readonly end: (link: LinkId) => boolean
   }
@@ -275,7 +275,7 @@ export class Links {
           this.#drop(link, down('its snapshot is damaged or unexpected'), 'destroy')
         return
       case 'snapshotBegin':
-        this.#dependencies.snapshots.begin(link.id, message)
+        this.#dependencies.snapshots.begin(link.id, message, link.peer)
         break
       case 'notification':
         this.#onNotification(link, message)

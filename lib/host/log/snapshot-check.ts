@@ -20,6 +20,8 @@ export class SnapshotCheck {
   readonly #shared = new SharedParts()
   readonly #znodes = new TreeDigest()
   readonly #sessions = new DigestSum()
+  /** With it, the decoder copies no short data. */
+  readonly #source = { view: new DataView(new ArrayBuffer(0)), dataStart: 0, dataBytes: 0, pathBytes: 0, pathState: 0 }
   #error: unknown
 
   constructor(header: SnapshotHeader) {
@@ -51,6 +53,7 @@ export class SnapshotCheck {
 
   #addZnode(path: string, { frame, valueStart, valueEnd }: SnapshotChunkReader): void {
     if (FROM_THE_START.includes(path)) this.#znodes.subtract(path, systemZnode(path))
-    this.#znodes.add(path, decodeStoredZnode(frame, valueStart, valueEnd, pathState(path), this.#shared, true))
+    const znode = decodeStoredZnode(frame, valueStart, valueEnd, pathState(path), this.#shared, true, this.#source)
+    this.#znodes.add(path, znode)
   }
 }
