@@ -38,18 +38,16 @@ export class Fleet {
     )
     const slots = ports.map((port, index) => ({ id: index + 1, port, members }))
     const peers = await Promise.all(
-      slots
-        .slice(0, VOTERS)
-        .map(({ id, port }) =>
-          Peer.open({
-            ...FLEET_OPTIONS,
-            clock: steadyClock,
-            id,
-            members,
-            transport: tcp({ port }),
-            clientPort: { port: 0 },
-          }),
-        ),
+      slots.slice(0, VOTERS).map(({ id, port }) =>
+        Peer.open({
+          ...FLEET_OPTIONS,
+          clock: steadyClock,
+          id,
+          members,
+          transport: tcp({ port }),
+          clientPort: { port: 0 },
+        }),
+      ),
     )
     await Promise.all(peers.map(peer => peer.serving({ timeout: 30_000 })))
     return new Fleet(peers, slots.slice(VOTERS))
