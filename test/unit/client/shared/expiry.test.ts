@@ -18,10 +18,10 @@ describe('a shared map whose entries expire', () => {
   const advance = (ms: number) => world.ensemble.advance(ms)
   const now = () => (internalsOf(world.zk).clock as Clock).wall()
   const stored = () => world.zk.getChildren('/m')
-  const stranger = () => world.ensemble.client(1, { codec: json, identities: [] })
+  const withoutLogin = () => world.ensemble.client(1, { codec: json, identities: [] })
 
   async function clientAheadBy(ms: () => number): Promise<Client<unknown>> {
-    const zk = await stranger()
+    const zk = await withoutLogin()
     Object.assign(internalsOf(zk), { clock: { ...internalsOf(zk).clock, wall: () => now() + ms() } })
     return zk
   }
@@ -122,7 +122,7 @@ describe('a shared map whose entries expire', () => {
     })
 
   it('C31: keeps an entry that is renewed while its delete is in flight, and deletes the others', async () => {
-    const zk = await stranger()
+    const zk = await withoutLogin()
     const map = await open({ expiresAt: time => time }, zk)
     await Promise.all(['a', 'b', 'c'].map(key => map.set(key, now())))
     const transact = zk.transact.bind(zk)
@@ -138,13 +138,13 @@ describe('a shared map whose entries expire', () => {
   it('stays quiet if it may only read', async () => {
     await world.zk.create('/m/a', 1, { parents: true })
     await world.zk.setAcl('/m', READ_ONLY)
-    const map = await open({ ttl: 1000 }, await stranger())
+    const map = await open({ ttl: 1000 }, await withoutLogin())
     expect([await writesWithin(5 * MINUTE), map.size, world.warnings]).to.deep.equal([2, 0, []])
   })
 
   it('deletes entries if it may not write below /zookeeper', async () => {
     await world.zk.setAcl('/zookeeper', READ_ONLY)
-    await (await open({ ttl: 1000 }, await stranger())).set('a', 1)
+    await (await open({ ttl: 1000 }, await withoutLogin())).set('a', 1)
     await advance(MINUTE)
     expect([await stored(), world.warnings]).to.deep.equal([[], []])
   })
