@@ -16,8 +16,7 @@ import { SnapshotCheck } from './snapshot-check.js'
 import { storageFailed } from './storage-failure.js'
 
 const DAMAGED = 'the checkpoint on disk does not match its digest; the tree in memory is intact'
-const NEXT =
-  'A leader repairs the data. If there is no other voter, take a backup before this peer stops, and restore it'
+const NEXT = 'A leader repairs the data. With fewer than three voters, take a backup before this peer stops'
 
 /** Only this read has failed. The next one succeeds. */
 export class DamagedCheckpoint extends ZooKeeperError {}
