@@ -106,7 +106,7 @@ export class StoredForm {
     if (items.length > 0) this.#hasFilteredList ||= items.length < (former!.stored as unknown[]).length
     else if (former?.stored !== undefined) this.#lost.push([former, path])
     this.hasNewParts ||= hasNewItems
-    const ofCopies = hasNewItems ? conversionsOf(made, lost, path, this.#misread) : []
+    const ofCopies = hasNewItems && this.#matching === 'id' ? conversionsOf(made, lost, path, this.#misread) : []
     // An item with another id is new.
     const lostIds = new Set(lost.map(({ before }) => idOf(before)))
     const conversionsAt = (at: number) => (!origins[at] && lostIds.has(idOf(made[at]!)) ? ofCopies[at] : outer)

@@ -35,9 +35,22 @@ export function inputPositions(stored: readonly unknown[], output: readonly Desc
   const ofStored = stored.map(item => fieldTexts(describe(item)))
   const ofOutput = output.map(fieldTexts)
   const storedColumns = columnsOf(ofStored)
-  const unconverted = new Map<unknown, number>()
-  for (const [key, texts] of columnsOf(ofOutput))
-    if (texts.sort().join() === storedColumns.get(key)?.sort().join()) unconverted.set(key, unconverted.size)
+  const columns = [...columnsOf(ofOutput)].filter(
+    ([key, texts]) => texts.sort().join() === storedColumns.get(key)?.sort().join(),
+  )
+  const by = (chosen: typeof columns) => positionsBy(new Map(chosen.map(([key], at) => [key, at])), ofStored, ofOutput)
+  // A converted field may have the same values by chance, in other items.
+  return (
+    by(columns) ??
+    by(columns.filter(([, texts]) => new Set(texts).size === output.length).slice(0, 1)) ?? [...output.keys()]
+  )
+}
+
+function positionsBy(
+  unconverted: ReadonlyMap<unknown, number>,
+  ofStored: FieldTexts[],
+  ofOutput: FieldTexts[],
+): number[] | undefined {
   const textOf = (item: FieldTexts) =>
     item
       .flatMap(([key, text]) => (unconverted.has(key) ? `${unconverted.get(key)}:${text}` : []))
@@ -45,9 +58,9 @@ export function inputPositions(stored: readonly unknown[], output: readonly Desc
       .join()
   const storedTexts = ofStored.map(textOf)
   const byText = new Map<string, number[]>(storedTexts.map(text => [text, []]))
-  for (let at = stored.length - 1; at >= 0; at--) byText.get(storedTexts[at]!)!.push(at)
+  for (let at = ofStored.length - 1; at >= 0; at--) byText.get(storedTexts[at]!)!.push(at)
   const ordered = ofOutput.map(item => byText.get(textOf(item))?.pop())
-  return ordered.includes(undefined) ? [...output.keys()] : (ordered as number[])
+  return ordered.includes(undefined) ? undefined : (ordered as number[])
 }
 
 export const idsOf = (items: readonly Description[]): unknown[] => items.map(({ fields }) => fields?.get('id')?.value)

@@ -8,11 +8,17 @@ const { TEST_SEED = '1' } = process.env
 const SCHEMAS = TEST_SEED === '1' ? 30 : 600
 const SCHEMAS_PER_TEST = 5
 
+async function check(seeds: readonly number[]): Promise<void> {
+  for (const seed of seeds)
+    for (const { isAllowed, report } of await trialsOf({ json, sharedValue, withSchema, openEnsemble }, seed))
+      if (!isAllowed) expect.fail(report())
+}
+
 describe('random edits with an older schema', () => {
   for (let first = Number(TEST_SEED); first < Number(TEST_SEED) + SCHEMAS; first += SCHEMAS_PER_TEST)
-    it(`are read as the function made them, and keep unseen fields, from seed ${first}`, async () => {
-      for (let seed = first; seed < first + SCHEMAS_PER_TEST; seed++)
-        for (const { isAllowed, report } of await trialsOf({ json, sharedValue, withSchema, openEnsemble }, seed))
-          if (!isAllowed) expect.fail(report())
-    })
+    it(`are read as the function made them, and keep unseen fields, from seed ${first}`, () =>
+      check(Array.from({ length: SCHEMAS_PER_TEST }, (_, at) => first + at)))
+
+  it('find sorted items although a derived field has the same values by chance', () => check([302, 1032]))
+  it('drop no unknown field to find a stored form for a new item', () => check([72]))
 })
