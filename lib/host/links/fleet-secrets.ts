@@ -59,6 +59,8 @@ export class FleetSecrets {
   received(link: SecretsLink, frame: SecretsFrame): void {
     this.#received.set(link, frame)
     this.#begin()
+    // By the next check, another member's bus may have replaced the key, which would then seem older than the change.
+    this.#noteIfPartial()
   }
 
   close(): void {
@@ -89,6 +91,10 @@ export class FleetSecrets {
       this.#sent.set(link, text)
       link.sendFrame(encodeReportFrame({ secrets: this.#own }))
     }
+    this.#noteIfPartial()
+  }
+
+  #noteIfPartial(): void {
     const all = this.#allIds()
     if (all?.includes(UNKNOWN)) this.#notePartial(all)
   }

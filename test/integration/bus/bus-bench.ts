@@ -16,7 +16,7 @@ export class BusBench {
   warnings: string[] = []
 
   /** Adds the hooks of mocha. */
-  constructor() {
+  constructor(seed = 1) {
     beforeEach(async () => {
       this.warnings = []
       const quiet = () => undefined
@@ -26,7 +26,7 @@ export class BusBench {
         error: quiet,
         warn: (text: string) => this.warnings.push(text),
       })
-      this.ensemble = await openEnsemble(3, { seed: 1, logger })
+      this.ensemble = await openEnsemble(3, { seed, logger })
       this.one = await this.open(1)
       this.two = await this.open(2)
       this.three = await this.open(3)

@@ -17,7 +17,8 @@ describe('T4: the key of a bus', () => {
       },
     })
   })
-  const bench = new BusBench()
+  // With this seed, one bus replaces the key before another member's next check of the secrets.
+  const bench = new BusBench(2001)
   after(() => Reflect.deleteProperty(VirtualTransport.prototype, 'storeKeys'))
 
   const zk = () => bench.two.zk.withCodec(text)
