@@ -111,7 +111,7 @@ for (const id of [1, 2, 3]) {
   const isWhole = replica.hasDigest(image.digest)
   for (const proposal of suffix) applyTxn(replica, proposal)
   if (!isWhole || [...replica.tree.childrenOf('/')].sort().join() !== inMemory)
-    violations.push(`the reopened tree of peer ${id} differs from the one in memory`)
+    violations.push(`D14: the reopened tree of peer ${id} differs from the one in memory`)
 }
 for (const violation of violations) console.log(`VIOLATION: ${violation}`)
 if (violations.length === 0) console.log(`passed: slow readers damage no tree; tree/ had ${treeMib} MiB beside them`)
