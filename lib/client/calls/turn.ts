@@ -34,6 +34,8 @@ const CONTENDED_MS = 1000
 /** A ticket costs several writes. So a call with more znodes takes tickets only where it has had a conflict. */
 const TICKETS_AT_ONCE_MAX = 32
 const FEW_ZNODES = 4
+/** Repeating a longer attempt costs more than needless tickets. */
+const QUICK_ATTEMPT_MS = 20
 
 /** Why an attempt has written nothing. */
 export interface Conflict {
@@ -206,7 +208,7 @@ export class Turn {
     if (plan.releasesLock) this.#releaseLock()
     if (plan.takesLock) await this.#requestLock(conflictAt)
     if (plan.tickets === 'none') return
-    const queues = this.#queuesFor(plan.tickets, isNextLast)
+    const queues = this.#queuesFor(plan.tickets, attemptMs, isNextLast)
     if (queues.size === 0) return
     this.#dependencies.lastJoined = { queue: queueOf(conflictAt), at: this.#session.channel.clock.now() }
     this.#tickets = new Tickets(this.#dependencies, queues)
@@ -241,9 +243,11 @@ export class Turn {
   }
 
   /** A call takes all its tickets at once. Otherwise it would spend one turn to learn of the next queue. */
-  #queuesFor(tickets: 'changed' | 'all', isNextLast: boolean): Queues {
+  #queuesFor(tickets: 'changed' | 'all', attemptMs: number, isNextLast: boolean): Queues {
     // Most znodes of a wide transaction are usually idle. Finding many busy ones would cost an attempt for each.
-    const changedMax = isNextLast || this.#conflicts.size > FEW_ZNODES ? TICKETS_AT_ONCE_MAX : FEW_ZNODES
+    const busy = this.#conflicts.size
+    const busyMax = attemptMs > QUICK_ATTEMPT_MS ? 1 : FEW_ZNODES
+    const changedMax = isNextLast || busy > busyMax ? TICKETS_AT_ONCE_MAX : FEW_ZNODES * busy
     const conflicts = [...this.#conflicts]
     const changed = [...pathsUpTo(changedMax, this.#changed), ...conflicts.filter(path => this.#changes(path))]
     const read = tickets === 'all' ? [...pathsUpTo(TICKETS_AT_ONCE_MAX, this.#checks), ...conflicts] : []

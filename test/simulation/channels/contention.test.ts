@@ -282,6 +282,22 @@ describe('L19: calls that compete for a znode', function () {
     expect(runs, 'a race, a short turn and a long one').to.equal(3)
   })
 
+  it('a slow transaction that changes many busy znodes does not spend an attempt on each', async () => {
+    await open()
+    const paths = upTo(20).map(at => `/busy-${at}`)
+    await Promise.all(paths.map(path => zk.create(path, 0)))
+    await ensemble.advance(20)
+    const writes: Promise<unknown>[] = []
+    await ensemble.run(
+      clients[1]!.transact(async view => {
+        for (const path of paths) view.set(path, plusOne(await view.get(path)))
+        writes.push(update(zk, paths[writes.length])())
+        await sleep(50)
+      }),
+    )
+    expect(await ensemble.run(Promise.all(writes))).to.have.length(3)
+  })
+
   it('calls beside an unrelated function do not starve the quick calls of other instances', async () => {
     await open()
     await inTurn(zk, never)

@@ -336,12 +336,13 @@ describe('the tickets of an update', () => {
       expect(sizes).to.deep.equal([tickets])
     })
 
-  for (const [attemptsMax, expected] of [
-    [100, [1, 2, 3, 4, 12]],
-    [3, [1, 12]],
+  for (const [length, attemptsMax, expected] of [
+    [12, 100, [1, 2, 12]],
+    [24, 100, [1, 2, 3, 4, 24]],
+    [12, 3, [1, 12]],
   ] as const)
-    it(`are ${expected.join(', ')} for 12 busy znodes and at most ${attemptsMax} attempts`, async () => {
-      const paths = Array.from({ length: 12 }, (_, at) => `/busy-${at}`)
+    it(`are ${expected.join(', ')} for ${length} busy znodes and at most ${attemptsMax} attempts`, async () => {
+      const paths = Array.from({ length }, (_, at) => `/busy-${at}`)
       for (const path of paths) for (const each of [path, queueOf(path)]) w.ensemble.create(each)
       await w.zk.transact(view => paths.map(path => view.set(path, '1')), { attemptsMax })
       const sizes = w.channel.sent.filter(createsTicket).map(each => each.kind === 'multi' && each.steps.length)
