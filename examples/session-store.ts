@@ -8,7 +8,9 @@ type Done = (error?: unknown, data?: SessionData) => void
 
 const HOUR_MS = 3_600_000
 const ended = (): Entry => ({ until: Date.now() + HOUR_MS })
-const endOf = ({ cookie }: SessionData) => new Date(cookie.expires ?? Date.now() + 24 * HOUR_MS).getTime()
+/** `expires` may be false, or `new Date(0)`, which `expiresAt` would take for seconds. */
+const endOf = ({ cookie: { expires } }: SessionData) =>
+  expires ? Math.max(new Date(expires).getTime(), Date.now() - HOUR_MS) : Date.now() + 24 * HOUR_MS
 
 export async function sessionStore(zk: Client<unknown>, path: string): Promise<Store> {
   const sessions = await sharedMap<Entry>(zk, path, { expiresAt: entry => entry.until })

@@ -4,6 +4,7 @@ import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
 import { sessionStore } from '../../../examples/session-store.js'
+import { json } from '../../../lib/index.js'
 import { openEnsemble } from '../../../lib/testing/index.js'
 import { builtFile, root } from '../../support/built.js'
 import { RunningProgram } from '../../support/running-program.js'
@@ -144,6 +145,21 @@ describe('the store for express-session, in three processes', function () {
       await expectBoth()
     }
   })
+})
+
+describe('the store for express-session, with an unusual cookie', () => {
+  for (const [expires, hours] of [
+    [false, 24],
+    [new Date(0), -1],
+  ] as const)
+    it(`stores a valid end for expires: ${JSON.stringify(expires)}`, async () => {
+      await using ensemble = await openEnsemble(1)
+      const zk = await ensemble.client(1, { codec: json })
+      const [store, before] = [await sessionStore(zk, '/sessions'), Date.now()]
+      await ensemble.run(new Promise(done => store.set('id', { cookie: { expires } } as never, done)))
+      const { until } = (await zk.get('/sessions/id')).value as { until: number }
+      expect(until - hours * 3_600_000).to.be.within(before, Date.now())
+    })
 })
 
 describe('the store for express-session, at a member that lags', () => {
