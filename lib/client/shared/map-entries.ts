@@ -12,6 +12,10 @@ import { keyOfName, nameOfKey } from './key-names.js'
 import { unreadable } from './shared-znodes.js'
 import type { Sweeper } from './sweeper.js'
 
+const UNSTEADY =
+  'expiresAt gives another time for the same value, so the entry may never expire. Store the time in the value, or ' +
+  'use ttl'
+
 interface Expiry {
   readonly rule: ExpiryRule
   readonly sweeper: Sweeper
@@ -78,7 +82,10 @@ export class MapEntries<V> {
     const emit = this.#mirror.streamValuesOf(name => this.find(keyOfName(name)!))
     const timer = new ExpiryTimer(clock, rule, keys => {
       const names = keys.map(nameOfKey)
+      const times = keys.map(key => timer.timeOf(key))
       this.#apply(names, false)
+      if (keys.some((key, at) => timer.timeOf(key) !== times[at] && !this.#mirror.znode(names[at]!)?.invalid))
+        rule.warnOnce(UNSTEADY, {})
       for (const name of names) emit(name)
     })
     const stop = (): void => {

@@ -176,6 +176,12 @@ describe('a shared map whose entries expire', () => {
     ])
   })
 
+  it('warns once of an expiresAt that counts from the present time', async () => {
+    await (await open({ expiresAt: ms => now() + ms })).set('a', 500)
+    await advance(3000)
+    expect(world.warnings.map(text => text.includes('use ttl'))).to.deep.equal([true])
+  })
+
   it('refuses bad options, and names the place of ttl', async () => {
     const bad = [...[0, -1, Number.NaN, '5', null].map(ttl => ({ ttl })), { expiresAt: 5 }, { onInvalid: true }]
     for (const options of bad) expect(await resultOf(open(options as never))).to.equal('BAD_ARGUMENTS')
